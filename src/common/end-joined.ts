@@ -1,9 +1,21 @@
 import type { ServerResponse } from 'node:http'
 
 /**
- * Ends an answer with a short body that is one piece to write with its head: Node.js joins only texts to that, and
- * latin1 gives the same bytes again.
+ * Ends an answer, whose head says its length, with a short body: head and body reach the socket as one plain write.
+ *
+ * Node.js joins only texts to a head, and latin1 gives the same bytes again. `end(body)` would queue an empty piece
+ * behind them, and the vectored write of the two takes a sixth of all that a small request costs.
  */
 export function endJoined(response: ServerResponse, body: Buffer): void {
-  response.end(body.toString('latin1'), 'latin1')
+  const { socket } = response
+  if (body.length === 0) response.end()
+  // TLS finishes a write later, so the empty piece follows in any case, and had better go with the first.
+  else if (socket === null || 'encrypted' in socket) response.end(body.toString('latin1'), 'latin1')
+  else {
+    // Unless the socket is corked already, `write` corks it until the next tick.
+    socket.cork()
+    response.write(body.toString('latin1'), 'latin1')
+    socket.uncork()
+    response.end()
+  }
 }

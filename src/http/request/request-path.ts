@@ -7,6 +7,8 @@ export type RequestPath =
 // What Go's unicode.IsPrint refuses: controls, formats, unassigned, and every space but the ASCII one.
 const unprintable = /[\p{C}\p{Zl}\p{Zp}]|(?! )\p{Zs}/u
 const dirty = /\/\/|(?:^|\/)\.{1,2}(?:\/|$)/
+/** A path without any of this is printable ASCII that needs neither decoding nor cleaning, as nearly all are. */
+const unusual = /[^ -$&-~]|\/[/.]/
 
 /**
  * Splits a request target into path and search. A path with empty, `.` or `..` elements moves to its clean form; one
@@ -18,6 +20,7 @@ export function readRequestPath(target: string): RequestPath {
   const mark = relative.indexOf('?')
   const raw = mark < 0 ? relative : relative.slice(0, mark)
   const search = mark < 0 ? '' : relative.slice(mark + 1)
+  if (!unusual.test(raw)) return { kind: 'ok', raw, decoded: raw, search }
   const decoded = decode(raw)
   if (decoded === undefined) return { kind: 'bad', reason: 'the path is not valid percent-encoded UTF-8' }
   if (unprintable.test(decoded)) return { kind: 'bad', reason: 'the path holds unprintable characters' }

@@ -60,7 +60,7 @@ export function exchangeOf(
   }
 }
 
-/** The body of a request without one. */
+/** The body of a request or an answer without one. */
 export const noBody = Buffer.alloc(0)
 
 /** A read that another agent hands on with others. What is for a third agent to answer has to come by itself. */

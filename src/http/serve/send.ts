@@ -8,6 +8,7 @@ import type { HeaderList } from '../header-list.js'
 import { acceptsGzip, gzipFrom, type Built, type PreparedBody } from '../answer/prepared-body.js'
 import { prettyJson } from '../reads/reads.js'
 import type { UnreadAnswers } from '../answer/unread-answers.js'
+import { noBody } from './exchange.js'
 
 /** How one request's answer is to be written. `common` are the headers that every answer carries. */
 export interface SendOptions {
@@ -37,12 +38,16 @@ export function send(
   const whole = room
     ? complete(answer, flat, common, takesGzip)
     : complete(noRoom, flatten(noRoom, false), common, false)
-  const write = ({ status, headers, bytes }: WholeAnswer): void => {
-    if (!response.destroyed && !response.headersSent) writeWhole(response, status, headers, bytes)
-  }
-  if (whole instanceof Promise) return whole.then(write)
-  write(whole)
+  if (whole instanceof Promise)
+    return whole.then(packed => {
+      writeUnlessOver(response, packed)
+    })
+  writeUnlessOver(response, whole)
   return undefined
+}
+
+function writeUnlessOver(response: ServerResponse, { status, headers, bytes }: WholeAnswer): void {
+  if (!response.destroyed && !response.headersSent) writeWhole(response, status, headers, bytes)
 }
 
 /**
@@ -56,7 +61,7 @@ export function complete(
   common: HeaderList,
   takesGzip: boolean,
 ): WholeAnswer | Promise<WholeAnswer> {
-  const typed = common.concat(headers)
+  const typed = [...common, ...headers]
   if (type !== '') typed.push('Content-Type', type)
   if (answer.kind === 'bytes' || bytes.length < gzipFrom || type === '' || !takesGzip) {
     typed.push('Content-Length', String(bytes.length))
@@ -87,16 +92,24 @@ export function flatten(answer: Answer, pretty: boolean): Flat {
       return {
         status: answer.status,
         type: 'application/json',
-        bytes: Buffer.from(pretty ? prettyJson(answer.value) : JSON.stringify(answer.value)),
+        bytes: jsonBytes(answer.value, pretty),
         headers: answer.headers,
       }
     case 'bytes':
       return answer
     case 'empty':
-      return { status: answer.status, type: '', bytes: Buffer.alloc(0), headers: answer.headers }
+      return { status: answer.status, type: '', bytes: noBody, headers: answer.headers }
     case 'stream':
-      return { status: 200, type: answer.type, bytes: Buffer.alloc(0), headers: answer.headers }
+      return { status: 200, type: answer.type, bytes: noBody, headers: answer.headers }
   }
+}
+
+/** The answer to nearly every write. */
+const success = Buffer.from('true')
+
+function jsonBytes(value: unknown, pretty: boolean): Buffer {
+  if (pretty) return Buffer.from(prettyJson(value))
+  return value === true ? success : Buffer.from(JSON.stringify(value))
 }
 
 const pack = (bytes: Buffer): Promise<Buffer> =>
@@ -120,7 +133,7 @@ export function preparedHeaders(body: PreparedBody, headers: HeaderList, packed?
  */
 export function writeWhole(response: ServerResponse, status: number, headers: HeaderList, bytes: Buffer): void {
   response.writeHead(status, headers as string[])
-  if (bytes.length > 0 && bytes.length <= maxJoined) endJoined(response, bytes)
+  if (bytes.length <= maxJoined) endJoined(response, bytes)
   else response.end(bytes)
 }
 
