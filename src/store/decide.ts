@@ -127,26 +127,28 @@ class Group {
     }
   }
 
+  /** No two writes of a transaction concern one key, so none of them sees what another has done. */
   #apply(writes: readonly Write[]): void {
-    const effective = writes.flatMap((write): Effective[] => {
-      if (write.kind === 'delete-range')
-        return this.#keysBetween(write.from, write.to).map(key => ({ kind: 'delete', key }))
-      return write.kind === 'put' || this.#state(write.key) !== undefined ? [write] : []
-    })
-    if (effective.length === 0) return
     const revision = asRevision(this.revision + 1)
-    this.revision = revision
-    for (const write of effective) {
-      if (write.kind === 'delete') {
-        this.finals.set(write.key, undefined)
-        this.changes.push({ kind: 'delete', key: write.key, revision })
-        continue
-      }
-      const { key, value } = write
-      const created = this.#state(key)?.created ?? revision
-      this.finals.set(key, { state: { created, modified: revision, lease: write.lease }, value })
-      this.changes.push({ kind: 'put', entry: { key, value, created, modified: revision } })
+    const before = this.changes.length
+    for (const write of writes) {
+      if (write.kind === 'put') this.#put(write, revision)
+      else if (write.kind === 'delete') this.#delete(write.key, revision)
+      else for (const key of this.#keysBetween(write.from, write.to)) this.#delete(key, revision)
     }
+    if (this.changes.length > before) this.revision = revision
+  }
+
+  #put({ key, value, lease }: Extract<Write, { readonly kind: 'put' }>, modified: Revision): void {
+    const created = this.#state(key)?.created ?? modified
+    this.finals.set(key, { state: { created, modified, lease }, value })
+    this.changes.push({ kind: 'put', entry: { key, value, created, modified } })
+  }
+
+  #delete(key: string, revision: Revision): void {
+    if (this.#state(key) === undefined) return
+    this.finals.set(key, undefined)
+    this.changes.push({ kind: 'delete', key, revision })
   }
 
   #fault(transaction: Transaction): MusterError | undefined {
@@ -162,6 +164,3 @@ class Group {
     return !this.endedLeases.has(lease) && this.#standing.leaseLives(lease)
   }
 }
-
-/** A write of one key that does change something. */
-type Effective = Exclude<Write, { readonly kind: 'delete-range' }>

@@ -22,7 +22,7 @@ import type {
   Subscription,
   Transaction,
 } from './store.js'
-import { WatchHub } from './watch-hub.js'
+import { defaultHistory, WatchHub } from './watch-hub.js'
 import type { HistoryLimits } from './watch-hub.js'
 
 /** A key as an engine found it when it was opened. */
@@ -66,6 +66,12 @@ export interface EmbeddedOptions {
 }
 
 /**
+ * A load takes place between two groups, so a watch that follows it is one group behind at most. A history of thousands
+ * would keep every change alive until only a full garbage collection frees it, and under load cause one each second.
+ */
+const shortHistory: HistoryLimits = { ...defaultHistory, changes: 256 }
+
+/**
  * A store inside this process. All decisions are made here, in memory, on an index of each key's revisions; the engine
  * only keeps bytes. The index and the watchers advance after the engine made a group durable, so what is seen is never
  * lost.
@@ -82,7 +88,7 @@ export class EmbeddedStore implements Store {
 
   constructor({ engine, revision, keys, leases }: Opened, options: EmbeddedOptions = {}) {
     this.#engine = engine
-    this.#hub = new WatchHub(revision, after => engine.entries(after), options.history)
+    this.#hub = new WatchHub(revision, after => engine.entries(after), options.history ?? shortHistory)
     this.#groups = new GroupCommit<Request, Committed>(requests => this.#run(requests), storeClosed)
     this.#leases = new Leases({
       clock: options.clock ?? systemClock,

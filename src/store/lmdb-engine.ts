@@ -105,13 +105,15 @@ class LmdbEngine implements Engine {
     })
     try {
       // A batch is one LMDB transaction. Nothing in it may throw, since the writes before would be committed.
-      await database.batch(() => {
+      const written = database.batch(() => {
         for (const { databaseKey, record } of writes) {
           if (record === undefined) void database.remove(databaseKey)
           else void database.put(databaseKey, record)
         }
         void database.put(revisionKey, encodeRevision(revision))
       })
+      beginNow(database)
+      await written
     } catch (rejection) {
       throw this.#tell(
         this.#failed(
@@ -203,6 +205,15 @@ class LmdbEngine implements Engine {
       this.#lookLater()
     })
   }
+}
+
+/**
+ * lmdb hands a batch to its thread in the next turn of the event loop, unless another one follows. The disk would be
+ * idle until then, while the callers of the group before are answered; so an empty batch follows.
+ */
+function beginNow(database: Database): void {
+  // It fails with the batch before it, whose writer reports that.
+  database.batch(() => undefined).catch(causeOfRejection)
 }
 
 /** Room that a transaction may need beside its records, for the pages of the tree above them. */

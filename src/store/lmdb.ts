@@ -153,6 +153,8 @@ function openDatabase(directory: string, mapSize: number): Database {
     // Groups are gathered above; gathering again leaves a rejected promise behind that no code can handle when a write
     // fails.
     eventTurnBatching: false,
+    // Also the smallest group may go to the disk at once. The package documents this option; its types leave it out.
+    ...{ txnStartThreshold: 1 },
   })
   coverPages(directory, (database as unknown as Geometry).env.info().lastPageNumber)
   return database
