@@ -1,24 +1,20 @@
+import { deferred, type Deferred } from '../common/deferred.js'
 import type { Condition, Write } from '../store/index.js'
 import { inRange } from './keys.js'
 import type { KeyRange } from './keys.js'
 
 /** A write on its way: others that depend on its keys wait for it. */
 class Ticket {
-  #finished = false
-  #waiting: (() => void)[] = []
+  /** Made for the first who waits: most writes have nobody. */
+  #end: Deferred<void> | undefined
 
+  /** Only to be asked before {@link finish}. */
   finished(): Promise<void> {
-    return this.#finished
-      ? Promise.resolve()
-      : new Promise(resolve => {
-          this.#waiting.push(resolve)
-        })
+    return (this.#end ??= deferred()).promise
   }
 
   finish(): void {
-    this.#finished = true
-    for (const resolve of this.#waiting) resolve()
-    this.#waiting = []
+    this.#end?.resolve()
   }
 }
 
@@ -66,7 +62,7 @@ export class CommitOrder {
   readonly #going = new Map<string, Span>()
 
   enter(plan: Plan): Place {
-    const before = new Set<Ticket>()
+    const before: Ticket[] = []
     for (const condition of plan.when) this.#beforeReading(condition, before)
     for (const write of plan.then) this.#beforeWriting(write, before)
     const ticket = new Ticket()
@@ -84,32 +80,32 @@ export class CommitOrder {
       if (write.kind === 'put') slot.putter = ticket
     }
     return {
-      turn: before.size === 0 ? undefined : Promise.all([...before].map(other => other.finished())),
+      turn: before.length === 0 ? undefined : Promise.all([...new Set(before)].map(other => other.finished())),
       leave: () => {
         this.#leave(plan, ticket)
       },
     }
   }
 
-  #beforeReading(condition: Condition, before: Set<Ticket>): void {
+  #beforeReading(condition: Condition, before: Ticket[]): void {
     if (condition.test === 'quiet') {
       for (const [key, { putter }] of this.#slots)
-        if (putter !== undefined && inRange(condition, key)) before.add(putter)
+        if (putter !== undefined && inRange(condition, key)) before.push(putter)
       return
     }
     const writer = this.#slots.get(condition.key)?.writer
-    if (writer !== undefined) before.add(writer)
+    if (writer !== undefined) before.push(writer)
     collect(this.#going, condition.key, before)
   }
 
-  #beforeWriting(write: Plan['then'][number], before: Set<Ticket>): void {
+  #beforeWriting(write: Plan['then'][number], before: Ticket[]): void {
     if (write.kind === 'delete-range') {
       for (const [key, { readers }] of this.#slots)
-        if (readers !== undefined && inRange(write, key)) for (const reader of readers) before.add(reader)
+        if (readers !== undefined && inRange(write, key)) for (const reader of readers) before.push(reader)
       return
     }
     const readers = this.#slots.get(write.key)?.readers
-    if (readers !== undefined) for (const reader of readers) before.add(reader)
+    if (readers !== undefined) for (const reader of readers) before.push(reader)
     if (write.kind === 'put') collect(this.#quiet, write.key, before)
   }
 
@@ -157,7 +153,7 @@ function unspan(spans: Map<string, Span>, range: KeyRange, ticket: Ticket): void
   if (found?.tickets.size === 0) spans.delete(nameOf(range))
 }
 
-function collect(spans: ReadonlyMap<string, Span>, key: string, into: Set<Ticket>): void {
+function collect(spans: ReadonlyMap<string, Span>, key: string, into: Ticket[]): void {
   for (const { range, tickets } of spans.values())
-    if (inRange(range, key)) for (const ticket of tickets) into.add(ticket)
+    if (inRange(range, key)) for (const ticket of tickets) into.push(ticket)
 }

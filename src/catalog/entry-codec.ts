@@ -7,25 +7,55 @@ import type { Check, CheckData, Instance, MeshData, Node, NodeData, Revisions, S
 /** A check as stored: with the name and tags that its service had when the check was written. */
 export type StoredCheck = CheckData & Pick<Check, 'serviceName' | 'serviceTags'>
 
-/** What is stored of a node, a service and a check, in this order. */
+/** What is stored of a node, in this order. */
 const nodeFields = ['node', 'id', 'address', 'taggedAddresses', 'meta', 'origin'] as const
-const serviceFields = [
-  ...(['node', 'id', 'name', 'kind', 'tags', 'address', 'taggedAddresses', 'meta', 'port', 'socketPath'] as const),
-  ...(['weights', 'enableTagOverride', 'mesh'] as const),
-]
-const checkFields = [
-  ...(['node', 'id', 'name', 'status', 'notes', 'output', 'serviceId', 'serviceName', 'serviceTags', 'type'] as const),
-  ...(['definition', 'interval', 'timeout', 'since'] as const),
-]
 
 /** Bytes of a node. */
 export const encodeNode = (data: NodeData): Uint8Array => bytes(picked(data, nodeFields))
 
+/*
+ * Services and checks come in thousands, and half of their fields are usually empty. Those are left out, since a
+ * missing field reads as its empty value: there is less to write, to send through Raft and to parse on every server.
+ */
+
 /** Bytes of a service. */
-export const encodeService = (data: ServiceData): Uint8Array => bytes(picked(data, serviceFields))
+export const encodeService = (data: ServiceData): Uint8Array =>
+  bytes({
+    node: data.node,
+    id: data.id,
+    name: data.name,
+    kind: unlessEmpty(data.kind),
+    tags: unlessEmpty(data.tags),
+    address: unlessEmpty(data.address),
+    taggedAddresses: data.taggedAddresses ?? undefined,
+    meta: data.meta,
+    port: data.port,
+    socketPath: unlessEmpty(data.socketPath),
+    weights: data.weights.passing === 1 && data.weights.warning === 1 ? undefined : data.weights,
+    enableTagOverride: data.enableTagOverride || undefined,
+    mesh: data.mesh,
+  } satisfies Record<keyof ServiceData, unknown>)
 
 /** Bytes of a check. */
-export const encodeCheck = (data: StoredCheck): Uint8Array => bytes(picked(data, checkFields))
+export const encodeCheck = (data: StoredCheck): Uint8Array =>
+  bytes({
+    node: data.node,
+    id: data.id,
+    name: data.name,
+    status: data.status,
+    notes: unlessEmpty(data.notes),
+    output: unlessEmpty(data.output),
+    serviceId: unlessEmpty(data.serviceId),
+    serviceName: unlessEmpty(data.serviceName),
+    serviceTags: unlessEmpty(data.serviceTags),
+    type: unlessEmpty(data.type),
+    definition: data.definition,
+    interval: data.interval,
+    timeout: data.timeout,
+    since: data.since,
+  } satisfies Record<keyof StoredCheck, unknown>)
+
+const unlessEmpty = (value: string | readonly string[]): unknown => (value.length === 0 ? undefined : value)
 
 /** The node of an entry. @throws MusterError CATALOG_UNREADABLE */
 export const decodeNode = (entry: Entry): Node => nodeOf(parse(entry), entry)

@@ -16,12 +16,15 @@ export const bytes = (value: unknown): Uint8Array => Buffer.from(JSON.stringify(
 /** The value of a key that says all by being there. */
 export const noValue: Uint8Array = new Uint8Array(0)
 
+/** The same bytes as a Buffer, without a copy. */
+export const asBuffer = (value: Uint8Array): Buffer =>
+  Buffer.isBuffer(value) ? value : Buffer.from(value.buffer, value.byteOffset, value.byteLength)
+
 /** The fields of an entry. @throws MusterError CATALOG_UNREADABLE */
 export function parse(entry: Entry): Fields {
-  const { buffer, byteOffset, byteLength } = entry.value
   let value: unknown
   try {
-    value = JSON.parse(Buffer.from(buffer, byteOffset, byteLength).toString())
+    value = JSON.parse(asBuffer(entry.value).toString())
   } catch (cause) {
     throw unreadable(entry.key, 'is not JSON', cause)
   }

@@ -10,6 +10,7 @@ import {
   encodeNode,
   encodeService,
 } from '../../src/catalog/entry-codec.js'
+import { sameCheck, sameService } from '../../src/catalog/same.js'
 import { pair } from '../../src/catalog/order.js'
 import { revision } from '../../src/store/index.js'
 import { checkData, nodeData, serviceData } from './samples.js'
@@ -85,6 +86,29 @@ void t.test('entries come back from their bytes, with the revisions of the store
   t.same(decodeCheck(entry(encodeCheck(check))), { ...check, ...at })
   const read = { ...node, created: 1, modified: 2 }
   t.same(encodeNode(read), encodeNode(node), 'revisions are not written into the value')
+})
+
+void t.test('fields that are left out for being empty read back as they were', async t => {
+  const text = fc.constantFrom('', 'x')
+  const weight = fc.nat(2)
+  const map = fc.constantFrom(null, {})
+  const services = fc.record({
+    ...{ kind: text, address: text, socketPath: text, tags: fc.array(text), taggedAddresses: map, meta: map },
+    weights: fc.record({ passing: weight, warning: weight }),
+    enableTagOverride: fc.boolean(),
+  })
+  const checks = fc.record({ notes: text, output: text, serviceId: text, serviceName: text, type: text })
+  fc.assert(
+    fc.property(services, checks, (ofService, ofCheck) => {
+      const service = serviceData({ id: 'web', ...ofService })
+      const check = { ...checkData({ id: 'c' }), ...ofCheck, serviceTags: service.tags }
+      return (
+        sameService(decodeService(entry(encodeService(service))), service)
+        && sameCheck(decodeCheck(entry(encodeCheck(check))), check)
+      )
+    }),
+  )
+  t.notMatch(String(encodeService(serviceData({ id: 'web' }))), 'socketPath')
 })
 
 void t.test('fields of older and newer versions: missing ones are empty, unknown ones left out', async t => {

@@ -1,5 +1,5 @@
 import type { Entry } from '../../store/index.js'
-import { unreadable } from '../fields.js'
+import { asBuffer, unreadable } from '../fields.js'
 
 /*
  * A KV value in the store is one byte that says what follows, the flags (8 bytes, big-endian) where they are not 0, and
@@ -39,8 +39,8 @@ export const isMirrored = (stored: Buffer): boolean => ((stored[0] ?? 0) & mirro
 
 /** The bytes of a KV entry as they stand in the store. @throws MusterError CATALOG_UNREADABLE when they are none */
 export function assertKv({ key, value }: Entry): Buffer {
-  const stored = Buffer.from(value.buffer, value.byteOffset, value.byteLength)
-  const [form = 0xff] = stored
+  const stored = asBuffer(value)
+  const form = stored[0] ?? 0xff
   const known = form <= (withFlags | mirrored) && ((form & withFlags) === 0 || stored.length >= 9)
   if (!known) throw unreadable(key, 'is not a KV entry of a known format', undefined)
   return stored

@@ -111,7 +111,7 @@ export class KvTable implements Table<KvReads>, KvReads {
       else this.#put(key, change)
     } finally {
       if (this.#keyTopics.find(key) !== undefined) touched.add(this.#keyTopics, key)
-      for (const prefix of this.#watched.of(key)) touched.add(this.#prefixTopics, prefix)
+      if (this.#watched.size > 0) for (const prefix of this.#watched.of(key)) touched.add(this.#prefixTopics, prefix)
     }
   }
 

@@ -239,7 +239,12 @@ void t.test(
     )
     t.match(
       rows.map(([, value]) => JSON.parse(value) as unknown),
-      [{ address: '192.0.2.1' }, { port: 80, meta: null }, { status: 'passing', output: '' }, { serviceName: 'web' }],
+      [
+        { address: '192.0.2.1' },
+        { port: 80, meta: null },
+        { status: 'passing', output: undefined },
+        { serviceName: 'web' },
+      ],
     )
     await catalog.execute(web('n1', 'critical'))
     await until('both have the change', () => updates().length === 4)
