@@ -164,9 +164,12 @@ class EtcdChild implements EtcdProcess {
   async answersAt(address: string): Promise<boolean> {
     const place = parseHostPort(address, 0)
     if (place === undefined) return false
-    const { forCalls } = this.#credentials
+    const { forCalls, now } = this.#credentials
+    // Anybody can answer in clear text, so that is asked only while the cluster still has a member that talks so.
+    const mayBeClear =
+      !now.encrypted || this.lastMembers.some(({ peerUrls }) => peerUrls.some(url => url.startsWith('http:')))
     const answers = await Promise.all([
-      askPeerPort(place, askTimeoutMs),
+      ...(mayBeClear ? [askPeerPort(place, askTimeoutMs)] : []),
       ...(forCalls === undefined ? [] : [askPeerPort(place, askTimeoutMs, forCalls)]),
     ])
     return answers.some(answer => answer !== undefined)

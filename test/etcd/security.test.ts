@@ -1,5 +1,8 @@
 import { randomBytes } from 'node:crypto'
+import { once } from 'node:events'
 import fs from 'node:fs'
+import http from 'node:http'
+import type { AddressInfo } from 'node:net'
 import path from 'node:path'
 import t, { type Test } from 'tap'
 import type { PeerSecurity } from '../../src/etcd/index.js'
@@ -67,6 +70,12 @@ void t.test('members with one key talk encrypted, and to nobody else', async t =
     'its log says why',
     () => first.log.lines.filter(({ message }) => message === 'rejected connection').length >= 2,
   )
+
+  const impostor = http.createServer((_request, response) => response.end('[]')).listen(0, '127.0.0.1')
+  t.teardown(() => impostor.close())
+  await once(impostor, 'listening')
+  const { port } = impostor.address() as AddressInfo
+  t.notOk(await first.process.answersAt(`127.0.0.1:${port}`), 'who answers in clear text is not taken for a member')
 })
 
 void t.test('from clear text to encrypted and back, one after the other', async t => {

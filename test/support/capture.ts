@@ -19,6 +19,8 @@ export async function startCapture(t: Test, network: Network): Promise<Capture> 
     ...network.onLan('tcpdump', [
       // Otherwise the kernel keeps what passed last, and it is missed when this ends.
       '--immediate-mode',
+      // KiB. In this mode each packet takes the room of the largest, and the usual buffer holds a few dozen.
+      ...['-B', '262144'],
       ...['-i', 'br0', '-U', '-Z', 'root', '-w', file],
       `ip and (tcp or udp) and not host ${network.ownAddress}`,
     ]),
