@@ -1,12 +1,19 @@
 // Which of the tasks run at a time: the longest begin first, and as many run side by side as keep the cores busy.
 // Tests of clusters mostly wait for leases and elections, others only compute, so that counting tasks is not enough.
 import os from 'node:os'
+import { watchRunQueue } from './run-queue.mjs'
 
 /** Tasks in flight for each core, at most: each may be several agents, and all of them may have work at once. */
 const maxTasksPerCore = 6
 
 /** Cores' worth of computing that tasks in flight may ask for, for each core there is: none is exactly as measured. */
 const maxLoadPerCore = 2
+
+/**
+ * Threads that want a core, for each core, from which no further task begins while each core has one. Durations were
+ * measured on one machine; on a slower one as many tasks would make agents miss their timeouts, and retry.
+ */
+const maxQueuePerCore = 4
 
 /** How long a task counts as one that only computes, in milliseconds: agents do while they start. */
 const startMs = 3000
@@ -19,10 +26,12 @@ export async function runTasks(tasks, onResult) {
   const cores = os.availableParallelism()
   const waiting = longestFirst(tasks)
   const running = new Set()
+  const queue = watchRunQueue()
   const loadOf = entry => (performance.now() - entry.begun < startMs ? 1 : entry.load)
   const fits = load =>
     running.size === 0
     || (running.size < cores * maxTasksPerCore
+      && (running.size < cores || queue.perCore() < maxQueuePerCore)
       && [...running].reduce((sum, entry) => sum + loadOf(entry), load) <= cores * maxLoadPerCore)
 
   const begin = task => {
@@ -37,6 +46,7 @@ export async function runTasks(tasks, onResult) {
     if (fits(1)) begin(waiting.shift())
     else await Promise.race([...[...running].map(entry => entry.ended), pause(500)])
   }
+  queue.close()
   await Promise.all([...running].map(entry => entry.ended))
 }
 
