@@ -1,6 +1,6 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Dispatcher } from 'undici'
-import { endJoined } from '../common/end-joined.js'
+import { endJoined, maxJoined } from '../common/end-joined.js'
 import { endToEnd, forwardedHeaders } from './forwarded-headers.js'
 import { laneOf, type Exchange, type Pools, type UnderWay } from './pools.js'
 import { headers as names } from './protocol.js'
@@ -112,9 +112,6 @@ class Body {
     }
   }
 }
-
-/** Up to this size in bytes a body is joined to the head of its answer, so that both are one piece to write. */
-const maxJoined = 16 * 1024
 
 /** `refused`: the agent is stopping and has done nothing. */
 type Done = (outcome: 'ended' | 'failed' | 'refused', failure?: { readonly sent: boolean }) => void

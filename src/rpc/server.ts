@@ -3,6 +3,7 @@ import type { IncomingMessage, Server, ServerResponse } from 'node:http'
 import type { AddressInfo, Socket } from 'node:net'
 import { tokenFromHeader, tokenHeader } from '../common/token-header.js'
 import type { Clock } from '../common/clock.js'
+import { endJoined } from '../common/end-joined.js'
 import { End } from '../common/end-signal.js'
 import { MusterError, errorMessage } from '../common/errors.js'
 import { networks } from '../common/networks.js'
@@ -342,14 +343,13 @@ const headerOf = (request: IncomingMessage, name: string): string => request.hea
 
 const portOf = (server: Server): number => (server.address() as AddressInfo | null)?.port ?? 0
 
-/** `json`: as a text, which node joins to the head, so that a short answer is one piece to write. */
 function answer(response: ServerResponse, status: number, json?: string): void {
   if (response.destroyed || response.headersSent) return
   if (json === undefined) response.writeHead(status).end()
-  else
-    response
-      .writeHead(status, { 'content-type': 'application/json', 'content-length': Buffer.byteLength(json) })
-      .end(json)
+  else {
+    const body = Buffer.from(json)
+    endJoined(response.writeHead(status, { 'content-type': 'application/json', 'content-length': body.length }), body)
+  }
 }
 
 function refuse(response: ServerResponse, error: unknown): void {

@@ -127,18 +127,10 @@ export function preparedHeaders(body: PreparedBody, headers: HeaderList, packed?
   return packed === undefined ? lengthOf(typed, built.bytes) : lengthOf([...typed, 'Content-Encoding', 'gzip'], packed)
 }
 
-/**
- * Writes head and body of an answer. A short body goes as text, which node joins to the head: one piece to write in
- * place of two.
- */
+/** Writes head and body of an answer. */
 export function writeWhole(response: ServerResponse, status: number, headers: HeaderList, bytes: Buffer): void {
-  response.writeHead(status, headers as string[])
-  if (bytes.length <= maxJoined) endJoined(response, bytes)
-  else response.end(bytes)
+  endJoined(response.writeHead(status, headers as string[]), bytes)
 }
-
-/** Longest body that is joined to the head, in bytes: beyond it the copy costs more than the second piece. */
-const maxJoined = 2048
 
 function stream(
   response: ServerResponse,
