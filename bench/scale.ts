@@ -50,7 +50,10 @@ export async function run(agents = 2000): Promise<void> {
       `${seconds(cluster.servers.flatMap(one => [one.pid, ...one.etcd]))} s`,
       `the agents ${seconds(children.map(({ pid }) => pid))} s: together at least so long on one core`,
     )
-    await rest(cluster)
+    await new Promise(resolve => setTimeout(resolve, 10_000))
+    await rest(cluster, 'from 10 to 30 s later', 20)
+    // Everything that recurs does so within a minute.
+    await rest(cluster, 'in the minute after that', 60)
     const died = performance.now()
     mortal.kill('SIGKILL')
     await timeUntil(
@@ -69,12 +72,10 @@ export async function run(agents = 2000): Promise<void> {
   }
 }
 
-/** What servers and their etcd use while nothing changes. */
-async function rest(cluster: Cluster): Promise<void> {
-  const seconds = 20
+/** What servers and their etcd use within so many seconds in which nothing changes. */
+async function rest(cluster: Cluster, when: string, seconds: number): Promise<void> {
   const pidsOf = (server: ClusterAgent): number[] => [server.pid ?? 0, ...server.etcd]
   const cpu = (): number[][] => cluster.servers.map(server => pidsOf(server).map(cpuSeconds))
-  await new Promise(resolve => setTimeout(resolve, 10_000))
   const before = cpu()
   await new Promise(resolve => setTimeout(resolve, seconds * 1000))
   const after = cpu()
@@ -83,8 +84,8 @@ async function rest(cluster: Cluster): Promise<void> {
       (value, i) => (100 * (value - (before[at]?.[i] ?? 0))) / seconds,
     )
     const [agentMemory = 0, etcdMemory = 0] = pidsOf(server).map(residentMegabytes)
-    row('scale', `${server.name} at rest, CPU`, `${agent.toFixed(0)}% of a core`, `etcd ${etcd.toFixed(0)}%`)
-    row('scale', `${server.name} at rest, memory`, `${agentMemory.toFixed(0)} MB`, `etcd ${etcdMemory.toFixed(0)} MB`)
+    row('scale', `${server.name} ${when}, CPU`, `${agent.toFixed(1)}% of a core`, `etcd ${etcd.toFixed(0)}%`)
+    row('scale', `${server.name} ${when}, memory`, `${agentMemory.toFixed(0)} MB`, `etcd ${etcdMemory.toFixed(0)} MB`)
   }
 }
 

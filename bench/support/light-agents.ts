@@ -40,24 +40,21 @@ async function live(number: number): Promise<void> {
     server: false,
   }
   const beat = async (): Promise<number> => {
-    const { every } = (await rpc.call(
+    const { dueIn } = (await rpc.call(
       server,
       'member/heartbeat',
       { info, tags: { role: 'node', dc: 'dc1', id }, members: 0 },
       { timeout: 10_000 },
-    )) as { every: number }
-    return every
+    )) as { dueIn: number }
+    return dueIn
   }
-  const again = (every: number): void => {
-    setTimeout(
-      () => {
-        beat().then(again, () => {
-          failures++
-          again(1000)
-        })
-      },
-      every * (0.9 + Math.random() * 0.2),
-    )
+  const again = (dueIn: number): void => {
+    setTimeout(() => {
+      beat().then(again, () => {
+        failures++
+        again(1000)
+      })
+    }, dueIn)
   }
   for (;;) {
     try {

@@ -279,7 +279,7 @@ function registerHandlers(
     registerTokenRights(server, secret => rights.describe(secret))
     answerRefusals(server, refusals, clock)
   }
-  serveEvents(server, catalog, node => {
+  serveEvents(server, catalog, clock, node => {
     membership.connectionLost(node)
   })
   server.handle(memberMethods.standing, openCall, () => standing.standing())

@@ -38,6 +38,7 @@ export class LogTail {
   readonly #positions: number
   readonly #clock: Clock
   readonly #onLine: (line: EtcdLine) => void
+  readonly #chunk = Buffer.alloc(chunkSize)
   #position: number
   #rest = Buffer.alloc(0)
   #timer: Timer | undefined
@@ -60,7 +61,7 @@ export class LogTail {
   drain(): void {
     if (this.#closed) return
     const before = this.#position
-    const chunk = Buffer.alloc(chunkSize)
+    const chunk = this.#chunk
     for (;;) {
       const read = readSync(this.#file, chunk, 0, chunk.length, this.#position + this.#rest.length)
       if (read === 0) break

@@ -35,11 +35,11 @@ export class Neighbours<Peer extends Candidate> {
 
   /** The next one to measure, among those there are; undefined when there are none. */
   next(candidates: readonly Peer[]): Peer | undefined {
-    const byId = new Map(candidates.map(one => [one.id, one]))
-    for (const id of this.#ids) if (!byId.has(id)) this.#lost(id)
-    this.#ids = this.#ids.filter(id => byId.has(id))
+    const missing = new Set(this.#ids)
+    const others = candidates.filter(({ id }) => !missing.delete(id))
+    for (const id of missing) this.#lost(id)
+    this.#ids = this.#ids.filter(id => !missing.has(id))
     this.#turn++
-    const others = candidates.filter(({ id }) => !this.#ids.includes(id))
     if (others.length > 0 && this.#ids.length >= this.#maxNeighbours && this.#turn % this.#turnsPerChange === 0) {
       const gone = this.#ids.shift()
       if (gone !== undefined) this.#lost(gone)
@@ -49,6 +49,6 @@ export class Neighbours<Peer extends Candidate> {
       if (chosen !== undefined) this.#ids.push(chosen.id)
     }
     const id = this.#ids[this.#turn % Math.max(1, this.#ids.length)]
-    return id === undefined ? undefined : byId.get(id)
+    return candidates.find(one => one.id === id)
   }
 }

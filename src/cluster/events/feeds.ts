@@ -9,6 +9,7 @@ import { untilClosed } from '../../common/until-closed.js'
 import { revision } from '../../store/index.js'
 import type { Logger } from '../../telemetry/index.js'
 import type { RpcServer } from '../../rpc/index.js'
+import { delayToSlot } from '../slots.js'
 import type { EventFeed } from './event-log.js'
 
 /** The call by which a client agent gets events from a server, as soon as there are any. */
@@ -58,7 +59,12 @@ const shownEvents = ['event'] as const
  * Has a server answer client agents that ask for events.
  * @param lost told of the node whose agent went away while it waited
  */
-export function serveEvents(server: RpcServer, catalog: Reads, lost: (node: string) => void): void {
+export function serveEvents(
+  server: RpcServer,
+  catalog: Reads & Pick<CatalogReads, 'members'>,
+  clock: Clock,
+  lost: (node: string) => void,
+): void {
   server.handle(
     sinceMethod,
     {
@@ -75,7 +81,8 @@ export function serveEvents(server: RpcServer, catalog: Reads, lost: (node: stri
       if (typeof since !== 'number' || !Number.isSafeInteger(since) || since > catalog.revision)
         return { revision: catalog.revision, events: [] }
       const from = revision(since)
-      await catalog.wait(catalog.events.topics.all(), from, timingMs.poll, aborted)
+      const pollMs = delayToSlot(timingMs.poll, clock.monotonic(), catalog.members.count)
+      await catalog.wait(catalog.events.topics.all(), from, pollMs, aborted)
       const caller = await who()
       const asking = typeof node === 'string' ? node : ''
       const isAgent = caller.authorizer.allows('node', 'write', asking)

@@ -64,6 +64,7 @@ export function answerCalls(
     return {
       ttl,
       every: heartbeatInterval(ttl),
+      dueIn: heartbeats.dueIn(ttl),
       servers: membership.servers(),
       leader: membership.leader(),
       peers: membership.peers(),

@@ -9,11 +9,13 @@ import {
 import type { Clock } from '../../common/clock.js'
 import type { Duration } from '../../common/duration.js'
 import { MusterError, errorMessage } from '../../common/errors.js'
-import type { LeaseId } from '../../store/index.js'
+import { sameData } from '../../common/plain-data.js'
+import type { LeaseId, Revision } from '../../store/index.js'
 import type { Logger } from '../../telemetry/index.js'
+import { delayToSlot } from '../slots.js'
 import { consulService } from './consul-service.js'
 import { LeaseGroups } from './lease-groups.js'
-import { leaseStays, leaseTtl } from './lease-ttl.js'
+import { heartbeatInterval, jittered, leaseStays, leaseTtl } from './lease-ttl.js'
 import { LostConnections } from './lost-connections.js'
 import type { Heartbeat } from './types.js'
 
@@ -43,6 +45,8 @@ const maxMembers = 50_000
 export class Heartbeats {
   readonly #parts: HeartbeatParts
   readonly #underWay = new Map<string, Promise<Duration>>()
+  /** The revision at which a heartbeat had nothing to write, by the record that its member had then. */
+  readonly #inLineAt = new WeakMap<MemberRecord, Revision>()
   readonly #groups: LeaseGroups
   readonly #lost: LostConnections
 
@@ -66,6 +70,12 @@ export class Heartbeats {
     })
     this.#underWay.set(id, done)
     return done
+  }
+
+  /** Milliseconds until the next heartbeat of a client agent that may be silent for `ttl`. */
+  dueIn(ttl: Duration): number {
+    const { catalog, clock, random } = this.#parts
+    return delayToSlot(jittered(heartbeatInterval(ttl), random()), clock.monotonic(), catalog.members.count)
   }
 
   /** A member that lives without a lease. */
@@ -104,9 +114,13 @@ export class Heartbeats {
       )
     }
     const kept = mark?.ttl === ttl && (await this.#keeps(beat, mark, known))
+    if (kept && this.#isStillInLine(beat)) return ttl
     const arrival = this.#arrival(beat)
     const plan = memberAlive(arrival)(catalog)
-    if (kept && 'result' in plan && plan.then.length === 0) return ttl
+    if (kept && 'result' in plan && plan.then.length === 0) {
+      if (known !== undefined) this.#inLineAt.set(known, catalog.revision)
+      return ttl
+    }
     // Let a refusal throw before a lease is granted.
     if (kept || 'refusal' in plan) await catalog.execute(memberAlive(arrival))
     if (!kept) {
@@ -115,6 +129,18 @@ export class Heartbeats {
     }
     this.#announce(beat, known?.state)
     return ttl
+  }
+
+  /** Whether the member, its record and its node are what they were at a heartbeat that had nothing to write. */
+  #isStillInLine({ info, tags }: Heartbeat): boolean {
+    const { members, nodes } = this.#parts.catalog
+    const record = members.get(info.id)
+    return (
+      record !== undefined
+      && nodes.topics.one(info.name).index <= (this.#inLineAt.get(record) ?? 0)
+      && sameData(record.info, info)
+      && sameData(record.tags, tags)
+    )
   }
 
   /** Whether the lease of a member's mark is one that this heartbeat can go on with. */

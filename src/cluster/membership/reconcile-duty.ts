@@ -11,6 +11,7 @@ import type { Clock } from '../../common/clock.js'
 import { hours, type Duration } from '../../common/duration.js'
 import { errorMessage } from '../../common/errors.js'
 import { serfHealthCheckId } from '../../common/health.js'
+import { nextTurn } from '../../common/next-turn.js'
 import { Repeats, type Logger } from '../../telemetry/index.js'
 import { pause } from '../../common/pause.js'
 import { untilClosed } from '../../common/until-closed.js'
@@ -32,6 +33,9 @@ export const forgetAfter = hours(24)
 
 /** As Consul does. */
 const interval = 60_000
+
+/** Members that are compared in one turn of the event loop, which takes a few ms. */
+const membersPerTurn = 100
 
 /**
  * Once a minute the catalog is brought in line with the members: each has its node and liveness check, and nodes with
@@ -66,8 +70,12 @@ async function run(parts: ReconcileParts, signal: AbortSignal): Promise<void> {
 /** One comparison. */
 export async function reconcile(parts: ReconcileParts, signal: AbortSignal): Promise<void> {
   const { catalog, log } = parts
-  for (const member of catalog.members.all()) {
+  for (const [at, { info }] of catalog.members.all().entries()) {
+    if ((at + 1) % membersPerTurn === 0) await nextTurn()
     if (signal.aborted) return
+    // It may have changed since the list was made.
+    const member = catalog.members.get(info.id)
+    if (member === undefined) continue
     try {
       await bringInLine(member, parts)
     } catch (error) {

@@ -66,8 +66,10 @@ export interface Heartbeat {
 export interface HeartbeatAnswer {
   /** How long the agent counts as alive without another heartbeat. */
   readonly ttl: number
-  /** When the next one is due. */
+  /** How often heartbeats are due, on average. */
   readonly every: number
+  /** When the next one is due. Servers of earlier versions leave it to the agent. */
+  readonly dueIn?: number
   readonly servers: readonly ServerInfo[]
   /** `address:port` of the leader's server port, '' for none or not told. */
   readonly leader: string

@@ -2,6 +2,7 @@ import type { Clock, Timer } from '../../common/clock.js'
 import { MusterError, errorMessage } from '../../common/errors.js'
 import { retryDelay } from '../../common/retry-delay.js'
 import { Repeats, type Logger } from '../../telemetry/index.js'
+import { jittered } from '../membership/lease-ttl.js'
 import { memberMethods, type HeartbeatAnswer } from '../membership/types.js'
 import { readServer } from '../server-messages.js'
 import { Shape } from '../../rpc/index.js'
@@ -116,7 +117,7 @@ export class Heartbeats {
       this.#membersRevision = answer.membersRevision
       pool.replace(answer.servers)
       if (!this.#stopped) answered(answer, appeared)
-      this.#schedule(Math.max(100, answer.every) * (0.9 + random() * 0.2))
+      this.#schedule(Math.max(100, answer.dueIn ?? jittered(answer.every, random())))
     } catch (error) {
       failure = error
       this.#failed(error)
@@ -182,6 +183,7 @@ function readAnswer(body: unknown): HeartbeatAnswer {
   return {
     ttl: answer.number('ttl'),
     every: answer.number('every'),
+    ...(answer.has('dueIn') && { dueIn: answer.number('dueIn') }),
     servers: answer.list('servers', 64, readServer),
     datacenters: answer.list('datacenters', 1024, String),
     membersRevision: answer.number('membersRevision'),

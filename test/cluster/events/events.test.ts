@@ -133,7 +133,7 @@ void t.test(
         lan: { bind: '127.0.0.1', port, allowed: [] },
         wan: { bind: '127.0.0.1', port: -1, allowed: [] },
       })
-      serveEvents(server, catalog, node => {
+      serveEvents(server, catalog, patientClock, node => {
         lost.push(node)
       })
       await server.start()

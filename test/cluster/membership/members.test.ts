@@ -1,7 +1,9 @@
 import t from 'tap'
-import { createSession, kvAcquire, register } from '../../../src/catalog/index.js'
+import { createSession, deregister, kvAcquire, register } from '../../../src/catalog/index.js'
+import { reconcile } from '../../../src/cluster/membership/reconcile-duty.js'
 import { hours, milliseconds, seconds } from '../../../src/common/duration.js'
 import { MusterError } from '../../../src/common/errors.js'
+import { RecordingLog } from '../../support/recording-log.js'
 import { agentInfo, heartbeatOf, pass, serverInfo, standing, startServer, uuid } from './samples.js'
 
 type Started = Awaited<ReturnType<typeof startServer>>
@@ -264,6 +266,41 @@ void t.test('large clusters have longer leases', async t => {
   t.match(await beat(first), { ttl: 24_000 })
   t.equal(server.catalog.aliveMarks.get(uuid('1000'))?.ttl, 24_000)
   t.equal(server.catalog.aliveMarks.get(uuid('1001'))?.ttl, 8000)
+  const { dueIn } = (await beat(first)) as { dueIn: number }
+  t.equal((server.clock.monotonic() + dueIn) % 512, 0, 'the next heartbeat is due at a slot')
+  t.ok(Math.abs(dueIn - 8000) <= 800 + 256, 'about a third of the lease from now')
+})
+
+void t.test('hundreds of members are compared with the catalog over several turns, each as it is by then', async t => {
+  const { catalog, calls, clock } = await startServer(t, serverInfo('s1', 'a'))
+  const beat = (i: number, address = '127.0.0.9') =>
+    calls.call(method.heartbeat, heartbeatOf(agentInfo(`c${1000 + i}`, String(1000 + i), { address })))
+  await Promise.all(Array.from({ length: 900 }, (_, i) => beat(i)))
+  const parts = { catalog, clock, countsAsAlive: () => false, reconnectTimeout: hours(72), log: new RecordingLog() }
+  const compared = reconcile(parts, new AbortController().signal).then(() => 'compared')
+  t.equal(await Promise.race([compared, beat(899, '127.0.0.10').then(() => 'moved')]), 'moved')
+  await compared
+  t.equal(catalog.members.get(uuid('1899'))?.info.address, '127.0.0.10')
+})
+
+void t.test('after heartbeats that had nothing to write, one still writes what has changed', async t => {
+  const { catalog, calls } = await startServer(t, serverInfo('s1', 'a'))
+  const usual = heartbeatOf(agentInfo('c1', 'c'))
+  const settle = async (): Promise<void> => {
+    for (let i = 0; i < 3; i++) await calls.call(method.heartbeat, usual)
+  }
+  for (const removed of [{ node: 'c1', checkId: 'serfHealth' }, { node: 'c1' }]) {
+    await settle()
+    await catalog.execute(deregister(removed))
+    t.equal(catalog.checks.get('c1', 'serfHealth'), undefined)
+    await calls.call(method.heartbeat, usual)
+    t.equal(catalog.checks.get('c1', 'serfHealth')?.status, 'passing')
+  }
+  for (const change of [{ tags: { ...usual.tags, acls: '1' } }, { info: { ...usual.info, address: '127.0.0.10' } }]) {
+    await settle()
+    await calls.call(method.heartbeat, { ...usual, ...change })
+    t.match(catalog.members.get(uuid('c')), change)
+  }
 })
 
 void t.test('a new steward gives everyone the time of a lease before it finds them failed', async t => {
