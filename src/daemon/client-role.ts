@@ -2,10 +2,12 @@ import { Catalog } from '../catalog/index.js'
 import {
   ClientMembership,
   coordinateUpdateMethod,
+  measureServer,
   remoteQueries,
   RefusalReports,
   RemoteRights,
   remoteSyncTarget,
+  ServerChoice,
   serverFeed,
   ServerPool,
   type Views,
@@ -34,6 +36,7 @@ export async function clientRole(parts: RoleParts): Promise<Role> {
       pool.failed(address)
     },
   }
+  const choice = new ServerChoice({ servers, measure: address => measureServer(calls.client, address, clock), clock })
   const views = parts.views.open({ rpc: calls.client, servers, clock, log: log.child('views') })
   opened.add('views', () => {
     views.close()
@@ -54,7 +57,7 @@ export async function clientRole(parts: RoleParts): Promise<Role> {
     alone: false,
     ...(rights && { callers: rights }),
     forward: {
-      servers: upstreams(calls.client, servers),
+      servers: upstreams(calls.client, choice),
       views,
       owner: node => ownerOf(membership, calls.anyone, node),
     },

@@ -2,6 +2,7 @@ import { catalogTarget } from '../agent/index.js'
 import { managementPolicyId, preparedQueries, TokenRights, type Catalog, type SyncTarget } from '../catalog/index.js'
 import {
   answerRefusals,
+  answerServerTimes,
   asAgent,
   ClusterMembership,
   type CallRights,
@@ -283,6 +284,7 @@ function registerHandlers(
     membership.connectionLost(node)
   })
   server.handle(memberMethods.standing, openCall, () => standing.standing())
+  answerServerTimes(server, catalog, clock)
   registerQueryHandler(server, (node, { secret }) => queriesOf(node, () => secret))
   new ViewHub({ catalog, clock, ...(rights && { callerOf: token => rights.of(token) }) }).register(server, datacenter =>
     views.hub(datacenter),

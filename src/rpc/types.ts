@@ -150,10 +150,11 @@ export interface CallOptions {
 /**
  * How a request of the API is handed on. `target` replaces its own, `body` is what was read of it already; headers
  * (names and values in turn) go with the request beside its own, and with the answer before its own. `isQuick`: a read
- * that waits for nothing, and may travel with others.
+ * that waits for nothing, and may travel with others. `isDefaultRead`: such a read with default consistency.
  */
 export interface ProxyOptions {
   readonly isQuick?: boolean
+  readonly isDefaultRead?: boolean
   readonly target?: string
   readonly body?: Buffer
   readonly requestHeaders?: readonly string[]

@@ -48,6 +48,7 @@ const expected: Readonly<Record<string, Expected>> = {
   'member/leave': { gets: 'refused', takes: 'node:write evil', body: evil => evil },
   'member/list': { gets: 'refused', takes: 'node:write s1', body: () => ({ node: 's1' }) },
   'member/standing': open,
+  'server/times': open,
   'query/resolve': {
     gets: 'blind',
     body: () => ({ agent: 's1', name: 'geo', client: { address: '127.0.0.1' } }),

@@ -7,7 +7,8 @@ import { isUnreachable } from '../../rpc/index.js'
  * first, asked again for each request.
  */
 export interface Candidates {
-  addresses(): readonly string[]
+  /** @param isDefaultRead whether the request is a read that waits for a barrier and nothing else */
+  addresses(isDefaultRead?: boolean): readonly string[]
   /** Told of one that could not be reached. */
   failed?(address: string): void
 }
@@ -19,7 +20,7 @@ const maxTries = 5
 export function upstreams(rpc: RpcClient, candidates: Candidates): RequestRoute {
   return {
     proxy: async (request, response, options) => {
-      for (const address of candidates.addresses().slice(0, maxTries)) {
+      for (const address of candidates.addresses(options?.isDefaultRead).slice(0, maxTries)) {
         if (await rpc.proxy(address, request, response, options)) return true
         candidates.failed?.(address)
       }

@@ -287,9 +287,11 @@ export class Endpoints {
     const first = exchange.served === undefined
     const own = first ? this.#callers.defaultToken : ''
     const token = own !== '' && secretOf(query, exchange.header) === '' ? own : ''
+    const quick = first && exchange.method === 'GET' && isQuick(parts)
     const answer = await exchange.handOn(upstreams, {
       target: onwardTarget(url, settings, !first, home),
-      isQuick: first && exchange.method === 'GET' && isQuick(parts),
+      isQuick: quick,
+      isDefaultRead: quick && !query.has('stale') && !query.has('consistent'),
       requestHeaders: [
         ...(first ? [agentHeader, headerText(settings.nodeName)] : []),
         ...(token === '' ? [] : [tokenHeader, tokenForHeader(token)]),
