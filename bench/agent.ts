@@ -1,10 +1,11 @@
+import { besideBareKv, withBareKv } from './support/beside-bare-kv.js'
 import { withLoneAgent } from './support/lone-agent.js'
 import { row } from './support/row.js'
 import { hasWrk, perSecond, rate } from './support/wrk.js'
 
 /**
  * Registrations a second with one durable agent, 64 connections: a thousand services in turn, each with another port
- * every time, since an equal one is not written. Needs `wrk`.
+ * every time, since an equal one is not written. The bare server beside it only keeps each body durably. Needs `wrk`.
  */
 export async function run(): Promise<void> {
   if (!hasWrk()) {
@@ -12,9 +13,12 @@ export async function run(): Promise<void> {
     return
   }
   for (const { what, check, goal } of cases) {
-    await withLoneAgent({}, async agent => {
-      row('agent', what, rate(perSecond({ url: agent.url, lua: registrations(check), warmUp: 4 })), goal)
-    })
+    await withLoneAgent({}, agent =>
+      withBareKv(async bare => {
+        const { ours, beside } = besideBareKv(agent.url, bare, registrations(check))
+        row('agent', what, ours, beside + goal)
+      }),
+    )
   }
   await withLoneAgent({}, async agent => {
     row('agent', 'GET /v1/agent/self, 64 connections', rate(perSecond({ url: `${agent.url}/v1/agent/self` })), '')
@@ -22,7 +26,7 @@ export async function run(): Promise<void> {
 }
 
 const cases = [
-  { what: 'PUT register, 64 connections', check: '', goal: 'goal >= 15,000/s' },
+  { what: 'PUT register, 64 connections', check: '', goal: '; goal >= 15,000/s' },
   { what: 'the same, with a ttl check', check: ',"Check":{"TTL":"1h"}', goal: '' },
 ] as const
 
