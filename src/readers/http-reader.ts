@@ -5,7 +5,7 @@ import { isAlone, type Settings } from '../config/index.js'
 import { ReadServer } from '../http/index.js'
 import type { Logger } from '../telemetry/index.js'
 import { machineTime } from './machine-time.js'
-import type { FromReader, Standing, ToReader } from './messages.js'
+import type { FromReader, Standing, ToReader } from './reader-messages.js'
 
 interface HttpReaderParts {
   readonly settings: Settings

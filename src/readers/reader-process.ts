@@ -6,7 +6,7 @@ import { spawn, type ChildProcess, type SendHandle } from '../common/spawn.js'
 import type { PassedConnection } from '../http/index.js'
 import type { Batch, Revision, Store } from '../store/index.js'
 import { machineTime } from './machine-time.js'
-import type { FromReader, ToReader } from './messages.js'
+import type { FromReader, ToReader } from './reader-messages.js'
 
 /** What a reader is started with. */
 export interface ReaderProcessOptions {

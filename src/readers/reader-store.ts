@@ -10,7 +10,7 @@ import {
   type StoreStatus,
   type Subscription,
 } from '../store/index.js'
-import type { FromReader, ToReader } from './messages.js'
+import type { FromReader, ToReader } from './reader-messages.js'
 
 /** The store of another process, as a reader follows it. Nothing can be written to it. */
 export class ReaderStore extends ReadOnlyStore implements Store {

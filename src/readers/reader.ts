@@ -5,7 +5,7 @@ import { systemClock } from '../common/clock.js'
 import type { Settings } from '../config/index.js'
 import { createDnsServer, DnsRights, type DnsServer } from '../dns/index.js'
 import { HttpReader } from './http-reader.js'
-import type { FromReader, Standing, ToReader } from './messages.js'
+import type { FromReader, Standing, ToReader } from './reader-messages.js'
 import { ReaderStore } from './reader-store.js'
 import { toldCounters, ToldLog } from './told-telemetry.js'
 

@@ -11,7 +11,7 @@ import type { HttpServer } from '../http/index.js'
 import { revision as revisionOf, type Revision, type Store } from '../store/index.js'
 import type { Logger, Metrics } from '../telemetry/index.js'
 import { FollowedStore } from './followed-store.js'
-import type { FromReader, Standing } from './messages.js'
+import type { FromReader, Standing } from './reader-messages.js'
 import { ReaderProcess } from './reader-process.js'
 
 /** What readers are started with. */

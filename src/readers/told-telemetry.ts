@@ -1,5 +1,5 @@
 import type { Counter, Logger, LogLevel, Metrics } from '../telemetry/index.js'
-import type { FromReader } from './messages.js'
+import type { FromReader } from './reader-messages.js'
 
 type Tell = (message: FromReader) => void
 

@@ -212,7 +212,7 @@ class LmdbEngine implements Engine {
  * idle until then, while the callers of the group before are answered; so an empty batch follows.
  */
 function beginNow(database: Database): void {
-  // It fails with the batch before it, whose writer reports that.
+  // It holds nothing to lose. Where it fails with the batch before it, the writer of that one reports it.
   database.batch(() => undefined).catch(causeOfRejection)
 }
 

@@ -62,7 +62,7 @@ const lost = 4
 const standingWithin = 2000
 const byAnybody: CallTerms = {
   from: 'agents',
-  needs: { decidedInside: 'whoever reaches the port may greet; what it says of servers is believed by its rights' },
+  needs: { decidedInside: 'whoever reaches the port may greet; what it says of servers is trusted by its rights' },
   shows: 'nothing secret',
 }
 /** How long leaving may take before the agent goes all the same, in ms; servers count it as failed then. */
@@ -251,7 +251,7 @@ export class ClientMembership implements Membership, StandingSource {
   }
 
   /**
-   * Takes servers in that somebody else names, if that may be believed. Requests and tokens go there, so it takes the
+   * Takes servers in that somebody else names, if that may be trusted. Requests and tokens go there, so it takes the
    * right to have this agent join others. One that knows no server and has none to look for can ask nobody about it.
    */
   #hearOf(servers: readonly ServerInfo[], who: RpcCaller['who']): void {
