@@ -56,8 +56,12 @@ export class ServerChoice implements Candidates {
   }
 
   failed(address: string): void {
-    this.#times.delete(address)
     this.#parts.servers.failed(address)
+    this.#forget(address)
+  }
+
+  #forget(address: string): void {
+    this.#times.delete(address)
     this.#choose()
   }
 
@@ -66,8 +70,9 @@ export class ServerChoice implements Candidates {
     if (++this.#requests < round.requests || took < round.ms || this.#isMeasuring) return
     this.#requests = 0
     this.#countedSince = now
-    // With requests this rare, a choice would be out of date for most of them.
-    if (took <= choiceTtlMs) void this.#measureAll()
+    // With requests this rare, a choice would be out of date for most of them, and what was measured is already.
+    if (took > choiceTtlMs) this.#times.clear()
+    else void this.#measureAll()
   }
 
   async #measureAll(): Promise<void> {
@@ -79,7 +84,7 @@ export class ServerChoice implements Candidates {
     // One after the other, or the later answers would wait for the earlier ones to be read.
     for (const address of addresses) {
       const times = await measure(address).catch(() => undefined)
-      if (times === undefined) this.#times.delete(address)
+      if (times === undefined) this.#forget(address)
       else this.#times.set(address, [...(this.#times.get(address) ?? []), times].slice(-samples.max))
     }
     this.#isMeasuring = false
@@ -100,6 +105,6 @@ export class ServerChoice implements Candidates {
     })
     const fastest = Math.min(...best)
     const at = best.findIndex(ms => ms <= Math.max(fastest * margin.factor, fastest + margin.ms))
-    return at > 0 && best[0] !== Infinity ? order[at] : undefined
+    return at > 0 ? order[at] : undefined
   }
 }

@@ -67,6 +67,12 @@ function mayBeStale(query: Query, maxStale: number, { cluster }: QuerySettings, 
   return cluster.discoveryMaxStale > 0 && age <= cluster.discoveryMaxStale && /^\/v1\/(?:catalog|health)\//.test(path)
 }
 
+/** Whether a server that is in touch with its leader answers a read with default consistency. Refuses nothing. */
+export function isDefaultRead(query: Query, path: string, settings: QuerySettings): boolean {
+  const maxStale = query.has('max_stale') ? (parseDuration(query.first('max_stale')) ?? 0) : 0
+  return !query.has('consistent') && !mayBeStale(query, maxStale, settings, { path, age: 0 })
+}
+
 /** `wait` in milliseconds: the default when absent or not above 0, at most the maximum. @throws MusterError 400 */
 export function readWait(text: string, settings: Pick<Settings, 'defaultQueryTime' | 'maxQueryTime'>): number {
   const wait = text === '' ? settings.defaultQueryTime : parseDuration(text)

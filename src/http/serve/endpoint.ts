@@ -25,6 +25,7 @@ import {
 } from '../rules/forwarding.js'
 import type { Prepared } from './prepared.js'
 import { exchangeOf, inCompany, inProcess, noBody, type Exchange } from './exchange.js'
+import { isDefaultRead } from '../reads/read-options.js'
 import { Query } from '../request/query.js'
 import { Readiness } from '../rules/readiness.js'
 import { RefusalLog } from './refusal-log.js'
@@ -291,7 +292,7 @@ export class Endpoints {
     const answer = await exchange.handOn(upstreams, {
       target: onwardTarget(url, settings, !first, home),
       isQuick: quick,
-      isDefaultRead: quick && !query.has('stale') && !query.has('consistent'),
+      isDefaultRead: quick && isDefaultRead(query, parts.path, settings),
       requestHeaders: [
         ...(first ? [agentHeader, headerText(settings.nodeName)] : []),
         ...(token === '' ? [] : [tokenHeader, tokenForHeader(token)]),

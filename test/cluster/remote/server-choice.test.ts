@@ -42,7 +42,8 @@ void t.test('a busy agent leaves its own server only for one that is clearly fas
     ['another holds the read lease', { own: [1, 2], second: [1, 2], third: [1, 1] }, 'third', 'own'],
     ['another is near', farFromHome(), 'third', 'third'],
     ['two are near: its own order decides', { own: [5, 6], second: [1.2, 2.2], third: [1, 2] }, 'second', 'second'],
-    ['its own does not know the call', { own: undefined, second: [1, 1], third: [1, 1] }, 'own', 'own'],
+    ['its own does not answer', { own: undefined, second: [1, 1], third: [1, 1] }, 'second', 'second'],
+    ['none knows the call', { own: undefined, second: undefined, third: undefined }, 'own', 'own'],
   ]
   for (const [what, times, reads, others] of cases) {
     const { handOn, first } = agentWith(times)
@@ -62,6 +63,16 @@ void t.test('a slow moment moves nobody, a server that stays slow does', async t
   t.same(first(), atHome)
   await handOn(1)
   t.same(first(), { reads: 'second', others: 'second' })
+})
+
+void t.test('what was measured before a quiet time counts for nothing after it', async t => {
+  const times = farFromHome()
+  const { clock, handOn, first } = agentWith(times)
+  await handOn(4)
+  await clock.advance(3_600_000)
+  times.third = [900, 900]
+  await handOn(4)
+  t.same(first(), atHome)
 })
 
 void t.test('a quiet agent measures nothing, a busy one each server once a second', async t => {
