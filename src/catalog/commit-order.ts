@@ -62,7 +62,7 @@ export class CommitOrder {
   readonly #going = new Map<string, Span>()
 
   enter(plan: Plan): Place {
-    const before: Ticket[] = []
+    const before = new Set<Ticket>()
     for (const condition of plan.when) this.#beforeReading(condition, before)
     for (const write of plan.then) this.#beforeWriting(write, before)
     const ticket = new Ticket()
@@ -80,32 +80,32 @@ export class CommitOrder {
       if (write.kind === 'put') slot.putter = ticket
     }
     return {
-      turn: before.length === 0 ? undefined : Promise.all([...new Set(before)].map(other => other.finished())),
+      turn: before.size === 0 ? undefined : Promise.all([...before].map(other => other.finished())),
       leave: () => {
         this.#leave(plan, ticket)
       },
     }
   }
 
-  #beforeReading(condition: Condition, before: Ticket[]): void {
+  #beforeReading(condition: Condition, before: Set<Ticket>): void {
     if (condition.test === 'quiet') {
       for (const [key, { putter }] of this.#slots)
-        if (putter !== undefined && inRange(condition, key)) before.push(putter)
+        if (putter !== undefined && inRange(condition, key)) before.add(putter)
       return
     }
     const writer = this.#slots.get(condition.key)?.writer
-    if (writer !== undefined) before.push(writer)
+    if (writer !== undefined) before.add(writer)
     collect(this.#going, condition.key, before)
   }
 
-  #beforeWriting(write: Plan['then'][number], before: Ticket[]): void {
+  #beforeWriting(write: Plan['then'][number], before: Set<Ticket>): void {
     if (write.kind === 'delete-range') {
       for (const [key, { readers }] of this.#slots)
-        if (readers !== undefined && inRange(write, key)) for (const reader of readers) before.push(reader)
+        if (readers !== undefined && inRange(write, key)) for (const reader of readers) before.add(reader)
       return
     }
     const readers = this.#slots.get(write.key)?.readers
-    if (readers !== undefined) for (const reader of readers) before.push(reader)
+    if (readers !== undefined) for (const reader of readers) before.add(reader)
     if (write.kind === 'put') collect(this.#quiet, write.key, before)
   }
 
@@ -153,7 +153,7 @@ function unspan(spans: Map<string, Span>, range: KeyRange, ticket: Ticket): void
   if (found?.tickets.size === 0) spans.delete(nameOf(range))
 }
 
-function collect(spans: ReadonlyMap<string, Span>, key: string, into: Ticket[]): void {
+function collect(spans: ReadonlyMap<string, Span>, key: string, into: Set<Ticket>): void {
   for (const { range, tickets } of spans.values())
-    if (inRange(range, key)) for (const ticket of tickets) into.push(ticket)
+    if (inRange(range, key)) for (const ticket of tickets) into.add(ticket)
 }
