@@ -1,5 +1,5 @@
 /*
- * A server that is woken for each heartbeat by itself spends most of its time on waking up, with cold caches. So in a
+ * A server that is woken for each heartbeat by itself pays for waking up, and for cold caches, every time. So in a
  * large cluster it has the periodic calls of its agents come in slots, a few dozen at a time.
  */
 

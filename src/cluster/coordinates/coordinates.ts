@@ -3,6 +3,7 @@ import type { Clock, Timer } from '../../common/clock.js'
 import { closingController } from '../../common/closing-controller.js'
 import { readCoordinate, type Coordinate } from '../../common/coordinate.js'
 import { errorMessage } from '../../common/errors.js'
+import { jittered } from '../../common/jittered.js'
 import type { Logger } from '../../telemetry/index.js'
 import type { RpcClient, RpcServer } from '../../rpc/index.js'
 import { hostPort } from '../../common/host-port.js'
@@ -101,7 +102,7 @@ class Measuring implements Coordinates {
     const { clock, random, members } = this.#options
     const usual = pace.usual * Math.max(1, 1 + Math.log2(Math.max(1, members().length) / plentiful))
     const delay = this.#measures < pace.firstMeasures ? pace.first : usual
-    this.#timers.measure = clock.after(delay * (0.75 + random() / 2), () => {
+    this.#timers.measure = clock.after(jittered(delay, 0.25, random()), () => {
       void this.#measure().finally(() => {
         this.#measureLater()
       })

@@ -9,13 +9,14 @@ import {
 import type { Clock } from '../../common/clock.js'
 import type { Duration } from '../../common/duration.js'
 import { MusterError, errorMessage } from '../../common/errors.js'
+import { jittered } from '../../common/jittered.js'
 import { sameData } from '../../common/plain-data.js'
 import type { LeaseId, Revision } from '../../store/index.js'
 import type { Logger } from '../../telemetry/index.js'
 import { delayToSlot } from '../slots.js'
 import { consulService } from './consul-service.js'
 import { LeaseGroups } from './lease-groups.js'
-import { heartbeatInterval, jittered, leaseStays, leaseTtl } from './lease-ttl.js'
+import { heartbeatInterval, heartbeatJitter, leaseStays, leaseTtl } from './lease-ttl.js'
 import { LostConnections } from './lost-connections.js'
 import type { Heartbeat } from './types.js'
 
@@ -75,7 +76,8 @@ export class Heartbeats {
   /** Milliseconds until the next heartbeat of a client agent that may be silent for `ttl`. */
   dueIn(ttl: Duration): number {
     const { catalog, clock, random } = this.#parts
-    return delayToSlot(jittered(heartbeatInterval(ttl), random()), clock.monotonic(), catalog.members.count)
+    const wanted = jittered(heartbeatInterval(ttl), heartbeatJitter, random())
+    return delayToSlot(wanted, clock.monotonic(), catalog.members.count)
   }
 
   /** A member that lives without a lease. */

@@ -27,8 +27,5 @@ export const leaseStays = (ttl: Duration, due: Duration, random: number): boolea
 /** How often a member speaks up: two heartbeats may get lost. */
 export const heartbeatInterval = (ttl: Duration): Duration => milliseconds(ttl / 3)
 
-/**
- * An interval in ms, up to a tenth shorter or longer, so that agents that began together drift apart.
- * @param random in [0, 1)
- */
-export const jittered = (interval: number, random: number): number => interval * (0.9 + random * 0.2)
+/** The share of that interval by which a heartbeat comes earlier or later at most. */
+export const heartbeatJitter = 0.1

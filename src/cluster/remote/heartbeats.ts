@@ -1,8 +1,9 @@
 import type { Clock, Timer } from '../../common/clock.js'
 import { MusterError, errorMessage } from '../../common/errors.js'
+import { jittered } from '../../common/jittered.js'
 import { retryDelay } from '../../common/retry-delay.js'
 import { Repeats, type Logger } from '../../telemetry/index.js'
-import { jittered } from '../membership/lease-ttl.js'
+import { heartbeatJitter } from '../membership/lease-ttl.js'
 import { memberMethods, type HeartbeatAnswer } from '../membership/types.js'
 import { readServer } from '../server-messages.js'
 import { Shape } from '../../rpc/index.js'
@@ -117,7 +118,7 @@ export class Heartbeats {
       this.#membersRevision = answer.membersRevision
       pool.replace(answer.servers)
       if (!this.#stopped) answered(answer, appeared)
-      this.#schedule(Math.max(100, answer.dueIn ?? jittered(answer.every, random())))
+      this.#schedule(Math.max(100, answer.dueIn ?? jittered(answer.every, heartbeatJitter, random())))
     } catch (error) {
       failure = error
       this.#failed(error)
@@ -137,7 +138,7 @@ export class Heartbeats {
     })
     if (this.#stopped) return
     missed(this.#misses)
-    this.#schedule(retryDelay(retryMs, this.#misses + 1) * (0.75 + random() * 0.5))
+    this.#schedule(jittered(retryDelay(retryMs, this.#misses + 1), 0.25, random()))
   }
 
   #schedule(ms: number): void {

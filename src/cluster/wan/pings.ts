@@ -1,6 +1,7 @@
 import type { Clock, Timer } from '../../common/clock.js'
 import { closingController } from '../../common/closing-controller.js'
 import { errorMessage } from '../../common/errors.js'
+import { jittered } from '../../common/jittered.js'
 import type { Logger } from '../../telemetry/index.js'
 import type { Place } from '../coordinates/place.js'
 import type { RpcClient } from '../../rpc/index.js'
@@ -110,6 +111,6 @@ export class Pings {
 
   #interval(usual: number): number {
     const { known, random } = this.#parts
-    return usual * Math.max(1, known.all().length / plentiful) * (0.9 + random() / 5)
+    return jittered(usual * Math.max(1, known.all().length / plentiful), 0.1, random())
   }
 }
