@@ -128,6 +128,9 @@ void t.test(
     const store = openMemoryStore()
     const catalog = await opened(t, store)
     const lost: string[] = []
+    const waits = t.capture(catalog, 'wait', catalog.wait.bind(catalog))
+    // The agent having asked is not enough: its call may still be on the way.
+    const waitsAtServer = () => until('it waits at the server', () => waits.calls.at(-1)?.args[1] === catalog.revision)
     const start = async (port = 0) => {
       const server = testRpcServer({
         lan: { bind: '127.0.0.1', port, allowed: [] },
@@ -146,21 +149,17 @@ void t.test(
     t.teardown(() => {
       client.close()
     })
-    const asked: unknown[] = []
     await catalog.execute(fireEvent(event('before')))
     const names = gathered(
       t,
       serverFeed({
         node: 'n1',
-        call: (method, body, options) => {
-          asked.push(body)
-          return client.call(`127.0.0.1:${port}`, method, body, options)
-        },
+        call: (method, body, options) => client.call(`127.0.0.1:${port}`, method, body, options),
         clock: systemClock,
         log: new RecordingLog(),
       }),
     )
-    await until('it waits at the server', () => asked.length === 2)
+    await waitsAtServer()
     await catalog.execute(fireEvent(event('one')))
     await until('it came', () => names.length === 1)
     await first.close()
@@ -169,6 +168,7 @@ void t.test(
     await start(port)
     await until('they came', () => names.length === 3)
     t.same(names, ['one', 'two', 'three'])
+    await waitsAtServer()
     const before = lost.length
     client.close()
     await until('the server is told that the agent went away', () => lost.length > before)
