@@ -36,9 +36,11 @@ process.env.PROPERTY_RUNS ??= args.includes('--long') ? '1' : '0.25'
 
 ensurePrograms({ long })
 ensureNamespaces()
+const files = [...new Set((only.length > 0 ? only : ['test']).flatMap(testFilesAt))]
+// Making packages builds dist/ anew, so no test may run meanwhile.
+if (process.env.MUSTER_PACKAGES === undefined && files.some(needsPackages)) run('node', ['tools/package.mjs'])
 run('node', ['tools/build.mjs', '--tests'])
 const durations = JSON.parse(fs.readFileSync(durationsFile, 'utf8'))
-const files = [...new Set((only.length > 0 ? only : ['test']).flatMap(testFilesAt))]
 const tasks = [
   ...groupFiles(files, durations).map(names => ({ names, run: () => runTestFiles(names) })),
   ...(only.length > 0 ? [] : recordedCases({ long })),
@@ -65,6 +67,10 @@ function sum(numbers) {
 function measuredOf(names) {
   const known = names.map(name => durations[name])
   return known.includes(undefined) ? undefined : [0, 1].map(at => sum(known.map(measured => measured[at])))
+}
+
+function needsPackages(file) {
+  return file.endsWith(longEnding) && fs.readFileSync(file, 'utf8').includes('packageFile(')
 }
 
 /** A file itself, or those in a folder. */

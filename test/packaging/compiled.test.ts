@@ -1,7 +1,6 @@
 import { spawn } from 'node:child_process'
 import fs from 'node:fs'
 import path from 'node:path'
-import vm from 'node:vm'
 import t from 'tap'
 import { plainly, program } from '../support/agent-process.js'
 import { run } from '../support/run.js'
@@ -26,6 +25,12 @@ t.test('a chunk that could not be read is there once it can be', async t => {
   t.same(found, { code: 0, out: 'ENOENT\nthere\n', err: '' })
 })
 
+/** Runs in a fresh process: V8 refuses what was compiled under other flags, and tests before this one may set some. */
+const offerCompiled = String.raw`
+  const [source, cachedData] = process.argv.slice(1).map(file => fs.readFileSync(file))
+  const script = new vm.Script('(function (exports, require, module) {' + source + '\n})', { cachedData })
+  script.cachedDataRejected === false ? 'taken' : 'refused'`
+
 t.test('an agent keeps what was compiled of its program, and the next start can take it', async t => {
   const installed = path.join(temporaryDirectory(t), 'dist')
   fs.cpSync(path.dirname(program), installed, {
@@ -47,10 +52,8 @@ t.test('an agent keeps what was compiled of its program, and the next start can 
   )
   agent.kill('SIGKILL')
   await ended
-  const source = fs.readFileSync(path.join(installed, 'chunks', path.basename(String(chunk))), 'utf8')
-  const cachedData = fs.readFileSync(path.join(compiled, String(chunk)))
-  const script = new vm.Script(`(function (exports, require, module) {${source}\n})`, { cachedData })
-  t.equal(script.cachedDataRejected, false)
+  const files = [path.join(installed, 'chunks', path.basename(String(chunk))), path.join(compiled, String(chunk))]
+  t.match(await run(...plainly(process.execPath, ['-p', offerCompiled, ...files])), { code: 0, out: /^taken$/m })
   t.match(await version(), { code: 0, out: /^muster v\d/ })
 
   for (const name of fs.readdirSync(compiled, { recursive: true }).map(String))

@@ -5,10 +5,7 @@ import t, { type Test } from 'tap'
 import { run } from '../support/run.js'
 import { until } from '../support/until.js'
 import { debianRoot, layOver, must } from './machine.js'
-
-const folder = process.env.MUSTER_PACKAGES ?? 'release'
-if (process.env.MUSTER_PACKAGES === undefined)
-  await must('env', ['-u', 'NODE_OPTIONS', 'npm', 'run', 'package', '--', '--platform=linux-arm64', '--kind=deb'])
+import { packageFile } from './packages.js'
 
 /** Has the kernel start programs for arm64 in an emulator, in whatever root they are; many machines do so already. */
 async function emulate(t: Test): Promise<void> {
@@ -36,8 +33,7 @@ t.test('the Debian package for arm64 is installed, runs and goes', async t => {
     if (code !== 0) throw new Error(`${command.join(' ')}: exit code ${code}\n${out}${err}`)
     return out.trim()
   }
-  const deb = fs.readdirSync(folder).find(name => name.endsWith('_arm64.deb')) ?? 'no package'
-  fs.copyFileSync(path.join(folder, deb), path.join(root, 'muster.deb'))
+  fs.copyFileSync(packageFile('_arm64.deb'), path.join(root, 'muster.deb'))
   await get('dpkg', '--install', '/muster.deb')
   t.match(await get('muster', 'version'), /^muster v\d/)
   t.equal(await get('stat', '-c', '%U:%a', '/var/lib/muster'), 'muster:750')

@@ -1,25 +1,11 @@
-import fs from 'node:fs'
-import path from 'node:path'
 import t, { type Test } from 'tap'
-import { run } from '../support/run.js'
 import { until } from '../support/until.js'
 import { bootMachine, type Machine } from './machine.js'
+import { packageFile } from './packages.js'
 
 /** A package of an earlier commit to upgrade from (a path); else the upgrade is one to the same version. */
 const former = process.env.MUSTER_FORMER_PACKAGE
 const architecture = process.arch === 'x64' ? 'amd64' : process.arch
-
-/** A folder of packages that are made already, as those of a release are before they are tried. */
-const folder = process.env.MUSTER_PACKAGES ?? 'release'
-if (process.env.MUSTER_PACKAGES === undefined) {
-  const options = { timeout: 1_200_000, env: { NODE_OPTIONS: '' } }
-  const kinds = ['--kind=archive', '--kind=deb']
-  const wanted = ['--', `--platform=linux-${process.arch}`, ...kinds]
-  const { code, err } = await run('npm', ['run', 'package', ...wanted], options)
-  t.equal(code, 0, err)
-}
-const release = (ending: string): string =>
-  path.resolve(folder, fs.readdirSync(folder).find(name => name.endsWith(ending)) ?? ending)
 
 /** What the tour of the README shows, in short. */
 async function tour(t: Test, machine: Machine): Promise<void> {
@@ -43,8 +29,8 @@ const property = (machine: Machine, name: string): Promise<string> =>
 t.test('the Debian package', async t => {
   const machine = await bootMachine(t)
   const [deb, older] = ['/root/muster.deb', '/root/older.deb']
-  machine.copy(release(`_${architecture}.deb`), deb)
-  machine.copy(former ?? release(`_${architecture}.deb`), older)
+  machine.copy(packageFile(`_${architecture}.deb`), deb)
+  machine.copy(former ?? packageFile(`_${architecture}.deb`), older)
   const before = await files(machine)
 
   await machine.get(`dpkg --install ${older}`)
@@ -103,7 +89,7 @@ t.test('the Debian package', async t => {
 
 t.test('the archive runs wherever it is unpacked, without being installed', async t => {
   const machine = await bootMachine(t)
-  machine.copy(release(`-linux-${process.arch}.tar.gz`), '/root/muster.tar.gz')
+  machine.copy(packageFile(`-linux-${process.arch}.tar.gz`), '/root/muster.tar.gz')
   await machine.get('mkdir -p /opt/muster /etc/muster')
   await machine.get('tar -xzf /root/muster.tar.gz -C /opt/muster --strip-components=1')
   await machine.get('ln -s /opt/muster/bin/muster /usr/local/bin/muster')

@@ -5,6 +5,7 @@ import t, { type Test } from 'tap'
 import { run } from '../support/run.js'
 import { temporaryDirectory } from '../support/temporary-directory.js'
 import { until } from '../support/until.js'
+import { packageFile } from './packages.js'
 
 /** The image's settings, as an engine for containers reads them. */
 interface Configuration {
@@ -18,20 +19,10 @@ interface Configuration {
   }
 }
 
-if (process.env.MUSTER_PACKAGES === undefined) {
-  const { code, err } = await run('npm', ['run', 'package', '--', '--kind=image'], {
-    timeout: 1_200_000,
-    env: { NODE_OPTIONS: '' },
-  })
-  t.equal(code, 0, err)
-}
-
 /** Unpacks the image of a platform; gives its settings and the folder of its files. */
 async function unpacked(t: Test, platform: string): Promise<Configuration['config'] & { readonly root: string }> {
-  const folder = process.env.MUSTER_PACKAGES ?? 'release'
-  const archive = fs.readdirSync(folder).find(name => name.endsWith(`-${platform}-image.tar.gz`)) ?? platform
   const [image, root] = [temporaryDirectory(t), temporaryDirectory(t)]
-  await run('tar', ['-xzf', path.join(folder, archive), '-C', image])
+  await run('tar', ['-xzf', packageFile(`-${platform}-image.tar.gz`), '-C', image])
   const read = (name: string): unknown => JSON.parse(fs.readFileSync(path.join(image, name), 'utf8'))
   const [manifest] = read('manifest.json') as [{ Config: string; Layers: readonly string[] }]
   for (const layer of manifest.Layers) await run('tar', ['-xf', path.join(image, layer), '-C', root])

@@ -90,7 +90,9 @@ export async function debianRoot(
   fs.mkdirSync(unfinished, { recursive: true })
   await must('debootstrap', ['--variant=minbase', ...options, 'bookworm', unfinished])
   await complete(unfinished)
-  fs.renameSync(unfinished, root)
+  // A test beside this one may have made the same system meanwhile.
+  if (fs.existsSync(root)) fs.rmSync(unfinished, { recursive: true })
+  else fs.renameSync(unfinished, root)
   return root
 }
 

@@ -1,0 +1,12 @@
+import fs from 'node:fs'
+import path from 'node:path'
+
+/** `npm test` makes the packages there before any test runs, unless it is told of a folder that has them already. */
+const folder = process.env.MUSTER_PACKAGES ?? 'release'
+
+/** The path of the package whose name ends so. @throws Error when there is none */
+export function packageFile(ending: string): string {
+  const name = fs.readdirSync(folder).find(one => one.endsWith(ending))
+  if (name === undefined) throw new Error(`${folder} has no package *${ending}: make it with npm run package`)
+  return path.resolve(folder, name)
+}
