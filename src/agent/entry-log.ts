@@ -16,6 +16,9 @@ const retryMs = { min: 1_000, max: 60_000 } as const
  */
 const defaultMaxBytes = 100 * 1024 * 1024
 
+/** Bytes of outdated lines that are put up with, some 15,000: every client waits while the file is written afresh. */
+const slack = 4 * 1024 * 1024
+
 /**
  * Keeps entries by id for what was acknowledged to a client: a put or a deletion is on the disk when it resolves, and a
  * kill at any moment takes nothing of that back. Those that wait at the same time share one write and one flush. What
@@ -27,7 +30,9 @@ export class EntryLog {
   readonly #log: Logger
   readonly #file: JournalFile
   readonly #groups: GroupCommit<string, true>
-  /** Ids whose entries are not on disk as they should be. */
+  /** Ids whose entries have changed since the last write began. */
+  #changed = new Set<string>()
+  /** Ids whose entries could not be written. */
   readonly #unsaved = new Set<string>()
   /** Work that is due once everything is in the file. */
   #onceWritten: (() => Promise<void>) | undefined
@@ -42,8 +47,8 @@ export class EntryLog {
     this.#clock = clock
     this.#log = log
     ensureFolder(dirname(path), 0o700)
-    this.#file = new JournalFile(path)
-    this.#groups = new GroupCommit(ids => this.#write(ids), logClosed)
+    this.#file = new JournalFile(path, slack)
+    this.#groups = new GroupCommit(ids => this.#save(ids), logClosed)
     const { lines, damaged } = this.#file.unreadable
     if (damaged) log.warn('skipped unreadable lines of what was registered', { path, lines, copy: `${path}.damaged` })
   }
@@ -69,14 +74,13 @@ export class EntryLog {
   }
 
   /**
-   * Resolves when the entry is on disk. Rejects with the system's error when it cannot be written now, and with
-   * AGENT_TOO_MANY_ENTRIES when there is no room for it in the file.
+   * Resolves when the entry is on disk; one that is there already is not written again. Rejects with the system's error
+   * when it cannot be written now, and with AGENT_TOO_MANY_ENTRIES when there is no room for it in the file.
    */
   put(id: string, value: unknown): Promise<void> {
     const json = JSON.stringify(value)
     if (this.#file.bytesWith(id, json) > this.#maxBytes) return Promise.reject(tooMany(this.#maxBytes))
-    this.#file.set(id, json)
-    return this.#groups.submit(id).then(done)
+    return this.#set(id, json)
   }
 
   /**
@@ -84,8 +88,7 @@ export class EntryLog {
    * be removed now.
    */
   delete(id: string): Promise<void> {
-    this.#file.set(id, undefined)
-    return this.#groups.submit(id).then(done)
+    return this.#set(id, undefined)
   }
 
   /** Tries the unwritten entries once more, and resolves when no write is under way. */
@@ -94,7 +97,7 @@ export class EntryLog {
     this.#timer?.cancel()
     await this.#groups.close()
     // A failure was logged.
-    if (this.#unsaved.size > 0 || this.#onceWritten !== undefined) await this.#write([]).catch(() => undefined)
+    if (this.#unsaved.size > 0 || this.#onceWritten !== undefined) await this.#write().catch(() => undefined)
     if (this.#unsaved.size > 0)
       this.#log.error('what was registered could not be saved, and is not there at the next start', {
         path: this.#file.path,
@@ -111,10 +114,29 @@ export class EntryLog {
     await this.#file.close()
   }
 
-  /** Writes the newest of each id, and with it all that could not be written before. */
-  async #write(ids: readonly string[]): Promise<readonly true[]> {
+  #set(id: string, json: string | undefined): Promise<void> {
+    if (this.#file.set(id, json)) this.#changed.add(id)
+    // An equal entry takes its turn as well: the write of the one before it may still be under way, and may fail.
+    return this.#groups.submit(id).then(done)
+  }
+
+  /** Tells for each id whether its entry is on disk, after a write where one is needed. */
+  async #save(ids: readonly string[]): Promise<readonly (true | Error)[]> {
     try {
-      await this.#file.write(new Set(ids))
+      if (this.#changed.size > 0 || ids.some(id => this.#unsaved.has(id))) await this.#write()
+      return ids.map(() => true)
+    } catch (error) {
+      if (!(error instanceof Error)) throw error
+      return ids.map(id => (this.#unsaved.has(id) ? error : true))
+    }
+  }
+
+  /** Writes what has changed, and with it all that could not be written before. */
+  async #write(): Promise<void> {
+    const ids = this.#changed
+    this.#changed = new Set()
+    try {
+      await this.#file.write(ids)
     } catch (error) {
       if (this.#unsaved.size === 0)
         this.#log.error('could not save what was registered, trying again until it is', {
@@ -131,7 +153,6 @@ export class EntryLog {
       this.#log.info('all that was registered is saved again', { path: this.#file.path })
     }
     await this.#endAdoption()
-    return ids.map(() => true)
   }
 
   async #endAdoption(): Promise<void> {

@@ -3,9 +3,6 @@ import { openToAppend, replaceFile, type AppendedFile } from '../common/durable-
 import { errorCode } from '../common/errors.js'
 import { readSmallFile } from '../common/small-files.js'
 
-/** Bytes that the file may hold beyond twice its live content before it is written afresh. */
-const slack = 1 << 20
-
 /** What the file of a journal held when it was opened and could not be read. */
 export interface Unreadable {
   readonly lines: number
@@ -24,6 +21,7 @@ export class JournalFile {
   readonly unreadable: Unreadable
   /** JSON by key, with the bytes of both: what the file says once all is written. */
   readonly #live = new Map<string, { readonly json: string; readonly bytes: number }>()
+  readonly #slack: number
   #liveBytes = 0
   #fileBytes = 0
   /** It is unknown what the file holds, or its last line is cut off: it must be written afresh. */
@@ -31,9 +29,14 @@ export class JournalFile {
   #keepDamaged: boolean
   #file: AppendedFile | undefined
 
-  /** Reads the file, if there is one. @throws MusterError NOT_A_FILE, or the system's error */
-  constructor(path: string) {
+  /**
+   * Reads the file, if there is one.
+   * @param slack bytes that the file may hold beyond twice its live content before it is written afresh
+   * @throws MusterError NOT_A_FILE, or the system's error
+   */
+  constructor(path: string, slack = 1024 * 1024) {
     this.path = path
+    this.#slack = slack
     this.unreadable = this.#read()
     this.#keepDamaged = this.unreadable.damaged
   }
@@ -78,7 +81,7 @@ export class JournalFile {
    */
   async write(keys: Iterable<string>): Promise<void> {
     try {
-      if (this.#rewrite || this.#fileBytes > 2 * this.#liveBytes + slack) await this.#replace()
+      if (this.#rewrite || this.#fileBytes > 2 * this.#liveBytes + this.#slack) await this.#replace()
       else await this.#append(Array.from(keys, key => this.#line(key)).join(''))
     } catch (error) {
       this.#rewrite = true

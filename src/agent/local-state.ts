@@ -32,12 +32,8 @@ export interface RestoredStatus {
   readonly old?: CheckStatus
 }
 
-/**
- * Which checks a write touched, so that the caller can start and stop their runs; `changed`: the service itself is new
- * or different.
- */
+/** Which checks a write touched, so that the caller can start and stop their runs. */
 export interface Touched {
-  readonly changed: boolean
   readonly put: readonly LocalCheck[]
   readonly gone: readonly string[]
 }
@@ -128,8 +124,8 @@ export class LocalState implements LocalReads {
     const put =
       options.withoutChecks === true
         ? []
-        : definition.checks.flatMap(check => this.putCheck(check, origin, options.restore) ?? [])
-    return { changed: !same, put, gone }
+        : definition.checks.map(check => this.putCheck(check, origin, options.restore)).filter(one => one !== undefined)
+    return { put, gone }
   }
 
   /** Removes a service with all its checks; undefined when there is none of that id. */
@@ -140,7 +136,7 @@ export class LocalState implements LocalReads {
     for (const checkId of gone) this.removeCheck(checkId)
     this.#services.delete(id)
     this.#announce({ kind: 'service', id, what: 'gone', ...tokenOf(service.definition) })
-    return { changed: true, put: [], gone }
+    return { put: [], gone }
   }
 
   /**

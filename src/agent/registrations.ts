@@ -24,8 +24,6 @@ export interface RegistrationsDependencies {
  */
 export class Registrations {
   readonly #deps: RegistrationsDependencies
-  /** Entries whose last write to disk failed: registering them again must not be taken for "nothing to do". */
-  readonly #unsaved = new Set<string>()
   readonly #restore: RestoreStatus
   /** Checks of services that files have taken over since the start: not to be restored. */
   readonly #overruled = new Set<string>()
@@ -61,7 +59,7 @@ export class Registrations {
         log.warn('a file declares a check that was registered over the API: the file wins', { check: id })
         this.#forget(this.#deps.persistence.deleteCheck(id))
       } else {
-        this.#run({ changed: false, put: present(local.putCheck(entry.Check, byApi, this.#restore)), gone: [] })
+        this.#run({ put: present(local.putCheck(entry.Check, byApi, this.#restore)), gone: [] })
       }
     }
   }
@@ -104,11 +102,7 @@ export class Registrations {
       })
       this.#forget(persistence.deleteCheck(definition.id))
     }
-    this.#run({
-      changed: false,
-      put: present(local.putCheck(definition, { by: 'file', at: origin }, this.#restore)),
-      gone: [],
-    })
+    this.#run({ put: present(local.putCheck(definition, { by: 'file', at: origin }, this.#restore)), gone: [] })
     return true
   }
 
@@ -135,29 +129,22 @@ export class Registrations {
         at: place(before.at),
       })
     }
-    const isKept = before?.by === 'api' && !this.#unsaved.has(`service ${definition.id}`)
-    const fresh = new Set(definition.checks.filter(({ id }) => !this.#isCheckKept(id)))
     const touched = local.putService(definition, byApi, { replaceChecks: replaceExistingChecks ? 'all' : 'none' })
     this.#run(touched)
-    for (const { definition: changed } of touched.put) if (changed !== undefined) fresh.add(changed)
-    const writes: Promise<void>[] = []
-    if (!isKept || touched.changed)
-      writes.push(this.#save(`service ${definition.id}`, persistence.putService(definition)))
-    for (const check of fresh) writes.push(this.#save(`check ${check.id}`, persistence.putCheck(check)))
-    for (const id of touched.gone) writes.push(this.#erase(`check ${id}`, persistence.deleteCheck(id)))
-    const [first] = writes
-    return first !== undefined && writes.length === 1 ? first : all(writes)
+    const service = saved(`service ${definition.id}`, persistence.putService(definition))
+    if (definition.checks.length === 0 && touched.gone.length === 0) return service
+    return all([
+      service,
+      ...definition.checks.map(check => saved(`check ${check.id}`, persistence.putCheck(check))),
+      ...touched.gone.map(id => erased(`check ${id}`, persistence.deleteCheck(id))),
+    ])
   }
 
   /** Registers a client's check. Resolves when it is on disk. */
   async registerCheck(definition: CheckDefinition): Promise<void> {
     const { local, persistence } = this.#deps
-    const before = local.checks().get(definition.id)?.origin
-    const name = `check ${definition.id}`
-    const changed = local.putCheck(definition, byApi)
-    this.#run({ changed: false, put: present(changed), gone: [] })
-    if (changed === undefined && before?.by === 'api' && !this.#unsaved.has(name)) return
-    await this.#save(name, persistence.putCheck(definition))
+    this.#run({ put: present(local.putCheck(definition, byApi)), gone: [] })
+    await saved(`check ${definition.id}`, persistence.putCheck(definition))
   }
 
   /**
@@ -171,8 +158,8 @@ export class Registrations {
     const kept = local.checksOfService(id).filter(check => check.origin.by === 'api')
     this.#removeService(id)
     await Promise.all([
-      ...(origin.by === 'api' ? [this.#erase(`service ${id}`, persistence.deleteService(id))] : []),
-      ...kept.map(check => this.#erase(`check ${check.id}`, persistence.deleteCheck(check.id))),
+      ...(origin.by === 'api' ? [erased(`service ${id}`, persistence.deleteService(id))] : []),
+      ...kept.map(check => erased(`check ${check.id}`, persistence.deleteCheck(check.id))),
     ])
     return true
   }
@@ -184,7 +171,7 @@ export class Registrations {
     if (check === undefined) return false
     local.removeCheck(id)
     runner.stop(id)
-    if (check.origin.by === 'api') await this.#erase(`check ${id}`, persistence.deleteCheck(id))
+    if (check.origin.by === 'api') await erased(`check ${id}`, persistence.deleteCheck(id))
     return true
   }
 
@@ -202,12 +189,12 @@ export class Registrations {
       await this.removeCheck(id)
       return true
     }
-    const name = `maintenance mark ${id}`
-    if (local.checks().has(id) && !this.#unsaved.has(name)) return true
     if (!local.checks().has(id))
       log.info('maintenance has begun', { ...(serviceId !== undefined && { service: serviceId }), reason })
     local.mark(serviceId, reason)
-    await this.#save(name, persistence.putMark(id, serviceId ?? '', reason, local.checks().get(id)?.since))
+    // A mark that was there already keeps its reason.
+    const { notes = reason, since } = local.checks().get(id) ?? {}
+    await saved(`maintenance mark ${id}`, persistence.putMark(id, serviceId ?? '', notes, since))
     return true
   }
 
@@ -234,37 +221,6 @@ export class Registrations {
     }
   }
 
-  /** Whether a client's check is on disk as it is known here. */
-  #isCheckKept(id: string): boolean {
-    return this.#deps.local.checks().get(id)?.origin.by === 'api' && !this.#unsaved.has(`check ${id}`)
-  }
-
-  #save(name: string, work: Promise<void>): Promise<void> {
-    this.#unsaved.add(name)
-    return this.#written(name, work, {
-      but: 'is registered, but would not survive a restart',
-      hint: 'it is saved as soon as that is possible again: make room, or make data_dir writable',
-    })
-  }
-
-  #erase(name: string, work: Promise<void>): Promise<void> {
-    return this.#written(name, work, {
-      but: 'is removed, but would come back at a restart',
-      hint: 'it is removed from the disk as soon as that is possible again: make data_dir writable',
-    })
-  }
-
-  #written(name: string, work: Promise<void>, { but, hint }: { but: string; hint: string }): Promise<void> {
-    return work.then(
-      () => {
-        this.#unsaved.delete(name)
-      },
-      (error: unknown) => {
-        throw new MusterError('AGENT_NOT_SAVED', `${name} ${but}: ${errorMessage(error)}`, { cause: error, hint })
-      },
-    )
-  }
-
   /** For deletions that are not awaited: they are retried, and leftovers are deleted at the next start. */
   #forget(deletion: Promise<void>): void {
     deletion.catch((error: unknown) => {
@@ -274,6 +230,24 @@ export class Registrations {
 }
 
 const byApi: EntryOrigin = { by: 'api' }
+
+/** Makes a function that explains to a client what a failed write means for an entry. */
+const explained =
+  (but: string, hint: string) =>
+  (entry: string, write: Promise<void>): Promise<void> =>
+    write.catch((error: unknown) => {
+      throw new MusterError('AGENT_NOT_SAVED', `${entry} ${but}: ${errorMessage(error)}`, { cause: error, hint })
+    })
+
+const saved = explained(
+  'is registered, but would not survive a restart',
+  'it is saved as soon as that is possible again: make room, or make data_dir writable',
+)
+
+const erased = explained(
+  'is removed, but would come back at a restart',
+  'it is removed from the disk as soon as that is possible again: make data_dir writable',
+)
 
 async function all(works: readonly Promise<void>[]): Promise<void> {
   await Promise.all(works)

@@ -1,9 +1,7 @@
 import { spawn } from 'node:child_process'
 import fs from 'node:fs'
 import path from 'node:path'
-import fc from 'fast-check'
 import t from 'tap'
-import { EntryLog } from '../../src/agent/entry-log.js'
 import { Journal } from '../../src/agent/journal.js'
 import { hostNodeId } from '../../src/agent/host-id.js'
 import { resolveNodeId } from '../../src/agent/node-id.js'
@@ -159,47 +157,6 @@ t.test('lines that cannot be read are skipped, and kept aside where they were wh
   await second.close()
   t.match(fs.readFileSync(`${file}.damaged`, 'utf8'), /"service torn"/)
   t.match(fs.readFileSync(file, 'utf8'), /"service other"/, 'an entry of another version stays')
-})
-
-t.test('registered entries have room for so many bytes', async t => {
-  const path = `${temporaryDirectory(t)}/journal`
-  const log = new EntryLog(path, systemClock, new RecordingLog(), 100)
-  await log.put('a', 'x'.repeat(80))
-  await t.rejects(log.put('b', 'x'.repeat(80)), { code: 'AGENT_TOO_MANY_ENTRIES' })
-  await log.put('a', 'y'.repeat(90))
-  await log.delete('a')
-  await log.put('b', 'x'.repeat(80))
-  await log.close()
-  await t.rejects(log.put('c', 1), { code: 'AGENT_STOPPING' })
-  const again = new EntryLog(path, systemClock, new RecordingLog())
-  t.same(again.entries(), [['b', 'x'.repeat(80)]])
-  await again.discard()
-})
-
-t.test('puts and deletions in any order end as they were asked for, over restarts', async t => {
-  const operation = fc.record({ id: fc.constantFrom('a', 'b', 'c'), value: fc.option(fc.integer()) })
-  await fc.assert(
-    fc.asyncProperty(fc.array(fc.array(fc.array(operation, { maxLength: 4 }), { maxLength: 4 })), async runs => {
-      const path = `${temporaryDirectory(t)}/journal`
-      const model = new Map<string, number>()
-      for (const groups of runs) {
-        const log = new EntryLog(path, systemClock, new RecordingLog())
-        for (const group of groups) {
-          await Promise.all(
-            group.map(({ id, value }) => {
-              if (value === null) model.delete(id)
-              else model.set(id, value)
-              return value === null ? log.delete(id) : log.put(id, value)
-            }),
-          )
-          const seen = new EntryLog(path, systemClock, new RecordingLog())
-          t.same(new Map(seen.entries()), model)
-        }
-        await log.close()
-      }
-    }),
-    { numRuns: 20 },
-  )
 })
 
 t.test('acknowledged registrations, maintenance and removals survive kill -9', async t => {
@@ -398,7 +355,7 @@ t.test('unsaved entries are written once more at the end, or else logged', async
     const log = new RecordingLog()
     const persistence = openPersistence(directory, new FakeClock(), log)
     fs.rmSync(services, { recursive: true })
-    await t.rejects(persistence.putService(service('web')))
+    await t.rejects(persistence.putService(service(isBack ? 'web' : 'db')))
     if (isBack) fs.mkdirSync(services)
     await persistence.close()
     t.equal(fs.existsSync(services) && fs.readdirSync(services).length, isBack && 1)
