@@ -7,13 +7,21 @@ export interface Row<Value> {
   readonly value: Value
 }
 
+/** What a change did to a row; either side may be missing. */
+export interface Replaced<Value> {
+  readonly before: Row<Value> | undefined
+  readonly after: Row<Value> | undefined
+}
+
 const nothing: readonly never[] = Object.freeze([])
 
 /**
  * Rows that belong together, listed in order. The list is kept until a row changes, so reading it again costs nothing.
  */
 export class Bucket<Value> {
-  readonly #rows = new Map<string, Row<Value>>()
+  /** In order up to those that came since the last list, so that sorting them again takes little more than one pass. */
+  #rows = new Map<string, Row<Value>>()
+  #isSorted = true
   #list: readonly Value[] | undefined
 
   get size(): number {
@@ -21,6 +29,7 @@ export class Bucket<Value> {
   }
 
   set(row: Row<Value>): void {
+    this.#isSorted &&= this.#rows.get(row.key)?.order === row.order
     this.#rows.set(row.key, row)
     this.#list = undefined
   }
@@ -29,14 +38,28 @@ export class Bucket<Value> {
     if (this.#rows.delete(key)) this.#list = undefined
   }
 
+  /** Follows the change of a row. */
+  replace({ before, after }: Replaced<Value>): void {
+    if (after !== undefined) this.set(after)
+    else if (before !== undefined) this.delete(before.key)
+  }
+
   values(): readonly Value[] {
-    this.#list ??= [...this.#rows.values()].sort((a, b) => compareText(a.order, b.order)).map(row => row.value)
+    if (!this.#isSorted) this.#sort()
+    this.#list ??= [...this.#rows.values()].map(row => row.value)
     return this.#list
   }
 
   /** Values in no particular order, without the cost of sorting. */
   *unordered(): Iterable<Value> {
     for (const row of this.#rows.values()) yield row.value
+  }
+
+  #sort(): void {
+    const rows = [...this.#rows.values()].sort((a, b) => compareText(a.order, b.order))
+    this.#rows = new Map()
+    for (const row of rows) this.#rows.set(row.key, row)
+    this.#isSorted = true
   }
 }
 
@@ -65,6 +88,17 @@ export class Index<Value> {
       held.delete(key)
       if (held.size === 0) this.#held.delete(name)
     } else if (held?.key === key) this.#held.delete(name)
+  }
+
+  /**
+   * Follows the change of a row. One that keeps its name is overwritten, since deletions make a map rebuild its table.
+   * @param nameOf the name that a value is found by; undefined where it is not in this index
+   */
+  replace({ before, after }: Replaced<Value>, nameOf: (value: Value) => string | undefined): void {
+    const from = before && nameOf(before.value)
+    const to = after && nameOf(after.value)
+    if (before !== undefined && from !== undefined && from !== to) this.remove(from, before.key)
+    if (after !== undefined && to !== undefined) this.put(to, after)
   }
 
   has(name: string): boolean {

@@ -136,11 +136,10 @@ export class Catalog extends CatalogState implements CatalogWrites {
    * @throws MusterError of the command, CATALOG_CONFLICT, CATALOG_BEHIND, CATALOG_CLOSED, or the store's
    */
   async execute<Result>(command: Command<Result>): Promise<{ readonly result: Result; readonly revision: Revision }> {
-    if (this.#store === undefined) await this.#hold()
+    const store = this.#store ?? (await this.#opened())
     let current = false
     for (let attempt = 0; attempt < maxAttempts;) {
-      this.#assertOpen()
-      const planned = command(this)
+      const planned = this.#plan(command)
       if (!isWrite(planned)) {
         const at = this.revision
         if (!current) await this.barrier()
@@ -148,9 +147,18 @@ export class Catalog extends CatalogState implements CatalogWrites {
         current = true
         continue
       }
-      const done = await this.#commit(planned, command)
-      if (done !== undefined) return done
       attempt++
+      const place = this.#order.enter(planned)
+      try {
+        if (place.turn !== undefined) await place.turn
+        const plan = place.turn === undefined ? planned : this.#plan(command)
+        if (!isWrite(plan)) continue
+        const { ok, revision } = await this.#commit(store, plan)
+        if (this.revision < revision) await this.#reach(revision)
+        if (ok) return { result: plan.result, revision }
+      } finally {
+        place.leave()
+      }
     }
     throw new MusterError('CATALOG_CONFLICT', `the write met ${maxAttempts} other writes to the same entries`, {
       hint: 'try again; when it stays, look for clients that fight over one entry',
@@ -271,29 +279,15 @@ export class Catalog extends CatalogState implements CatalogWrites {
     })
   }
 
-  /** Commits a plan in its turn. Undefined when it has to be planned again. */
-  async #commit<Result>(
-    first: Write<Result>,
-    command: Command<Result>,
-  ): Promise<{ result: Result; revision: Revision } | undefined> {
-    const place = this.#order.enter(first)
-    try {
-      let plan: Plan<Result> = first
-      if (place.turn !== undefined) {
-        await place.turn
-        this.#assertOpen()
-        plan = command(this)
-        if (!isWrite(plan)) return undefined
-      }
-      const store = this.#store ?? (await this.#opened())
-      const { ok, revision } = await (plan.then.some(isTimed)
-        ? this.#commitTimed(store, plan)
-        : store.commit({ when: plan.when, then: plan.then.map(plain) }))
-      if (this.revision < revision) await this.#reach(revision)
-      return ok ? { result: plan.result, revision } : undefined
-    } finally {
-      place.leave()
-    }
+  #plan<Result>(command: Command<Result>): Plan<Result> {
+    this.#assertOpen()
+    return command(this)
+  }
+
+  #commit(store: Store, plan: Write<unknown>): Promise<Committed> {
+    return plan.then.some(isTimed)
+      ? this.#commitTimed(store, plan)
+      : store.commit({ when: plan.when, then: plan.then.map(plain) })
   }
 
   /** Commits, with leases for keys that expire. Leases of a failed transaction are ended, except shared ones. */

@@ -5,8 +5,14 @@ import type { KeyRange } from './keys.js'
 
 /** A write on its way: others that depend on its keys wait for it. */
 class Ticket {
+  /** What it relies on and writes, until that is recorded by key or the write is over. */
+  unrecorded: Plan | undefined
   /** Made for the first who waits: most writes have nobody. */
   #end: Deferred<void> | undefined
+
+  constructor(plan: Plan) {
+    this.unrecorded = plan
+  }
 
   /** Only to be asked before {@link finish}. */
   finished(): Promise<void> {
@@ -14,6 +20,7 @@ class Ticket {
   }
 
   finish(): void {
+    this.unrecorded = undefined
     this.#end?.resolve()
   }
 }
@@ -45,6 +52,7 @@ interface Plan {
 export interface Place {
   /** Resolves when all that this write depends on has been decided; undefined when there is nothing to wait for. */
   readonly turn: Promise<unknown> | undefined
+  /** To be called once, when the write is decided or given up. */
   leave(): void
 }
 
@@ -60,12 +68,41 @@ export class CommitOrder {
   /** Ranges with a condition on additions, and ranges to be deleted, of the writes in flight. */
   readonly #quiet = new Map<string, Span>()
   readonly #going = new Map<string, Span>()
+  /**
+   * The latest writes, in order of arrival. Their keys are recorded only when a write arrives that may depend on them,
+   * which never happens to a lone writer or among writes without conditions.
+   */
+  #latest: Ticket[] = []
+  /** How many writes are in flight, and how many conditions they have together. */
+  #writes = 0
+  #conditions = 0
 
   enter(plan: Plan): Place {
+    this.#conditions += plan.when.length
+    const turn = this.#writes > 0 && this.#conditions > 0 ? this.#turnOf(plan) : undefined
+    const ticket = new Ticket(plan)
+    this.#writes++
+    this.#latest.push(ticket)
+    return {
+      turn,
+      leave: () => {
+        this.#leave(plan, ticket)
+      },
+    }
+  }
+
+  #turnOf(plan: Plan): Place['turn'] {
+    for (const ticket of this.#latest.splice(0)) this.#record(ticket)
     const before = new Set<Ticket>()
     for (const condition of plan.when) this.#beforeReading(condition, before)
     for (const write of plan.then) this.#beforeWriting(write, before)
-    const ticket = new Ticket()
+    return before.size === 0 ? undefined : Promise.all([...before].map(other => other.finished()))
+  }
+
+  #record(ticket: Ticket): void {
+    const plan = ticket.unrecorded
+    if (plan === undefined) return
+    ticket.unrecorded = undefined
     for (const condition of plan.when) {
       if (condition.test === 'quiet') span(this.#quiet, condition).tickets.add(ticket)
       else (this.#slot(condition.key).readers ??= new Set()).add(ticket)
@@ -78,12 +115,6 @@ export class CommitOrder {
       const slot = this.#slot(write.key)
       slot.writer = ticket
       if (write.kind === 'put') slot.putter = ticket
-    }
-    return {
-      turn: before.size === 0 ? undefined : Promise.all([...before].map(other => other.finished())),
-      leave: () => {
-        this.#leave(plan, ticket)
-      },
     }
   }
 
@@ -115,7 +146,15 @@ export class CommitOrder {
     return slot
   }
 
-  #leave({ when, then }: Plan, ticket: Ticket): void {
+  #leave(plan: Plan, ticket: Ticket): void {
+    this.#writes--
+    this.#conditions -= plan.when.length
+    if (ticket.unrecorded === undefined) this.#erase(plan, ticket)
+    ticket.finish()
+    if (this.#latest.length > 2 * this.#writes) this.#latest = this.#latest.filter(one => one.unrecorded !== undefined)
+  }
+
+  #erase({ when, then }: Plan, ticket: Ticket): void {
     for (const condition of when) {
       if (condition.test === 'quiet') unspan(this.#quiet, condition, ticket)
       else this.#leaveSlot(condition.key, ticket)
@@ -124,7 +163,6 @@ export class CommitOrder {
       if (write.kind === 'delete-range') unspan(this.#going, write, ticket)
       else this.#leaveSlot(write.key, ticket)
     }
-    ticket.finish()
   }
 
   #leaveSlot(key: string, ticket: Ticket): void {

@@ -77,7 +77,6 @@ function nodeOf(fields: Fields, { created, modified }: Revisions): Node {
 export const decodeService = (entry: Entry): Service => serviceOf(parse(entry), entry)
 
 function serviceOf(fields: Fields, { created, modified }: Revisions): Service {
-  const weights = isObject(fields.weights) ? fields.weights : {}
   return {
     node: text(fields.node),
     id: text(fields.id),
@@ -89,11 +88,11 @@ function serviceOf(fields: Fields, { created, modified }: Revisions): Service {
     meta: texts(fields.meta),
     port: number(fields.port, 0),
     socketPath: text(fields.socketPath),
-    weights: { passing: number(weights.passing, 1), warning: number(weights.warning, 1) },
+    weights: weights(fields.weights),
     enableTagOverride: fields.enableTagOverride === true,
-    ...(isObject(fields.mesh) && { mesh: mesh(fields.mesh) }),
     created,
     modified,
+    ...(isObject(fields.mesh) && { mesh: mesh(fields.mesh) }),
   }
 }
 
@@ -113,11 +112,11 @@ function checkOf(fields: Fields, { created, modified }: Revisions): Check {
     serviceTags: list(fields.serviceTags),
     type: text(fields.type),
     definition: isObject(fields.definition) ? fields.definition : {},
+    created,
+    modified,
     ...(fields.interval !== undefined && { interval: text(fields.interval) }),
     ...(fields.timeout !== undefined && { timeout: text(fields.timeout) }),
     ...(typeof fields.since === 'number' && { since: fields.since }),
-    created,
-    modified,
   }
 }
 
@@ -135,6 +134,11 @@ function told(value: unknown): [Fields, Revisions] {
   const fields = isObject(value) ? value : {}
   return [fields, { created: revision(number(fields.created, 1)), modified: revision(number(fields.modified, 1)) }]
 }
+
+const defaultWeights: Service['weights'] = { passing: 1, warning: 1 }
+
+const weights = (value: unknown): Service['weights'] =>
+  isObject(value) ? { passing: number(value.passing, 1), warning: number(value.warning, 1) } : defaultWeights
 
 const mesh = ({ proxy, connect }: Fields): MeshData => ({
   ...(isObject(proxy) && { proxy }),

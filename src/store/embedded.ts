@@ -71,6 +71,9 @@ export interface EmbeddedOptions {
  */
 const shortHistory: HistoryLimits = { ...defaultHistory, changes: 256 }
 
+/** A key's state in the index. It is changed in place, so that a key that is written often leaves no old garbage. */
+type Indexed = { -readonly [Field in keyof KeyState]: KeyState[Field] }
+
 /**
  * A store inside this process. All decisions are made here, in memory, on an index of each key's revisions; the engine
  * only keeps bytes. The index and the watchers advance after the engine made a group durable, so what is seen is never
@@ -78,7 +81,7 @@ const shortHistory: HistoryLimits = { ...defaultHistory, changes: 256 }
  */
 export class EmbeddedStore implements Store {
   readonly #engine: Engine
-  readonly #index = new Map<string, KeyState>()
+  readonly #index = new Map<string, Indexed>()
   /** The keys of the index in order, from the first time that a range is asked for. */
   #sorted: SortedKeys | undefined
   readonly #hub: WatchHub
@@ -96,10 +99,7 @@ export class EmbeddedStore implements Store {
       end: lease => this.#groups.submit({ kind: 'end-lease', lease }),
     })
     for (const [id, ttl] of leases) this.#leases.resume(id, ttl)
-    for (const { key, state } of keys) {
-      this.#index.set(key, state)
-      this.#leases.move(key, undefined, state.lease)
-    }
+    for (const { key, state } of keys) this.#setState(key, state)
   }
 
   load(): Promise<Snapshot> {
@@ -174,17 +174,25 @@ export class EmbeddedStore implements Store {
   }
 
   #adopt({ finals, endedLeases, changes, revision }: Decision): void {
-    for (const [key, final] of finals) {
-      this.#leases.move(key, this.#index.get(key)?.lease, final?.state.lease)
-      if (final === undefined) {
-        this.#index.delete(key)
-        this.#sorted?.delete(key)
-        continue
-      }
-      if (this.#sorted !== undefined && !this.#index.has(key)) this.#sorted.add(key)
-      this.#index.set(key, final.state)
-    }
+    for (const [key, final] of finals) this.#setState(key, final?.state)
     for (const lease of endedLeases) this.#leases.ended(lease)
     if (changes.length > 0) this.#hub.publish({ revision, changes })
+  }
+
+  /** @param state undefined: the key is deleted */
+  #setState(key: string, state: KeyState | undefined): void {
+    const indexed = this.#index.get(key)
+    this.#leases.move(key, indexed?.lease, state?.lease)
+    if (state === undefined) {
+      this.#index.delete(key)
+      this.#sorted?.delete(key)
+    } else if (indexed === undefined) {
+      this.#index.set(key, { ...state })
+      this.#sorted?.add(key)
+    } else {
+      indexed.created = state.created
+      indexed.modified = state.modified
+      indexed.lease = state.lease
+    }
   }
 }

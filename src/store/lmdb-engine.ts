@@ -96,13 +96,12 @@ class LmdbEngine implements Engine {
   ): Promise<void> {
     this.#assertOwned()
     const { database } = this.#parts
-    const writes = [...finals].map(([key, final]) => {
+    const writes: { readonly databaseKey: Buffer; readonly record: Buffer | undefined }[] = []
+    for (const [key, final] of finals) {
       const databaseKey = entryKey(key)
-      return {
-        databaseKey,
-        record: final && encodeRecord(databaseKey, key, final.state, leaseTtl(final, ttlOf), final.value),
-      }
-    })
+      const record = final && encodeRecord(databaseKey, key, final.state, leaseTtl(final, ttlOf), final.value)
+      writes.push({ databaseKey, record })
+    }
     try {
       // A batch is one LMDB transaction. Nothing in it may throw, since the writes before would be committed.
       const written = database.batch(() => {

@@ -85,8 +85,9 @@ export class Draft extends KeyDraft {
     const key = checkKey(data.node, data.id)
     const standing = this.state.checks.get(data.node, data.id)
     const since = standing?.status === data.status ? (standing.since ?? data.since) : data.since
-    const named = { ...data, serviceName: owner?.service.name ?? '', serviceTags: owner?.service.tags ?? noTags }
-    const stored: StoredCheck = since === undefined || since === data.since ? named : { ...named, since }
+    const ofService = { serviceName: owner?.service.name ?? '', serviceTags: owner?.service.tags ?? noTags }
+    // Not a spread: with fields after one, V8 gives each check a shape of its own, and all code that reads it is slow.
+    const stored: StoredCheck = Object.assign({}, data, ofService, since === undefined ? undefined : { since })
     if (stored.status === 'critical') this.#endSessionsOf(data.node, data.id)
     const written = this.#place(key, standing, standing !== undefined && sameCheck(standing, stored), () =>
       encodeCheck(stored),

@@ -95,6 +95,8 @@ export class KeyDraft {
 
   /** What to commit. Without writes the conditions are left out too: nothing depends on them. */
   plan<Result>(result: Result): Plan<Result> {
-    return this.writes.isEmpty ? { when: [], then: [], result } : { ...this.parts, result }
+    if (this.writes.isEmpty) return { when: [], then: [], result }
+    const { when, then } = this.parts
+    return { when, then, result }
   }
 }

@@ -82,23 +82,13 @@ export class CheckTable implements Table<CheckReads>, CheckReads {
   }
 
   apply(change: Change, touched: Touched): void {
-    this.#rows.apply(change, ({ before, after }) => {
-      if (before !== undefined) {
-        const { key, value } = before
-        this.#all.delete(key)
-        this.#byNode.remove(value.node.toLowerCase(), key)
-        this.#byOwner.remove(pair(value.node.toLowerCase(), value.serviceId), key)
-        this.#byServiceName.remove(value.serviceName.toLowerCase(), key)
-        this.#byState.remove(value.status, key)
-      }
-      if (after !== undefined) {
-        const { value } = after
-        this.#all.set(after)
-        this.#byNode.put(value.node.toLowerCase(), after)
-        this.#byOwner.put(pair(value.node.toLowerCase(), value.serviceId), after)
-        if (value.serviceName !== '') this.#byServiceName.put(value.serviceName.toLowerCase(), after)
-        this.#byState.put(value.status, after)
-      }
+    this.#rows.apply(change, replaced => {
+      const { before, after } = replaced
+      this.#all.replace(replaced)
+      this.#byNode.replace(replaced, ({ node }) => node.toLowerCase())
+      this.#byOwner.replace(replaced, ({ node, serviceId }) => pair(node.toLowerCase(), serviceId))
+      this.#byServiceName.replace(replaced, ({ serviceName }) => serviceName.toLowerCase() || undefined)
+      this.#byState.replace(replaced, ({ status }) => status)
       touched.add(this.#registry.tables, 'state:any')
       if (before !== undefined) this.#touch(before.value, touched)
       if (after !== undefined) this.#touch(after.value, touched)

@@ -5,13 +5,15 @@ import { SortedKeys } from '../../common/sorted-keys.js'
 import type { KvEntry } from '../kv/types.js'
 import { Tombstones } from '../kv/tombstones.js'
 import type { Topic, Topics, TopicFamily, Touched } from '../topics.js'
-import type { Revisions } from '../types.js'
 import type { LockTable } from './locks.js'
 import { changedKey } from './table.js'
 import type { Table } from './table.js'
 
-interface Stored extends Revisions {
-  readonly bytes: Buffer
+/** Changed in place: the garbage collector would keep a row that was replaced, with its bytes, until a full run. */
+interface Stored {
+  bytes: Buffer
+  created: Revision
+  modified: Revision
 }
 
 /** How many deletions are remembered one by one. */
@@ -143,11 +145,17 @@ export class KvTable implements Table<KvReads>, KvReads {
       this.#remove(key, entry.modified)
       throw unreadable
     }
-    if (!this.#rows.has(key)) {
+    const { created, modified } = entry
+    const stored = this.#rows.get(key)
+    if (stored === undefined) {
       this.#order.add(key)
       this.#gone.forget(key)
+      this.#rows.set(key, { bytes, created, modified })
+      return
     }
-    this.#rows.set(key, { bytes, created: entry.created, modified: entry.modified })
+    stored.bytes = bytes
+    stored.created = created
+    stored.modified = modified
   }
 
   #remove(key: string, at: Revision): void {

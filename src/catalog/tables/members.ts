@@ -57,17 +57,11 @@ export class MemberTable implements Table<MemberReads>, MemberReads {
   }
 
   apply(change: Change, touched: Touched): void {
-    this.#rows.apply(change, ({ before, after }) => {
-      if (before !== undefined) {
-        this.#all.delete(before.key)
-        this.#servers.delete(before.key)
-        this.#byName.remove(before.value.info.name.toLowerCase(), before.key)
-      }
-      if (after !== undefined) {
-        this.#all.set(after)
-        if (after.value.info.server) this.#servers.set(after)
-        this.#byName.put(after.value.info.name.toLowerCase(), after)
-      }
+    this.#rows.apply(change, replaced => {
+      const { before, after } = replaced
+      this.#all.replace(replaced)
+      this.#servers.replace({ before, after: after?.value.info.server === true ? after : undefined })
+      this.#byName.replace(replaced, ({ info }) => info.name.toLowerCase())
       touched.add(this.#registry.tables, 'members')
     })
   }

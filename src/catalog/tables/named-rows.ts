@@ -62,17 +62,11 @@ export class NamedRows<Value> implements Table<NamedReads<Value>>, NamedReads<Va
   }
 
   apply(change: Change, touched: Touched): void {
-    this.#rows.apply(change, ({ before, after }) => {
-      if (before !== undefined) {
-        this.#all.delete(before.key)
-        this.#byName.remove(this.#options.nameOf(before.value).toLowerCase(), before.key)
-      }
-      if (after !== undefined) {
-        this.#all.set(after)
-        this.#byName.put(this.#options.nameOf(after.value).toLowerCase(), after)
-      }
+    this.#rows.apply(change, replaced => {
+      this.#all.replace(replaced)
+      this.#byName.replace(replaced, value => this.#options.nameOf(value).toLowerCase())
       touched.add(this.#registry.tables, this.#options.topic)
-      for (const row of [before, after])
+      for (const row of [replaced.before, replaced.after])
         if (row !== undefined) touched.add(this.#byIdTopics, this.#options.idOf(row.value).toLowerCase())
     })
   }

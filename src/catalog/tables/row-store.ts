@@ -1,12 +1,6 @@
 import type { Change, Entry } from '../../store/index.js'
-import type { Row } from '../bucket.js'
+import type { Replaced, Row } from '../bucket.js'
 import { changedKey } from './table.js'
-
-/** What a change did to a row; either side may be missing. */
-export interface Replaced<Value> {
-  readonly before: Row<Value> | undefined
-  readonly after: Row<Value> | undefined
-}
 
 /** The rows of a table by store key: decodes what comes in and tells what it replaced. */
 export class RowStore<Value> {

@@ -86,20 +86,11 @@ export class ServiceTable implements Table<ServiceReads>, ServiceReads {
   }
 
   apply(change: Change, touched: Touched): void {
-    this.#rows.apply(change, ({ before, after }) => {
-      if (before !== undefined) {
-        const { key, value } = before
-        this.#byName.remove(value.name.toLowerCase(), key)
-        this.#byNode.remove(value.node.toLowerCase(), key)
-        this.#byAddress.remove(canonicalAddress(value.address), key)
-      }
-      if (after !== undefined) {
-        const { value } = after
-        this.#byName.put(value.name.toLowerCase(), after)
-        this.#byNode.put(value.node.toLowerCase(), after)
-        if (value.address !== '') this.#byAddress.put(canonicalAddress(value.address), after)
-      }
-      this.#touch(before?.value, after?.value, touched)
+    this.#rows.apply(change, replaced => {
+      this.#byName.replace(replaced, ({ name }) => name.toLowerCase())
+      this.#byNode.replace(replaced, ({ node }) => node.toLowerCase())
+      this.#byAddress.replace(replaced, ({ address }) => (address === '' ? undefined : canonicalAddress(address)))
+      this.#touch(replaced.before?.value, replaced.after?.value, touched)
     })
   }
 

@@ -224,7 +224,11 @@ export class Feed {
     const last = events.at(-1)
     // A response without events is a progress notification: the watch has delivered everything up to this revision.
     if (last === undefined) this.#arrive({ changes: [], revision: response.header.revision })
-    else this.#arrive({ changes: events.flatMap(event => this.#change(event) ?? []), revision: last.kv.modRevision })
+    else
+      this.#arrive({
+        changes: events.map(event => this.#change(event)).filter(change => change !== undefined),
+        revision: last.kv.modRevision,
+      })
   }
 
   #change({ type, kv }: WatchResponse['events'][number]): Change | undefined {

@@ -1,0 +1,34 @@
+import { isDeepStrictEqual } from 'node:util'
+import fc from 'fast-check'
+import t from 'tap'
+import { Index, type Row } from '../../src/catalog/bucket.js'
+
+interface Value {
+  readonly name: string | undefined
+  readonly order: string
+}
+
+t.test('an index lists what it holds in order, whenever it is asked between changes', async t => {
+  const change = fc.record({
+    key: fc.constantFrom(...'abcde'),
+    rank: fc.option(fc.nat(2)),
+    name: fc.constantFrom('web', 'db', undefined),
+    asked: fc.constantFrom('web', 'db'),
+  })
+  const property = fc.property(fc.array(change, { maxLength: 60, size: 'max' }), changes => {
+    const index = new Index<Value>()
+    const rows = new Map<string, Row<Value> | undefined>()
+    return changes.every(({ key, rank, name, asked }) => {
+      const order = `${rank ?? ''}${key}`
+      const after = rank === null ? undefined : { key, order, value: { name, order } }
+      index.replace({ before: rows.get(key), after }, value => value.name)
+      rows.set(key, after)
+      const expected = [...rows.values()].flatMap(row => (row?.value.name === asked ? row.order : [])).sort()
+      const found = index.values(asked).map(value => value.order)
+      return isDeepStrictEqual(found, expected) && index.has(asked) === expected.length > 0
+    })
+  })
+  t.doesNotThrow(() => {
+    fc.assert(property, { numRuns: 300 })
+  })
+})

@@ -1,0 +1,48 @@
+import fc from 'fast-check'
+import t from 'tap'
+import { CommitOrder, type Place } from '../../src/catalog/commit-order.js'
+import { nextTurn } from '../../src/common/next-turn.js'
+
+interface Keys {
+  readonly reads: readonly string[]
+  readonly writes: readonly string[]
+}
+
+const enter = (order: CommitOrder, { reads, writes }: Keys): Place =>
+  order.enter({ when: reads.map(key => ({ test: 'present', key })), then: writes.map(key => ({ kind: 'put', key })) })
+
+const dependsOn = (one: Keys, other: Keys): boolean =>
+  one.reads.some(key => other.writes.includes(key)) || one.writes.some(key => other.reads.includes(key))
+
+t.test('a write waits exactly when it depends on one in flight', async t => {
+  const keys = fc.subarray(['a', 'b', 'c'])
+  const step = fc.oneof(fc.constant(undefined), fc.record({ reads: fc.oneof(fc.constant([]), keys), writes: keys }))
+  const property = fc.property(fc.array(step, { maxLength: 40, size: 'max' }), steps => {
+    const order = new CommitOrder()
+    const inFlight: (Keys & { readonly place: Place })[] = []
+    return steps.every(arriving => {
+      if (arriving === undefined) {
+        inFlight.shift()?.place.leave()
+        return true
+      }
+      const mustWait = inFlight.some(other => dependsOn(arriving, other))
+      const place = enter(order, arriving)
+      inFlight.push({ ...arriving, place })
+      return mustWait === (place.turn !== undefined)
+    })
+  })
+  t.doesNotThrow(() => {
+    fc.assert(property, { numRuns: 500 })
+  })
+})
+
+t.test('a slow write is still waited for after many have overtaken it', async t => {
+  const order = new CommitOrder()
+  const slow = enter(order, { reads: [], writes: ['a'] })
+  for (let i = 0; i < 100; i++) enter(order, { reads: [], writes: ['b'] }).leave()
+  const { turn } = enter(order, { reads: ['a', 'b'], writes: ['c'] })
+  const state = () => Promise.race([turn?.then(() => 'goes'), nextTurn().then(() => 'waits')])
+  t.equal(await state(), 'waits')
+  slow.leave()
+  t.equal(await state(), 'goes')
+})
