@@ -1,5 +1,6 @@
 import { MusterError } from '../../common/errors.js'
 import { goDurationError } from '../../common/go-duration.js'
+import { isObject } from '../../common/plain-data.js'
 import { durationText } from './go-duration.js'
 
 /**
@@ -44,10 +45,10 @@ export function fields(rows: readonly (readonly [spellings: string, to: string, 
  * @throws MusterError 400 `Request decode failed: ...`
  */
 export function decodeObject(value: unknown, table: Fields, where = ''): Record<string, unknown> {
-  if (typeof value !== 'object' || value === null || Array.isArray(value))
-    throw mismatch(where === '' ? 'the body' : where, 'an object', value)
+  if (!isObject(value)) throw mismatch(where === '' ? 'the body' : where, 'an object', value)
   const result: Record<string, unknown> = {}
-  for (const [key, member] of Object.entries(value)) {
+  for (const key in value) {
+    const member = value[key]
     const field = table.get(key.toLowerCase())
     if (field === undefined) throw unknownField(key, table)
     if (field.to === '' || member === null || member === undefined) continue

@@ -142,7 +142,8 @@ export class Callers {
 export const secretOf = (query: Query, header: (name: string) => string | undefined): string =>
   query.first('token') || tokenFromHeader((header(tokenHeader) ?? '') || bearerIn(header('authorization') ?? ''))
 
-const bearerIn = (authorization: string): string => /^bearer[ \t]+(\S+)[ \t]*$/i.exec(authorization)?.[1] ?? ''
+const bearerIn = (authorization: string): string =>
+  authorization === '' ? '' : (/^bearer[ \t]+(\S+)[ \t]*$/i.exec(authorization)?.[1] ?? '')
 
 /** The token in headers as they came; undefined where one stands twice. */
 function secretIn(headers: HeaderList): string | undefined {

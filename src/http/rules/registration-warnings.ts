@@ -7,21 +7,21 @@ import { headerText } from '../answer/answer.js'
 import type { HeaderList } from '../header-list.js'
 
 /** Warnings for API registrations, the same as for files: addresses that DNS cannot use, each once. */
-export const addressWarnings = (addresses: readonly string[]): readonly string[] => [
-  ...new Set(addresses.flatMap(address => addressFault(address) ?? []).map(({ text, hint }) => `${text}; ${hint}`)),
-]
+export function addressWarnings(addresses: readonly string[]): readonly string[] {
+  const faults = addresses.map(addressFault).filter(fault => fault !== undefined)
+  return faults.length === 0 ? [] : [...new Set(faults.map(({ text, hint }) => `${text}; ${hint}`))]
+}
 
 /** The same for a service, which was registered already: its addresses, and a circle of alias checks that it is in. */
-export const serviceWarnings = (
-  definition: ServiceDefinition,
+export function serviceWarnings(
+  { id, address, taggedAddresses, checks: own }: ServiceDefinition,
   checks: Iterable<readonly [string, LocalCheck]>,
-): readonly string[] => [
-  ...addressWarnings([
-    definition.address,
-    ...Object.values(definition.taggedAddresses ?? {}).map(({ address }) => address),
-  ]),
-  ...(definition.checks.some(check => aliasTarget(check) !== undefined) ? circleWarnings(definition.id, checks) : []),
-]
+): readonly string[] {
+  const addresses = [address]
+  if (taggedAddresses !== null) for (const tagged of Object.values(taggedAddresses)) addresses.push(tagged.address)
+  const warnings = addressWarnings(addresses)
+  return own.some(check => aliasTarget(check) !== undefined) ? [...warnings, ...circleWarnings(id, checks)] : warnings
+}
 
 /** The same for a check of its own. */
 export const checkWarnings = (
