@@ -18,6 +18,11 @@ export interface YoungGeneration {
    * that grows meanwhile costs several times as much, so this is for when it does not.
    */
   readonly preferMemory: (prefer: boolean) => void
+  /**
+   * Whether what outlives it may double the rest of the heap before a full collection. Left to itself the engine allows
+   * a small heap between a third, which under load is a full collection twice a second, and four times its size.
+   */
+  readonly mayDoubleHeap: (may: boolean) => void
 }
 
 /** Milliseconds between two looks... */
@@ -39,6 +44,7 @@ export function keepYoungGenerationSmall(clock: Clock, young: YoungGeneration = 
     const shrink = quiet && size > tooMuch
     young.mayGrow(!quiet || size < plenty)
     young.preferMemory(shrink)
+    young.mayDoubleHeap(!quiet)
     timer = clock.after(shrink ? lookSoon : lookEvery, look)
   }
   let timer: Timer = clock.after(lookEvery, look)
@@ -47,6 +53,7 @@ export function keepYoungGenerationSmall(clock: Clock, young: YoungGeneration = 
       timer.cancel()
       young.mayGrow(true)
       young.preferMemory(false)
+      young.mayDoubleHeap(false)
     },
   }
 }
@@ -67,6 +74,9 @@ export function ofThisProcess(): YoungGeneration {
     },
     preferMemory: prefer => {
       setFlagsFromString(prefer ? '--optimize-for-size' : '--no-optimize-for-size')
+    },
+    mayDoubleHeap: may => {
+      setFlagsFromString(`--heap-growing-percent=${may ? 100 : 0}`)
     },
   }
 }

@@ -10,6 +10,7 @@ t.test('it is made small while little is done, and may grow with the work', asyn
   const clock = new FakeClock()
   let size = 0
   let busy = 0
+  let mayDouble = false
   const told = { mayGrow: true, preferMemory: false }
   const kept = keepYoungGenerationSmall(clock, {
     size: () => size * megabyte,
@@ -19,6 +20,9 @@ t.test('it is made small while little is done, and may grow with the work', asyn
     },
     preferMemory: prefer => {
       told.preferMemory = prefer
+    },
+    mayDoubleHeap: may => {
+      mayDouble = may
     },
   })
   for (const [what, now, expected, wait = 10_000] of [
@@ -33,6 +37,7 @@ t.test('it is made small while little is done, and may grow with the work', asyn
     ;({ size, busy } = now)
     await clock.advance(wait)
     t.same(told, expected, what)
+    t.equal(mayDouble, now.busy > 0.1, 'the heap may double under load only')
   }
   ;({ size, busy } = { size: 32, busy: 0 })
   await clock.advance(10_000)
