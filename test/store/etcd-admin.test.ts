@@ -1,8 +1,22 @@
 import t from 'tap'
 import { milliseconds } from '../../src/common/duration.js'
+import { MusterError } from '../../src/common/errors.js'
 import { openEtcdAdmin } from '../../src/store/index.js'
 import { startEtcd, startEtcdCluster } from '../support/etcd.js'
 import { until } from '../support/until.js'
+
+/**
+ * Asks again for a change of members that gets no answer. etcd answers one such change before Raft has noted it as
+ * applied, and Raft drops the next one without a word if it comes in between.
+ */
+async function answered<Result>(change: () => Promise<Result>, attempts = 4): Promise<Result> {
+  try {
+    return await change()
+  } catch (error) {
+    if (attempts === 1 || !(error instanceof MusterError) || error.code !== 'STORE_UNREACHABLE') throw error
+    return answered(change, attempts - 1)
+  }
+}
 
 void t.test('tells about a cluster and changes its members', async t => {
   const etcd = await startEtcd(t)
@@ -21,14 +35,17 @@ void t.test('tells about a cluster and changes its members', async t => {
     const alone = { id: status.member, name: 'm1', peerUrls: [etcd.peerUrl], learner: false }
     t.same(await admin.members(true), [alone])
     const [before, after] = [`http://127.0.0.1:${9 + turn}`, 'http://127.0.0.1:19']
-    const { member, members } = await admin.addLearner([before])
+    const { member, members } = await answered(() => admin.addLearner([before]))
     t.match(member, { name: '', peerUrls: [before], learner: true })
     t.same(new Set(members.map(({ id }) => id)), new Set([status.member, member.id]))
     await t.rejects(admin.promote(member.id), { code: 'STORE_REFUSED', message: /learner/ })
-    await admin.update(member.id, [after])
+    await answered(() => admin.update(member.id, [after]))
     t.same((await admin.members(false)).find(({ id }) => id === member.id)?.peerUrls, [after])
-    await admin.remove(member.id)
-    await t.rejects(admin.remove(member.id), { code: 'STORE_REFUSED' })
+    await answered(() => admin.remove(member.id))
+    await t.rejects(
+      answered(() => admin.remove(member.id)),
+      { code: 'STORE_REFUSED' },
+    )
     await admin.disarm()
     await admin.defragment()
     t.same(await admin.members(true), [alone])
