@@ -5,7 +5,7 @@ import type { Logger } from '../telemetry/index.js'
 import type { EntryOrigin, LocalCheck, ServiceRegistration } from './api.js'
 import type { CheckStates } from './check-states.js'
 import type { LocalState, RestoreStatus, Touched } from './local-state.js'
-import { maintenanceCheckId } from './maintenance.js'
+import { maintenanceCheckId, maintenanceType } from './maintenance.js'
 import type { PersistedCheck } from './persisted-shape.js'
 import type { Persistence } from './persistence.js'
 
@@ -153,26 +153,24 @@ export class Registrations {
    */
   async removeService(id: string): Promise<boolean> {
     const { local, persistence } = this.#deps
-    const origin = local.services().get(id)?.origin
-    if (origin === undefined) return false
+    const wasThere = local.services().has(id)
     const kept = local.checksOfService(id).filter(check => check.origin.by === 'api')
     this.#removeService(id)
     await Promise.all([
-      ...(origin.by === 'api' ? [erased(`service ${id}`, persistence.deleteService(id))] : []),
+      // Also where there was none: an earlier removal may not be on disk yet.
+      erased(`service ${id}`, persistence.deleteService(id)),
       ...kept.map(check => erased(`check ${check.id}`, persistence.deleteCheck(check.id))),
     ])
-    return true
+    return wasThere
   }
 
   /** Removes a check or a maintenance mark, whether a file or the API declared it. False when there is none. */
   async removeCheck(id: string): Promise<boolean> {
     const { local, persistence, runner } = this.#deps
-    const check = local.checks().get(id)
-    if (check === undefined) return false
-    local.removeCheck(id)
-    runner.stop(id)
-    if (check.origin.by === 'api') await erased(`check ${id}`, persistence.deleteCheck(id))
-    return true
+    const wasThere = local.removeCheck(id)
+    if (wasThere) runner.stop(id)
+    await erased(`check ${id}`, persistence.deleteCheck(id))
+    return wasThere
   }
 
   /**
@@ -192,9 +190,10 @@ export class Registrations {
     if (!local.checks().has(id))
       log.info('maintenance has begun', { ...(serviceId !== undefined && { service: serviceId }), reason })
     local.mark(serviceId, reason)
-    // A mark that was there already keeps its reason.
-    const { notes = reason, since } = local.checks().get(id) ?? {}
-    await saved(`maintenance mark ${id}`, persistence.putMark(id, serviceId ?? '', notes, since))
+    // What had this id already stays as it is: a mark with its reason, or an ordinary check.
+    const mark = local.checks().get(id)
+    if (mark?.type === maintenanceType)
+      await saved(`maintenance mark ${id}`, persistence.putMark(id, serviceId ?? '', mark.notes, mark.since))
     return true
   }
 

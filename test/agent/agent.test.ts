@@ -177,7 +177,11 @@ t.test('a registration that cannot be written is refused, and written when it co
   t.equal(await agent.setMaintenance('web', true, 'move'), true)
   t.match(kept(), /"check _service_maintenance:web"/)
   fs.rmSync(services, { recursive: true })
-  await t.rejects(agent.deregisterService('web'), { code: 'AGENT_NOT_SAVED', message: /would come back at a restart/ })
+  const unsaved = { code: 'AGENT_NOT_SAVED', message: /would come back at a restart/ }
+  for (const remove of [() => agent.setMaintenance('web', false, ''), () => agent.deregisterService('web')]) {
+    await t.rejects(remove(), unsaved)
+    await t.rejects(remove(), unsaved, 'also when it is gone from memory already')
+  }
 })
 
 t.test('of what is registered again only that is written which is not on disk yet', async t => {
