@@ -118,11 +118,9 @@ t.test('members stop, die, stand still, leave and come back', async t => {
       await one.start()
       await until('all are there again', async () => (await passing()) === 5)
       t.equal(await one.stop('SIGINT'), 0, 'a client leaves when it is interrupted')
-      await until(
-        'it is out of the catalog at once',
-        async () =>
-          (await server.api('/v1/catalog/node/c1')).status === 200
-          && (await server.get('/v1/catalog/node/c1')) === null,
+      // Not /v1/catalog/node/c1, which also finds a node whose random id begins with "c1".
+      await until('it is out of the catalog at once', async () =>
+        (await server.get<{ Node: string }[]>('/v1/catalog/nodes')).every(({ Node }) => Node !== 'c1'),
       )
       t.match((await server.cli('members')).out, /^c1 .* left /m)
 
