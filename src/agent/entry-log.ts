@@ -19,6 +19,10 @@ const defaultMaxBytes = 100 * 1024 * 1024
 /** Bytes of outdated lines that are put up with, some 15,000: every client waits while the file is written afresh. */
 const slack = 4 * 1024 * 1024
 
+/** What a caller waits for: the entry of an id, or all entries. */
+type Wanted = string | typeof everything
+const everything = Symbol('everything')
+
 /**
  * Keeps entries by id for what was acknowledged to a client: a put or a deletion is on the disk when it resolves, and a
  * kill at any moment takes nothing of that back. Those that wait at the same time share one write and one flush. What
@@ -29,7 +33,7 @@ export class EntryLog {
   readonly #clock: Clock
   readonly #log: Logger
   readonly #file: JournalFile
-  readonly #groups: GroupCommit<string, true>
+  readonly #groups: GroupCommit<Wanted, true>
   /** Ids whose entries have changed since the last write began. */
   #changed = new Set<string>()
   /** Ids whose entries could not be written. */
@@ -91,6 +95,11 @@ export class EntryLog {
     return this.#set(id, undefined)
   }
 
+  /** Resolves when all that was put or deleted so far is on disk. Rejects with the system's error. */
+  flush(): Promise<void> {
+    return this.#groups.submit(everything).then(done)
+  }
+
   /** Tries the unwritten entries once more, and resolves when no write is under way. */
   async close(): Promise<void> {
     this.#closed = true
@@ -121,14 +130,18 @@ export class EntryLog {
   }
 
   /** Tells for each id whether its entry is on disk, after a write where one is needed. */
-  async #save(ids: readonly string[]): Promise<readonly (true | Error)[]> {
+  async #save(ids: readonly Wanted[]): Promise<readonly (true | Error)[]> {
     try {
-      if (this.#changed.size > 0 || ids.some(id => this.#unsaved.has(id))) await this.#write()
+      if (this.#changed.size > 0 || ids.some(id => this.#isUnsaved(id))) await this.#write()
       return ids.map(() => true)
     } catch (error) {
       if (!(error instanceof Error)) throw error
-      return ids.map(id => (this.#unsaved.has(id) ? error : true))
+      return ids.map(id => (this.#isUnsaved(id) ? error : true))
     }
+  }
+
+  #isUnsaved(id: Wanted): boolean {
+    return id === everything ? this.#unsaved.size > 0 : this.#unsaved.has(id)
   }
 
   /** Writes what has changed, and with it all that could not be written before. */
@@ -170,9 +183,8 @@ export class EntryLog {
     this.#timer ??= this.#clock.after(retryDelay(retryMs, this.#retries + 1), () => {
       this.#timer = undefined
       this.#retries++
-      const [id] = this.#unsaved
-      // Whatever is written after a failure, the whole file is; and what fails again plans the next attempt.
-      if (id !== undefined) this.#groups.submit(id).catch(() => undefined)
+      // A write that fails again plans the next attempt.
+      this.flush().catch(() => undefined)
     })
   }
 }

@@ -31,6 +31,8 @@ export interface Persistence {
   putMark(markId: string, serviceId: string, reason: string, since: number | undefined): Promise<void>
   /** A check or a mark. */
   deleteCheck(id: string): Promise<void>
+  /** Resolves when all services, checks and marks are on disk as they should be. */
+  flush(): Promise<void>
   /** Undefined forgets the check. */
   setStatus(checkId: string, status: PersistedStatus | undefined): void
   /** How many services, checks and marks are not on disk as they should be. */
@@ -82,6 +84,7 @@ export function openPersistence(dataDir: string, clock: Clock, log: Logger): Per
         ...(Since !== undefined && { Since }),
       } satisfies PersistedCheck),
     deleteCheck: id => registered.delete(checkPrefix + id),
+    flush: () => registered.flush(),
     setStatus: (checkId, status) => {
       statuses.set(checkId, status)
     },
@@ -153,6 +156,7 @@ export function noPersistence(): Persistence {
     putCheck: done,
     putMark: done,
     deleteCheck: done,
+    flush: done,
     setStatus: () => undefined,
     unsaved: () => 0,
     close: done,

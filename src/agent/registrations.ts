@@ -132,11 +132,13 @@ export class Registrations {
     const touched = local.putService(definition, byApi, { replaceChecks: replaceExistingChecks ? 'all' : 'none' })
     this.#run(touched)
     const service = saved(`service ${definition.id}`, persistence.putService(definition))
-    if (definition.checks.length === 0 && touched.gone.length === 0) return service
+    if (definition.checks.length === 0 && touched.gone.length === 0 && !replaceExistingChecks) return service
     return all([
       service,
       ...definition.checks.map(check => saved(`check ${check.id}`, persistence.putCheck(check))),
       ...touched.gone.map(id => erased(`check ${id}`, persistence.deleteCheck(id))),
+      // An earlier attempt may have removed checks that are still on disk.
+      ...(replaceExistingChecks ? [saved(`service ${definition.id}`, persistence.flush())] : []),
     ])
   }
 
@@ -154,7 +156,7 @@ export class Registrations {
   async removeService(id: string): Promise<boolean> {
     const { local, persistence } = this.#deps
     const wasThere = local.services().has(id)
-    const kept = local.checksOfService(id).filter(check => check.origin.by === 'api')
+    const kept = wasThere ? local.checksOfService(id).filter(check => check.origin.by === 'api') : []
     this.#removeService(id)
     await Promise.all([
       // Also where there was none: an earlier removal may not be on disk yet.

@@ -79,8 +79,10 @@ t.test('a write that fails refuses the entries that it held, as often as they co
       attempt,
     )
   }
+  await t.rejects(log.flush(), 'a caller that waits for all entries is refused too')
   fs.rmdirSync(path)
   await log.put('new', 2)
+  await log.flush()
   t.equal(log.unsaved, 0)
   t.equal(fs.readFileSync(path, 'utf8'), '["kept",1]\n["new",2]\n')
   await log.close()
