@@ -1,5 +1,5 @@
 import type { AliasedCheck, AliasSource } from '../checks/index.js'
-import type { CatalogReads, Check } from '../catalog/index.js'
+import { exactNode, type CatalogReads, type Check } from '../catalog/index.js'
 import type { CheckStatus } from '../common/health.js'
 import { isCheckStatus } from '../common/health.js'
 import { sameName } from '../common/same-name.js'
@@ -68,7 +68,7 @@ function ofThisNode(local: LocalState, service: string): readonly AliasedCheck[]
 }
 
 function ofOtherNode(catalog: CatalogReads, node: string, service: string): readonly AliasedCheck[] | 'absent' {
-  const found = catalog.nodes.find(node)
+  const found = exactNode(catalog, node)
   if (found === undefined) return 'absent'
   if (service !== '' && catalog.services.get(found.node, service) === undefined) return 'absent'
   return catalog.checks

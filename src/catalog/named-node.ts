@@ -17,3 +17,7 @@ export function nodeWithId({ nodes }: FindsNodes, id: string): Node | undefined 
   const found = nodes.find(id)
   return found !== undefined && sameName(found.id, id) ? found : undefined
 }
+
+/** The node with exactly this name or id. A name such as "db1" never finds another node whose id begins with it. */
+export const exactNode = (state: FindsNodes, nameOrId: string): Node | undefined =>
+  nodeNamed(state, nameOrId) ?? nodeWithId(state, nameOrId)

@@ -241,6 +241,23 @@ t.test('alias checks follow local services and other nodes', async t => {
   await until('the other node is seen', () => agent.checks().get('remote')?.status === 'passing')
 })
 
+t.test('an alias of a node that is not there does not follow another whose id begins with that name', async t => {
+  const { agent, catalog } = await startNode(t, place(t))
+  const nothing = { services: [], checks: [] }
+  const add = (node: string, id: string) =>
+    pushNode(catalog, {
+      node: { node, id, address: '10.0.0.2', taggedAddresses: null, meta: null },
+      put: nothing,
+      remove: nothing,
+    })
+  await add('other', 'db1c57e9-ef3a-45c4-8de2-c74ff28df0f5')
+  await agent.registerCheck(check('remote', { kind: { type: 'alias', service: '', node: 'db1' } }))
+  await until('it has looked', () => agent.checks().get('remote')?.output !== '')
+  t.equal(agent.checks().get('remote')?.status, 'critical')
+  await add('db1', '')
+  await until('the node of that name is seen', () => agent.checks().get('remote')?.status === 'passing')
+})
+
 t.test('a service that is critical for too long goes, and a file brings it back with the next reload', async t => {
   const at = place(t, { 'web.json': { service: { name: 'web', checks: [{ id: 'web-ttl', ttl: '1h' }] } } })
   let reap: (serviceId: string, checkId: string) => void = () => undefined

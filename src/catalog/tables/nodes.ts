@@ -48,6 +48,8 @@ export class NodeTable implements Table<NodeReads>, NodeReads {
   readonly #all = new Bucket<Node>()
   readonly #byId = new Index<Node>()
   readonly #byAddress = new Index<Node>()
+  /** Nodes whose topic was asked for by id since they last changed, by name in lower case, with their ids. */
+  readonly #askedById = new Map<string, string>()
   #ids: readonly string[] | undefined
   readonly #registry: Topics
   readonly #services: ServiceTable
@@ -83,7 +85,11 @@ export class NodeTable implements Table<NodeReads>, NodeReads {
   #topicOf(nameOrId: string): Topic {
     const topics = this.#services.byNodeTopics
     const found = this.find(nameOrId)
-    if (found !== undefined) return this.#registry.of(topics, found.node.toLowerCase())
+    if (found !== undefined) {
+      const name = found.node.toLowerCase()
+      if (name !== nameOrId.toLowerCase()) this.#askedById.set(name, found.id.toLowerCase())
+      return this.#registry.of(topics, name)
+    }
     // Readers by id have seen the index of the node that had the id. Start above the last change of any node, so that
     // the index never goes back.
     const atLeast = looksLikeId(nameOrId) ? this.topics.all().index : undefined
@@ -104,6 +110,7 @@ export class NodeTable implements Table<NodeReads>, NodeReads {
 
   #forget({ key, value }: Row<Node>): void {
     this.#all.delete(key)
+    this.#askedById.delete(value.node.toLowerCase())
     this.#ids = undefined
     this.#byId.remove(value.id.toLowerCase(), key)
     for (const address of addressesOf(value)) this.#byAddress.remove(address, key)
@@ -125,6 +132,10 @@ export class NodeTable implements Table<NodeReads>, NodeReads {
       touched.add(this.#registry.tables, 'services-on-nodes')
     if (before?.id !== after?.id)
       for (const node of [before, after]) this.#touchId(node?.id.toLowerCase() ?? '', touched)
+    // Until a node named "db1" came, readers of that name were given the node whose id begins with it.
+    if (before === undefined && looksLikeId(name))
+      for (const [other, id] of this.#askedById)
+        if (id.startsWith(name)) touched.add(this.#services.byNodeTopics, other)
   }
 
   /** Marks the topics of readers who asked for an id, or a prefix of one, that no node or several nodes had. */

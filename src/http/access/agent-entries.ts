@@ -1,6 +1,6 @@
 import { checkMay, denied, toldName, type Subject } from '../../acl/index.js'
 import type { AgentApi } from '../../agent/index.js'
-import type { CatalogReads } from '../../catalog/index.js'
+import { exactNode, type CatalogReads } from '../../catalog/index.js'
 import type { Caller } from '../../common/access.js'
 import { MusterError } from '../../common/errors.js'
 import { sameName } from '../../common/same-name.js'
@@ -56,7 +56,7 @@ export function checkReadsMirrored(
   if (caller.unrestricted || kind.type !== 'alias') return
   const { node, service: id } = kind
   const isHere = node === '' || sameName(node, nodeName)
-  const found = isHere ? nodeName : catalog.nodes.find(node)?.node
+  const found = isHere ? nodeName : exactNode(catalog, node)?.node
   if (!isHere || id === '') checkReads(caller, 'node', found, node === '' ? nodeName : node)
   if (id === '' || (isHere && id === brought)) return
   const service = isHere ? agent.services().get(id)?.definition.name : catalog.services.get(found ?? '', id)?.name
