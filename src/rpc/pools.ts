@@ -51,7 +51,8 @@ interface Peer {
   underWay: number
   heard: number
   used: number
-  /** When the newest request that may take long was sent, apart from those that are always there. */
+  /** Requests under way that may take long, apart from those that are always there, and when the newest was sent. */
+  waiting: number
   waitingSince: number
   pinging: boolean
 }
@@ -132,11 +133,12 @@ export class Pools {
       if (peer.underWay >= max.underWay)
         throw new MusterError('CLUSTER_BUSY', `${peer.underWay} requests are under way to ${address}`)
       peer.used = this.#clock.monotonic()
-      if (errand === 'long' || errand === 'waiting') peer.waitingSince = peer.used
+      const waits = errand === 'long' || errand === 'waiting'
+      if (waits) peer.waitingSince = peer.used
       if (peer.underWay === 0) peer.heard = peer.used
       const given = laneFor(peer, lane)
       const connections = this.#connections(Pool, peer, address, given)
-      handler.settled = count(peer, connections, given === lane ? 0 : 1)
+      handler.settled = count(peer, connections, given === lane ? 0 : 1, waits ? 1 : 0)
       // undici accepts async iterables as bodies, but its types do not say so.
       connections.pool.dispatch(request as Dispatcher.DispatchOptions, handler)
       this.#watch()
@@ -215,7 +217,8 @@ export class Pools {
       underWay: 0,
       heard: 0,
       used: 0,
-      waitingSince: Number.NEGATIVE_INFINITY,
+      waiting: 0,
+      waitingSince: 0,
       pinging: false,
     }
     this.#peers.set(address, peer)
@@ -239,8 +242,8 @@ export class Pools {
   #look(): void {
     const now = this.#clock.monotonic()
     for (const [address, peer] of this.#peers) {
-      if (peer.underWay > 0 && !peer.pinging && now - peer.heard >= quietAfter(now - peer.waitingSince))
-        void this.#ping(address, peer)
+      const quiet = peer.waiting > 0 ? quietAfter(now - peer.waitingSince) : quietMs.max
+      if (peer.underWay > 0 && !peer.pinging && now - peer.heard >= quiet) void this.#ping(address, peer)
       if (peer.underWay === 0 && now - peer.used >= timingMs.forget) this.drop(address)
     }
   }
@@ -299,13 +302,15 @@ function laneFor({ lanes, guests }: Peer, lane: Lane): Lane {
 }
 
 /** Counts a request as under way until the function that is returned is called. */
-function count(peer: Peer, connections: Connections, guests: 0 | 1): () => void {
+function count(peer: Peer, connections: Connections, guests: 0 | 1, waiting: 0 | 1): () => void {
   peer.underWay++
   peer.guests += guests
+  peer.waiting += waiting
   connections.underWay++
   return () => {
     peer.underWay--
     peer.guests -= guests
+    peer.waiting -= waiting
     connections.underWay--
   }
 }

@@ -453,10 +453,11 @@ void t.test('a machine that fell silent does not keep its callers waiting', asyn
   t.match(error.message, /does not answer any more|CLUSTER_GONE/)
 })
 
-/** A server that answers nothing but whether it lives, and a client whose clock the test moves. */
+/** A server that answers nothing but `/v1/quick` and whether it lives, and a client whose clock the test moves. */
 async function silentServer(t: Test) {
   let pings = 0
   const server = http.createServer((request, response) => {
+    if (request.url === '/v1/quick') response.setHeader('muster-protocol', '1-9').end()
     if (request.url !== '/rpc/ping') return
     pings++
     response.writeHead(204).end()
@@ -513,7 +514,8 @@ void t.test('a call that is always under way has its address asked seldom from t
   const { address, clock, client, pingsWithin } = await silentServer(t)
   const waiting = failure(client.call(address, 'test/events', 1, { timeout: 65_000, isStanding: true }))
   await until('the call is sent', () => clock.pending === 2)
-  t.equal(await pingsWithin(14, 1), 0)
+  await client.ask(address, { method: 'GET', target: '/v1/quick' }, new AbortController().signal)
+  t.equal(await pingsWithin(14, 1), 0, 'a request that was answered is no reason to ask sooner')
   t.equal(await pingsWithin(46, 1), 4)
   client.close()
   await waiting
