@@ -9,18 +9,18 @@ import type { Table } from './table.js'
 export interface LeaseMarkReads<Name extends readonly string[]> {
   get(...name: Name): LeaseMark | undefined
   readonly topics: {
-    /** Moves when the lease of a member, or of the steward, begins or ends. */
-    liveness(): Topic
+    /** Moves when the lease of a member, or of the steward, ends. */
+    ends(): Topic
   }
 }
 
-/** Keys of one kind that are there as long as their leases live. Those that come and go move topic `liveness`. */
+/** Keys of one kind that are there as long as their leases live. Those that go move topic `lease-ends`. */
 export class LeaseMarkTable<Name extends readonly string[]>
   implements Table<LeaseMarkReads<Name>>, LeaseMarkReads<Name>
 {
   readonly prefix: string
   readonly reads: LeaseMarkReads<Name> = this
-  readonly topics: LeaseMarkReads<Name>['topics'] = { liveness: () => this.#registry.table('liveness') }
+  readonly topics: LeaseMarkReads<Name>['topics'] = { ends: () => this.#registry.table('lease-ends') }
   readonly #rows = new RowStore<LeaseMark>(decodeLeaseMark, () => '')
   readonly #registry: Topics
   readonly #keyOf: (...name: Name) => string
@@ -38,7 +38,7 @@ export class LeaseMarkTable<Name extends readonly string[]>
 
   apply(change: Change, touched: Touched): void {
     this.#rows.apply(change, ({ before, after }) => {
-      if ((before === undefined) !== (after === undefined)) touched.add(this.#registry.tables, 'liveness')
+      if (before !== undefined && after === undefined) touched.add(this.#registry.tables, 'lease-ends')
     })
   }
 }

@@ -63,6 +63,8 @@ class Measuring implements Coordinates {
   readonly #closed = closingController()
   #timers: { measure?: Timer; report?: Timer } = {}
   #measures = 0
+  /** How many members there were at the last measure: listing them takes long while thousands join. */
+  #members = 1
   #sent: { readonly coordinate: Coordinate; readonly at: number } | undefined
 
   constructor(options: CoordinatesOptions) {
@@ -99,8 +101,8 @@ class Measuring implements Coordinates {
 
   #measureLater(): void {
     if (this.#closed.signal.aborted) return
-    const { clock, random, members } = this.#options
-    const usual = pace.usual * Math.max(1, 1 + Math.log2(Math.max(1, members().length) / plentiful))
+    const { clock, random } = this.#options
+    const usual = pace.usual * Math.max(1, 1 + Math.log2(Math.max(1, this.#members) / plentiful))
     const delay = this.#measures < pace.firstMeasures ? pace.first : usual
     this.#timers.measure = clock.after(jittered(delay, 0.25, random()), () => {
       void this.#measure().finally(() => {
@@ -111,7 +113,9 @@ class Measuring implements Coordinates {
 
   async #measure(): Promise<void> {
     const { client, clock, id, log, members } = this.#options
-    const peer = this.#neighbours.next(members().filter(one => one.id !== id && one.status === 'alive' && one.port > 0))
+    const all = members()
+    this.#members = all.length
+    const peer = this.#neighbours.next(all.filter(one => one.id !== id && one.status === 'alive' && one.port > 0))
     if (peer === undefined) return
     const ping = (): Promise<unknown> =>
       client.call(hostPort(peer.address, peer.port), pingMethod, undefined, {

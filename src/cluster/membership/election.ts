@@ -143,15 +143,17 @@ export class LeaseElection implements Election {
     const { catalog, clock, log } = this.#parts
     const { signal } = this.#closed
     while (!signal.aborted) {
-      const at = catalog.steward.topics.liveness().index
+      const at = catalog.steward.topics.ends().index
       try {
         await (this.#lease === undefined ? this.#stand() : this.#hold(this.#lease))
       } catch (error) {
         log.debug('the election of a leading server could not be taken part in', { error: errorMessage(error) })
         await pause(clock, term / 6, signal)
+        // There may be no leader whose end could be waited for.
+        if (this.#lease === undefined) continue
       }
       // The leader renews its lease in time. Others wait until there is no leader.
-      if (this.#lease === undefined) await catalog.wait(catalog.steward.topics.liveness(), at, term, signal)
+      if (this.#lease === undefined) await catalog.wait(catalog.steward.topics.ends(), at, term, signal)
       else await pause(clock, term / 3, signal)
     }
   }

@@ -41,7 +41,7 @@ export const livenessDuty =
 
 async function run(parts: LivenessParts, signal: AbortSignal): Promise<void> {
   const { catalog, clock, log, answeringSince } = parts
-  const topic = catalog.aliveMarks.topics.liveness()
+  const topic = catalog.aliveMarks.topics.ends()
   const failures = new Repeats(log, clock)
   await pause(clock, Math.max(0, answeringSince() + leaseTtl(catalog.members.count) - clock.monotonic()), signal)
   while (!signal.aborted) {
