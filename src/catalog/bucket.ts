@@ -28,6 +28,10 @@ export class Bucket<Value> {
     return this.#rows.size
   }
 
+  get(key: string): Row<Value> | undefined {
+    return this.#rows.get(key)
+  }
+
   set(row: Row<Value>): void {
     this.#isSorted &&= this.#rows.get(row.key)?.order === row.order
     this.#rows.set(row.key, row)

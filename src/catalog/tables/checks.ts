@@ -1,5 +1,5 @@
 import type { Change } from '../../store/index.js'
-import { Bucket, Index } from '../bucket.js'
+import { Index } from '../bucket.js'
 import { decodeCheck } from '../entry-codec.js'
 import { checkKey } from '../keys.js'
 import { pair } from '../order.js'
@@ -42,7 +42,6 @@ export class CheckTable implements Table<CheckReads>, CheckReads {
   /** Topics `state:<state>`. */
   readonly #byStateTopics: TopicFamily
   readonly #rows = new RowStore<Check>(decodeCheck, check => pair(check.node.toLowerCase(), check.id))
-  readonly #all = new Bucket<Check>()
   readonly #byNode = new Index<Check>()
   readonly #byOwner = new Index<Check>()
   readonly #byServiceName = new Index<Check>()
@@ -62,7 +61,7 @@ export class CheckTable implements Table<CheckReads>, CheckReads {
     return this.#rows.get(checkKey(node, id))
   }
   all(): readonly Check[] {
-    return this.#all.values()
+    return this.#rows.all()
   }
   ofNode(node: string): readonly Check[] {
     return this.#byNode.values(node.toLowerCase())
@@ -84,7 +83,6 @@ export class CheckTable implements Table<CheckReads>, CheckReads {
   apply(change: Change, touched: Touched): void {
     this.#rows.apply(change, replaced => {
       const { before, after } = replaced
-      this.#all.replace(replaced)
       this.#byNode.replace(replaced, ({ node }) => node.toLowerCase())
       this.#byOwner.replace(replaced, ({ node, serviceId }) => pair(node.toLowerCase(), serviceId))
       this.#byServiceName.replace(replaced, ({ serviceName }) => serviceName.toLowerCase() || undefined)

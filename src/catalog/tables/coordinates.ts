@@ -1,6 +1,5 @@
 import { coordinateFault, type Coordinate } from '../../common/coordinate.js'
 import type { Change, Entry, Revision } from '../../store/index.js'
-import { Bucket } from '../bucket.js'
 import { bytes, number, parse, text, unreadable } from '../fields.js'
 import { coordinateKey } from '../keys.js'
 import type { Topic, Topics, TopicFamily, Touched } from '../topics.js'
@@ -54,7 +53,6 @@ export class CoordinateTable implements Table<CoordinateReads>, CoordinateReads 
   /** Topics `coordinate:<node>`. */
   readonly #byNodeTopics: TopicFamily
   readonly #rows = new RowStore<NodeCoordinate>(decodeCoordinate, row => row.node)
-  readonly #all = new Bucket<NodeCoordinate>()
   readonly #registry: Topics
 
   constructor(registry: Topics) {
@@ -66,13 +64,11 @@ export class CoordinateTable implements Table<CoordinateReads>, CoordinateReads 
     return this.#rows.get(coordinateKey(node))
   }
   all(): readonly NodeCoordinate[] {
-    return this.#all.values()
+    return this.#rows.all()
   }
 
   apply(change: Change, touched: Touched): void {
     this.#rows.apply(change, ({ before, after }) => {
-      if (before !== undefined) this.#all.delete(before.key)
-      if (after !== undefined) this.#all.set(after)
       touched.add(this.#registry.tables, 'coordinates')
       const row = after ?? before
       if (row !== undefined) touched.add(this.#byNodeTopics, row.value.node.toLowerCase())

@@ -1,5 +1,4 @@
 import type { Change, Revision } from '../../store/index.js'
-import { Bucket } from '../bucket.js'
 import { decodeEvent } from '../events/event-codec.js'
 import type { UserEvent } from '../events/types.js'
 import type { Topic, Topics, Touched } from '../topics.js'
@@ -26,7 +25,6 @@ export class EventTable implements Table<EventReads>, EventReads {
     decodeEvent,
     ({ created, id }) => `${String(created).padStart(16, '0')} ${id}`,
   )
-  readonly #all = new Bucket<UserEvent>()
   readonly #registry: Topics
 
   constructor(registry: Topics) {
@@ -34,7 +32,7 @@ export class EventTable implements Table<EventReads>, EventReads {
   }
 
   all(): readonly UserEvent[] {
-    return this.#all.values()
+    return this.#rows.all()
   }
 
   since(revision: Revision): readonly UserEvent[] {
@@ -44,10 +42,8 @@ export class EventTable implements Table<EventReads>, EventReads {
   }
 
   apply(change: Change, touched: Touched): void {
-    this.#rows.apply(change, ({ before, after }) => {
-      if (before !== undefined) this.#all.delete(before.key)
+    this.#rows.apply(change, ({ after }) => {
       if (after === undefined) return
-      this.#all.set(after)
       // The expiry of an event (no `after`) wakes no readers.
       touched.add(this.#registry.tables, 'events')
     })

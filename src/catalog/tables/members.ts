@@ -31,7 +31,6 @@ export class MemberTable implements Table<MemberReads>, MemberReads {
   readonly reads: MemberReads = this
   readonly topics: MemberReads['topics'] = { all: () => this.#registry.table('members') }
   readonly #rows = new RowStore<MemberRecord>(decodeMember, ({ info }) => pair(info.name.toLowerCase(), info.id))
-  readonly #all = new Bucket<MemberRecord>()
   readonly #servers = new Bucket<MemberRecord>()
   readonly #byName = new Index<MemberRecord>()
   readonly #registry: Topics
@@ -41,13 +40,13 @@ export class MemberTable implements Table<MemberReads>, MemberReads {
   }
 
   all(): readonly MemberRecord[] {
-    return this.#all.values()
+    return this.#rows.all()
   }
   servers(): readonly MemberRecord[] {
     return this.#servers.values()
   }
   get count(): number {
-    return this.#all.size
+    return this.#rows.size
   }
   get(id: string): MemberRecord | undefined {
     return this.#rows.get(memberKey(id))
@@ -59,7 +58,6 @@ export class MemberTable implements Table<MemberReads>, MemberReads {
   apply(change: Change, touched: Touched): void {
     this.#rows.apply(change, replaced => {
       const { before, after } = replaced
-      this.#all.replace(replaced)
       this.#servers.replace({ before, after: after?.value.info.server === true ? after : undefined })
       this.#byName.replace(replaced, ({ info }) => info.name.toLowerCase())
       touched.add(this.#registry.tables, 'members')

@@ -1,5 +1,5 @@
 import type { Change, Entry } from '../../store/index.js'
-import { Bucket, Index } from '../bucket.js'
+import { Index } from '../bucket.js'
 import type { Topic, Topics, TopicFamily, Touched } from '../topics.js'
 import { RowStore } from './row-store.js'
 import type { Table } from './table.js'
@@ -40,7 +40,6 @@ export class NamedRows<Value> implements Table<NamedReads<Value>>, NamedReads<Va
   readonly #registry: Topics
   readonly #byIdTopics: TopicFamily
   readonly #rows: RowStore<Value>
-  readonly #all = new Bucket<Value>()
   readonly #byName = new Index<Value>()
 
   constructor(registry: Topics, options: NamedRowsOptions<Value>) {
@@ -52,7 +51,7 @@ export class NamedRows<Value> implements Table<NamedReads<Value>>, NamedReads<Va
   }
 
   all(): readonly Value[] {
-    return this.#all.values()
+    return this.#rows.all()
   }
   get(id: string): Value | undefined {
     return this.#rows.get(this.#options.keyOf(id))
@@ -63,7 +62,6 @@ export class NamedRows<Value> implements Table<NamedReads<Value>>, NamedReads<Va
 
   apply(change: Change, touched: Touched): void {
     this.#rows.apply(change, replaced => {
-      this.#all.replace(replaced)
       this.#byName.replace(replaced, value => this.#options.nameOf(value).toLowerCase())
       touched.add(this.#registry.tables, this.#options.topic)
       for (const row of [replaced.before, replaced.after])

@@ -1,6 +1,6 @@
 import type { Change } from '../../store/index.js'
 import { canonicalAddress } from '../address.js'
-import { Bucket, Index } from '../bucket.js'
+import { Index } from '../bucket.js'
 import type { Row } from '../bucket.js'
 import { decodeNode } from '../entry-codec.js'
 import { nodeKey } from '../keys.js'
@@ -45,11 +45,12 @@ export class NodeTable implements Table<NodeReads>, NodeReads {
     one: nameOrId => this.#topicOf(nameOrId),
   }
   readonly #rows = new RowStore<Node>(decodeNode, node => node.node.toLowerCase())
-  readonly #all = new Bucket<Node>()
   readonly #byId = new Index<Node>()
   readonly #byAddress = new Index<Node>()
   /** Nodes whose topic was asked for by id since they last changed, by name in lower case, with their ids. */
   readonly #askedById = new Map<string, string>()
+  /** Lengths of the ids and prefixes that readers have asked for in vain; usually none. */
+  readonly #missedLengths = new Set<number>()
   #ids: readonly string[] | undefined
   readonly #registry: Topics
   readonly #services: ServiceTable
@@ -60,7 +61,7 @@ export class NodeTable implements Table<NodeReads>, NodeReads {
   }
 
   all(): readonly Node[] {
-    return this.#all.values()
+    return this.#rows.all()
   }
   /** The node of exactly this name. */
   named(name: string): Node | undefined {
@@ -90,10 +91,11 @@ export class NodeTable implements Table<NodeReads>, NodeReads {
       if (name !== nameOrId.toLowerCase()) this.#askedById.set(name, found.id.toLowerCase())
       return this.#registry.of(topics, name)
     }
+    if (!looksLikeId(nameOrId)) return this.#registry.of(topics, nameOrId.toLowerCase())
+    this.#missedLengths.add(nameOrId.length)
     // Readers by id have seen the index of the node that had the id. Start above the last change of any node, so that
     // the index never goes back.
-    const atLeast = looksLikeId(nameOrId) ? this.topics.all().index : undefined
-    return this.#registry.of(topics, nameOrId.toLowerCase(), atLeast)
+    return this.#registry.of(topics, nameOrId.toLowerCase(), this.topics.all().index)
   }
 
   #identified(prefix: string): Node | undefined {
@@ -109,7 +111,6 @@ export class NodeTable implements Table<NodeReads>, NodeReads {
   }
 
   #forget({ key, value }: Row<Node>): void {
-    this.#all.delete(key)
     this.#askedById.delete(value.node.toLowerCase())
     this.#ids = undefined
     this.#byId.remove(value.id.toLowerCase(), key)
@@ -117,7 +118,6 @@ export class NodeTable implements Table<NodeReads>, NodeReads {
   }
 
   #learn(row: Row<Node>): void {
-    this.#all.set(row)
     this.#ids = undefined
     if (row.value.id !== '') this.#byId.put(row.value.id.toLowerCase(), row)
     for (const address of addressesOf(row.value)) this.#byAddress.put(address, row)
@@ -140,7 +140,7 @@ export class NodeTable implements Table<NodeReads>, NodeReads {
 
   /** Marks the topics of readers who asked for an id, or a prefix of one, that no node or several nodes had. */
   #touchId(id: string, touched: Touched): void {
-    for (let length = minIdPrefix; length <= id.length; length++) {
+    for (const length of this.#missedLengths) {
       const prefix = id.slice(0, length)
       if (this.#services.byNodeTopics.find(prefix) !== undefined) touched.add(this.#services.byNodeTopics, prefix)
     }

@@ -1,5 +1,5 @@
 import type { Change } from '../../store/index.js'
-import { Bucket, Index } from '../bucket.js'
+import { Index } from '../bucket.js'
 import { queryKey } from '../keys.js'
 import { decodeQuery } from '../queries/query-codec.js'
 import { isTemplate } from '../queries/types.js'
@@ -36,7 +36,6 @@ export class QueryTable implements Table<QueryReads>, QueryReads {
   /** Topics `query:<id>`. */
   readonly #byIdTopics: TopicFamily
   readonly #rows = new RowStore<PreparedQuery>(decodeQuery, query => query.id)
-  readonly #all = new Bucket<PreparedQuery>()
   readonly #byName = new Index<PreparedQuery>()
   readonly #bySession = new Index<PreparedQuery>()
   readonly #templates = new Index<PreparedQuery>()
@@ -50,7 +49,7 @@ export class QueryTable implements Table<QueryReads>, QueryReads {
   }
 
   all(): readonly PreparedQuery[] {
-    return this.#all.values()
+    return this.#rows.all()
   }
   get(id: string): PreparedQuery | undefined {
     return this.#rows.get(queryKey(id))
@@ -79,14 +78,12 @@ export class QueryTable implements Table<QueryReads>, QueryReads {
       this.#lengths = undefined
       if (before !== undefined) {
         const { key, value } = before
-        this.#all.delete(key)
         this.#byName.remove(value.name.toLowerCase(), key)
         this.#bySession.remove(value.session.toLowerCase(), key)
         this.#templates.remove(value.name.toLowerCase(), key)
       }
       if (after !== undefined) {
         const { value } = after
-        this.#all.set(after)
         if (value.name !== '') this.#byName.put(value.name.toLowerCase(), after)
         if (value.session !== '') this.#bySession.put(value.session.toLowerCase(), after)
         if (isTemplate(value)) this.#templates.put(value.name.toLowerCase(), after)

@@ -1,12 +1,12 @@
 import type { Change, Entry } from '../../store/index.js'
-import type { Replaced, Row } from '../bucket.js'
+import { Bucket, type Replaced } from '../bucket.js'
 import { changedKey } from './table.js'
 
 /** The rows of a table by store key: decodes what comes in and tells what it replaced. */
 export class RowStore<Value> {
   readonly #decode: (entry: Entry) => Value
   readonly #order: (value: Value) => string
-  readonly #rows = new Map<string, Row<Value>>()
+  readonly #rows = new Bucket<Value>()
 
   constructor(decode: (entry: Entry) => Value, order: (value: Value) => string) {
     this.#decode = decode
@@ -15,6 +15,15 @@ export class RowStore<Value> {
 
   get(key: string): Value | undefined {
     return this.#rows.get(key)?.value
+  }
+
+  /** All values in order: the same list until a row changes. */
+  all(): readonly Value[] {
+    return this.#rows.values()
+  }
+
+  get size(): number {
+    return this.#rows.size
   }
 
   /**
@@ -38,7 +47,7 @@ export class RowStore<Value> {
       throw unreadable
     }
     const after = { key, order: this.#order(value), value }
-    this.#rows.set(key, after)
+    this.#rows.set(after)
     then({ before, after })
   }
 }

@@ -1,5 +1,5 @@
 import type { Change } from '../../store/index.js'
-import { Bucket, Index } from '../bucket.js'
+import { Index } from '../bucket.js'
 import { sessionKey } from '../keys.js'
 import { pair } from '../order.js'
 import { decodeSession } from '../sessions/session-codec.js'
@@ -40,7 +40,6 @@ export class SessionTable implements Table<SessionReads>, SessionReads {
   /** Listeners for created and ended sessions. */
   readonly followers = new Set<SessionFollower>()
   readonly #rows = new RowStore<Session>(decodeSession, session => session.id)
-  readonly #all = new Bucket<Session>()
   readonly #byNode = new Index<Session>()
   readonly #byCheck = new Index<Session>()
   readonly #registry: Topics
@@ -55,7 +54,7 @@ export class SessionTable implements Table<SessionReads>, SessionReads {
     return this.#rows.get(sessionKey(id.toLowerCase()))
   }
   all(): readonly Session[] {
-    return this.#all.values()
+    return this.#rows.all()
   }
   ofNode(node: string): readonly Session[] {
     return this.#byNode.values(node.toLowerCase())
@@ -69,7 +68,6 @@ export class SessionTable implements Table<SessionReads>, SessionReads {
       if (before !== undefined) {
         const { key, value } = before
         const node = value.node.toLowerCase()
-        this.#all.delete(key)
         this.#byNode.remove(node, key)
         for (const check of checksOf(value)) this.#byCheck.remove(pair(node, check), key)
         for (const follower of this.followers) follower.gone(value.id)
@@ -77,7 +75,6 @@ export class SessionTable implements Table<SessionReads>, SessionReads {
       if (after !== undefined) {
         const { value } = after
         const node = value.node.toLowerCase()
-        this.#all.set(after)
         this.#byNode.put(node, after)
         for (const check of checksOf(value)) this.#byCheck.put(pair(node, check), after)
         for (const follower of this.followers) follower.appeared(value)

@@ -32,7 +32,6 @@ export class TokenTable implements Table<TokenReads>, TokenReads {
   /** Topics `acl-token:<accessor>`. */
   readonly #byAccessorTopics: TopicFamily
   readonly #rows = new RowStore<Token>(decodeToken, token => token.accessor)
-  readonly #all = new Bucket<Token>()
   readonly #expiring = new Bucket<Token>()
   readonly #bySecret = new Map<string, Token>()
   readonly #registry: Topics
@@ -43,7 +42,7 @@ export class TokenTable implements Table<TokenReads>, TokenReads {
   }
 
   all(): readonly Token[] {
-    return this.#all.values()
+    return this.#rows.all()
   }
   get(accessor: string): Token | undefined {
     return this.#rows.get(aclTokenKey(accessor))
@@ -59,13 +58,11 @@ export class TokenTable implements Table<TokenReads>, TokenReads {
   apply(change: Change, touched: Touched): void {
     this.#rows.apply(change, ({ before, after }) => {
       if (before !== undefined) {
-        this.#all.delete(before.key)
         this.#expiring.delete(before.key)
         if (this.#bySecret.get(before.value.secret) === before.value) this.#bySecret.delete(before.value.secret)
       }
       if (after !== undefined) {
         const { expirationTime } = after.value
-        this.#all.set(after)
         if (expirationTime !== undefined)
           this.#expiring.set({ ...after, order: String(expirationTime).padStart(16, '0') })
         this.#bySecret.set(after.value.secret, after.value)

@@ -1,5 +1,5 @@
 import type { Change } from '../../store/index.js'
-import { Bucket, Index } from '../bucket.js'
+import { Index } from '../bucket.js'
 import { decodeWanServer } from '../members/member-codec.js'
 import type { WanServer } from '../members/types.js'
 import { pair } from '../order.js'
@@ -22,7 +22,6 @@ export class WanServerTable implements Table<WanServerReads>, WanServerReads {
   readonly reads: WanServerReads = this
   readonly topics: WanServerReads['topics'] = { all: () => this.#registry.table('wan') }
   readonly #rows = new RowStore<WanServer>(decodeWanServer, ({ info }) => pair(info.datacenter, info.id))
-  readonly #all = new Bucket<WanServer>()
   readonly #byDatacenter = new Index<WanServer>()
   readonly #registry: Topics
 
@@ -31,22 +30,15 @@ export class WanServerTable implements Table<WanServerReads>, WanServerReads {
   }
 
   all(): readonly WanServer[] {
-    return this.#all.values()
+    return this.#rows.all()
   }
   of(datacenter: string): readonly WanServer[] {
     return this.#byDatacenter.values(datacenter)
   }
 
   apply(change: Change, touched: Touched): void {
-    this.#rows.apply(change, ({ before, after }) => {
-      if (before !== undefined) {
-        this.#all.delete(before.key)
-        this.#byDatacenter.remove(before.value.info.datacenter, before.key)
-      }
-      if (after !== undefined) {
-        this.#all.set(after)
-        this.#byDatacenter.put(after.value.info.datacenter, after)
-      }
+    this.#rows.apply(change, replaced => {
+      this.#byDatacenter.replace(replaced, ({ info }) => info.datacenter)
       touched.add(this.#registry.tables, 'wan')
     })
   }
