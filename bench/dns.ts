@@ -2,15 +2,9 @@ import fs from 'node:fs'
 import os from 'node:os'
 import path from 'node:path'
 import { askDnsperf, hasDnsperf } from './support/dnsperf.js'
+import { inTurns } from './support/in-turns.js'
 import { startChild } from './support/printing-child.js'
 import { row } from './support/row.js'
-
-/**
- * Seconds that each server is asked for at a time, and how often: turns with the echo, of which the best counts, as a
- * noise only takes away.
- */
-const duration = 2
-const turns = 2
 
 interface Case {
   readonly what: string
@@ -50,17 +44,12 @@ export async function run(): Promise<void> {
     for (const { what, names, flags, goal } of cases) {
       const file = path.join(directory, 'names')
       fs.writeFileSync(file, `${names.join('\n')}\n`)
-      let echo = 0
-      let ours = 0
-      for (let turn = 0; turn < turns; turn++) {
-        echo = Math.max(echo, await measure('udp-echo', file, flags))
-        ours = Math.max(ours, await measure('dns-server', file, flags))
-      }
+      const { ours, bare, share } = await besideEcho(file, flags)
       row(
         'dns',
         what,
         perSecond(ours),
-        `bare node udp echo ${perSecond(echo)} (${Math.round((100 * ours) / echo)}%)${goal === '' ? '' : `; ${goal}`}`,
+        `bare node udp echo ${perSecond(bare)} (${share})${goal === '' ? '' : `; ${goal}`}`,
       )
     }
   } finally {
@@ -70,14 +59,17 @@ export async function run(): Promise<void> {
 
 const perSecond = (count: number): string => `${Math.round(count).toLocaleString('en')} q/s`
 
-/** Starts a server of `support/`, asks it for a while, and stops it. */
-async function measure(server: string, file: string, flags: readonly string[]): Promise<number> {
-  const child = await startChild(server, [])
-  try {
-    const { rate, lost } = askDnsperf({ port: child.line }, file, { seconds: duration, flags })
-    if (lost > 0) console.log(`dns    ${server} lost ${lost} queries`)
+/** Starts muster's server and the echo, asks them the questions of a file in turns, and stops them. */
+async function besideEcho(file: string, flags: readonly string[]): Promise<ReturnType<typeof inTurns>> {
+  const load = (name: string, port: string) => (seconds: number) => {
+    const { rate, lost } = askDnsperf({ port }, file, { seconds, flags })
+    if (lost > 0) console.log(`dns    ${name} lost ${lost} queries`)
     return rate
+  }
+  const [ours, echo] = await Promise.all([startChild('dns-server', []), startChild('udp-echo', [])])
+  try {
+    return inTurns(load('muster', ours.line), load('the echo', echo.line))
   } finally {
-    await child.end()
+    await Promise.all([ours.end(), echo.end()])
   }
 }

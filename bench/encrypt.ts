@@ -2,7 +2,7 @@ import { Cluster, populate } from '../test/support/cluster.js'
 import type { ClusterAgent } from '../test/support/cluster-agent.js'
 import { testKeys } from '../test/support/identity.js'
 import { cpuSeconds } from './support/memory.js'
-import { row } from './support/row.js'
+import { quantiles, row } from './support/row.js'
 import { timeUntil } from './support/until.js'
 import { hasWrk, perSecond, puts, rate } from './support/wrk.js'
 
@@ -90,7 +90,7 @@ function measure({ what, asked, target, lua }: Case, clear: Side, encrypted: Sid
     const second = turn(encrypted)
     return [turn(clear), second]
   })
-  const middle = (at: 0 | 1, figure: keyof Turn): number => median(seen.map(pair => pair[at][figure]))
+  const middle = (at: 0 | 1, figure: keyof Turn): number => quantiles(seen.map(pair => pair[at][figure])).median
   const [before, after] = [middle(0, 'rate'), middle(1, 'rate')]
   const cpu = ([0, 1] as const).map(at => middle(at, 'microseconds').toFixed(0))
   row(
@@ -104,6 +104,3 @@ function measure({ what, asked, target, lua }: Case, clear: Side, encrypted: Sid
 /** CPU time of all agents and their etcds so far, in seconds. */
 const used = ({ cluster }: Side): number =>
   cluster.agents.flatMap(({ pid, etcd }) => [pid ?? 0, ...etcd]).reduce((sum, pid) => sum + cpuSeconds(pid), 0)
-
-const median = (values: readonly number[]): number =>
-  [...values].sort((a, b) => a - b)[Math.floor(values.length / 2)] ?? Number.NaN

@@ -1,15 +1,9 @@
 import fs from 'node:fs'
 import os from 'node:os'
 import path from 'node:path'
+import { inTurns } from './in-turns.js'
 import { startChild } from './printing-child.js'
-import { quantiles } from './row.js'
 import { perSecond, rate } from './wrk.js'
-
-/** Turns are many and short: a shared machine changes its speed within seconds, so only neighbours compare. */
-const turns = 25
-const seconds = 1
-/** Before the first turn: V8 compiles anew for some seconds what is called often. */
-const warmUp = 4
 
 /** Runs a bare node:http server on a bare LMDB, and ends it afterwards. */
 export async function withBareKv(work: (url: string) => Promise<void>): Promise<void> {
@@ -23,17 +17,10 @@ export async function withBareKv(work: (url: string) => Promise<void>): Promise<
   }
 }
 
-/**
- * Puts the same load on an agent and on the bare server in turns, and gives the two texts of a row: the median rates,
- * and the agent's share of the bare rate turn by turn, as its median and its spread.
- */
+/** Puts the same load on an agent and on the bare server in turns, and gives the two texts of a row. */
 export function besideBareKv(agentUrl: string, bareUrl: string, lua?: string): { ours: string; beside: string } {
-  const pairs = Array.from({ length: turns }, (_, turn) => {
-    const load = { seconds, warmUp: turn === 0 ? warmUp : 0, ...(lua !== undefined && { lua }) }
-    return { ours: perSecond({ url: agentUrl, ...load }), bare: perSecond({ url: bareUrl, ...load }) }
-  })
-  const medianRate = (side: 'ours' | 'bare'): string => rate(quantiles(pairs.map(pair => pair[side])).median)
-  const shares = pairs.map(({ ours, bare }) => Math.round((100 * ours) / bare))
-  const share = `${quantiles(shares).median}%, turns from ${Math.min(...shares)} to ${Math.max(...shares)}%`
-  return { ours: medianRate('ours'), beside: `bare node:http on LMDB ${medianRate('bare')} (${share})` }
+  const load = (url: string) => (seconds: number) =>
+    perSecond({ url, seconds, warmUp: 0, ...(lua !== undefined && { lua }) })
+  const { ours, bare, share } = inTurns(load(agentUrl), load(bareUrl))
+  return { ours: rate(ours), beside: `bare node:http on LMDB ${rate(bare)} (${share})` }
 }
