@@ -6,7 +6,6 @@ import type { Test } from 'tap'
 import t from 'tap'
 import { systemClock, type Clock } from '../../src/common/clock.js'
 import { deferred } from '../../src/common/deferred.js'
-import { MusterError } from '../../src/common/errors.js'
 import { createRpcClient, isUnreachable, wasNotSent, type RpcClient, type RpcServer } from '../../src/rpc/index.js'
 import {
   createCertificate,
@@ -24,6 +23,7 @@ import { openTerms } from '../support/open-calls.js'
 import { RecordingLog } from '../support/recording-log.js'
 import { testRpcServer } from '../support/rpc-server.js'
 import { until } from '../support/until.js'
+import { failure } from './failure.js'
 
 const loopback = { bind: '127.0.0.1', port: 0, allowed: [] }
 const joinKey = readEncryptionKey(testKeys.one).joinKey
@@ -56,16 +56,6 @@ function calls(t: Test, identity?: ClusterIdentity, trusted: Trusted = 'servers'
     client.close()
   })
   return client
-}
-
-const failure = async (promise: Promise<unknown>): Promise<MusterError> => {
-  try {
-    await promise
-  } catch (error) {
-    if (error instanceof MusterError) return error
-    throw error
-  }
-  throw new Error('it did not fail')
 }
 
 void t.test('agents with one key call each other, and servers know client agents for what they are', async t => {
