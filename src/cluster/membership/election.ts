@@ -149,12 +149,10 @@ export class LeaseElection implements Election {
       } catch (error) {
         log.debug('the election of a leading server could not be taken part in', { error: errorMessage(error) })
         await pause(clock, term / 6, signal)
-        // There may be no leader whose end could be waited for.
-        if (this.#lease === undefined) continue
       }
       // The leader renews its lease in time. Others wait until there is no leader.
-      if (this.#lease === undefined) await catalog.wait(catalog.steward.topics.ends(), at, term, signal)
-      else await pause(clock, term / 3, signal)
+      if (this.#lease !== undefined) await pause(clock, term / 3, signal)
+      else if (catalog.steward.get() !== undefined) await catalog.wait(catalog.steward.topics.ends(), at, term, signal)
     }
   }
 
