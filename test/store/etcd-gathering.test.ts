@@ -68,6 +68,41 @@ void t.test('four milliseconds are the end of it, however many still come', asyn
   t.equal(held.holds(8), false)
 })
 
+void t.test('a few do not set out beside many', async t => {
+  const { held } = gathering()
+  t.equal(held.holds(14, 20), true)
+  t.equal(held.holds(15, 20), false)
+})
+
+/** The last group set out 20 ms ago, and the next small one is due in 30 ms. */
+async function overloaded(): Promise<ReturnType<typeof gathering>> {
+  const parts = gathering()
+  for (const ms of [2, 20, 20, 20]) {
+    const cameBack = parts.held.sent()
+    await parts.clock.advance(ms)
+    cameBack(5)
+  }
+  return parts
+}
+
+void t.test('under overload a small group waits for its turn, and is called then', async t => {
+  const { clock, held, over } = await overloaded()
+  t.equal(held.holds(1), true)
+  await clock.advance(29)
+  t.same([held.holds(2), over()], [true, 0])
+  await clock.advance(1)
+  t.same([held.holds(2), over()], [false, 1])
+})
+
+void t.test('a short wait that follows a long one ends in its own time', async t => {
+  const { clock, held, over } = await overloaded()
+  t.equal(held.holds(1), true)
+  held.answered(30, 5)
+  t.equal(held.holds(5), true)
+  await clock.advance(1)
+  t.same([held.holds(5), over()], [false, 1])
+})
+
 void t.test('the end holds nobody back', async t => {
   const { clock, held, over } = gathering()
   held.answered(30, 0)

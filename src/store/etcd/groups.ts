@@ -41,12 +41,6 @@ const maxUnderWay = 3
 /** Milliseconds that an attempt must have. */
 const leastTime = 20
 
-/**
- * How many must wait before they are sent beside what is under way, as a share of those: etcd takes nearly as long for
- * a small group as for a large one.
- */
-const minGroupShare = 0.75
-
 /** Milliseconds that the next group waits at most until watchers have seen the one before. */
 const lateness = 5
 
@@ -172,10 +166,14 @@ export class Groups {
 
   #maySetOut(): boolean {
     if (this.#paused || this.#brakes > 0 || this.#queue.length === 0) return false
-    if (this.#underWay.size === 0) return !this.#gathering.holds(this.#queue.length)
-    let travelling = 0
-    for (const { members } of this.#underWay) travelling += members.length
-    return this.#underWay.size < maxUnderWay && this.#queue.length >= minGroupShare * travelling
+    return this.#underWay.size < maxUnderWay && !this.#gathering.holds(this.#queue.length, this.#travelling())
+  }
+
+  /** How many transactions are under way. */
+  #travelling(): number {
+    let count = 0
+    for (const { members } of this.#underWay) count += members.length
+    return count
   }
 
   #claims(): Claims[] {
@@ -185,8 +183,10 @@ export class Groups {
   async #travel(group: Group): Promise<void> {
     const sent = { fence: this.#fence.version, reached: this.#feed.reached.revision }
     const endpoint = this.#caller.channel.endpoint
+    const cameBack = this.#gathering.sent()
     const outcome = await this.#send(group)
     if ('response' in outcome) {
+      cameBack(this.#queue.length + this.#travelling())
       await this.#answer(group, outcome.response)
       return
     }
