@@ -1,4 +1,4 @@
-import type * as HttpClient from '../common/http-client.js'
+import type * as HttpPool from '../common/http-pool.js'
 import type { Dispatcher, Pool } from 'undici'
 import type { Clock, Timer } from '../common/clock.js'
 import { MusterError } from '../common/errors.js'
@@ -101,7 +101,7 @@ export class Pools {
   readonly #clock: Clock
   readonly #connect: Connect
   readonly #peers = new Map<string, Peer>()
-  #undici: Promise<typeof HttpClient> | undefined
+  #undici: Promise<typeof HttpPool> | undefined
   #timer: Timer | undefined
   #closed = false
 
@@ -186,7 +186,7 @@ export class Pools {
     for (const { retired } of this.#peers.values()) destroy(retired, why)
   }
 
-  #connections(pools: typeof HttpClient.Pool, peer: Peer, address: string, lane: Lane): Connections {
+  #connections(pools: typeof HttpPool.Pool, peer: Peer, address: string, lane: Lane): Connections {
     const known = peer.lanes.get(lane)
     if (known !== undefined) return known
     const opened = openPool(pools, address, lane, this.#connect)
@@ -198,8 +198,8 @@ export class Pools {
    * Loaded with the first call: an agent on its own never needs it. What could not be loaded, as without a free
    * descriptor, is tried again.
    */
-  #library(): Promise<typeof HttpClient> {
-    return (this.#undici ??= import('../common/http-client.js').catch((error: unknown) => {
+  #library(): Promise<typeof HttpPool> {
+    return (this.#undici ??= import('../common/http-pool.js').catch((error: unknown) => {
       this.#undici = undefined
       throw error
     }))
@@ -250,30 +250,27 @@ export class Pools {
 
   async #ping(address: string, peer: Peer): Promise<void> {
     peer.pinging = true
-    const gaveUp = new AbortController()
-    const timer = this.#clock.after(timingMs.ping, () => {
-      gaveUp.abort()
-    })
+    let timer: Timer | undefined
     try {
-      const { request, Pool } = await this.#library()
-      const { body } = await request(`http://${address}${pingPath}`, {
-        headers: { [headers.protocol]: protocolRange },
-        signal: gaveUp.signal,
-        headersTimeout: 0,
-        dispatcher: this.#connections(Pool, peer, address, 'short').pool,
+      const { pool } = this.#connections((await this.#library()).Pool, peer, address, 'short')
+      await new Promise<void>((end, failed) => {
+        timer = this.#clock.after(timingMs.ping, failed)
+        const ping = { method: 'GET', path: pingPath, headers: [headers.protocol, protocolRange] }
+        pool.dispatch(ping, new Handler({ data: ignore, end, failed }, ignore))
       })
-      await body.dump()
       peer.heard = this.#clock.monotonic()
     } catch {
       if (this.#peers.get(address) === peer) this.drop(address)
     } finally {
-      timer.cancel()
+      timer?.cancel()
       peer.pinging = false
     }
   }
 }
 
-function openPool(Pool: typeof HttpClient.Pool, address: string, lane: Lane, connect: Connect): Connections {
+const ignore = (): void => undefined
+
+function openPool(Pool: typeof HttpPool.Pool, address: string, lane: Lane, connect: Connect): Connections {
   const pool = new Pool(`http://${address}`, {
     connections: max.connections[lane],
     pipelining: 1,
@@ -322,7 +319,7 @@ const poolsOf = ({ lanes, retired }: Peer): readonly Pool[] => [
 
 function destroy(pools: Iterable<Pool>, why: MusterError): void {
   // Ignore the result of `destroy`: each pending request is rejected on its own.
-  for (const pool of pools) pool.destroy(why).catch(() => undefined)
+  for (const pool of pools) pool.destroy(why).catch(ignore)
 }
 
 /** One request as the pool sees it. */
@@ -330,7 +327,7 @@ class Handler implements Dispatcher.DispatchHandler, UnderWay {
   readonly #exchange: Exchange
   readonly #heard: () => void
   /** Called once the request is over. */
-  settled: () => void = () => undefined
+  settled: () => void = ignore
   #control: Dispatcher.DispatchController | undefined
   #over = false
   #cut = false
