@@ -36,6 +36,8 @@ export class EntryLog {
   readonly #groups: GroupCommit<Wanted, true>
   /** Ids whose entries have changed since the last write began. */
   #changed = new Set<string>()
+  /** Resolves when those are on disk: they share one write, and so one outcome. */
+  #changedSaved: Promise<void> | undefined
   /** Ids whose entries could not be written. */
   readonly #unsaved = new Set<string>()
   /** Work that is due once everything is in the file. */
@@ -83,7 +85,7 @@ export class EntryLog {
    */
   put(id: string, value: unknown): Promise<void> {
     const json = JSON.stringify(value)
-    if (this.#file.bytesWith(id, json) > this.#maxBytes) return Promise.reject(tooMany(this.#maxBytes))
+    if (!this.#file.fits(id, json, this.#maxBytes)) return Promise.reject(tooMany(this.#maxBytes))
     return this.#set(id, json)
   }
 
@@ -124,9 +126,10 @@ export class EntryLog {
   }
 
   #set(id: string, json: string | undefined): Promise<void> {
-    if (this.#file.set(id, json)) this.#changed.add(id)
     // An equal entry takes its turn as well: the write of the one before it may still be under way, and may fail.
-    return this.#groups.submit(id).then(done)
+    if (!this.#file.set(id, json)) return this.#groups.submit(id).then(done)
+    this.#changed.add(id)
+    return (this.#changedSaved ??= this.flush())
   }
 
   /** Tells for each id whether its entry is on disk, after a write where one is needed. */
@@ -148,6 +151,7 @@ export class EntryLog {
   async #write(): Promise<void> {
     const ids = this.#changed
     this.#changed = new Set()
+    this.#changedSaved = undefined
     try {
       await this.#file.write(ids)
     } catch (error) {

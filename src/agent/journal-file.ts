@@ -46,9 +46,11 @@ export class JournalFile {
     return [...this.#live].map(([key, { json }]) => [key, JSON.parse(json) as unknown] as const)
   }
 
-  /** Bytes that all keys and values would have if this value was among them. */
-  bytesWith(key: string, json: string): number {
-    return this.#liveBytes + bytesOf(key, json) - (this.#live.get(key)?.bytes ?? 0)
+  /** Whether all keys and values would have `maxBytes` at most if this value was among them. */
+  fits(key: string, json: string, maxBytes: number): boolean {
+    const room = maxBytes - this.#liveBytes
+    // A UTF-16 unit takes three bytes at most, so nothing has to be counted far from the limit.
+    return 3 * (key.length + json.length) <= room || bytesOf(key, json) - (this.#live.get(key)?.bytes ?? 0) <= room
   }
 
   /** Whether the file must be written even if nothing changes. */
@@ -82,7 +84,7 @@ export class JournalFile {
   async write(keys: Iterable<string>): Promise<void> {
     try {
       if (this.#rewrite || this.#fileBytes > 2 * this.#liveBytes + this.#slack) await this.#replace()
-      else await this.#append(Array.from(keys, key => this.#line(key)).join(''))
+      else await this.#append(this.#lines(keys))
     } catch (error) {
       this.#rewrite = true
       throw error
@@ -95,9 +97,13 @@ export class JournalFile {
     await file?.close()
   }
 
-  #line(key: string): string {
-    const kept = this.#live.get(key)
-    return kept === undefined ? `[${JSON.stringify(key)}]\n` : `[${JSON.stringify(key)},${kept.json}]\n`
+  #lines(keys: Iterable<string>): string {
+    let text = ''
+    for (const key of keys) {
+      const kept = this.#live.get(key)
+      text += kept === undefined ? `[${JSON.stringify(key)}]\n` : `[${JSON.stringify(key)},${kept.json}]\n`
+    }
+    return text
   }
 
   #read(): Unreadable {
@@ -126,7 +132,7 @@ export class JournalFile {
     await this.close()
     // What was acknowledged once must not vanish because this version cannot read it.
     if (this.#keepDamaged) await copyIfThere(this.path, `${this.path}.damaged`)
-    const text = Array.from(this.#live.keys(), key => this.#line(key)).join('')
+    const text = this.#lines(this.#live.keys())
     await replaceFile(this.path, text)
     this.#fileBytes = Buffer.byteLength(text)
     this.#rewrite = false

@@ -23,6 +23,13 @@ t.test('registered entries have room for so many bytes', async t => {
   await again.discard()
 })
 
+t.test('room is counted in bytes, not in characters', async t => {
+  const log = new EntryLog(`${temporaryDirectory(t)}/journal`, systemClock, new RecordingLog(), 100)
+  await t.rejects(log.put('a', '€'.repeat(33)), { code: 'AGENT_TOO_MANY_ENTRIES' })
+  await t.resolves(log.put('a', '€'.repeat(32)))
+  await log.close()
+})
+
 t.test('puts and deletions in any order end as they were asked for, over restarts', async t => {
   const operation = fc.record({ id: fc.constantFrom('a', 'b', 'c'), value: fc.option(fc.integer()) })
   await fc.assert(
