@@ -25,6 +25,8 @@ class Place {
  */
 export class Router {
   readonly #root = new Place()
+  /** Where the targets lead that are the path of an endpoint and nothing else. */
+  readonly #whole = new Map<string, Located>()
 
   /** @throws Error when two endpoints have one path */
   constructor(routes: readonly Route[]) {
@@ -39,6 +41,7 @@ export class Router {
       const kind = open ? 'below' : 'exact'
       if (place[kind] !== undefined) throw new Error(`there are two endpoints at ${route.path}`)
       place[kind] = route
+      if (!open) this.#whole.set(route.path, this.locate(route.path))
     }
   }
 
@@ -47,6 +50,8 @@ export class Router {
    * moves to the one with a slash at its end: `/v1/kv?recurse` to `/v1/kv/?recurse`.
    */
   locate(target: string): Located {
+    const known = this.#whole.get(target)
+    if (known !== undefined) return known
     const path = readRequestPath(target)
     if (path.kind !== 'ok') return { path, route: undefined }
     const route = this.#find(path.raw)
