@@ -75,7 +75,7 @@ export class KvModel {
   }
 
   acquire(key: string, value: string, flags: bigint, session: string): boolean | 'refused' {
-    if ((this.#delays.get(key) ?? 0) > this.now) return false
+    if (this.#isDelayed(key)) return false
     if (!this.sessions.has(session)) return 'refused'
     const standing = this.entries.get(key)
     if (standing?.session === session) {
@@ -164,6 +164,9 @@ export class KvModel {
 
   /** All KV operations or none; the places of those that failed. */
   txn(ops: readonly ModelOp[]): readonly number[] {
+    // As in Consul, lock-delays are looked at first, and nothing else is tried when one stands in the way.
+    const delayed = ops.flatMap(({ verb, key }, i) => (verb === 'lock' && this.#isDelayed(key) ? [i] : []))
+    if (delayed.length > 0) return delayed
     const before = {
       entries: new Map([...this.entries].map(([key, entry]) => [key, { ...entry }])),
       changes: this.#changes.length,
@@ -241,6 +244,10 @@ export class KvModel {
       default:
         return this.entries.get(key)?.session === session
     }
+  }
+
+  #isDelayed(key: string): boolean {
+    return (this.#delays.get(key) ?? 0) > this.now
   }
 
   #endSessions(matches: (session: ModelSession) => boolean): void {

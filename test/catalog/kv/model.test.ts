@@ -93,6 +93,20 @@ const stepOn = ({ clocked }: Engine) =>
   )
 type Step = ReturnType<typeof stepOn> extends fc.Arbitrary<infer Value> ? Value : never
 
+/** Random steps seldom come to this. */
+const delayedLockBesideFailure: Step[] = [
+  { do: 'create', node: 'n1', checks: [], behavior: 'release', lockDelay: 10_000 },
+  { do: 'acquire', key: 'a', value: '', flags: 0n, session: 0 },
+  { do: 'destroy', session: 0 },
+  {
+    do: 'txn',
+    ops: [
+      { verb: 'lock', key: 'a', value: '', session: 0, index: 'right' },
+      { verb: 'cas', key: 'a', value: '', session: 0, index: 'wrong' },
+    ],
+  },
+]
+
 /** A catalog and the model, taking the same steps. */
 class Pair {
   readonly model: KvModel
@@ -322,7 +336,7 @@ for (const engine of engines(t)) {
             await store.close()
           }
         }),
-        { numRuns: engine.runs(400) },
+        { numRuns: engine.runs(400), examples: [[delayedLockBesideFailure]] },
       )
     },
   )
