@@ -1,4 +1,4 @@
-import { ABORT } from 'lmdb'
+import { ABORT, IF_EXISTS } from 'lmdb'
 import type { Clock, Timer } from '../common/clock.js'
 import type { MusterError } from '../common/errors.js'
 import type { Duration } from '../common/duration.js'
@@ -7,7 +7,7 @@ import type { Engine } from './embedded.js'
 import { compareText } from '../common/text-order.js'
 import { causeOfRejection, displaced, displacedCode, isInputOutput, writeFailed } from './lmdb-errors.js'
 import { displacement, growthFault, type FileIdentity } from './lmdb-file.js'
-import { damagedRecord, ownerKey, type Database } from './lmdb-format.js'
+import { claimKey, damagedRecord, ownerKey, type Database } from './lmdb-format.js'
 import {
   decodeRecord,
   encodeRecord,
@@ -48,8 +48,8 @@ export const lmdbEngine = (parts: LmdbParts): Engine => new LmdbEngine(parts)
 class LmdbEngine implements Engine {
   readonly name = 'lmdb'
   readonly #parts: LmdbParts
-  /** The record that names this process, as it was found. */
-  #ownRecord: Buffer | undefined
+  /** Each write depends on this key being there. */
+  readonly #claim: Buffer
   /** Set by a failure after which nothing may be written any more. */
   #failure: MusterError | undefined
   /** What was last reported. */
@@ -60,13 +60,14 @@ class LmdbEngine implements Engine {
 
   constructor(parts: LmdbParts) {
     this.#parts = parts
+    this.#claim = claimKey(parts.owner.token)
     this.#lookLater()
   }
 
   fault(): MusterError | undefined {
     if (this.#failure !== undefined) return this.#failure
     const { directory, identity } = this.#parts
-    const what = displacement(directory, identity)
+    const what = displacement(identity)
     return what === undefined ? undefined : displaced(directory, what)
   }
 
@@ -94,7 +95,9 @@ class LmdbEngine implements Engine {
     revision: Revision,
     ttlOf: (lease: LeaseId) => Duration | undefined,
   ): Promise<void> {
-    this.#assertOwned()
+    // What is written to a file that is lost is not kept: that ends when the file is back.
+    const fault = this.fault()
+    if (fault !== undefined) throw this.#tell(fault)
     const { database } = this.#parts
     const writes: { readonly databaseKey: Buffer; readonly record: Buffer | undefined }[] = []
     for (const [key, final] of finals) {
@@ -102,9 +105,10 @@ class LmdbEngine implements Engine {
       const record = final && encodeRecord(databaseKey, key, final.state, leaseTtl(final, ttlOf), final.value)
       writes.push({ databaseKey, record })
     }
+    let isOwned: boolean
     try {
       // A batch is one LMDB transaction. Nothing in it may throw, since the writes before would be committed.
-      const written = database.batch(() => {
+      const written = database.ifVersion(this.#claim, IF_EXISTS, () => {
         for (const { databaseKey, record } of writes) {
           if (record === undefined) void database.remove(databaseKey)
           else void database.put(databaseKey, record)
@@ -112,7 +116,7 @@ class LmdbEngine implements Engine {
         void database.put(revisionKey, encodeRevision(revision))
       })
       beginNow(database)
-      await written
+      isOwned = await written
     } catch (rejection) {
       throw this.#tell(
         this.#failed(
@@ -121,6 +125,7 @@ class LmdbEngine implements Engine {
         ),
       )
     }
+    if (!isOwned) throw this.#tell(this.#dispossessed())
     this.#isFailing = false
   }
 
@@ -128,7 +133,9 @@ class LmdbEngine implements Engine {
     const { database, owner, closed } = this.#parts
     this.#timer?.cancel()
     try {
-      if (this.#holds()) database.removeSync(ownerKey)
+      database.transactionSync(() => {
+        if (database.removeSync(this.#claim)) database.removeSync(ownerKey)
+      })
     } catch {
       // Ignore a full disk: the record then names a process that no longer runs, which counts as unlocked.
     }
@@ -153,33 +160,14 @@ class LmdbEngine implements Engine {
     return error
   }
 
-  /** Each write asks for it: as long as the record is what it was, it is not read as JSON again. */
-  #holds(): boolean {
-    const { database } = this.#parts
-    // What was read earlier in this turn may be older than what another process has written.
-    database.resetReadTxn()
-    const record = database.get(ownerKey)
-    if (record === undefined) return false
-    if (this.#ownRecord?.equals(record) === true) return true
-    if (parseOwner(record.toString())?.token !== this.#parts.owner.token) return false
-    // A copy, since the database may use the buffer again.
-    this.#ownRecord = Buffer.from(record)
-    return true
-  }
-
   /**
    * A process in another container may have taken a directory that both see, where neither sees the other's processes.
-   * Two writers would destroy each other's revisions, so the earlier one stops. And what is written to a file that is
-   * lost is not kept: that ends when the file is back.
+   * Two writers would destroy each other's revisions, so the earlier one stops.
    */
-  #assertOwned(): void {
+  #dispossessed(): MusterError {
     const { database, directory, owner } = this.#parts
-    if (this.#failure === undefined && !this.#holds()) {
-      const other = parseOwner(database.get(ownerKey)?.toString() ?? '')
-      this.#failure = locked(directory, other ?? owner)
-    }
-    const fault = this.fault()
-    if (fault !== undefined) throw this.#tell(fault)
+    this.#failure = locked(directory, parseOwner(database.get(ownerKey)?.toString() ?? '') ?? owner)
+    return this.#failure
   }
 
   /** Reports a fault: the same one again is no news. */

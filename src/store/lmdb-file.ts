@@ -71,19 +71,21 @@ export function placeDataFile(from: string, directory: string): void {
 
 /** Identifies the opened data file, to detect that it was replaced. */
 export interface FileIdentity {
+  readonly path: string
   readonly dev: number
   readonly ino: number
 }
 
 export function dataFileIdentity(directory: string): FileIdentity {
-  const { dev, ino } = statSync(dataFile(directory))
-  return { dev, ino }
+  const path = dataFile(directory)
+  const { dev, ino } = statSync(path)
+  return { path, dev, ino }
 }
 
 /** Why a data file that is open is no longer the one in the directory; undefined while it is. */
-export function displacement(directory: string, { dev, ino }: FileIdentity): string | undefined {
+export function displacement({ path, dev, ino }: FileIdentity): string | undefined {
   try {
-    const now = statSync(dataFile(directory), { throwIfNoEntry: false })
+    const now = statSync(path, { throwIfNoEntry: false })
     if (now === undefined) return 'its data.mdb was removed or moved away'
     return now.dev === dev && now.ino === ino ? undefined : 'its data.mdb was replaced by another file'
   } catch (error) {

@@ -11,6 +11,7 @@ import {
   revisionKey,
   upgradedRecord,
 } from './lmdb-record.js'
+import type { Owner } from './owner.js'
 import { revision } from './store.js'
 import type { Revision } from './store.js'
 
@@ -25,6 +26,19 @@ export const formatKey = metaKey('format')
 
 /** Where the process stands that has the database open. */
 export const ownerKey = metaKey('owner')
+
+/**
+ * A key that is there as long as the process with this token is the owner. LMDB can make a write depend on whether a
+ * key is there, but not on its value.
+ */
+export const claimKey = (token: string): Buffer => metaKey(`claim/${token}`)
+
+/** Makes a process the owner in the place of any other, whose writes fail from then on; called within a transaction. */
+export function putOwner(database: Database, owner: Owner): void {
+  for (const key of [...database.getKeys({ start: claimKey(''), end: claimKey('\u007f') })]) void database.remove(key)
+  void database.put(claimKey(owner.token), Buffer.alloc(0))
+  void database.put(ownerKey, Buffer.from(JSON.stringify(owner)))
+}
 
 /** Records that are given their checksums in one transaction. */
 const upgradedAtOnce = 5_000

@@ -8,7 +8,7 @@ import type { LeaseId, Revision } from './store.js'
 
 /*
  * Layout of the LMDB database. Its keys begin with one byte that says what they are:
- *   m<name>         about the store itself: format, revision, owner
+ *   m<name>         about the store itself: format, revision, owner and its claim
  *   k<key>          an entry whose key fits
  *   l<sha256(key)>  an entry whose key is longer than LMDB allows; the key stands in the record
  * A record is: kind and flags (1 byte), created (6), modified (6), with a lease its id (1 + n) and ttl (8), with a long

@@ -33,6 +33,7 @@ import {
   hasFormerFormat,
   initialise,
   ownerKey,
+  putOwner,
   recordName,
   revisionOf,
   upgrade,
@@ -178,7 +179,7 @@ function takeOwnership(database: Database, directory: string): { readonly owner:
       former = hasFormerFormat(database, directory)
       const holder = parseOwner(database.get(ownerKey)?.toString() ?? '')
       if (holder !== undefined && isHeld(holder, systemProcesses)) throw locked(directory, holder)
-      void database.put(ownerKey, Buffer.from(JSON.stringify(owner)))
+      putOwner(database, owner)
     })
   } catch (thrown) {
     release(owner)

@@ -8,6 +8,7 @@ import t from 'tap'
 import type { Test } from 'tap'
 import { MusterError } from '../../src/common/errors.js'
 import { openLmdbStore } from '../../src/store/index.js'
+import { putOwner, type Database } from '../../src/store/lmdb-format.js'
 import { builtProgram } from '../support/built-program.js'
 import { always, put } from './suite.js'
 
@@ -54,17 +55,26 @@ void t.test('a second agent is told who has the directory', async t => {
 void t.test('an agent whose directory was taken by another one stops writing', async t => {
   const directory = temporary(t)
   const store = await openLmdbStore({ directory })
-  const intruder = open({
+  const intruder: Database = open({
     path: directory,
     noSubdir: false,
     encoding: 'binary',
     keyEncoding: 'binary',
     overlappingSync: false,
   })
-  await intruder.put(Buffer.from('mowner'), Buffer.from('{"pid":4711,"token":"another"}'))
+  intruder.transactionSync(() => {
+    putOwner(intruder, { pid: 4711, token: 'another' })
+  })
+  const records = (): string[] => {
+    intruder.resetReadTxn()
+    return [...intruder.getRange()].map(({ key, value }) => `${key.toString()} ${value.toString('hex')}`)
+  }
+  const taken = records()
   await t.rejects(store.commit(always(put('a'))), { code: 'STORE_LOCKED', message: /4711/ })
   t.equal((await store.status()).writable, false)
   await store.close()
+  t.same(records(), taken, 'neither its write nor its end has changed anything')
+  await intruder.close()
 })
 
 void t.test('a format it does not know is refused', async t => {
