@@ -53,7 +53,7 @@ export class UnreadAnswers {
     })
     // Node closes the connection after the timeout. Bytes of a long write that the kernel accepts count as activity.
     response.setTimeout(this.#limits.timeoutMs)
-    // Runs before node's own listener, which sets the keep-alive timeout.
+    // Runs before node's own listener, which takes the socket away and may set a keep-alive timeout.
     response.prependOnceListener('finish', () => {
       response.socket?.setTimeout(0)
     })

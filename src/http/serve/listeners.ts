@@ -7,6 +7,7 @@ import { listenRemedy } from '../../common/listen-remedy.js'
 import type { Settings } from '../../config/index.js'
 import { TlsDoor, type KeptCertificates } from '../../tls/index.js'
 import { answerHalfOpen } from './half-open.js'
+import { announceIdleTime, closeWhenIdle } from './idle-connections.js'
 import { lastWords } from './last-words.js'
 import { clearSocketFile, ownSocketFile } from './unix-socket.js'
 
@@ -38,11 +39,8 @@ export interface Listener {
   readonly door: TlsDoor | undefined
 }
 
-/**
- * A header must be here within this time, a whole request within the next; an idle connection is kept for the third.
- * Milliseconds.
- */
-const timingMs = { headers: 10_000, request: 60_000, idle: 120_000, check: 2_000 }
+/** A header must be here within this time, a whole request within the next. Milliseconds. */
+const timingMs = { headers: 10_000, request: 60_000, check: 2_000 }
 
 /** The API in the clear, or over TLS. */
 type Scheme = 'http' | 'https'
@@ -78,18 +76,22 @@ export async function openListeners(
 }
 
 /** A server of the API that does not listen yet, with the limits that all of them have. */
-export function createApiServer({ http: { maxHeaderBytes } }: Settings, request: RequestListener): Server {
+export function createApiServer({ http: { maxHeaderBytes } }: Settings, answer: RequestListener): Server {
   const server = http.createServer(
     {
       headersTimeout: timingMs.headers,
       requestTimeout: timingMs.request,
-      keepAliveTimeout: timingMs.idle,
+      keepAliveTimeout: 0,
       connectionsCheckingInterval: timingMs.check,
       maxHeaderSize: maxHeaderBytes,
       noDelay: true,
     },
-    request,
+    (request, response) => {
+      announceIdleTime(response)
+      answer(request, response)
+    },
   )
+  server.on('connection', closeWhenIdle)
   server.on('clientError', refuseMalformed)
   answerHalfOpen(server)
   return server

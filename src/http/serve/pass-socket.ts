@@ -2,6 +2,7 @@ import http, { type Server } from 'node:http'
 import type { Socket } from 'node:net'
 import { fieldsOf } from '../../common/plain-data.js'
 import { leaveWhenAnswered } from './half-open.js'
+import { closeWhenIdle } from './idle-connections.js'
 
 /** A function that takes what a connection receives. */
 type Taker = (chunk: Buffer) => void
@@ -37,6 +38,7 @@ export function serveSocket(server: Server, socket: Socket): void {
   const [serve] = server.listeners('connection')
   serve?.call(server, socket)
   leaveWhenAnswered(socket)
+  closeWhenIdle(socket)
 }
 
 /**
