@@ -50,7 +50,8 @@ export class LocalState implements LocalReads {
   readonly #checks = new CountedMap<string, LocalCheck>()
   readonly #checkIds = new Map<string, Set<string>>()
   readonly #reported = new Set<string>()
-  readonly #listeners = new Set<(change: LocalChange) => void>()
+  /** Replaced and never changed, so that a listener may come or go while a change is announced. */
+  #listeners: readonly ((change: LocalChange) => void)[] = []
   readonly #waits = new ServiceWaits()
   readonly #now: () => number
   #discardOutput: boolean
@@ -82,10 +83,10 @@ export class LocalState implements LocalReads {
 
   /** Calls `on` after each change, in order, before the write returns. */
   subscribe(on: (change: LocalChange) => void): { close(): void } {
-    this.#listeners.add(on)
+    this.#listeners = [...this.#listeners, on]
     return {
       close: () => {
-        this.#listeners.delete(on)
+        this.#listeners = this.#listeners.filter(other => other !== on)
       },
     }
   }
@@ -292,7 +293,7 @@ export class LocalState implements LocalReads {
 
   #announce(change: LocalChange): void {
     if (change.kind === 'service') this.#waits.wake(change.id)
-    for (const on of [...this.#listeners]) on(change)
+    for (const on of this.#listeners) on(change)
   }
 }
 

@@ -28,6 +28,7 @@ export class ServiceWaits {
 
   /** Ends all waits for that service. */
   wake(id: string): void {
-    for (const finish of [...(this.#waiting.get(id) ?? [])]) finish(true)
+    const waiters = this.#waiting.get(id)
+    if (waiters !== undefined) for (const finish of [...waiters]) finish(true)
   }
 }

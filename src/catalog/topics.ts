@@ -37,6 +37,11 @@ export class TopicCell implements Topic {
   get name(): string {
     return this.#family.title(this.#name)
   }
+
+  /** See {@link TopicFamily.release}. */
+  release(): void {
+    this.#family.release(this.#name)
+  }
 }
 
 /** What a batch of changes moved: topics, each with the newest revision that touched it. */
@@ -145,12 +150,6 @@ export class TopicFamily {
   }
 }
 
-interface Tombstone {
-  readonly family: TopicFamily
-  readonly name: string
-  readonly index: Revision
-}
-
 /**
  * All topics of a catalog. The index of a topic never goes back: things that disappeared leave their index behind (a
  * tombstone), and when there are too many of those, the older half gives way to the floor: one index for everything
@@ -161,7 +160,8 @@ export class Topics {
   readonly #clock: Clock
   readonly #tombstoneLimit: number
   readonly #families: TopicFamily[] = []
-  readonly #tombstones = new Map<string, Tombstone>()
+  /** The index at which each thing disappeared, by its topic, the oldest first. */
+  readonly #tombstones = new Map<TopicCell, Revision>()
   readonly #waiters = new Set<Waiter>()
   #closed = false
   /** Topics that are always there: whole tables. */
@@ -242,7 +242,9 @@ export class Topics {
         if (cell === undefined) continue
         cell.index = at
         if (cell.waiters !== undefined) woken.push(cell)
-        if (!family.weak) this.#addTombstone(family, name, at)
+        if (family.weak) continue
+        this.#tombstones.delete(cell)
+        if (!family.alive(name)) this.#tombstones.set(cell, at)
       }
     }
     this.#dropOldTombstones()
@@ -282,19 +284,13 @@ export class Topics {
     for (const waiter of this.#waiters) waiter.settle(false)
   }
 
-  #addTombstone(family: TopicFamily, name: string, index: Revision): void {
-    const title = family.title(name)
-    this.#tombstones.delete(title)
-    if (!family.alive(name)) this.#tombstones.set(title, { family, name, index })
-  }
-
   #dropOldTombstones(): void {
     if (this.#tombstones.size <= this.#tombstoneLimit) return
     let surplus = this.#tombstones.size - Math.floor(this.#tombstoneLimit / 2)
-    for (const [title, { family, name, index }] of this.#tombstones) {
+    for (const [cell, index] of this.#tombstones) {
       if (surplus-- <= 0) break
-      this.#tombstones.delete(title)
-      family.release(name)
+      this.#tombstones.delete(cell)
+      cell.release()
       if (index > this.#floor) this.#floor = index
     }
   }

@@ -234,7 +234,8 @@ export class Reader {
   }
 
   #varint(): void {
-    let [low, high] = [0, 0]
+    let low = 0
+    let high = 0
     for (let shift = 0; shift < 70; shift += 7) {
       if (this.#at >= this.#end) throw new MalformedMessage('it ends too early')
       const byte = this.#bytes[this.#at++] ?? 0

@@ -31,21 +31,21 @@ export class SyncPermits {
   }
 
   node({ node, id, address, taggedAddresses, meta }: NodeData): boolean {
-    return this.#registers('node', node, { node, id, address, taggedAddresses, meta })
+    return this.#registers('node', node, () => ({ node, id, address, taggedAddresses, meta }))
   }
 
   service(node: string, service: ServiceData): boolean {
-    return this.#registers('service', service.id, { node, skipNodeUpdate: true, service })
+    return this.#registers('service', service.id, () => ({ node, skipNodeUpdate: true, service }))
   }
 
   /** @param service that comes with the check, if one does */
   check(node: string, check: CheckData, service: ServiceData | undefined): boolean {
-    return this.#registers('check', check.id, {
+    return this.#registers('check', check.id, () => ({
       node,
       skipNodeUpdate: true,
       checks: [{ ...check, node }],
       ...(service && { service }),
-    })
+    }))
   }
 
   removal(node: string, kind: 'service' | 'check', id: string): boolean {
@@ -57,9 +57,10 @@ export class SyncPermits {
     })
   }
 
-  #registers(kind: SyncRefusal['kind'], id: string, request: RegisterRequest): boolean {
+  /** @param request made only where there is something to judge */
+  #registers(kind: SyncRefusal['kind'], id: string, request: () => RegisterRequest): boolean {
     return this.#permits(kind, id, () => {
-      checkRegisters(this.#caller, this.#state, request)
+      checkRegisters(this.#caller, this.#state, request())
     })
   }
 

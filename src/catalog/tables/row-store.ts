@@ -1,5 +1,5 @@
 import type { Change, Entry } from '../../store/index.js'
-import { Bucket, type Replaced } from '../bucket.js'
+import { Bucket, type Replaced, type Row } from '../bucket.js'
 import { changedKey } from './table.js'
 
 /** The rows of a table by store key: decodes what comes in and tells what it replaced. */
@@ -46,8 +46,27 @@ export class RowStore<Value> {
       then({ before, after: undefined })
       throw unreadable
     }
-    const after = { key, order: this.#order(value), value }
+    // The key that the maps hold already is found without comparing its characters.
+    const after = new StoredRow(before?.key ?? key, value, this.#order)
     this.#rows.set(after)
     then({ before, after })
+  }
+}
+
+/** A row that works out what it sorts by when it is first listed: most rows never are. */
+class StoredRow<Value> implements Row<Value> {
+  readonly key: string
+  readonly value: Value
+  readonly #orderOf: (value: Value) => string
+  #order: string | undefined
+
+  constructor(key: string, value: Value, orderOf: (value: Value) => string) {
+    this.key = key
+    this.value = value
+    this.#orderOf = orderOf
+  }
+
+  get order(): string {
+    return (this.#order ??= this.#orderOf(this.value))
   }
 }

@@ -95,14 +95,17 @@ export class ServiceTable implements Table<ServiceReads>, ServiceReads {
   }
 
   #touch(before: Service | undefined, after: Service | undefined, touched: Touched): void {
-    for (const service of [before, after]) {
-      if (service === undefined) continue
-      touched.add(this.byNameTopics, service.name.toLowerCase())
-      touched.add(this.byNodeTopics, service.node.toLowerCase())
-    }
-    if (before?.name === after?.name && sameData(before?.tags, after?.tags)) return
+    const hasSameName = before?.name === after?.name
+    if (before !== undefined && !(hasSameName && before.node === after?.node)) this.#touchInstance(before, touched)
+    if (after !== undefined) this.#touchInstance(after, touched)
+    if (hasSameName && sameData(before?.tags, after?.tags)) return
     touched.add(this.#registry.tables, 'services-on-nodes')
     this.#names.replace(before, after)
+  }
+
+  #touchInstance({ name, node }: Service, touched: Touched): void {
+    touched.add(this.byNameTopics, name.toLowerCase())
+    touched.add(this.byNodeTopics, node.toLowerCase())
   }
 
   settle(touched: Touched): void {

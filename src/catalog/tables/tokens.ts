@@ -64,7 +64,7 @@ export class TokenTable implements Table<TokenReads>, TokenReads {
       if (after !== undefined) {
         const { expirationTime } = after.value
         if (expirationTime !== undefined)
-          this.#expiring.set({ ...after, order: String(expirationTime).padStart(16, '0') })
+          this.#expiring.set({ key: after.key, value: after.value, order: String(expirationTime).padStart(16, '0') })
         this.#bySecret.set(after.value.secret, after.value)
       }
       touched.add(this.#registry.tables, 'acl-tokens')

@@ -45,7 +45,8 @@ const noMember: Member = { ID: '0', name: '', peerURLs: [], isLearner: false }
 export const readEmpty: Read<Empty> = () => ({})
 
 const readHeader: Read<Header> = reader => {
-  let [revision, raftTerm] = [0, 0]
+  let revision = 0
+  let raftTerm = 0
   while (reader.more) {
     const tag = reader.tag()
     if (tag === number3) revision = reader.integer()
@@ -82,7 +83,8 @@ const readKeyValue: Read<KeyValue> = reader => {
 }
 
 export const readRange: Read<RangeResponse> = reader => {
-  let [header, more] = [noHeader, false]
+  let header = noHeader
+  let more = false
   const kvs: KeyValue[] = []
   while (reader.more) {
     const tag = reader.tag()
@@ -117,7 +119,8 @@ const readResponseOp: Read<ResponseOp> = reader => {
 }
 
 export const readTxn: Read<TxnResponse> = reader => {
-  let [header, succeeded] = [noHeader, false]
+  let header = noHeader
+  let succeeded = false
   const responses: ResponseOp[] = []
   while (reader.more) {
     const tag = reader.tag()
@@ -130,7 +133,8 @@ export const readTxn: Read<TxnResponse> = reader => {
 }
 
 const readEvent: Read<WatchEvent> = reader => {
-  let [type, kv] = [0, noKeyValue]
+  let type = 0
+  let kv = noKeyValue
   while (reader.more) {
     const tag = reader.tag()
     if (tag === number1) type = reader.integer()
@@ -141,8 +145,13 @@ const readEvent: Read<WatchEvent> = reader => {
 }
 
 export const readWatch: Read<WatchResponse> = reader => {
-  let [header, watchId, compactRevision, cancelReason] = [noHeader, 0, 0, '']
-  let [created, canceled, fragment] = [false, false, false]
+  let header = noHeader
+  let watchId = 0
+  let compactRevision = 0
+  let cancelReason = ''
+  let created = false
+  let canceled = false
+  let fragment = false
   const events: WatchEvent[] = []
   while (reader.more) {
     const tag = reader.tag()
