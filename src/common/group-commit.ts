@@ -1,3 +1,4 @@
+import { GroupStart } from './group-start.js'
 import { nextTurn } from './next-turn.js'
 
 /**
@@ -19,12 +20,14 @@ interface Waiting<Request, Result> {
  * Gathers requests into groups: those of one turn of the event loop, or those that came while the group before was on
  * its way, travel together. Groups run one after the other, so `run` never overlaps with itself or with a {@link
  * between} call. A group is answered when the next one is on its way already, where there is one: what its answers set
- * in motion then does not keep the disk waiting.
+ * in motion then does not keep the disk waiting. Many clients are kept in two groups of about the same size
+ * ({@link GroupStart}).
  *
  * `run` answers each request in order with a result or an Error; when it rejects, every request of the group does.
  */
 export class GroupCommit<Request, Result> {
   readonly #run: (requests: readonly Request[]) => Promise<readonly (Result | Error)[]>
+  readonly #start = new GroupStart()
   #waiting: Waiting<Request, Result>[] = []
   #readers: (() => void)[] = []
   #active = false
@@ -47,6 +50,7 @@ export class GroupCommit<Request, Result> {
         return
       }
       this.#waiting.push({ request, resolve, reject })
+      this.#start.came()
       this.#wake()
     })
   }
@@ -81,9 +85,7 @@ export class GroupCommit<Request, Result> {
   #wake(): void {
     if (this.#active) return
     this.#active = true
-    setImmediate(() => {
-      void this.#rounds()
-    })
+    void this.#start.due().then(() => this.#rounds())
   }
 
   async #rounds(): Promise<void> {
@@ -91,8 +93,14 @@ export class GroupCommit<Request, Result> {
     for (let round = 1; ; round++) {
       // Yield to the event loop: groups that need no disk would otherwise starve everything else.
       if (round % yieldEvery === 0) await nextTurn()
+      if (answer !== undefined && this.#start.isSmall) {
+        answer()
+        answer = undefined
+        await this.#start.dueAfterAnswers()
+      }
       for (const read of this.#readers.splice(0)) read()
       const group = this.#take()
+      this.#start.taken(group.length)
       const running = group.length > 0 ? this.#begin(group) : undefined
       answer?.()
       answer = await running

@@ -83,3 +83,67 @@ void t.test('a run that fails rejects its group and nothing else', async t => {
   )
   await commits.close()
 })
+
+/** Requests as sockets bring them: each from a callback of its own, all within one turn of the event loop. */
+async function comeOneByOne(commits: GroupCommit<number, number>, count: number): Promise<void> {
+  for (let request = 0; request < count; request++)
+    setImmediate(() => {
+      void commits.submit(request)
+    })
+  await turn()
+}
+
+/** Groups of these sizes have run; the last is still under way. */
+async function afterGroups(...sizes: readonly number[]) {
+  const { groups, gates, commits } = gated()
+  const answered: number[] = []
+  for (const size of sizes) {
+    gates.at(-1)?.()
+    await settled()
+    for (let request = 0; request < size; request++) void commits.submit(request).then(result => answered.push(result))
+    await settled()
+  }
+  const laterSizes = (): number[] => groups.slice(sizes.length).map(({ length }) => length)
+  return { commits, answered, laterSizes, endGroup: () => gates.at(-1)?.() }
+}
+
+/** No group waits for more turns than these. */
+async function settled(): Promise<void> {
+  for (let turns = 0; turns < 4; turns++) await turn()
+}
+
+void t.test('many clients that come back together set out in halves, a few together', async t => {
+  for (const { before, come, travel } of [
+    { before: [60, 4], come: 64, travel: [32, 32] },
+    { before: [100, 100], come: 200, travel: [100, 100] },
+    { before: [60, 4], come: 20, travel: [20] },
+    { before: [60, 4], come: 1, travel: [1] },
+    { before: [7, 7], come: 14, travel: [14] },
+  ]) {
+    const { commits, laterSizes, endGroup } = await afterGroups(...before)
+    endGroup()
+    await settled()
+    await comeOneByOne(commits, come)
+    await turn()
+    t.same(laterSizes(), travel.slice(0, 1), 'the first group is under way by the next turn')
+    endGroup()
+    await settled()
+    t.same(laterSizes(), travel, `${come} after groups of ${before.join(' and ')}`)
+  }
+})
+
+void t.test('a small group waits for those who were just answered, and goes without them too', async t => {
+  for (const { comeBack, travels } of [
+    { comeBack: 60, travels: 32 },
+    { comeBack: 0, travels: 4 },
+  ]) {
+    const { commits, answered, laterSizes, endGroup } = await afterGroups(4, 60)
+    await comeOneByOne(commits, 4)
+    endGroup()
+    await turn()
+    t.same([answered.length, laterSizes()], [64, []], 'the large group is answered, and the small one waits')
+    await comeOneByOne(commits, comeBack)
+    await settled()
+    t.same(laterSizes(), [travels], `${comeBack} come back`)
+  }
+})
