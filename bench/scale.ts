@@ -12,64 +12,83 @@ const processes = 4
 const dyingShare = 1 / 20
 const services = 10
 
+/** Three servers, and the processes of light agents around them. */
+interface Crowd {
+  readonly cluster: Cluster
+  readonly children: ChildProcess[]
+  /** `shared`: heartbeats and entries alone, over a few connections. `own`: as client agents do, events included. */
+  readonly connections: 'own' | 'shared'
+}
+
 /**
  * Light agents with ten services each, two thousand unless another number is given, against three servers: time to
- * converge, what it costs at rest, and many deaths at once.
+ * converge, what it costs at rest, and many deaths at once. The agents take their CPU time from the servers' machine,
+ * and half of it goes into their connections, so they converge once without those as well.
  */
 export async function run(agents = 2000): Promise<void> {
   const dying = Math.ceil(agents * dyingShare)
-  const cluster = new Cluster()
-  const children: ChildProcess[] = []
-  try {
-    await populate(cluster, { servers: 3, flags: ['-log-level=warn'] })
-    const [server] = cluster.servers
-    if (server === undefined) throw new Error('no server')
-    const begun = performance.now()
-    const start = (first: number, count: number): Promise<ChildProcess> => lightAgents(cluster, first, count, children)
-    const mortal = await start(0, dying)
-    for (let number = 0, first = dying; number < processes; number++) {
-      const count = Math.ceil((agents - first) / (processes - number))
-      await start(first, count)
-      first += count
-    }
-    await timeUntil(
-      async () => (await server.get<unknown[]>('/v1/health/service/light-0?passing')).length === agents,
-      200,
-    )
-    row(
-      'scale',
-      `${agents.toLocaleString('en')} agents with ${services} services each, until all are seen`,
-      ms(performance.now() - begun),
-      `started in turn, ${processes + 1} processes on the servers' machine`,
-    )
-    const seconds = (pids: readonly (number | undefined)[]): string =>
-      pids.reduce<number>((sum, pid) => sum + cpuSeconds(pid ?? 0), 0).toFixed(1)
-    row(
-      'scale',
-      'CPU time of that: servers and their etcds',
-      `${seconds(cluster.servers.flatMap(one => [one.pid, ...one.etcd]))} s`,
-      `the agents ${seconds(children.map(({ pid }) => pid))} s: together at least so long on one core`,
-    )
+  await withCrowd('shared', crowd => converge(crowd, agents, dying))
+  await withCrowd('own', async crowd => {
+    const { cluster, children } = crowd
+    await converge(crowd, agents, dying)
     await new Promise(resolve => setTimeout(resolve, 10_000))
     await rest(cluster, 'from 10 to 30 s later', 20)
     // Everything that recurs does so within a minute.
     await rest(cluster, 'in the minute after that', 60)
     const died = performance.now()
-    mortal.kill('SIGKILL')
-    await timeUntil(
-      async () => (await server.get<unknown[]>('/v1/health/service/light-0?passing')).length === agents - dying,
-      100,
-    )
+    children[0]?.kill('SIGKILL')
+    await timeUntil(async () => (await passing(cluster)) === agents - dying, 100)
     row(
       'scale',
       `${dying} agents die at once, until none is answered any more`,
       ms(performance.now() - died),
       'their connections end with them, long before their leases would',
     )
+  })
+}
+
+async function withCrowd(connections: Crowd['connections'], work: (crowd: Crowd) => Promise<void>): Promise<void> {
+  const crowd: Crowd = { cluster: new Cluster(), children: [], connections }
+  try {
+    await populate(crowd.cluster, { servers: 3, flags: ['-log-level=warn'] })
+    await work(crowd)
   } finally {
-    for (const child of children) child.kill('SIGKILL')
-    await cluster.close()
+    for (const child of crowd.children) child.kill('SIGKILL')
+    await crowd.cluster.close()
   }
+}
+
+/** Starts all agents, those who are to die in the first process, and prints what it takes until all are seen. */
+async function converge(crowd: Crowd, agents: number, dying: number): Promise<void> {
+  const { cluster, children, connections } = crowd
+  const begun = performance.now()
+  await lightAgents(crowd, 0, dying)
+  for (let number = 0, first = dying; number < processes; number++) {
+    const count = Math.ceil((agents - first) / (processes - number))
+    await lightAgents(crowd, first, count)
+    first += count
+  }
+  await timeUntil(async () => (await passing(cluster)) === agents, 200)
+  row(
+    'scale',
+    `${agents.toLocaleString('en')} agents with ${services} services each, until all are seen`,
+    ms(performance.now() - begun),
+    `${connections} connections; started in turn, ${processes + 1} processes on the servers' machine`,
+  )
+  const seconds = (pids: readonly (number | undefined)[]): string =>
+    pids.reduce<number>((sum, pid) => sum + cpuSeconds(pid ?? 0), 0).toFixed(1)
+  row(
+    'scale',
+    'CPU time of that: servers and their etcds',
+    `${seconds(cluster.servers.flatMap(one => [one.pid, ...one.etcd]))} s`,
+    `the agents ${seconds(children.map(({ pid }) => pid))} s: together at least so long on one core`,
+  )
+}
+
+/** Of how many agents a server answers the first service. */
+async function passing({ servers: [server] }: Cluster): Promise<number> {
+  if (server === undefined) throw new Error('no server')
+  return (await server.get<unknown[]>('/v1/health/service/light-0?passing')).length
 }
 
 /** What servers and their etcd use within so many seconds in which nothing changes. */
@@ -90,17 +109,13 @@ async function rest(cluster: Cluster, when: string, seconds: number): Promise<vo
 }
 
 /** Resolves when all agents of the process are in the catalog. */
-async function lightAgents(
-  cluster: Cluster,
-  first: number,
-  count: number,
-  children: ChildProcess[],
-): Promise<ChildProcess> {
+async function lightAgents({ cluster, children, connections }: Crowd, first: number, count: number): Promise<void> {
   const program = builtProgram('bench/support/light-agents')
   const child = spawn(
     process.execPath,
     [
       program,
+      connections,
       String(first),
       String(count),
       String(services),
@@ -117,5 +132,4 @@ async function lightAgents(
       reject(new Error(`light agents exited with ${code}`))
     })
   })
-  return child
 }

@@ -1,13 +1,14 @@
 // Many agents in one process, as far as servers can tell: each has connections of its own, over which go heartbeats,
 // services and the wait for events. There are no conf, checks, HTTP and DNS.
-// light-agents FIRST COUNT SERVICES SERVER... ; prints `registered` once all are in the catalog, and ends when its
-// stdin does.
+// light-agents CONNECTIONS FIRST COUNT SERVICES SERVER... ; prints `registered` once all are in the catalog, and ends
+// when its stdin does. CONNECTIONS is `own`, or `shared`: all use the same few, and none waits for events.
 import { randomUUID } from 'node:crypto'
 import { createRpcClient, type RpcClient } from '../../src/rpc/index.js'
 import { systemClock } from '../../src/common/clock.js'
 
-const [first = 0, count = 0, services = 0] = process.argv.slice(2, 5).map(Number)
-const servers = process.argv.slice(5)
+const [first = 0, count = 0, services = 0] = process.argv.slice(3, 6).map(Number)
+const servers = process.argv.slice(6)
+const shared = process.argv[2] === 'shared' ? createRpcClient({ clock: systemClock }) : undefined
 let failures = 0
 
 /** Waits for events, as every client agent always does. */
@@ -23,7 +24,7 @@ async function followEvents(rpc: RpcClient, server: string, node: string): Promi
 }
 
 async function live(number: number): Promise<void> {
-  const rpc = createRpcClient({ clock: systemClock })
+  const rpc = shared ?? createRpcClient({ clock: systemClock })
   const name = `light-${number}`
   // Nobody answers there, as befits an agent that has ended.
   const address = `127.${200 + (number >> 16)}.${(number >> 8) & 255}.${number & 255}`
@@ -100,7 +101,7 @@ async function live(number: number): Promise<void> {
     },
     { timeout: 30_000 },
   )
-  void followEvents(rpc, server, name)
+  if (shared === undefined) void followEvents(rpc, server, name)
 }
 
 const waiting = Array.from({ length: count }, (_, i) => first + i)
