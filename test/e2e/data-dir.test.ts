@@ -162,3 +162,32 @@ t.test(
     await last.stop()
   },
 )
+
+t.test(
+  'large writes on a full disk are refused, however many, and the agent lives on',
+  { skip: process.getuid?.() === 0 ? false : 'mounting a small disk needs root' },
+  async t => {
+    const agent = await startAgent(t)
+    await agent.stop()
+    t.equal(spawnSync('mount', ['-t', 'tmpfs', '-o', 'size=6m', 'tmpfs', agent.dataDir]).status, 0)
+    t.teardown(() => {
+      spawnSync('umount', ['-l', agent.dataDir])
+    })
+    const again = await agent.restart()
+    const filling = path.join(agent.dataDir, 'filling')
+    t.throws(() => {
+      fs.writeFileSync(filling, Buffer.alloc(6 * 1024 * 1024))
+    }, /ENOSPC/)
+    // Before 3.5.9, lmdb wrote its message about such a write past the end of a buffer, which often ended the process.
+    const statuses = new Set<number>()
+    for (let round = 0; round < 100; round++) {
+      const answers = await Promise.all([1, 2, 3].map(key => put(again, `/v1/kv/${round}/${key}`, 'v'.repeat(100_000))))
+      for (const answer of answers) statuses.add(answer.status)
+      await Promise.all(answers.map(answer => answer.text()))
+    }
+    t.same([...statuses], [503])
+    fs.rmSync(filling)
+    t.equal((await put(again, '/v1/kv/later', 'v')).status, 200)
+    await again.stop()
+  },
+)
