@@ -132,6 +132,8 @@ void t.test('Vault keeps its secrets here, elects its active node, and makes tok
 })
 
 const nomad = await folderWith('nomad', ['nomad'])
+/** Nomad asks the clouds whether it runs in one, and does not start where `AWS_CA_BUNDLE` is set. */
+const withoutClouds = { 'fingerprint.denylist': 'env_aws,env_gce,env_azure,env_digitalocean' }
 const skipNomad = (nomad === undefined || process.getuid?.() !== 0) && 'it takes Nomad, and root'
 void t.test(
   'Nomad registers its jobs with checks, deploys by them, and fills templates',
@@ -147,7 +149,7 @@ void t.test(
         bind_addr: host,
         advertise: { http: host, rpc: host, serf: host },
         server: { enabled: true, bootstrap_expect: 1 },
-        client: { enabled: true, servers: [`${host}:4647`], network_interface: 'lo' },
+        client: { enabled: true, servers: [`${host}:4647`], network_interface: 'lo', options: withoutClouds },
         plugin: [{ raw_exec: { config: { enabled: true } } }],
         consul: { address: address(agent) },
       },
