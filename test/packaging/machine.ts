@@ -5,6 +5,7 @@ import type { Test } from 'tap'
 import { run, type Outcome } from '../support/run.js'
 import { temporaryDirectory } from '../support/temporary-directory.js'
 import { until } from '../support/until.js'
+import { inOwnControlGroups } from './control-groups.js'
 
 /** A Debian machine of its own, which systemd runs, with a network that nobody else is on. */
 export interface Machine {
@@ -35,14 +36,18 @@ export async function bootMachine(t: Test): Promise<Machine> {
   const root = await layOver(t, base)
   const options = ['--boot', '--register=no', '--keep-unit', '--private-network', '--console=pipe', '--quiet']
   const log = fs.openSync(path.join(temporaryDirectory(t), 'log'), 'w')
-  const nspawn = spawn('systemd-nspawn', ['-D', root, ...options], { stdio: ['ignore', log, log] })
+  const [shell, ...args] = inOwnControlGroups(t)
+  const nspawn = spawn(shell, [...args, 'systemd-nspawn', '-D', root, ...options], { stdio: ['ignore', log, log] })
   const ended = new Promise(resolve => nspawn.once('exit', resolve))
   t.teardown(async () => {
+    // The machine would outlive systemd-nspawn; all of it ends with its first process.
+    await run('pkill', ['-KILL', '--parent', String(nspawn.pid)])
     nspawn.kill('SIGKILL')
     await ended
   })
+  // The first child of systemd-nspawn is a helper that ends at once.
   const pid = await until('the machine has a first process', async () =>
-    (await run('pgrep', ['--parent', String(nspawn.pid)])).out.trim(),
+    (await run('pgrep', ['--parent', String(nspawn.pid), '--exact', 'systemd'])).out.trim(),
   )
   const sh = (script: string): Promise<Outcome> =>
     run('nsenter', [
@@ -57,7 +62,11 @@ export async function bootMachine(t: Test): Promise<Machine> {
       '-c',
       script,
     ])
-  await until('the machine has booted', async () => (await sh('systemctl is-system-running')).out.trim() === 'running')
+  await until('the machine has booted', async () => {
+    const { out, err } = await sh('systemctl is-system-running; systemctl --failed --no-legend')
+    if (out.trim() !== 'running') throw new Error(out + err)
+    return true
+  })
   return {
     sh,
     get: async script => {
