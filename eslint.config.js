@@ -43,6 +43,20 @@ export default tseslint.config(
     },
   },
   {
+    files: ['src/**/*.ts'],
+    ignores: ['src/tls/new-key.ts'],
+    rules: {
+      'no-restricted-imports': [
+        'error',
+        {
+          name: 'node:crypto',
+          importNames: ['generateKeyPair', 'generateKeyPairSync'],
+          message: 'Use newKey of src/tls: a generated key object can hang the process.',
+        },
+      ],
+    },
+  },
+  {
     // A test describes a story from start to end; cutting it into pieces hides the order.
     files: ['test/**/*.ts', 'bench/**/*.ts'],
     rules: {

@@ -1,7 +1,13 @@
-import { createPublicKey, generateKeyPairSync, X509Certificate, type KeyObject } from 'node:crypto'
+import { createPublicKey, X509Certificate, type KeyObject } from 'node:crypto'
 import { isIP } from 'node:net'
 import { MusterError } from '../common/errors.js'
-import { signAgentCertificate, type AgentNames, type EncryptionKey, type HandedCertificate } from '../tls/index.js'
+import {
+  newKey,
+  signAgentCertificate,
+  type AgentNames,
+  type EncryptionKey,
+  type HandedCertificate,
+} from '../tls/index.js'
 import { Shape } from './shape.js'
 import type { CallTerms, RpcClient, RpcServer } from './types.js'
 
@@ -52,13 +58,13 @@ export async function fetchCertificate(
   { node, nodeId, addresses }: Omit<AgentNames, 'datacenter'>,
   token: string,
 ): Promise<HandedCertificate> {
-  const own = generateKeyPairSync('ed25519')
-  const key = own.publicKey.export({ type: 'spki', format: 'der' }).toString('base64')
+  const own = newKey('ed25519')
+  const key = createPublicKey(own).export({ type: 'spki', format: 'der' }).toString('base64')
   const answer = new Shape(await client.call(address, method, { node, nodeId, addresses, key }, { token }), address)
   const read = (name: string): string => new X509Certificate(answer.bytes(name, maxBytes.certificate)).toString()
   return {
     cert: read('certificate'),
-    key: own.privateKey.export({ type: 'pkcs8', format: 'pem' }).toString(),
+    key: own.export({ type: 'pkcs8', format: 'pem' }).toString(),
     servers: read('servers'),
     members: read('members'),
   }

@@ -1,5 +1,6 @@
-import { generateKeyPairSync, randomBytes, type KeyObject } from 'node:crypto'
+import { randomBytes, type KeyObject } from 'node:crypto'
 import { createCertificate, type Issuer } from './certificate.js'
+import { newKey } from './new-key.js'
 
 /** Whose a certificate is. None of it decides about anything: the authority that signed does. */
 export interface AgentNames {
@@ -30,7 +31,7 @@ const maxCommonName = 64
 
 /** Makes a new key and a certificate of it, for both ends of a connection. @param now wall-clock milliseconds */
 export function createAgentCertificate(issuer: Issuer, names: AgentNames, now: number): AgentCertificate {
-  const { privateKey } = generateKeyPairSync('ed25519')
+  const privateKey = newKey('ed25519')
   const cert = signAgentCertificate(issuer, names, privateKey, now)
   const key = privateKey.export({ type: 'pkcs8', format: 'pem' }).toString()
   return { cert, key, renewAt: now + validity.renew }

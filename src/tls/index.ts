@@ -1,5 +1,6 @@
 export { createCertificate } from './certificate.js'
 export type { Issuer } from './certificate.js'
+export { newKey } from './new-key.js'
 export { KeptCertificates } from './kept-certificates.js'
 export { TlsDoor } from './door.js'
 export { readIssuer } from './issuer.js'

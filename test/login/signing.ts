@@ -1,4 +1,4 @@
-import { generateKeyPairSync, type KeyObject } from 'node:crypto'
+import { createPrivateKey, createPublicKey, generateKeyPairSync, type KeyObject } from 'node:crypto'
 import { exportJWK, SignJWT, type JWTPayload } from 'jose'
 
 /** A key that an identity provider signs with. */
@@ -12,7 +12,9 @@ export interface SigningKey {
 
 /** Makes a key for an algorithm of JSON web signatures. */
 export function signingKey(algorithm: string): SigningKey {
-  const { privateKey, publicKey } = pairFor(algorithm)
+  // Read back from text, for the reason that src/tls/new-key.ts gives.
+  const privateKey = createPrivateKey(pairFor(algorithm).privateKey.export({ type: 'pkcs8', format: 'pem' }))
+  const publicKey = createPublicKey(privateKey)
   return { algorithm, privateKey, publicKey, pem: publicKey.export({ type: 'spki', format: 'pem' }).toString() }
 }
 

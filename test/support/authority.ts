@@ -1,7 +1,7 @@
-import { generateKeyPairSync, randomBytes, type KeyObject } from 'node:crypto'
+import { randomBytes, type KeyObject } from 'node:crypto'
 import fs from 'node:fs'
 import path from 'node:path'
-import { createCertificate, readIssuer } from '../../src/tls/index.js'
+import { createCertificate, newKey, readIssuer } from '../../src/tls/index.js'
 
 /** An authority for tests, and the certificates that it signs. */
 export interface TestAuthority {
@@ -12,13 +12,12 @@ export interface TestAuthority {
 }
 
 const day = 86_400_000
-const newKey = (): KeyObject => generateKeyPairSync('ec', { namedCurve: 'prime256v1' }).privateKey
 const pem = (key: KeyObject): string => key.export({ type: 'pkcs8', format: 'pem' }).toString()
 
 /** Makes an authority of its own. */
 export function testAuthority(name = 'Test CA'): TestAuthority {
   const notBefore = Date.now() - day
-  const key = newKey()
+  const key = newKey('P-256')
   const serial = randomBytes(8)
   const ca = createCertificate({
     kind: 'authority',
@@ -32,7 +31,7 @@ export function testAuthority(name = 'Test CA'): TestAuthority {
   return {
     ca,
     sign: (commonName, days = 9) => {
-      const own = newKey()
+      const own = newKey('P-256')
       const cert = createCertificate({
         kind: 'end',
         commonName,

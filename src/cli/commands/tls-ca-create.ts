@@ -2,7 +2,7 @@ import { MusterError } from '../../common/errors.js'
 import { flagIsSet, flagValue } from '../../common/flags.js'
 import { createCertificate } from '../../tls/index.js'
 import type { Command } from '../command.js'
-import { daysFlag, domainFlag, newKey, randomSerial, refuseExisting, savePair, validity } from '../tls/files.js'
+import { daysFlag, domainFlag, newFileKey, randomSerial, refuseExisting, savePair, validity } from '../tls/files.js'
 
 const usualDays = 1825
 
@@ -43,7 +43,7 @@ export const command: Command = {
     const name = `${domain}-agent-ca`
     refuseExisting(name, io)
     const serial = randomSerial()
-    const key = newKey()
+    const key = newFileKey()
     const cluster = flagValue(flags, 'cluster-id')
     const certificate = createCertificate({
       kind: 'authority',

@@ -4,7 +4,7 @@ import { flagIsSet, flagValue, type ParsedFlags } from '../../common/flags.js'
 import { createCertificate, readIssuer, type Issuer } from '../../tls/index.js'
 import type { Command } from '../command.js'
 import type { Io } from '../io.js'
-import { daysFlag, domainFlag, freeName, newKey, randomSerial, readText, savePair, validity } from '../tls/files.js'
+import { daysFlag, domainFlag, freeName, newFileKey, randomSerial, readText, savePair, validity } from '../tls/files.js'
 
 const usualDays = 365
 const kinds = ['server', 'client', 'cli'] as const
@@ -55,7 +55,7 @@ export const command: Command = {
     const content = { ...namesFor(kind, `${dc}.${domain}`, flags), ...validity(flags, usualDays) }
     if (kind === 'server') io.err(serverWarning)
     const issuer = authority(flags, domain, io)
-    const key = newKey()
+    const key = newFileKey()
     const name = freeName(number => `${dc}-${kind}-${domain}-${number}`, io)
     const certificate = createCertificate({ kind: 'end', key, serial: randomSerial(), issuer, ...content })
     savePair({ name, certificate, key }, io)

@@ -1,8 +1,9 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
-import { generateKeyPairSync, randomBytes, type KeyObject } from 'node:crypto'
+import { randomBytes, type KeyObject } from 'node:crypto'
 import { MusterError, errorCode, errorMessage } from '../../common/errors.js'
 import { flagValue, type FlagSpec, type ParsedFlags } from '../../common/flags.js'
+import { newKey } from '../../tls/index.js'
 import type { Io } from '../io.js'
 
 /** Milliseconds of a day. */
@@ -39,7 +40,7 @@ export function randomSerial(): Buffer {
 }
 
 /** A new key of the kind that Consul's have: EC P-256. */
-export const newKey = (): KeyObject => generateKeyPairSync('ec', { namedCurve: 'prime256v1' }).privateKey
+export const newFileKey = (): KeyObject => newKey('P-256')
 
 /** A certificate and its key, by the name of their files without the ending. */
 export interface NamedPair {
