@@ -27,7 +27,7 @@ interface Waiting<Request, Result> {
  */
 export class GroupCommit<Request, Result> {
   readonly #run: (requests: readonly Request[]) => Promise<readonly (Result | Error)[]>
-  readonly #start = new GroupStart()
+  readonly #start = new GroupStart(() => this.#waiting.length)
   #waiting: Waiting<Request, Result>[] = []
   #readers: (() => void)[] = []
   #active = false

@@ -13,22 +13,26 @@ const smallShare = 0.6
  * clients have come. One half is then written while the other is answered and read. Nobody waits for a timer.
  */
 export class GroupStart {
-  #waiting = 0
+  readonly #waiting: () => number
   #lastGroup = 0
   /** Half of the requests of the last two groups. */
   #half = 0
   /** Ends the wait, while there is one. */
   #start: (() => void) | undefined
 
-  /** Whether those who wait had better be joined by those who are about to be answered. Never so for a few clients. */
-  get isSmall(): boolean {
-    return this.#half >= minHalf && this.#waiting < smallShare * this.#half
+  /** @param waiting tells how many requests wait for a group */
+  constructor(waiting: () => number) {
+    this.#waiting = waiting
   }
 
-  /** Notes a request. */
+  /** Whether those who wait had better be joined by those who are about to be answered. Never so for a few clients. */
+  get isSmall(): boolean {
+    return this.#half >= minHalf && this.#waiting() < smallShare * this.#half
+  }
+
+  /** To be called when one more request waits. */
   came(): void {
-    this.#waiting++
-    if (this.#half >= minHalf && this.#waiting >= this.#half) this.#start?.()
+    if (this.#half >= minHalf && this.#waiting() >= this.#half) this.#start?.()
   }
 
   /** Resolves at the end of this turn of the event loop, or before that when half have come. One wait at a time. */
@@ -53,7 +57,6 @@ export class GroupStart {
   /** Notes that so many requests have set out. */
   taken(count: number): void {
     if (count === 0) return
-    this.#waiting -= count
     this.#half = Math.floor((this.#lastGroup + count) / 2)
     this.#lastGroup = count
   }
