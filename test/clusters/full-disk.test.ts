@@ -1,8 +1,8 @@
-import { spawnSync } from 'node:child_process'
 import fs from 'node:fs'
 import path from 'node:path'
 import t, { type Test } from 'tap'
 import { startCluster } from '../support/cluster.js'
+import { mountSmallDisk } from '../support/small-disk.js'
 import { temporaryDirectory } from '../support/temporary-directory.js'
 import { until } from '../support/until.js'
 import { rawValue } from './raw-value.js'
@@ -10,11 +10,7 @@ import { rawValue } from './raw-value.js'
 /** A small disk that is mounted for the test, or why it cannot be. */
 function smallDisk(t: Test, megabytes: number): string | undefined {
   const directory = temporaryDirectory(t)
-  if (spawnSync('mount', ['-t', 'tmpfs', '-o', `size=${megabytes}m`, 'tmpfs', directory]).status !== 0) return undefined
-  t.teardown(() => {
-    spawnSync('umount', ['-l', directory])
-  })
-  return directory
+  return mountSmallDisk(t, directory, `${megabytes}m`) ? directory : undefined
 }
 
 /** Writes to a file until there is no room left, whoever else writes at the same time. */

@@ -4,6 +4,7 @@ import path from 'node:path'
 import t from 'tap'
 import { startAgent, type AgentProcess } from '../support/agent-process.js'
 import { muster } from '../support/muster.js'
+import { mountSmallDisk } from '../support/small-disk.js'
 import { temporaryDirectory } from '../support/temporary-directory.js'
 import { until } from '../support/until.js'
 
@@ -138,10 +139,7 @@ t.test(
     await agent.stop()
     const services = path.join(agent.dataDir, 'registered')
     const spare = path.join(temporaryDirectory(t), 'filling')
-    t.equal(spawnSync('mount', ['-t', 'tmpfs', '-o', 'size=64k', 'tmpfs', services]).status, 0)
-    t.teardown(() => {
-      spawnSync('umount', ['-l', services])
-    })
+    t.ok(mountSmallDisk(t, services, '64k'))
     const again = await agent.restart()
     fs.writeFileSync(spare, Buffer.alloc(100_000))
     t.not(spawnSync('cp', [spare, path.join(services, 'filling.tmp')]).status, 0, 'the disk is full')
@@ -169,10 +167,7 @@ t.test(
   async t => {
     const agent = await startAgent(t)
     await agent.stop()
-    t.equal(spawnSync('mount', ['-t', 'tmpfs', '-o', 'size=6m', 'tmpfs', agent.dataDir]).status, 0)
-    t.teardown(() => {
-      spawnSync('umount', ['-l', agent.dataDir])
-    })
+    t.ok(mountSmallDisk(t, agent.dataDir, '6m'))
     const again = await agent.restart()
     const filling = path.join(agent.dataDir, 'filling')
     t.throws(() => {
