@@ -1,6 +1,37 @@
 import js from '@eslint/js'
 import tseslint from 'typescript-eslint'
 
+const tapCall = names => `CallExpression[callee.object.name='t'][callee.property.name=/^(${names})$/]`
+const withPattern =
+  'match|matchStrict|notMatch|notMatchStrict|has|hasStrict|notHas|notHasStrict|resolveMatch|rejects|throws'
+
+/** Selects `node` as the pattern (second argument) of the named tap assertions, or as a value nested in it. */
+function inPattern(names, node) {
+  const pattern = `${tapCall(names)} > .arguments:nth-child(2)`
+  const nested = `${pattern}:matches(ArrayExpression, ObjectExpression)`
+  return `${pattern}${node}, ${nested} ${node}:matches(.value, .elements)`
+}
+
+/** tap assertions that accept more than they appear to. */
+const looseAssertions = [
+  {
+    selector: tapCall('same|notSame|has|notHas'),
+    message: 'This assertion coerces types ("80" equals 80). Use strictSame, strictNotSame, hasStrict or notHasStrict.',
+  },
+  {
+    selector: inPattern(withPattern, "[type='ArrayExpression'][elements.length=0]"),
+    message: '[] matches any array. Use t.strictSame, EmptyArray of test/support/empty.ts, or Array for any array.',
+  },
+  {
+    selector: inPattern(withPattern, "[type='ObjectExpression'][properties.length=0]"),
+    message: '{} matches any object. Use t.strictSame, EmptyObject of test/support/empty.ts, or Object for any object.',
+  },
+  {
+    selector: inPattern('match|notMatch', "[type='Literal'][value='']"),
+    message: "'' also matches 0 and false. Use t.equal, t.not or t.matchStrict.",
+  },
+]
+
 export default tseslint.config(
   {
     ignores: [
@@ -63,6 +94,7 @@ export default tseslint.config(
       'max-lines': ['error', { max: 520 }],
       'max-lines-per-function': 'off',
       'no-console': 'off',
+      'no-restricted-syntax': ['error', ...looseAssertions],
       // tap runs the subtests of a test one after the other and waits for them; nobody else has to.
       '@typescript-eslint/no-floating-promises': [
         'error',

@@ -119,7 +119,7 @@ t.test('every block in the documents is right, and of a language that somebody l
       const where = `${name}:${block.line}`
       const judge = judges[block.language]
       if (judge === undefined) t.fail(`${where}: nobody looks at blocks of ${block.language}: give it a judge here`)
-      else t.same(await judge(block, where), [], where)
+      else t.strictSame(await judge(block, where), [], where)
     }
 })
 
@@ -128,7 +128,7 @@ t.test('every command that the texts name is one, with its flags', async t => {
   for (const { name, text } of documents.filter(({ name }) => name !== 'docs/transport-security.md')) {
     const named = text.match(/(?<=`muster )[a-z][^`]*/g) ?? []
     // A text may name a flag without its value.
-    t.same(await complaints(named.map(line => line.replace(/ -[a-z-]+$/, '$&=1'))), [], name)
+    t.strictSame(await complaints(named.map(line => line.replace(/ -[a-z-]+$/, '$&=1'))), [], name)
   }
 })
 

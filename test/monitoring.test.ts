@@ -58,9 +58,9 @@ t.test('every alert fires when it should, and has its part of the page', async t
     t.equal(code, 0, out + err)
   }
   const alerts = found(rules, /alert: (\w+)/g)
-  t.same(found(page, /^### (\w+)$/gm), alerts)
+  t.strictSame(found(page, /^### (\w+)$/gm), alerts)
   const tried = fs.readFileSync('monitoring/alerts.test.yml', 'utf8')
-  t.same(found(tried, /alertname: (\w+)/g), alerts)
+  t.strictSame(found(tried, /alertname: (\w+)/g), alerts)
 })
 
 t.test('Prometheus scrapes an agent, and has what the dashboard, the alerts and the page name', async t => {

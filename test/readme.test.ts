@@ -4,7 +4,7 @@ import { checkKinds } from '../src/check-kinds/index.js'
 import { validatePaths, validateText } from '../src/config/index.js'
 
 t.test('the example configuration is valid', async t => {
-  t.same(validatePaths(['conf.example']).diagnostics, [])
+  t.strictSame(validatePaths(['conf.example']).diagnostics, [])
 })
 
 t.test('what the example configuration suggests in comments is valid too', async t => {
@@ -13,7 +13,7 @@ t.test('what the example configuration suggests in comments is valid too', async
   t.ok(suggestions.length > 5)
   for (const suggestion of suggestions) {
     const { diagnostics } = validateText('conf.example/agent.json5', `{${suggestion}}`, 'json')
-    t.same(
+    t.strictSame(
       diagnostics.filter(({ code }) => code !== 'missing-file'),
       [],
       suggestion,

@@ -44,7 +44,7 @@ t.test('the reference is what the program says of itself', async t => {
     Router,
     endpointAt,
   })
-  t.same([...files.map(name => `reference/${name}`), 'consul.md'].sort(), Object.keys(pages).sort())
+  t.strictSame([...files.map(name => `reference/${name}`), 'consul.md'].sort(), Object.keys(pages).sort())
   for (const [name, text] of Object.entries(pages))
     t.ok(
       fs.readFileSync(path.join('docs', name), 'utf8') === `${text}\n`,
@@ -79,7 +79,7 @@ t.test('every parameter that the reference lists is read, and every one that is 
     ),
   )
   // Those of every endpoint that can be handed on are explained in the text.
-  t.same([...new Set([...listed, 'dc', 'node'])].sort(), [...new Set(read)].sort())
+  t.strictSame([...new Set([...listed, 'dc', 'node'])].sort(), [...new Set(read)].sort())
 })
 
 /** What has no example: it ends the agent, goes on, takes seconds, needs other servers, or says too much. */
@@ -107,7 +107,7 @@ t.test('every other endpoint has a request and an answer in the reference', asyn
     .filter(name => name.startsWith('http/'))
     .flatMap(name => fs.readFileSync(path.join(folder, name), 'utf8').split(/^## /m).slice(1))
   const bare = sections.filter(text => !text.includes('```http')).map(text => /`([^`]+)`/.exec(text)?.[1] ?? '')
-  t.same(bare.sort(), withoutExample, 'test/conformance/cases/examples.json has the examples')
+  t.strictSame(bare.sort(), withoutExample, 'test/conformance/cases/examples.json has the examples')
 })
 
 /** Findings but those that are about the machine, and about the settings beside an example. */
@@ -119,7 +119,7 @@ const faults = (name: string, text: string): readonly string[] =>
 t.test('an agent takes every declaration that the reference shows', async t => {
   for (const name of files)
     for (const { text, line } of fencedBlocks(fs.readFileSync(path.join(folder, name), 'utf8'), 'json5'))
-      t.same(faults(name, text), [], `${name}:${line}`)
+      t.strictSame(faults(name, text), [], `${name}:${line}`)
 })
 
 /** The first example of a key, or those of all keys below it: some of them need each other. */
@@ -144,7 +144,7 @@ t.test('an agent takes every value that the reference gives as an example', asyn
     ...examplesOf('service').map(keys => ({ service: { name: 'web', ...keys } })),
   ]
   t.ok(written.length > 40)
-  for (const one of written) t.same(faults('example.json', JSON.stringify(one)), [], JSON.stringify(one))
+  for (const one of written) t.strictSame(faults('example.json', JSON.stringify(one)), [], JSON.stringify(one))
 })
 
 /** The commands of a line of a shell, each as its words; quotes stay where they are. */

@@ -53,7 +53,7 @@ const examples: readonly {
 
 for (const { name, has = '', lacked, rules } of examples)
   t.test(name, async t => {
-    t.same(missingRules(lacked, own(has), 'deny').rules, rules)
+    t.strictSame(missingRules(lacked, own(has), 'deny').rules, rules)
   })
 
 t.test('what is denied on purpose is told with the rule that does it', async t => {
@@ -62,7 +62,7 @@ t.test('what is denied on purpose is told with the rule that does it', async t =
     own('key "a" { policy = "deny" }'),
     'deny',
   )
-  t.same(rules, ['key "b" { policy = "read" }'])
+  t.strictSame(rules, ['key "b" { policy = "read" }'])
   t.match(denied, [{ right: { name: 'a' }, policy: 'own', rule: 'key "a" { policy = "deny" }' }])
 })
 

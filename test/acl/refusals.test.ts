@@ -13,7 +13,7 @@ t.test('what is refused is remembered for an hour, the newest of it, and counted
   const caller = { ...everybody, secret: 'never-told', token: { accessor: 'a1' } }
   refusals.note(denied(caller, 'key', 'read', 'x'), { path: '/v1/kv/x' })
   refusals.note(new Error('something else'), { path: '/v1/kv/y' })
-  t.same(told, ['a1 x /v1/kv/x'])
+  t.strictSame(told, ['a1 x /v1/kv/x'])
   clock.now = 1000
   refusals.remember('a1', right('x'))
   t.equal(told.length, 1, 'what is logged elsewhere is not told again')
@@ -28,5 +28,5 @@ t.test('what is refused is remembered for an hour, the newest of it, and counted
   t.ok(refusals.recent().has('a1'), 'one token takes nothing from another')
 
   clock.now = 3_601_001
-  t.same([...refusals.recent()], [])
+  t.strictSame([...refusals.recent()], [])
 })

@@ -52,11 +52,11 @@ t.test('what survives a restart', async t => {
   await new Promise(resolve => setTimeout(resolve, 200))
   const { agent: again, catalog } = await startNode(t, at, { catalog: first.catalog })
   t.equal(again.nodeId, nodeId)
-  t.same([...again.services().keys()].sort(), ['file', 'web-1'])
+  t.strictSame([...again.services().keys()].sort(), ['file', 'web-1'])
   const checks = Object.fromEntries(
     [...again.checks()].map(([id, { status, output, notes }]) => [id, [status, output, notes].join('|')]),
   )
-  t.same(checks, {
+  t.strictSame(checks, {
     'web-ttl': 'passing|fine|',
     'web-passing': 'passing||',
     'file-ttl': 'warning|so so|',
@@ -69,7 +69,7 @@ t.test('what survives a restart', async t => {
   t.equal(catalog.checks.get('n1', 'web-ttl')?.status, 'passing')
   await again.setMaintenance('web-1', false, '')
   await again.setMaintenance(undefined, false, '')
-  t.same(
+  t.strictSame(
     [...again.checks().keys()].filter(id => id.startsWith('_')),
     [],
   )
@@ -97,14 +97,14 @@ t.test('files win over what clients registered, for good', async t => {
   t.match(second.agent.services().get('web'), { definition: { port: 2 }, origin: { by: 'file' } })
   t.match(second.agent.checks().get('disk')?.origin, { by: 'file' })
   t.equal(second.agent.checks().has('api-check'), false)
-  t.same([...new Set(second.log.messages('warn'))].sort(), [
+  t.strictSame([...new Set(second.log.messages('warn'))].sort(), [
     'a file declares a check that was registered over the API: the file wins',
     'a file declares a service that was registered over the API: the file wins',
   ])
   await second.stop()
   at.write('web.json', undefined)
   const third = await startNode(t, at)
-  t.same([...third.agent.services().keys(), ...third.agent.checks().keys()], [])
+  t.strictSame([...third.agent.services().keys(), ...third.agent.checks().keys()], [])
 })
 
 t.test('what the files lost while the agent was down is removed from the catalog', async t => {
@@ -116,7 +116,7 @@ t.test('what the files lost while the agent was down is removed from the catalog
   await first.stop()
   at.write('b.json', undefined)
   const { catalog, log } = await startNode(t, at, { catalog: first.catalog })
-  t.same(
+  t.strictSame(
     catalog.services
       .ofNode('n1')
       .map(each => each.id)
@@ -197,14 +197,14 @@ t.test('of what is registered again only that is written which is not on disk ye
   }
   const web = (port: number) => api(service('web', { port, checks: [check('web-up', { serviceId: 'web' })] }))
   await agent.registerService(web(1))
-  t.same(written(), ['service web', 'check web-up'])
+  t.strictSame(written(), ['service web', 'check web-up'])
   await agent.registerService(web(2))
-  t.same(written(), ['service web'])
+  t.strictSame(written(), ['service web'])
   await agent.registerService(web(2))
-  t.same(written(), [])
+  t.strictSame(written(), [])
   const declared = agent.services().get('db')?.definition
   if (declared !== undefined) await agent.registerService(api(declared))
-  t.same(written(), ['service db', 'check db-up'], 'what only a file had said')
+  t.strictSame(written(), ['service db', 'check db-up'], 'what only a file had said')
 })
 
 t.test('registrations are in the catalog when they are answered, many at once in few writes', async t => {
@@ -270,7 +270,7 @@ t.test('a service that is critical for too long goes, and a file brings it back 
   })
   reap('web', 'web-ttl')
   await until('the service is gone', () => catalog.services.get('n1', 'web') === undefined)
-  t.same([...agent.services().keys(), ...agent.checks().keys()], [])
+  t.strictSame([...agent.services().keys(), ...agent.checks().keys()], [])
   t.match(
     log.lines.find(line => line.level === 'warn'),
     { message: 'deregistered a service that was critical for too long', fields: { service: 'web', check: 'web-ttl' } },
@@ -283,18 +283,18 @@ t.test('a service that is critical for too long goes, and a file brings it back 
 t.test('ready when the first sync is committed; leaving takes the node out', async t => {
   const at = place(t, { 'web.json': { service: { name: 'web' } } })
   const { agent, catalog, membership, stopped } = await startNode(t, at)
-  t.same(agent.readiness(), { ready: true })
+  t.strictSame(agent.readiness(), { ready: true })
   const leave = membership.leave.bind(membership)
   membership.leave = () => Promise.reject(new Error('no leader'))
   await t.rejects(agent.leave(), { message: 'no leader' })
   t.equal(stopped.asked, false)
-  t.same(agent.readiness(), { ready: true }, 'it goes on as before')
+  t.strictSame(agent.readiness(), { ready: true }, 'it goes on as before')
   await agent.registerService(api(service('late')))
   t.ok(catalog.services.get('n1', 'late'))
   membership.leave = leave
   await agent.leave()
   t.equal(catalog.nodes.find('n1'), undefined)
-  t.same(catalog.services.ofNode('n1'), [])
+  t.strictSame(catalog.services.ofNode('n1'), [])
   t.equal(stopped.asked, true)
   t.match(agent.readiness(), { ready: false, reason: 'the agent is leaving' })
 })

@@ -43,7 +43,7 @@ const places = [at(1), at(2)] as const
 const before = declared([[web, places[0]]], [[ofWeb, places[1]]])
 
 t.test('what runs as declared needs nothing', t => {
-  t.same(compared(before, before, running(before), all), { changes: [], missing: [], moved: [] })
+  t.strictSame(compared(before, before, running(before), all), { changes: [], missing: [], moved: [] })
   t.end()
 })
 
@@ -51,21 +51,21 @@ t.test('a changed entry counts as changed only, also one that a client replaced'
   const local = running(before)
   local.putService(web, { by: 'api' }, { replaceChecks: 'none' })
   const after = declared([[service('web', { port: 1 }), at(5)]], [[ofWeb, places[1]]])
-  t.same(compared(before, after, local, all), { changes: ['change web'], missing: [], moved: [] })
+  t.strictSame(compared(before, after, local, all), { changes: ['change web'], missing: [], moved: [] })
   t.end()
 })
 
 t.test('what a client removed or replaced is missing, where its file was read', t => {
   const replaced = running(before)
   replaced.putCheck(ofWeb, { by: 'api' })
-  t.same(compared(before, before, replaced, all), { changes: [], missing: ['add extra'], moved: [] })
+  t.strictSame(compared(before, before, replaced, all), { changes: [], missing: ['add extra'], moved: [] })
   const withoutCheck = running(before)
   withoutCheck.removeCheck('web:1')
-  t.same(compared(before, before, withoutCheck, all), { changes: [], missing: ['add web'], moved: [] })
+  t.strictSame(compared(before, before, withoutCheck, all), { changes: [], missing: ['add web'], moved: [] })
   const without = running(before)
   without.removeService('web')
-  t.same(compared(before, before, without, all), { changes: [], missing: ['add web', 'add extra'], moved: [] })
-  t.same(
+  t.strictSame(compared(before, before, without, all), { changes: [], missing: ['add web', 'add extra'], moved: [] })
+  t.strictSame(
     compared(before, before, without, () => false),
     { changes: [], missing: [], moved: [] },
   )
@@ -78,9 +78,9 @@ t.test(
     const local = running(before)
     local.removeCheck('extra')
     const after = declared([], [[ofWeb, places[1]]])
-    t.same(compared(before, after, local, all), { changes: ['remove web'], missing: [], moved: [] })
+    t.strictSame(compared(before, after, local, all), { changes: ['remove web'], missing: [], moved: [] })
     local.putService(web, { by: 'api' }, { replaceChecks: 'none' })
-    t.same(compared(after, after, local, all), { changes: [], missing: ['add extra'], moved: [] })
+    t.strictSame(compared(after, after, local, all), { changes: [], missing: ['add extra'], moved: [] })
     t.end()
   },
 )
@@ -93,7 +93,7 @@ t.test("a service's check that goes with another service is missing", t => {
   ])
   const local = running(both)
   local.putCheck(check('web:1', { serviceId: 'db' }), { by: 'api' })
-  t.same(compared(both, declared([[web, places[0]]]), local, all), {
+  t.strictSame(compared(both, declared([[web, places[0]]]), local, all), {
     changes: ['remove db'],
     missing: ['add web'],
     moved: [],
@@ -103,6 +103,6 @@ t.test("a service's check that goes with another service is missing", t => {
 
 t.test('unchanged entries that stand elsewhere have moved', t => {
   const after = declared([[web, at(3)]], [[ofWeb, at(4)]])
-  t.same(compared(before, after, running(before), all), { changes: [], missing: [], moved: ['web 3', 'extra 4'] })
+  t.strictSame(compared(before, after, running(before), all), { changes: [], missing: [], moved: ['web 3', 'extra 4'] })
   t.end()
 })

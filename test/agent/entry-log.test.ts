@@ -19,7 +19,7 @@ t.test('registered entries have room for so many bytes', async t => {
   await log.close()
   await t.rejects(log.put('c', 1), { code: 'AGENT_STOPPING' })
   const again = new EntryLog(path, systemClock, new RecordingLog())
-  t.same(again.entries(), [['b', 'x'.repeat(80)]])
+  t.strictSame(again.entries(), [['b', 'x'.repeat(80)]])
   await again.discard()
 })
 
@@ -47,7 +47,7 @@ t.test('puts and deletions in any order end as they were asked for, over restart
             }),
           )
           const seen = new EntryLog(path, systemClock, new RecordingLog())
-          t.same(new Map(seen.entries()), model)
+          t.strictSame(new Map(seen.entries()), model)
         }
         await log.close()
       }
@@ -65,7 +65,7 @@ t.test('an equal entry is not written again, and is not acknowledged before its 
   const second = log.put('a', 2).then(() => acknowledged.push('second'))
   await first
   await Promise.all([second, log.put('a', 2).then(() => acknowledged.push('equal'))])
-  t.same(acknowledged, ['second', 'equal'])
+  t.strictSame(acknowledged, ['second', 'equal'])
   await log.put('a', 2)
   await log.delete('never there')
   await log.close()
@@ -80,7 +80,7 @@ t.test('a write that fails refuses the entries that it held, as often as they co
   fs.mkdirSync(path)
   for (const attempt of ['first', 'again']) {
     const outcomes = await Promise.allSettled([log.put('new', 2), log.put('kept', 1), log.put('new', 2)])
-    t.same(
+    t.strictSame(
       outcomes.map(({ status }) => status),
       ['rejected', 'fulfilled', 'rejected'],
       attempt,

@@ -19,16 +19,16 @@ function observed(discardOutput = false) {
 t.test('the same registration again announces nothing and keeps status and output', async t => {
   const { local, announced } = observed()
   const web = () => service('web', { port: 80, checks: [check('web-ttl')] })
-  t.same(
+  t.strictSame(
     local.putService(web(), api, { replaceChecks: 'none' }).put.map(put => put.id),
     ['web-ttl'],
   )
-  t.same(announced(), ['service web put', 'check web-ttl put'])
+  t.strictSame(announced(), ['service web put', 'check web-ttl put'])
   local.setStatus('web-ttl', 'passing', 'fine')
   announced()
   const again = local.putService(web(), api, { replaceChecks: 'none' })
-  t.same(again, { put: [], gone: [] })
-  t.same(announced(), [])
+  t.strictSame(again, { put: [], gone: [] })
+  t.strictSame(announced(), [])
   t.match(local.checks().get('web-ttl'), { status: 'passing', output: 'fine' })
 })
 
@@ -42,12 +42,12 @@ t.test('a changed registration keeps status and output of existing check ids', a
     replaceChecks: 'none',
   })
   t.match(local.checks().get('service:one'), { status: 'passing', output: 'fine', notes: 'new', serviceTags: ['c'] })
-  t.same(
+  t.strictSame(
     local.checks().get('extra')?.serviceTags,
     ['a'],
     'a check registered on its own has the tags of its own last write',
   )
-  t.same(announced(), ['service one put', 'check service:one put'])
+  t.strictSame(announced(), ['service one put', 'check service:one put'])
 })
 
 t.test('which checks a new registration takes away', async t => {
@@ -62,7 +62,7 @@ t.test('which checks a new registration takes away', async t => {
     local.putCheck(check('extra', { serviceId: 's' }), api)
     local.mark('s', '')
     local.putService(service('s', { checks: [check('b'), check('c')] }), api, { replaceChecks })
-    t.same(
+    t.strictSame(
       local
         .checksOfService('s')
         .map(each => each.id)
@@ -90,11 +90,11 @@ t.test('results', async t => {
   ] as const
   for (const { status, output, announces } of cases) {
     local.setStatus('c', status, output)
-    t.same(announced(), announces)
+    t.strictSame(announced(), announces)
     t.match(local.checks().get('c'), { status, output })
   }
   local.setStatus('absent', 'passing', '')
-  t.same(announced(), [])
+  t.strictSame(announced(), [])
 })
 
 t.test('discarded outputs', async t => {
@@ -117,8 +117,8 @@ t.test('maintenance marks', async t => {
   t.equal(local.mark('absent', ''), false)
   t.equal(local.mark('web', 'upgrade'), true)
   t.equal(local.mark('web', 'other'), true)
-  t.same(announced(), ['check _service_maintenance:web put'])
-  t.match(local.checks().get('_service_maintenance:web'), {
+  t.strictSame(announced(), ['check _service_maintenance:web put'])
+  t.matchStrict(local.checks().get('_service_maintenance:web'), {
     name: 'Service Maintenance Mode',
     status: 'critical',
     notes: 'upgrade',
@@ -129,13 +129,13 @@ t.test('maintenance marks', async t => {
     type: 'maintenance',
   })
   local.mark(undefined, '')
-  t.match(local.checks().get('_node_maintenance'), {
+  t.matchStrict(local.checks().get('_node_maintenance'), {
     name: 'Node Maintenance Mode',
     serviceId: '',
     notes: 'Maintenance mode is enabled for this node, but no reason was provided. This is a default message.',
   })
   local.removeService('web')
-  t.same([...local.checks().keys()], ['_node_maintenance'], 'the mark goes with its service')
+  t.strictSame([...local.checks().keys()], ['_node_maintenance'], 'the mark goes with its service')
 })
 
 t.test('origins move without a change', async t => {
@@ -144,9 +144,9 @@ t.test('origins move without a change', async t => {
   announced()
   const [services, checks] = [local.services().changes, local.checks().changes]
   local.moveOrigin('service', 'web', file(9))
-  t.same(announced(), [])
+  t.strictSame(announced(), [])
   t.ok(local.services().changes > services && local.checks().changes > checks, 'but what is shown is another')
-  t.same([local.services().get('web')?.origin, local.checks().get('c')?.origin], [file(9), file(9)])
+  t.strictSame([local.services().get('web')?.origin, local.checks().get('c')?.origin], [file(9), file(9)])
 })
 
 t.test('a check that moves to another service belongs to that one only', async t => {
@@ -156,7 +156,7 @@ t.test('a check that moves to another service belongs to that one only', async t
   local.putService(service('b', { checks: [check('c')] }), api, { replaceChecks: 'none' })
   local.removeService('a')
   t.match(local.checks().get('c'), { serviceId: 'b', status: 'passing' })
-  t.same(local.checksOfService('a'), [])
+  t.strictSame(local.checksOfService('a'), [])
 })
 
 t.test('waiting for a service', async t => {
@@ -187,8 +187,8 @@ t.test('foreign tags are shown, and what was registered stays known', async t =>
   local.putService(open(), api, { replaceChecks: 'none' })
   announced()
   local.adoptTags('open', ['theirs'])
-  t.same(local.services().get('open')?.definition.tags, ['theirs'])
+  t.strictSame(local.services().get('open')?.definition.tags, ['theirs'])
   local.putService(open(), api, { replaceChecks: 'none' })
-  t.same(local.services().get('open')?.definition.tags, ['theirs'])
-  t.same(announced(), [])
+  t.strictSame(local.services().get('open')?.definition.tags, ['theirs'])
+  t.strictSame(announced(), [])
 })

@@ -60,14 +60,17 @@ t.test('stored entries are restored, deleted ones are not', async t => {
   await first.close()
   const second = open(directory)
   const restored = second.restore()
-  t.same(restored.services, [web])
-  t.same(restored.checks.map(each => each.Source).sort(), ['maintenance', 'remote'])
-  t.same(
+  t.strictSame(restored.services, [web])
+  t.strictSame(restored.checks.map(each => each.Source).sort(), ['maintenance', 'remote'])
+  t.strictSame(
     restored.checks.find(each => each.Source === 'maintenance'),
     { Source: 'maintenance', ServiceID: '', Reason: 'move', Since: 7 },
   )
-  t.same([...restored.statuses], [['lone', { status: 'passing', output: 'ok', reported: true, expires: 5, since: 4 }]])
-  t.same(second.lastGood.all(), [{ path: 'conf/b.json', text: '{"b": "\n"}' }])
+  t.strictSame(
+    [...restored.statuses],
+    [['lone', { status: 'passing', output: 'ok', reported: true, expires: 5, since: 4 }]],
+  )
+  t.strictSame(second.lastGood.all(), [{ path: 'conf/b.json', text: '{"b": "\n"}' }])
   await second.close()
   t.equal(fs.statSync(path.join(directory, 'registered/journal')).mode & 0o777, 0o600, 'definitions may hold tokens')
 })
@@ -98,11 +101,11 @@ t.test('entries of earlier versions, a file each, are taken over', async t => {
   }
   const log = new RecordingLog()
   const first = open(directory, log)
-  t.same(names(first), [
+  t.strictSame(names(first), [
     ['also', 'good'],
     ['maintenance', 'remote'],
   ])
-  t.same(log.messages('warn'), [
+  t.strictSame(log.messages('warn'), [
     'skipped an unreadable persisted entry',
     'skipped a persisted entry that is not of this version',
   ])
@@ -110,12 +113,12 @@ t.test('entries of earlier versions, a file each, are taken over', async t => {
   t.equal(fs.existsSync(path.join(directory, 'services/1')), true, 'a start that failed changes nothing')
   const second = open(directory)
   await second.deleteService('also')
-  t.same(fs.readdirSync(path.join(directory, 'services')).sort(), ['broken', 'half.1234tmp', 'other-version'])
-  t.same(fs.readdirSync(path.join(directory, 'checks')), ['state'])
+  t.strictSame(fs.readdirSync(path.join(directory, 'services')).sort(), ['broken', 'half.1234tmp', 'other-version'])
+  t.strictSame(fs.readdirSync(path.join(directory, 'checks')), ['state'])
   await second.deleteCheck('_service_maintenance:good')
   await second.close()
   const third = open(directory)
-  t.same(names(third), [['good'], ['remote']], 'what was removed since does not come back')
+  t.strictSame(names(third), [['good'], ['remote']], 'what was removed since does not come back')
   await third.close()
 })
 
@@ -123,9 +126,9 @@ t.test('entries that nothing is registered beside are taken over at the end', as
   const directory = temporaryDirectory(t)
   formerEntries(directory, { 'services/1': { Source: 'remote', Service: service('good') } })
   await open(directory).close()
-  t.same(fs.readdirSync(path.join(directory, 'services')), [])
+  t.strictSame(fs.readdirSync(path.join(directory, 'services')), [])
   const again = open(directory)
-  t.same(
+  t.strictSame(
     again.restore().services.map(({ id }) => id),
     ['good'],
   )
@@ -141,15 +144,15 @@ t.test('lines that cannot be read are skipped, and kept aside where they were wh
   fs.appendFileSync(file, '["service torn",{"Ser')
   const torn = new RecordingLog()
   await open(directory, torn).close()
-  t.same(torn.messages('warn'), [], 'a line that a kill tore was not acknowledged')
+  t.strictSame(torn.messages('warn'), [], 'a line that a kill tore was not acknowledged')
   fs.appendFileSync(file, '\n["service other",{"Service":{"id":1}}]\n')
   const log = new RecordingLog()
   const second = open(directory, log)
-  t.same(
+  t.strictSame(
     second.restore().services.map(({ id }) => id),
     ['good'],
   )
-  t.same(log.messages('warn'), [
+  t.strictSame(log.messages('warn'), [
     'skipped unreadable lines of what was registered',
     'skipped persisted entries that are not of this version',
   ])
@@ -182,7 +185,7 @@ t.test('acknowledged registrations, maintenance and removals survive kill -9', a
   const checks = new Set(restored.checks.map(each => (each.Source === 'remote' ? each.Check.id : '')))
   const marks = new Set(restored.checks.map(each => (each.Source === 'maintenance' ? each.ServiceID : '')))
   const promised = acknowledged.split('\n').slice(0, -1)
-  t.same(
+  t.strictSame(
     promised.filter(line => line.startsWith('marked') && !marks.has(line.split(' ')[1] ?? '')),
     [],
   )
@@ -194,8 +197,8 @@ t.test('acknowledged registrations, maintenance and removals survive kill -9', a
     return what === 'gone' && there.includes(true)
   })
   t.ok(promised.some(line => line.startsWith('gone')))
-  t.same(wrong, [])
-  t.same(log.messages('warn'), [])
+  t.strictSame(wrong, [])
+  t.strictSame(log.messages('warn'), [])
   await persistence.close()
 })
 
@@ -223,20 +226,20 @@ t.test('the journal', async t => {
   journal.set('late', 1)
   fs.appendFileSync(file, '["b"]\n["c",3]\n["torn",')
   const again = new Journal(file, clock, log)
-  t.same(again.entries(), [
+  t.strictSame(again.entries(), [
     ['a', `299${large}`],
     ['c', 3],
   ])
   again.set('d', 4)
   await again.close()
   const last = new Journal(file, clock, log)
-  t.same(
+  t.strictSame(
     last.entries().map(([key]) => key),
     ['a', 'c', 'd'],
     'what was torn does not spoil what follows',
   )
   await last.close()
-  t.same(log.messages('warn'), ['skipped unreadable lines of a state file'])
+  t.strictSame(log.messages('warn'), ['skipped unreadable lines of a state file'])
 })
 
 t.test('a journal that cannot be written says so and catches up', async t => {
@@ -250,14 +253,14 @@ t.test('a journal that cannot be written says so and catches up', async t => {
   journal.set('a', 2)
   await clock.advance(15_000)
   await journal.flush()
-  t.same(log.messages('error'), ['could not write a state file, trying again until it is written'], 'said once')
+  t.strictSame(log.messages('error'), ['could not write a state file, trying again until it is written'], 'said once')
   fs.mkdirSync(directory)
   await clock.advance(5000)
   await journal.flush()
-  t.same(log.messages('info'), ['a state file is written again'])
+  t.strictSame(log.messages('info'), ['a state file is written again'])
   await journal.close()
   const again = new Journal(path.join(directory, 'journal'), clock, log)
-  t.same(again.entries(), [['a', 2]])
+  t.strictSame(again.entries(), [['a', 2]])
   await again.close()
 })
 
@@ -319,20 +322,20 @@ t.test(
     await t.rejects(persistence.putService(service('api')), { code: 'ENOENT' })
     await t.rejects(persistence.deleteService('gone'), { code: 'ENOENT' })
     t.equal(persistence.unsaved(), 3)
-    t.same(log.messages('error'), ['could not save what was registered, trying again until it is'])
+    t.strictSame(log.messages('error'), ['could not save what was registered, trying again until it is'])
 
     for (let attempt = 1; attempt < 8; attempt++) {
       await clock.advance(clock.delays.at(-1) ?? 0)
       await until('the next attempt is planned', () => clock.delays.length > attempt)
     }
-    t.same(clock.delays, [1000, 2000, 4000, 8000, 16_000, 32_000, 60_000, 60_000])
+    t.strictSame(clock.delays, [1000, 2000, 4000, 8000, 16_000, 32_000, 60_000, 60_000])
     t.equal(log.messages('error').length, 1, 'said once')
     fs.renameSync(away, services)
     await clock.advance(60_000)
     await until('all is written', () => persistence.unsaved() === 0)
-    t.same(log.messages('info'), ['all that was registered is saved again'])
+    t.strictSame(log.messages('info'), ['all that was registered is saved again'])
     const again = open(directory)
-    t.same(
+    t.strictSame(
       again
         .restore()
         .services.map(({ id, port }) => [id, port])
@@ -367,8 +370,8 @@ t.test('without a data-dir nothing is written, last good texts last as long as t
   const persistence = noPersistence()
   await persistence.putService(service('web'))
   persistence.lastGood.set('a', '{}')
-  t.same(persistence.lastGood.all(), [{ path: 'a', text: '{}' }])
-  t.same(persistence.restore().services, [])
+  t.strictSame(persistence.lastGood.all(), [{ path: 'a', text: '{}' }])
+  t.strictSame(persistence.restore().services, [])
   await persistence.close()
 })
 

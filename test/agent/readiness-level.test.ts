@@ -69,7 +69,7 @@ t.test('how far an agent has come', async t => {
       const answer = readyAt(level, facts)
       return answer.ready ? 'yes' : answer.reason
     })
-    t.same(found, expected, what)
+    t.strictSame(found, expected, what)
   }
   t.match(readyAt('writable', { agent: ready, alone: false, loaded: true, standing: cutOff }), { hint: 'start them' })
 })

@@ -1,6 +1,7 @@
 import fs from 'node:fs'
 import path from 'node:path'
 import t from 'tap'
+import { EmptyArray } from '../support/empty.js'
 import { until } from '../support/until.js'
 import { place, startNode } from './node.js'
 
@@ -16,18 +17,18 @@ t.test('a file emptied and written later', async t => {
   await until('the empty file is reported', () =>
     agent.lastReload.diagnostics.some(({ code }) => code === 'empty-file'),
   )
-  t.match(agent.lastReload, { cause: 'file', outcome: 'applied', changes: [] })
+  t.match(agent.lastReload, { cause: 'file', outcome: 'applied', changes: EmptyArray })
   t.equal(catalog.services.get('n1', 'web')?.port, 80)
   t.match(log.lines.find(line => line.message === 'configuration warning')?.fields, {
     at: /web\.json:1:1/,
     code: 'empty-file',
   })
-  for (const cause of ['api', 'signal'] as const) t.same((await agent.reload(cause)).changes, [], cause)
-  t.same((await agent.plan()).changes, [])
+  for (const cause of ['api', 'signal'] as const) t.strictSame((await agent.reload(cause)).changes, [], cause)
+  t.strictSame((await agent.plan()).changes, [])
   t.equal(agent.files.find(each => each.path === file)?.state, 'last-good')
   fs.writeFileSync(file, web(81))
   await until('the content is applied', () => catalog.services.get('n1', 'web')?.port === 81)
-  t.same(agent.lastReload.diagnostics, [])
+  t.strictSame(agent.lastReload.diagnostics, [])
   fs.writeFileSync(file, '# only')
   fs.writeFileSync(file, '  \n')
   await stop()
@@ -42,15 +43,15 @@ t.test('an HCL file written in two parts, and one that says less for good', asyn
   const file = path.join(at.conf, 'a.hcl')
   fs.writeFileSync(file, block('a'))
   await until('it is seen that something is missing', () => agent.lastReload.removalsWait.length === 1)
-  t.same(agent.lastReload.removalsWait, [file])
-  t.same([...agent.services().keys()].sort(), ['a', 'b'])
+  t.strictSame(agent.lastReload.removalsWait, [file])
+  t.strictSame([...agent.services().keys()].sort(), ['a', 'b'])
   t.match(log.lines.find(line => line.message.startsWith('what a changed HCL file no longer declares'))?.fields, {
     file,
   })
   t.match((await agent.plan()).changes, [{ op: 'remove', id: 'b' }])
   fs.appendFileSync(file, block('b') + block('c'))
   await until('the second part is applied', () => agent.services().has('c'))
-  t.same(agent.lastReload.removalsWait, [])
+  t.strictSame(agent.lastReload.removalsWait, [])
   t.ok(agent.services().has('b'))
   fs.writeFileSync(file, block('a') + block('b'))
   await until('what stays away is taken away', () => !agent.services().has('c'))
@@ -58,7 +59,7 @@ t.test('an HCL file written in two parts, and one that says less for good', asyn
     cause: 'file',
     outcome: 'applied',
     changes: [{ op: 'remove', id: 'c' }],
-    removalsWait: [],
+    removalsWait: EmptyArray,
   })
   fs.writeFileSync(file, block('a'))
   t.match((await agent.reload('api')).changes, [{ op: 'remove', id: 'b' }], 'an explicit reload does not wait')
@@ -116,7 +117,7 @@ t.test('the whole directory moved away, and back', async t => {
   fs.renameSync(at.conf, `${at.conf}-away`)
   await until('it is reported', () => agent.lastReload.outcome === 'partly')
   t.match(agent.lastReload.diagnostics, [{ code: 'missing' }])
-  t.same([...agent.services().keys()].sort(), ['b', 'web'])
+  t.strictSame([...agent.services().keys()].sort(), ['b', 'web'])
   t.match(log.lines.find(line => line.message === 'configuration error')?.fields, { code: 'missing' })
   fs.writeFileSync(path.join(`${at.conf}-away`, 'web.json'), web(2))
   fs.renameSync(`${at.conf}-away`, at.conf)
@@ -126,7 +127,7 @@ t.test('the whole directory moved away, and back', async t => {
   )
   fs.rmSync(at.conf, { recursive: true })
   await until('the removal is reported', () => agent.lastReload.outcome === 'partly')
-  t.same([...agent.services().keys()].sort(), ['b', 'web'])
+  t.strictSame([...agent.services().keys()].sort(), ['b', 'web'])
   fs.mkdirSync(at.conf)
   at.write('web.json', web(3))
   await until('the files of the new one are applied', () => agent.services().get('web')?.definition.port === 3)

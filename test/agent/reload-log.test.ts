@@ -56,14 +56,14 @@ function open(): {
 
 t.test('a warning is told when it appears and when it ends, whoever asks for the reloads between', t => {
   const { tell } = open()
-  t.same(tell('start', [finding('warning', 'a', 1, 'odd')]), ['warn configuration warning a:1:1'])
+  t.strictSame(tell('start', [finding('warning', 'a', 1, 'odd')]), ['warn configuration warning a:1:1'])
   for (const cause of ['file', 'signal', 'api'] as const)
-    t.same(tell(cause, [finding('warning', 'a', 3, 'odd')]), [], `${cause}, two lines further down`)
-  t.same(tell('file', [finding('warning', 'a', 3, 'odd'), finding('warning', 'b', 1, 'odd')]), [
+    t.strictSame(tell(cause, [finding('warning', 'a', 3, 'odd')]), [], `${cause}, two lines further down`)
+  t.strictSame(tell('file', [finding('warning', 'a', 3, 'odd'), finding('warning', 'b', 1, 'odd')]), [
     'warn configuration warning b:1:1',
   ])
-  t.same(tell('signal', [finding('warning', 'b', 1, 'odd')]), ['info configuration warning ended a:3:1'])
-  t.same(tell('file', [finding('warning', 'b', 1, 'odd'), finding('warning', 'a', 3, 'odd')]), [
+  t.strictSame(tell('signal', [finding('warning', 'b', 1, 'odd')]), ['info configuration warning ended a:3:1'])
+  t.strictSame(tell('file', [finding('warning', 'b', 1, 'odd'), finding('warning', 'a', 3, 'odd')]), [
     'warn configuration warning a:3:1',
   ])
   t.end()
@@ -72,12 +72,12 @@ t.test('a warning is told when it appears and when it ends, whoever asks for the
 t.test('an error is told once, again to who asks for a reload, and its file is mended when the last one is gone', t => {
   const { tell } = open()
   const [first, second] = [finding('error', 'a', 1, 'bad'), finding('error', 'a', 2, 'worse')]
-  t.same(tell('start', [first, second]), ['error configuration error a:1:1', 'error configuration error a:2:1'])
-  t.same(tell('file', [first, second]), [])
-  t.same(tell('api', [first]), ['error configuration error a:1:1'])
-  t.same(tell('file', []), ['info configuration mended a'])
-  t.same(tell('api', []), [])
-  t.same(tell('file', [first]), ['error configuration error a:1:1'])
-  t.same(tell('file', [], ['b']), ['info configuration error ended: the file is gone a'])
+  t.strictSame(tell('start', [first, second]), ['error configuration error a:1:1', 'error configuration error a:2:1'])
+  t.strictSame(tell('file', [first, second]), [])
+  t.strictSame(tell('api', [first]), ['error configuration error a:1:1'])
+  t.strictSame(tell('file', []), ['info configuration mended a'])
+  t.strictSame(tell('api', []), [])
+  t.strictSame(tell('file', [first]), ['error configuration error a:1:1'])
+  t.strictSame(tell('file', [], ['b']), ['info configuration error ended: the file is gone a'])
   t.end()
 })

@@ -5,6 +5,7 @@ import { reconcile } from '../../src/cluster/membership/reconcile-duty.js'
 import { systemClock } from '../../src/common/clock.js'
 import { hours } from '../../src/common/duration.js'
 import type { DeclaredChange } from '../../src/config/index.js'
+import { EmptyArray } from '../support/empty.js'
 import { until } from '../support/until.js'
 import { check, service } from './definitions.js'
 import { place, startNode } from './node.js'
@@ -26,8 +27,14 @@ t.test('equal in, nothing out', async t => {
   at.write('web.json', JSON.stringify(web, null, 4))
   reports.push(await agent.reload('api'))
   for (const report of reports)
-    t.match(report, { outcome: 'applied', changes: [], settings: [], needsRestart: [], diagnostics: [] })
-  t.same(
+    t.match(report, {
+      outcome: 'applied',
+      changes: EmptyArray,
+      settings: EmptyArray,
+      needsRestart: EmptyArray,
+      diagnostics: EmptyArray,
+    })
+  t.strictSame(
     reports.map(report => report.number),
     [2, 3, 4],
   )
@@ -37,7 +44,7 @@ t.test('equal in, nothing out', async t => {
     JSON.stringify([...agent.checks().values()].map(each => ({ ...each, origin: undefined }))),
     JSON.stringify((JSON.parse(before.checks) as object[]).map(each => ({ ...each, origin: undefined }))),
   )
-  t.same([metrics.values.get('reload.failures'), metrics.values.get('reload.older_config')], [undefined, 0])
+  t.strictSame([metrics.values.get('reload.failures'), metrics.values.get('reload.older_config')], [undefined, 0])
 })
 
 t.test('a finding says since when it stands, however often files are read again', async t => {
@@ -70,24 +77,24 @@ t.test('only the difference is applied', async t => {
   at.write('added.json', { services: [{ name: 'added', check: { id: 'added-ttl', ttl: '1h' } }] })
   at.write('old.json', undefined)
   const report = await agent.reload('api')
-  t.same([...told(report.changes)].sort(), [
+  t.strictSame([...told(report.changes)].sort(), [
     'add service added',
     'change service web',
     'remove check old-check',
     'remove service old',
   ])
-  t.same([...agent.services().keys()].sort(), ['added', 'api', 'web'])
+  t.strictSame([...agent.services().keys()].sort(), ['added', 'api', 'web'])
   t.match(agent.checks().get('web-ttl'), { status: 'warning', output: 'kept', serviceTags: ['new'] })
-  t.same(
+  t.strictSame(
     catalog.services
       .ofNode('n1')
       .map(each => `${each.id}:${each.port}`)
       .sort(),
     ['added:0', 'api:0', 'consul:8300', 'web:81'],
   )
-  t.same(catalog.checks.get('n1', 'web-ttl')?.serviceTags, ['new'])
+  t.strictSame(catalog.checks.get('n1', 'web-ttl')?.serviceTags, ['new'])
   t.equal(catalog.checks.get('n1', 'old-check'), undefined)
-  t.same(agent.lastReload, report)
+  t.strictSame(agent.lastReload, report)
 })
 
 t.test("a service declared under the id of the server's own wins while it is declared", async t => {
@@ -121,8 +128,8 @@ t.test('a check that moves between services keeps its status', async t => {
   t.match(catalog.checks.get('n1', 'moving'), { serviceId: 'b', status: 'passing' })
   at.write('a.json', { service: { name: 'b' }, check: { id: 'moving', name: 'm', ttl: '1h' } })
   await agent.reload('api')
-  t.match(agent.checks().get('moving'), { serviceId: '' })
-  t.match(catalog.checks.get('n1', 'moving'), { serviceId: '' })
+  t.matchStrict(agent.checks().get('moving'), { serviceId: '' })
+  t.matchStrict(catalog.checks.get('n1', 'moving'), { serviceId: '' })
 })
 
 t.test('a broken file keeps its last good content, loudly, also over a restart', async t => {
@@ -132,15 +139,15 @@ t.test('a broken file keeps its last good content, loudly, also over a restart',
   at.write('good.json', { service: { name: 'good' } })
   const report = await first.agent.reload('api')
   t.equal(report.outcome, 'partly')
-  t.same(told(report.changes), ['add service good'])
-  t.same([...first.agent.services().keys()].sort(), ['good', 'web'])
+  t.strictSame(told(report.changes), ['add service good'])
+  t.strictSame([...first.agent.services().keys()].sort(), ['good', 'web'])
   t.equal(first.agent.files.find(file => file.path.endsWith('web.json'))?.state, 'last-good')
   const finding = first.log.lines.find(line => line.message === 'configuration error')
   t.match(finding?.fields, { at: /conf\/web\.json:1:\d+/, found: /./ })
-  t.same([first.metrics.values.get('reload.failures'), first.metrics.values.get('reload.older_config')], [1, 1])
+  t.strictSame([first.metrics.values.get('reload.failures'), first.metrics.values.get('reload.older_config')], [1, 1])
   await first.stop()
   const second = await startNode(t, at)
-  t.same([...second.agent.services().keys()].sort(), ['good', 'web'])
+  t.strictSame([...second.agent.services().keys()].sort(), ['good', 'web'])
   t.equal(second.agent.lastReload.outcome, 'partly')
   t.equal(second.metrics.values.get('reload.older_config'), 1)
   at.write('web.json', { service: { ...web.service, port: 82 } })
@@ -154,14 +161,14 @@ t.test('what a client removed comes back with a reload', async t => {
   t.equal(await agent.deregisterService('web'), true)
   t.equal(await agent.deregisterCheck('disk'), true)
   t.equal(catalog.services.get('n1', 'web'), undefined)
-  t.same([...told((await agent.plan()).changes)].sort(), ['add check disk', 'add service web'])
-  t.same([...told((await agent.reload('api')).changes)].sort(), ['add check disk', 'add service web'])
+  t.strictSame([...told((await agent.plan()).changes)].sort(), ['add check disk', 'add service web'])
+  t.strictSame([...told((await agent.reload('api')).changes)].sort(), ['add check disk', 'add service web'])
   t.ok(catalog.services.get('n1', 'web'))
   await agent.registerService({ definition: service('web', { port: 99 }), replaceExistingChecks: true })
   t.equal(catalog.services.get('n1', 'web')?.port, 99)
   await agent.reload('api')
   t.equal(catalog.services.get('n1', 'web')?.port, 80)
-  t.same(log.messages('warn'), [
+  t.strictSame(log.messages('warn'), [
     'a client registered a service that a file declares: the file wins at the next reload',
     'a file declares a service that was registered over the API: the file wins',
   ])
@@ -182,18 +189,18 @@ t.test('settings: live ones take effect, others are named with both values', asy
   })
   const plan = await agent.plan()
   const report = await agent.reload('api')
-  t.same(plan.settings, report.settings)
+  t.strictSame(plan.settings, report.settings)
   t.ok(report.settings.includes('node_meta') && report.settings.includes('dns_config.node_ttl'))
   t.match(report.needsRestart, [{ key: 'ports.dns', running: 8600, written: 8601, at: { line: 1 } }])
   t.match(agent.settings, { nodeMeta: { rack: 'r2' }, ports: { dns: 8600 }, dns: { nodeTtl: 2000 } })
-  t.same(seen, ['r2'])
+  t.strictSame(seen, ['r2'])
   await until('the node is written', () => catalog.nodes.find('n1')?.meta?.rack === 'r2')
   t.match(log.lines.find(line => line.message === 'a setting needs a restart')?.fields, {
     key: 'ports.dns',
     running: 8600,
     written: 8601,
   })
-  t.same((await agent.reload('api')).settings, [])
+  t.strictSame((await agent.reload('api')).settings, [])
   t.match(agent.lastReload.needsRestart, [{ key: 'ports.dns' }])
   at.write('agent.json', { node_meta: { rack: 'r3' }, ports: { dns: 'x' } })
   t.equal((await agent.reload('api')).outcome, 'refused')
@@ -207,13 +214,13 @@ t.test('a plan changes nothing, not even what a broken file falls back to', asyn
   at.write('web.json', { service: { ...web.service, port: 81 } })
   at.write('new.json', { service: { name: 'new' } })
   const first = await agent.plan()
-  t.same([...told(first.changes)].sort(), ['add service new', 'change service web'])
-  t.same(told((await agent.plan()).changes), told(first.changes))
+  t.strictSame([...told(first.changes)].sort(), ['add service new', 'change service web'])
+  t.strictSame(told((await agent.plan()).changes), told(first.changes))
   t.equal(catalog.revision, revision)
   t.equal(agent.lastReload.number, 1)
   at.write('web.json', '{')
   await agent.reload('api')
-  t.same([...agent.services().values()].map(({ definition: { id, port } }) => `${id} ${port}`).sort(), [
+  t.strictSame([...agent.services().values()].map(({ definition: { id, port } }) => `${id} ${port}`).sort(), [
     'new 0',
     'web 80',
   ])
@@ -233,13 +240,13 @@ t.test('requests that come together share one reload', async t => {
     agent.reload('signal'),
     agent.reload('api'),
   ])
-  t.same(
+  t.strictSame(
     reports.map(report => report.number),
     [2, 3, 3, 3],
   )
-  t.same(told(reports[0].changes), ['add service more'])
-  t.same(told(reports[1].changes), [])
-  t.same(heard, [2, 3])
+  t.strictSame(told(reports[0].changes), ['add service more'])
+  t.strictSame(told(reports[1].changes), [])
+  t.strictSame(heard, [2, 3])
 })
 
 t.test('files are watched: dropped, edited, half written, broken, removed', async t => {

@@ -16,7 +16,7 @@ t.test('each change of a status is one line, a new output is none', async t => {
     { replaceChecks: 'none' },
   )
   local.putCheck(check('disk'), { by: 'api' }, () => ({ status: 'passing', output: 'as before', reported: true }))
-  t.same(log.lines, [], 'what a check begins with is no change, restored or not')
+  t.strictSame(log.lines, [], 'what a check begins with is no change, restored or not')
   const cases = [
     { id: 'web-ttl', status: 'critical', output: 'the first result', line: undefined },
     {
@@ -71,7 +71,7 @@ t.test('each change of a status is one line, a new output is none', async t => {
   for (const { id, status, output, line } of cases) {
     local.setStatus(id, status, output)
     const lines = log.lines.splice(0).map(({ level, message, fields }) => ({ level, message, fields }))
-    t.same(
+    t.strictSame(
       lines,
       line === undefined ? [] : [{ ...line, message: 'the status of a check has changed' }],
       `${status}: ${output}`,
@@ -96,7 +96,7 @@ t.test(
     await first.agent.reportTtl('long', 'passing', '')
     await first.agent.reportTtl('short', 'passing', '')
     await first.agent.setMaintenance('web', true, 'move')
-    t.same(lines(first), ['long critical passing', 'short critical passing'])
+    t.strictSame(lines(first), ['long critical passing', 'short critical passing'])
     t.match(
       first.log.lines.filter(({ message }) => message === 'maintenance has begun'),
       [{ level: 'info', fields: { service: 'web', reason: 'move' } }],
@@ -109,8 +109,8 @@ t.test(
     await first.stop()
     await until('the short TTL has run out', () => Date.now() > end)
     const second = await startNode(t, at, { catalog: first.catalog })
-    t.same(lines(second), ['short passing critical'])
-    t.same(since(second), began)
+    t.strictSame(lines(second), ['short passing critical'])
+    t.strictSame(since(second), began)
     t.ok(Number(second.agent.checks().get('short')?.since) < end, 'it is critical since it ran out')
     await second.agent.setMaintenance('web', false, '')
     t.equal(second.log.lines.filter(({ message }) => message === 'maintenance has ended').length, 1)

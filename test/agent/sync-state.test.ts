@@ -6,7 +6,7 @@ const events: readonly SyncEvent[] = ['full-due', 'changes-due', 'succeeded', 'f
 
 t.test('the whole table', async t => {
   const table = Object.fromEntries(states.map(state => [state, events.map(event => next(state, event)).join(' ')]))
-  t.same(table, {
+  t.strictSame(table, {
     idle: 'full pushing idle idle stopped',
     full: 'full full idle behind stopped',
     pushing: 'pushing pushing idle behind stopped',
@@ -17,6 +17,6 @@ t.test('the whole table', async t => {
 })
 
 t.test('work that ends is never followed by the same work of itself', async t => {
-  for (const state of states.filter(isWorking)) t.notSame(next(state, 'succeeded'), state)
+  for (const state of states.filter(isWorking)) t.strictNotSame(next(state, 'succeeded'), state)
   for (const state of states.filter(isWorking)) t.equal(isWorking(next(state, 'failed')), false)
 })

@@ -5,6 +5,7 @@ import { deleteToken, pushNode, type Catalog } from '../../src/catalog/index.js'
 import { addPolicy, addToken, byName, run } from '../catalog/acl/requests.js'
 import { check, service } from './definitions.js'
 import { own, servers, syncing } from './syncing.js'
+import { EmptyArray } from '../support/empty.js'
 
 const api: EntryOrigin = { by: 'api' }
 const file: EntryOrigin = { by: 'file', at: { file: 'conf/web.json', line: 4, column: 3 } }
@@ -51,19 +52,19 @@ for (const [where, remote] of [
       local.putCheck(check('web-seen', { serviceId: 'web', token: monitor.secret }), api)
       local.putCheck(check('disk'), file)
       await sync.start()
-      t.same(sent(), [
+      t.strictSame(sent(), [
         { token: agent.secret, entries: 'disk' },
         { token: files.secret, entries: 'filed filed-up' },
         { token: web.secret, entries: 'web web-up' },
         { token: monitor.secret, entries: 'web-seen' },
       ])
-      t.same(refusals(tried), [])
+      t.strictSame(refusals(tried), [])
       t.equal(catalog.checks.ofNode('n1').length, 4)
 
       local.removeService('web')
       local.removeService('filed')
       await sync.pushed()
-      t.same(
+      t.strictSame(
         sent(),
         [
           { token: web.secret, entries: '-web -web-up' },
@@ -72,8 +73,8 @@ for (const [where, remote] of [
         ],
         'what had a token goes with it, and the rest with that of the agent',
       )
-      t.same(refusals(tried), [])
-      t.same(catalog.services.ofNode('n1'), [])
+      t.strictSame(refusals(tried), [])
+      t.strictSame(catalog.services.ofNode('n1'), [])
     },
   )
 
@@ -90,9 +91,9 @@ for (const [where, remote] of [
       local.putService(service('filed'), file, { replaceChecks: 'none' })
       await sync.start()
       const names = () => [...catalog.services.ofNode('n1')].map(({ id }) => id).sort()
-      t.same(names(), ['web'], 'the one with the right is there')
+      t.strictSame(names(), ['web'], 'the one with the right is there')
       const lacks = (name: string) => `lacks service:write on "${name}"; ${writes(name)} in a policy of it grants that`
-      t.same(refusals(tried), [
+      t.strictSame(refusals(tried), [
         { entries: ['service db'], reason: `token ${web.accessor} ${lacks('db')}` },
         { entries: ['service cache'], reason: `token ${web.accessor} ${lacks('cache')}` },
         {
@@ -104,14 +105,14 @@ for (const [where, remote] of [
 
       await clock.advance(120_000)
       await sync.pushed()
-      t.same(tried.log.messages('warn'), [], 'not again for the same reason, nor is what cannot be seen put back')
+      t.strictSame(tried.log.messages('warn'), [], 'not again for the same reason, nor is what cannot be seen put back')
 
       tokens.default = tokens.configFileServiceRegistration = (await tokenWith(catalog, writes('filed'))).secret
       sync.compareNow()
       await sync.pushed()
-      t.same(names(), ['filed', 'web'], 'another token of the agent counts at once')
-      t.same(tried.log.messages('info'), ['the catalog takes entries of this node that it had refused'])
-      t.same(tried.log.messages('warn'), [], 'which is no correction')
+      t.strictSame(names(), ['filed', 'web'], 'another token of the agent counts at once')
+      t.strictSame(tried.log.messages('info'), ['the catalog takes entries of this node that it had refused'])
+      t.strictSame(tried.log.messages('warn'), [], 'which is no correction')
       t.equal(metrics.now('sync.refused'), 2)
 
       await run(catalog, deleteToken(web.accessor, randomUUID()))
@@ -140,16 +141,16 @@ for (const [where, remote] of [
       await pushNode(catalog, { node: theirs, put: { services: [], checks: [] }, remove: { services: [], checks: [] } })
       sync.compareNow()
       await sync.pushed()
-      t.same(catalog.services.ofNode('n1'), [], 'a node of the same name and another id is not ours')
+      t.strictSame(catalog.services.ofNode('n1'), [], 'a node of the same name and another id is not ours')
 
       node.data = { ...theirs, meta: { rack: '7' } }
       sync.compareNow()
       await sync.pushed()
-      t.same(
+      t.strictSame(
         catalog.services.ofNode('n1').map(({ id }) => id),
         ['web'],
       )
-      t.same(catalog.nodes.find('n1')?.meta, own.meta, 'its entry stays as it is')
+      t.strictSame(catalog.nodes.find('n1')?.meta, own.meta, 'its entry stays as it is')
     },
   )
 }
@@ -162,8 +163,8 @@ void t.test('what stands for this server is put back without a right to it', asy
   const foreign = { ...service('consul', { port: 7 }), node: 'n1' }
   await pushNode(catalog, { node: own, put: { services: [foreign], checks: [] }, remove: { services: [], checks: [] } })
   await sync.start()
-  t.match(catalog.services.get('n1', 'consul'), servers)
-  t.same(refusals(tried), [])
+  t.match(catalog.services.get('n1', 'consul'), { ...servers, tags: EmptyArray })
+  t.strictSame(refusals(tried), [])
 })
 
 void t.test(
@@ -186,10 +187,10 @@ void t.test(
     t.match(refusals(tried), [{ entries: ['service web'], reason: 'was deleted or has expired' }])
     await clock.advance(60_000)
     await sync.pushed()
-    t.same(sent(), [
+    t.strictSame(sent(), [
       { token: web.secret, entries: '-web' },
       { token: agent.secret, entries: '-web' },
     ])
-    t.same(catalog.services.ofNode('n1'), [])
+    t.strictSame(catalog.services.ofNode('n1'), [])
   },
 )

@@ -11,6 +11,7 @@ import { openMemoryStore } from '../../src/store/index.js'
 import { until } from '../support/until.js'
 import { check, service } from './definitions.js'
 import { own, servers, syncing } from './syncing.js'
+import { EmptyArray } from '../support/empty.js'
 
 const api: EntryOrigin = { by: 'api' }
 const fromFile: EntryOrigin = { by: 'file', at: { file: 'conf/web.json', line: 4, column: 3 } }
@@ -38,11 +39,11 @@ t.test('since when a check has its status reaches the catalog with the status, a
   await put(catalog, [], [record('old'), { ...record('unknown'), since: 7 }])
   const { revision } = catalog
   await sync.start()
-  t.same(written(), [], 'a record of an earlier version is not written for the time alone')
+  t.strictSame(written(), [], 'a record of an earlier version is not written for the time alone')
   t.equal(catalog.revision, revision)
   local.setStatus('old', 'critical', '')
   await sync.pushed()
-  t.same(written(), ['old'])
+  t.strictSame(written(), ['old'])
   t.match(catalog.checks.get('n1', 'old'), { status: 'critical', since: 0 })
   await put(
     catalog,
@@ -52,7 +53,7 @@ t.test('since when a check has its status reaches the catalog with the status, a
       { ...record('unknown'), output: 'other' },
     ],
   )
-  t.same(
+  t.strictSame(
     ['old', 'unknown'].map(id => catalog.checks.get('n1', id)?.since),
     [0, 7],
     'another output with the same status leaves it',
@@ -82,8 +83,8 @@ t.test('times of checks and what is for a service mesh reach the catalog, and th
   declare('transparent', { Interval: '20s' })
   await sync.pushed()
   t.match(catalog.services.get('n1', 'web'), { mesh: { proxy: { Mode: 'transparent' } } })
-  t.same([catalog.checks.get('n1', 'up')?.interval, catalog.checks.get('n1', 'up')?.timeout], ['20s', undefined])
-  t.same(written(), ['web up'])
+  t.strictSame([catalog.checks.get('n1', 'up')?.interval, catalog.checks.get('n1', 'up')?.timeout], ['20s', undefined])
+  t.strictSame(written(), ['web up'])
 })
 
 t.test('the first comparison brings everything in one batch and corrects nothing aloud', async t => {
@@ -91,16 +92,16 @@ t.test('the first comparison brings everything in one batch and corrects nothing
   for (const id of ['a', 'b', 'c'])
     local.putService(service(id, { checks: [check(`${id}-check`)] }), fromFile, { replaceChecks: 'own' })
   await sync.start()
-  t.same(written(), ['a b c a-check b-check c-check'])
-  t.same(
+  t.strictSame(written(), ['a b c a-check b-check c-check'])
+  t.strictSame(
     catalog.services
       .ofNode('n1')
       .map(each => each.id)
       .sort(),
     ['a', 'b', 'c'],
   )
-  t.same(catalog.nodes.find('n1')?.meta, own.meta)
-  t.same(log.messages('warn'), [])
+  t.strictSame(catalog.nodes.find('n1')?.meta, own.meta)
+  t.strictSame(log.messages('warn'), [])
 })
 
 t.test('changes of one turn travel together, and those who wait are told afterwards', async t => {
@@ -112,16 +113,16 @@ t.test('changes of one turn travel together, and those who wait are told afterwa
   local.putService(service('db', { checks: [check('ttl')] }), api, { replaceChecks: 'none' })
   local.setStatus('ttl', 'passing', 'ok')
   await Promise.all([first, sync.pushed()])
-  t.same(written(), ['web db ttl'])
+  t.strictSame(written(), ['web db ttl'])
   t.equal(catalog.checks.get('n1', 'ttl')?.status, 'passing')
   local.removeService('db')
   await sync.pushed()
-  t.same(written(), ['-db -ttl'])
+  t.strictSame(written(), ['-db -ttl'])
   t.equal(catalog.services.get('n1', 'db'), undefined)
   const revision = catalog.revision
   local.putService(service('web'), api, { replaceChecks: 'none' })
   await sync.pushed()
-  t.same(written(), [])
+  t.strictSame(written(), [])
   t.equal(catalog.revision, revision)
 })
 
@@ -185,11 +186,11 @@ t.test('foreign changes are put back within a minute, one line each', async t =>
     'everything is put back',
     () => catalog.services.get('n1', 'gone') !== undefined && catalog.services.get('n1', 'extra') === undefined,
   )
-  t.same(catalog.services.get('n1', 'web')?.tags, ['mine'])
+  t.strictSame(catalog.services.get('n1', 'web')?.tags, ['mine'])
   t.equal(catalog.checks.get('n1', 'disk')?.status, 'passing')
   t.equal(catalog.checks.get('n1', 'foreign'), undefined)
   await until('the corrections are logged', () => log.messages('warn').length > 0)
-  t.same(
+  t.strictSame(
     log.lines.filter(line => line.level === 'warn').map(line => line.fields),
     [
       { entry: 'service web', owner: 'conf/web.json:4', reason: 'changed by someone else' },
@@ -224,7 +225,7 @@ t.test("the liveness check and the service of the server are the cluster's", asy
   await clock.advance(60_000)
   t.equal(catalog.checks.get('n1', 'serfHealth')?.status, 'passing')
   t.equal(catalog.services.get('n1', 'consul')?.port, 8300)
-  t.same(log.messages('warn'), [])
+  t.strictSame(log.messages('warn'), [])
 })
 
 t.test("a service of its own under the id of the server's", async t => {
@@ -240,11 +241,15 @@ t.test("a service of its own under the id of the server's", async t => {
   await until('it is put back', () => port() === 7)
   local.removeService('consul')
   await sync.pushed()
-  t.match(catalog.services.get('n1', 'consul'), servers, "when it goes, the server's is there again")
+  t.match(
+    catalog.services.get('n1', 'consul'),
+    { ...servers, tags: EmptyArray },
+    "when it goes, the server's is there again",
+  )
   await put(catalog, [{ ...service('consul', { port: 9 }), node: 'n1' }])
   await clock.advance(60_000)
   await until('what others put there is replaced', () => port() === 8300)
-  t.match(catalog.services.get('n1', 'consul'), servers)
+  t.match(catalog.services.get('n1', 'consul'), { ...servers, tags: EmptyArray })
   await until('both are told', () => log.messages('warn').length === 2)
 })
 
@@ -259,12 +264,12 @@ t.test('foreign tags of a service with tag override are taken over', async t => 
   await put(catalog, [{ ...open, tags: ['theirs'] }])
   await clock.advance(60_000)
   await until('the tags are shown here', () => local.services().get('open')?.definition.tags[0] === 'theirs')
-  t.same(catalog.services.get('n1', 'open')?.tags, ['theirs'])
-  t.same(log.messages('warn'), [])
+  t.strictSame(catalog.services.get('n1', 'open')?.tags, ['theirs'])
+  t.strictSame(log.messages('warn'), [])
   await put(catalog, [{ ...open, tags: ['theirs'], port: 2 }])
   await clock.advance(60_000)
   await until('the port is put back', () => catalog.services.get('n1', 'open')?.port === 1)
-  t.same(catalog.services.get('n1', 'open')?.tags, ['theirs'])
+  t.strictSame(catalog.services.get('n1', 'open')?.tags, ['theirs'])
 })
 
 t.test('what could not be pushed is tried with the next change, and by a comparison within 30 s', async t => {
@@ -273,7 +278,7 @@ t.test('what could not be pushed is tried with the next change, and by a compari
   fault.on = true
   local.putService(service('web'), api, { replaceChecks: 'none' })
   await sync.pushed()
-  t.same(log.messages('error'), ['could not bring entries of this node to the catalog, trying again'])
+  t.strictSame(log.messages('error'), ['could not bring entries of this node to the catalog, trying again'])
   t.equal(catalog.services.get('n1', 'web'), undefined)
   fault.on = false
   await clock.advance(14_000)
@@ -287,7 +292,7 @@ t.test('what could not be pushed is tried with the next change, and by a compari
   local.putService(service('three'), api, { replaceChecks: 'none' })
   await sync.pushed()
   t.ok(catalog.services.get('n1', 'two') !== undefined && catalog.services.get('n1', 'three') !== undefined)
-  t.same(log.messages('warn'), [], 'own changes that came late are no corrections')
+  t.strictSame(log.messages('warn'), [], 'own changes that came late are no corrections')
 })
 
 t.test('a server that appears is compared with soon; so is a changed node', async t => {
@@ -318,18 +323,18 @@ t.test('a new output waits, a new status takes it along', async t => {
     local.setStatus('date', 'passing', text)
     await clock.advance(2000)
   }
-  t.same(written(), [])
+  t.strictSame(written(), [])
   t.equal(catalog.revision, revision)
   await clock.advance(9000)
   await until('the newest output is sent', () => catalog.checks.get('n1', 'date')?.output === '3')
-  t.same(written(), ['date'])
+  t.strictSame(written(), ['date'])
   local.setStatus('date', 'passing', '4')
   local.setStatus('date', 'critical', '5')
   await sync.pushed()
   t.match(catalog.checks.get('n1', 'date'), { status: 'critical', output: '5' })
   written()
   await clock.advance(30_000)
-  t.same(written(), [], 'what went with the status is not sent again')
+  t.strictSame(written(), [], 'what went with the status is not sent again')
 })
 
 t.test('an interval of 0 sends each output', async t => {
@@ -388,8 +393,8 @@ t.test('after a sync the catalog is as the agent knows it, and a second comparis
         await target.write(changes, '')
         const again = compare(local, await target.read('n1', ''), own, options)
         t.equal(isEmpty(again.changes), true)
-        t.same(again.corrections, [])
-        t.same(
+        t.strictSame(again.corrections, [])
+        t.strictSame(
           catalog.services
             .ofNode('n1')
             .map(({ id, port, tags }) => ({ id, port, tags }))
@@ -398,7 +403,7 @@ t.test('after a sync the catalog is as the agent knows it, and a second comparis
             .map(({ definition: { id, port, tags } }) => ({ id, port, tags }))
             .sort((a, b) => (a.id < b.id ? -1 : 1)),
         )
-        t.same(
+        t.strictSame(
           new Set(
             catalog.checks
               .ofNode('n1')
@@ -425,7 +430,7 @@ t.test('the node as the catalog shows it', async t => {
     taggedAddresses: { vpn: '10.8.0.1' },
     nodeMeta: { rack: 'r1' },
   }
-  t.same(nodeData(settings as unknown as Parameters<typeof nodeData>[0], 'id'), {
+  t.strictSame(nodeData(settings as unknown as Parameters<typeof nodeData>[0], 'id'), {
     node: 'n1',
     id: 'id',
     address: '10.0.0.1',

@@ -189,7 +189,7 @@ t.test('a rename is one batch, and a file that comes back was not removed', asyn
     'conf/web.json',
     'conf/other.json',
   )
-  t.same(batches, [['conf/other.json', 'conf/web.json']])
+  t.strictSame(batches, [['conf/other.json', 'conf/web.json']])
   await seen(() => {
     fs.unlinkSync(at('other.json'))
     fs.writeFileSync(at('other.json'), '{"a": 9}')
@@ -205,7 +205,7 @@ t.test('other files are not reported', async t => {
   await seen(() => {
     fs.writeFileSync(path.join(directory, 'conf/last.json'), '{}')
   }, 'conf/last.json')
-  t.same([...reported], ['conf/last.json'])
+  t.strictSame([...reported], ['conf/last.json'])
 })
 
 t.test('the sweep finds changes without an event', async t => {
@@ -387,5 +387,5 @@ t.test('what changed between the reading and the watch is reported', async t => 
     }
     look()
   })
-  t.same([...reported].sort(), ['born.json', 'removed.json', 'web.json'])
+  t.strictSame([...reported].sort(), ['born.json', 'removed.json', 'web.json'])
 })

@@ -57,7 +57,7 @@ function lagging(store: Store): Store & { hold(): void; release(): void } {
 void t.test('hundreds of writes of one tick that depend on each other all succeed, in order', async t => {
   const { catalog } = await openCatalog(t)
   const counts = await Promise.all(Array.from({ length: 300 }, () => catalog.execute(countUp)))
-  t.same(
+  t.strictSame(
     counts.map(({ result }) => result),
     Array.from({ length: 300 }, (_, i) => i + 1),
   )
@@ -73,7 +73,7 @@ void t.test('servers that write the same entry try again', async t => {
   })
   for (let round = 0; round < 30; round++) await Promise.all([catalog.execute(countUp), other.execute(countUp)])
   t.equal(catalog.nodes.find('n1')?.meta?.count, '60')
-  t.same(contents(other), contents(catalog))
+  t.strictSame(contents(other), contents(catalog))
 })
 
 void t.test('registrations of one tick on a new node see each other', async t => {
@@ -107,7 +107,7 @@ void t.test('a removal and a registration of one tick leave nothing half there',
       checks: catalog.checks.inState('any').length,
       nodes: [...catalog.nodes.all()].length,
     }
-    t.same(
+    t.strictSame(
       left,
       order === 'register first' ? { services: 0, checks: 0, nodes: 0 } : { services: 1, checks: 1, nodes: 1 },
       order,
@@ -119,9 +119,9 @@ void t.test('what another server left on a node that is gone does not come back 
   const { catalog, store } = await openCatalog(t)
   await catalog.execute(register({ ...node, service: { name: 'web' } }))
   await store.commit({ when: [], then: [{ kind: 'delete', key: nodeKey('n1') }] })
-  t.same(catalog.health.instances('web'), [], 'no instance without its node')
+  t.strictSame(catalog.health.instances('web'), [], 'no instance without its node')
   await catalog.execute(register(node))
-  t.same(catalog.services.ofNode('n1'), [])
+  t.strictSame(catalog.services.ofNode('n1'), [])
   await store.commit({
     when: [],
     then: [
@@ -130,7 +130,7 @@ void t.test('what another server left on a node that is gone does not come back 
     ],
   })
   await catalog.execute(deregister({ node: 'n1' }))
-  t.same(catalog.services.ofNode('n1'), [])
+  t.strictSame(catalog.services.ofNode('n1'), [])
 })
 
 void t.test('a condition that never holds ends in CATALOG_CONFLICT', async t => {
@@ -281,9 +281,9 @@ void t.test("values that are not muster's are told of and count as absent", asyn
     },
   })
   await catalog.execute(register({ ...node, service: { name: 'web' } }))
-  t.same(told, ['service/n1/bad CATALOG_UNREADABLE'], 'once, and tables of others are none of its business')
+  t.strictSame(told, ['service/n1/bad CATALOG_UNREADABLE'], 'once, and tables of others are none of its business')
   await store.commit({ when: [], then: [{ kind: 'put', key: serviceKey('n1', 'web'), value: Buffer.from('garbage') }] })
-  t.same(catalog.health.instances('web'), [])
+  t.strictSame(catalog.health.instances('web'), [])
   t.equal(told.length, 2)
   t.equal(catalog.health.topics.instances('web').index, catalog.revision)
   await catalog.execute(register({ ...node, service: { name: 'web' } }))

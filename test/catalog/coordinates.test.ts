@@ -31,7 +31,7 @@ void t.test('a batch writes what is new, of nodes that are there', async t => {
     ]),
   )
   t.equal(result, 2)
-  t.same(
+  t.strictSame(
     catalog.coordinates.all().map(({ node, coordinate }) => [node, coordinate.vec[0]]),
     [
       ['B', 2],
@@ -51,12 +51,12 @@ void t.test('a batch writes what is new, of nodes that are there', async t => {
     0,
     'nothing is written',
   )
-  t.same(
+  t.strictSame(
     topics.map(({ index }) => index),
     before,
   )
   await catalog.execute(updateCoordinates([{ node: 'a', coordinate: at(3) }]))
-  t.same(
+  t.strictSame(
     topics.map(({ index }, i) => index > (before[i] ?? 0)),
     [true, true, false, false],
     'who asks for a is told, the table too',
@@ -84,7 +84,7 @@ void t.test('a coordinate goes with its node, also one that another server write
   for (const node of ['a', 'b']) await catalog.execute(updateCoordinates([{ node, coordinate: at(1) }]))
   await catalog.execute(removeNode('a'))
   await catalog.execute(deregister({ node: 'b' }))
-  t.same(catalog.coordinates.all(), [])
+  t.strictSame(catalog.coordinates.all(), [])
   const other = await Catalog.open({ store, clock: systemClock })
   t.teardown(() => {
     other.close()
@@ -93,8 +93,8 @@ void t.test('a coordinate goes with its node, also one that another server write
     other.execute(updateCoordinates([{ node: 'c', coordinate: at(1) }])),
     catalog.execute(removeNode('c')),
   ])
-  t.same([catalog.coordinates.all(), other.coordinates.all()], [[], []])
-  t.same(
+  t.strictSame([catalog.coordinates.all(), other.coordinates.all()], [[], []])
+  t.strictSame(
     (await store.load()).entries.map(({ key }) => key).filter(key => key.startsWith('coordinate/')),
     [],
   )

@@ -26,7 +26,7 @@ void t.test('a catalog at once, of a store that comes later', async t => {
     await store.close()
   })
   t.equal(catalog.loaded, false)
-  t.same([...catalog.nodes.all()], [])
+  t.strictSame([...catalog.nodes.all()], [])
   const topic = catalog.nodes.topics.all()
   t.equal(topic.index, 1)
 
@@ -49,7 +49,7 @@ void t.test('a catalog at once, of a store that comes later', async t => {
   t.equal(catalog.loaded, true)
   t.equal(await woken, true)
   await late
-  t.same(
+  t.strictSame(
     [...catalog.nodes.all()].map(({ node }) => node),
     ['n1', 'n2'],
   )
@@ -80,7 +80,7 @@ void t.test('a topic requested before the load has the same index as one request
   arrive(store)
   await early.whenLoaded
   const fresh = await Catalog.open({ store, clock })
-  t.same(
+  t.strictSame(
     topics.map(({ index }) => index),
     [
       fresh.nodes.topics.all(),

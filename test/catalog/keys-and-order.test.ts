@@ -69,7 +69,7 @@ for (const [name, key, expected] of [
 
 void t.test('entries come back from their bytes, with the revisions of the store', async t => {
   const node = nodeData({ node: 'n1', meta: { a: 'ü' }, taggedAddresses: { wan: '198.51.100.1' } })
-  t.same(decodeNode(entry(encodeNode(node))), { ...node, ...at })
+  t.strictSame(decodeNode(entry(encodeNode(node))), { ...node, ...at })
   const service = serviceData({
     id: 'web',
     tags: ['b', 'a'],
@@ -77,15 +77,15 @@ void t.test('entries come back from their bytes, with the revisions of the store
     meta: {},
     weights: { passing: 5, warning: 0 },
   })
-  t.same(decodeService(entry(encodeService(service))), { ...service, ...at })
+  t.strictSame(decodeService(entry(encodeService(service))), { ...service, ...at })
   const check = {
     ...checkData({ id: 'c', serviceId: 'web', definition: { HTTP: 'http://x', Header: { a: ['b'] } } }),
     serviceName: 'web',
     serviceTags: ['t'],
   }
-  t.same(decodeCheck(entry(encodeCheck(check))), { ...check, ...at })
+  t.strictSame(decodeCheck(entry(encodeCheck(check))), { ...check, ...at })
   const read = { ...node, created: 1, modified: 2 }
-  t.same(encodeNode(read), encodeNode(node), 'revisions are not written into the value')
+  t.strictSame(encodeNode(read), encodeNode(node), 'revisions are not written into the value')
 })
 
 void t.test('fields that are left out for being empty read back as they were', async t => {
@@ -113,12 +113,12 @@ void t.test('fields that are left out for being empty read back as they were', a
 
 void t.test('fields of older and newer versions: missing ones are empty, unknown ones left out', async t => {
   const bytes = (value: unknown) => entry(Buffer.from(JSON.stringify(value)))
-  t.same(decodeNode(bytes({ node: 'n1', colour: 'red' })), { ...nodeData({ node: 'n1', address: '' }), ...at })
-  t.same(decodeService(bytes({ node: 'n1', id: 'a', name: 'a', meta: 5, tags: 'x' })), {
+  t.strictSame(decodeNode(bytes({ node: 'n1', colour: 'red' })), { ...nodeData({ node: 'n1', address: '' }), ...at })
+  t.strictSame(decodeService(bytes({ node: 'n1', id: 'a', name: 'a', meta: 5, tags: 'x' })), {
     ...serviceData({ id: 'a' }),
     ...at,
   })
-  t.same(decodeCheck(bytes({ node: 'n1', id: 'a' })), {
+  t.strictSame(decodeCheck(bytes({ node: 'n1', id: 'a' })), {
     ...checkData({ id: 'a', name: '', status: '' }),
     serviceName: '',
     serviceTags: [],

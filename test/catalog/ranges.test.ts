@@ -30,7 +30,7 @@ void t.test('the range of a prefix holds what begins so, and nothing else', asyn
     ['kv/é', 'kv/ê'],
     ['\u{10ffff}', ''],
   ] as const) {
-    t.same(prefixRange(prefix), { from: prefix, to })
+    t.strictSame(prefixRange(prefix), { from: prefix, to })
     for (const end of ['', 'x', '\u{0}', '\u{10ffff}'])
       t.ok(inRange(prefixRange(prefix), prefix + end), `${prefix} and ${JSON.stringify(end)}`)
   }
@@ -61,7 +61,7 @@ void t.test('a key is written once, and nothing of a range that goes otherwise',
   ] as const) {
     const set = new WriteSet(revision(7))
     for (const write of writes) set.add(write)
-    t.same([...shown(set.list())].sort(), [...expected].sort())
+    t.strictSame([...shown(set.list())].sort(), [...expected].sort())
     t.equal([...set.conditions].length, quiet)
   }
 })
@@ -87,7 +87,7 @@ void t.test('a removal of thousands is a few operations', async t => {
   for (let i = 0; i < 500; i++) void catalog.execute(kvPut(kv(`a/${i}`)))
   await catalog.execute(kvDeleteTree('a/'))
   t.equal([...catalog.nodes.all()].length + catalog.services.ofNode('n1').length, 0)
-  t.same([...catalog.kv.keysBelow('')], [])
+  t.strictSame([...catalog.kv.keysBelow('')], [])
   t.ok(Math.max(...sizes) < 20, `at most ${Math.max(...sizes)} operations`)
 })
 
@@ -108,7 +108,7 @@ void t.test('a tree goes with the locks on it; sessions stay, and hold nothing',
   await catalog.execute(createSession(session, seconds(10)))
   for (const key of ['a/1', 'a/2', 'b']) await catalog.execute(kvAcquire(kv(key), uuid('a')))
   await catalog.execute(kvDeleteTree('a/'))
-  t.same(catalog.locks.heldBy(uuid('a')), ['b'])
+  t.strictSame(catalog.locks.heldBy(uuid('a')), ['b'])
   t.equal(catalog.locks.get('a/1'), undefined)
 })
 
@@ -123,7 +123,7 @@ void t.test('in one transaction a tree goes and something is put into it again',
     op('check-not-exists', 'a/1'),
   ])
   t.match(outcome, { results: [{ entry: { key: 'a/0' } }, { entry: { key: 'a/2' } }] })
-  t.same(
+  t.strictSame(
     [...catalog.kv.below('')].map(({ key, value }) => `${key} ${value.toString()}`),
     ['a/2 new', 'b x'],
   )
@@ -151,7 +151,7 @@ void t.test(
         return true
       }),
     )
-    t.same(
+    t.strictSame(
       catalog.services.ofNode('n1').map(({ id }) => id),
       ['web'],
     )
@@ -168,7 +168,7 @@ void t.test('one id has one node', async t => {
   await catalog.execute(deregister({ node: 'n2' }))
   await place('n3', uuid('a'))
   await place('n4', uuid('b'))
-  t.same(
+  t.strictSame(
     [...catalog.nodes.all()].map(({ node, id }) => `${node} ${id}`),
     [`n3 ${uuid('a')}`, `n4 ${uuid('b')}`],
   )

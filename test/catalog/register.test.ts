@@ -1,6 +1,7 @@
 import t from 'tap'
 import { deregister, register, removeNode } from '../../src/catalog/index.js'
 import type { RegisterRequest } from '../../src/catalog/index.js'
+import { EmptyObject } from '../support/empty.js'
 import { nodeData, openCatalog, serviceData, uuid } from './samples.js'
 
 const node = { node: 'x', address: '192.0.2.1' }
@@ -90,7 +91,7 @@ for (const [name, request, code, message, status] of [
   void t.test(`refused: ${name}`, async t => {
     const { catalog } = await openCatalog(t)
     await t.rejects(catalog.execute(register(request)), { code, message, status })
-    t.same([...catalog.nodes.all()], [])
+    t.strictSame([...catalog.nodes.all()], [])
     t.equal(catalog.revision, 1, 'nothing was written')
   })
 }
@@ -107,14 +108,14 @@ void t.test('missing fields get their defaults', async t => {
   t.equal(result.writes, 4)
   t.equal(revision, 2, 'one transaction')
   const at = { created: 2, modified: 2 }
-  t.same(catalog.nodes.find('x'), { ...nodeData(node), ...at })
-  t.same(catalog.services.get('x', 'web'), { ...serviceData({ id: 'web', node: 'x' }), ...at })
-  t.match(catalog.checks.get('x', 'up'), {
+  t.strictSame(catalog.nodes.find('x'), { ...nodeData(node), ...at })
+  t.strictSame(catalog.services.get('x', 'web'), { ...serviceData({ id: 'web', node: 'x' }), ...at })
+  t.matchStrict(catalog.checks.get('x', 'up'), {
     id: 'up',
     name: 'up',
     status: 'critical',
     type: '',
-    definition: {},
+    definition: EmptyObject,
     serviceName: '',
     ...at,
   })
@@ -151,7 +152,7 @@ void t.test('SkipNodeUpdate leaves an existing node alone, and creates a missing
   t.match(catalog.nodes.find('x'), { node: 'x', address: '192.0.2.1', meta: { rack: 'a' }, modified: 2 })
   t.equal(catalog.services.get('x', 'web')?.node, 'x', 'the service shows the registered spelling of its node')
   await catalog.execute(register({ node: 'new', skipNodeUpdate: true }))
-  t.match(catalog.nodes.find('new'), { address: '' })
+  t.matchStrict(catalog.nodes.find('new'), { address: '' })
 })
 
 void t.test('a check keeps name and tags of its service as they were when it was written', async t => {
@@ -159,9 +160,9 @@ void t.test('a check keeps name and tags of its service as they were when it was
   const up = { id: 'up', serviceId: 'web', status: 'passing' }
   await catalog.execute(register({ ...node, service: { name: 'web', tags: ['old'] }, checks: [up] }))
   await catalog.execute(register({ ...node, service: { name: 'web', tags: ['new'] } }))
-  t.same(catalog.checks.get('x', 'up')?.serviceTags, ['old'])
+  t.strictSame(catalog.checks.get('x', 'up')?.serviceTags, ['old'])
   await catalog.execute(register({ ...node, checks: [up] }))
-  t.same(catalog.checks.get('x', 'up')?.serviceTags, ['new'])
+  t.strictSame(catalog.checks.get('x', 'up')?.serviceTags, ['new'])
 })
 
 void t.test('definitions are kept in one spelling, and give the type of a check that says none', async t => {
@@ -188,7 +189,7 @@ void t.test('definitions are kept in one spelling, and give the type of a check 
   for (const [definition, type, kept] of cases) {
     await catalog.execute(register({ ...node, checks: [{ id: 'c', definition }] }))
     t.match(catalog.checks.get('x', 'c'), { type })
-    t.same(catalog.checks.get('x', 'c')?.definition, kept)
+    t.strictSame(catalog.checks.get('x', 'c')?.definition, kept)
   }
   await catalog.execute(register({ ...node, checks: [{ id: 'c', type: 'mine', definition: { TCP: 'x:1' } }] }))
   t.equal(catalog.checks.get('x', 'c')?.type, 'mine')
@@ -205,7 +206,7 @@ void t.test('the id decides who a node is', async t => {
     await catalog.execute(register({ ...node, node: 'y', id: a }))
     t.equal(catalog.nodes.find('x'), undefined)
     t.equal(catalog.nodes.find(a)?.node, 'y')
-    t.same([catalog.checks.inState('any'), catalog.health.instances('web')], [[], []])
+    t.strictSame([catalog.checks.inState('any'), catalog.health.instances('web')], [[], []])
     t.equal(catalog.revision, 3, 'in one transaction')
   })
 
@@ -250,13 +251,13 @@ void t.test('the id decides who a node is', async t => {
     await catalog.execute(register({ ...node, id: b, service: { name: 'db' } }))
     t.equal(catalog.nodes.find('x')?.id, b)
     t.equal(catalog.nodes.find(a), undefined)
-    t.same(
+    t.strictSame(
       catalog.services.ofNode('x').map(service => service.name),
       ['db', 'web'],
     )
     await catalog.execute(register({ ...node, node: 'y', id: a }))
     await catalog.execute(register({ ...node, id: a }))
-    t.same(
+    t.strictSame(
       [...catalog.nodes.all()].map(one => [one.node, one.id]),
       [['x', a]],
       'also that of a node that is renamed',
@@ -318,11 +319,11 @@ void t.test('deregister', async t => {
       const catalog = await setUp(t)
       const { result } = await catalog.execute(deregister(request))
       t.equal(result.writes, writes)
-      t.same(
+      t.strictSame(
         catalog.services.ofNode('x').map(({ id }) => id),
         services,
       )
-      t.same(
+      t.strictSame(
         catalog.checks.ofNode('x').map(({ id }) => id),
         checks,
       )
@@ -344,6 +345,6 @@ void t.test('removeNode spares a successor of the same name', async t => {
   t.equal((await catalog.execute(removeNode('x', uuid('b')))).result, false)
   t.ok(catalog.nodes.find('x'))
   t.equal((await catalog.execute(removeNode('X', uuid('A')))).result, true)
-  t.same([[...catalog.nodes.all()], catalog.health.instances('web')], [[], []])
+  t.strictSame([[...catalog.nodes.all()], catalog.health.instances('web')], [[], []])
   t.equal((await catalog.execute(removeNode('x'))).result, false)
 })

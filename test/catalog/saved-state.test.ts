@@ -41,7 +41,7 @@ void t.test('the steps turn the saved part of any state into any other, and touc
       const wanted = [...untouched, ...saved.filter(({ key }) => isSaved(key))]
         .map(({ key, value }) => `${key}=${Buffer.from(value).toString('hex')}`)
         .sort()
-      t.same([...state].map(([key, value]) => `${key}=${Buffer.from(value).toString('hex')}`).sort(), wanted)
+      t.strictSame([...state].map(([key, value]) => `${key}=${Buffer.from(value).toString('hex')}`).sort(), wanted)
     }),
     { numRuns: 100 },
   )
@@ -55,8 +55,8 @@ void t.test('what others refer to comes before what refers to it, and goes after
     restoreSteps(present, saved).flatMap(({ then }) =>
       then.map(write => (write.kind === 'delete-range' ? '' : write.key)),
     )
-  t.same(keys([], some), ['node/n', 'service/n/s', 'check/n/c', 'session/s'])
-  t.same(keys(some, []), ['session/s', 'check/n/c', 'service/n/s', 'node/n'])
+  t.strictSame(keys([], some), ['node/n', 'service/n/s', 'check/n/c', 'session/s'])
+  t.strictSame(keys(some, []), ['session/s', 'check/n/c', 'service/n/s', 'node/n'])
   t.end()
 })
 
@@ -67,13 +67,13 @@ void t.test('a large state is written in several transactions, an entry larger t
     created: revision(2),
     modified: revision(2),
   })
-  t.same(
+  t.strictSame(
     restoreSteps([], [large(1, 600_000), large(2, 600_000), large(3, 3_000_000), large(4, 10)]).map(
       ({ then }) => then.length,
     ),
     [1, 1, 1, 1],
   )
-  t.same(
+  t.strictSame(
     restoreSteps(
       [],
       Array.from({ length: 230 }, (_, i) => large(i, 1)),
@@ -99,8 +99,8 @@ void t.test('a node that is called as a member is that member; its id belongs to
     .slice(0, saved.length)
     .map(entry => decodeNode({ ...entry, created: revision(1), modified: revision(1) }))
     .map(({ node, id }) => [node, id])
-  t.same(Object.fromEntries(ids), { n1: 'x', N2: 'C', old: '', ext: '', other: 'd' })
-  t.same(adopted.slice(saved.length), rest)
+  t.strictSame(Object.fromEntries(ids), { n1: 'x', N2: 'C', old: '', ext: '', other: 'd' })
+  t.strictSame(adopted.slice(saved.length), rest)
   t.equal(adopted.at(4), saved[4], 'what fits stays as it is')
   t.end()
 })
@@ -145,9 +145,9 @@ void t.test('a catalog is saved and restored, into itself and into another', asy
   t.not(JSON.stringify(shown(catalog)), JSON.stringify(before))
   const at = catalog.revision
   t.ok((await catalog.restore(saved.entries)) > at)
-  t.same(shown(catalog), before)
+  t.strictSame(shown(catalog), before)
   t.equal(await catalog.restore(saved.entries), catalog.revision, 'again: nothing to write')
   const other = await open()
   await other.restore(saved.entries)
-  t.same(shown(other), before)
+  t.strictSame(shown(other), before)
 })

@@ -43,10 +43,14 @@ void t.test('a long life is had together, a short one alone', async t => {
   t.equal((await leases.get(store, minutes(10))).id, first.id)
   await clock.advance(1)
   t.not((await leases.get(store, minutes(10))).id, first.id)
-  t.same(granted, [minutes(10) + seconds(10), minutes(10) + seconds(10)], 'the last who gets it has it for its ttl')
+  t.strictSame(
+    granted,
+    [minutes(10) + seconds(10), minutes(10) + seconds(10)],
+    'the last who gets it has it for its ttl',
+  )
   t.not((await leases.get(store, seconds(15))).id, (await leases.get(store, seconds(15))).id)
-  t.same(granted.slice(2), [seconds(15), seconds(15)])
-  t.same([leases.shares(minutes(1)), leases.shares(minutes(2))], [false, true])
+  t.strictSame(granted.slice(2), [seconds(15), seconds(15)])
+  t.strictSame([leases.shares(minutes(1)), leases.shares(minutes(2))], [false, true])
   await store.close()
 })
 
@@ -111,7 +115,7 @@ void t.test('an event fired after its lease was lost is refused, the next one is
   await catalog.revoke(lost[0] as Parameters<typeof catalog.revoke>[0], minutes(10))
   await t.rejects(fire('b'), { code: 'STORE_LEASE_LOST' })
   await fire('c')
-  t.same(
+  t.strictSame(
     catalog.events.all().map(({ name }) => name),
     ['c'],
   )

@@ -21,13 +21,13 @@ const first = request([web, serviceData({ id: 'db' })], [webCheck, checkData({ i
 void t.test('puts a node with its services and checks in one transaction, and once only', async t => {
   const { catalog } = await openCatalog(t)
   const { result, revision } = await catalog.execute(syncNode(first))
-  t.same(result, { writes: 5, complete: true, refused: [] })
+  t.strictSame(result, { writes: 5, complete: true, refused: [] })
   t.equal(revision, 2)
-  t.same(
+  t.strictSame(
     catalog.health.instances('web')[0]?.checks.map(({ id }) => id),
     ['node', 'service:web'],
   )
-  t.same((await catalog.execute(syncNode(first))).result, { writes: 0, complete: true, refused: [] })
+  t.strictSame((await catalog.execute(syncNode(first))).result, { writes: 0, complete: true, refused: [] })
   t.equal(catalog.revision, 2)
 })
 
@@ -36,7 +36,7 @@ void t.test('writes only what differs', async t => {
   await catalog.execute(syncNode(first))
   const { result } = await catalog.execute(syncNode(request([web, serviceData({ id: 'db', port: 1 })], [webCheck])))
   t.equal(result.writes, 1)
-  t.same(
+  t.strictSame(
     [
       catalog.services.get('n1', 'web')?.modified,
       catalog.services.get('n1', 'db')?.modified,
@@ -52,15 +52,15 @@ void t.test(
     const { catalog } = await openCatalog(t)
     await catalog.execute(syncNode(first))
     await catalog.execute(syncNode(request([{ ...web, tags: ['new'] }], [])))
-    t.same(catalog.checks.get('n1', 'service:web')?.serviceTags, ['old'])
+    t.strictSame(catalog.checks.get('n1', 'service:web')?.serviceTags, ['old'])
     await catalog.execute(syncNode(request([], [webCheck])))
-    t.same(catalog.checks.get('n1', 'service:web')?.serviceTags, ['new'])
+    t.strictSame(catalog.checks.get('n1', 'service:web')?.serviceTags, ['new'])
     await catalog.execute(syncNode(request([{ ...web, name: 'shop', tags: ['new'] }], [webCheck])))
-    t.same(
+    t.strictSame(
       catalog.checks.ofService('shop').map(({ id }) => id),
       ['service:web'],
     )
-    t.same(catalog.checks.ofService('web'), [])
+    t.strictSame(catalog.checks.ofService('web'), [])
   },
 )
 
@@ -71,11 +71,11 @@ void t.test('removes what is named, a service with its checks, and leaves the re
     register({ node: 'n1', skipNodeUpdate: true, checks: [{ id: 'serfHealth', status: 'passing' }] }),
   )
   await catalog.execute(syncNode(request([], [], { services: ['web', 'absent'], checks: ['node', 'absent'] })))
-  t.same(
+  t.strictSame(
     catalog.services.ofNode('n1').map(({ id }) => id),
     ['db'],
   )
-  t.same(
+  t.strictSame(
     catalog.checks.ofNode('n1').map(({ id }) => id),
     ['serfHealth'],
   )
@@ -125,7 +125,7 @@ for (const [title, limits] of [
         const { result } = await catalog.execute(syncNode(large, limits))
         pieces++
         for (const { checks } of catalog.health.instances('web'))
-          t.same(
+          t.strictSame(
             checks.map(({ status }) => status),
             ['critical', 'critical'],
           )
@@ -133,7 +133,7 @@ for (const [title, limits] of [
       }
       t.ok(pieces > 5, `${pieces} pieces`)
       t.equal(catalog.health.instances('web').length, 20)
-      t.same((await pushNode(catalog, large, limits)).writes, 0)
+      t.strictSame((await pushNode(catalog, large, limits)).writes, 0)
     },
   )
 }
@@ -164,7 +164,7 @@ void t.test('an etcd that takes little at once gets it in pieces', async t => {
     t.equal(catalog.services.ofNode('n1').length, 300)
     t.equal(catalog.checks.ofNode('n1').length, 300)
     t.equal((await pushNode(catalog, request([], [], { services: ids, checks: [] }))).writes, 600)
-    t.same([catalog.services.ofNode('n1'), catalog.checks.ofNode('n1')], [[], []])
+    t.strictSame([catalog.services.ofNode('n1'), catalog.checks.ofNode('n1')], [[], []])
     const large = request([serviceData({ id: 'large', meta: { text: 'x'.repeat(120_000) } })], [])
     if (size === 1000) await t.rejects(pushNode(catalog, large), { code: 'STORE_TOO_LARGE' })
     else t.equal((await pushNode(catalog, large)).writes, 1)

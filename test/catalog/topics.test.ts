@@ -85,7 +85,7 @@ for (const [name, command, moved] of [
     const indexes = Object.fromEntries(Object.entries(before).map(([key, topic]) => [key, topic.index]))
     const { revision: at } = await catalog.execute(command)
     const after = Object.entries(named(catalog)).filter(([key, topic]) => topic.index !== indexes[key])
-    t.same(after.map(([key]) => key).sort(), ['all', ...moved].sort())
+    t.strictSame(after.map(([key]) => key).sort(), ['all', ...moved].sort())
     for (const [key, topic] of after) {
       t.equal(topic.index, at)
       t.equal(topic, before[key], 'the same object')
@@ -236,7 +236,7 @@ void t.test('waiting', async t => {
         checks: [{ id: 'a' }, { id: 'b', serviceId: 'web' }],
       }),
     )
-    t.same(await seen, [['192.0.2.77', 2]])
+    t.strictSame(await seen, [['192.0.2.77', 2]])
   })
 
   await t.test('ends with the catalog', async t => {

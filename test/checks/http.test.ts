@@ -71,7 +71,7 @@ void t.test('what is sent', async t => {
   })
   await check(`http://me:secret@127.0.0.1:${port}/`, { body: 'x' })
   const [plain, rich, auth] = seen
-  t.match(plain, {
+  t.matchStrict(plain, {
     method: 'GET',
     url: '/a?b=c',
     text: '',

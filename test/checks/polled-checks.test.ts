@@ -88,7 +88,7 @@ void t.test('checks whose turns are near run together, at the interval that they
   for (let i = 0; i < 500; i++) {
     const [first = 0, second = 0, ...later] = runs(`c${i}`)
     t.ok(Math.abs(second - first - 10_000) <= 60, 'the second turn is moved')
-    t.same(
+    t.strictSame(
       later.map((at, turn) => at - second - (turn + 1) * 10_000).filter(late => Math.abs(late) > 5),
       [],
       'and the others stay where it is',

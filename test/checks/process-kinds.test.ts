@@ -33,7 +33,7 @@ void t.test('script: exit status and output', async t => {
     delete process.env.MUSTER_CHECK_TEST
   })
   t.match(await script(['sh', '-c', 'echo $MUSTER_CHECK_TEST']), { output: 'inherited\n' })
-  t.match(await script(['cat']), { status: 'passing', output: '' }, 'nothing to read from')
+  t.matchStrict(await script(['cat']), { status: 'passing', output: '' }, 'nothing to read from')
 })
 
 void t.test('script: the last bytes are kept', async t => {

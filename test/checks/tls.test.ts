@@ -89,7 +89,7 @@ t.test('a server that shows no certificate', async t => {
 
 t.test('what a file and a request may say', async t => {
   const judged = (more: object) => completeCheck({ name: 'c', tls: 'web.test:443', interval: '1h', ...more }, limits)
-  t.match(judged({}).definition, {
+  t.matchStrict(judged({}).definition, {
     kind: {
       type: 'tls',
       address: 'web.test:443',

@@ -29,8 +29,8 @@ t.test('each key is said to carry over, to do nothing, or to be written otherwis
     sections.get(heading)?.find(([name]) => name === key)
   const kept = 'Carries over as it is:'
   t.match(about(kept, 'data_dir'), ['data_dir', 'consul.d/consul.hcl:1:1', /choose another folder/])
-  t.same(about(kept, 'service.check.tcp'), ['service.check.tcp', 'consul.d/a.json:1:37'])
-  t.same(about(kept, 'services.name'), ['services.name', 'consul.d/b.json:1:16 and 1 more'])
+  t.strictSame(about(kept, 'service.check.tcp'), ['service.check.tcp', 'consul.d/a.json:1:37'])
+  t.strictSame(about(kept, 'services.name'), ['services.name', 'consul.d/b.json:1:16 and 1 more'])
   t.match(about('Carries over, and is written otherwise today:', 'acl_token'), [
     'acl_token',
     'consul.d/consul.hcl:2:1',
@@ -60,7 +60,7 @@ t.test('what keeps an agent from its start is told first, and by the exit code',
   const { Keys } = JSON.parse((await muster(['check-config', '-format=json', 'cloud.hcl'], { cwd })).out) as {
     readonly Keys: readonly { readonly Key: string; readonly Fate: string }[]
   }
-  t.same(
+  t.strictSame(
     Keys.map(({ Key, Fate }) => [Key, Fate]),
     [
       ['server', 'kept'],

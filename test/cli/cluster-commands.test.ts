@@ -13,12 +13,12 @@ t.test('join: counts the addresses that answered, names the others', async t => 
     'PUT /v1/agent/join/%5B%3A%3A1%5D%3A8301': {},
     'PUT /v1/agent/join/gone': { status: 500, body: 'dial gone' },
   })
-  t.same(await at(stub, 'join', '10.0.0.1', 'gone', '[::1]:8301'), {
+  t.strictSame(await at(stub, 'join', '10.0.0.1', 'gone', '[::1]:8301'), {
     code: 0,
     out: 'Successfully joined cluster by contacting 2 nodes.\n',
     err: "Error joining address 'gone': Unexpected response code: 500 (dial gone)\n",
   })
-  t.match(await at(stub, 'join', 'gone'), { code: 1, out: '', err: 'Failed to join any nodes.\n' })
+  t.matchStrict(await at(stub, 'join', 'gone'), { code: 1, out: '', err: 'Failed to join any nodes.\n' })
   await at(stub, 'join', '-wan', '10.0.0.1')
   t.equal(stub.asked.at(-1), 'PUT /v1/agent/join/10.0.0.1?wan=1')
   t.match(await at(stub, 'join'), { code: 1, err: 'At least one address to join must be specified.' })
@@ -30,9 +30,9 @@ t.test('force-leave', async t => {
     'PUT /v1/agent/force-leave/n3': {},
     'PUT /v1/agent/force-leave/x': { status: 500, body: "agent: No node found with name 'x'" },
   })
-  t.same(await at(stub, 'force-leave', 'n3'), { code: 0, out: '', err: '' })
+  t.strictSame(await at(stub, 'force-leave', 'n3'), { code: 0, out: '', err: '' })
   await at(stub, 'force-leave', '-prune', 'n3')
-  t.same(stub.asked, ['PUT /v1/agent/force-leave/n3', 'PUT /v1/agent/force-leave/n3?prune=1'])
+  t.strictSame(stub.asked, ['PUT /v1/agent/force-leave/n3', 'PUT /v1/agent/force-leave/n3?prune=1'])
   t.match(await at(stub, 'force-leave', 'x'), { code: 1, err: /500 \(agent: No node found with name 'x'\)/ })
   t.equal((await at(stub, 'force-leave')).code, 1)
   t.equal((await at(stub, 'force-leave', 'a', 'b')).code, 1)
@@ -69,7 +69,7 @@ t.test('operator raft', async t => {
     (await at(stub, 'operator', 'raft', 'remove-peer', '-address=10.0.0.3:8300')).out,
     'Removed peer with address "10.0.0.3:8300"\n',
   )
-  t.same(stub.asked.slice(1), [
+  t.strictSame(stub.asked.slice(1), [
     'DELETE /v1/operator/raft/peer?id=id-3',
     'DELETE /v1/operator/raft/peer?address=10.0.0.3%3A8300',
   ])
@@ -78,7 +78,11 @@ t.test('operator raft', async t => {
     err: 'Error removing peer: an address or id is required for the peer to remove\n',
   })
   t.equal((await at(stub, 'operator', 'raft', 'remove-peer', '-id=a', '-address=b')).code, 1)
-  t.same(await at(stub, 'operator', 'raft', 'transfer-leader', '-id=id-2'), { code: 0, out: 'Success\n', err: '' })
+  t.strictSame(await at(stub, 'operator', 'raft', 'transfer-leader', '-id=id-2'), {
+    code: 0,
+    out: 'Success\n',
+    err: '',
+  })
   const refusing = await startApiStub(t, {
     'DELETE /v1/operator/raft/peer': { status: 500, body: 'id "x" was not found in the Raft configuration' },
   })
@@ -180,7 +184,7 @@ t.test('operator autopilot', async t => {
     /^Healthy: +true\nFailure Tolerance: 1\nLeader: +a\nVoters:\n {3}a\n {3}b\nServers:\n {3}a\n {6}Name: +n-a\n/,
   )
   t.match(shown, /Last Contact: +3ms/)
-  t.same(JSON.parse((await at(stub, 'operator', 'autopilot', 'state', '-format=json')).out), state)
+  t.strictSame(JSON.parse((await at(stub, 'operator', 'autopilot', 'state', '-format=json')).out), state)
   t.equal((await at(stub, 'operator', 'autopilot', 'state', '-format=xml')).code, 1)
 })
 
@@ -241,7 +245,7 @@ t.test('services deregister finds the owner of a service', async t => {
     t,
     answers({ n1: { services: has('web'), checks: live }, n2: { services: hasNot, checks: live } }),
   )
-  t.same(await at(one, 'services', 'deregister', '-id=web1'), {
+  t.strictSame(await at(one, 'services', 'deregister', '-id=web1'), {
     code: 0,
     out: 'Deregistered service: web1\n',
     err: '  it belonged to node n1\n  warning: service "web1" is declared by conf/web.json:4 and comes back\n',
@@ -256,7 +260,7 @@ t.test('services deregister finds the owner of a service', async t => {
     }),
   )
   const several = await at(two, 'services', 'deregister', '-id=web1')
-  t.match(several, { code: 1, out: '' })
+  t.matchStrict(several, { code: 1, out: '' })
   t.match(
     several.err,
     /3 nodes have a service "web1":\n {2}n1: service web\n {2}n2: service web \(its agent does not answer\)\n {2}n3: service ext \(registered/,
@@ -282,7 +286,7 @@ t.test('services deregister against an agent', async t => {
     out: 'Deregistered service: e"1\n',
     err: 'it belonged to node ext',
   })
-  t.same(await (await agent.api('/v1/catalog/service/e')).json(), [])
+  t.strictSame(await (await agent.api('/v1/catalog/service/e')).json(), [])
   t.match(await muster(['services', 'deregister', '-id=nope'], { agent }), {
     code: 0,
     out: 'Deregistered service: nope\n',

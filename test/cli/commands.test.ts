@@ -5,6 +5,7 @@ import path from 'node:path'
 import t from 'tap'
 import { plainly, program, startAgent, writeConf } from '../support/agent-process.js'
 import { commandLine } from '../support/command-line.js'
+import { EmptyArray } from '../support/empty.js'
 import { muster } from '../support/muster.js'
 import { until } from '../support/until.js'
 
@@ -18,7 +19,7 @@ t.test('validate: warnings are fine, unless -strict is given', async t => {
     t.equal(lenient.code, 0, name)
     t.match(lenient.err, code)
     const strict = await commandLine(['validate', '-strict', path.join(folder, name)])
-    t.same([strict.code, strict.out], [1, ''], name)
+    t.strictSame([strict.code, strict.out], [1, ''], name)
     t.match(strict.err, code)
   }
   t.equal((await commandLine(['validate', '-strict', path.join(folder, 'good')])).code, 0)
@@ -106,25 +107,25 @@ t.test('the commands against an agent', async t => {
   t.equal(await ok('services', 'register', file), 'Registered service: db\n')
   t.equal(await ok('services'), await ok('services', 'list'), 'the group alone means the list')
   t.match((await commandLine(['services', '-h'], { port })).out, /^Usage: muster services COMMAND/)
-  t.same(await commandLine(['services', 'lst'], { port }), {
+  t.strictSame(await commandLine(['services', 'lst'], { port }), {
     code: 1,
     out: '',
     err: 'muster services has no command "lst". Did you mean "muster services list"?\n  muster services -h lists those that it has\n',
   })
-  t.same(await commandLine(['kv', 'gte']), {
+  t.strictSame(await commandLine(['kv', 'gte']), {
     code: 1,
     out: '',
     err: 'muster kv has no command "gte". Did you mean "muster kv get"?\n  muster kv -h lists those that it has\n',
   })
-  t.same(await commandLine(['membres']), {
+  t.strictSame(await commandLine(['membres']), {
     code: 127,
     out: '',
     err: '"membres" is not a muster command. Did you mean "muster members"?\n  muster -h lists all commands\n',
   })
   t.match(JSON.parse(await ok('members', '-format=json')), [{ Name: 'n1', Status: 1, Tags: { role: 'consul' } }])
   t.match(JSON.parse(await ok('catalog', 'nodes', '-format', 'json')), [{ Node: 'n1', Address: '127.0.0.1' }])
-  t.match(JSON.parse(await ok('catalog', 'services', '-format=json')), { consul: [], web: ['a', 'v1'] })
-  t.same(JSON.parse(await ok('catalog', 'datacenters', '-format=json')), ['dc1'])
+  t.match(JSON.parse(await ok('catalog', 'services', '-format=json')), { consul: EmptyArray, web: ['a', 'v1'] })
+  t.strictSame(JSON.parse(await ok('catalog', 'datacenters', '-format=json')), ['dc1'])
   t.match(JSON.parse(await ok('info', '-format=json')), { agent: { services: '3' } })
   t.match(JSON.parse(await ok('operator', 'raft', 'list-peers', '-format=json')), [{ Node: 'n1', Leader: true }])
   t.match(JSON.parse(await ok('operator', 'usage', 'instances', '-format=json')), { dc1: { Nodes: 1 } })
@@ -158,7 +159,11 @@ t.test('the commands against an agent', async t => {
   t.match(JSON.parse(await ok('checks', '-state=passing', '-format=json')), [
     { CheckID: 'serfHealth', StatusSince: /^20/ },
   ])
-  t.same(await commandLine(['checks', '-state=warning'], { port }), { code: 0, out: '', err: 'No check is warning.\n' })
+  t.strictSame(await commandLine(['checks', '-state=warning'], { port }), {
+    code: 0,
+    out: '',
+    err: 'No check is warning.\n',
+  })
   t.match(await commandLine(['checks', '-state=bad'], { port }), { code: 1, err: /"bad" is no status of a check/ })
   t.equal(await ok('maint', '-disable'), 'Node maintenance is now disabled\n')
   t.match(
@@ -234,7 +239,7 @@ t.test(
     const asked = seen()
       .map(({ url, method, status, '@module': part }) => [part, method, url, status])
       .filter(([, , url]) => url !== '/v1/status/leader' && url !== '/v1/status/peers')
-    t.same(asked, [
+    t.strictSame(asked, [
       ['http', 'GET', '/v1/catalog/nodes?stale', 200],
       ['http', 'GET', '/v1/catalog/nodes?stale', 200],
       ['http', 'GET', '/v1/kv/a%20b?recurse=&token=<hidden>', 404],

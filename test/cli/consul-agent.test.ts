@@ -44,12 +44,12 @@ const withLeader = (leader: string): Readonly<Record<string, StubAnswer>> => ({
 t.test('commands that need more than Consul has say so, or do without', async t => {
   const stub = await startApiStub(t, withLeader('127.0.0.1:8300'))
   const env = { CONSUL_HTTP_ADDR: `127.0.0.1:${stub.port}` }
-  t.match(await muster(['plan'], { env }), {
+  t.matchStrict(await muster(['plan'], { env }), {
     code: 1,
     out: '',
     err: /^Error: the agent is Consul 1\.10\.0, which has no plan of a reload\n.*-http-addr/,
   })
-  t.match(await muster(['ready'], { env }), { code: 0, out: 'The agent is ready.\n', err: '' })
+  t.matchStrict(await muster(['ready'], { env }), { code: 0, out: 'The agent is ready.\n', err: '' })
   t.match(await muster(['services', 'list'], { env }), { code: 0, out: /^web +web +:80 +passing +- +-$/m })
   t.match(await muster(['checks'], { env }), { code: 0, out: /Serf Health Status +passing +- +alive/ })
   const output = path.join(t.testdir(), 'bundle')
@@ -63,7 +63,7 @@ t.test('commands that need more than Consul has say so, or do without', async t 
 t.test('an agent of Consul without a leader has started, and is not ready', async t => {
   const stub = await startApiStub(t, withLeader(''))
   const env = { CONSUL_HTTP_ADDR: `127.0.0.1:${stub.port}` }
-  t.match(await muster(['ready'], { env }), {
+  t.matchStrict(await muster(['ready'], { env }), {
     code: 1,
     out: '',
     err: 'The agent is not ready: it is an agent of Consul, and it knows of no leader\n',

@@ -44,7 +44,7 @@ t.test('a bundle as an archive, ended early by an interrupt', async t => {
 t.test('profiles, where the agent takes them', async t => {
   const agent = await startAgent(t, { dev: true })
   const output = path.join(agent.directory, 'profiles')
-  t.match(
+  t.matchStrict(
     await muster(['debug', '-archive=false', '-capture=pprof', '-duration=10s', '-interval=5s', `-output=${output}`], {
       agent,
     }),
@@ -55,7 +55,7 @@ t.test('profiles, where the agent takes them', async t => {
   const first = path.join(output, intervals[0] ?? '')
   const read = (name: string): unknown => JSON.parse(fs.readFileSync(path.join(first, name), 'utf8'))
   t.match(read('profile.cpuprofile'), { nodes: Array, samples: Array, startTime: Number })
-  t.match(read('heap.heapprofile'), { head: { callFrame: {} }, samples: Array })
+  t.match(read('heap.heapprofile'), { head: { callFrame: Object }, samples: Array })
   writeConf(path.join(agent.conf, 'off.json'), { enable_debug: false })
   await until(
     'the agent takes none any more',
@@ -65,7 +65,7 @@ t.test('profiles, where the agent takes them', async t => {
     agent,
   })
   t.match(refused, { code: 0, err: 'pprof: left out' })
-  t.same(fs.readdirSync(`${output}2`), ['index.json'])
+  t.strictSame(fs.readdirSync(`${output}2`), ['index.json'])
 })
 
 t.test('a directory, and what is asked for only', async t => {
@@ -77,7 +77,7 @@ t.test('a directory, and what is asked for only', async t => {
   )
   t.equal(code, 0)
   t.match(out, 'Saved debug directory: folder')
-  t.same(fs.readdirSync(output).sort(), ['agent.json', 'config.json', 'host.json', 'index.json'])
+  t.strictSame(fs.readdirSync(output).sort(), ['agent.json', 'config.json', 'host.json', 'index.json'])
   for (const args of [['-duration=1s'], ['-interval=1s'], ['-capture=everything'], ['extra']])
     t.equal((await muster(['debug', ...args], { agent })).code, 1, args.join())
   const nowhere = await muster(['debug', `-output=${path.join(output, 'absent', 'x')}`], { agent })
@@ -87,7 +87,7 @@ t.test('a directory, and what is asked for only', async t => {
     code: 1,
     err: 'no agent answers',
   })
-  t.same(
+  t.strictSame(
     fs.readdirSync(output).sort(),
     ['agent.json', 'config.json', 'host.json', 'index.json'],
     'nothing is left of those',

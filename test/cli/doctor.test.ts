@@ -26,11 +26,11 @@ t.test('a healthy agent, with names that nobody forwards', async t => {
   const findings = JSON.parse(out) as readonly Finding[]
   const of = (topic: string): readonly Finding[] => findings.filter(({ Topic }) => Topic === topic)
   t.match(of('agent'), [{ State: 'good', Found: /ready/ }])
-  t.match(of('configuration'), [{ State: 'good', Remedy: '' }])
+  t.matchStrict(of('configuration'), [{ State: 'good', Remedy: '' }])
   t.match(of('names'), [{ State: 'warning', Found: /do not find consul\.service\.consul/, Remedy: /docs\/dns\.md/ }])
   t.match(of('disk'), [{ Found: /GB are free/ }])
   t.ok(of('files').length > 0)
-  t.match(of('ports'), [], 'they are its own')
+  t.strictSame(of('ports'), [], 'they are its own')
 })
 
 t.test('an agent that may open few files', async t => {

@@ -38,7 +38,7 @@ t.test('agents that are told to run it, a server and a client agent', async t =>
       t.match(out, line)
   t.ok(out.endsWith('2 / 2 node(s) completed / acknowledged\n'))
   t.match(await server.cli('exec', '-service=web', 'exit', '7'), { code: 2, out: /finished with exit code 7/ })
-  t.same(await server.get('/v1/event/list?name=_rexec'), [])
+  t.strictSame(await server.get('/v1/event/list?name=_rexec'), [])
   t.equal((await server.api('/v1/kv/_rexec/?recurse')).status, 404)
 
   c2.write('exec.json', { disable_remote_exec: true })

@@ -24,7 +24,7 @@ t.test('shows what agents write about a job, and leaves nothing behind', async t
     'the job is written and told of',
     async () => exec.out().includes('Fired') && (await jobs())[0],
   )
-  t.same(JSON.parse(Buffer.from(job.Value, 'base64').toString()), {
+  t.strictSame(JSON.parse(Buffer.from(job.Value, 'base64').toString()), {
     Command: 'uptime -p',
     Args: [],
     Script: null,
@@ -50,8 +50,8 @@ t.test('shows what agents write about a job, and leaves nothing behind', async t
   ])
     t.match(out, line)
   t.match(out, /Completed in \d+\.\d\d seconds/)
-  t.same(await jobs(), [])
-  t.same(await (await agent.api('/v1/session/list')).json(), [])
+  t.strictSame(await jobs(), [])
+  t.strictSame(await (await agent.api('/v1/session/list')).json(), [])
 })
 
 t.test('no node answers', async t => {
@@ -82,7 +82,7 @@ t.test('silence counts from what was heard last, however often the store is aske
     // A question that waits comes back empty when its time is over.
     [`GET /v1/kv/a%20%3F%2F${ID}%2F`]: { status: 404, headers: { 'x-consul-index': '7' } },
   })
-  t.match(
+  t.matchStrict(
     await muster(['exec', '-wait=300ms', '-prefix=a ?', 'true'], {
       env: { MUSTER_HTTP_ADDR: `127.0.0.1:${stub.port}` },
     }),

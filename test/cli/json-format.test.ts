@@ -51,7 +51,7 @@ t.test('every command that shows something prints JSON for programs, and nothing
         t.notMatch(out, /^ {2,4}"[a-z][A-Za-z_]*":/m, `${entry.name}: keys as Consul's`)
     }
   }
-  t.same(lacking.sort(), Object.values(without).flat().sort(), 'a command either has -format=json, or a reason')
+  t.strictSame(lacking.sort(), Object.values(without).flat().sort(), 'a command either has -format=json, or a reason')
 })
 
 t.test('JSON is written as JavaScript does, and whole numbers with all digits', t => {

@@ -109,5 +109,5 @@ t.test('kv: put, get, delete, export, import', async t => {
   const [, copied] = await run(['export', 'copy/'])
   t.equal(copied.replaceAll('copy/', ''), exported, 'flags and bytes survive')
   t.match(await run(['delete', '-recurse', 'copy/']), [0, 'Success! Deleted keys with prefix: copy/\n'])
-  t.match(await run(['get', '-recurse', 'copy/']), [0, ''])
+  t.matchStrict(await run(['get', '-recurse', 'copy/']), [0, ''])
 })

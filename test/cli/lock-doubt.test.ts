@@ -36,7 +36,7 @@ t.test(
         times,
       )
       t.equal(lost, true)
-      t.same(
+      t.strictSame(
         asked,
         ['', '7', ...Array.from({ length: retries }, () => '')],
         'after a failure it is asked without waiting for a change',
@@ -53,7 +53,7 @@ t.test('an answer in time makes earlier failures forgotten', async t => {
     running(),
     times,
   )
-  t.same([lost, asked], [true, 9], 'lost when it was said so, not before')
+  t.strictSame([lost, asked], [true, 9], 'lost when it was said so, not before')
 })
 
 t.test('releasing the lock does not report it as lost', async t => {
@@ -130,9 +130,9 @@ t.test('a lock that is given after one has stopped to wait for it is given back'
     setTimeout(answer, timeoutMs)
   })
   const { code, out, err } = await muster(['lock', `-timeout=${timeoutMs}ms`, 'late', 'echo started'], { agent: slow })
-  t.same([code, out, err, given], [1, '', 'Shutdown triggered or timeout during lock acquisition\n', 1])
+  t.strictSame([code, out, err, given], [1, '', 'Shutdown triggered or timeout during lock acquisition\n', 1])
   t.equal((await agent.api('/v1/kv/late?recurse')).status, 404)
-  t.same(await (await agent.api('/v1/session/list')).json(), [])
+  t.strictSame(await (await agent.api('/v1/session/list')).json(), [])
 })
 
 t.test('an incomplete answer counts as a failure', async t => {

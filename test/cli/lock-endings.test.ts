@@ -70,8 +70,8 @@ t.test('signals reach the program', async t => {
   holder.child.kill('SIGTERM')
   t.equal(await holder.ended, 0)
   t.match(holder.out(), 'term')
-  t.same(await entries(agent, 'jobs/d'), [], 'the lock was given back')
-  t.same(await sessions(agent), [])
+  t.strictSame(await entries(agent, 'jobs/d'), [], 'the lock was given back')
+  t.strictSame(await sessions(agent), [])
 })
 
 t.test(
@@ -121,8 +121,8 @@ t.test(
       t.match(command.out(), `Error running handler: signal: ${name === 'left' ? signal : 'SIGKILL'}`, name)
       t.ok(hasEnded(pids.get(name) ?? 0), `nothing of ${name} runs on`)
     }
-    t.same(await entries(agent, 'jobs/deaf'), [], 'the locks were given back')
-    t.same(await sessions(agent), [])
+    t.strictSame(await entries(agent, 'jobs/deaf'), [], 'the locks were given back')
+    t.strictSame(await sessions(agent), [])
   },
 )
 
@@ -138,7 +138,7 @@ t.test('what a shell waited for may tidy up when the shell has ended at once', a
   holder.child.kill('SIGTERM')
   t.equal(await holder.ended, 0)
   t.match(holder.out(), 'tidied')
-  t.same(await entries(agent, 'jobs/tidy'), [], 'the lock was given back')
+  t.strictSame(await entries(agent, 'jobs/tidy'), [], 'the lock was given back')
 })
 
 t.test('an agent that does not answer keeps nobody who wants to end', async t => {

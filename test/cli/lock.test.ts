@@ -15,8 +15,8 @@ t.test('runs its program once it holds the lock, and leaves nothing behind', asy
     out,
     'Setting up lock at path: jobs/a/.lock\nAttempting lock acquisition\nStarting handler\nheld true\nChild terminated, releasing lock\nCleanup succeeded\n',
   )
-  t.same(await entries(agent, 'jobs/a'), [])
-  t.same(await sessions(agent), [])
+  t.strictSame(await entries(agent, 'jobs/a'), [])
+  t.strictSame(await sessions(agent), [])
   t.match(await muster(['lock', 'jobs/a', 'exit 3'], { agent }), {
     code: 0,
     err: 'Error running handler: exit status 3\n',
@@ -32,7 +32,7 @@ t.test('runs its program once it holds the lock, and leaves nothing behind', asy
     'flags behind the program are its own',
   )
   t.match(await muster(['lock', '-pass-stdin', 'jobs/a', 'cat'], { agent, input: 'given' }), { code: 0, out: 'given' })
-  t.match(await muster(['lock', 'jobs/a', 'cat'], { agent, input: 'given' }), { code: 0, out: '' })
+  t.matchStrict(await muster(['lock', 'jobs/a', 'cat'], { agent, input: 'given' }), { code: 0, out: '' })
   const refused: readonly [readonly string[], string][] = [
     [[], 'Key prefix and child command must be specified'],
     [['jobs/a'], 'Key prefix and child command must be specified'],
@@ -44,7 +44,7 @@ t.test('runs its program once it holds the lock, and leaves nothing behind', asy
   ]
   for (const [args, text] of refused) {
     const { code, out, err } = await muster(['lock', ...args], { agent })
-    t.same([code, out, err.split('\n')[0]], [1, '', `Error: ${text}`], args.join(' '))
+    t.strictSame([code, out, err.split('\n')[0]], [1, '', `Error: ${text}`], args.join(' '))
   }
   t.match(
     await muster(['lock', '-timeout=0', '-monitor-retry=0', 'jobs/a', 'echo ran'], { agent }),
@@ -93,7 +93,7 @@ t.test('holders count however their clients mark their keys', async t => {
       body: JSON.stringify({ Limit: 2, Holders: Object.fromEntries(holders.map(id => [id, true])) }),
     })
   await places(ids)
-  t.match(
+  t.matchStrict(
     await muster(['lock', '-n=2', '-timeout=300ms', 'jobs/g', 'echo never'], { agent }),
     { code: 1, out: '' },
     'both places are taken',
@@ -111,7 +111,7 @@ t.test('holders count however their clients mark their keys', async t => {
     { code: 0, out: 'empty\n' },
     'a key without a value is one that nobody holds',
   )
-  t.same(await entries(agent, 'jobs/g'), [])
+  t.strictSame(await entries(agent, 'jobs/g'), [])
 })
 
 t.test('one at a time; the next goes on when the first ends', async t => {
@@ -123,7 +123,7 @@ t.test('one at a time; the next goes on when the first ends', async t => {
   t.match(await sessions(agent), [
     { Name: "Consul lock for 'echo first; cat' at 'jobs/b'", TTL: '15s', Behavior: 'release' },
   ])
-  t.match(await muster(['lock', '-timeout=200ms', 'jobs/b', 'echo never'], { agent }), {
+  t.matchStrict(await muster(['lock', '-timeout=200ms', 'jobs/b', 'echo never'], { agent }), {
     code: 1,
     out: '',
     err: 'Shutdown triggered or timeout during lock acquisition\n',
@@ -135,7 +135,7 @@ t.test('one at a time; the next goes on when the first ends', async t => {
   t.equal(await first.ended, 0)
   t.equal(await second.ended, 0)
   t.match(second.out(), 'second')
-  t.same(await entries(agent, 'jobs/b'), [])
+  t.strictSame(await entries(agent, 'jobs/b'), [])
 })
 
 t.test("a semaphore, laid out as Consul's", async t => {
@@ -150,10 +150,10 @@ t.test("a semaphore, laid out as Consul's", async t => {
   const ids = (await sessions(agent)).map(({ ID }) => ID).sort()
   t.match(await sessions(agent), [{ Behavior: 'delete' }, { Behavior: 'delete' }])
   const found = await entries(agent, 'jobs/e')
-  t.same(found.map(({ Key }) => Key).sort(), ['jobs/e/.lock', ...ids.map(id => `jobs/e/${id}`)].sort())
+  t.strictSame(found.map(({ Key }) => Key).sort(), ['jobs/e/.lock', ...ids.map(id => `jobs/e/${id}`)].sort())
   t.match(await (await agent.api('/v1/kv/jobs/e?recurse')).text(), /"Flags": ?16210313421097356768[,}]/)
   const places = found.find(({ Key }) => Key === 'jobs/e/.lock')?.Value ?? ''
-  t.same(JSON.parse(Buffer.from(places, 'base64').toString()), {
+  t.strictSame(JSON.parse(Buffer.from(places, 'base64').toString()), {
     Limit: 2,
     Holders: Object.fromEntries(ids.map(id => [id, true])),
   })
@@ -170,7 +170,7 @@ t.test("a semaphore, laid out as Consul's", async t => {
   t.match(third.out(), 'three')
   two?.child.stdin?.end()
   t.equal(await two?.ended, 0)
-  t.same(await entries(agent, 'jobs/e'), [])
+  t.strictSame(await entries(agent, 'jobs/e'), [])
 })
 
 t.test('a key that is something else is left alone', async t => {

@@ -29,7 +29,7 @@ t.test('arguments that a command does not take are refused, or ignored aloud whe
     },
   })
   for (const name of ['leave', 'catalog nodes', 'catalog services', 'catalog datacenters', 'login', 'logout', 'checks'])
-    t.match(
+    t.matchStrict(
       await commandLine([...name.split(' '), 'other'], { port }),
       { code: 1, out: '', err: 'Error: Too many arguments (expected 0, got 1)\n' },
       name,
@@ -64,7 +64,7 @@ t.test('who sees nothing for want of rights is told so, once', async t => {
   const { port } = await startApiStub(t, {
     'GET /v1/agent/members': { body: [], headers: { 'X-Muster-Hint': hint } },
   })
-  t.same(await commandLine(['members'], { port }), { code: 2, out: '', err: `Nothing is shown: ${hint}\n` })
+  t.strictSame(await commandLine(['members'], { port }), { code: 2, out: '', err: `Nothing is shown: ${hint}\n` })
 })
 
 t.test('a token that is written counts before files that the environment names', async t => {

@@ -48,7 +48,7 @@ t.test('key=value flags', async t => {
     ]),
     positional: [],
   }
-  t.same(pairs(flags, 'meta'), { a: '1', b: 'x=y', c: '' })
-  t.same(pairs(flags, 'none'), {})
+  t.strictSame(pairs(flags, 'meta'), { a: '1', b: 'x=y', c: '' })
+  t.strictSame(pairs(flags, 'none'), {})
   t.throws(() => pairs(flags, 'bad'), { code: 'USAGE' })
 })

@@ -34,7 +34,7 @@ void t.test('rtt: between two nodes, to the agent, and between servers of two da
       Coord: { Vec: [x, 0, 0, 0, 0, 0, 0, 0], Error: 1, Adjustment: 0, Height: 0 },
     })
   }
-  t.same(await rtt('n2', 'n3'), {
+  t.strictSame(await rtt('n2', 'n3'), {
     code: 0,
     out: 'Estimated n2 <-> n3 rtt: 95.800 ms (using LAN coordinates)\n',
     err: '',

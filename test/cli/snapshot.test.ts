@@ -30,7 +30,7 @@ t.test('wrong arguments and files end with what to do', async t => {
     [['inspect', '-format=yaml', file('junk.snap')], '"yaml" is no format', /pretty and json are allowed/],
     [['inspect', '-kvdepth=0', file('junk.snap')], '-kvdepth: "0" is no whole number above 0', /usage/],
   ] as const)
-    t.match(
+    t.matchStrict(
       await muster(['snapshot', ...args]),
       { code: 1, out: '', err: new RegExp(`^Error: ${message}[^]*${advice.source}`) },
       args.join(' '),
@@ -59,9 +59,9 @@ t.test('inspect sums by type, and keys by their prefixes', async t => {
     ) as { StatsKV: { Name: string; Count: number }[] }
     return StatsKV.map(({ Name, Count }) => `${Name} ${Count}`).sort()
   }
-  t.same(await rows(), ['app/a 2', 'app/b 1', 'zoo 1'])
-  t.same(await rows('-kvdepth=1'), ['app 3', 'zoo 1'])
-  t.same(await rows('-kvdepth=1', '-kvfilter=app/a'), ['app 2'])
+  t.strictSame(await rows(), ['app/a 2', 'app/b 1', 'zoo 1'])
+  t.strictSame(await rows('-kvdepth=1'), ['app 3', 'zoo 1'])
+  t.strictSame(await rows('-kvdepth=1', '-kvfilter=app/a'), ['app 2'])
 })
 
 t.test("inspect counts in Consul's archives what Consul counts", async t => {
@@ -69,7 +69,7 @@ t.test("inspect counts in Consul's archives what Consul counts", async t => {
   const file = 'test/fixtures/snapshots/consul-1.10-acl'
   const { out } = await muster(['snapshot', 'inspect', `${file}.snap`])
   const counted = rows(fs.readFileSync(`${file}.inspect.txt`, 'utf8'))
-  t.same(rows(out).slice(0, counted.length - 1), counted.slice(0, -1))
+  t.strictSame(rows(out).slice(0, counted.length - 1), counted.slice(0, -1))
   t.match(out, /\n muster does not restore:\n[^]*records \(ConfigEntry, FederationState\): of the service mesh/)
 })
 
@@ -101,12 +101,12 @@ t.test('commands against an agent that answers as Consul does', async t => {
   })
   t.ok(fs.readFileSync(file).equals(archive))
   kept.snapshot = damaged
-  t.match(await muster(['snapshot', 'save', path.join(folder, 'cut.snap')], { env }), {
+  t.matchStrict(await muster(['snapshot', 'save', path.join(folder, 'cut.snap')], { env }), {
     code: 1,
     out: '',
     err: /^Error: Error verifying snapshot file: /,
   })
   t.notOk(fs.existsSync(path.join(folder, 'cut.snap')))
-  t.match(await muster(['reload'], { env }), { code: 0, out: 'Configuration reload triggered\n', err: '' })
+  t.matchStrict(await muster(['reload'], { env }), { code: 0, out: 'Configuration reload triggered\n', err: '' })
   t.equal(kept.asked.at(-1), 'PUT /v1/agent/reload?format=json')
 })

@@ -105,5 +105,5 @@ t.test('how a service stands, and why', async t => {
       'node maintenance: kernel',
     ],
   ]
-  for (const [what, checks, Status, Reason] of cases) t.same(standingOf('web', checks), { Status, Reason }, what)
+  for (const [what, checks, Status, Reason] of cases) t.strictSame(standingOf('web', checks), { Status, Reason }, what)
 })

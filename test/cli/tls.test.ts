@@ -34,7 +34,7 @@ void t.test(
   async t => {
     const folder = temporaryDirectory(t)
     const muster = commandLine(folder)
-    t.same(await muster('tls ca create'), {
+    t.strictSame(await muster('tls ca create'), {
       code: 0,
       out: '==> Saved consul-agent-ca.pem\n==> Saved consul-agent-ca-key.pem\n',
       err: '',
@@ -116,7 +116,7 @@ void t.test('what is asked for wrongly', async t => {
     t.equal(code, 1, line)
     t.ok(err.includes(`Error: ${message}`), err)
   }
-  t.same(fs.readdirSync(folder), [])
+  t.strictSame(fs.readdirSync(folder), [])
 })
 
 /** Listens on a free port until the test ends. */

@@ -2,6 +2,7 @@ import fs from 'node:fs'
 import path from 'node:path'
 import t from 'tap'
 import { startAgent, writeConf, type AgentProcess } from '../support/agent-process.js'
+import { EmptyArray } from '../support/empty.js'
 import { muster } from '../support/muster.js'
 import { startCommand } from '../support/running-command.js'
 import { until } from '../support/until.js'
@@ -26,14 +27,14 @@ t.test('without a program: what is there now, as JSON', async t => {
   }
   t.equal(await show('-type=key', '-key=absent'), null)
   await put(agent, 'dir/a', '1')
-  t.match(await show('-type=key', '-key=dir/a'), { Key: 'dir/a', Value: 'MQ==', Session: '' })
+  t.matchStrict(await show('-type=key', '-key=dir/a'), { Key: 'dir/a', Value: 'MQ==', Session: '' })
   t.match(await show('-type=keyprefix', '-prefix=dir/'), [{ Key: 'dir/a' }])
-  t.match(await show('-type=services'), { consul: [], web: ['a', 'b'] })
+  t.match(await show('-type=services'), { consul: EmptyArray, web: ['a', 'b'] })
   t.match(await show('-type=nodes'), [{ Node: 'n1' }])
   t.match(await show('-type=service', '-service=web', '-tag=a', '-tag=b', '-passingonly=true'), [
     { Service: { ID: 'web' } },
   ])
-  t.same(await show('-type=service', '-service=web', '-tag=c'), [])
+  t.strictSame(await show('-type=service', '-service=web', '-tag=c'), [])
   t.match(await show('-type=service', '-service=web', '-passingonly=1'), [{ Service: { ID: 'web' } }])
   t.match(await show('-type=checks', '-state=passing'), [{ CheckID: 'serfHealth' }])
   for (const flag of ['-service', '-name'])
@@ -115,7 +116,7 @@ t.test('a service of the agent, which has a hash and no index', async t => {
   await until('both have seen it', () => ports(file).length === 1 && ports(declared).length === 1, timeoutMs)
   await register(2)
   await until('both have seen the change', () => ports(file).length === 2 && ports(declared).length === 2, timeoutMs)
-  t.same(
+  t.strictSame(
     [ports(file), ports(declared)],
     [
       [1, 2],

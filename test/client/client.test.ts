@@ -57,7 +57,7 @@ t.test('the loop keeps to the rules of indexes, and ends with its signal', async
     seen.push(instances)
     if (instances[0]?.id === 'last') ending.abort()
   }
-  t.same(
+  t.strictSame(
     seen.map(instances => instances.map(({ id, weight }) => [id, weight])),
     [
       [
@@ -70,8 +70,8 @@ t.test('the loop keeps to the rules of indexes, and ends with its signal', async
     ],
     'critical ones are left out, and a warning has its own weight',
   )
-  t.same(told, [`GET http://127.0.0.1:${stub.port}/v1/health/service/web: 403 Permission denied`])
-  t.same(
+  t.strictSame(told, [`GET http://127.0.0.1:${stub.port}/v1/health/service/web: 403 Permission denied`])
+  t.strictSame(
     stub.asked.map(asked => new URL(asked.split(' ')[1] ?? '', 'http://stub').searchParams.get('index')),
     ['0', '7', '0', '9', '0'],
     'after an error, and when the index went back, the next answer comes at once',
@@ -108,7 +108,7 @@ t.test('a service that the token may not see is refused, not without instances',
     }>
   }
   await until('the service is there', async () => (await first('web', root)).length === 1)
-  t.same(await first('none', root), [])
+  t.strictSame(await first('none', root), [])
   await t.rejects(first('web'), { name: 'AgentError', status: 403, message: /without a token lacks/ })
   await put('/v1/acl/policy', { Name: 'other', Rules: 'service "other" { policy = "read" }' })
   const { SecretID } = await put('/v1/acl/token', { Policies: [{ Name: 'other' }] })
@@ -128,8 +128,8 @@ t.test('what was known of a service stays when the token loses the right to see 
   web.on('stale', ({ message }) => told.push(`${web.instances.length} ${message}`))
   const instances = web[Symbol.asyncIterator]()
   await instances.next()
-  t.same((await instances.next()).value, [], 'once the agent says that there are none')
-  t.same(told, [`1 GET http://127.0.0.1:${stub.port}/v1/health/service/web: the token may not see what is there`])
+  t.strictSame((await instances.next()).value, [], 'once the agent says that there are none')
+  t.strictSame(told, [`1 GET http://127.0.0.1:${stub.port}/v1/health/service/web: the token may not see what is there`])
 })
 
 t.test('values are written when nobody was quicker', async t => {
@@ -142,7 +142,7 @@ t.test('values are written when nobody was quicker', async t => {
     const entry = await kv.get(key)
     t.match(entry, { key, value: Buffer.from('one') })
     t.equal(await kv.put(key, new Uint8Array([0, 255]), { cas: entry?.index ?? 0 }), true)
-    t.same((await kv.get(key))?.value, Buffer.from([0, 255]))
+    t.strictSame((await kv.get(key))?.value, Buffer.from([0, 255]))
     t.equal(await kv.delete(key, { cas: entry?.index ?? 0 }), false)
     t.equal(await kv.delete(key), true)
     t.equal(await kv.get(key), undefined)
@@ -193,7 +193,7 @@ t.test('errors say what was asked and why it failed', async t => {
 t.test('instances are picked by weight', async t => {
   const instances = [{ weight: 0 }, { weight: 1 }, { weight: 3 }]
   const picked = [0, 0.24, 0.25, 0.99].map(chance => pick(instances, () => chance)?.weight)
-  t.same(picked, [1, 1, 3, 3])
+  t.strictSame(picked, [1, 1, 3, 3])
   const last = { weight: 0 }
   t.equal(
     pick([{ weight: 0 }, last], () => 0.5),

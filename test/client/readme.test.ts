@@ -27,7 +27,7 @@ async function install(t: Test, agent: AgentProcess): Promise<string> {
   const installed = path.join(directory, 'node_modules/muster-sd-client')
   fs.mkdirSync(installed, { recursive: true })
   await succeed(directory, 'tar', '-xzf', archive, '-C', installed, '--strip-components=1')
-  t.same(fs.readdirSync(installed).sort(), ['LICENSE', 'README.md', 'dist', 'package.json'])
+  t.strictSame(fs.readdirSync(installed).sort(), ['LICENSE', 'README.md', 'dist', 'package.json'])
   fs.writeFileSync(path.join(directory, 'package.json'), '{"type":"module"}')
   for (const [i, example] of examples.entries())
     fs.writeFileSync(

@@ -116,7 +116,7 @@ void t.test('servers show each other that they are such', async t => {
   t.notMatch(proof, /first/)
   now = undefined
   t.equal(access.isServer(call({ proof })), true, 'the key is known on while the catalog is away')
-  t.same(kept, ['first'], 'and it is kept')
+  t.strictSame(kept, ['first'], 'and it is kept')
 })
 
 void t.test('nothing is asked where access control is off', t => {

@@ -16,7 +16,7 @@ t.test('keys are counted in each datacenter, and among the servers of all of the
     { datacenter: 'dc1', agents: [agent('c1', [join]), agent('s1', [two, one], true)] },
     { datacenter: 'dc2', agents: [agent('s2', [one], true), { name: 'c2', server: false, error: 'it is away' }] },
   ]
-  t.same(shownPools(poolsOf(answers, false)), [
+  t.strictSame(shownPools(poolsOf(answers, false)), [
     { wan: true, datacenter: 'dc1', keys: { 'k1=': 2, 'k2=': 1 }, primaryKeys: { 'k1=': 1, 'k2=': 1 }, agents: 2 },
     { wan: false, datacenter: 'dc1', keys: { 'k1=': 2, 'k2=': 1 }, primaryKeys: { 'k1=': 1, 'k2=': 1 }, agents: 2 },
     { wan: false, datacenter: 'dc2', keys: { 'k1=': 1 }, primaryKeys: { 'k1=': 1 }, agents: 2 },

@@ -25,19 +25,19 @@ t.test('a key is kept for as long as an etcd proves itself by it, and its server
   }
   answer = proves('old')
   const seen = await wait()
-  t.same(seen, [])
+  t.strictSame(seen, [])
   answer = proves('new')
   await clock.advance(1000)
-  t.same(seen, ['without'])
+  t.strictSame(seen, ['without'])
   answer = () => {
     throw new MusterError('CLUSTER_UNREACHABLE', 'it does not answer')
   }
   const other = await wait()
-  t.same(other, [])
+  t.strictSame(other, [])
   await clock.advance(200_000)
-  t.same(other, ['KEYRING_RAFT'])
+  t.strictSame(other, ['KEYRING_RAFT'])
   answer = () => {
     throw new MusterError('CLUSTER_UNKNOWN_METHOD', 'it has no etcd')
   }
-  t.same(await wait(), ['without'])
+  t.strictSame(await wait(), ['without'])
 })

@@ -46,7 +46,7 @@ void t.test('what several agents refused is one list, each right once, and no lo
     ],
     () => 60,
   )
-  t.same(Object.fromEntries(merged), {
+  t.strictSame(Object.fromEntries(merged), {
     a: [refused('y', 1, 10), refused('x', 5, 50)],
     b: [refused('x', 1, 30)],
   })
@@ -87,19 +87,19 @@ void t.test(
     own.remember('accessor of app', reads('x'))
     own.remember('forgotten', reads('x'))
     await clock.advance(100)
-    t.same(known(), [['x', 2]])
-    t.same(calls, ['app'])
+    t.strictSame(known(), [['x', 2]])
+    t.strictSame(calls, ['app'])
     await clock.advance(60_000)
     t.equal(calls.length, 1, 'nothing new, no report')
 
     isAway = true
     own.remember('accessor of app', reads('y'))
     await clock.advance(1000)
-    t.same(known(), [['x', 2]])
+    t.strictSame(known(), [['x', 2]])
     isAway = false
     own.remember('accessor of app', reads('y'))
     await clock.advance(10_000)
-    t.same(known(), [
+    t.strictSame(known(), [
       ['x', 2],
       ['y', 2],
     ])
@@ -111,7 +111,7 @@ void t.test(
     own.remember('accessor of app', reads('during'))
     await clock.advance(60_000)
     slow = 0
-    t.same(known()?.at(-1), ['during', 1], 'what is refused while a report is under way is in the next one')
+    t.strictSame(known()?.at(-1), ['during', 1], 'what is refused while a report is under way is in the next one')
 
     const before = calls.length
     for (let i = 0; i < 600; i++) {
@@ -133,7 +133,7 @@ void t.test('a report that is none is refused, and what it exaggerates does no h
   for (const wrong of [{ resource: 'toString' }, { access: 'own' }, { name: 7 }, { name: 'x'.repeat(2000) }])
     await t.rejects(report(wrong), { code: 'CLUSTER_MESSAGE', status: 400 })
   for (let i = 0; i < 3; i++) await report({ count: Number.MAX_VALUE, ago: -1e12 })
-  t.same([...refusals.recent()], [['accessor of evil', [{ lacked: reads('x'), count: 3e9, last: clock.now() }]]])
+  t.strictSame([...refusals.recent()], [['accessor of evil', [{ lacked: reads('x'), count: 3e9, last: clock.now() }]]])
 })
 
 void t.test('all servers are asked what they refused, and those that do not say are named', async t => {
@@ -167,7 +167,7 @@ void t.test('all servers are asked what they refused, and those that do not say 
     )
   const { refused, unanswered } = await gathered()
   t.match(Object.fromEntries(refused), { app: [{ count: 2 }], other: [{ count: 1 }] })
-  t.same(unanswered, ['s3', 's4'])
-  t.same(asked.sort(), ['192.0.2.2:8301', '192.0.2.3:8301'], 'one that has failed is not waited for')
-  t.same([...(await gathered('app')).refused.keys()], ['app'])
+  t.strictSame(unanswered, ['s3', 's4'])
+  t.strictSame(asked.sort(), ['192.0.2.2:8301', '192.0.2.3:8301'], 'one that has failed is not waited for')
+  t.strictSame([...(await gathered('app')).refused.keys()], ['app'])
 })

@@ -73,7 +73,7 @@ void t.test('three servers and a client agent where everything is denied that no
       const listed = await members(agent)
       return Object.keys(all).every(name => listed[name] === 1)
     })
-  t.same(JSON.parse((await ask(c1, '/v1/agent/members')).body), [], 'nobody sees members without a token')
+  t.strictSame(JSON.parse((await ask(c1, '/v1/agent/members')).body), [], 'nobody sees members without a token')
 
   // Services through the client agent, with a token of their own.
   const web = await token({ ServiceIdentities: [{ ServiceName: 'web' }] })
@@ -98,7 +98,7 @@ void t.test('three servers and a client agent where everything is denied that no
     const { answer } = await c1.dig('web.service.consul', 'A')
     return answer.map(line => line.split(/\s+/).at(-1) ?? '')
   }
-  t.same(await dig(), [], 'DNS shows nothing without a token')
+  t.strictSame(await dig(), [], 'DNS shows nothing without a token')
   const dns = await token({ TemplatedPolicies: [{ TemplateName: 'builtin/dns' }] })
   await put(c1, '/v1/agent/token/dns', root, { Token: dns.SecretID })
   await until('DNS shows it with one', async () => (await dig()).join() === c1.address)
@@ -150,14 +150,14 @@ void t.test('three servers and a client agent where everything is denied that no
   const evil = { ...known, id: 'deadbeef-0000-4000-8000-000000000001', name: 'evil', address: '192.0.2.66' }
   await greet({ from: evil, known: [evil] })
   await until('what it names is ignored', () => c1.output.includes('servers that another agent named are ignored'))
-  t.same((await greet({})).servers.map(({ name }) => name).sort(), ['s1', 's2', 's3'])
+  t.strictSame((await greet({})).servers.map(({ name }) => name).sort(), ['s1', 's2', 's3'])
 
   // The leader fails, and its place is taken again.
   const leader = await cluster.leader()
   await leader.crash()
   const others = servers.filter(one => one !== leader)
   await cluster.leader(others)
-  t.same((await missing(others[0] ?? c1)).Unanswered, [leader.name], 'who does not say what it refused is named')
+  t.strictSame((await missing(others[0] ?? c1)).Unanswered, [leader.name], 'who does not say what it refused is named')
   await until('the others answer', async () => (await instances(c1, web.SecretID)) === 1)
   await leader.start()
 

@@ -90,7 +90,7 @@ const expected: Readonly<Record<string, Expected>> = {
 void t.test(
   'who has no token learns and changes nothing over the ports between agents, and who has one what it allows',
   async t => {
-    t.same(namesOfCalls(), Object.keys(expected).sort(), 'all calls are listed')
+    t.strictSame(namesOfCalls(), Object.keys(expected).sort(), 'all calls are listed')
     const tokens = { initial_management: manager, default: manager }
     const acl = { enabled: true, tokens }
     const cluster = await startCluster(t, { servers: 2, conf: { 'acl.json': { acl } } })
@@ -124,7 +124,7 @@ void t.test(
       const nobody = await ask(`/rpc/${name}`, sent)
       const stranger = await ask(`/rpc/${name}`, sent, 'deadbeef-0000-4000-8000-000000000000')
       const said = `${name}: ${JSON.stringify([nobody, stranger])}`
-      if (gets === 'absent') t.same([nobody.status, stranger.status], [404, 404], said)
+      if (gets === 'absent') t.strictSame([nobody.status, stranger.status], [404, 404], said)
       else if (gets === 'hidden') t.notOk(said.includes(server.address), said)
       else if (gets === 'open') {
         t.not(nobody.status, 403, said)
@@ -136,9 +136,9 @@ void t.test(
       }
     }
     const nodes = await server.get<readonly { readonly Node: string }[]>('/v1/catalog/nodes')
-    t.same(nodes.map(({ Node }) => Node).sort(), ['s1', 's2'], 'nobody else came in')
+    t.strictSame(nodes.map(({ Node }) => Node).sort(), ['s1', 's2'], 'nobody else came in')
     const members = await server.get<readonly { readonly Name: string }[]>('/v1/agent/members')
-    t.same(members.map(({ Name }) => Name).sort(), ['s1', 's2'])
+    t.strictSame(members.map(({ Name }) => Name).sort(), ['s1', 's2'])
 
     const holderOf = async (name: string, rules: string): Promise<string> => {
       await server.put('/v1/acl/policy', { Name: name, Rules: rules })

@@ -85,7 +85,7 @@ const callAsStranger = (host: string, port: number): Promise<void> =>
 
 t.test('with a key, who listens to the network learns nothing, and nobody else gets in', async t => {
   const { cluster, free, secrets, inTheClear } = await overhear(t, 3, { 'encrypt.json': { encrypt: testKeys.one } })
-  t.same(secrets, [])
+  t.strictSame(secrets, [])
   t.equal(inTheClear, 0, 'Raft included, from the first message on')
 
   const [server] = cluster.servers
@@ -111,6 +111,6 @@ t.test('with a key, who listens to the network learns nothing, and nobody else g
 
 t.test('without a key all of it can be read', async t => {
   const overheard = await overhear(t, 1, {})
-  t.same(overheard.secrets, Object.values(secrets))
+  t.strictSame(overheard.secrets, Object.values(secrets))
   t.ok(overheard.inTheClear > 0)
 })

@@ -1,5 +1,6 @@
 import t from 'tap'
 import { newCluster, populate, type Cluster } from '../support/cluster.js'
+import { EmptyArray } from '../support/empty.js'
 import { until } from '../support/until.js'
 
 /** Two datacenters, joined over the WAN. */
@@ -41,14 +42,14 @@ t.test('another datacenter is joined, asked, failed over to, and missed', async 
 
   await until('web is there', async () => (await remote.get<unknown[]>('/v1/catalog/service/web')).length === 2)
   for (const agent of [server, client]) {
-    t.same(await agent.get('/v1/catalog/datacenters'), ['dc1', 'dc2'], agent.name)
+    t.strictSame(await agent.get('/v1/catalog/datacenters'), ['dc1', 'dc2'], agent.name)
     t.equal((await agent.get<unknown[]>('/v1/health/service/web?dc=dc2')).length, 2)
-    t.same(await agent.get('/v1/health/service/web'), [])
+    t.strictSame(await agent.get('/v1/health/service/web'), [])
     const dug = await until('it answers for the other datacenter', async () => {
       const found = await agent.dig('web.service.dc2.consul', 'SRV')
       return found.answer.length === 2 && found
     })
-    t.same([...dug.answer].sort(), [
+    t.strictSame([...dug.answer].sort(), [
       'web.service.dc2.consul. 0 IN SRV 1 1 80 far-s1.node.dc2.consul.',
       'web.service.dc2.consul. 0 IN SRV 1 1 80 far-s2.node.dc2.consul.',
     ])
@@ -56,7 +57,7 @@ t.test('another datacenter is joined, asked, failed over to, and missed', async 
       (await agent.dig('far-s1.node.dc2.consul', 'A')).answer.join(),
       `far-s1.node.dc2.consul. 0 IN A ${remote.address}`,
     )
-    t.match(await agent.dig('web.service.nowhere.consul', 'SRV'), { status: 'NXDOMAIN', answer: [] })
+    t.match(await agent.dig('web.service.nowhere.consul', 'SRV'), { status: 'NXDOMAIN', answer: EmptyArray })
   }
   t.match((await server.cli('info')).out, /^\tknown_datacenters = 2$/m)
   await client.put('/v1/kv/there?dc=dc2', 'x')
@@ -84,7 +85,7 @@ t.test('another datacenter is joined, asked, failed over to, and missed', async 
   t.equal((await remote.api('/v1/kv/_rexec/?recurse')).status, 404, 'nothing is left behind')
   t.match(await client.cli('exec', '-datacenter=nowhere', 'true'), { code: 1, err: /No path to datacenter/ })
   t.match(await client.cli('lock', '-datacenter=dc2', 'held', 'echo mine'), { code: 0, out: 'mine\n' })
-  t.same(await remote.get('/v1/session/list'), [])
+  t.strictSame(await remote.get('/v1/session/list'), [])
 
   // One of its two servers is gone in the midst of requests: any living one will do.
   const statuses = new Set<number>()
@@ -92,7 +93,7 @@ t.test('another datacenter is joined, asked, failed over to, and missed', async 
     if (number === 20) await remote.crash()
     for (const agent of [server, client]) statuses.add((await agent.api('/v1/catalog/service/web?dc=dc2&stale')).status)
   }
-  t.same([...statuses], [200])
+  t.strictSame([...statuses], [200])
   t.equal((await client.dig('web.service.dc2.consul', 'SRV')).answer.length, 2, 'views live on')
   await Promise.all(far.servers.map(agent => agent.crash()))
   t.equal((await server.api('/v1/catalog/service/web?dc=dc2')).status, 500)

@@ -82,7 +82,7 @@ t.test('a join key makes no server, and those that run an etcd each talk encrypt
   const cluster = await startCluster(t, { servers: 2, conf })
   const [server] = cluster.servers
   if (server === undefined) throw new Error('no server')
-  t.same(await refusedToClients(`${server.address}:8301`), ofServers)
+  t.strictSame(await refusedToClients(`${server.address}:8301`), ofServers)
   await until('Raft is encrypted', () =>
     cluster.servers.every(({ etcd: [pid] }) =>
       fs.readFileSync(`/proc/${pid}/cmdline`, 'utf8').includes('advertise-peer-urls=https:'),

@@ -83,7 +83,7 @@ t.test('servers fail, stand still and are cut off', async t => {
       for (const agent of cluster.agents) await come(agent, '200 200 200')
       const metrics = await (await cluster.servers[0]?.api('/metrics'))?.text()
       t.match(metrics, /^consul_etcd_size_bytes \d{4,}$/m)
-      t.same(
+      t.strictSame(
         (await client.get<object[]>('/v1/agent/members')).filter(member => 'UnheardSince' in member),
         [],
       )
@@ -113,7 +113,7 @@ t.test('servers fail, stand still and are cut off', async t => {
           await rest.get<{ readonly Name: string; readonly Status: number; readonly UnheardSince?: string }[]>(
             '/v1/agent/members',
           )
-        t.same(
+        t.strictSame(
           members
             .map(({ Name, Status, UnheardSince }) => [Name, Status, UnheardSince !== undefined])
             .filter(([name]) => name === rest.name),

@@ -45,7 +45,7 @@ t.test('keys are replaced on all agents while these go on, and who has only the 
   await keyring(`-remove=${one}`)
   t.notMatch(await keyring('-list'), one)
   t.equal(await (await joined.api('/v1/kv/a?raw')).text(), 'b')
-  t.same(
+  t.strictSame(
     JSON.parse(fs.readFileSync(`${joined.dataDir}/serf/local.keyring`, 'utf8')),
     [readEncryptionKey(other).joinKey],
     'a client agent gets what makes client agents',
@@ -93,7 +93,7 @@ t.test('an agent that would be cut off stops the change, and other datacenters c
   t.match(await keyring(`-use=${other}`), { code: 1, err: /late: Requested key is not in the keyring/ })
   t.match(await keyring('-list-primary'), { out: `WAN:\n  ${one} [2/2]\n` }, 'nothing has changed')
   for (const flag of [`-install=${other}`, `-use=${other}`, `-remove=${one}`])
-    t.match(await keyring(flag), { code: 0, err: '' }, flag)
+    t.matchStrict(await keyring(flag), { code: 0, err: '' }, flag)
   t.match(await keyring('-list'), {
     out: `WAN:\n  ${other} [2/2]\n\ndc1 (LAN):\n  ${other} [2/2]\n\ndc2 (LAN):\n  ${other} [1/1]\n`,
   })

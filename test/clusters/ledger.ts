@@ -25,7 +25,7 @@ export class Ledger {
         }
         return { lost }
       })
-      t.same(missing.lost, [], `${agent.name} has all ${this.#written.size} writes`)
+      t.strictSame(missing.lost, [], `${agent.name} has all ${this.#written.size} writes`)
     }
   }
 }

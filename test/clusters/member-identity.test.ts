@@ -19,7 +19,7 @@ t.test(
       const members = await server.get<MemberLine[]>('/v1/agent/members')
       return members.length === 2 && members.some(member => member.Name === 'renamed' && member.Tags.id === id)
     })
-    t.same(
+    t.strictSame(
       (await server.get<{ Node: string }[]>('/v1/catalog/nodes')).map(node => node.Node),
       ['renamed', 's1'],
     )

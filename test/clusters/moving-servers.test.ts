@@ -47,7 +47,7 @@ t.test('servers move, and two of three are lost', async t => {
       t.equal(await (await last.api('/v1/kv/x?raw&consistent')).text(), 'kept')
       t.notOk(fs.existsSync(file), 'it is used once')
       await last.put('/v1/kv/x', 'and changed')
-      t.same(await last.get('/v1/status/peers'), [`${last.address}:8300`])
+      t.strictSame(await last.get('/v1/status/peers'), [`${last.address}:8300`])
     },
   )
 })

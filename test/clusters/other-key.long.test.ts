@@ -58,7 +58,7 @@ t.test('servers that run an etcd each go over to another key while DNS and write
   const end = load(client)
   const { one, other } = testKeys
   for (const flag of [`-install=${other}`, `-use=${other}`, `-remove=${one}`])
-    t.match(await client.cli('keyring', flag), { code: 0, err: '' }, flag)
+    t.matchStrict(await client.cli('keyring', flag), { code: 0, err: '' }, flag)
   const { id } = readEncryptionKey(other)
   await until(
     'Raft trusts the other key alone',
@@ -66,7 +66,7 @@ t.test('servers that run an etcd each go over to another key while DNS and write
     120_000,
   )
   const { failures, done } = await end()
-  t.same(failures, [], `${done} requests`)
+  t.strictSame(failures, [], `${done} requests`)
 
   const third = randomBytes(32).toString('base64')
   await Promise.all(cluster.servers.map(server => server.stop()))

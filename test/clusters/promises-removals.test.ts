@@ -15,13 +15,13 @@ t.test('what others change of an agent', async t => {
     await until('it is there', async () => (await other.get<unknown[]>('/v1/catalog/service/web')).length === 1)
     const removed = await other.cli('services', 'deregister', '-id=web1')
     t.equal(removed.code, 0, removed.err)
-    t.same(await server.get('/v1/catalog/service/web'), [], 'at once')
+    t.strictSame(await server.get('/v1/catalog/service/web'), [], 'at once')
     t.notOk('web1' in (await owner.get<object>('/v1/agent/services')))
     // A full comparison with the catalog comes with the start.
     await owner.crash()
     await owner.start()
     await cluster.membersAre({ s1: 'alive', c1: 'alive', c2: 'alive' })
-    t.same(await server.get('/v1/catalog/service/web'), [], 'its owner does not bring it back')
+    t.strictSame(await server.get('/v1/catalog/service/web'), [], 'its owner does not bring it back')
   })
 
   await t.test(

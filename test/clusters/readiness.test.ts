@@ -12,7 +12,7 @@ t.test('the first server of three has started, and says what it waits for', asyn
     statuses: '200 503 503',
     reason: /^the cluster has not formed: 1 of the 3 servers .*; start the other servers/,
   })
-  t.match(await server.cli('ready'), {
+  t.matchStrict(await server.cli('ready'), {
     code: 1,
     out: '',
     err: /^The agent is not ready: the cluster has not formed: 1 of the 3 servers/,

@@ -33,7 +33,7 @@ t.test('etcd and agents end and begin again', async t => {
     const before = server.etcd
     const { Config } = await server.get<{ Config: { NodeID: string } }>('/v1/agent/self')
     await server.stop('SIGKILL')
-    t.same(server.etcd, before, 'etcd goes on without its agent')
+    t.strictSame(server.etcd, before, 'etcd goes on without its agent')
     // It leads on, and nobody is beside it to say how the servers are: whoever is asked finds out.
     t.match(await other.get('/v1/operator/autopilot/state'), {
       Healthy: false,
@@ -44,9 +44,9 @@ t.test('etcd and agents end and begin again', async t => {
     t.match(await other.cli('operator', 'autopilot', 'state'), { code: 0, out: /^Healthy: +false$/m })
     await server.start()
     await allAlive(cluster)
-    t.same(server.etcd, before)
+    t.strictSame(server.etcd, before)
     await server.stop()
-    t.same(server.etcd, [], 'an ordered stop ends both')
+    t.strictSame(server.etcd, [], 'an ordered stop ends both')
     await server.start()
     await allAlive(cluster)
   })

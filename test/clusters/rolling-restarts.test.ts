@@ -97,7 +97,7 @@ t.test('servers restarted one after the other: no question fails, and nothing is
     await ledger.write(client)
   }
   const { wrong, done } = await endDns()
-  t.same(wrong, [], `${done} questions`)
+  t.strictSame(wrong, [], `${done} questions`)
   t.ok(done > 100)
 
   const leader = await cluster.leader()
@@ -106,7 +106,7 @@ t.test('servers restarted one after the other: no question fails, and nothing is
   await leader.start()
   await cluster.membersAre({ ...present, c2: 'failed' }, here)
   const seen = await Promise.all(endHttp.map(end => end()))
-  t.same(
+  t.strictSame(
     seen.flatMap(({ wrong }) => wrong),
     [],
     'neither stops nor elections ever show fewer than there are',

@@ -49,7 +49,7 @@ t.test('two clusters share an etcd and see nothing of each other', async t => {
     .split('\n')
     .filter(line => line !== '')
   t.ok(keys.length > 4)
-  t.same(
+  t.strictSame(
     keys.filter(key => !/^(first|second)\//.test(key)),
     [],
     'every key has its prefix',

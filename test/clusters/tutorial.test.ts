@@ -23,7 +23,7 @@ t.test(
     t.match((await one.cli('members')).out, new RegExp(`^agent-one +${one.address}:8301 +alive +server `, 'm'))
     await until('both vote', async () => (await two.cli('info')).out.includes('num_peers = 1\n'))
     t.match((await leader.cli('info')).out, /leader = true\n/)
-    t.same(
+    t.strictSame(
       new Set(await two.get<string[]>('/v1/status/peers')),
       new Set([`${one.address}:8300`, `${two.address}:8300`]),
     )
@@ -40,7 +40,7 @@ t.test(
         const dug = await agent.dig('web3.service.consul', 'SRV')
         return dug.answer.length === 2 && dug
       })
-      t.same(
+      t.strictSame(
         [...answer.answer].sort(),
         [
           'web3.service.consul. 0 IN SRV 1 1 8001 agent-one.node.dc1.consul.',
@@ -49,7 +49,7 @@ t.test(
         agent.name,
       )
       t.equal((await agent.dig('rails.web3.service.consul')).answer.length, 2)
-      t.same((await agent.dig('agent-two.node.consul')).answer, [`agent-two.node.consul. 0 IN A ${two.address}`])
+      t.strictSame((await agent.dig('agent-two.node.consul')).answer, [`agent-two.node.consul. 0 IN A ${two.address}`])
     }
 
     three.write('web3.json', web3(8333))
@@ -84,7 +84,7 @@ t.test('the leader leaves, the other keeps quorum; started again, the one that l
   await cluster.membersAre({ [other.name]: 'alive', [leader.name]: 'left' }, [other])
   t.equal((await other.dig('web3.service.consul')).answer.length, 1)
   t.equal(await other.put('/v1/kv/between', '2'), 'true')
-  t.same(await other.get('/v1/status/peers'), [`${other.address}:8300`])
+  t.strictSame(await other.get('/v1/status/peers'), [`${other.address}:8300`])
 
   await leader.start()
   t.equal((await leader.cli('join', other.address)).code, 0)

@@ -39,10 +39,10 @@ export class Writers {
   async verify(t: Test, agent: ClusterAgent): Promise<void> {
     this.#stopped = true
     await Promise.all([...this.#programs.values()].map(({ turn }) => turn))
-    t.same(this.#failures, [], 'no request has failed')
+    t.strictSame(this.#failures, [], 'no request has failed')
     const kept = new Set(await agent.get<string[]>('/v1/kv/writers?keys&consistent'))
     t.ok(this.#acknowledged.length > 0)
-    t.same(
+    t.strictSame(
       this.#acknowledged.filter(key => !kept.has(key)),
       [],
       `all ${this.#acknowledged.length} acknowledged writes are there`,

@@ -16,5 +16,5 @@ void t.test('many pauses end with what they belong to, and Node.js takes them fo
   closing.abort()
   await Promise.all(pauses)
   await new Promise(resolve => setImmediate(resolve))
-  t.same(warnings, [])
+  t.strictSame(warnings, [])
 })

@@ -79,7 +79,8 @@ const circles: readonly (readonly [
 ]
 
 t.test('circles of alias checks', t => {
-  for (const [name, targets, found] of circles) t.same(aliasCircles(new Map(Object.entries(targets))), found, name)
+  for (const [name, targets, found] of circles)
+    t.strictSame(aliasCircles(new Map(Object.entries(targets))), found, name)
   t.end()
 })
 
@@ -92,7 +93,7 @@ t.test('a chain of services is walked once, however long it is', t => {
       return super.get(key)
     }
   })(targets)
-  t.same(aliasCircles(counting), [])
+  t.strictSame(aliasCircles(counting), [])
   t.ok(looks <= 50_000, `${looks} looks`)
   t.end()
 })

@@ -35,7 +35,7 @@ for (const [way, replace] of ways) {
     t.equal(fs.statSync(file).mode & 0o777, 0o600)
     fs.mkdirSync(path.join(folder, 'taken'))
     await t.rejects(replace(path.join(folder, 'taken'), 'x'), { code: 'EISDIR' })
-    t.same(fs.readdirSync(folder).sort(), ['file', 'taken'], 'nothing is left beside it')
+    t.strictSame(fs.readdirSync(folder).sort(), ['file', 'taken'], 'nothing is left beside it')
     await t.rejects(replace(path.join(folder, 'absent', 'file'), 'x'), { code: 'ENOENT' })
   })
 }
@@ -53,7 +53,7 @@ t.test('a content gets its name once it was looked at, and none where that finds
     { message: 'not this one' },
   )
   t.equal(fs.readFileSync(file, 'utf8'), 'good')
-  t.same(fs.readdirSync(folder), ['file'])
+  t.strictSame(fs.readdirSync(folder), ['file'])
 })
 
 t.test('an appended file is made where there is none, and grows', async t => {
@@ -94,7 +94,7 @@ t.test('a removal of what is not there is none', t => {
   removeFileSync(file)
   removeFileSync(file)
   removeFileSync(path.join(folder, 'absent', 'file'))
-  t.same(fs.readdirSync(folder), [])
+  t.strictSame(fs.readdirSync(folder), [])
   t.end()
 })
 
@@ -125,11 +125,11 @@ t.test('an appended file that is moved away or replaced takes nothing more that 
 
 t.test('remains are those files that end with tmp, where they are ours', async t => {
   const folder = t.testdir({ 'a.12abtmp': '', 'b.tmp': '', 'kept': '', 'tmp.json': '', 'folder.tmp': {} })
-  t.same(
+  t.strictSame(
     removeTemporaries(folder, name => name.startsWith('a')),
     [path.join(folder, 'a.12abtmp')],
   )
-  t.same(removeTemporaries(folder), [path.join(folder, 'b.tmp')])
-  t.same(fs.readdirSync(folder).sort(), ['folder.tmp', 'kept', 'tmp.json'])
-  t.same(removeTemporaries(path.join(folder, 'absent')), [])
+  t.strictSame(removeTemporaries(folder), [path.join(folder, 'b.tmp')])
+  t.strictSame(fs.readdirSync(folder).sort(), ['folder.tmp', 'kept', 'tmp.json'])
+  t.strictSame(removeTemporaries(path.join(folder, 'absent')), [])
 })

@@ -19,6 +19,6 @@ void t.test('bodies arrive as they are, and short ones are one write with their 
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
   for (const length of [0, 4, 256, maxJoined, maxJoined + 1])
     t.ok(everyByte(length).equals(Buffer.from(await (await fetch(`${url}/${length}`)).arrayBuffer())), `${length}`)
-  t.same(writes.slice(0, 3), [1, 1, 1])
+  t.strictSame(writes.slice(0, 3), [1, 1, 1])
   t.equal((await fetch(`${url}/4`, { method: 'HEAD' })).headers.get('content-length'), '4')
 })

@@ -18,9 +18,9 @@ void t.test('listeners are called once, unless they were removed', async t => {
   end.abort()
   end.abort()
   t.equal(end.aborted, true)
-  t.same(told, ['second'])
+  t.strictSame(told, ['second'])
   end.addEventListener('abort', first)
-  t.same(told, ['second'], 'what has ended tells nobody any more')
+  t.strictSame(told, ['second'], 'what has ended tells nobody any more')
 })
 
 void t.test('a listener may remove other listeners, or add some', async t => {
@@ -36,7 +36,7 @@ void t.test('a listener may remove other listeners, or add some', async t => {
   })
   end.addEventListener('abort', later)
   end.abort()
-  t.same(told, ['first', 'later'], 'as with what was listening when it ended')
+  t.strictSame(told, ['first', 'later'], 'as with what was listening when it ended')
 })
 
 void t.test('an AbortSignal is one', async t => {

@@ -31,14 +31,14 @@ t.test('one dash or two, an equals sign or a space', async t => {
   ]
   for (const [argv, values, positional] of cases) {
     const parsed = parseFlags(specs, argv)
-    t.same(Object.fromEntries(parsed.values), values, argv.join(' '))
-    t.same(parsed.positional, positional, argv.join(' '))
+    t.strictSame(Object.fromEntries(parsed.values), values, argv.join(' '))
+    t.strictSame(parsed.positional, positional, argv.join(' '))
   }
 })
 
 t.test('flags may stand behind arguments where the command says so', async t => {
   const parsed = parseFlags(specs, ['a', '-server', 'b', '-node', 'c'], true)
-  t.same(parsed.positional, ['a', 'b'])
+  t.strictSame(parsed.positional, ['a', 'b'])
   t.ok(flagIsSet(parsed, 'server'))
   t.equal(flagValue(parsed, 'node'), 'c')
   t.equal(flagValue(parsed, 'http-port'), undefined)

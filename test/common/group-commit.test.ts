@@ -32,18 +32,18 @@ void t.test('requests of one turn travel together, those that come meanwhile go 
   const second = commits.submit(4)
   const third = commits.submit(5)
   await turn()
-  t.same(groups, [[1, -2, 3]], 'runs do not overlap')
+  t.strictSame(groups, [[1, -2, 3]], 'runs do not overlap')
   let read = false
   const between = commits.between(() => {
     read = groups.length === 1
     return 'read'
   })
   gates[0]?.()
-  t.same(await Promise.all(first), [10, 'Error: no -2', 30])
+  t.strictSame(await Promise.all(first), [10, 'Error: no -2', 30])
   t.equal(await between, 'read')
   t.equal(read, true, 'a read runs between groups')
   await turn()
-  t.same(groups[1], [4, 5])
+  t.strictSame(groups[1], [4, 5])
   const closing = commits.close()
   await t.rejects(commits.submit(6), { code: 'CLOSED' })
   await t.rejects(
@@ -51,7 +51,7 @@ void t.test('requests of one turn travel together, those that come meanwhile go 
     { code: 'CLOSED' },
   )
   gates[1]?.()
-  t.same(await Promise.all([second, third]), [40, 50], 'what was taken before close is answered')
+  t.strictSame(await Promise.all([second, third]), [40, 50], 'what was taken before close is answered')
   await closing
 })
 
@@ -62,8 +62,8 @@ void t.test('a group is bounded, and none is lost', async t => {
     return Promise.resolve(requests)
   }, closed)
   const numbers = Array.from({ length: 10_000 }, (_, i) => i)
-  t.same(await Promise.all(numbers.map(number => commits.submit(number))), numbers)
-  t.same(sizes, [4096, 4096, 1808])
+  t.strictSame(await Promise.all(numbers.map(number => commits.submit(number))), numbers)
+  t.strictSame(sizes, [4096, 4096, 1808])
   await commits.close()
 })
 
@@ -125,10 +125,10 @@ void t.test('many clients that come back together set out in halves, a few toget
     await settled()
     await comeOneByOne(commits, come)
     await turn()
-    t.same(laterSizes(), travel.slice(0, 1), 'the first group is under way by the next turn')
+    t.strictSame(laterSizes(), travel.slice(0, 1), 'the first group is under way by the next turn')
     endGroup()
     await settled()
-    t.same(laterSizes(), travel, `${come} after groups of ${before.join(' and ')}`)
+    t.strictSame(laterSizes(), travel, `${come} after groups of ${before.join(' and ')}`)
   }
 })
 
@@ -141,9 +141,9 @@ void t.test('a small group waits for those who were just answered, and goes with
     await comeOneByOne(commits, 4)
     endGroup()
     await turn()
-    t.same([answered.length, laterSizes()], [64, []], 'the large group is answered, and the small one waits')
+    t.strictSame([answered.length, laterSizes()], [64, []], 'the large group is answered, and the small one waits')
     await comeOneByOne(commits, comeBack)
     await settled()
-    t.same(laterSizes(), [travels], `${comeBack} come back`)
+    t.strictSame(laterSizes(), [travels], `${comeBack} come back`)
   }
 })

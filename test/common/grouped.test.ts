@@ -3,7 +3,7 @@ import { addTo, grouped } from '../../src/common/grouped.js'
 
 t.test('items stand by their keys, in the order in which they came', t => {
   const groups = grouped(['bee', 'ant', 'bat', 'cow', 'ape'], word => word[0])
-  t.same(
+  t.strictSame(
     [...groups],
     [
       ['b', ['bee', 'bat']],
@@ -13,6 +13,6 @@ t.test('items stand by their keys, in the order in which they came', t => {
   )
   addTo(groups, 'c', 'cat')
   addTo(groups, 'd', 'dog')
-  t.same([groups.get('c'), groups.get('d')], [['cow', 'cat'], ['dog']])
+  t.strictSame([groups.get('c'), groups.get('d')], [['cow', 'cat'], ['dog']])
   t.end()
 })

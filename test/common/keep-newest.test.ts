@@ -12,8 +12,8 @@ t.test('of a set or map the oldest entries go until no more than the most are le
     const map = new Map([...set].map(key => [key, 'x']))
     keepNewest(set, max)
     keepNewest(map, max)
-    t.same([...set], left)
-    t.same([...map.keys()], left)
+    t.strictSame([...set], left)
+    t.strictSame([...map.keys()], left)
   }
   t.end()
 })

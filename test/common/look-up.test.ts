@@ -71,15 +71,15 @@ t.test('names are found by the files of the machine, and a mute name server keep
 })
 
 t.test('what the files say', t => {
-  t.same(hostsIn('::1 a\n 10.0.0.1\tA b\nnonsense c\n#1.1.1.1 d').get('a'), [
+  t.strictSame(hostsIn('::1 a\n 10.0.0.1\tA b\nnonsense c\n#1.1.1.1 d').get('a'), [
     { address: '::1', family: 6 },
     { address: '10.0.0.1', family: 4 },
   ])
-  t.same(nameServersIn(''), { addresses: ['127.0.0.1'], search: [], dots: 1 })
+  t.strictSame(nameServersIn(''), { addresses: ['127.0.0.1'], search: [], dots: 1 })
   const servers = nameServersIn('domain x\nnameserver ::1 # first\nsearch a b\noptions rotate ndots:2')
-  t.same(servers, { addresses: ['::1'], search: ['a', 'b'], dots: 2 })
-  t.same(namesToAsk('web.ns', servers), ['web.ns.a', 'web.ns.b', 'web.ns'])
-  t.same(namesToAsk('web.ns.svc', servers), ['web.ns.svc', 'web.ns.svc.a', 'web.ns.svc.b'])
-  t.same(namesToAsk('web.', servers), ['web'])
+  t.strictSame(servers, { addresses: ['::1'], search: ['a', 'b'], dots: 2 })
+  t.strictSame(namesToAsk('web.ns', servers), ['web.ns.a', 'web.ns.b', 'web.ns'])
+  t.strictSame(namesToAsk('web.ns.svc', servers), ['web.ns.svc', 'web.ns.svc.a', 'web.ns.svc.b'])
+  t.strictSame(namesToAsk('web.', servers), ['web'])
   t.end()
 })

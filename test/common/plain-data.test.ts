@@ -14,7 +14,7 @@ t.test('an object is neither a list nor null, and nothing else has fields', t =>
     [5, false],
   ] as const) {
     t.equal(isObject(value), is)
-    t.same(fieldsOf(value), is ? value : {})
+    t.strictSame(fieldsOf(value), is ? value : {})
   }
   t.end()
 })

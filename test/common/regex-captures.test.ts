@@ -26,7 +26,7 @@ void t.test('what the groups of an expression match', t => {
     ['(x)?', '', ['', '']],
   ]
   for (const [expression, text, groups] of cases)
-    t.same(compileCaptures(expression)(text), groups, `${expression} on ${JSON.stringify(text)}`)
+    t.strictSame(compileCaptures(expression)(text), groups, `${expression} on ${JSON.stringify(text)}`)
   t.end()
 })
 

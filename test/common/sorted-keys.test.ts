@@ -28,12 +28,12 @@ void t.test('is a sorted set that can be read by range', async t => {
           }
         }
         const sorted = [...wanted].sort(byBytes)
-        t.same([...keys.between('', '')], sorted)
-        t.same(
+        t.strictSame([...keys.between('', '')], sorted)
+        t.strictSame(
           [...keys.between(from, to)],
           sorted.filter(key => byBytes(key, from) >= 0 && byBytes(key, to) < 0),
         )
-        t.same(
+        t.strictSame(
           [...keys.between(from, '')],
           sorted.filter(key => byBytes(key, from) >= 0),
         )
@@ -47,9 +47,9 @@ void t.test('splits and joins its parts', async t => {
   const keys = new SortedKeys([])
   const names = Array.from({ length: 5000 }, (_, i) => `k${String((i * 7919) % 5000).padStart(5, '0')}`)
   for (const name of names) keys.add(name)
-  t.same([...keys.between('', '')], [...names].sort())
+  t.strictSame([...keys.between('', '')], [...names].sort())
   for (const name of names) keys.delete(name)
-  t.same([...keys.between('', '')], [])
+  t.strictSame([...keys.between('', '')], [])
   keys.add('x')
-  t.same([...keys.between('', '')], ['x'])
+  t.strictSame([...keys.between('', '')], ['x'])
 })

@@ -23,7 +23,7 @@ void t.test('the tokens of the agent, under the names of every version', async t
   ]
   for (const [written, kind] of cases) {
     const tokens = openConf(t, { 'a.json': written }).source.load().settings?.acl.tokens ?? {}
-    t.same(
+    t.strictSame(
       Object.entries(tokens).filter(([, secret]) => secret !== ''),
       [[kind, 'x']],
       JSON.stringify(written),

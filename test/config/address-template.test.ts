@@ -130,7 +130,7 @@ t.test('what is wrong with a template, also where the network is not asked', t =
     const judged = expandTemplates(template, undefined)
     t.equal(judged.kind, template.includes('eth9') ? 'unknown' : 'error', template)
   }
-  t.same(expandTemplates('{{ GetPrivateIP }}', undefined), { kind: 'unknown' })
+  t.strictSame(expandTemplates('{{ GetPrivateIP }}', undefined), { kind: 'unknown' })
   t.end()
 })
 

@@ -3,6 +3,7 @@ import path from 'node:path'
 import t from 'tap'
 import { validatePaths, validateText } from '../../src/config/index.js'
 import type { Validation } from '../../src/config/index.js'
+import { EmptyArray } from '../support/empty.js'
 
 // Each text is right as a part of a larger configuration. As a whole folder it is not.
 const needy: readonly (readonly [
@@ -47,10 +48,10 @@ for (const [name, code, content, [services, checks]] of needy) {
       ['a path', validatePaths([file])],
       ['a text', validateText('part.json', text, 'json')],
     ] as const) {
-      t.same(found(validation), [`warning ${code}`], how)
+      t.strictSame(found(validation), [`warning ${code}`], how)
       t.match(validation, counts, how)
     }
-    t.same(found(validatePaths([folder])), [`error ${code}`])
+    t.strictSame(found(validatePaths([folder])), [`error ${code}`])
     t.end()
   })
 }
@@ -75,8 +76,8 @@ t.test('checks inside services are counted', t => {
   }
   const text = JSON.stringify({ service, checks: [{ name: 'node', ttl: '10s' }] })
   const file = path.join(t.testdir({ 'web.json': text }), 'web.json')
-  t.match(validatePaths([path.dirname(file)]), { services: 1, checks: 4, diagnostics: [] })
-  t.match(validateText('web.json', text, 'json'), { services: 1, checks: 4, diagnostics: [] })
+  t.match(validatePaths([path.dirname(file)]), { services: 1, checks: 4, diagnostics: EmptyArray })
+  t.match(validateText('web.json', text, 'json'), { services: 1, checks: 4, diagnostics: EmptyArray })
   t.end()
 })
 
@@ -86,12 +87,12 @@ t.test('one mistake is one error', t => {
     { service: { name: 'web', tagged_addresses: { lan: { adress: '10.0.0.1' } } } },
     { watches: [{ typ: 'key', key: 'a', args: ['true'] }] },
   ])
-    t.same(
+    t.strictSame(
       found(validateText('web.json', JSON.stringify(content), 'json')),
       ['error unknown-key'],
       JSON.stringify(content),
     )
-  t.same(
+  t.strictSame(
     found(validateText('web.json', '{"service":{"prot":1}}', 'json')),
     ['error missing-key', 'error unknown-key'],
     'two are two',
@@ -113,7 +114,7 @@ t.test('alias checks in a circle, in one file and over files', t => {
   t.match(validatePaths([folder]).diagnostics, [
     { severity: 'warning', code: 'alias-circle', message, at: { file: path.join(folder, 'a.json'), line: 1 } },
   ])
-  t.same(
+  t.strictSame(
     found(
       validateText(
         'web.json',
@@ -129,7 +130,7 @@ t.test('alias checks in a circle, in one file and over files', t => {
 t.test('addresses that DNS cannot carry', t => {
   for (const address of ['10.1.2.3:80', '[fd00::1]', 'a b', 'fe80::1%eth0', 'http://web', 'host..dots']) {
     const text = JSON.stringify({ service: { name: 'web', address, tagged_addresses: { wan: { address } } } })
-    t.same(found(validateText('web.json', text, 'json')), ['warning dns-address', 'warning dns-address'], address)
+    t.strictSame(found(validateText('web.json', text, 'json')), ['warning dns-address', 'warning dns-address'], address)
   }
   t.end()
 })

@@ -88,7 +88,7 @@ const content = ({ services, checks }: Pick<Declared, 'services' | 'checks'>): u
 t.test('equal in, nothing out, wherever it stands', t => {
   fc.assert(
     fc.property(ids, ids, (services, checks) => {
-      t.same(difference(declared(services, checks), declared(services, checks, 'elsewhere')), [])
+      t.strictSame(difference(declared(services, checks), declared(services, checks, 'elsewhere')), [])
     }),
   )
   t.end()
@@ -100,7 +100,7 @@ t.test('applying the difference gives the wanted state, with no needless change'
       const before = declared(s1, c1)
       const after = declared(s2, c2)
       const changes = difference(before, after)
-      t.same(content(apply(before, changes)), content(after))
+      t.strictSame(content(apply(before, changes)), content(after))
       const differing = (a: Record<string, number>, b: Record<string, number>): number =>
         [...new Set([...Object.keys(a), ...Object.keys(b)])].filter(id => a[id] !== b[id]).length
       t.equal(changes.length, differing(s1, s2) + differing(c1, c2))
@@ -126,7 +126,7 @@ t.test('each entry is told of once: as a change, or as unchanged', t => {
       })
       for (const { op, kind, id } of changes) if (op !== 'remove') told.push(`${kind} ${id}`)
       const all = [...after.services.keys()].map(id => `service ${id}`)
-      t.same(told.sort(), [...all, ...[...after.checks.keys()].map(id => `check ${id}`)].sort())
+      t.strictSame(told.sort(), [...all, ...[...after.checks.keys()].map(id => `check ${id}`)].sort())
     }),
   )
   t.end()
@@ -135,7 +135,7 @@ t.test('each entry is told of once: as a change, or as unchanged', t => {
 t.test('checks go before their services and come after them', t => {
   const order = (before: Declared, after: Declared): string[] =>
     difference(before, after).map(({ kind, op }) => `${op} ${kind}`)
-  t.same(order(declared({ a: 1 }, { x: 1 }), declared({}, {})), ['remove check', 'remove service'])
-  t.same(order(declared({}, {}), declared({ a: 1 }, { x: 1 })), ['add service', 'add check'])
+  t.strictSame(order(declared({ a: 1 }, { x: 1 }), declared({}, {})), ['remove check', 'remove service'])
+  t.strictSame(order(declared({}, {}), declared({ a: 1 }, { x: 1 })), ['add service', 'add check'])
   t.end()
 })

@@ -5,7 +5,7 @@ import { diagnosticLine, validatePaths } from '../../src/config/index.js'
 
 t.test('the example configuration is without a finding', t => {
   const { diagnostics, files, services } = validatePaths(['conf.example'])
-  t.same(diagnostics.map(diagnosticLine), [])
+  t.strictSame(diagnostics.map(diagnosticLine), [])
   t.ok(files.length >= 4)
   t.ok(services >= 3)
   t.end()

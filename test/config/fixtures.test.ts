@@ -44,7 +44,7 @@ for (const name of fs.readdirSync(path.join(root, 'bad'))) {
             placeOf(diagnostic) === place && diagnostic.code === code && diagnosticText(diagnostic).includes(text),
         ),
     )
-    t.same(missing, [], `all of these are found: ${diagnostics.map(found).join('\n')}`)
+    t.strictSame(missing, [], `all of these are found: ${diagnostics.map(found).join('\n')}`)
     t.equal(diagnostics.length, expected.length, `nothing else is found: ${diagnostics.map(found).join('\n')}`)
     t.end()
   })
@@ -52,7 +52,7 @@ for (const name of fs.readdirSync(path.join(root, 'bad'))) {
 
 for (const name of fs.readdirSync(path.join(root, 'good'))) {
   t.test(`good/${name}`, t => {
-    t.same(validatePaths([path.join(root, 'good', name)]).diagnostics.map(found), [])
+    t.strictSame(validatePaths([path.join(root, 'good', name)]).diagnostics.map(found), [])
     t.end()
   })
 }

@@ -10,7 +10,7 @@ t.test('every flag sets a key that exists, in its type', t => {
     if (flag.key === undefined) continue
     const node = nodeAt(flag.key.split('.'))
     const types = { string: 'string', int: 'integer', bool: 'boolean' }
-    t.same(
+    t.strictSame(
       node?.types,
       [flag.shape === 'list' ? 'array' : flag.shape === 'pair' ? 'object' : types[flag.type]],
       flag.name,
@@ -22,7 +22,7 @@ t.test('every flag sets a key that exists, in its type', t => {
 
 t.test('paths stay in order, whichever flag names them', t => {
   const flags = parseFlags(agentFlags, ['-config-dir=a', '-config-file', 'b', '--config-dir', 'c'])
-  t.same(configPaths(flags), ['a', 'b', 'c'])
+  t.strictSame(configPaths(flags), ['a', 'b', 'c'])
   t.end()
 })
 
@@ -94,7 +94,7 @@ for (const [flags, read, expected] of cases) {
       flags,
     ).source.load()
     t.ok(load.settings, findings(load).join('\n'))
-    if (load.settings !== undefined) t.same(read(load.settings), expected)
+    if (load.settings !== undefined) t.strictSame(read(load.settings), expected)
     t.end()
   })
 }
@@ -111,7 +111,7 @@ const wrong: readonly [string[], string][] = [
 ]
 for (const [flags, expected] of wrong) {
   t.test(`finding of ${flags.join(' ')}`, t => {
-    t.same(findings(openConf(t, { 'agent.json': {} }, flags).source.load()), [expected])
+    t.strictSame(findings(openConf(t, { 'agent.json': {} }, flags).source.load()), [expected])
     t.end()
   })
 }

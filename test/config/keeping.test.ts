@@ -36,22 +36,22 @@ for (const [kind, text] of [
     })
     conf.source.load()
     const emptied = conf.change({ 'web.json': text })
-    t.same(services(emptied), ['web:1'])
-    t.same(states(emptied), ['checks.json applied', 'web.json last-good'])
-    t.same(findings(emptied), ['web.json:1:1 warning empty-file'], 'the check of its service is fine, too')
-    t.same(services(conf.source.load()), ['web:1'], 'an explicit reload makes no statement of it')
-    t.same(services(conf.source.preview()), ['web:1'])
+    t.strictSame(services(emptied), ['web:1'])
+    t.strictSame(states(emptied), ['checks.json applied', 'web.json last-good'])
+    t.strictSame(findings(emptied), ['web.json:1:1 warning empty-file'], 'the check of its service is fine, too')
+    t.strictSame(services(conf.source.load()), ['web:1'], 'an explicit reload makes no statement of it')
+    t.strictSame(services(conf.source.preview()), ['web:1'])
     const restarted = conf.restart().load()
-    t.same(services(restarted), ['web:1'])
+    t.strictSame(services(restarted), ['web:1'])
     t.ok(restarted.mayStart)
-    t.same(services(conf.change({ 'web.json': web(2) })), ['web:2'])
-    t.same(services(conf.change({ 'web.json': '{}' })), [], 'an empty object is a statement')
+    t.strictSame(services(conf.change({ 'web.json': web(2) })), ['web:2'])
+    t.strictSame(services(conf.change({ 'web.json': '{}' })), [], 'an empty object is a statement')
     t.end()
   })
   t.test(`a new file of ${kind} declares nothing`, t => {
     const load = openConf(t, { 'web.json': text }).source.load()
     t.ok(load.mayStart)
-    t.same(
+    t.strictSame(
       [services(load), states(load), findings(load)],
       [[], ['web.json applied'], ['web.json:1:1 warning empty-file']],
     )
@@ -75,9 +75,9 @@ t.test('a removed file has no earlier content', t => {
   const source = conf.restart()
   source.load()
   conf.remove('web.json')
-  t.same(services(source.load()), [], 'the removal is a statement')
+  t.strictSame(services(source.load()), [], 'the removal is a statement')
   conf.write('web.json', '')
-  t.same(services(source.load()), [], 'and an empty file of that name a new one')
+  t.strictSame(services(source.load()), [], 'and an empty file of that name a new one')
   t.end()
 })
 
@@ -94,9 +94,9 @@ t.test('a folder without files', t => {
   conf.remove('web.json')
   const load = conf.source.load()
   t.ok(load.mayStart)
-  t.same(findings(load), [`${path.basename(conf.folder)}:1:1 warning empty-directory`])
-  t.same(services(conf.change({ 'web.json': web(1) })), ['web:1'])
-  t.same(services(conf.change({ 'web.json': undefined })), [], 'the removal of the last file is a statement')
+  t.strictSame(findings(load), [`${path.basename(conf.folder)}:1:1 warning empty-directory`])
+  t.strictSame(services(conf.change({ 'web.json': web(1) })), ['web:1'])
+  t.strictSame(services(conf.change({ 'web.json': undefined })), [], 'the removal of the last file is a statement')
   t.end()
 })
 
@@ -117,21 +117,21 @@ function hcl(t: Parameters<typeof openConf>[0], text: string, more: Readonly<Rec
 t.test('what an HCL file no longer says is taken away two seconds after its last change', t => {
   const { at, source, path: place } = hcl(t, block('a') + block('b'))
   const half = at(0, block('a', 2))
-  t.same(services(half), ['a:2', 'b:1'], 'what changed applies at once')
-  t.same(half.waiting, [{ path: place('a.hcl'), at: 2000 }])
-  t.same(states(half), ['a.hcl applied'])
-  t.same(services(source.preview()), ['a:2'], 'a plan says what will be')
-  t.same(services(at(1999)), ['a:2', 'b:1'])
+  t.strictSame(services(half), ['a:2', 'b:1'], 'what changed applies at once')
+  t.strictSame(half.waiting, [{ path: place('a.hcl'), at: 2000 }])
+  t.strictSame(states(half), ['a.hcl applied'])
+  t.strictSame(services(source.preview()), ['a:2'], 'a plan says what will be')
+  t.strictSame(services(at(1999)), ['a:2', 'b:1'])
   const more = at(1999, block('a', 2) + block('c'))
-  t.same(services(more), ['a:2', 'b:1', 'c:1'], 'what is new, too')
-  t.same(
+  t.strictSame(services(more), ['a:2', 'b:1', 'c:1'], 'what is new, too')
+  t.strictSame(
     more.waiting.map(each => each.at),
     [3999],
     'each change of the file counts anew',
   )
   const settled = at(3999)
-  t.same(services(settled), ['a:2', 'c:1'])
-  t.same(settled.waiting, [])
+  t.strictSame(services(settled), ['a:2', 'c:1'])
+  t.strictSame(settled.waiting, [])
   t.end()
 })
 
@@ -142,8 +142,8 @@ t.test('two blocks written one after the other never take the second away', t =>
     [10, block('a')],
     [1900, block('a') + block('b')],
   ] as const)
-    t.same(services(at(now, text)), ['a:1', 'b:1'])
-  t.same(at(1901).waiting, [])
+    t.strictSame(services(at(now, text)), ['a:1', 'b:1'])
+  t.strictSame(at(1901).waiting, [])
   t.end()
 })
 
@@ -151,14 +151,14 @@ t.test('what goes at once', t => {
   const explicit = hcl(t, block('a') + block('b'))
   explicit.at(0, block('a'))
   const load = explicit.source.load()
-  t.same([services(load), load.waiting], [['a:1'], []], 'with an explicit reload')
+  t.strictSame([services(load), load.waiting], [['a:1'], []], 'with an explicit reload')
   const removed = hcl(t, block('a'))
   removed.remove('a.hcl')
-  t.same(services(removed.at(0)), [], 'with the file')
+  t.strictSame(services(removed.at(0)), [], 'with the file')
   const json = openConf(t, { 'a.json': { services: [{ name: 'a' }, { name: 'b' }] } })
   json.source.load()
   json.write('a.json', { services: [{ name: 'a' }] })
-  t.same(services(json.source.load(new Set([json.path('a.json')]), 0)), ['a:0'], 'what JSON no longer says')
+  t.strictSame(services(json.source.load(new Set([json.path('a.json')]), 0)), ['a:0'], 'what JSON no longer says')
   const likeJson = hcl(t, '{"service": {"name": "a"}, "check": {"name": "c", "ttl": "1m"}}')
   t.equal(likeJson.at(0, '{"service": {"name": "a"}}').declared.checks.size, 0, 'and an HCL file that is written so')
   t.end()
@@ -170,9 +170,9 @@ t.test('a held entry yields to another file that declares it', t => {
     conf.write('a.hcl', block('a'))
     conf.write(other, { service: { name: 'b', port: 7 } })
     const load = conf.source.load(new Set([conf.path('a.hcl'), conf.path(other)]), 0)
-    t.same([services(load), findings(load)], [['a:1', 'b:7'], []], other)
-    t.same(services(conf.at(1, block('a', 2))), ['a:2', 'b:7'])
-    t.same(services(conf.at(2001)), ['a:2', 'b:7'])
+    t.strictSame([services(load), findings(load)], [['a:1', 'b:7'], []], other)
+    t.strictSame(services(conf.at(1, block('a', 2))), ['a:2', 'b:7'])
+    t.strictSame(services(conf.at(2001)), ['a:2', 'b:7'])
   }
   t.end()
 })
@@ -186,12 +186,12 @@ t.test('checks, watches and settings are held, also while the file is broken', t
     declared.watches.length,
     settings?.nodeMeta,
   ]
-  t.same(counts(at(0, 'node_meta { row = "2" }')), [1, 1, { row: '2', rack: 'r1' }])
+  t.strictSame(counts(at(0, 'node_meta { row = "2" }')), [1, 1, { row: '2', rack: 'r1' }])
   t.match(remembered.get(place('a.hcl')), /rack/, 'it is not what to come back to yet')
-  t.same(counts(at(1, 'node_meta { row = ')), [1, 1, { row: '2', rack: 'r1' }])
-  t.same(counts(at(2500)), [1, 1, { row: '2', rack: 'r1' }])
-  t.same(counts(at(3000, 'node_meta { row = "3" }')), [1, 1, { row: '3', rack: 'r1' }])
-  t.same(counts(at(5000)), [0, 0, { row: '3' }])
+  t.strictSame(counts(at(1, 'node_meta { row = ')), [1, 1, { row: '2', rack: 'r1' }])
+  t.strictSame(counts(at(2500)), [1, 1, { row: '2', rack: 'r1' }])
+  t.strictSame(counts(at(3000, 'node_meta { row = "3" }')), [1, 1, { row: '3', rack: 'r1' }])
+  t.strictSame(counts(at(5000)), [0, 0, { row: '3' }])
   t.equal(remembered.get(place('a.hcl')), 'node_meta { row = "3" }')
   t.end()
 })
@@ -200,7 +200,7 @@ t.test('a file that changes on and on keeps a limited past', t => {
   const { at } = hcl(t, block('first'))
   const sizes = Array.from({ length: 40 }, (_, i) => at(i, block(`s${i}`)).declared.services.size)
   t.equal(Math.max(...sizes), 17)
-  t.same(services(at(2039)), ['s39:1'])
+  t.strictSame(services(at(2039)), ['s39:1'])
   t.end()
 })
 
@@ -211,10 +211,10 @@ t.test('a link whose target is away is a broken file', t => {
   fs.writeFileSync(target, JSON.stringify(web(1)))
   fs.symlinkSync('rel/current/dep.json', conf.path('dep.json'))
   const changed = new Set([conf.path('dep.json')])
-  t.same(services(conf.source.load()), ['web:1'])
+  t.strictSame(services(conf.source.load()), ['web:1'])
   fs.rmSync(path.dirname(target), { recursive: true })
   for (const load of [conf.source.load(changed, 0), conf.source.load()]) {
-    t.same(
+    t.strictSame(
       [services(load), states(load), findings(load)],
       [['web:1'], ['dep.json last-good'], ['dep.json:1:1 error dangling-link']],
     )
@@ -223,12 +223,12 @@ t.test('a link whose target is away is a broken file', t => {
   fs.mkdirSync(target, { recursive: true })
   t.match(conf.source.load(changed, 0).diagnostics[0]?.message, /which is a folder/)
   fs.rmdirSync(target)
-  t.same(services(conf.restart().load()), ['web:1'], 'remembered over a restart')
+  t.strictSame(services(conf.restart().load()), ['web:1'], 'remembered over a restart')
   fs.writeFileSync(target, JSON.stringify(web(2)))
   const back = conf.source.load(changed, 0)
-  t.same([services(back), findings(back)], [['web:2'], []])
+  t.strictSame([services(back), findings(back)], [['web:2'], []])
   fs.rmSync(conf.path('dep.json'))
-  t.same(services(conf.source.load(changed, 0)), [], 'the removal of the link is a statement')
+  t.strictSame(services(conf.source.load(changed, 0)), [], 'the removal of the link is a statement')
   t.end()
 })
 
@@ -243,23 +243,23 @@ t.test('a folder that was moved away, seen by its files', t => {
   const name = path.basename(conf.folder)
   fs.renameSync(conf.folder, away)
   for (const load of [conf.source.load(all, 0), conf.source.load(new Set([conf.path('a.json')]), 0)]) {
-    t.same([services(load), findings(load)], [['b:0', 'web:1'], [`${name}:1:1 error missing`]])
+    t.strictSame([services(load), findings(load)], [['b:0', 'web:1'], [`${name}:1:1 error missing`]])
   }
   fs.mkdirSync(conf.folder)
   const replaced = conf.source.load(all, 0)
-  t.same(
+  t.strictSame(
     [services(replaced), findings(replaced)],
     [['b:0', 'web:1'], [`${name}:1:1 error directory-replaced`]],
     'an empty one in its place is no statement either',
   )
   conf.source.preview()
-  t.same(services(conf.source.load(all, 0)), ['b:0', 'web:1'])
+  t.strictSame(services(conf.source.load(all, 0)), ['b:0', 'web:1'])
   conf.write('a.json', web(2))
   const begun = conf.source.load(all, 0)
-  t.same([services(begun), findings(begun)], [['web:2'], []])
+  t.strictSame([services(begun), findings(begun)], [['web:2'], []])
   fs.rmSync(conf.folder, { recursive: true })
   fs.mkdirSync(conf.folder)
-  t.same(services(conf.source.load(all, 0)), ['web:2'])
-  t.same(services(conf.source.load()), [], 'an explicit reload takes it for one')
+  t.strictSame(services(conf.source.load(all, 0)), ['web:2'])
+  t.strictSame(services(conf.source.load()), [], 'an explicit reload takes it for one')
   t.end()
 })

@@ -6,8 +6,8 @@ t.test('a list of one is its element wherever one value is expected', t => {
   const text =
     '{ "service": [{ "name": ["web"], "tags": ["a"], "meta": [{ "k": ["v"] }], "check": [{ "ttl": ["10s"], "header": { "h": ["v"] } }] }], "recursors": ["10.0.0.1"] }'
   const content = readContent('web', text, 'json')
-  t.same(content.diagnostics, [])
-  t.same(
+  t.strictSame(content.diagnostics, [])
+  t.strictSame(
     content.written,
     {
       service: { name: 'web', tags: ['a'], meta: { k: 'v' }, check: { ttl: '10s', header: { h: ['v'] } } },

@@ -61,7 +61,7 @@ const mistakes: readonly (readonly [
 for (const [name, code, errors, text, format = 'json'] of mistakes) {
   t.test(`${name}: the first ${shown} are written out, the others counted`, t => {
     const { diagnostics } = validateText('web', text, format)
-    t.same([...new Set(diagnostics.slice(0, shown).map(diagnostic => diagnostic.code))], [code])
+    t.strictSame([...new Set(diagnostics.slice(0, shown).map(diagnostic => diagnostic.code))], [code])
     // What other files may bring is missed with a warning.
     const warned = code === 'unknown-service' || code === 'scripts-disabled'
     const more = { errors: warned ? 0 : errors - shown, warnings: warned ? errors - shown : 0 }
@@ -156,7 +156,7 @@ for (const [name, text] of [
     const [diagnostic, ...others] = validateText('web', text, 'json').diagnostics
     t.equal(diagnostic?.severity, 'error')
     t.ok((diagnostic?.message.length ?? 0) < 600)
-    t.same(others, [])
+    t.strictSame(others, [])
     t.end()
   })
 }

@@ -41,7 +41,7 @@ const cases: readonly [string, Record<string, unknown>[], unknown][] = [
 ]
 for (const [name, values, expected] of cases) {
   t.test(name, t => {
-    t.same(merged(...values), expected)
+    t.strictSame(merged(...values), expected)
     t.end()
   })
 }
@@ -63,38 +63,43 @@ t.test('remembers where the winner stands', t => {
 t.test('only two files that say different things disagree', t => {
   const codes = (...sources: Source[]): string[] =>
     merge(sources).disagreements.map(({ key, at, other }) => `${key ?? ''} ${other?.file ?? ''}<${at?.file ?? ''}`)
-  t.same(codes(source('a', { log_level: 'INFO' }), source('b', { log_level: 'WARN' })), ['log_level a<b'])
-  t.same(codes(source('a', { log_level: 'INFO' }), source('b', { log_level: 'INFO' })), [])
-  t.same(codes(source('a', { node_meta: { x: '1' } }), source('b', { node_meta: { x: '2', y: '1' } })), [
+  t.strictSame(codes(source('a', { log_level: 'INFO' }), source('b', { log_level: 'WARN' })), ['log_level a<b'])
+  t.strictSame(codes(source('a', { log_level: 'INFO' }), source('b', { log_level: 'INFO' })), [])
+  t.strictSame(codes(source('a', { node_meta: { x: '1' } }), source('b', { node_meta: { x: '2', y: '1' } })), [
     'node_meta.x a<b',
   ])
-  t.same(codes(source('a', { log_level: 'INFO' }), { value: { log_level: 'WARN' } }), [], 'a flag is there to win')
+  t.strictSame(
+    codes(source('a', { log_level: 'INFO' }), { value: { log_level: 'WARN' } }),
+    [],
+    'a flag is there to win',
+  )
   const secrets = merge([
     source('a', { acl: { tokens: { default: 's1' } }, encrypt: 'k1' }),
     source('b', { acl: { tokens: { default: 's2' } }, encrypt: 'k2' }),
   ]).disagreements.map(({ message }) => message)
   t.match(secrets, [/"acl.tokens.default" is hidden here/])
   t.notMatch(secrets.join(), /s1|s2/, 'secrets are not told')
-  t.same(codes(source('a', { recursors: ['1'] }), source('b', { recursors: ['2'] })), [], 'lists do not compete')
+  t.strictSame(codes(source('a', { recursors: ['1'] }), source('b', { recursors: ['2'] })), [], 'lists do not compete')
   t.end()
 })
 
 const leaf = fc.oneof(fc.integer(), fc.string(), fc.boolean())
 const key = fc.constantFrom('a', 'b', 'c')
-const settings = fc.dictionary(key, fc.oneof(leaf, fc.dictionary(key, leaf)))
+const plain = { noNullPrototype: true }
+const settings = fc.dictionary(key, fc.oneof(leaf, fc.dictionary(key, leaf, plain)), plain)
 
 t.test('properties', t => {
   fc.assert(
     fc.property(settings, value => {
-      t.same(merged(value), value, 'one source is itself', { diagnostic: false })
-      t.same(merged(value, value), value, 'a source over itself changes nothing', { diagnostic: false })
-      t.same(merged(value, {}), value, 'nothing changes nothing', { diagnostic: false })
+      t.strictSame(merged(value), value, 'one source is itself', { diagnostic: false })
+      t.strictSame(merged(value, value), value, 'a source over itself changes nothing', { diagnostic: false })
+      t.strictSame(merged(value, {}), value, 'nothing changes nothing', { diagnostic: false })
     }),
     { numRuns: 50 },
   )
   fc.assert(
     fc.property(settings, settings, settings, (a, b, c) => {
-      t.same(merged(merged(a, b) as Record<string, unknown>, c), merged(a, b, c), 'in steps or at once', {
+      t.strictSame(merged(merged(a, b) as Record<string, unknown>, c), merged(a, b, c), 'in steps or at once', {
         diagnostic: false,
       })
       const input = JSON.stringify([a, b])

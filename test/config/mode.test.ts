@@ -5,6 +5,7 @@ import { merge } from '../../src/config/combine/merge.js'
 import { readEncryptionKey } from '../../src/tls/index.js'
 import { resolve } from '../../src/config/resolve/index.js'
 import type { Resolved } from '../../src/config/resolve/index.js'
+import { EmptyArray } from '../support/empty.js'
 
 const testKey = 'AAECAwQFBgcICQoLDA0ODw=='
 const { joinKey } = readEncryptionKey(testKey)
@@ -283,7 +284,7 @@ for (const [name, value, given, codes] of warned) {
   t.test(`warned: ${name}`, t => {
     const { settings, diagnostics } = attempt(value, given)
     t.ok(settings)
-    t.same(
+    t.strictSame(
       diagnostics.map(({ code }) => code),
       codes,
     )
@@ -292,8 +293,8 @@ for (const [name, value, given, codes] of warned) {
 }
 
 t.test("settings of a cluster, with Consul's defaults", t => {
-  t.match(settingsOf({}).cluster, {
-    startJoin: [],
+  t.matchStrict(settingsOf({}).cluster, {
+    startJoin: EmptyArray,
     retryInterval: 30_000,
     retryIntervalWan: 30_000,
     retryMax: 0,
@@ -316,7 +317,7 @@ t.test("settings of a cluster, with Consul's defaults", t => {
       redundancyZoneTag: '',
     },
   })
-  t.match(settingsOf({}).etcd, { endpoints: [], prefix: 'muster/', program: 'etcd', quotaBytes: 4 * 1024 ** 3 })
+  t.match(settingsOf({}).etcd, { endpoints: EmptyArray, prefix: 'muster/', program: 'etcd', quotaBytes: 4 * 1024 ** 3 })
   t.match(
     settingsOf({ server: true, bootstrap_expect: 3, serf_lan: '10.0.0.1', start_join: ['{{ GetPrivateIP }}:8301'] })
       .cluster,
@@ -333,9 +334,9 @@ t.test('a password is shown to nobody', t => {
   const etcd = (password: string): Settings =>
     settingsOf({ store: { etcd: { endpoints: ['https://e:1'], user: 'x', password } } })
   t.notMatch(JSON.stringify(withoutSecrets(etcd('opensesame'))), /opensesame/)
-  t.same(withoutSecrets(settingsOf({})), settingsOf({}))
+  t.strictSame(withoutSecrets(settingsOf({})), settingsOf({}))
   const { needsRestart } = settingsDifference(etcd('opensesame'), etcd('otherword'), () => undefined)
-  t.same(needsRestart, [{ key: 'store.etcd.password', running: 'hidden', written: 'hidden' }])
+  t.strictSame(needsRestart, [{ key: 'store.etcd.password', running: 'hidden', written: 'hidden' }])
   const at = (file: string) => () => ({ file, line: 1, column: 1 })
   const { disagreements } = merge([
     { value: { store: { etcd: { password: 'opensesame' } } }, place: at('a') },

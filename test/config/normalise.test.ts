@@ -62,8 +62,8 @@ for (const [name, value, expected, codes] of cases) {
   t.test(name, t => {
     const before = JSON.stringify(value)
     const result = normalise(value)
-    t.same(result.value, expected)
-    t.same(
+    t.strictSame(result.value, expected)
+    t.strictSame(
       result.findings.map(({ code }) => code),
       codes,
     )
@@ -80,10 +80,10 @@ t.test('what needs nothing is not copied', t => {
 
 t.test('finds the way back to the text', t => {
   const { written } = normalise({ Services: [{ Name: 'a' }, { name: 'b', Check: { ServiceID: 'x' } }], acl_token: 'y' })
-  t.same(written(['services', 0, 'name']), ['Services', 0, 'Name'])
-  t.same(written(['services', 1, 'name']), ['Services', 1, 'name'])
-  t.same(written(['services', 1, 'check', 'service_id']), ['Services', 1, 'Check', 'ServiceID'])
-  t.same(written(['services', 1, 'check', 'absent']), ['Services', 1, 'Check', 'absent'])
-  t.same(written(['acl', 'tokens', 'default']), ['acl_token'])
+  t.strictSame(written(['services', 0, 'name']), ['Services', 0, 'Name'])
+  t.strictSame(written(['services', 1, 'name']), ['Services', 1, 'name'])
+  t.strictSame(written(['services', 1, 'check', 'service_id']), ['Services', 1, 'Check', 'ServiceID'])
+  t.strictSame(written(['services', 1, 'check', 'absent']), ['Services', 1, 'Check', 'absent'])
+  t.strictSame(written(['acl', 'tokens', 'default']), ['acl_token'])
   t.end()
 })

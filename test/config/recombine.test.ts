@@ -32,7 +32,7 @@ t.test('one changed file gives what combining anew gives, and leaves the outcome
   const contributions = [read('0.json', web(81)), ...first.contributions.slice(1)]
   const made = recombine(first, contributions, true)
   const anew = combine(contributions, rules)
-  t.same([...(made?.declared.services ?? [])], [...anew.declared.services])
+  t.strictSame([...(made?.declared.services ?? [])], [...anew.declared.services])
   t.equal(made?.checkFile('service:web'), '0.json')
   t.equal(
     made?.declared.services.get('db'),

@@ -43,7 +43,7 @@ const input: ReportInput = {
 const nothing: ReportInput = { diagnostics: [], files: ['conf/fine.json'] }
 
 t.test('lines and sums', t => {
-  t.same(diagnostics.map(diagnosticLine), [
+  t.strictSame(diagnostics.map(diagnosticLine), [
     'conf/web3.json:2:7 error unknown-key: "htpp" is not a key of a check. Did you mean "http"?',
     'conf/web3.json:1:1 warning no-effect: two lines, 100% <odd> & "quoted"',
     'conf/a b,c.json:3:1 error duplicate-id: twice \\u0007',
@@ -56,7 +56,7 @@ t.test('lines and sums', t => {
 
 t.test('text: the line and a mark under the place', t => {
   const lines = report('text', input).split('\n')
-  t.same(lines[0], diagnostics.map(diagnosticLine)[0])
+  t.strictSame(lines[0], diagnostics.map(diagnosticLine)[0])
   t.equal(lines[1], '  2 |         "a":"htpp"')
   t.equal(lines[2]?.indexOf('^'), lines[1]?.indexOf('htpp'), 'also behind a tab')
   t.equal(lines.at(-2), '3 errors, 1 warning in 3 files')
@@ -107,7 +107,7 @@ t.test('text: a line is shown without the secrets in it, and the mark stays in i
 })
 
 t.test('json', t => {
-  t.same(JSON.parse(report('json', input)), {
+  t.strictSame(JSON.parse(report('json', input)), {
     Valid: false,
     Errors: 3,
     Warnings: 1,
@@ -140,7 +140,7 @@ t.test('github: parsed back as the runner does', t => {
       )
       return { command, ...values, message: unescape(message) }
     })
-  t.same(commands, [
+  t.strictSame(commands, [
     {
       command: 'error',
       file: 'conf/web3.json',
@@ -184,11 +184,11 @@ t.test('sarif', t => {
   t.equal(log.version, '2.1.0')
   t.equal(log.runs.length, 1)
   for (const result of run?.results ?? []) t.equal(run?.tool.driver.rules[result.ruleIndex]?.id, result.ruleId)
-  t.same(
+  t.strictSame(
     run?.results.map(({ level }) => level),
     ['error', 'warning', 'error', 'error'],
   )
-  t.same(
+  t.strictSame(
     run?.results.map(({ locations }) => locations?.[0]?.physicalLocation),
     [
       { artifactLocation: { uri: 'conf/web3.json' }, region: { startLine: 2, startColumn: 7 } },
@@ -216,7 +216,7 @@ t.test('junit: well-formed, and counts what it holds', t => {
     if (close === '/') t.equal(stack.pop(), name, `</${name}> closes what was opened`)
     else if (!rest.endsWith('/')) stack.push(name)
   }
-  t.same(stack, [])
+  t.strictSame(stack, [])
   t.match(xml, '<testsuites tests="4" failures="3">')
   t.equal(xml.match(/<testcase /g)?.length, 4)
   t.equal(xml.match(/<failure /g)?.length, 3)

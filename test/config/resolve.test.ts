@@ -37,7 +37,7 @@ const settingsOf = (value: Record<string, unknown>, interfaces: readonly Interfa
 
 t.test('nothing written: a lone server on the loopback address, with every default of the schemas', t => {
   const settings = settingsOf({})
-  t.match(settings, {
+  t.matchStrict(settings, {
     datacenter: 'dc1',
     primaryDatacenter: 'dc1',
     nodeName: 'host-1',
@@ -120,7 +120,7 @@ const addresses: readonly [string, Record<string, unknown>, readonly InterfaceAd
     'addresses of their own',
     { addresses: { http: 'unix:///tmp/x 10.0.0.1' } },
     laptop,
-    { addresses: { dns: ['127.0.0.1'], http: ['unix:///tmp/x', '10.0.0.1'], https: [] } },
+    { addresses: { dns: ['127.0.0.1'], http: ['unix:///tmp/x', '10.0.0.1'], https: ['127.0.0.1'] } },
   ],
   [
     'tagged addresses',
@@ -189,7 +189,7 @@ t.test('validation never asks the network', t => {
     { client_addr: '{{ GetInterfaceIPs "eth0" }}' },
     { recursors: ['{{ GetPublicIP }}'] },
   ]) {
-    t.same(attempt(value).messages, [], JSON.stringify(value))
+    t.strictSame(attempt(value).messages, [], JSON.stringify(value))
   }
   t.match(attempt({ bind_addr: '{{ GetNothing }}' }).messages, [/is no function of templates/])
   t.end()

@@ -36,7 +36,7 @@ function properties(schema: Schema, path: string): [string, Schema, Schema][] {
   })
 }
 
-t.same(files, ['agent.schema.json', 'check.schema.json', 'service.schema.json', 'watch.schema.json'])
+t.strictSame(files, ['agent.schema.json', 'check.schema.json', 'service.schema.json', 'watch.schema.json'])
 
 t.test('the schema of a check is what the kinds of checks say', async t => {
   const { checkSchemaText } = (await import(pathToFileURL(path.resolve('tools/generate.mjs')).href)) as {
@@ -97,7 +97,7 @@ t.test('the schemas are schemas, and every default is what its key allows', t =>
         .reduceRight<unknown>((inner, step) => ({ [step]: inner }), property.default)
       void validate?.(value)
       const errors = (validate?.errors ?? []).filter((error: ErrorObject) => error.keyword !== 'required')
-      t.same(errors, [], `${file} ${key}`)
+      t.strictSame(errors, [], `${file} ${key}`)
     }
   }
   t.end()

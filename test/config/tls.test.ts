@@ -54,7 +54,7 @@ t.test("a listener's block beats the defaults, and these the flat keys", t => {
     verifyServerHostname: true,
   })
   const suites = 'TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256, TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305_SHA256'
-  t.same(attempt({ tls_cipher_suites: suites }).tls?.https.tlsCipherSuites, [
+  t.strictSame(attempt({ tls_cipher_suites: suites }).tls?.https.tlsCipherSuites, [
     'ECDHE-RSA-AES128-GCM-SHA256',
     'ECDHE-ECDSA-CHACHA20-POLY1305',
   ])

@@ -32,18 +32,18 @@ void t.test('what has no token of its own has the default one, but the recovery 
     dns,
     agentRecovery,
   ]
-  t.same(all(tokens), ['d', 'd', 'd', ''])
+  t.strictSame(all(tokens), ['d', 'd', 'd', ''])
   let told = 0
   const listening = tokens.onSet(() => told++)
   await tokens.set('agent', 'a', false)
   await tokens.set('agent', 'a', false)
   await tokens.set('default', '', false)
-  t.same(all(tokens), ['a', '', '', ''], 'a cleared one does not come back from the settings')
+  t.strictSame(all(tokens), ['a', '', '', ''], 'a cleared one does not come back from the settings')
   t.equal(told, 2, 'the same token again is no news')
   const reloaded = (replication: string) =>
     settingsWith({ acl: { ...plain, tokens: { ...plain.tokens, default: 'd', replication } } })
   for (const secret of ['r', 'r']) tokens.update(reloaded(secret))
-  t.same([tokens.replication, told], ['r', 3], 'a reload that changes one is')
+  t.strictSame([tokens.replication, told], ['r', 3], 'a reload that changes one is')
   let finish = (): void => undefined
   const slow = tokens.onSet(
     () =>
@@ -69,7 +69,7 @@ void t.test('tokens that were set are there after a restart, and beat those of t
   const first = start(dataDir, 'all').tokens
   for (const kind of ['default', 'agent', 'agentRecovery', 'replication', 'dns'] as const)
     t.ok(await first.set(kind, `${kind}-secret`, false))
-  t.same(read(dataDir), {
+  t.strictSame(read(dataDir), {
     default: 'default-secret',
     agent: 'agent-secret',
     agent_master: 'agentRecovery-secret',
@@ -80,7 +80,7 @@ void t.test('tokens that were set are there after a restart, and beat those of t
 
   const second = start(dataDir, 'all', { agent: 'written', agentRecovery: 'written', dns: 'dns-secret' })
   t.equal(second.tokens.agent, 'agent-secret')
-  t.same(
+  t.strictSame(
     second.log.lines.map(({ level, fields }) => [level, fields.setting]),
     [
       ['warn', 'acl.tokens.agent_master'],
@@ -106,13 +106,13 @@ void t.test('which are kept: all, those that were asked for, or none', async t =
     return { said, file: fs.existsSync(fileIn(dataDir)) ? read(dataDir) : undefined }
   }
   await t.test('all', async t => {
-    t.same(await keep(t, 'all'), { said: [true, true, true], file: { default: 'd1', agent: 'a2' } })
+    t.strictSame(await keep(t, 'all'), { said: [true, true, true], file: { default: 'd1', agent: 'a2' } })
   })
   await t.test('asked: the one that takes the place of a kept one is kept too', async t => {
-    t.same(await keep(t, 'asked'), { said: [false, true, true], file: { agent: 'a2' } })
+    t.strictSame(await keep(t, 'asked'), { said: [false, true, true], file: { agent: 'a2' } })
   })
   await t.test('none', async t => {
-    t.same(await keep(t, 'none'), { said: [false, false, false], file: undefined })
+    t.strictSame(await keep(t, 'none'), { said: [false, false, false], file: undefined })
   })
 })
 
@@ -121,7 +121,7 @@ void t.test(
   async t => {
     const later = t.testdir({ 'acl-tokens.json': '{"agent_recovery": "r", "config_file_service_registration": "c"}' })
     const { tokens } = start(later, 'all')
-    t.same([tokens.agentRecovery, tokens.configFileServiceRegistration], ['r', 'c'])
+    t.strictSame([tokens.agentRecovery, tokens.configFileServiceRegistration], ['r', 'c'])
     for (const content of ['{"agent": "opensesame"', '["opensesame"]', '{"agent": {"id": "opensesame"}}', ''])
       try {
         fs.writeFileSync(fileIn(later), content)

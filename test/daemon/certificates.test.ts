@@ -40,7 +40,7 @@ void t.test('files that stay broken are told once, and once more when they are m
   fs.rmSync(files.key)
   await clock.advance(5000)
   t.equal(told, 1)
-  t.same(
+  t.strictSame(
     certificates.update(settings, key => (key === 'tls.defaults.key_file' ? at : undefined)),
     [
       {
@@ -59,7 +59,7 @@ void t.test('files that stay broken are told once, and once more when they are m
   await clock.advance(1000)
   t.equal(told, 2)
   t.ok((metrics.now('agent.tls.cert.expiry') ?? 0) > 0)
-  t.same(
+  t.strictSame(
     certificates.update(settings, () => undefined),
     [],
   )
@@ -101,7 +101,7 @@ void t.test('a certificate that nobody renews is warned of before its end and af
   }
   writePem(path.dirname(files.cert), authority.sign('a.test', 100))
   await timers.advance(5000)
-  t.same(told, [
+  t.strictSame(told, [
     ['warning cert_file: the certificate in FILE expires at THEN'],
     ['warning cert_file: the certificate in FILE expired at THEN: nobody takes it any more'],
     [],

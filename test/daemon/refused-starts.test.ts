@@ -57,7 +57,7 @@ void t.test('a second agent on a data directory changes nothing in it', async t 
     second.err,
     `==> the store in ${agent.dataDir}/store is in use by process ${agent.child.pid ?? 0}\n    stop that agent`,
   )
-  t.same(state(), before)
+  t.strictSame(state(), before)
   t.equal((await agent.api('/v1/agent/services')).status, 200)
 })
 

@@ -11,7 +11,7 @@ t.test('memory is given back twice after the start, and not once it has ended', 
   const used = (): number => 100 * 1024 * 1024
   releaseMemoryOnceStarted(clock, note, used)
   await clock.advance(60_000)
-  t.same(at, [15_000, 16_000])
+  t.strictSame(at, [15_000, 16_000])
   t.equal(clock.pending, 0)
   const cancelled = releaseMemoryOnceStarted(clock, note, used)
   await clock.advance(15_000)

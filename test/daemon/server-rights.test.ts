@@ -37,7 +37,7 @@ void t.test('without copies of tokens the primary datacenter says what a token m
   t.throws(() => rights.now(stale.secret), { code: 'ACL_NOT_FOUND' }, 'nobody has asked yet')
   await clock.advance(0)
   t.equal(rights.now(stale.secret).token?.accessor, 'a', 'a copy from former times does not count')
-  t.same(primary.asked, [`/v1/internal/acl/rights?for=dc2 x-consul-token ${stale.secret}`])
+  t.strictSame(primary.asked, [`/v1/internal/acl/rights?for=dc2 x-consul-token ${stale.secret}`])
   await clock.advance(60_000)
   primary.answer = undefined
   t.ok(rights.now(stale.secret).authorizer.allows('key', 'write', 'x'), 'who cannot wait has what was known last')

@@ -22,7 +22,7 @@ t.test('the service manager is told that the agent has started, and then that it
   })
   const messages = (): string[] => fs.readFileSync(told, 'utf8').trimEnd().split('\n')
   await until('it shows life again and again', () => messages().length > 3)
-  t.same(messages().slice(0, 3), ['/run/manager READY=1', '/run/manager WATCHDOG=1', '/run/manager WATCHDOG=1'])
+  t.strictSame(messages().slice(0, 3), ['/run/manager READY=1', '/run/manager WATCHDOG=1', '/run/manager WATCHDOG=1'])
   const output = await until('the check has run', async () => {
     const checks = (await (await agent.api('/v1/agent/checks')).json()) as Record<string, { Output: string }>
     return checks.environment?.Output

@@ -42,10 +42,10 @@ t.test('a server says when nobody writes what its files declare', async t => {
       }),
     )
   await clock.advance(20_000)
-  t.same(log.lines, [], 'another server has the same files')
+  t.strictSame(log.lines, [], 'another server has the same files')
   rewrite(policy('ops', 1), policy('more', 5))
   await clock.advance(9000)
-  t.same(log.lines, [], 'it is given time')
+  t.strictSame(log.lines, [], 'it is given time')
   await clock.advance(60_000)
   t.match(log.lines, [{ level: 'warn', fields: { at: 'conf/acl.hcl:5', count: 1 } }])
   t.equal(log.lines.length, 1)

@@ -36,13 +36,13 @@ t.test('it is made small while little is done, and may grow with the work', asyn
   ] as const) {
     ;({ size, busy } = now)
     await clock.advance(wait)
-    t.same(told, expected, what)
+    t.strictSame(told, expected, what)
     t.equal(mayDouble, now.busy > 0.1, 'the heap may double under load only')
   }
   ;({ size, busy } = { size: 32, busy: 0 })
   await clock.advance(10_000)
   kept.close()
-  t.same(told, { mayGrow: true, preferMemory: false }, 'and the process is as before when the agent has stopped')
+  t.strictSame(told, { mayGrow: true, preferMemory: false }, 'and the process is as before when the agent has stopped')
   t.equal(clock.pending, 0)
 })
 

@@ -37,7 +37,7 @@ void t.test('an IPv6 address comes back in the one spelling that the system has 
         })
         const text = formatAddress(bytes)
         const parsed = parseAddress(text)
-        t.same(parsed?.length === 16 ? [...parsed] : [...bytes], [...bytes])
+        t.strictSame(parsed?.length === 16 ? [...parsed] : [...bytes], [...bytes])
         if (!text.startsWith('::')) t.equal(text, new SocketAddress({ address: text, family: 'ipv6' }).address)
       },
     ),
@@ -46,7 +46,7 @@ void t.test('an IPv6 address comes back in the one spelling that the system has 
 })
 
 void t.test('hex digits', async t => {
-  t.same(addressFromHex('C0000201'), Uint8Array.of(192, 0, 2, 1))
+  t.strictSame(addressFromHex('C0000201'), Uint8Array.of(192, 0, 2, 1))
   t.equal(addressFromHex('c00002zz'), undefined)
 })
 

@@ -86,11 +86,11 @@ void t.test('whatever is written can be read back, compressed or not', async t =
         const bytes = encodeMessage(written, compress)
         const read = packet.decode(bytes)
         t.equal(read.questions?.[0]?.name, question)
-        t.same(
+        t.strictSame(
           read.answers?.map(one => [one.type, one.name, 'ttl' in one && one.ttl, decoded(one)]),
           answers.map(one => [one.type, one.name, one.ttl, expected(one)]),
         )
-        t.same(read.additionals?.filter(one => one.type !== 'OPT').map(decoded), additional.map(expected))
+        t.strictSame(read.additionals?.filter(one => one.type !== 'OPT').map(decoded), additional.map(expected))
         t.equal(
           read.additionals?.some(one => one.type === 'OPT'),
           edns,
@@ -147,7 +147,7 @@ void t.test('an owner that is the question repeats its spelling, another spellin
       true,
     ),
   )
-  t.same(
+  t.strictSame(
     read.answers?.map(one => one.name),
     ['WEB.service.Consul', 'web.service.consul'],
   )

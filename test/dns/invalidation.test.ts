@@ -101,7 +101,7 @@ void t.test('after any change an answer is what it would be without a cache', as
           const { responder: fresh } = responderOn(catalog)
           for (const question of questions) {
             const wanted = normal(answer(fresh, question))
-            t.same(
+            t.strictSame(
               normal(answer(cached, question)),
               wanted,
               `${question.name} ${question.type ?? 'A'} after ${JSON.stringify(one)}`,

@@ -81,7 +81,7 @@ void t.test('every name form', async t => {
 void t.test('a domain inside the other one: the longer is meant', async t => {
   const nested = { domain: 'consul', altDomain: 'sub.consul' }
   const named = readName('web.service.sub.consul'.split('.'), recordType.A, nested)
-  t.match(named, { kind: 'service', zone: 'sub.consul', datacenter: '' })
+  t.matchStrict(named, { kind: 'service', zone: 'sub.consul', datacenter: '' })
 })
 
 void t.test('no labels at all', async t => {

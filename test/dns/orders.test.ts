@@ -53,7 +53,7 @@ void t.test('after a whole round each unit has been at each place once', async t
 
 void t.test('fixed units keep their order', async t => {
   const orders = new Orders(3, true, Math.random)
-  t.same(
+  t.strictSame(
     [orders.next(), orders.next()],
     [
       [0, 1, 2],

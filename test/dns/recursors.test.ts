@@ -93,7 +93,7 @@ void t.test("names outside the zone are handed on, over the client's transport",
       answers: ['www.Example.com 300 A 198.51.100.7'],
     })
   }
-  t.same(recursor.asked, ['udp www.Example.com A', 'tcp www.Example.com A'])
+  t.strictSame(recursor.asked, ['udp www.Example.com A', 'tcp www.Example.com A'])
   t.match(
     await dns.ask('nope.service.consul'),
     { rcode: 'NXDOMAIN', aa: true, ra: true },
@@ -125,7 +125,7 @@ void t.test('the next one is asked after a failure, a refusal or silence', async
   })
   for (const transport of ['udp', 'tcp'] as const)
     t.equal((await dns.ask({ name: 'a.example', transport })).answers.length, 1)
-  t.same([silent.asked.length, failing.asked.length, refusing.asked.length, good.asked.length], [2, 2, 2, 2])
+  t.strictSame([silent.asked.length, failing.asked.length, refusing.asked.length, good.asked.length], [2, 2, 2, 2])
   t.equal(dns.log.messages('warn').length, 4, 'each failing recursor is reported once in a while')
   dns.update({ recursors: [silent.at, failing.at], dns: quick })
   t.match(await dns.ask('a.example'), { rcode: 'SERVFAIL', ra: true, aa: false })
@@ -138,7 +138,7 @@ void t.test('NXDOMAIN is an answer, and the last word', async t => {
   const second = await startRecursor(t, addresses)
   const dns = await startDns(t, { settings: { recursors: [first.at, second.at] } })
   t.equal((await dns.ask('a.example')).rcode, 'NXDOMAIN')
-  t.same(second.asked, [])
+  t.strictSame(second.asked, [])
 })
 
 void t.test('recursor_strategy random spreads the questions', async t => {
@@ -170,7 +170,7 @@ void t.test('forged answers are passed over', async t => {
   const recursor = await startRecursor(t, ({ name }) => [a(name, '198.51.100.7')], forge)
   const dns = await startDns(t, { settings: { recursors: [recursor.at] } })
   for (const transport of ['udp', 'tcp'] as const)
-    t.same((await dns.ask({ name: 'a.example', transport })).answers, ['a.example 300 A 198.51.100.7'])
+    t.strictSame((await dns.ask({ name: 'a.example', transport })).answers, ['a.example 300 A 198.51.100.7'])
 })
 
 void t.test(
@@ -197,20 +197,20 @@ void t.test(
         { node: 'ext', address: 'db.example.com' },
       ],
     })
-    t.same((await dns.ask({ name: 'site.service.consul', edns: 1232 })).answers, [
+    t.strictSame((await dns.ask({ name: 'site.service.consul', edns: 1232 })).answers, [
       'real.example.com 0 A 198.51.100.7',
       'site.service.consul 0 CNAME www.example.com',
       'www.example.com 0 CNAME real.example.com',
     ])
-    t.same(
+    t.strictSame(
       (await dns.ask({ name: 'site.service.consul', type: 'AAAA', edns: 1232 })).answers.filter(answer =>
         answer.includes(' AAAA '),
       ),
       ['real.example.com 0 AAAA 2001:db8::7'],
     )
     const srv = await dns.ask({ name: 'site.service.consul', type: 'SRV', edns: 1232 })
-    t.same(srv.answers, ['site.service.consul 0 SRV 1 1 443 www.example.com'])
-    t.same(srv.additionals, [
+    t.strictSame(srv.answers, ['site.service.consul 0 SRV 1 1 443 www.example.com'])
+    t.strictSame(srv.additionals, [
       'real.example.com 0 A 198.51.100.7',
       'real.example.com 0 AAAA 2001:db8::7',
       'www.example.com 0 CNAME real.example.com',
@@ -246,11 +246,11 @@ void t.test('what a recursor says holds no longer than it says, and no longer th
     settings: { recursors: [recursor.at], dns: { serviceTtl: { '*': milliseconds(60_000) } } },
     entries: [entry('short'), entry('long')],
   })
-  t.same((await dns.ask('short.service.consul')).answers, [
+  t.strictSame((await dns.ask('short.service.consul')).answers, [
     'short.example.com 7 A 198.51.100.7',
     'short.service.consul 60 CNAME short.example.com',
   ])
-  t.same((await dns.ask('long.service.consul')).answers, [
+  t.strictSame((await dns.ask('long.service.consul')).answers, [
     'long.example.com 60 A 198.51.100.7',
     'long.service.consul 60 CNAME long.example.com',
   ])
@@ -271,7 +271,7 @@ void t.test('an answer that was cut for UDP is asked for again over TCP', async 
     { tc: false, rcode: 'NOERROR', answers: { length: 20 } },
     'the whole, where it fits',
   )
-  t.same(recursor.asked, ['udp of20.example.com A', 'tcp of20.example.com A'])
+  t.strictSame(recursor.asked, ['udp of20.example.com A', 'tcp of20.example.com A'])
   t.match(
     await dns.ask({ name: 'site.service.consul', edns: 1232 }),
     { tc: false, answers: { length: 21 } },
@@ -355,5 +355,5 @@ void t.test('no more questions are under way than there may be', async t => {
   await until('those that are too many have their answer', () => refused === 700 - 512)
   t.equal(slow.asked.length, 512)
   fail()
-  t.same(new Set(await Promise.all(outcomes)), new Set(['SERVFAIL']))
+  t.strictSame(new Set(await Promise.all(outcomes)), new Set(['SERVFAIL']))
 })

@@ -10,6 +10,7 @@ import { createDnsServer } from '../../src/dns/index.js'
 import { RecordingLog } from '../support/recording-log.js'
 import { RecordingMetrics } from '../support/recording-metrics.js'
 import { dig } from '../support/dig.js'
+import { EmptyArray } from '../support/empty.js'
 import { until } from '../support/until.js'
 import { encodeQuestion, exchangeTcp, exchangeUdp, framed, readReply } from './support/dns-client.js'
 import { openCatalog, startDns } from './support/fixture.js'
@@ -30,12 +31,12 @@ void t.test('the real dig, over UDP and TCP', { skip: hasDig ? false : 'dig is n
   for (const transport of [['+tcp'], []]) {
     const a = await dig(agent, 'web.service.consul', ...transport)
     t.equal(a.status, 'NOERROR')
-    t.same(
+    t.strictSame(
       [...a.answer].sort(),
       [1, 2, 3].map(i => `web.service.consul. 0 IN A 10.0.0.${i}`),
     )
     const srv = await dig(agent, 'web.service.consul', 'SRV', ...transport)
-    t.same(
+    t.strictSame(
       [...srv.answer].sort(),
       [1, 2, 3].map(i => `web.service.consul. 0 IN SRV 1 1 80 n${i}.node.dc1.consul.`),
     )
@@ -44,7 +45,7 @@ void t.test('the real dig, over UDP and TCP', { skip: hasDig ? false : 'dig is n
   const aaaa = await dig(agent, 'web.service.consul', 'AAAA')
   t.match(aaaa, {
     status: 'NOERROR',
-    answer: [],
+    answer: EmptyArray,
     authority: [/^consul\. 1 IN SOA ns\.consul\. hostmaster\.consul\. \d+ 3600 600 86400 1$/],
   })
   t.match(await dig(agent, 'nope.service.consul'), { status: 'NXDOMAIN', authority: [/ 86400 1$/] })
@@ -120,7 +121,7 @@ void t.test('nothing is answered from a state that is not loaded', async t => {
   let ready = false
   const dns = await startDns(t, { entries: web, ready: () => ready })
   for (const name of ['web.service.consul', 'nope.service.consul', 'consul', '1.0.0.10.in-addr.arpa'])
-    t.match(await dns.ask(name), { rcode: 'SERVFAIL', answers: [] }, name)
+    t.match(await dns.ask(name), { rcode: 'SERVFAIL', answers: EmptyArray }, name)
   t.equal((await dns.ask('example.com')).rcode, 'REFUSED')
   ready = true
   t.equal((await dns.ask('web.service.consul')).answers.length, 3)
@@ -167,8 +168,9 @@ void t.test('without its token DNS shows nothing, and says so once', async t => 
     throw aclNotFound()
   }
   const dns = await startDns(t, { entries: web, access: { epoch: 0, node: denied, service: denied } })
-  for (let i = 0; i < 3; i++) t.match(await dns.ask('web.service.consul'), { rcode: 'SERVFAIL', aa: true, answers: [] })
-  t.same(dns.log.messages('error'), [])
+  for (let i = 0; i < 3; i++)
+    t.match(await dns.ask('web.service.consul'), { rcode: 'SERVFAIL', aa: true, answers: EmptyArray })
+  t.strictSame(dns.log.messages('error'), [])
   t.equal(dns.log.messages('warn').filter(message => message.startsWith('DNS answers nothing')).length, 1)
 })
 
@@ -196,7 +198,7 @@ void t.test('no bytes disturb the server', async t => {
     { numRuns: 2000 },
   )
   t.equal((await dns.ask('web.service.consul')).answers.length, 3)
-  t.same(dns.log.messages('error'), [])
+  t.strictSame(dns.log.messages('error'), [])
 })
 
 void t.test('malformed queries: FORMERR where the header can be read, silence otherwise', async t => {
@@ -243,7 +245,7 @@ void t.test('TCP: many queries in one go, in pieces, and a client that sends no 
       }
       return ids.length === queries.length
     })
-    t.same(
+    t.strictSame(
       ids,
       queries.map(query => query.readUInt16BE(0)),
     )
@@ -267,7 +269,7 @@ void t.test('ports: free ones for all addresses, the same over UDP and TCP', asy
     settings: { addresses: { dns: ['127.0.0.1', '127.0.0.2'], http: [], https: [] } },
   })
   t.equal(dns.server.addresses.length, 2)
-  t.same(
+  t.strictSame(
     dns.server.addresses.map(({ address }) => address),
     ['127.0.0.1', '127.0.0.2'],
   )
@@ -304,7 +306,7 @@ void t.test('a port that is taken is an error with a hint, and leaves nothing bo
   await free.close()
   const off = make(-1)
   await off.start()
-  t.same(off.addresses, [])
+  t.strictSame(off.addresses, [])
   await off.close()
 })
 

@@ -30,11 +30,11 @@ void t.test('an instance is left out while a check of its own or of its node is 
   })
   const tail = async (): Promise<string[]> =>
     (await dns.ask({ name: 'web.service.consul', edns: 4096 })).answers.map(answer => answer.split('.').pop() ?? '')
-  t.same(await tail(), ['1', '2', '3', '6'])
+  t.strictSame(await tail(), ['1', '2', '3', '6'])
   t.equal((await dns.ask('db.service.consul')).rcode, 'NXDOMAIN')
   t.equal((await dns.ask('node-critical.node.consul')).answers.length, 1, 'nodes resolve whatever their health')
   dns.update({ dns: { onlyPassing: true } })
-  t.same(await tail(), ['1', '2'])
+  t.strictSame(await tail(), ['1', '2'])
 })
 
 void t.test('weights follow the worst check', async t => {
@@ -51,7 +51,7 @@ void t.test('weights follow the worst check', async t => {
     ],
   })
   const { answers } = await dns.ask({ name: 'web.service.consul', type: 'SRV', edns: 4096 })
-  t.same(
+  t.strictSame(
     answers.map(answer => answer.split(' ').slice(4, 7).join(' ')),
     ['1 80 d.node.dc1.consul', '10 80 a.node.dc1.consul', '3 80 b.node.dc1.consul', '3 80 c.node.dc1.consul'],
   )
@@ -66,14 +66,14 @@ void t.test('one record for one address, one SRV for one node, address and port'
       web('b', '10.0.0.2', { id: 'w4', port: 1, address: '10.0.0.1' }),
     ],
   })
-  t.same((await dns.ask('web.service.consul')).answers, ['web.service.consul 0 A 10.0.0.1'])
+  t.strictSame((await dns.ask('web.service.consul')).answers, ['web.service.consul 0 A 10.0.0.1'])
   const srv = await dns.ask({ name: 'web.service.consul', type: 'SRV', edns: 4096 })
-  t.same(srv.answers, [
+  t.strictSame(srv.answers, [
     'web.service.consul 0 SRV 1 1 1 0a000001.addr.dc1.consul',
     'web.service.consul 0 SRV 1 1 1 a.node.dc1.consul',
     'web.service.consul 0 SRV 1 1 2 a.node.dc1.consul',
   ])
-  t.same(srv.additionals, ['0a000001.addr.dc1.consul 0 A 10.0.0.1', 'a.node.dc1.consul 0 A 10.0.0.1'])
+  t.strictSame(srv.additionals, ['0a000001.addr.dc1.consul 0 A 10.0.0.1', 'a.node.dc1.consul 0 A 10.0.0.1'])
 })
 
 void t.test('a loopback service address is the node to everyone else', async t => {
@@ -85,11 +85,11 @@ void t.test('a loopback service address is the node to everyone else', async t =
     ],
   })
   const srv = await dns.ask({ name: 'web.service.consul', type: 'SRV', edns: 4096 })
-  t.same(
+  t.strictSame(
     srv.answers.map(answer => answer.split(' ').slice(5).join(' ')),
     ['80 far.node.dc1.consul', '81 7f000001.addr.dc1.consul', '82 six.node.dc1.consul'],
   )
-  t.same(srv.additionals, [
+  t.strictSame(srv.additionals, [
     '7f000001.addr.dc1.consul 0 A 127.0.0.1',
     'far.node.dc1.consul 0 A 10.0.0.1',
     'six.node.dc1.consul 0 AAAA 2001:db8::1',
@@ -105,7 +105,7 @@ void t.test('names that DNS cannot carry are said by address', async t => {
     ],
   })
   const srv = await dns.ask({ name: 'web.service.consul', type: 'SRV', edns: 4096 })
-  t.same(
+  t.strictSame(
     srv.answers.map(answer => answer.split(' ').pop()),
     ['0a000001.addr.dc1.consul', '0a000002.addr.dc1.consul'],
   )
@@ -127,16 +127,16 @@ void t.test('host names: followed in the zone, in no circle, and only where ther
     ],
     settings: { dns: { serviceTtl: ttls({ l1: 9, l2: 8 }), nodeTtl: seconds(7) } },
   })
-  t.same((await dns.ask('itself.service.consul')).answers, ['itself.service.consul 0 A 10.0.0.1'])
+  t.strictSame((await dns.ask('itself.service.consul')).answers, ['itself.service.consul 0 A 10.0.0.1'])
   t.match((await dns.ask({ name: 'itself.service.consul', type: 'SRV' })).answers, [
     'itself.service.consul 0 SRV 1 1 80 a.node.dc1.consul',
   ])
   const circle = await dns.ask({ name: 'ping.service.consul', edns: 4096 })
   t.equal(circle.rcode, 'NOERROR')
   t.ok(circle.answers.length <= 4, 'the circle ends')
-  t.same((await dns.ask('mixed.service.consul')).answers, ['mixed.service.consul 0 A 10.0.0.2'])
+  t.strictSame((await dns.ask('mixed.service.consul')).answers, ['mixed.service.consul 0 A 10.0.0.2'])
   t.equal((await dns.ask('one.service.consul')).answers.length, 1, 'a name has one CNAME')
-  t.same((await dns.ask('l1.service.consul')).answers, [
+  t.strictSame((await dns.ask('l1.service.consul')).answers, [
     'L2.service.consul 9 CNAME a.node.consul',
     'a.node.consul 9 A 10.0.0.1',
     'l1.service.consul 9 CNAME L2.service.consul',
@@ -164,12 +164,12 @@ void t.test('addresses by family', async t => {
   })
   const answers = async (name: string, type: 'A' | 'AAAA' | 'ANY'): Promise<readonly string[]> =>
     (await dns.ask({ name, type })).answers.map(answer => answer.split(' ').pop() ?? '')
-  t.same(await answers('ondual.service.consul', 'A'), ['10.0.0.1'])
-  t.same(await answers('ondual.service.consul', 'AAAA'), ['2001:db8::1'])
-  t.same(await answers('ondual.service.consul', 'ANY'), ['10.0.0.1'])
-  t.same(await answers('svc.service.consul', 'A'), ['10.0.0.3'])
-  t.same(await answers('svc.service.consul', 'AAAA'), ['2001:db8::3'])
-  t.same(await answers('own.service.consul', 'AAAA'), [], "the node's other address is not the service's")
+  t.strictSame(await answers('ondual.service.consul', 'A'), ['10.0.0.1'])
+  t.strictSame(await answers('ondual.service.consul', 'AAAA'), ['2001:db8::1'])
+  t.strictSame(await answers('ondual.service.consul', 'ANY'), ['10.0.0.1'])
+  t.strictSame(await answers('svc.service.consul', 'A'), ['10.0.0.3'])
+  t.strictSame(await answers('svc.service.consul', 'AAAA'), ['2001:db8::3'])
+  t.strictSame(await answers('own.service.consul', 'AAAA'), [], "the node's other address is not the service's")
 })
 
 void t.test('other datacenters, with and without their WAN addresses', async t => {
@@ -193,20 +193,20 @@ void t.test('other datacenters, with and without their WAN addresses', async t =
     },
   ])
   const dns = await startDns(t, { remote: datacenter => (datacenter === 'dc2' ? far : undefined) })
-  t.same((await dns.ask('web.service.DC2.consul')).answers, [
+  t.strictSame((await dns.ask('web.service.DC2.consul')).answers, [
     'web.service.DC2.consul 0 A 10.9.0.1',
     'web.service.DC2.consul 0 A 10.9.0.22',
   ])
   t.equal((await dns.ask('web.service.dc3.consul')).rcode, 'NXDOMAIN')
   t.equal((await dns.ask('0a000001.addr.dc3.consul')).rcode, 'NXDOMAIN')
-  t.same((await dns.ask('0a000001.addr.dc2.consul')).answers, ['0a000001.addr.dc2.consul 0 A 10.0.0.1'])
+  t.strictSame((await dns.ask('0a000001.addr.dc2.consul')).answers, ['0a000001.addr.dc2.consul 0 A 10.0.0.1'])
   dns.update({ translateWanAddrs: true })
-  t.same((await dns.ask('web.service.dc2.consul')).answers, [
+  t.strictSame((await dns.ask('web.service.dc2.consul')).answers, [
     'web.service.dc2.consul 0 A 198.51.100.1',
     'web.service.dc2.consul 0 A 198.51.100.2',
   ])
-  t.same((await dns.ask('f.node.dc2.consul')).answers, ['f.node.dc2.consul 0 A 198.51.100.1'])
-  t.same((await dns.ask({ name: 'web.service.dc2.consul', type: 'SRV' })).answers, [
+  t.strictSame((await dns.ask('f.node.dc2.consul')).answers, ['f.node.dc2.consul 0 A 198.51.100.1'])
+  t.strictSame((await dns.ask({ name: 'web.service.dc2.consul', type: 'SRV' })).answers, [
     'web.service.dc2.consul 0 SRV 1 1 80 c6336401.addr.dc2.consul',
     'web.service.dc2.consul 0 SRV 1 1 8080 c6336402.addr.dc2.consul',
   ])
@@ -221,7 +221,7 @@ void t.test('TTLs: exact name, longest prefix, any', async t => {
   const got = await Promise.all(
     names.map(async name => (await dns.ask(`${name}.service.consul`)).answers[0]?.split(' ')[1]),
   )
-  t.same(got, ['5', '7', '7', '8'])
+  t.strictSame(got, ['5', '7', '7', '8'])
 })
 
 void t.test('prepared queries: TTL, order, who asks, another datacenter, later', async t => {
@@ -241,20 +241,20 @@ void t.test('prepared queries: TTL, order, who asks, another datacenter, later',
     },
   })
   for (let i = 0; i < 5; i++)
-    t.same(
+    t.strictSame(
       (await dns.ask('Near.query.consul')).ordered.map(answer => answer.slice(-1)),
       ['1', '2', '3'],
       'the order stays',
     )
   t.match((await dns.ask('near.query.consul')).answers[0], /^near.query.consul 7 A /)
-  t.same((await dns.ask({ name: 'later.query.consul', type: 'SRV' })).answers, [
+  t.strictSame((await dns.ask({ name: 'later.query.consul', type: 'SRV' })).answers, [
     'later.query.consul 4 SRV 1 1 80 a.node.dc2.consul',
   ])
   t.equal((await dns.ask('empty.query.consul')).rcode, 'NXDOMAIN')
   t.equal((await dns.ask('a.b.query.consul')).rcode, 'NXDOMAIN')
   t.equal((await dns.ask('near.query.dc2.consul')).rcode, 'NXDOMAIN', 'queries are those of the local datacenter')
   await dns.ask({ name: 'near.query.consul', edns: 1232, subnet: '192.0.2.0/24' })
-  t.same(
+  t.strictSame(
     [seen[0], seen.at(-1), seen.find(line => line.startsWith('a.b'))],
     ['near 127.0.0.1', 'near 192.0.2.0', 'a.b 127.0.0.1'],
   )

@@ -114,7 +114,7 @@ void t.test('IPv6 listeners', { skip: hasIpv6 ? false : 'no ::1 here' }, async t
     settings: { addresses: { dns: ['127.0.0.1', '::1'], http: [], https: [] } },
     entries: [{ node: 'n', address: '10.0.0.1' }],
   })
-  t.same(
+  t.strictSame(
     dns.server.addresses.map(({ address }) => address),
     ['127.0.0.1', '::1'],
   )

@@ -186,7 +186,7 @@ void t.test('disable_compression writes every name whole', async t => {
   const packed = await dns.ask({ name: 'many.service.consul', edns: 4096 })
   dns.update({ dns: { disableCompression: true } })
   const plain = await dns.ask({ name: 'many.service.consul', edns: 4096 })
-  t.same(plain.answers, packed.answers)
+  t.strictSame(plain.answers, packed.answers)
   t.equal(plain.size - packed.size, 10 * ('many.service.consul'.length + 2 - 2))
 })
 

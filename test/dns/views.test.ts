@@ -81,7 +81,7 @@ void t.test('an agent without a catalog answers as a server does, from the first
   await catalog.execute(
     register({ node: 'n3', address: '192.0.2.3', service: { name: 'alias', port: 80, address: 'web.service.consul' } }),
   )
-  t.same((await query('web.service.consul')).answers, ['web.service.consul 0 A 192.0.2.1'])
+  t.strictSame((await query('web.service.consul')).answers, ['web.service.consul 0 A 192.0.2.1'])
   t.match((await query({ name: 'v1.web.service.consul', type: 'SRV' })).answers, [/SRV .*80.*n1\.node\.dc1\.consul/])
   t.match((await query({ name: 'n1.node.consul', type: 'TXT' })).answers, [/rack=r1/])
   t.match((await query('12345678.node.consul')).answers, [/192\.0\.2\.1/])
@@ -128,5 +128,5 @@ void t.test('without a server what was seen is still answered, and nothing else'
   t.equal((await query('other.service.consul')).rcode, 'SERVFAIL')
   t.equal((await query('n1.node.consul')).rcode, 'SERVFAIL', 'its node was never asked for')
   t.equal((await query('some.query.consul')).rcode, 'SERVFAIL')
-  t.same(log.messages('error'), [], 'which is no defect')
+  t.strictSame(log.messages('error'), [], 'which is no defect')
 })

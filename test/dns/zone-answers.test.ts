@@ -2,6 +2,7 @@ import { decode } from 'dns-packet'
 import t from 'tap'
 import { systemClock } from '../../src/common/clock.js'
 import type { RegisterRequest } from '../../src/catalog/index.js'
+import { EmptyArray } from '../support/empty.js'
 import { encodeQuestion, exchangeUdp } from './support/dns-client.js'
 import { startDns } from './support/fixture.js'
 
@@ -21,14 +22,14 @@ void t.test('name servers: three healthy ones at most, and their addresses', asy
   t.equal(ns.additionals.length, 3)
   t.notOk(ns.answers.some(answer => /s2|not a name/.test(answer)))
   const soa = await dns.ask({ name: 'web.service.consul', type: 'SOA' })
-  t.same(soa.answers, ['consul 0 SOA ns.consul hostmaster.consul 3600 600 86400 0'])
+  t.strictSame(soa.answers, ['consul 0 SOA ns.consul hostmaster.consul 3600 600 86400 0'])
   t.equal(soa.authorities.length, 3)
 })
 
 void t.test('without servers NS is an empty answer with the SOA record', async t => {
   const dns = await startDns(t)
   const ns = await dns.ask({ name: 'consul', type: 'NS' })
-  t.match(ns, { rcode: 'NOERROR', answers: [], authorities: [/SOA/] })
+  t.match(ns, { rcode: 'NOERROR', answers: EmptyArray, authorities: [/SOA/] })
 })
 
 void t.test('negative answers may be remembered: 1 s for resolvers, 0 for old stubs, or what min_ttl says', async t => {
@@ -62,10 +63,10 @@ void t.test('names for addresses', async t => {
     ],
   })
   const reverse = (address: string): string => `${address.split('.').reverse().join('.')}.in-addr.arpa`
-  t.same((await dns.ask({ name: reverse('10.0.0.9'), type: 'PTR' })).answers, [
+  t.strictSame((await dns.ask({ name: reverse('10.0.0.9'), type: 'PTR' })).answers, [
     '9.0.0.10.in-addr.arpa 0 PTR web.service.dc1.consul',
   ])
-  t.same((await dns.ask({ name: reverse('10.0.0.1'), type: 'A' })).answers, [
+  t.strictSame((await dns.ask({ name: reverse('10.0.0.1'), type: 'A' })).answers, [
     '1.0.0.10.in-addr.arpa 0 PTR m.node.dc1.consul',
   ])
   t.match((await dns.ask({ name: `6.${'0.'.repeat(23)}8.b.d.0.1.0.0.2.ip6.arpa`, type: 'PTR' })).answers, [
@@ -80,7 +81,7 @@ void t.test('nodes by id and by the beginning of one', async t => {
   const id = '5f0d9fc2-8f3c-4f6a-9d5a-6f6cf6c1f3a1'
   const dns = await startDns(t, { entries: [{ node: 'n', id, address: '10.0.0.1' }] })
   for (const name of [id, id.toUpperCase(), id.slice(0, 8)])
-    t.same((await dns.ask(`${name}.node.consul`)).answers, [`${name}.node.consul 0 A 10.0.0.1`])
+    t.strictSame((await dns.ask(`${name}.node.consul`)).answers, [`${name}.node.consul 0 A 10.0.0.1`])
   await dns.register({ node: 'm', id: `${id.slice(0, 8)}-0000-4f6a-9d5a-6f6cf6c1f3a1`, address: '10.0.0.2' })
   t.equal((await dns.ask(`${id.slice(0, 8)}.node.consul`)).rcode, 'NXDOMAIN', 'no longer the only one')
 })
@@ -91,12 +92,10 @@ void t.test('metadata as texts (RFC 1464)', async t => {
     entries: [{ node: 'n', address: '10.0.0.1', meta: { 'a=b': 'c`d=e', ' lead ': 'x', 'rfc1035-a': 'plain', long } }],
   })
   const { answers } = await dns.ask({ name: 'n.node.consul', type: 'TXT', edns: 4096 })
-  t.same(answers.map(answer => (JSON.parse(answer.slice('n.node.consul 0 TXT '.length)) as string[]).join('')).sort(), [
-    '` lead` =x',
-    'a`=b=c``d=e',
-    `long=${long}`,
-    'plain',
-  ])
+  t.strictSame(
+    answers.map(answer => (JSON.parse(answer.slice('n.node.consul 0 TXT '.length)) as string[]).join('')).sort(),
+    ['` lead` =x', 'a`=b=c``d=e', `long=${long}`, 'plain'],
+  )
 })
 
 void t.test('addresses that a name says itself', async t => {
@@ -112,14 +111,14 @@ void t.test('addresses that a name says itself', async t => {
   ] as const
   for (const [name, type, rcode, count] of table)
     t.match(await dns.ask({ name, type }), { rcode, aa: true, answers: { length: count } }, `${name} ${type}`)
-  t.same((await dns.ask({ name: 'c0000201.addr.consul', type: 'AAAA' })).additionals, [
+  t.strictSame((await dns.ask({ name: 'c0000201.addr.consul', type: 'AAAA' })).additionals, [
     'c0000201.addr.consul 0 A 192.0.2.1',
   ])
 })
 
 void t.test('zone transfers are not implemented', async t => {
   const dns = await startDns(t)
-  t.match(await dns.ask({ name: 'consul', type: 'AXFR', transport: 'tcp' }), { rcode: 'NOTIMP', answers: [] })
+  t.match(await dns.ask({ name: 'consul', type: 'AXFR', transport: 'tcp' }), { rcode: 'NOTIMP', answers: EmptyArray })
 })
 
 void t.test('a kept answer ages by the time that passes, whatever becomes of the wall clock', async t => {

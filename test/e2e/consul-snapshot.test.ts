@@ -49,16 +49,16 @@ for (const engine of ['lmdb', 'etcd'] as const) {
         err: /left out: 2 records \(ConfigEntry, FederationState\)/,
       })
       t.notMatch(answer.err, /11111111|e4920668/)
-      t.same(await ask(agent, '/v1/kv/?recurse'), recorded.kv)
-      t.same(await ask(agent, '/v1/health/service/postgres'), recorded.postgres)
-      t.same(await ask(agent, '/v1/health/service/mail'), recorded.mail)
-      t.same([...(await ask(agent, '/v1/query'))].sort(byId), [...(recorded.queries ?? [])].sort(byId))
-      t.same(await ask(agent, '/v1/session/list'), recorded.sessions)
+      t.strictSame(await ask(agent, '/v1/kv/?recurse'), recorded.kv)
+      t.strictSame(await ask(agent, '/v1/health/service/postgres'), recorded.postgres)
+      t.strictSame(await ask(agent, '/v1/health/service/mail'), recorded.mail)
+      t.strictSame([...(await ask(agent, '/v1/query'))].sort(byId), [...(recorded.queries ?? [])].sort(byId))
+      t.strictSame(await ask(agent, '/v1/session/list'), recorded.sessions)
       if (archive === 'open') continue
-      t.same([...(await ask(agent, '/v1/acl/roles'))].sort(byId), recorded.roles)
+      t.strictSame([...(await ask(agent, '/v1/acl/roles'))].sort(byId), recorded.roles)
       const live = (recorded.tokens ?? []).filter(({ ExpirationTime }) => ExpirationTime === undefined)
-      t.same([...(await ask(agent, '/v1/acl/tokens'))].sort(byId), [...live].sort(byId))
-      t.same(await ask(agent, '/v1/acl/policy/66896dd3-0b00-6e47-a10c-9eb4e5e172ed'), {
+      t.strictSame([...(await ask(agent, '/v1/acl/tokens'))].sort(byId), [...live].sort(byId))
+      t.strictSame(await ask(agent, '/v1/acl/policy/66896dd3-0b00-6e47-a10c-9eb4e5e172ed'), {
         ID: '66896dd3-0b00-6e47-a10c-9eb4e5e172ed',
         Name: 'kv-read',
         Description: '',

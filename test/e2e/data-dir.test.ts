@@ -93,11 +93,11 @@ t.test(
     for (const file of others) fs.writeFileSync(file, '{}')
     const again = await agent.restart()
     t.equal(await (await again.api('/v1/kv/a?raw')).text(), 'x')
-    t.same(
+    t.strictSame(
       remains.filter(file => fs.existsSync(file)),
       [],
     )
-    t.same(
+    t.strictSame(
       others.filter(file => !fs.existsSync(file)),
       [],
       'what is not ours stays',
@@ -180,7 +180,7 @@ t.test(
       for (const answer of answers) statuses.add(answer.status)
       await Promise.all(answers.map(answer => answer.text()))
     }
-    t.same([...statuses], [503])
+    t.strictSame([...statuses], [503])
     fs.rmSync(filling)
     t.equal((await put(again, '/v1/kv/later', 'v')).status, 200)
     await again.stop()

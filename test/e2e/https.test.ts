@@ -48,7 +48,7 @@ void t.test("from an authority of one's own to an API that asks for certificates
   t.match(await plain.kv.get('greeting'), { Value: 'hello' })
   await t.rejects(connect({}).kv.get('greeting'), /self-signed certificate/)
   const { ca_file } = settings
-  t.same(await scrape(t, port, { plain: { ca_file } }), { plain: 'up' })
+  t.strictSame(await scrape(t, port, { plain: { ca_file } }), { plain: 'up' })
 
   writeConf(path.join(agent.conf, 'https.json'), { ...settings, verify_incoming_https: true })
   await until('clients are asked for certificates', () =>

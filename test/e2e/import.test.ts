@@ -94,8 +94,8 @@ for (const engine of ['lmdb', 'etcd'] as const)
       ).json()) as [{ Value: string | null; Flags: number }]
       return [Value, Flags]
     }
-    t.same(await pair(target, ownToken, 'app/binary'), await pair(source, consulToken, 'app/binary'))
-    t.same(await pair(target, ownToken, 'app/flag'), ['b24=', 42])
+    t.strictSame(await pair(target, ownToken, 'app/binary'), await pair(source, consulToken, 'app/binary'))
+    t.strictSame(await pair(target, ownToken, 'app/flag'), ['b24=', 42])
     t.equal((await muster(['kv', 'get', 'ours'], own)).out, 'x\n', 'nothing is deleted')
     const found = await target.api('/v1/query/near-db/execute', { headers: { 'X-Consul-Token': ownToken } })
     t.match(await found.json(), { Nodes: [{ Node: { Node: 'legacy-db' }, Service: { Port: 5432 } }] })

@@ -55,7 +55,7 @@ t.test('what a running agent starts gets nothing that the agent holds open', asy
     const more = found.filter(
       ({ number, target }) => number > 2 && target !== '/dev/null' && !/^\/proc\/\d+\/fd$/.test(target),
     )
-    t.same(
+    t.strictSame(
       more.filter(({ target }) => !given.includes(target)),
       [],
       name,

@@ -21,7 +21,7 @@ t.test('5,000 files: all of them answered, one more is live, one gone is gone, o
     return names.length === count + 1 && names
   })
   t.equal(services.length, count + 1, 'and the consul service')
-  t.same((await dig(agent, 'service-4999.service.consul', 'SRV')).answer, [
+  t.strictSame((await dig(agent, 'service-4999.service.consul', 'SRV')).answer, [
     'service-4999.service.consul. 0 IN SRV 1 1 5999 n1.node.dc1.consul.',
   ])
 

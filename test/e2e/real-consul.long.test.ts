@@ -75,7 +75,7 @@ void t.test('what a Consul has is imported, once, and goes back', { skip }, asyn
   t.match(await run(['kv', 'get', 'odd /ä%'], asApp), { code: 1 })
   const own = { headers: { 'X-Consul-Token': ownToken } }
   const value = await agent.api(`/v1/kv/${encodeURIComponent('odd /ä%')}?raw`, own)
-  t.same(Buffer.from(await value.arrayBuffer()), binary)
+  t.strictSame(Buffer.from(await value.arrayBuffer()), binary)
   t.match(await (await agent.api('/v1/kv/app/big', own)).text(), `"Flags":${longest}`)
   const found = await agent.api('/v1/query/near-db/execute', own)
   t.match(await found.json(), { Nodes: [{ Node: { Node: 'legacy-db' }, Service: { Port: 5432 } }] })
@@ -109,7 +109,7 @@ void t.test('an archive of a Consul is shown and restored', { skip }, async t =>
     ['/v1/query', 'ID'],
     ['/v1/catalog/service/db', 'ServiceID'],
   ] as const)
-    t.same(names(await shown(path), field), names(await consul.api('GET', path), field), path)
+    t.strictSame(names(await shown(path), field), names(await consul.api('GET', path), field), path)
 })
 
 void t.test('a Consul is mirrored while it changes, dies, comes back, and hides what it has', { skip }, async t => {
@@ -187,7 +187,7 @@ void t.test('the client package speaks with a Consul', { skip }, async t => {
   t.equal(await client.kv.put('jobs/done', binary, { cas: 0 }), true)
   t.equal(await client.kv.put('jobs/done', 'again', { cas: 0 }), false)
   const entry = await client.kv.get('jobs/done')
-  t.same(entry?.value, binary)
+  t.strictSame(entry?.value, binary)
   t.equal(await client.kv.delete('jobs/done', { cas: (entry?.index ?? 0) + 1 }), false)
   t.equal(await client.kv.delete('jobs/done', { cas: entry?.index ?? 0 }), true)
 

@@ -128,11 +128,11 @@ for (const [from, to] of [
       )
       t.equal((await muster(['snapshot', 'inspect', `${file}.broken`])).code, 1, what)
     }
-    t.same(await contents(target), before, 'a broken archive changes nothing')
+    t.strictSame(await contents(target), before, 'a broken archive changes nothing')
 
     const restored = await muster(['snapshot', 'restore', file], { agent: target })
     t.equal(restored.code, 0, restored.err)
-    t.same(await contents(target), saved)
+    t.strictSame(await contents(target), saved)
     t.equal(await instances(target, 'gone'), 0)
     await until('what the agent runs is back', async () => (await instances(target, `own-${to}`)) === 1)
     t.equal(
@@ -155,7 +155,7 @@ for (const [from, to] of [
     const later = await contents(target)
     t.match(await muster(['snapshot', 'save', `${file}.later`], { agent: target }), { code: 0 })
     t.match(await muster(['snapshot', 'restore', `${file}.later`], { agent: source }), { code: 0 })
-    t.same(await contents(source), later)
+    t.strictSame(await contents(source), later)
     await until('what the first agent runs is back', async () => (await instances(source, `own-${from}`)) === 1)
 
     // A session that hangs on a check ends with it after a restore as before.

@@ -33,9 +33,9 @@ t.test('from a dropped file to an answer, and on through edits, a broken file an
     const { answer } = await dig(agent, 'web3.service.consul', 'SRV')
     return answer.length > 0 && answer
   })
-  t.same(srv, ['web3.service.consul. 0 IN SRV 1 1 8080 n1.node.dc1.consul.'])
+  t.strictSame(srv, ['web3.service.consul. 0 IN SRV 1 1 8080 n1.node.dc1.consul.'])
   const tagged = await dig(agent, 'rails.web3.service.consul', 'A')
-  t.same(tagged.answer, ['rails.web3.service.consul. 0 IN A 127.0.0.1'])
+  t.strictSame(tagged.answer, ['rails.web3.service.consul. 0 IN A 127.0.0.1'])
 
   await web.close()
   await until(

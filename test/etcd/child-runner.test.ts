@@ -62,7 +62,7 @@ t.test('started, looked at, stopped', async t => {
   etcds.answer('readPeers', false)
   await clock.advance(50)
   await answer('servesClients')
-  t.same(etcds.states, ['starting', 'running'])
+  t.strictSame(etcds.states, ['starting', 'running'])
   etcds.answer('readMembers', false)
   await clock.advance(300)
   await answer('servesClients', 'readMembers')
@@ -72,30 +72,30 @@ t.test('started, looked at, stopped', async t => {
   t.equal(etcds.waits, 'servesClients')
 
   const stop = outcome(runner.stop())
-  t.same(etcds.signals, [], 'the members are read once more')
+  t.strictSame(etcds.signals, [], 'the members are read once more')
   await answer('readMembers')
-  t.same(etcds.signals, ['SIGTERM'])
+  t.strictSame(etcds.signals, ['SIGTERM'])
   t.equal(stop.value, 'pending')
   etcds.crash(etcds.ours[0] ?? 0, { code: 0 })
   await clock.advance(0)
   t.equal(stop.value, 'done')
-  t.same(etcds.states, ['starting', 'running', 'stopped'])
+  t.strictSame(etcds.states, ['starting', 'running', 'stopped'])
   t.equal(etcds.isHeld, false)
   t.equal(clock.pending, 0)
-  t.same(etcds.reports, [])
+  t.strictSame(etcds.reports, [])
 })
 
 t.test('an etcd that neither answers nor ends is killed', async t => {
   const { etcds, clock, runner, outcome } = await running()
   const stop = outcome(runner.stop())
   await clock.advance(999)
-  t.same(etcds.signals, [])
+  t.strictSame(etcds.signals, [])
   await clock.advance(1)
-  t.same(etcds.signals, ['SIGTERM'])
+  t.strictSame(etcds.signals, ['SIGTERM'])
   await clock.advance(2999)
-  t.same(etcds.signals, ['SIGTERM'])
+  t.strictSame(etcds.signals, ['SIGTERM'])
   await clock.advance(1)
-  t.same(etcds.signals, ['SIGTERM', 'SIGKILL'])
+  t.strictSame(etcds.signals, ['SIGTERM', 'SIGKILL'])
   t.equal(stop.value, 'done')
 })
 
@@ -113,7 +113,7 @@ t.test(
       await answer('launch')
       etcds.pending.length = 0
     }
-    t.same(waits, [100, 200, 400, 800, 1600, 3200, 6400, 10_000, 10_000])
+    t.strictSame(waits, [100, 200, 400, 800, 1600, 3200, 6400, 10_000, 10_000])
     t.equal(etcds.restarts, 9)
     await clock.advance(backOff.forgottenAfterMs + 1)
     etcds.crash(etcds.ours[0] ?? 0)
@@ -155,8 +155,8 @@ t.test('a failing start is retried every 10 s, as long as there is data', async 
   t.equal(etcds.waits, 'launch')
   etcds.hasData = false
   await failLaunch()
-  t.same(etcds.states.slice(-2), ['restarting', 'failed'])
-  t.same(
+  t.strictSame(etcds.states.slice(-2), ['restarting', 'failed'])
+  t.strictSame(
     etcds.reports.map(({ what }) => what),
     ['crashed', 'not-launched', 'not-launched'],
   )
@@ -168,24 +168,24 @@ t.test('a start that is stopped on its way rejects, and leaves nothing', async t
   const start = early.outcome(early.runner.start({ how: 'found' }))
   const stops = [early.outcome(early.runner.stop()), early.outcome(early.runner.stop())]
   await early.answer('open')
-  t.same(start.value, { why: 'stopped' })
-  t.same(
+  t.strictSame(start.value, { why: 'stopped' })
+  t.strictSame(
     stops.map(({ value }) => value),
     ['done', 'done'],
   )
-  t.same(early.etcds.launches, [])
+  t.strictSame(early.etcds.launches, [])
 
   const late = opened()
   const launched = late.outcome(late.runner.start({ how: 'found' }))
   await late.answer('open')
   const stop = late.outcome(late.runner.stop())
   await late.answer('launch')
-  t.same(late.etcds.signals, ['SIGTERM'])
+  t.strictSame(late.etcds.signals, ['SIGTERM'])
   late.etcds.crash(late.etcds.ours[0] ?? 0, { signal: 'SIGTERM' })
   await late.clock.advance(0)
   t.match(launched.value, { why: 'exited', cause: { reason: 'it was ended by SIGTERM' } })
   t.equal(stop.value, 'done')
-  t.same(late.etcds.states, ['starting', 'stopped'])
+  t.strictSame(late.etcds.states, ['starting', 'stopped'])
 })
 
 t.test('a state heard is acted on after all that led to it is done', async t => {
@@ -198,7 +198,7 @@ t.test('a state heard is acted on after all that led to it is done', async t => 
   await clock.advance(0)
   t.equal(stop?.value, 'done')
   await clock.advance(60_000)
-  t.same(etcds.launches, ['found'])
+  t.strictSame(etcds.launches, ['found'])
 })
 
 /** What may happen next. Numbers choose among what there is. */

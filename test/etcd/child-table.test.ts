@@ -68,7 +68,7 @@ type Line = readonly [name: string, phase: Phase, event: ChildEvent, kind: Phase
 function check(t: Test, lines: readonly Line[]): void {
   for (const [name, phase, event, kind, actions] of lines) {
     const { state, actions: done } = next({ ...initialState, phase }, event)
-    t.same([state.phase.kind, done.map(inWords).join(', ')], [kind, actions], name)
+    t.strictSame([state.phase.kind, done.map(inWords).join(', ')], [kind, actions], name)
   }
 }
 
@@ -273,6 +273,6 @@ t.test('an event that does not belong to a phase changes nothing', async t => {
   for (const phase of [phases.stopped, phases.failed])
     for (const event of strays) {
       const state = { ...initialState, phase }
-      t.same(next(state, event), { state, actions: [] }, `${phase.kind}: ${event.on}`)
+      t.strictSame(next(state, event), { state, actions: [] }, `${phase.kind}: ${event.on}`)
     }
 })

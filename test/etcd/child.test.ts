@@ -21,7 +21,7 @@ void t.test(
     await until('it runs', () => etcd.process.state === 'running')
     const status = await etcd.process.admin.status()
     t.equal(status.leader, status.member)
-    t.same(etcd.states, ['starting', 'running'])
+    t.strictSame(etcd.states, ['starting', 'running'])
     t.equal(fs.statSync(etcd.directory).mode & 0o777, 0o700)
     t.match(
       await until('the member is remembered', () => etcd.process.lastMembers.length > 0 && etcd.process.lastMembers),
@@ -45,7 +45,7 @@ void t.test(
     await etcd.process.stop()
     etcd.process.discard()
     t.equal(etcd.process.hasData, false)
-    t.same(etcd.process.lastMembers, [])
+    t.strictSame(etcd.process.lastMembers, [])
     t.match(await caught(etcd.process.start({ how: 'again' })), { code: 'ETCD_FAILED', message: /no data/ })
     await etcd.process.start({ how: 'found' })
     t.not(
@@ -60,7 +60,7 @@ void t.test(
     )
     await etcd.process.stop()
     etcd.process.discard()
-    t.same(
+    t.strictSame(
       fs.readdirSync(etcd.directory).filter(name => name.startsWith('former-')),
       ['former-2'],
       'one former copy is kept',
@@ -148,15 +148,15 @@ void t.test('its log is heard: detail at debug, errors as they are, every line o
     .split('\n')
     .map(line => parseLine(line).message)
   t.ok(logged.length > 20)
-  t.same(
+  t.strictSame(
     etcd.log.lines.filter(({ message }) => logged.includes(message)).map(({ message }) => message),
     logged,
   )
-  t.same(
+  t.strictSame(
     etcd.log.lines.filter(({ level }) => level === 'error'),
     [],
   )
-  t.same(
+  t.strictSame(
     etcd.log.lines
       .filter(({ message }) => message === 'simple token is not cryptographically signed')
       .map(({ level }) => level),
@@ -174,7 +174,7 @@ void t.test('a second server enters as a learner, is promoted, and ends for good
   await first.process.admin.remove(id)
   await until('it knows that it was removed', () => second.process.state === 'removed')
   t.equal(livingPid(second.directory), undefined, 'it is not started again')
-  t.same(second.log.messages('error'), [])
+  t.strictSame(second.log.messages('error'), [])
   // The others tell it while it starts, or as soon as it runs.
   const refused: unknown = await second.process.start({ how: 'again' }).then(
     () => undefined,
@@ -199,7 +199,7 @@ void t.test('a member that waits for a quorum is up, and tells how far it has co
   await second.process.start({ how: 'again' })
   t.equal(second.process.state, 'starting')
   const status = await second.process.admin.status()
-  t.match(status, { leader: '', member: before.member, cluster: before.cluster, learner: false })
+  t.matchStrict(status, { leader: '', member: before.member, cluster: before.cluster, learner: false })
   t.ok(status.raftIndex >= before.raftIndex && status.term >= before.term)
   await until(
     'it has read its log',
@@ -213,7 +213,7 @@ void t.test('a member that waits for a quorum is up, and tells how far it has co
   await second.process.start({ how: 'alone' })
   await until('it goes on alone', () => second.process.state === 'running')
   await until('it leads', async () => (await second.process.admin.status()).leader !== '')
-  t.same(
+  t.strictSame(
     (await second.process.admin.members(true)).map(({ name }) => name),
     ['n2'],
   )
@@ -243,7 +243,7 @@ void t.test('a crash: started again, reported with what it said last', async t =
     t.equal(metrics.values.get('etcd.restarts'), round)
   }
   const reports = etcd.log.lines.filter(({ message }) => message === 'etcd has ended and is started again')
-  t.same(
+  t.strictSame(
     reports.map(({ fields }) => fields.after),
     [0.1, 0.2],
     'the wait doubles',

@@ -110,7 +110,7 @@ const rows: readonly {
 ]
 for (const { title, looks, asks } of rows)
   t.test(title, async t => {
-    t.same(steps(looks), asks)
+    t.strictSame(steps(looks), asks)
   })
 
 t.test(
@@ -144,8 +144,8 @@ t.test(
       'etcd takes writes again: there is room in its database',
     ]
     // An etcd that is slow to forget what was compacted is rewritten once more.
-    t.same([...new Set(etcd.log.messages('warn').filter(message => said.includes(message)))], said)
-    t.same(
+    t.strictSame([...new Set(etcd.log.messages('warn').filter(message => said.includes(message)))], said)
+    t.strictSame(
       (await store.load()).entries.map(({ key }) => key),
       ['same'],
     )
@@ -154,7 +154,7 @@ t.test(
     await fill(i => `k/${i}`)
     await store.commit({ when: [], then: [{ kind: 'delete-range', from: 'k/', to: 'k0' }] })
     await until('it takes writes again', () => put('other'))
-    t.same(
+    t.strictSame(
       (await store.load()).entries.map(({ key }) => key),
       ['other', 'same'],
     )
@@ -182,7 +182,7 @@ t.test('overwriting keys does not fill the database', async t => {
     return (await etcd.process.admin.status()).inUse < 40 * 1024 * 1024
   })
   // A busy machine makes etcd complain of how long things take.
-  t.same(
+  t.strictSame(
     etcd.log.messages('warn').filter(message => !/too long|slow|on time/.test(message)),
     [],
   )

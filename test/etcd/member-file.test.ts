@@ -15,7 +15,7 @@ void t.test('where members were is remembered', t => {
     ],
     own,
   )
-  t.same(
+  t.strictSame(
     first,
     [
       { name: 'a', peerUrls: [url(1)] },
@@ -31,13 +31,13 @@ void t.test('where members were is remembered', t => {
     ],
     own,
   )
-  t.same(moved[1], { name: 'b', peerUrls: [url(3)], formerUrls: [url(2)] })
-  t.same(
+  t.strictSame(moved[1], { name: 'b', peerUrls: [url(3)], formerUrls: [url(2)] })
+  t.strictSame(
     withFormer(moved, [{ name: 'b', peerUrls: [url(2)] }], own),
     [{ name: 'b', peerUrls: [url(2)], formerUrls: [url(3)] }],
     'a view that is older turns them round',
   )
-  t.same(
+  t.strictSame(
     withFormer(first, [{ name: 'a', peerUrls: [url(1)] }], { name: 'a', peerUrl: url(9) }),
     [{ name: 'a', peerUrls: [url(1)], formerUrls: [url(9)] }],
     'where this one is now, before the cluster has it',
@@ -46,7 +46,7 @@ void t.test('where members were is remembered', t => {
     (known, at) => withFormer(known, [{ name: 'b', peerUrls: [at] }], own),
     first,
   )
-  t.same(often[0]?.formerUrls, [14, 15, 16, 17].map(url), 'no more than a few')
+  t.strictSame(often[0]?.formerUrls, [14, 15, 16, 17].map(url), 'no more than a few')
   t.end()
 })
 
@@ -56,12 +56,12 @@ void t.test('the file keeps members; an invalid file counts as empty', t => {
     { name: 'a', peerUrls: [url(1)] },
     { name: 'b', peerUrls: [url(2)], formerUrls: [url(3)] },
   ]
-  t.same(readMembers(directory), [])
+  t.strictSame(readMembers(directory), [])
   writeMembers(directory, members)
-  t.same(readMembers(directory), members)
+  t.strictSame(readMembers(directory), members)
   for (const text of ['{', '{}', '[1, {"name": "x"}, {"name": "x", "peerUrls": [1]}]']) {
     fs.writeFileSync(path.join(directory, 'members.json'), text)
-    t.same(readMembers(directory), [], text)
+    t.strictSame(readMembers(directory), [], text)
   }
   t.end()
 })

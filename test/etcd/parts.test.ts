@@ -65,14 +65,14 @@ void t.test('arguments', async t => {
   const encrypted = steadyArguments(options, secured, [])
   t.ok(encrypted.includes('--listen-peer-urls=https://10.0.0.1:2380'))
   t.ok(isSameEtcd(encrypted, steady), 'servers change how they talk one after the other, and not when an agent starts')
-  t.same(securityOf(encrypted), { encrypted: true, trusts: secured.trusts })
-  t.same(securityOf(steady), { encrypted: false, trusts: [] })
+  t.strictSame(securityOf(encrypted), { encrypted: true, trusts: secured.trusts })
+  t.strictSame(securityOf(steady), { encrypted: false, trusts: [] })
   t.ok(
     steadyArguments({ ...options, advertiseAddress: 'fd00::1' }, inClear, []).includes(
       '--initial-advertise-peer-urls=http://[fd00::1]:2380',
     ),
   )
-  t.same(
+  t.strictSame(
     initialArguments(
       options,
       inClear,
@@ -101,14 +101,14 @@ void t.test('what an etcd must not inherit', async t => {
     8080,
     { architecture: 'x64', cores: 8 },
   )
-  t.same(env, {
+  t.strictSame(env, {
     PATH: '/bin',
     HOME: '/h',
     HTTP_PROXY: 'http://127.0.0.1:8080',
     HTTPS_PROXY: 'http://127.0.0.1:8080',
     GOMAXPROCS: '4',
   })
-  t.same(etcdEnvironment({}, undefined, { architecture: 'arm64', cores: 1 }), {
+  t.strictSame(etcdEnvironment({}, undefined, { architecture: 'arm64', cores: 1 }), {
     ETCD_UNSUPPORTED_ARCH: 'arm64',
     GOMAXPROCS: '1',
   })
@@ -137,16 +137,16 @@ void t.test('how an etcd ends that its cluster has removed is no news', async t 
   write(said('warn', 'peer became inactive'), said('panic', 'failed to find local ID in cluster members'))
   write('panic: failed to find local ID in cluster members\n')
   t.equal(heard.lines.length, 5, 'it is kept to tell why etcd ended')
-  t.same([log.messages('warn'), log.messages('error')], [['slow disk'], []])
+  t.strictSame([log.messages('warn'), log.messages('error')], [['slow disk'], []])
   heard.begin()
   write('panic: boom\n')
   t.equal(heard.lines.length, 1)
-  t.same(log.messages('error'), ['panic: boom'], 'another run is heard again')
+  t.strictSame(log.messages('error'), ['panic: boom'], 'another run is heard again')
 })
 
 void t.test('lines of its log', async t => {
   const line = parseLine('{"level":"warn","ts":"2026-01-01","caller":"a.go:1","msg":"slow","error":"disk","took":"1s"}')
-  t.same(line, { level: 'warn', message: 'slow', fields: { error: 'disk', took: '1s' } })
+  t.strictSame(line, { level: 'warn', message: 'slow', fields: { error: 'disk', took: '1s' } })
   t.equal(lineText(line), 'slow: disk')
   t.equal(parseLine('{"level":"info","msg":"x"}').level, 'debug')
   for (const [msg, error] of [
@@ -164,7 +164,7 @@ void t.test('lines of its log', async t => {
     String(parseLine(JSON.stringify({ level: 'warn', msg: 'x', request: 'y'.repeat(5000) })).fields.request).length
       < 1100,
   )
-  t.same(
+  t.strictSame(
     readRestored('newRaft 6e17ecdbf0f4600 [peers: [], term: 7, commit: 4, applied: 0, lastindex: 9, lastterm: 7]'),
     { member: '6e17ecdbf0f4600', term: 7, applied: 0, index: 9 },
   )
@@ -256,7 +256,7 @@ void t.test('a log that grows: every line once, over restarts of the reader, and
   write(3)
   const first = tail()
   first.drain()
-  t.same(heard, written)
+  t.strictSame(heard, written)
   fs.writeSync(file, '{"level":"info","msg":"ha')
   first.drain()
   first.close()
@@ -265,7 +265,7 @@ void t.test('a log that grows: every line once, over restarts of the reader, and
   write(2)
   const second = tail()
   second.drain()
-  t.same(heard, written, 'a line in two parts, and by two readers')
+  t.strictSame(heard, written, 'a line in two parts, and by two readers')
   write(6000, 450)
   t.ok(fs.fstatSync(file).size > 4 * 2 ** 20)
   second.drain()
@@ -276,7 +276,7 @@ void t.test('a log that grows: every line once, over restarts of the reader, and
   const third = tail()
   third.close()
   t.equal(heard.length, written.length)
-  t.same(heard, written)
+  t.strictSame(heard, written)
 })
 
 void t.test(

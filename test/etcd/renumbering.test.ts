@@ -77,7 +77,7 @@ void t.test('three servers on other addresses of one machine, their former ones 
   await until('they run', async () =>
     (await Promise.all(moved.map(child => child.state()))).every(state => state === 'running'),
   )
-  t.same(
+  t.strictSame(
     ((await moved[0]?.lines()) ?? []).filter(({ message }) => message.startsWith('addresses of servers have changed'))
       .length,
     1,

@@ -113,12 +113,13 @@ void t.test('another key takes the place of the first one', async t => {
   use([next, former], true)
   const before = members.map(({ directory }) => livingPid(directory))
   for (const { process } of members) await process.secure(process.security.wanted)
-  t.same(
+  t.strictSame(
     members.map(({ directory }) => livingPid(directory)),
     before,
     'etcd takes the other certificate as it runs',
   )
   use([next], true)
   for (const at of [0, 1]) await change(members, at)
-  for (const { process } of members) t.same(process.security.now, { encrypted: true, trusts: [ids[1]], proves: ids[1] })
+  for (const { process } of members)
+    t.strictSame(process.security.now, { encrypted: true, trusts: [ids[1]], proves: ids[1] })
 })

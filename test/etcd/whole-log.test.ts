@@ -97,8 +97,8 @@ t.test('what an etcd that is killed has acknowledged last is kept by the cluster
     BigInt(before.entry?.index ?? 0) - 1n,
     'it has not noted that the last one is committed',
   )
-  t.same(await child.process.lastEntry(), before.entry)
-  t.same(await valuesAlone(t, child), [3, 6])
+  t.strictSame(await child.process.lastEntry(), before.entry)
+  t.strictSame(await valuesAlone(t, child), [3, 6])
 })
 
 t.test('a log of several files', async t => {
@@ -113,13 +113,13 @@ t.test('a log of several files', async t => {
   const files = segments(child)
   t.ok(files.length > 1)
   const parts = files.map(file => readWalPart(fs.readFileSync(file)))
-  t.same(
+  t.strictSame(
     parts.map(({ isClean }) => isClean),
     files.map(() => true),
   )
   const entries = parts.flatMap(({ entry }) => entry ?? [])
-  t.same(await lastEntry(child.directory), entries.at(-1))
-  t.same(
+  t.strictSame(await lastEntry(child.directory), entries.at(-1))
+  t.strictSame(
     await valuesAlone(t, child),
     Array.from({ length: 7 }, () => large.length),
   )
@@ -135,7 +135,7 @@ t.test('a log of several files', async t => {
   fs.writeFileSync(newest, Buffer.concat([fs.readFileSync(newest).subarray(0, fourth), Buffer.alloc(1 << 20)]))
   t.equal(readWalPart(fs.readFileSync(newest)).entry, undefined)
   t.ok(before)
-  t.same(await lastEntry(child.directory), before)
+  t.strictSame(await lastEntry(child.directory), before)
 })
 
 t.test('any vote and term', async t => {
@@ -147,7 +147,7 @@ t.test('any vote and term', async t => {
     const part = readWalPart(
       Buffer.concat([opening, stateRecord(state, readWalPart(opening).checksum), Buffer.alloc(64)]),
     )
-    t.same(part.state, state)
+    t.strictSame(part.state, state)
     t.equal(part.isClean, true)
     t.equal(part.end % 8, 0)
   }

@@ -127,8 +127,8 @@ t.test('invalid jobs are not run', async t => {
   }
   for (const payload of [{}, null, 'x', { Prefix: '_rexec', Session: '../x' }, { Prefix: '', Session: session }])
     t.equal(readJobPlace(base64(payload)), undefined)
-  t.same(readJob(Buffer.from('{"Command":"a","Wait":1}')), { work: { type: 'command', line: 'a' }, wait: 500 })
-  t.same(readJob(Buffer.from('{"Command":"a"}')), { work: { type: 'command', line: 'a' }, wait: 2000 })
+  t.strictSame(readJob(Buffer.from('{"Command":"a","Wait":1}')), { work: { type: 'command', line: 'a' }, wait: 500 })
+  t.strictSame(readJob(Buffer.from('{"Command":"a"}')), { work: { type: 'command', line: 'a' }, wait: 2000 })
 })
 
 t.test('output comes in pieces that are whole, however it is written', async t => {

@@ -231,10 +231,10 @@ t.test('reads that may be old', async t => {
     output: value === undefined ? nothing : saw(value, index),
   })
   const written = new Set(['a', 'b'])
-  t.same(staleFaults([read(0, 1, undefined), read(2, 5, 'a'), read(4, 5, 'a'), read(6, 7, 'b')], written), [])
+  t.strictSame(staleFaults([read(0, 1, undefined), read(2, 5, 'a'), read(4, 5, 'a'), read(6, 7, 'b')], written), [])
   t.equal(staleFaults([read(0, 5, 'a'), read(2, 4, 'a')], written).length, 1, 'back in time')
-  t.same(staleFaults([read(0, 5, 'a'), read(2, 4, 'a', 's2')], written), [], 'another server may be behind')
-  t.same(staleFaults([read(0, 5, 'a'), read(0.5, 4, 'a')], written), [], 'asked at the same time')
+  t.strictSame(staleFaults([read(0, 5, 'a'), read(2, 4, 'a', 's2')], written), [], 'another server may be behind')
+  t.strictSame(staleFaults([read(0, 5, 'a'), read(0.5, 4, 'a')], written), [], 'asked at the same time')
   t.equal(staleFaults([read(0, 5, 'x')], written).length, 1, 'from nowhere')
 })
 

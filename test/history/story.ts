@@ -91,7 +91,7 @@ export async function tellOneStory(
   t.comment(`errors: ${JSON.stringify(Object.fromEntries(recording.errors))}`)
   const verdict = check(recording.operations)
   t.equal(verdict.verdict, 'linearizable', 'why' in verdict ? `${verdict.key}: ${verdict.why}` : '')
-  t.same(staleFaults(recording.stale, recording.written), [])
+  t.strictSame(staleFaults(recording.stale, recording.written), [])
   // Where all servers are killed early on a busy machine, little is answered.
   t.ok(known > 50, 'there was something to tell')
   t.ok(recording.stale.length > 10)

@@ -7,6 +7,7 @@ import { FakeClock } from '../support/fake-clock.js'
 import { until } from '../support/until.js'
 import http from 'node:http'
 import { createGunzip } from 'node:zlib'
+import { EmptyArray, EmptyObject } from '../support/empty.js'
 
 type Json = Readonly<Record<string, unknown>>
 
@@ -30,7 +31,7 @@ void t.test('services and checks, with their origin', async t => {
   const { get, put, agent } = await serve(t)
   agent.declare(definition('web3', 'web'), 'conf/web3.json', 4)
   t.equal((await put('/v1/agent/service/register', { Name: 'api', Port: 7 })).body, '')
-  t.same((await get('/v1/agent/services')).json(), {
+  t.strictSame((await get('/v1/agent/services')).json(), {
     web3: {
       ID: 'web3',
       Service: 'web',
@@ -68,7 +69,7 @@ void t.test('services and checks, with their origin', async t => {
     'ServiceID "absent" does not exist',
   )
   t.equal((await put('/v1/agent/check/pass/c?note=up+now')).status, 200)
-  t.same((await get('/v1/agent/checks')).json(), {
+  t.strictSame((await get('/v1/agent/checks')).json(), {
     c: {
       Node: 'n1',
       CheckID: 'c',
@@ -161,7 +162,7 @@ void t.test('the lists are written out once for each state, and never show an ol
   ]) {
     const before = fromMemory()
     const first = await get(path)
-    t.same(
+    t.strictSame(
       await get(path).then(({ status, body, headers }) => [status, body, headers['content-type']]),
       [200, first.body, 'application/json'],
       path,
@@ -172,7 +173,7 @@ void t.test('the lists are written out once for each state, and never show an ol
     [
       () => put('/v1/agent/service/register', { Name: 'api', Port: 8 }),
       '/v1/agent/services',
-      { api: { Port: 8, Tags: [] } },
+      { api: { Port: 8, Tags: EmptyArray } },
     ],
     [
       () => {
@@ -189,17 +190,17 @@ void t.test('the lists are written out once for each state, and never show an ol
       { api: { Origin: 'conf/api.json:9' } },
     ],
     [() => put('/v1/agent/check/fail/c?note=no'), '/v1/agent/checks', { c: { Status: 'critical', Output: 'no' } }],
-    [() => put('/v1/agent/check/deregister/c'), '/v1/agent/checks', {}],
+    [() => put('/v1/agent/check/deregister/c'), '/v1/agent/checks', EmptyObject],
   ]
   for (const [step, path, shown] of steps) {
     await step()
     t.match((await get(path)).json(), shown)
   }
-  t.same((await get('/v1/agent/checks')).json(), {})
-  t.same((await get('/v1/agent/services?filter=Port==7')).json(), {})
+  t.strictSame((await get('/v1/agent/checks')).json(), {})
+  t.strictSame((await get('/v1/agent/services?filter=Port==7')).json(), {})
   t.match((await get('/v1/agent/services', { headers: { 'accept-encoding': 'gzip' } })).status, 200)
   await put('/v1/agent/service/deregister/api')
-  t.same((await get('/v1/agent/services')).json(), {})
+  t.strictSame((await get('/v1/agent/services')).json(), {})
 })
 
 void t.test('one service, and waiting for its content to change', async t => {
@@ -255,7 +256,7 @@ void t.test('health of services as status codes', async t => {
     t.equal((await put(path, { ID: 'c', Name: 'c', TTL: '1h', ServiceID: 'web-2' })).status, 200, path)
     for (const [which, code, word] of expected) {
       const asText = await get(`/v1/agent/health/service/${which}?format=text`)
-      t.same(
+      t.strictSame(
         [asText.status, asText.body, asText.headers['x-consul-reason']],
         [code, word, word],
         `${path}, then ${which}`,
@@ -266,7 +267,7 @@ void t.test('health of services as status codes', async t => {
     }
   }
   t.equal((await get('/v1/agent/health/service/id/web-1', { headers: { accept: 'text/plain' } })).body, 'maintenance')
-  t.same((await get('/v1/agent/health/service/id/none')).json(), {
+  t.strictSame((await get('/v1/agent/health/service/id/none')).json(), {
     AggregatedStatus: 'critical',
     Service: null,
     Checks: null,
@@ -291,7 +292,7 @@ void t.test('maintenance refuses what it cannot do', async t => {
     ['/v1/agent/service/maintenance/absent?enable=true', 404, 'No service registered with ID "absent"'],
   ] as const) {
     const reply = await put(path)
-    t.same([reply.status, reply.body], [status, body])
+    t.strictSame([reply.status, reply.body], [status, body])
   }
 })
 
@@ -315,7 +316,7 @@ void t.test('what the agent is', async t => {
       MusterVersion: version,
       SessionTTLMin: 10e9,
     },
-    xDS: { SupportedProxies: {} },
+    xDS: { SupportedProxies: EmptyObject },
     DebugConfig: {
       EnableDebug: false,
       NodeID: agent.nodeId,
@@ -364,7 +365,7 @@ void t.test('what the agent is, is kept until something of it changes, and figur
   membership.list = membership.list.map(member => ({ ...member, status: 'leaving' }))
   t.match(await self(), { Member: { Status: 2 } })
   membership.leads = false
-  t.match(await self(), { Stats: { consul: { leader: 'false', leader_addr: '' } } })
+  t.matchStrict(await self(), { Stats: { consul: { leader: 'false', leader_addr: '' } } })
   agent.next = report('applied', {
     needsRestart: [{ key: 'domain', running: 'a', written: 'b', at: { file: 'conf/a.json', line: 1, column: 2 } }],
   })
@@ -380,14 +381,14 @@ void t.test('join, leave, force-leave', async t => {
   t.match(await put('/v1/agent/join/nowhere'), { status: 500, body: '1 error occurred: * Failed to join nowhere' })
   t.equal((await put('/v1/agent/force-leave/gone?prune')).status, 200)
   t.equal((await put('/v1/agent/force-leave/nobody')).body, "agent: No node found with name 'nobody'")
-  t.same(membership.told, ['join 127.0.0.1:8301', 'join 127.0.0.1:8302 wan', 'force-leave gone pruned'])
+  t.strictSame(membership.told, ['join 127.0.0.1:8301', 'join 127.0.0.1:8302 wan', 'force-leave gone pruned'])
   t.equal((await put('/v1/agent/leave')).status, 200)
-  t.same(agent.told, ['leave'])
+  t.strictSame(agent.told, ['leave'])
 })
 
 void t.test('reload, plan and the state of the files', async t => {
   const { get, put, agent } = await serve(t)
-  t.match(await put('/v1/agent/reload'), { status: 200, body: '' })
+  t.matchStrict(await put('/v1/agent/reload'), { status: 200, body: '' })
   const declared = { definition: definition('web3'), origin: { file: 'conf/web3.json', line: 4, column: 3 } }
   agent.next = report('partly', {
     changes: [

@@ -89,12 +89,16 @@ void t.test('index and wait', async t => {
   t.ok(index >= 1)
   for (const query of ['index=0&wait=1m', `index=${index - 1}&wait=1m`]) {
     const reply = await served.get(`/v1/catalog/service/web?${query}`)
-    t.same([reply.body, indexOf(reply)], [first.body, index], `${query} answers at once`)
+    t.strictSame([reply.body, indexOf(reply)], [first.body, index], `${query} answers at once`)
   }
   for (const ahead of [index, 99999999, '18446744073709551615']) {
     const before = performance.now()
     const reply = await served.get(`/v1/catalog/service/web?index=${ahead}&wait=40ms`)
-    t.same([reply.body, indexOf(reply)], [first.body, index], `index ${ahead} gives the present answer after the wait`)
+    t.strictSame(
+      [reply.body, indexOf(reply)],
+      [first.body, index],
+      `index ${ahead} gives the present answer after the wait`,
+    )
     t.ok(performance.now() - before >= 39, 'not before')
   }
   t.ok(indexOf(await served.get('/v1/catalog/service/never-seen')) >= 1, 'never 0')
@@ -123,7 +127,7 @@ void t.test('many waiters share one answer, and those that go are forgotten', as
   await until('all wait', () => served.metrics.values.get('http.blocked_queries') === 300)
   await register(served, 'a', 'web', 9)
   const bodies = new Set((await Promise.all(waiting)).map(reply => reply.body))
-  t.same([...bodies], [(await served.get('/v1/health/service/web')).body])
+  t.strictSame([...bodies], [(await served.get('/v1/health/service/web')).body])
 
   const controller = new AbortController()
   const next = indexOf(await served.get('/v1/health/service/web'))

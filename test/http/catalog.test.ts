@@ -1,5 +1,6 @@
 import t from 'tap'
 import type { ServiceDefinition } from '../../src/config/index.js'
+import { EmptyObject } from '../support/empty.js'
 import { serve, type Served } from './support/serve.js'
 
 type Json = Readonly<Record<string, unknown>>
@@ -127,9 +128,9 @@ void t.test('what was registered for a service mesh is found again as it was sen
     'true',
   )
   const [shown] = (await served.get('/v1/catalog/service/web-proxy')).json() as [Json]
-  t.same([shown.ServiceProxy, shown.ServiceConnect], [proxy, { Native: true }])
+  t.strictSame([shown.ServiceProxy, shown.ServiceConnect], [proxy, { Native: true }])
   t.match((await served.get('/v1/health/service/web-proxy')).json(), [
-    { Service: { Kind: 'connect-proxy', Proxy: proxy, Connect: { Native: true } } },
+    { Service: { Kind: 'connect-proxy', Proxy: { ...proxy, MeshGateway: EmptyObject }, Connect: { Native: true } } },
   ])
   const { revision } = served.catalog
   t.equal(
@@ -147,7 +148,9 @@ void t.test('what was registered for a service mesh is found again as it was sen
   )
   t.equal(served.catalog.revision, revision, 'the same again is no change')
   t.equal((await register({ ID: 'p', Service: 'web-proxy', Port: 9, Proxy: {}, Connect: {} })).body, 'true')
-  t.match((await served.get('/v1/catalog/service/web-proxy')).json(), [{ ServiceProxy: {}, ServiceConnect: {} }])
+  t.match((await served.get('/v1/catalog/service/web-proxy')).json(), [
+    { ServiceProxy: EmptyObject, ServiceConnect: EmptyObject },
+  ])
   t.match(await register({ ID: 'p', Service: 'x', Proxy: 'web' }), {
     status: 400,
     body: 'Request decode failed: Service.Proxy: expected an object, got a string',
@@ -167,14 +170,17 @@ void t.test('how often a check runs is shown as it was registered', async t => {
     'true',
   )
   t.match((await get('/v1/health/node/a')).json(), [{ CheckID: 'c', Interval: '10s', Timeout: '1s' }])
-  t.same((await get('/v1/health/node/a?filter=Interval==%2210s%22')).json(), (await get('/v1/health/node/a')).json())
+  t.strictSame(
+    (await get('/v1/health/node/a?filter=Interval==%2210s%22')).json(),
+    (await get('/v1/health/node/a')).json(),
+  )
 })
 
 void t.test('views hold exactly what Consul shows', async t => {
   const served = await serve(t)
   await populate(served)
   const shown = async (path: string): Promise<unknown> => withoutIndexes((await served.get(path)).json())
-  t.same(await shown('/v1/catalog/node-services/a'), {
+  t.strictSame(await shown('/v1/catalog/node-services/a'), {
     Node: nodeA,
     Services: [
       {
@@ -191,7 +197,7 @@ void t.test('views hold exactly what Consul shows', async t => {
       },
     ],
   })
-  t.same(await shown('/v1/catalog/service/web?tag=V2&tag=v1'), [
+  t.strictSame(await shown('/v1/catalog/service/web?tag=V2&tag=v1'), [
     {
       ID: '',
       Node: 'b',
@@ -214,7 +220,7 @@ void t.test('views hold exactly what Consul shows', async t => {
       ServiceConnect: {},
     },
   ])
-  t.same(await shown('/v1/health/service/web?passing'), [
+  t.strictSame(await shown('/v1/health/service/web?passing'), [
     {
       Node: nodeA,
       Service: {
@@ -232,11 +238,11 @@ void t.test('views hold exactly what Consul shows', async t => {
       Checks: [check('a', 'alive'), check('a', 'web1', { ServiceID: 'web1', ServiceName: 'web', ServiceTags: ['v1'] })],
     },
   ])
-  t.same(await shown('/v1/health/node/c'), [
+  t.strictSame(await shown('/v1/health/node/c'), [
     check('c', 'alive', { Status: 'critical', Notes: 'node down' }),
     check('c', 'web3', { ServiceID: 'web3', ServiceName: 'web', ServiceTags: ['v2'] }),
   ])
-  t.same(await shown('/v1/catalog/services'), { Cache: ['x'], web: ['v1', 'v2'] })
+  t.strictSame(await shown('/v1/catalog/services'), { Cache: ['x'], web: ['v1', 'v2'] })
 })
 
 void t.test('which items an answer has', async t => {
@@ -274,8 +280,8 @@ void t.test('which items an answer has', async t => {
     ['/v1/internal/ui/services', 'Name', ['Cache', 'web']],
   ]
   for (const [path, key, expected] of ids) {
-    t.same((await served.get(path)).json(), await served.get(path).then(reply => reply.json()), `${path} twice`)
-    t.same(
+    t.strictSame((await served.get(path)).json(), await served.get(path).then(reply => reply.json()), `${path} twice`)
+    t.strictSame(
       ((await served.get(path)).json() as Json[]).map(one => one[key]),
       expected,
       path,
@@ -284,7 +290,7 @@ void t.test('which items an answer has', async t => {
   const byPort = (
     await served.get(`/v1/health/service/web?filter=${encodeURIComponent('Service.Port == 82')}`)
   ).json() as { Service: Json }[]
-  t.same(
+  t.strictSame(
     byPort.map(one => one.Service.ID),
     ['web3'],
   )
@@ -294,13 +300,13 @@ void t.test('which items an answer has', async t => {
   })
   const refused = await served.get(`/v1/catalog/nodes?filter=${encodeURIComponent('Nope == 1')}`)
   t.ok(refused.status >= 400 && refused.body.includes('Selector "Nope" is not valid'), refused.body)
-  t.same(((await served.get('/v1/health/service/web?passing=false')).json() as Json[]).length, 3)
-  t.same((await served.get('/v1/catalog/services?node-meta=rack:r1')).json(), { web: ['v1'] })
-  t.same((await served.get('/v1/catalog/services?node-meta=rack:none')).json(), {})
+  t.strictSame(((await served.get('/v1/health/service/web?passing=false')).json() as Json[]).length, 3)
+  t.strictSame((await served.get('/v1/catalog/services?node-meta=rack:r1')).json(), { web: ['v1'] })
+  t.strictSame((await served.get('/v1/catalog/services?node-meta=rack:none')).json(), {})
   t.equal((await served.get('/v1/catalog/node/absent')).body, 'null')
   t.equal((await served.get('/v1/catalog/node-services/absent')).body, '{"Node":null,"Services":null}')
   t.match((await served.get('/v1/catalog/node-services/idle')).json(), { Node: { Node: 'idle' }, Services: null })
-  t.same(
+  t.strictSame(
     ((await served.get('/v1/catalog/node/A')).json() as Json).Node,
     ((await served.get('/v1/catalog/node/a')).json() as Json).Node,
   )
@@ -404,7 +410,7 @@ void t.test('reads from within the process', async t => {
     '/v1/catalog/nodes?index=x',
   ]) {
     const reply = await served.get(path)
-    t.same(
+    t.strictSame(
       await served.server.get(path, signal),
       { status: reply.status, index: reply.headers['x-consul-index'] ?? '', body: reply.body },
       path,
@@ -467,7 +473,7 @@ void t.test('refused writes', async t => {
     'each is logged with its reason',
   )
   t.equal((await put('/v1/catalog/deregister', { Node: 'absent' })).body, 'true')
-  t.same((await get('/v1/catalog/nodes')).json(), [])
+  t.strictSame((await get('/v1/catalog/nodes')).json(), [])
 })
 
 const definition = (id: string): ServiceDefinition => ({
@@ -503,7 +509,7 @@ void t.test("writes on this live agent's own node say who owns it", async t => {
   t.match(await write('register', {}), /agent n1 owns this node/)
   t.match(await write('deregister', { ServiceID: 'filed' }), /declared by conf\/web3\.json:4.*remove the declaration/)
   t.match(await write('deregister', { ServiceID: 'asked' }), /registered over its API.*removed there too/)
-  t.same(
+  t.strictSame(
     agent.told.filter(line => line.startsWith('deregister')),
     ['deregister asked'],
     'a removal reaches the owner',

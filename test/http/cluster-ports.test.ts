@@ -149,7 +149,7 @@ void t.test('both guards apply on the cluster ports, to the address of the peer'
     t.match(refused, { status: 403, body: 'Access is restricted' }, `${which}: before a body is read`)
     t.equal((await speak(strict.rpc.ports[which], 'PUT', '/v1/agent/service/deregister/x')).status, 403)
     t.equal((await speak(strict.rpc.ports[which], 'GET', '/v1/catalog/nodes')).status, 200, 'reads are free')
-    t.same(await speak(open.rpc.ports[which], 'PUT', '/v1/kv/a', { body: which }), { status: 200, body: 'true' })
+    t.strictSame(await speak(open.rpc.ports[which], 'PUT', '/v1/kv/a', { body: which }), { status: 200, body: 'true' })
     t.equal(Buffer.from(open.catalog.kv.get('a')?.value ?? []).toString(), which)
     for (const method of ['GET', 'PUT', 'DELETE']) {
       t.match(

@@ -1,5 +1,6 @@
 import t from 'tap'
 import { startCoordinate } from '../../src/common/coordinate.js'
+import { EmptyArray } from '../support/empty.js'
 import { until } from '../support/until.js'
 import type { Reply } from './support/ask.js'
 import { serve, type Served } from './support/serve.js'
@@ -38,8 +39,8 @@ void t.test(
     ] as const)
       await place(served, node, x)
     for (const path of paths) {
-      t.same(nodesOf(await served.get(`${path}?near=A`)), ['a', 'c', 'b', 'd'], path)
-      t.same(nodesOf(await served.get(`${path}?near=A`)), ['a', 'c', 'b', 'd'], `${path} again`)
+      t.strictSame(nodesOf(await served.get(`${path}?near=A`)), ['a', 'c', 'b', 'd'], path)
+      t.strictSame(nodesOf(await served.get(`${path}?near=A`)), ['a', 'c', 'b', 'd'], `${path} again`)
     }
     const before = await served.get('/v1/health/service/web?near=a')
     let done = false
@@ -52,16 +53,16 @@ void t.test(
     await until('it blocks', () => (served.metrics.values.get('http.blocked_queries') ?? 0) > 0)
     await place(served, 'b', 0.5)
     for (const path of paths)
-      t.same(nodesOf(await served.get(`${path}?near=a`)), ['a', 'b', 'c', 'd'], `${path} after a change`)
+      t.strictSame(nodesOf(await served.get(`${path}?near=a`)), ['a', 'b', 'c', 'd'], `${path} after a change`)
     t.equal(done, false)
     await withNodes(served, 'e')
-    t.same(nodesOf(await waiting), ['a', 'b', 'c', 'd', 'e'])
-    t.same(
+    t.strictSame(nodesOf(await waiting), ['a', 'b', 'c', 'd', 'e'])
+    t.strictSame(
       nodesOf(await served.get('/v1/catalog/nodes?near=d')),
       ['d', 'a', 'b', 'c', 'e'],
       'near a node without a coordinate: that one, and the rest as it is',
     )
-    t.same(nodesOf(await served.get('/v1/catalog/nodes?near=nobody')), ['a', 'b', 'c', 'd', 'e'])
+    t.strictSame(nodesOf(await served.get('/v1/catalog/nodes?near=nobody')), ['a', 'b', 'c', 'd', 'e'])
   },
 )
 
@@ -71,7 +72,7 @@ void t.test('reads of one node and of all block, each for what it asked for', as
   await place(served, 'a', 1)
   await place(served, 'b', 1)
   const one = await served.get('/v1/coordinate/node/A')
-  t.same(one.json(), [{ Node: 'a', Segment: '', Coord: coord(1) }])
+  t.strictSame(one.json(), [{ Node: 'a', Segment: '', Coord: coord(1) }])
   let woken = false
   const waiting = served.get(`/v1/coordinate/node/a?index=${String(one.headers['x-consul-index'])}`).then(reply => {
     woken = true
@@ -82,10 +83,10 @@ void t.test('reads of one node and of all block, each for what it asked for', as
   t.equal((await served.get('/v1/coordinate/nodes')).json() instanceof Array, true)
   t.equal(woken, false)
   await place(served, 'a', 3)
-  t.same((await waiting).json(), [{ Node: 'a', Segment: '', Coord: coord(3) }])
-  t.match(await served.get('/v1/coordinate/node/absent'), { status: 404, body: '' })
+  t.strictSame((await waiting).json(), [{ Node: 'a', Segment: '', Coord: coord(3) }])
+  t.matchStrict(await served.get('/v1/coordinate/node/absent'), { status: 404, body: '' })
   t.match((await served.get('/v1/coordinate/node/absent')).headers, { 'x-consul-index': /^\d+$/ })
-  t.same((await served.get('/v1/coordinate/nodes?segment=x')).json(), [])
+  t.strictSame((await served.get('/v1/coordinate/nodes?segment=x')).json(), [])
   t.equal((await served.get('/v1/coordinate/node/')).status, 400)
 })
 
@@ -112,13 +113,13 @@ void t.test('invalid coordinates are refused', async t => {
   ]) {
     t.equal((await served.put('/v1/coordinate/update', body)).status, 500, JSON.stringify(body))
   }
-  t.same(served.catalog.coordinates.all(), [])
+  t.strictSame(served.catalog.coordinates.all(), [])
   t.equal((await served.put('/v1/coordinate/update', { Node: 'absent', Coord: coord(1) })).status, 200)
 })
 
 void t.test('places of servers, and of this agent', async t => {
   const alone = await serve(t)
-  t.same((await alone.get('/v1/coordinate/datacenters')).json(), [
+  t.strictSame((await alone.get('/v1/coordinate/datacenters')).json(), [
     {
       Datacenter: 'dc1',
       AreaID: 'wan',
@@ -141,7 +142,7 @@ void t.test('places of servers, and of this agent', async t => {
   )
   t.match((await measured.get('/v1/agent/self')).json(), { Coord: { Error: 1.5, Height: 1e-5 } })
   t.match((await measured.get('/v1/coordinate/datacenters')).json(), [
-    { Datacenter: 'dc1', Coordinates: [] },
+    { Datacenter: 'dc1', Coordinates: EmptyArray },
     { Datacenter: 'dc2', Coordinates: [{ Node: 's', Coord: { Height: 1 } }] },
   ])
 })
@@ -172,5 +173,5 @@ void t.test('a prepared query that finds nothing here looks in other datacenters
     Failovers: 2,
     Nodes: [{ Node: { Node: 'a', Datacenter: 'dc3' } }],
   })
-  t.same(asked, ['dc2 absent 3', 'dc3 absent 3'])
+  t.strictSame(asked, ['dc2 absent 3', 'dc3 absent 3'])
 })

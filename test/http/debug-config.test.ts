@@ -1,6 +1,7 @@
 import t from 'tap'
 import { minutes, seconds } from '../../src/common/duration.js'
 import { debugConfigView } from '../../src/http/views/debug-config-view.js'
+import { EmptyArray } from '../support/empty.js'
 import { settingsWith } from './support/settings.js'
 
 const id = '8be1e04a-568c-4808-8192-a3f32f0e2546'
@@ -39,7 +40,7 @@ void t.test('clients find domain, ports and addresses where Consul has them', as
     DNSServiceTTL: { '*': '2m0s' },
     HTTPPort: 8500,
     HTTPAddrs: ['tcp://127.0.0.1:8500', 'unix:///run/muster.sock'],
-    HTTPSAddrs: [],
+    HTTPSAddrs: EmptyArray,
     KeyFile: 'hidden',
     TLSMinVersion: 'tls12',
     VerifyIncomingHTTPS: false,
@@ -57,5 +58,11 @@ void t.test('clients find domain, ports and addresses where Consul has them', as
 void t.test('disabled listeners have no address', async t => {
   const settings = settingsWith()
   const view = debugConfigView({ ...settings, ports: { ...settings.ports, dns: -1, http: -1, serfWan: -1 } }, id)
-  t.match(view, { DNSAddrs: [], HTTPAddrs: [], SerfAdvertiseAddrWAN: null, SerfBindAddrWAN: null, DNSAltDomain: '' })
+  t.matchStrict(view, {
+    DNSAddrs: EmptyArray,
+    HTTPAddrs: EmptyArray,
+    SerfAdvertiseAddrWAN: null,
+    SerfBindAddrWAN: null,
+    DNSAltDomain: '',
+  })
 })

@@ -30,7 +30,7 @@ void t.test('events are fired, listed and waited for', async t => {
   const waiting = served.get(`/v1/event/list?name=deploy&index=${halves}`)
   await served.put('/v1/event/fire/other', '')
   await served.put('/v1/event/fire/deploy', '2')
-  t.same(
+  t.strictSame(
     ((await waiting).json() as Shown[]).map(({ Payload }) => Payload),
     ['bm93', 'Mg=='],
   )
@@ -56,7 +56,7 @@ void t.test('the event command', async t => {
   const event = (...args: readonly string[]) => commandLine(['event', ...args], { port: served.port })
   t.match(await event('-name=a/b', 'x y'), { code: 0, out: /^Event ID: [0-9a-f-]{36}\n$/ })
   t.match(await event('-name=c', '-node=zz', '-service=web', '-tag=blue'), { code: 0 })
-  t.match(served.catalog.events.all(), [
+  t.matchStrict(served.catalog.events.all(), [
     { name: 'a/b', payload: 'eCB5' },
     { name: 'c', nodeFilter: 'zz', serviceFilter: 'web', tagFilter: 'blue', payload: '' },
   ])

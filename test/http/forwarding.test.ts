@@ -59,14 +59,14 @@ void t.test('a client agent has everything answered by a server, but what is abo
   t.equal(read.headers['x-where'], 'client', 'headers are those of the agent that is asked')
   t.equal(read.headers.vary, 'Accept-Encoding', 'and stand there once')
   for (const again of [1, 2, 3])
-    t.same((await client.get('/v1/catalog/nodes')).json(), [], `from the server's kept answers, ${again}`)
-  t.same((await client.get('/v1/status/leader')).json(), '127.0.0.1:8300')
+    t.strictSame((await client.get('/v1/catalog/nodes')).json(), [], `from the server's kept answers, ${again}`)
+  t.strictSame((await client.get('/v1/status/leader')).json(), '127.0.0.1:8300')
   t.equal((await client.get('/v1/agent/self')).headers['x-where'], 'client')
   t.match((await client.get('/v1/agent/self')).json(), { Config: { NodeName: 'c1' } }, 'the agent itself')
   t.equal((await client.get('/v1/nothing')).status, 404)
   t.equal((await client.get('/v1/kv/x', { method: 'PATCH' })).status, 405)
   const invalid = await client.get('/v1/health/service/web?passing=x')
-  t.same([invalid.status, invalid.body], [400, 'Invalid value for ?passing'])
+  t.strictSame([invalid.status, invalid.body], [400, 'Invalid value for ?passing'])
 })
 
 void t.test("who asks is told along: sessions are of the client's node, and near=_agent is near it", async t => {
@@ -83,7 +83,7 @@ void t.test("who asks is told along: sessions are of the client's node, and near
     )
   const created = (await client.put('/v1/session/create', '{"Checks":[]}')).json() as { ID: string }
   t.equal(s1.catalog.sessions.get(created.ID)?.node, 'c1')
-  t.match((await client.get('/v1/catalog/service/web?near=_agent')).json(), [{ Node: 'c1' }, {}, {}])
+  t.match((await client.get('/v1/catalog/service/web?near=_agent')).json(), [{ Node: 'c1' }, Object, Object])
   t.match((await s1.get('/v1/session/list', { headers: { 'muster-agent': 'c1' } })).json(), [{ Node: 'c1' }])
   const forged = await s1.put('/v1/session/create', '{"Checks":[]}', { headers: { 'muster-agent': 'c1' } })
   t.ok(forged.status >= 400, 'a stranger cannot speak for an agent: n1 is no node')
@@ -147,7 +147,7 @@ void t.test('without a server everything that is not about the agent itself is r
     '/v1/kv/a?dc=dc2',
   ]) {
     const reply = await client.get(path)
-    t.same([reply.status, reply.body], [500, 'No known Consul servers'], path)
+    t.strictSame([reply.status, reply.body], [500, 'No known Consul servers'], path)
   }
   t.equal((await client.put('/v1/kv/a', '1')).status, 500)
   t.equal((await client.get('/v1/agent/members')).status, 200)
@@ -176,11 +176,11 @@ void t.test('other datacenters answer for themselves', async t => {
   for (const agent of [here, client]) {
     t.match((await agent.get('/v1/catalog/node/m9?dc=DC2')).json(), { Node: { Node: 'm9', Datacenter: 'dc2' } })
     t.equal((await agent.put('/v1/kv/far?dc=dc2', 'x')).body, 'true')
-    t.same((await agent.get('/v1/kv/far')).status, 404)
+    t.strictSame((await agent.get('/v1/kv/far')).status, 404)
     const unknown = await agent.get('/v1/catalog/nodes?dc=nowhere')
-    t.same([unknown.status, unknown.body], [500, 'No path to datacenter'])
+    t.strictSame([unknown.status, unknown.body], [500, 'No path to datacenter'])
     const silent = await agent.get('/v1/catalog/nodes?dc=dc3')
-    t.same([silent.status, silent.body], [500, 'Remote DC has no server currently reachable'])
+    t.strictSame([silent.status, silent.body], [500, 'Remote DC has no server currently reachable'])
     t.equal(
       (await agent.put('/v1/catalog/register', { Datacenter: 'dc2', Node: 'm8', Address: '192.0.2.8' })).body,
       'true',
@@ -249,16 +249,16 @@ void t.test('an agent that prefers WAN addresses shows those of what is in other
       [bare.node, bare.service, bare.port],
       [m9.node, m9.service, m9.port],
     ].sort()
-    t.same(entries((await read('/v1/health/service/web')) as Entry[]), whole, `${title}: health/service`)
-    t.same(entries(((await read('/v1/query/q/execute')) as { Nodes: Entry[] }).Nodes), whole, `${title}: query`)
+    t.strictSame(entries((await read('/v1/health/service/web')) as Entry[]), whole, `${title}: health/service`)
+    t.strictSame(entries(((await read('/v1/query/q/execute')) as { Nodes: Entry[] }).Nodes), whole, `${title}: query`)
     const listed = (await read('/v1/catalog/service/web')) as Listed[]
-    t.same(
+    t.strictSame(
       listed.map(one => [one.Address, one.ServiceAddress, one.ServicePort]).sort(),
       whole,
       `${title}: catalog/service`,
     )
     const nodes = byNode((await read('/v1/catalog/nodes')) as Listed[], one => one.Node)
-    t.same(nodes.map(one => one.Address).sort(), [bare.node, m9.node].sort(), `${title}: catalog/nodes`)
+    t.strictSame(nodes.map(one => one.Address).sort(), [bare.node, m9.node].sort(), `${title}: catalog/nodes`)
     t.match(
       await read('/v1/catalog/node/m9'),
       { Node: { Address: m9.node, TaggedAddresses: wan }, Services: { web1: { Address: m9.service, Port: m9.port } } },
@@ -343,7 +343,7 @@ void t.test('a server that lost its leader says how old its answers are', async 
     { 'x-consul-effective-consistency': 'leader' },
     'older than allowed',
   )
-  t.match((await s1.get('/v1/status/leader')).json(), '')
+  t.equal((await s1.get('/v1/status/leader')).json(), '')
 })
 
 void t.test('a server of a cluster that has not formed has no leader; one on its own is loading', async t => {
@@ -355,7 +355,7 @@ void t.test('a server of a cluster that has not formed has no leader; one on its
     let loaded = false
     Object.defineProperty(s1.catalog, 'loaded', { get: () => loaded })
     const refused = await s1.get('/v1/catalog/nodes')
-    t.same([refused.status, refused.body], [status, body], engine)
+    t.strictSame([refused.status, refused.body], [status, body], engine)
     t.equal((await s1.get('/v1/status/leader')).status, 200)
     t.equal((await s1.get('/v1/catalog/datacenters')).status, 200)
     t.equal((await s1.get('/v1/agent/services')).status, engine === 'etcd' ? 200 : 503)

@@ -80,8 +80,8 @@ void t.test('the same API over TLS, to curl and openssl', async t => {
     server.addresses.map(({ url }) => url),
     [`http://127.0.0.1:${port}`, `https://127.0.0.1:${secure}`],
   )
-  t.same(await curl(), { code: 0, out: '"127.0.0.1:8300"' })
-  t.same(await curl('--http2'), { code: 0, out: '"127.0.0.1:8300"' }, 'a client that would rather speak HTTP/2')
+  t.strictSame(await curl(), { code: 0, out: '"127.0.0.1:8300"' })
+  t.strictSame(await curl('--http2'), { code: 0, out: '"127.0.0.1:8300"' }, 'a client that would rather speak HTTP/2')
   t.equal(
     (await run('curl', ['-s', `https://127.0.0.1:${secure}/`])).code,
     60,
@@ -113,7 +113,7 @@ void t.test('clients must show a certificate of a known authority', async t => {
     const files = writePem(folder, { [`${name}-cert`]: cert, [`${name}-key`]: key })
     return ['--cert', files[`${name}-cert`] ?? '', '--key', files[`${name}-key`] ?? '']
   }
-  t.same(await curl(...pair('good', authority.sign('someone'))), { code: 0, out: '"127.0.0.1:8300"' })
+  t.strictSame(await curl(...pair('good', authority.sign('someone'))), { code: 0, out: '"127.0.0.1:8300"' })
   let logged = 0
   for (const [name, args, reason] of [
     ['none', [], 'it showed no certificate'],

@@ -68,7 +68,7 @@ t.test('a connection that has gone to another process is left to that one', asyn
   const socket = new net.Socket()
   closeWhenIdle(socket, clock)
   await clock.advance(3 * idleMs)
-  t.same([socket.destroyed, clock.pending], [false, 0])
+  t.strictSame([socket.destroyed, clock.pending], [false, 0])
 })
 
 t.test('answers of the API say how long their connection is kept', async t => {

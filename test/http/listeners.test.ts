@@ -56,7 +56,7 @@ void t.test('a unix socket belongs to the group of the settings, by name or numb
       unixSockets: { user: '', group, mode: '' },
     })
     const { uid, gid } = fs.statSync(file)
-    t.same({ uid, gid }, { uid: process.getuid?.(), gid: Number(id) })
+    t.strictSame({ uid, gid }, { uid: process.getuid?.(), gid: Number(id) })
     await server.close()
   }
   await t.rejects(
@@ -85,5 +85,5 @@ void t.test('all addresses or none', async t => {
     'the first is closed again',
   )
   const off = await serve(t, { ports: { ...settingsWith().ports, http: -1 } })
-  t.same(off.server.addresses, [])
+  t.strictSame(off.server.addresses, [])
 })

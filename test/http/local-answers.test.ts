@@ -145,7 +145,7 @@ void t.test('what a client agent answers itself is byte for byte what a server a
   for (const round of ['first', 'again'] as const) {
     for (const path of served)
       for (const mode of ['stale', 'cached', 'index=1&wait=10ms']) await compare(plus(path, mode))
-    t.same(s1.asked(), [], `no request was handed on, the ${round} time`)
+    t.strictSame(s1.asked(), [], `no request was handed on, the ${round} time`)
     await s1.catalog.execute(instance(3, 'warning', 'changed'))
     await s1.catalog.execute(deregister({ node: 'n2' }))
     const { index } = s1.catalog.nodes.topics.all()
@@ -250,7 +250,7 @@ void t.test('a blocked query wakes with the server index, whatever it waits for'
   t.equal(Number(woken.headers['x-consul-index']), s1.catalog.health.topics.instances('web').index)
   t.match(woken.headers, { 'x-consul-query-backend': 'streaming' })
   t.equal(woken.body, (await s1.get('/v1/health/service/web')).body)
-  t.same(s1.asked(), [])
+  t.strictSame(s1.asked(), [])
 })
 
 void t.test('1,000 programs that watch 50 services through a client agent cost the servers 50 views', async t => {
@@ -263,13 +263,13 @@ void t.test('1,000 programs that watch 50 services through a client agent cost t
   const path = (i: number) => `/v1/health/service/s${i % 50}?index=${index}&wait=60s`
   const programs = Array.from({ length: 1000 }, (_, i) => c1.get(path(i)))
   await until('all of them wait', () => c1.metrics.values.get('http.blocked_queries') === 1000)
-  t.same(s1.hub.size, { views: 50, streams: 1 })
+  t.strictSame(s1.hub.size, { views: 50, streams: 1 })
   t.equal(c1.views.size, 50)
   for (let i = 0; i < 50; i++)
     await s1.catalog.execute(register({ node: 'n1', address: '192.0.2.1', service: { name: `s${i}`, port: i + 1000 } }))
   const answers = await Promise.all(programs)
   t.ok(answers.every(({ body }, i) => body.includes(`"Port":${(i % 50) + 1000},`)))
-  t.same(s1.asked(), [], 'nothing else was asked of it')
+  t.strictSame(s1.asked(), [], 'nothing else was asked of it')
 })
 
 void t.test('while servers are away, answers go on and grow old, and blocked queries wait on', async t => {
@@ -326,7 +326,7 @@ void t.test('views are bounded in number: those longest unused, and those that s
   t.equal(c1.views.size, 10)
   await until('the server has forgotten the others', () => s1.hub.size.views === 10)
   t.equal((await c1.get('/v1/health/service/web?cached')).headers['x-cache'], 'HIT', 'what shows something stays')
-  t.same(s1.asked(), [])
+  t.strictSame(s1.asked(), [])
 })
 
 const rows = ({ health }: CatalogReads) => health.instances('web').length
@@ -350,7 +350,12 @@ void t.test('a change of one instance travels as that one', async t => {
   t.equal(lines[2]?.rows?.length, 1)
   await s1.catalog.execute(deregister({ node: 'n78' }))
   await until('the removal has come', () => lines.length === 4)
-  t.same([...(lines[3]?.remove ?? [])].sort(), ['check/n78/serfHealth', 'check/n78/up', 'node/n78', 'service/n78/web1'])
+  t.strictSame([...(lines[3]?.remove ?? [])].sort(), [
+    'check/n78/serfHealth',
+    'check/n78/up',
+    'node/n78',
+    'service/n78/web1',
+  ])
   end.abort()
   await stream
   rpc.close()

@@ -42,5 +42,5 @@ void t.test('a tag that is empty is asked for like any other', async t => {
   await register('odd', ['', 'v1'])
   for (const tag of ['tag=', 'tag=&tag=v1', 'tag'])
     t.match((await get(`/v1/catalog/service/web?${tag}`)).json(), [{ ServiceID: 'odd' }], tag)
-  t.same((await get('/v1/health/service/web?tag=&tag=v2')).json(), [])
+  t.strictSame((await get('/v1/health/service/web?tag=&tag=v2')).json(), [])
 })

@@ -7,7 +7,7 @@ import { serve } from './support/serve.js'
 t.test('Raft: voters, removal, transfer of leadership', async t => {
   const { get, port, membership } = await serve(t)
   const operator = (membership.operator = new OperatorTwin())
-  t.same((await get('/v1/operator/raft/configuration')).json(), {
+  t.strictSame((await get('/v1/operator/raft/configuration')).json(), {
     Index: 7,
     Servers: [
       { ID: ids[0], Node: 'n1', Address: '127.0.0.1:8300', Leader: true, ProtocolVersion: '3', Voter: true },
@@ -26,12 +26,12 @@ t.test('Raft: voters, removal, transfer of leadership', async t => {
   })
   t.match(await remove('?id=x'), { status: 500, body: 'id "x" was not found in the Raft configuration' })
   t.match(await remove('?address=127.0.0.9:8300'), { status: 500, body: 'address "127.0.0.9:8300" was not found' })
-  t.match(await remove(`?id=${ids[1]}`), { status: 200, body: '' })
-  t.same((await ask(port, `/v1/operator/raft/transfer-leader?id=${ids[1]}`, { method: 'POST' })).json(), {
+  t.matchStrict(await remove(`?id=${ids[1]}`), { status: 200, body: '' })
+  t.strictSame((await ask(port, `/v1/operator/raft/transfer-leader?id=${ids[1]}`, { method: 'POST' })).json(), {
     Success: true,
   })
   t.equal((await ask(port, '/v1/operator/raft/transfer-leader', { method: 'POST' })).status, 200)
-  t.same(operator.told, [`remove ${ids[1]}`, `lead ${ids[1]}`, 'lead anyone'])
+  t.strictSame(operator.told, [`remove ${ids[1]}`, `lead ${ids[1]}`, 'lead anyone'])
   t.match(await get('/v1/operator/raft/configuration?stale&consistent'), { status: 400, body: /^Cannot specify/ })
   t.match(await get('/v1/operator/raft/configuration?dc=nowhere'), { status: 500, body: 'No path to datacenter' })
 })
@@ -51,9 +51,9 @@ t.test('autopilot: missing fields get defaults, and cas is checked', async t => 
     UpgradeVersionTag: '',
     CreateIndex: 3,
   }
-  t.same((await get(path)).json(), { ...standard, ModifyIndex: 7 })
+  t.strictSame((await get(path)).json(), { ...standard, ModifyIndex: 7 })
   t.equal((await put(path, { CleanupDeadServers: false, LastContactThreshold: '500ms', MinQuorum: 1 })).body, 'true')
-  t.same((await get(path)).json(), {
+  t.strictSame((await get(path)).json(), {
     ...standard,
     CleanupDeadServers: false,
     LastContactThreshold: '500ms',
@@ -63,7 +63,7 @@ t.test('autopilot: missing fields get defaults, and cas is checked', async t => 
   t.equal((await put(`${path}?cas=7`, {})).body, 'false')
   t.equal((await put(`${path}?cas=8`, { maxtrailinglogs: 7 })).body, 'true')
   const changed = { ...standard, MaxTrailingLogs: 7 }
-  t.same((await get(path)).json(), { ...changed, ModifyIndex: 9 })
+  t.strictSame((await get(path)).json(), { ...changed, ModifyIndex: 9 })
   t.equal((await put(path, { ...changed, ModifyIndex: 9 })).body, 'true', 'what was read may be sent back')
   for (const [body, reason] of [
     [{ LastContactThreshold: 'soon' }, 'time: invalid duration "soon"'],
@@ -144,7 +144,7 @@ t.test('texts that clients compare as a whole go out without their hints, which 
   ] as const) {
     operator.raft = () => Promise.reject(new MusterError(code, message, { hint: 'look after the servers' }))
     const { status, body } = await get('/v1/operator/raft/configuration')
-    t.same([status, body], [500, message])
+    t.strictSame([status, body], [500, message])
     t.match(logs.root.lines.at(-1), {
       message: 'a request was refused',
       fields: { code, hint: 'look after the servers' },

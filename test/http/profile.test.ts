@@ -9,12 +9,16 @@ void t.test('profiles are taken one of a kind at a time, for as long as is asked
   )
   t.match(cpu?.json(), { nodes: Array, samples: Array })
   t.match(again, { status: 409, body: /a cpu profile is being taken already/ })
-  t.match(heap?.json(), { head: { callFrame: {} }, samples: Array })
+  t.match(heap?.json(), { head: { callFrame: Object }, samples: Array })
   t.match(cpu?.headers['content-disposition'], /muster\.cpuprofile/)
   for (const seconds of ['0', '-1', '1.5', 'x', '301'])
     t.equal((await served.get(`/debug/pprof/heap?seconds=${seconds}`)).status, 400, seconds)
   t.equal((await served.put('/debug/pprof/heap')).status, 405)
-  t.match(await served.get('/debug/pprof/heap?seconds=300', { method: 'HEAD' }), { status: 200, body: '' }, 'at once')
+  t.matchStrict(
+    await served.get('/debug/pprof/heap?seconds=300', { method: 'HEAD' }),
+    { status: 200, body: '' },
+    'at once',
+  )
   served.server.update({ ...served.settings, enableDebug: false })
   t.match(await served.get('/debug/pprof/heap?seconds=1'), {
     status: 404,

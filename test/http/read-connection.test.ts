@@ -55,7 +55,7 @@ void t.test(
     await new Promise(setImmediate)
     next.write(request('/mine'))
     await until('the next is answered', () => text.includes('/mine'))
-    t.same(asked, ['/mine'])
+    t.strictSame(asked, ['/mine'])
     t.notMatch(text, /secret/)
   },
 )

@@ -9,7 +9,7 @@ t.test('of one reason a few lines are written, and how many others there were wi
   const refusals = new RefusalLog(log, clock)
   for (let i = 0; i < 1000; i++) refusals.warn('STORE_FULL', { path: `/v1/kv/${i}` })
   refusals.warn('STORE_NO_LEADER', { path: '/v1/kv/a' })
-  t.same(
+  t.strictSame(
     log.lines.map(({ fields }) => [fields.code, fields.path]),
     [...Array.from({ length: 10 }, (_, i) => ['STORE_FULL', `/v1/kv/${i}`]), ['STORE_NO_LEADER', '/v1/kv/a']],
   )
@@ -19,7 +19,7 @@ t.test('of one reason a few lines are written, and how many others there were wi
   await clock.advance(1)
   refusals.warn('STORE_FULL', { path: '/v1/kv/next' })
   refusals.warn('STORE_FULL', { path: '/v1/kv/after' })
-  t.same(
+  t.strictSame(
     log.lines.slice(11).map(({ fields }) => fields),
     [
       { path: '/v1/kv/next', code: 'STORE_FULL', others: 991 },
@@ -28,5 +28,5 @@ t.test('of one reason a few lines are written, and how many others there were wi
   )
   await clock.advance(20_000)
   refusals.warn('STORE_FULL', { path: '/v1/kv/alone' })
-  t.same(log.lines.at(-1)?.fields, { path: '/v1/kv/alone', code: 'STORE_FULL' })
+  t.strictSame(log.lines.at(-1)?.fields, { path: '/v1/kv/alone', code: 'STORE_FULL' })
 })

@@ -13,5 +13,5 @@ t.test('no token stands in the log of requests, however it was written', async t
   const shown = (): readonly unknown[] =>
     logs.root.lines.filter(({ message }) => message === 'Request finished').map(({ fields }) => fields.url)
   await until('all are told', () => shown().length === 3)
-  t.same(shown(), Object.values(targets))
+  t.strictSame(shown(), Object.values(targets))
 })

@@ -38,7 +38,7 @@ void t.test('limits hold whatever is asked for, and what is used stays', t => {
         t.ok(kept === undefined || kept.body === cache.body(`k${key}`), 'an answer never outlives its body')
       }
       cache.clear()
-      t.same(cache.held, { bodies: 0, urls: 0, bytes: 0 })
+      t.strictSame(cache.held, { bodies: 0, urls: 0, bytes: 0 })
     }),
     { numRuns: 60 },
   )

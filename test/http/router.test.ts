@@ -57,7 +57,7 @@ const moves: readonly (readonly [target: string, to: string])[] = [
 
 for (const [target, to] of moves) {
   t.test(`${target} moves to ${to}`, async t => {
-    t.same(new Router(routes).locate(target), { path: { kind: 'moved', to }, route: undefined })
+    t.strictSame(new Router(routes).locate(target), { path: { kind: 'moved', to }, route: undefined })
   })
 }
 

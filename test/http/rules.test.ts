@@ -28,7 +28,7 @@ void t.test('requests with a namespace are not answered from the whole catalog',
   ]
   for (const [method, path, headers, refusal] of cases) {
     const reply = await get(path, { method, headers, ...(method === 'PUT' && { body: '[]' }) })
-    t.same(
+    t.strictSame(
       refusal === '' ? reply.status : [reply.status, reply.body],
       refusal === '' ? 200 : [400, refusal],
       `${method} ${path} ${JSON.stringify(headers)}`,
@@ -114,7 +114,7 @@ void t.test('methods, unknown paths and odd paths', async t => {
     t.equal(reply.headers.vary, 'Accept-Encoding', `${method} ${path} varies`)
     t.equal(reply.headers['x-consul-default-acl-policy'], 'allow', `${method} ${path} policy`)
   }
-  t.same((await get('/v1/catalog/service/we%20b')).json(), [], 'an escaped space is a space')
+  t.strictSame((await get('/v1/catalog/service/we%20b')).json(), [], 'an escaped space is a space')
   t.equal((await get(`http://somewhere:80/v1/catalog/datacenters`)).body, '["dc1"]', 'an absolute target')
   t.equal((await put('/v1/agent/token/default', { Token: 'x' })).body, 'ACL support disabled')
   t.equal((await put('/v1/agent/token/nonsense', { Token: 'x' })).status, 404)
@@ -134,7 +134,7 @@ void t.test('blocked endpoints, restricted writers and configured headers, and t
   t.equal(blocked.body, 'Endpoint is blocked by agent configuration')
   t.equal(blocked.headers['access-control-allow-origin'], '*')
   t.equal((await get('/v1/event/list')).status, 403)
-  t.same(
+  t.strictSame(
     logs.root.messages('warn').filter(message => message.includes('header')).length,
     2,
     'headers that break things are left out and logged',
@@ -190,7 +190,7 @@ void t.test('an agent that is not ready', async t => {
     t.equal((await get(path)).status, 200, path)
   const waiting = await get('/v1/agent/ready')
   t.equal(waiting.status, 503)
-  t.same(waiting.json(), {
+  t.strictSame(waiting.json(), {
     Ready: false,
     Reason: 'the files are being read; wait for it, for example with "muster ready -wait=30s"',
   })
@@ -213,7 +213,7 @@ for (const { phase, notReady } of [
     const waiting = [get('/v1/agent/services'), get('/v1/catalog/nodes'), put('/v1/kv/early', 'x')]
     await get('/v1/agent/self')
     agent.ready = { ready: true }
-    t.same(
+    t.strictSame(
       (await Promise.all(waiting)).map(({ status }) => status),
       [200, 200, 200],
     )
@@ -362,7 +362,7 @@ void t.test('pipelined requests are answered in order, and too many at once end 
   const few = await exchange(
     'GET /v1/status/leader HTTP/1.1\r\nHost: x\r\n\r\nGET /v1/catalog/nodes HTTP/1.1\r\nHost: x\r\n\r\nGET /v1/status/peers HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n',
   )
-  t.same(
+  t.strictSame(
     few.match(/^(\["?|"127|\[\]).*$/gm)?.map(line => line.replace(/HTTP.*/, '')),
     ['"127.0.0.1:8300"', '[]', '["127.0.0.1:8300"]'],
   )

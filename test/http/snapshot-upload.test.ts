@@ -32,14 +32,14 @@ void t.test('an upload lies in a file of its own while it comes, one at a time, 
   upload.write(saved.subarray(half))
   await until('it is answered', () => reply.startsWith('HTTP/1.1 200 '))
   t.equal((await served.get('/v1/kv/a?raw')).body, 'one')
-  t.same(uploads(), [])
+  t.strictSame(uploads(), [])
 
   t.match(await served.put('/v1/snapshot', gzipSync(Buffer.alloc(1024 * 1024))), {
     status: 500,
     body: /^failed to read snapshot file: meta\.json is missing/,
   })
   t.match(await served.put('/v1/snapshot', saved.subarray(0, half)), { status: 500, body: /unexpected EOF/ })
-  t.same(uploads(), [], 'nor does what is refused')
+  t.strictSame(uploads(), [], 'nor does what is refused')
 
   const broken = net.connect(served.port, '127.0.0.1', () => {
     broken.write(`PUT /v1/snapshot HTTP/1.1\r\nHost: x\r\nContent-Length: ${saved.length}\r\n\r\nx`)
@@ -78,5 +78,5 @@ void t.test('archives are made one after the other, and not for disconnected cli
     release.pop()?.()
   }
   for (const reply of await Promise.all(asked)) t.equal(reply.status, 200)
-  t.same([most, made], [1, 3])
+  t.strictSame([most, made], [1, 3])
 })

@@ -1,5 +1,6 @@
 import t, { type Test } from 'tap'
 import type { JWTPayload } from 'jose'
+import { EmptyArray } from '../support/empty.js'
 import { keySet, signed, signingKey } from './signing.js'
 import { startIdentityServer } from './identity-server.js'
 import { loginsWith, method, now, rule } from './setup.js'
@@ -136,7 +137,7 @@ void t.test('claims become values and lists that rules look at', async t => {
     ['this is no selector', false],
   ]
   for (const [selector, isBound] of selectors) {
-    const services = isBound ? [{ service: 'web', datacenters: [] }] : []
+    const services = isBound ? [{ service: 'web', datacenters: EmptyArray }] : EmptyArray
     t.match(await given([rule({ selector })]), { serviceIdentities: services }, selector)
   }
   t.match(
@@ -149,7 +150,7 @@ void t.test('claims become values and lists that rules look at', async t => {
     ]),
     {
       roles: ['Deployers'],
-      serviceIdentities: [{ service: 'shop-ann', datacenters: [] }],
+      serviceIdentities: [{ service: 'shop-ann', datacenters: EmptyArray }],
       nodeIdentities: [{ node: 'runner-42', datacenter: 'dc1' }],
     },
   )

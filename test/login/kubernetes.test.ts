@@ -1,5 +1,6 @@
 import t from 'tap'
 import { assertSelector } from '../../src/login/index.js'
+import { EmptyArray } from '../support/empty.js'
 import { startIdentityServer } from './identity-server.js'
 import { loginsWith, method, rule } from './setup.js'
 
@@ -22,7 +23,7 @@ void t.test('a cluster says whose token it is, and what its services are called'
   })
   await logins.assertAnswers(config)
   t.match(await login(), {
-    serviceIdentities: [{ service: 'web', datacenters: [] }],
+    serviceIdentities: [{ service: 'web', datacenters: EmptyArray }],
     nodeIdentities: [{ node: 'shop-u-1', datacenter: 'dc1' }],
   })
   t.match(cluster.asked, [
@@ -31,7 +32,7 @@ void t.test('a cluster says whose token it is, and what its services are called'
   ])
   t.match(JSON.parse(cluster.asked[0]?.body ?? ''), { kind: 'TokenReview', spec: { token: jwt } })
   annotations = { 'consul.hashicorp.com/service-name': 'storefront' }
-  t.match(await login(), { serviceIdentities: [{ service: 'storefront', datacenters: [] }] })
+  t.match(await login(), { serviceIdentities: [{ service: 'storefront', datacenters: EmptyArray }] })
 
   const refusals: readonly (readonly [unknown, string])[] = [
     [{ authenticated: false }, 'lookup failed: service account jwt not valid'],

@@ -5,6 +5,7 @@ import { systemClock, type Clock } from '../../src/common/clock.js'
 import { consulEntries, restoreNotes } from '../../src/migration/index.js'
 import { readArchive, type ConsulRecord } from '../../src/snapshot/index.js'
 import { openMemoryStore } from '../../src/store/index.js'
+import { EmptyArray } from '../support/empty.js'
 import { packMessage } from '../support/msgpack.js'
 
 /** While the token was still good that the recorded archive has with a time to live of a day. */
@@ -33,9 +34,9 @@ const record = (type: number, value: object): ConsulRecord => ({ type, value: pa
 void t.test('a recorded archive with access control', async t => {
   const read = await consulEntries(await records('consul-1.10-acl'), terms)
   t.equal(read.hasAccess, true)
-  t.same(read.agentNodes, ['old-1'])
+  t.strictSame(read.agentNodes, ['old-1'])
   const catalog = await restored(t, read.entries)
-  t.same(
+  t.strictSame(
     catalog.tokens
       .all()
       .map(({ description, secret, policies, roles, nodeIdentities }) => [
@@ -60,7 +61,7 @@ void t.test('a recorded archive with access control', async t => {
   t.match(catalog.roles.named('readers'), {
     id: '7b297b24-8bf6-95b5-4e55-6e45f83d6ad3',
     policies: ['66896dd3-0b00-6e47-a10c-9eb4e5e172ed'],
-    serviceIdentities: [{ service: 'web', datacenters: [] }],
+    serviceIdentities: [{ service: 'web', datacenters: EmptyArray }],
   })
   t.match(catalog.policies.named('kv-read'), { rules: 'key_prefix "app/" { policy = "read" }' })
   t.equal(catalog.aclBootstrap.has('done'), true, 'nobody bootstraps it')
@@ -85,7 +86,7 @@ void t.test('what is expired, of a login, or of another datacenter stays behind'
     { clock: { ...recorded, now: () => Date.parse('2026-12-03T00:00:00Z') }, datacenter: 'dc2' },
   )
   const catalog = await restored(t, entries)
-  t.same(
+  t.strictSame(
     catalog.tokens
       .all()
       .map(({ accessor }) => accessor)
@@ -116,7 +117,7 @@ void t.test('keys keep flags, bytes and locks', async t => {
   )
   const catalog = await restored(t, entries)
   t.match(catalog.kv.get('held'), { flags: 2n ** 64n - 1n, value: Buffer.from([0xff, 0]), lockIndex: 3, session })
-  t.match(catalog.kv.get('orphan'), { flags: 7n, value: Buffer.alloc(0), lockIndex: 2, session: '' })
+  t.matchStrict(catalog.kv.get('orphan'), { flags: 7n, value: Buffer.alloc(0), lockIndex: 2, session: '' })
   t.match(catalog.sessions.get(session), { behavior: 'delete', lockDelay: 15_000 })
   t.match(leftOut, [{ what: 'key', why: 'not a name in UTF-8', count: 1 }])
 })
@@ -139,7 +140,7 @@ void t.test('what other versions add is counted and named, and holds up nothing'
     terms,
   )
   const catalog = await restored(t, read.entries)
-  t.same(
+  t.strictSame(
     [...catalog.services.ofNode('n')].map(({ id }) => id),
     ['web'],
   )

@@ -136,7 +136,7 @@ void t.test('an agent of muster takes its node over, and the end leaves what has
 
   await end()
   await endMirroring(catalog)
-  t.same(names(catalog), ['agent-1', 'ext'])
+  t.strictSame(names(catalog), ['agent-1', 'ext'])
   t.equal(catalog.nodes.find('ext')?.origin, undefined)
   t.equal((await target.put('/v1/kv/a', 'two')).body, 'true')
   t.match(await register(target, 'ext'), { status: 200 })
@@ -168,7 +168,7 @@ void t.test('while the source is away, or shows nothing, all stays', async t => 
   await end()
   const next = mirror(t, empty, target)
   await until('that is told', () => next.told.some(line => /fault nodes: .*shows no nodes/.test(line)))
-  t.same(names(target.catalog), ['ext'])
+  t.strictSame(names(target.catalog), ['ext'])
 })
 
 void t.test('what the token may not read any more stays as it was, and what is gone goes', async t => {
@@ -195,9 +195,9 @@ void t.test('what the token may not read any more stays as it was, and what is g
   await until('keys are followed', () => catalog.kv.get('far/b') === undefined && catalog.kv.get('app/b') === undefined)
   await until('nodes are followed', () => catalog.nodes.find('far-2') === undefined)
   await until('services are followed', () => catalog.services.get('ext-1', 'db') === undefined)
-  t.same([...catalog.kv.keysBelow('')], ['app/a', 'far/a'])
-  t.same(names(catalog), ['ext-1', 'far-1'])
-  t.same([...catalog.services.ofNode('ext-1')].map(({ id }) => id).sort(), ['api', 'web'])
+  t.strictSame([...catalog.kv.keysBelow('')], ['app/a', 'far/a'])
+  t.strictSame(names(catalog), ['ext-1', 'far-1'])
+  t.strictSame([...catalog.services.ofNode('ext-1')].map(({ id }) => id).sort(), ['api', 'web'])
   await until('that is told', () => told.includes('hidden keys below "": far/a'))
   await until('that is told', () => told.includes('hidden nodes: web on ext-1,far-1'))
 
@@ -205,5 +205,5 @@ void t.test('what the token may not read any more stays as it was, and what is g
   await policy(rules(''), ID)
   await source.ok('PUT', '/v1/kv/far/c', 'x')
   await until('all may be read again', () => catalog.kv.get('far/c') !== undefined)
-  t.same([...catalog.kv.keysBelow('')], ['app/a', 'far/a', 'far/c'])
+  t.strictSame([...catalog.kv.keysBelow('')], ['app/a', 'far/a', 'far/c'])
 })

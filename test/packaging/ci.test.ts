@@ -108,13 +108,13 @@ async function act(
 
 t.test('the action marks what is wrong, and writes a report when asked', async t => {
   const here = place(t)
-  t.match(await act(here, { paths: 'conf' }), { code: 0, out: /^muster v.*\n/, err: '', report: '' })
+  t.matchStrict(await act(here, { paths: 'conf' }), { code: 0, out: /^muster v.*\n/, err: '', report: '' })
 
   const bad = await act(here, { paths: 'conf\nbad one.json\n', format: 'sarif' })
   t.equal(bad.code, 1)
   t.match(bad.out, /^::error file=bad one\.json,line=1,col=29,title=unknown-key::/m)
   const { runs } = JSON.parse(fs.readFileSync(bad.report, 'utf8')) as { runs: [{ results: { ruleId: string }[] }] }
-  t.same(
+  t.strictSame(
     runs[0].results.map(({ ruleId }) => ruleId),
     ['unknown-key'],
   )
@@ -132,8 +132,8 @@ t.test('a program that is not what the checksums say is not run', async t => {
   for (const wrong of [text.replace(/^\w+(?= {2}muster)/m, '1'.repeat(64)), another]) {
     fs.writeFileSync(sums, wrong)
     const { code, out } = await act(here, { paths: 'conf' })
-    t.same([code, out], [1, ''])
-    t.same(fs.readdirSync(path.join(here.copy, 'release')), [], 'nothing of it stays')
+    t.strictSame([code, out], [1, ''])
+    t.strictSame(fs.readdirSync(path.join(here.copy, 'release')), [], 'nothing of it stays')
   }
 })
 
@@ -151,7 +151,7 @@ t.test('the hook for pre-commit judges the files that it is given', async t => {
   const [entry = '', ...args] = hook.entry.split(' ')
   const commit = (...names: string[]): Promise<Outcome> =>
     run(...plainly(path.join(copy, entry), [...args, ...names]), { cwd: folder, env: { GIT_DIR: '/nowhere' } })
-  t.match(await commit('conf/good.json'), { code: 0, err: '' })
+  t.matchStrict(await commit('conf/good.json'), { code: 0, err: '' })
   t.match(await commit('conf/good.json', 'bad one.json'), { code: 1, err: /bad one\.json:1:29 error unknown-key/ })
 })
 

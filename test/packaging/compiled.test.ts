@@ -22,7 +22,7 @@ t.test('a chunk that could not be read is there once it can be', async t => {
     console.log(late())`,
   )
   const found = await run(...plainly(process.execPath, [path.join(folder, 'muster.js'), path.join(chunks, 'late.js')]))
-  t.same(found, { code: 0, out: 'ENOENT\nthere\n', err: '' })
+  t.strictSame(found, { code: 0, out: 'ENOENT\nthere\n', err: '' })
 })
 
 /** Runs in a fresh process: V8 refuses what was compiled under other flags, and tests before this one may set some. */

@@ -80,7 +80,7 @@ t.test('the Debian package', async t => {
     await machine.get('rm /etc/muster/[!0]*')
     t.match((await machine.sh('dpkg --purge muster')).err, /data is left in \/var\/lib\/muster/)
     const after = await files(machine)
-    t.same(
+    t.strictSame(
       after.filter(file => !before.includes(file) && !file.startsWith('/var/lib/muster/')),
       [],
     )

@@ -72,7 +72,7 @@ const skip = folder === undefined && 'install kube-apiserver and kubectl, or mic
 
 void t.test('Kubernetes takes the manifest, and the pods that come of it', { skip }, async t => {
   const kubectl = await startApi(t, folder ?? '')
-  t.match(await kubectl('', 'apply', '--validate=strict', `--filename=${manifest}`), { code: 0, err: '' })
+  t.matchStrict(await kubectl('', 'apply', '--validate=strict', `--filename=${manifest}`), { code: 0, err: '' })
 
   const parts = fs.readFileSync(manifest, 'utf8').split(/^---$/m)
   const controllers = parts

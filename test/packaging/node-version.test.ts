@@ -69,7 +69,7 @@ t.test('a Node.js for packages is named only when it is its makers’ own', asyn
   t.equal(fs.readFileSync(named, 'utf8'), before)
 
   answered = original
-  t.match(await compare('9.9.9'), { code: 0, err: '', out: `  ${name}/bin/node\n` })
+  t.matchStrict(await compare('9.9.9'), { code: 0, err: '', out: `  ${name}/bin/node\n` })
   t.match(JSON.parse(fs.readFileSync(named, 'utf8')), {
     version: '9.9.9',
     integrity: { 'linux-x64': /^sha512-\S{88}$/ },

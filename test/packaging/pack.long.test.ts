@@ -62,10 +62,10 @@ t.test('a package made of a clone holds the program, and an installed one runs w
   await npm(elsewhere, 'install', '--no-audit', '--no-fund', path.join(clone, packed.filename))
   const [tested, installed] = [locked('package-lock.json'), locked(path.join(elsewhere, 'package-lock.json'))]
   t.ok(tested.size > 50)
-  t.same([...installed.keys()].sort(), [...tested.keys()].sort())
+  t.strictSame([...installed.keys()].sort(), [...tested.keys()].sort())
   for (const [name, versions] of tested) {
     // Of several versions a manifest can name one.
-    if (versions.size === 1) t.same([...(installed.get(name) ?? [])], [...versions], name)
+    if (versions.size === 1) t.strictSame([...(installed.get(name) ?? [])], [...versions], name)
     else
       t.ok(
         [...versions].some(version => installed.get(name)?.has(version)),

@@ -21,7 +21,7 @@ t.test(
       'LICENSE',
     ])
       t.ok(files.includes(file), file)
-    t.same(
+    t.strictSame(
       files.filter(file => /^(src|test|bench|tools|node_modules|dist\/compiled)\//.test(file)),
       [],
     )

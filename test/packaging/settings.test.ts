@@ -5,17 +5,17 @@ import { isReadinessLevel } from '../../src/agent/index.js'
 import { agentFlags, validatePaths, validateText } from '../../src/config/index.js'
 
 t.test('what the package brings to /etc/muster is valid, and so is what it suggests', async t => {
-  t.same(validatePaths(['packaging/etc']).diagnostics, [])
+  t.strictSame(validatePaths(['packaging/etc']).diagnostics, [])
   const text = fs.readFileSync('packaging/etc/00-agent.json5', 'utf8').replaceAll(/^ {2}\/\/ (?=[a-z_]+:)/gm, '  ')
   t.match(text, /^ {2}retry_join/m)
-  t.same(validateText('00-agent.json5', text, 'json').diagnostics, [])
+  t.strictSame(validateText('00-agent.json5', text, 'json').diagnostics, [])
 })
 
 t.test('the manifest for Kubernetes has settings and options that there are', async t => {
   const manifest = fs.readFileSync('packaging/kubernetes/muster.yaml', 'utf8')
   const [, settings = ''] = /^ {2}agent\.json5: \|\n((?: {4}.*\n)+)/m.exec(manifest) ?? []
   t.match(settings, /retry_join/)
-  t.same(validateText('agent.json5', settings, 'json').diagnostics, [])
+  t.strictSame(validateText('agent.json5', settings, 'json').diagnostics, [])
   const commands = [...manifest.matchAll(/^ +args:\n((?: +- .*\n)+)/gm)].map(([, lines = '']) =>
     lines
       .trim()
@@ -25,7 +25,7 @@ t.test('the manifest for Kubernetes has settings and options that there are', as
   t.equal(commands.length, 2)
   for (const [command, ...flags] of commands) {
     t.equal(command, 'agent')
-    t.same(parseFlags(agentFlags, flags).positional, [])
+    t.strictSame(parseFlags(agentFlags, flags).positional, [])
   }
   const levels = [...manifest.matchAll(/\/v1\/agent\/ready\?level=(\w+)/g)].map(([, level = '']) => level)
   t.equal(levels.length, 4)

@@ -34,7 +34,7 @@ t.test('the program runs from its tree on the Node.js in there, through a link t
   t.match(await run(...plainly(link, ['version']), { env: node }), { code: 0, out: `runs on Node.js v${version}` })
   // Loads the native module.
   const store = `require('${tree}/lib/muster/node_modules/lmdb').open({ path: '${folder}/store' }).close()`
-  t.match(await run(...plainly(`${tree}/lib/muster/node`, ['-e', store])), { code: 0, err: '' })
+  t.matchStrict(await run(...plainly(`${tree}/lib/muster/node`, ['-e', store])), { code: 0, err: '' })
 
   await t.test('the Debian package of a tree is the same whenever and by whomever it is made', async t => {
     // The contents do not matter here, and compressing them takes long.
@@ -62,5 +62,5 @@ t.test('systemd has nothing to say against the unit', async t => {
   const unit = fs.readFileSync('packaging/systemd/muster.service', 'utf8').replace('/usr/bin/muster', '/bin/true')
   const file = path.join(folder, 'muster.service')
   fs.writeFileSync(file, unit)
-  t.match(await run('systemd-analyze', ['verify', file]), { code: 0, err: '' })
+  t.matchStrict(await run('systemd-analyze', ['verify', file]), { code: 0, err: '' })
 })

@@ -46,14 +46,14 @@ t.test('where everything is denied the agent says what it lacks, and one command
     body: JSON.stringify({ Name: 'api', Port: 81 }),
   })
   await compare(agent, token)
-  t.same(refusals(agent.output().slice(said)), [])
+  t.strictSame(refusals(agent.output().slice(said)), [])
   t.notMatch(agent.output(), 'corrected an entry', 'nobody had changed what was refused')
 
   await agent.stop()
   const again = await agent.restart()
   await compare(again, token)
   t.equal((await dig(again, 'web.service.consul')).answer.length, 1)
-  t.same(refusals(again.output()), [], 'its tokens are there after a restart')
+  t.strictSame(refusals(again.output()), [], 'its tokens are there after a restart')
 })
 
 t.test('watches and jobs of other agents are under access rules with the tokens that they have', async t => {

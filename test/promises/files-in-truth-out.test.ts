@@ -27,7 +27,7 @@ t.test('one bad file neither takes the good ones down nor vanishes in silence', 
   t.equal(reload.code, 1)
   t.match(reload.err, /zz\.json:[12]:\d+/)
   t.equal((await dig(agent, '+short', 'web.service.consul')).status, 'none', '+short prints records only')
-  t.same((await dig(agent, 'web.service.consul')).answer, ['web.service.consul. 0 IN A 127.0.0.1'])
+  t.strictSame((await dig(agent, 'web.service.consul')).answer, ['web.service.consul. 0 IN A 127.0.0.1'])
   t.match(agent.output(), /zz\.json:[12]:\d+/, 'the log says it too')
   const metrics = await (await agent.api('/v1/agent/metrics?format=prometheus')).text()
   t.match(metrics, /reload_failures\S* [1-9]/, 'and a metric')

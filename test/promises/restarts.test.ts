@@ -83,7 +83,7 @@ t.test('every acknowledged registration is there after kill -9', async t => {
     const names = new Set(
       Object.keys((await (await agent.api('/v1/catalog/services')).json()) as Record<string, unknown>),
     )
-    t.same(
+    t.strictSame(
       acknowledged.filter(name => !names.has(name)),
       [],
       `${acknowledged.length} writes`,

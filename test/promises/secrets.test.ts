@@ -137,5 +137,5 @@ t.test('no output of an agent, of its API or of a command tells a token', async 
   const leaks = told.flatMap(([where, text]) =>
     [...text.matchAll(new RegExp(`.{0,80}${mark}.{0,40}`, 'g'))].map(([found]) => `${where}: ${found}`),
   )
-  t.same([...new Set(leaks)], [])
+  t.strictSame([...new Set(leaks)], [])
 })

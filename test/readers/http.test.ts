@@ -70,7 +70,11 @@ void t.test(
       await client.move()
       const there = await client.ask(path)
       t.ok(client.isMoved, path)
-      t.same(lasting(there), lasting(await ask(agent.http, path, { headers: { connection: 'keep-alive' } })), path)
+      t.strictSame(
+        lasting(there),
+        lasting(await ask(agent.http, path, { headers: { connection: 'keep-alive' } })),
+        path,
+      )
       client.close()
     }
     for (const path of [
@@ -103,13 +107,17 @@ void t.test('whoever has written reads it on any connection, whoever answers the
     ((await client.ask(service)).json() as { Service: { Port: number } }[])[0]?.Service.Port
   for (let now = 1; now <= 100; now++) {
     await agent.api('/v1/agent/service/register', { method: 'PUT', body: JSON.stringify({ Name: 'web', Port: now }) })
-    t.same(new Set(await Promise.all(clients.map(port))), new Set([now]))
+    t.strictSame(new Set(await Promise.all(clients.map(port))), new Set([now]))
   }
   const [one = 0, other = 0] = readersOf(agent)
   killAll([one, other], 'SIGSTOP')
   await agent.api('/v1/agent/service/register', { method: 'PUT', body: JSON.stringify({ Name: 'web', Port: 1000 }) })
   killAll([one, other], 'SIGCONT')
-  t.same(new Set(await Promise.all(clients.map(port))), new Set([1000]), 'also of readers that stood still meanwhile')
+  t.strictSame(
+    new Set(await Promise.all(clients.map(port))),
+    new Set([1000]),
+    'also of readers that stood still meanwhile',
+  )
 })
 
 void t.test('a reader that stands still is found while nothing changes, and its clients get on', async t => {
@@ -230,7 +238,7 @@ void t.test('a reader shows each token what that may see at the moment, and noth
   for (let turn = 0; turn < 30; turn++) {
     const now = turn % 2 === 0 ? 'blue' : 'red'
     await call('PUT', `/v1/acl/policy/${red.policy}`, { Name: 'red', Rules: rules(now) })
-    t.same([await seen(one, red.secret), await seen(other, blue.secret)], [now, 'blue'])
+    t.strictSame([await seen(one, red.secret), await seen(other, blue.secret)], [now, 'blue'])
     t.equal(await seen(other, red.secret), now, 'whoever asks on the same connection')
   }
   t.ok(one.isMoved)

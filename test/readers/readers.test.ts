@@ -21,7 +21,7 @@ void t.test('what was acknowledged is in every answer from then on', async t => 
   for (let port = 1; port <= 100; port++) {
     await register(agent, port)
     const answers = await Promise.all(Array.from({ length: 4 }, () => portOf(agent)))
-    if (answers.some(answer => answer !== String(port))) t.same(answers, [port, port, port, port])
+    if (answers.some(answer => answer !== String(port))) t.strictSame(answers, [port, port, port, port])
   }
 })
 
@@ -48,7 +48,7 @@ void t.test('a reader that stands still holds up no write for long, and catches 
   for (let port = 2; port <= 30; port++) await register(agent, port)
   killAll([one, other], 'SIGCONT')
   await until('they have caught up', async () => (await portOf(agent)) === '30')
-  t.same(readersOf(agent), [one, other])
+  t.strictSame(readersOf(agent), [one, other])
 })
 
 void t.test('readers answer what only the agent knows, and by new settings', async t => {

@@ -84,12 +84,12 @@ void t.test('what a stopping agent does not take any more is done by another, on
   const long = 'x'.repeat(600_000)
   t.equal((await put(long)).body, 'two')
   t.equal((await ask(port, '/v1/kv/a')).body, 'two')
-  t.same(two.seen, ['PUT late', `PUT ${long}`, 'GET '])
+  t.strictSame(two.seen, ['PUT late', `PUT ${long}`, 'GET '])
   t.notOk(isDone, 'what it has taken it still does')
   one.release()
   t.equal((await early).body, 'one')
   await retired
-  t.same(one.seen, ['PUT early'])
+  t.strictSame(one.seen, ['PUT early'])
 
   const asked = client.ask(one.address, { method: 'GET', target: '/v1/kv/a' }, new AbortController().signal)
   t.ok(await asked.then(() => false, isUnreachable), 'its own requests go elsewhere, too')

@@ -74,10 +74,10 @@ void t.test('a call brings its body there and the answer back', async t => {
     server.handle('test/who', openTerms, (_body, caller) => Promise.resolve(caller.address))
   })
   const client = calls(t)
-  t.same(await client.call(lan, 'test/echo', { a: [1, 'ä', null] }), { a: [1, 'ä', null] })
+  t.strictSame(await client.call(lan, 'test/echo', { a: [1, 'ä', null] }), { a: [1, 'ä', null] })
   t.equal(await client.call(lan, 'test/nothing', undefined), undefined)
   t.equal(await client.call(lan, 'test/who', undefined), '127.0.0.1')
-  t.same(
+  t.strictSame(
     await Promise.all(Array.from({ length: 200 }, (_, i) => client.call(lan, 'test/echo', i))),
     Array.from({ length: 200 }, (_, i) => i),
   )
@@ -291,13 +291,13 @@ void t.test('requests of the API are handed on and their answers streamed back',
   t.equal(await answered, '7', 'a body of unknown length')
 
   const got = await client.ask(lan, { method: 'GET', target: '/v1/upload' }, new AbortController().signal)
-  t.same(got, { status: 201, index: '7', body: '0' })
+  t.strictSame(got, { status: 201, index: '7', body: '0' })
   const put = await client.ask(
     lan,
     { method: 'PUT', target: '/v1/upload', body: Buffer.from('12345') },
     new AbortController().signal,
   )
-  t.same(put, { status: 201, index: '7', body: '5' })
+  t.strictSame(put, { status: 201, index: '7', body: '5' })
 })
 
 void t.test('a stream arrives as it is written and ends when the client goes', async t => {
@@ -334,7 +334,7 @@ void t.test(
     await dead.server.close()
     const port = await front(t, calls(t), () => dead.lan)
     const refused = await ask(port, '/v1/kv/a', { method: 'PUT', body: 'value' })
-    t.same([refused.status, refused.body], [502, 'untouched'])
+    t.strictSame([refused.status, refused.body], [502, 'untouched'])
 
     const breaking = await open(t, {}, server => {
       server.serveApi((request, response) => {

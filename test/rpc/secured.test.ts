@@ -61,15 +61,15 @@ function calls(t: Test, identity?: ClusterIdentity, trusted: Trusted = 'servers'
 void t.test('agents with one key call each other, and servers know client agents for what they are', async t => {
   const { lan, wan } = await open(t, testIdentity())
   const server = calls(t, testIdentity())
-  t.same(await server.call(lan, 'test/echo', { a: 'ä' }), { a: 'ä' })
+  t.strictSame(await server.call(lan, 'test/echo', { a: 'ä' }), { a: 'ä' })
   t.equal(await server.call(lan, 'test/secret', {}), 'secret')
   t.equal(await server.call(wan, 'test/echo', 1), 1)
-  t.same(await server.call(lan, 'test/who', {}), { isClient: false, isServer: true })
+  t.strictSame(await server.call(lan, 'test/who', {}), { isClient: false, isServer: true })
 
   for (const key of [testKeys.one, joinKey]) {
     const client = calls(t, testIdentity({ keys: [key], kind: 'client' }))
     t.equal(await client.call(lan, 'test/echo', 'x'), 'x')
-    t.same(await client.call(lan, 'test/who', {}), { isClient: true, isServer: false })
+    t.strictSame(await client.call(lan, 'test/who', {}), { isClient: true, isServer: false })
     t.match(await failure(client.call(lan, 'test/secret', {})), { code: 'CLUSTER_SERVERS_ONLY', status: 403 })
     t.ok(isUnreachable(await failure(client.call(wan, 'test/echo', 1))), 'other datacenters are for servers')
   }
@@ -229,7 +229,7 @@ void t.test('keys change while calls go on, and connections of a removed key end
     for (const change of keyrings)
       for (const { keyring } of [caller, called]) {
         change(keyring)
-        t.same(
+        t.strictSame(
           await Promise.all([1, 2, 3].map(body => client.call(lan, 'test/echo', body, { timeout: 9000 }))),
           [1, 2, 3],
         )

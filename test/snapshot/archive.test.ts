@@ -41,7 +41,7 @@ void t.test('written records are read back, whatever their content', async t => 
     fc.asyncProperty(records, async records => {
       const saved = await readArchive(await writeArchive({ meta, records }, at), { limit })
       t.equal(saved.writer, 'muster')
-      t.same(plain(saved.records as readonly SnapshotRecord[]), plain(records))
+      t.strictSame(plain(saved.records as readonly SnapshotRecord[]), plain(records))
       t.match(saved.meta, { ...meta, Version: 1 })
     }),
     { numRuns: 50 },
@@ -189,7 +189,7 @@ void t.test('tar(1) lists and unpacks it, and sha256sum finds it whole', async t
 void t.test('what tar(1) has packed is read', t => {
   const folder = t.testdir({ 'a.txt': 'one', 'sub': { 'b.txt': 'x'.repeat(600) } })
   execFileSync('tar', ['cf', 'x.tar', '--format=ustar', 'a.txt', 'sub'], { cwd: folder })
-  t.same(
+  t.strictSame(
     unpackTar(fs.readFileSync(path.join(folder, 'x.tar'))).map(({ name, data }) => [name, data.length]),
     [
       ['a.txt', 3],
@@ -209,16 +209,16 @@ void t.test('counts', t => {
     record('kv/z', ''),
     record('odd/1'),
   ]
-  t.same(countRecords({ writer: 'muster', records }), [
+  t.strictSame(countRecords({ writer: 'muster', records }), [
     { type: 'KVS', count: 4, size: 35 },
     { type: 'Register', count: 2, size: 24 },
     { type: 'Other', count: 1, size: 5 },
   ])
-  t.same(countKv({ writer: 'muster', records }, 2, ''), [
+  t.strictSame(countKv({ writer: 'muster', records }, 2, ''), [
     { prefix: 'app/a', count: 2, size: 22 },
     { prefix: 'app/b', count: 1, size: 9 },
     { prefix: 'z', count: 1, size: 4 },
   ])
-  t.same(countKv({ writer: 'muster', records }, 1, 'app/'), [{ prefix: 'app', count: 3, size: 31 }])
+  t.strictSame(countKv({ writer: 'muster', records }, 1, 'app/'), [{ prefix: 'app', count: 3, size: 31 }])
   t.end()
 })

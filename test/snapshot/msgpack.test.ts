@@ -24,7 +24,7 @@ void t.test('what was packed is read, and its end is found without reading it', 
   fc.assert(
     fc.property(data, fc.uint8Array(), (value, after) => {
       const packed = packMessage(value)
-      t.same(readValue(packed, noBytes), value)
+      t.strictSame(readValue(packed, noBytes), value)
       t.equal(valueEnd(Buffer.concat([packed, after]), 0), packed.length)
       for (let length = 0; length < packed.length; length += 1 + (packed.length >> 4)) {
         const part = packed.subarray(0, length)
@@ -60,9 +60,13 @@ void t.test('every form that a value may have', t => {
   for (const [hex, value] of cases) {
     const bytes = Buffer.from(hex, 'hex')
     t.equal(valueEnd(bytes, 0), bytes.length, hex)
-    t.same(readValue(bytes, noBytes), value, hex)
+    t.strictSame(readValue(bytes, noBytes), value, hex)
   }
-  t.same(readValue(Buffer.from('81a15fa1ff', 'hex'), new Set(['_'])), { _: Buffer.from([0xff]) }, 'bytes stay bytes')
+  t.strictSame(
+    readValue(Buffer.from('81a15fa1ff', 'hex'), new Set(['_'])),
+    { _: Buffer.from([0xff]) },
+    'bytes stay bytes',
+  )
   t.throws(() => valueEnd(Buffer.from([0xc1]), 0), { message: 'a value is of no known form' })
   t.end()
 })

@@ -23,7 +23,7 @@ async function runAndKill(directory: string, round: number, enough: number): Pro
     if (name !== undefined && revision !== undefined && /^\d+$/.test(revision)) acknowledged.set(name, Number(revision))
     if (acknowledged.size === enough) child.kill('SIGKILL')
   }
-  t.same(await exit, [null, 'SIGKILL'])
+  t.strictSame(await exit, [null, 'SIGKILL'])
   return acknowledged
 }
 
@@ -41,20 +41,20 @@ void t.test('writes acknowledged before a SIGKILL are there after it', async t =
     const store = await openLmdbStore({ directory })
     const { entries, revision } = await store.load()
     const modified = new Map<string, number>(entries.map(entry => [entry.key, entry.modified]))
-    t.same(
+    t.strictSame(
       [...all].filter(([name, at]) => modified.get(`left/${name}`) !== at),
       [],
       'each acknowledged write is there, at its revision',
     )
     const lefts = entries.filter(({ key }) => key.startsWith('left/'))
-    t.same(
+    t.strictSame(
       lefts.filter(({ key, modified: at }) => modified.get(key.replace('left', 'right')) !== at),
       [],
       'no transaction is there in part',
     )
     t.equal(entries.filter(({ key }) => key.startsWith('right/')).length, lefts.length)
     t.ok(revision >= newest, `revision ${revision} does not fall behind ${newest}`)
-    t.same(await store.commit(always(put('after'))), { ok: true, revision: revision + 1 }, 'revisions continue')
+    t.strictSame(await store.commit(always(put('after'))), { ok: true, revision: revision + 1 }, 'revisions continue')
     await store.close()
   }
 })

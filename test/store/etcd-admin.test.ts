@@ -2,6 +2,7 @@ import t from 'tap'
 import { milliseconds } from '../../src/common/duration.js'
 import { MusterError } from '../../src/common/errors.js'
 import { openEtcdAdmin } from '../../src/store/index.js'
+import { EmptyArray } from '../support/empty.js'
 import { startEtcd, startEtcdCluster } from '../support/etcd.js'
 import { until } from '../support/until.js'
 
@@ -29,18 +30,18 @@ void t.test('tells about a cluster and changes its members', async t => {
       const status = await admin.status()
       return status.leader !== '' && status
     })
-    t.match(status, { leader: status.member, learner: false, version: /^3\./, alarms: [] })
+    t.match(status, { leader: status.member, learner: false, version: /^3\./, alarms: EmptyArray })
     t.match(status.member, /^[0-9a-f]+$/)
     t.ok(status.term > 0 && status.raftIndex > 0 && status.appliedIndex > 0 && status.size > 0 && status.revision === 1)
     const alone = { id: status.member, name: 'm1', peerUrls: [etcd.peerUrl], learner: false }
-    t.same(await admin.members(true), [alone])
+    t.strictSame(await admin.members(true), [alone])
     const [before, after] = [`http://127.0.0.1:${9 + turn}`, 'http://127.0.0.1:19']
     const { member, members } = await answered(() => admin.addLearner([before]))
-    t.match(member, { name: '', peerUrls: [before], learner: true })
-    t.same(new Set(members.map(({ id }) => id)), new Set([status.member, member.id]))
+    t.matchStrict(member, { name: '', peerUrls: [before], learner: true })
+    t.strictSame(new Set(members.map(({ id }) => id)), new Set([status.member, member.id]))
     await t.rejects(admin.promote(member.id), { code: 'STORE_REFUSED', message: /learner/ })
     await answered(() => admin.update(member.id, [after]))
-    t.same((await admin.members(false)).find(({ id }) => id === member.id)?.peerUrls, [after])
+    t.strictSame((await admin.members(false)).find(({ id }) => id === member.id)?.peerUrls, [after])
     await answered(() => admin.remove(member.id))
     await t.rejects(
       answered(() => admin.remove(member.id)),
@@ -48,7 +49,7 @@ void t.test('tells about a cluster and changes its members', async t => {
     )
     await admin.disarm()
     await admin.defragment()
-    t.same(await admin.members(true), [alone])
+    t.strictSame(await admin.members(true), [alone])
   }
 })
 

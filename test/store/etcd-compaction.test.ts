@@ -29,9 +29,9 @@ void t.test('a watch that was cut off finds out what a compaction hides, round a
     await store.commit(always(put('own', `${round}`)))
     const before = plain(follower.entries.values())
     const now = await standing(other)
-    if (JSON.stringify(before) !== JSON.stringify(now)) t.same(before, now, `round ${round}`)
+    if (JSON.stringify(before) !== JSON.stringify(now)) t.strictSame(before, now, `round ${round}`)
   }
-  t.same(plain(follower.entries.values()), await standing(other))
+  t.strictSame(plain(follower.entries.values()), await standing(other))
   const kinds = events.map(({ kind }) => kind)
   t.ok(kinds.includes('compacted') && kinds.includes('lost') && kinds.includes('resumed'), 'it was told')
 })

@@ -89,9 +89,9 @@ void t.test('under overload a small group waits for its turn, and is called then
   const { clock, held, over } = await overloaded()
   t.equal(held.holds(1), true)
   await clock.advance(29)
-  t.same([held.holds(2), over()], [true, 0])
+  t.strictSame([held.holds(2), over()], [true, 0])
   await clock.advance(1)
-  t.same([held.holds(2), over()], [false, 1])
+  t.strictSame([held.holds(2), over()], [false, 1])
 })
 
 void t.test('a short wait that follows a long one ends in its own time', async t => {
@@ -100,7 +100,7 @@ void t.test('a short wait that follows a long one ends in its own time', async t
   held.answered(30, 5)
   t.equal(held.holds(5), true)
   await clock.advance(1)
-  t.same([held.holds(5), over()], [false, 1])
+  t.strictSame([held.holds(5), over()], [false, 1])
 })
 
 void t.test('the end holds nobody back', async t => {
@@ -126,7 +126,7 @@ void t.test('a writer who is alone in a store waits for etcd and for nothing els
   const { store } = opened(t, [etcd.socket], { clock })
   await store.load()
   for (let count = 0; count < 20; count++) await store.commit(always(put(`key/${count}`)))
-  t.same(
+  t.strictSame(
     delays.filter(delay => delay <= 4),
     [],
     'nobody is held back',

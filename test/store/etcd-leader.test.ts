@@ -75,7 +75,7 @@ void t.test('without a quorum writes and barriers end with No cluster leader', a
   const loading = fresh.load()
   await t.rejects(fresh.commit(always(put('c'))), expected)
   if (etcds[1] !== undefined) await revived(etcds[1])
-  t.same(
+  t.strictSame(
     (await loading).entries.map(({ key }) => key),
     ['a'],
     'load waits',

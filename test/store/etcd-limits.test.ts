@@ -20,7 +20,7 @@ void t.test('a full etcd refuses puts, lets deletions through, and says so', asy
   )
   t.ok(written > 2)
   t.equal((await store.status()).writable, false)
-  t.same(
+  t.strictSame(
     events.map(({ kind }) => kind),
     ['full'],
   )
@@ -46,7 +46,7 @@ void t.test('a full etcd refuses puts, lets deletions through, and says so', asy
   for (const raised of alarms) await channel.call(methods.alarm, { action: 2, ...raised }, { timeout: 5000 })
   t.match(await store.commit(always(put('a'))), { ok: true })
   t.equal((await store.status()).writable, true)
-  t.same(
+  t.strictSame(
     events.map(({ kind }) => kind),
     ['full', 'writable'],
   )
@@ -77,7 +77,7 @@ void t.test('an etcd with low limits is learned', async t => {
       store.commit(always(put(`large/${size}`, 'x'.repeat(Number(size))))),
     ),
   )
-  t.same(
+  t.strictSame(
     large.map(({ status }) => status),
     ['fulfilled', 'fulfilled', 'fulfilled', 'rejected', 'fulfilled'],
   )
@@ -97,7 +97,7 @@ void t.test('a lost lease among many is the only one refused', async t => {
       store.commit(always({ kind: 'put', key: `alive/${i}`, value: Buffer.alloc(0), lease: id })),
     ),
   )
-  t.same(
+  t.strictSame(
     outcomes.flatMap(({ status }, i) => (status === 'rejected' ? [i] : [])),
     [11, 23],
   )

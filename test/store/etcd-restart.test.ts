@@ -51,7 +51,7 @@ void t.test(
     await Promise.all(writers)
     for (const [writer, count] of counts)
       t.equal(Buffer.from(follower.entries.get(`count/${writer}`)?.value ?? []).toString(), `${count}`)
-    t.same(plain(follower.entries.values()), await standing(store))
+    t.strictSame(plain(follower.entries.values()), await standing(store))
     t.comment([...outcomes].map(([code, count]) => `${code}: ${count}`).join(', '))
   },
 )

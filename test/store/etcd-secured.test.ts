@@ -50,7 +50,7 @@ void t.test('a user with a role for the prefix, whose token lapses', async t => 
   t.match(await store.commit(always(put('a'))), { ok: true })
   await lease.keepAlive()
   t.ok((await store.barrier()) > 1)
-  t.same([...follower.entries.keys()].sort(), ['a', 'leased'])
+  t.strictSame([...follower.entries.keys()].sort(), ['a', 'leased'])
 
   const foreign = openEtcdStore({ connection: { endpoints: [endpoint], auth }, prefix: 'other/' })
   t.teardown(() => foreign.close())

@@ -39,10 +39,10 @@ void t.test('two stores race on one etcd, and stores of other prefixes see nothi
     `${2 * 4 * rounds}`,
   )
   await neighbour.barrier()
-  t.same([...seen.entries.keys()], [])
-  t.same((await neighbour.load()).entries, [])
+  t.strictSame([...seen.entries.keys()], [])
+  t.strictSame((await neighbour.load()).entries, [])
   const whole = (await stranger.load()).entries.map(({ key }) => key)
-  t.same(
+  t.strictSame(
     ['/by/0', '/by/1', '/count'].filter(key => !whole.includes(key)),
     [],
     'a prefix is one of bytes',

@@ -18,9 +18,9 @@ void t.test('a lease lives as long as it is kept alive', async t => {
   }
   t.equal(clock.pending, 1, 'one timer a lease, however often it is kept alive')
   await clock.advance(9999)
-  t.same(await keys(), ['leased'])
+  t.strictSame(await keys(), ['leased'])
   await clock.advance(1)
-  t.same(await keys(), [])
+  t.strictSame(await keys(), [])
   t.equal(clock.pending, 0)
   await t.rejects(lease.keepAlive(), { code: 'STORE_LEASE_LOST' })
   await t.rejects(store.lease(milliseconds(0)), { code: 'STORE_INVALID' })
@@ -44,11 +44,11 @@ void t.test('a lease that ends within a group takes the keys written to it in th
     store.commit(always(leased('late'))),
     store.commit(always(put('within', 'anew'))),
   ])
-  t.same(
+  t.strictSame(
     outcomes.map(({ status }) => status),
     ['fulfilled', 'fulfilled', 'fulfilled', 'rejected', 'fulfilled'],
   )
-  t.same(
+  t.strictSame(
     (await store.load()).entries.map(({ key, created }) => [key, created]),
     [
       ['freed', 2],
@@ -76,7 +76,7 @@ void t.test('keys that cannot be deleted yet are deleted later', async t => {
   t.equal(attempts.length, 1)
   await t.rejects(lease.keepAlive(), { code: 'STORE_LEASE_LOST' }, 'it is over all the same')
   await clock.advance(5000)
-  t.same(attempts, ['the-lease', 'the-lease', 'the-lease'])
+  t.strictSame(attempts, ['the-lease', 'the-lease', 'the-lease'])
   t.equal(clock.pending, 0)
   leases.close()
 })

@@ -200,7 +200,7 @@ void t.test('what LMDB makes anew by itself is no damage', async t => {
   mkdirSync(join(fresh, 'killed-while-it-was-made.new.tmp'))
   writeFileSync(join(fresh, 'room.tmp'), 'x')
   store = await openLmdbStore({ directory: fresh })
-  t.same(readdirSync(fresh).sort(), ['data.mdb', 'lock.mdb'], 'what a kill has left is gone')
+  t.strictSame(readdirSync(fresh).sort(), ['data.mdb', 'lock.mdb'], 'what a kill has left is gone')
   await store.close()
 })
 
@@ -360,7 +360,7 @@ void t.test(
     t.equal(reports.at(-1), undefined, 'that it is back is told, too')
     t.equal(reports.length, 3)
     t.equal((await store.commit(always(put('d')))).ok, true)
-    t.same(
+    t.strictSame(
       (await store.load()).entries.map(({ key }) => key),
       ['a', 'd'],
     )

@@ -27,9 +27,9 @@ void t.test('entries, revisions and long keys are there after a restart', async 
   await store.close()
   store = await openLmdbStore({ directory })
   const after = await store.load()
-  t.same(plain(after.entries), plain(before.entries))
+  t.strictSame(plain(after.entries), plain(before.entries))
   t.equal(after.revision, before.revision)
-  t.same(
+  t.strictSame(
     await store.commit({ when: [{ test: 'unmodified', key: 'a', modified: before.revision }], then: [put('a', '3')] }),
     { ok: true, revision: before.revision + 1 },
   )
@@ -56,7 +56,7 @@ void t.test('a lease starts its ttl anew at open, and its keys go when it lapses
   t.equal((await store.load()).entries.length, 2)
   await store.commit(always({ kind: 'put', key: 'second', value: Buffer.from('x'), lease: lease.id }))
   await clock.advance(1001)
-  t.same(
+  t.strictSame(
     (await store.load()).entries.map(({ key }) => key),
     ['free'],
   )
@@ -84,6 +84,6 @@ void t.test('a watch from before the restart is refused where deletions may be u
     for (const change of changes) if (change.kind === 'put') keys.push(change.entry.key)
   })
   await store.commit(always(put('c')))
-  t.same(keys, ['c'])
+  t.strictSame(keys, ['c'])
   await store.close()
 })

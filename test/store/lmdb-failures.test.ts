@@ -73,7 +73,7 @@ void t.test('an agent whose directory was taken by another one stops writing', a
   await t.rejects(store.commit(always(put('a'))), { code: 'STORE_LOCKED', message: /4711/ })
   t.equal((await store.status()).writable, false)
   await store.close()
-  t.same(records(), taken, 'neither its write nor its end has changed anything')
+  t.strictSame(records(), taken, 'neither its write nor its end has changed anything')
   await intruder.close()
 })
 
@@ -142,7 +142,7 @@ void t.test('no room for a new store: refused, where mapped files would kill the
     { encoding: 'utf8' },
   )
   t.match({ stdout, status, signal }, { stdout: /^STORE_FULL .*free space/, status: 0, signal: null })
-  t.same(readdirSync(directory), [], 'nothing is left behind')
+  t.strictSame(readdirSync(directory), [], 'nothing is left behind')
   t.end()
 })
 

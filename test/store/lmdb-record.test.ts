@@ -35,7 +35,7 @@ void t.test('a record read back is the record written', t => {
         const bytes = encodeRecord(databaseKey, key, state, lease === undefined ? undefined : milliseconds(ttl), value)
         const read = decodeRecord(databaseKey, bytes)
         t.ok(databaseKey.length <= 1978 && recordModified(bytes) === created + more)
-        t.same(
+        t.strictSame(
           { ...read, value: [...(read?.value ?? [])] },
           { key, state, ttl: lease === undefined ? undefined : ttl, value: [...value] },
         )
@@ -83,8 +83,8 @@ void t.test('keys compare as their bytes do', t => {
       t.equal(Math.sign(compareText(a, b)), sign(a, b))
     }),
   )
-  t.same(['', 'a\ud800', '\udc00b'].map(isKey), [false, false, false])
-  t.same(['a', 'a\u0000', '\u{1f600}'].map(isKey), [true, true, true])
+  t.strictSame(['', 'a\ud800', '\udc00b'].map(isKey), [false, false, false])
+  t.strictSame(['a', 'a\u0000', '\u{1f600}'].map(isKey), [true, true, true])
   t.equal(isKey('\u0000a'), false, 'the store in etcd keeps its own notes there')
   t.end()
 })

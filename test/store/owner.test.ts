@@ -33,7 +33,7 @@ void t.test('this process', t => {
   const owner = becomeOwner(systemProcesses)
   t.equal(owner.pid, process.pid)
   t.equal(isHeld(owner, systemProcesses), true)
-  t.same(parseOwner(JSON.stringify(owner)), owner)
+  t.strictSame(parseOwner(JSON.stringify(owner)), owner)
   release(owner)
   t.equal(isHeld(owner, systemProcesses), false)
   t.equal(systemProcesses.lives(process.pid), true)

@@ -27,7 +27,7 @@ void t.test('how the lease stands after a record', async t => {
     ['a former run of this server had it', free, record('held', 'me', '0'), free],
     ['this server lost it', own, record('broken', 'me', '1'), free],
   ]
-  for (const [name, before, found, after] of cases) t.same(standingAfter(before, found, self, 1000), after, name)
+  for (const [name, before, found, after] of cases) t.strictSame(standingAfter(before, found, self, 1000), after, name)
 })
 
 void t.test('others heed a lease for longer than its holder uses it', async t => {
@@ -36,7 +36,7 @@ void t.test('others heed a lease for longer than its holder uses it', async t =>
 
 void t.test('records are read as they were written, and what is none counts as broken', async t => {
   const held = record('held', 'you', '7')
-  t.same(decodeRecord(encodeRecord(held)), held)
+  t.strictSame(decodeRecord(encodeRecord(held)), held)
   for (const text of [
     '',
     'null',
@@ -45,5 +45,5 @@ void t.test('records are read as they were written, and what is none counts as b
     '{"state":"mine"}',
     '{"state":"held","instance":1,"life":"7","address":""}',
   ])
-    t.match(decodeRecord(Buffer.from(text)), { state: 'broken', instance: '', life: '' }, text)
+    t.matchStrict(decodeRecord(Buffer.from(text)), { state: 'broken', instance: '', life: '' }, text)
 })

@@ -35,7 +35,7 @@ export function storeSuite(
   liberties: Liberties = {},
 ): void {
   void t.test(`${name} store`, async t => {
-    t.same(
+    t.strictSame(
       Object.keys(skip).filter(skipped => !(skipped in cases)),
       [],
       'skips name existing cases',
@@ -58,7 +58,7 @@ const cases: Readonly<Record<string, Case>> = {
   'is empty at a revision above 0': async (t, store) => {
     const { revision, entries } = await store.load()
     t.ok(revision >= 1)
-    t.same(entries, [])
+    t.strictSame(entries, [])
     t.equal(await store.barrier(), revision)
     t.equal((await store.status()).revision, revision)
     t.equal((await store.status()).writable, true)
@@ -66,14 +66,14 @@ const cases: Readonly<Record<string, Case>> = {
 
   'counts every effective transaction by one and keeps created and modified': async (t, store) => {
     const start = (await store.load()).revision
-    t.same(await store.commit(always(put('b', '1'), put('a', '1'))), { ok: true, revision: start + 1 })
-    t.same(await store.commit(always(put('b', '2'))), { ok: true, revision: start + 2 })
-    t.same(
+    t.strictSame(await store.commit(always(put('b', '1'), put('a', '1'))), { ok: true, revision: start + 1 })
+    t.strictSame(await store.commit(always(put('b', '2'))), { ok: true, revision: start + 2 })
+    t.strictSame(
       await store.commit(always(put('b', '2'))),
       { ok: true, revision: start + 3 },
       'an equal value is a write all the same',
     )
-    t.same(
+    t.strictSame(
       plain((await store.load()).entries),
       plain([
         { key: 'a', value: Buffer.from('1'), created: revision(start + 1), modified: revision(start + 1) },
@@ -91,14 +91,14 @@ const cases: Readonly<Record<string, Case>> = {
 
   'counts nothing for what has no effect': async (t, store) => {
     const start = (await store.load()).revision
-    t.same(await store.commit(always()), { ok: true, revision: start })
-    t.same(await store.commit(always(remove('absent'))), { ok: true, revision: start })
-    t.same(await store.commit({ when: [{ test: 'present', key: 'x' }], then: [put('x')] }), {
+    t.strictSame(await store.commit(always()), { ok: true, revision: start })
+    t.strictSame(await store.commit(always(remove('absent'))), { ok: true, revision: start })
+    t.strictSame(await store.commit({ when: [{ test: 'present', key: 'x' }], then: [put('x')] }), {
       ok: false,
       revision: start,
     })
     t.equal(await store.barrier(), start)
-    t.same(await store.commit(always(remove('absent'), put('x'))), { ok: true, revision: start + 1 })
+    t.strictSame(await store.commit(always(remove('absent'), put('x'))), { ok: true, revision: start + 1 })
   },
 
   'decides each condition against the state before the transaction': async (t, store) => {
@@ -131,7 +131,7 @@ const cases: Readonly<Record<string, Case>> = {
         store.commit({ when: [{ test: 'absent', key: 'lock' }], then: [put('lock', value)] }),
       ),
     )
-    t.same(
+    t.strictSame(
       takers.map(({ ok }) => ok),
       [true, false, false],
     )
@@ -141,7 +141,7 @@ const cases: Readonly<Record<string, Case>> = {
       Array.from({ length: 100 }, (_, i) => store.commit(always(put(`k${i % 7}`, `${i}`)))),
     )
     if (!sharesRevisions)
-      t.same(
+      t.strictSame(
         puts.map(({ revision }) => revision),
         Array.from({ length: 100 }, (_, i) => start + 2 + i),
       )
@@ -167,7 +167,7 @@ const cases: Readonly<Record<string, Case>> = {
     await store.commit(always(remove('b/1')))
     t.equal(await quiet('b/', 'b0'), true, 'a deletion is not asked for')
     const both = { when: [{ test: 'quiet', from: 'b/', to: 'b0', since }], then: [put('b/3')] } as const
-    t.same(
+    t.strictSame(
       (await Promise.all([store.commit(both), store.commit(both), store.commit(both)])).map(({ ok }) => ok),
       [true, false, false],
     )
@@ -186,7 +186,7 @@ const cases: Readonly<Record<string, Case>> = {
       always({ kind: 'delete-range', from: 'b/', to: 'b0' }, put('b'), put('z')),
     )
     t.equal(at, follower.revision)
-    t.same(
+    t.strictSame(
       gone
         .flatMap(({ changes }) =>
           changes.flatMap(change => (change.kind === 'delete' ? [[change.key, change.revision]] : [])),
@@ -194,8 +194,8 @@ const cases: Readonly<Record<string, Case>> = {
         .sort(),
       ['b/', 'b/1', 'b/\u{1f600}', 'b/\uffee'].map(key => [key, at]).sort(),
     )
-    t.same([...follower.entries.keys()].sort(), ['a', 'b', 'b0', 'c', 'z'])
-    t.same(
+    t.strictSame([...follower.entries.keys()].sort(), ['a', 'b', 'b0', 'c', 'z'])
+    t.strictSame(
       await store.commit(always({ kind: 'delete-range', from: 'b/', to: 'b0' })),
       { ok: true, revision: at },
       'nothing left: no effect',
@@ -206,14 +206,14 @@ const cases: Readonly<Record<string, Case>> = {
       store.commit(always(put('y/2'))),
     ])
     t.ok(tick.every(({ ok }) => ok))
-    t.same(
+    t.strictSame(
       (await store.load()).entries.map(({ key }) => key),
       ['a', 'b', 'b0', 'c', 'y/2'],
       'decided in call order',
     )
     await store.commit(always({ kind: 'delete-range', from: '', to: '' }))
-    t.same((await store.load()).entries, [])
-    t.same(plain(follower.entries.values()), [])
+    t.strictSame((await store.load()).entries, [])
+    t.strictSame(plain(follower.entries.values()), [])
   },
 
   'refuses ranges that are no text, and two writes of a key by way of one': async (t, store) => {
@@ -232,7 +232,7 @@ const cases: Readonly<Record<string, Case>> = {
     for (const outcome of await Promise.allSettled(wrong.map(transaction => store.commit(transaction)))) {
       t.match(outcome, { status: 'rejected', reason: { code: 'STORE_INVALID' } })
     }
-    t.same(
+    t.strictSame(
       (await store.load()).entries.map(({ key }) => key),
       ['b'],
     )
@@ -247,13 +247,13 @@ const cases: Readonly<Record<string, Case>> = {
       store.commit({ when: [{ test: 'absent', key: '' }], then: [put('z')] }),
       store.commit(always(put('d'))),
     ])
-    t.same(
+    t.strictSame(
       outcomes.map(({ status }) => status),
       ['fulfilled', 'rejected', 'rejected', 'rejected', 'rejected', 'fulfilled'],
     )
     for (const outcome of outcomes)
       if (outcome.status === 'rejected') t.match(outcome.reason, { code: 'STORE_INVALID' })
-    t.same(
+    t.strictSame(
       (await store.load()).entries.map(({ key }) => key),
       ['a', 'd'],
     )
@@ -298,13 +298,13 @@ const cases: Readonly<Record<string, Case>> = {
     await Promise.all(keys.map(key => store.commit(always(put(key, key)))))
     const wanted = [...keys].sort((a, b) => Buffer.compare(Buffer.from(a), Buffer.from(b)))
     const { entries } = await store.load()
-    t.same(
+    t.strictSame(
       entries.map(({ key }) => key),
       wanted,
     )
     t.ok(entries.every(({ key, value }) => Buffer.from(value).toString() === key))
     await store.commit(always(...keys.map(remove)))
-    t.same((await store.load()).entries, [])
+    t.strictSame((await store.load()).entries, [])
   },
 
   'shows a commit to watchers before it is acknowledged': async (t, store) => {
@@ -337,8 +337,8 @@ const cases: Readonly<Record<string, Case>> = {
       half.push(batch)
     })
     await until('both watches have caught up', () => half.length > 0 && whole.revision === middle + 1)
-    t.same(plain(whole.entries.values()), plain((await store.load()).entries))
-    t.same(
+    t.strictSame(plain(whole.entries.values()), plain((await store.load()).entries))
+    t.strictSame(
       half.flatMap(({ changes }) => changes.map(({ kind }) => kind)),
       ['put'],
     )
@@ -352,7 +352,7 @@ const cases: Readonly<Record<string, Case>> = {
       for (const change of changes) if (change.kind === 'put') values.push(Buffer.from(change.entry.value).toString())
     })
     await until('the watch has caught up', () => values.length > 0)
-    t.same(values, ['c'])
+    t.strictSame(values, ['c'])
   },
 
   'gives the difference to a watch older than the history': async (t, store) => {
@@ -372,9 +372,9 @@ const cases: Readonly<Record<string, Case>> = {
     const now = await store.barrier()
     store.watch(from, follower.on)
     await until('the watch has caught up', () => follower.revision >= now)
-    t.same(plain(follower.entries.values()), plain((await store.load()).entries))
+    t.strictSame(plain(follower.entries.values()), plain((await store.load()).entries))
     await store.commit(always(put('k/0', 'after')))
-    t.same(plain(follower.entries.values()), plain((await store.load()).entries), 'and goes on from there')
+    t.strictSame(plain(follower.entries.values()), plain((await store.load()).entries), 'and goes on from there')
   },
 
   'lets a watcher commit and watch from within its call': async (t, store) => {
@@ -392,7 +392,7 @@ const cases: Readonly<Record<string, Case>> = {
     })
     await store.commit(always(put('first')))
     await followUp
-    t.same(inner, ['begun', 'second'])
+    t.strictSame(inner, ['begun', 'second'])
   },
 
   'keeps a leased key as long as the lease, and no longer': async (t, store) => {
@@ -406,11 +406,11 @@ const cases: Readonly<Record<string, Case>> = {
     await lease.keepAlive()
     const before = await store.barrier()
     await lease.revoke()
-    t.same(
+    t.strictSame(
       (await store.load()).entries.map(({ key }) => key),
       ['free', 'moved'],
     )
-    t.same([...follower.entries.keys()].sort(), ['free', 'moved'], 'watchers were told')
+    t.strictSame([...follower.entries.keys()].sort(), ['free', 'moved'], 'watchers were told')
     t.equal(await store.barrier(), before + 1, 'its keys go in one commit')
     await t.rejects(lease.keepAlive(), { code: 'STORE_LEASE_LOST' })
     await t.rejects(store.commit(always({ kind: 'put', key: 'late', value: Buffer.from('x'), lease: lease.id })), {
@@ -427,7 +427,7 @@ const cases: Readonly<Record<string, Case>> = {
     t.equal(same.ttl, lease.ttl)
     await Promise.all([same.keepAlive(), lease.keepAlive(), same.keepAlive()])
     await same.revoke()
-    t.same((await store.load()).entries, [])
+    t.strictSame((await store.load()).entries, [])
     await t.rejects(lease.keepAlive(), { code: 'STORE_LEASE_LOST' })
     await t.rejects(same.keepAlive(), { code: 'STORE_LEASE_LOST' })
     const again = store.resumeLease(lease.id, lease.ttl)
@@ -443,7 +443,7 @@ const cases: Readonly<Record<string, Case>> = {
       for (const change of changes) if (change.kind === 'delete') gone.push(change.key)
     })
     await until('the lease has lapsed', () => gone.length > 0)
-    t.same(gone, ['leased'])
+    t.strictSame(gone, ['leased'])
     await t.rejects(lease.keepAlive(), { code: 'STORE_LEASE_LOST' })
   },
 
@@ -480,7 +480,7 @@ const cases: Readonly<Record<string, Case>> = {
           const wanted = transactions.map((transaction, i) =>
             model.commit(transaction, sharesRevisions ? outcomes[i]?.revision : undefined),
           )
-          t.same(
+          t.strictSame(
             outcomes.map(({ ok }) => ok),
             wanted.map(({ ok }) => ok),
           )
@@ -489,9 +489,9 @@ const cases: Readonly<Record<string, Case>> = {
         store.watch(from, late.on)
         await until('the late watch has caught up', () => late.revision >= now)
         const loaded = plain((await store.load()).entries)
-        t.same(loaded, plain(model.entries.values()), 'the store holds what the model holds')
-        t.same(plain(first.entries.values()), loaded, 'the first watch has seen it all')
-        t.same(plain(late.entries.values()), loaded, 'a late watch has seen it all')
+        t.strictSame(loaded, plain(model.entries.values()), 'the store holds what the model holds')
+        t.strictSame(plain(first.entries.values()), loaded, 'the first watch has seen it all')
+        t.strictSame(plain(late.entries.values()), loaded, 'a late watch has seen it all')
         t.equal(now, model.present)
       }),
       { numRuns: stories },

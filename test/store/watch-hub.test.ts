@@ -57,7 +57,7 @@ void t.test('what the history holds is replayed as it was, what it dropped as th
         late.push(batch)
       })
       .catchUp()
-    t.same(told(late), ['+b', '+c'])
+    t.strictSame(told(late), ['+b', '+c'])
     t.equal(differences(), 0)
     const later: Batch[] = []
     const watcher = hub.add(revision(2), batch => {
@@ -66,11 +66,11 @@ void t.test('what the history holds is replayed as it was, what it dropped as th
     t.equal(watcher.behind, true)
     watcher.catchUp()
     watcher.catchUp()
-    t.same(told(later), ['-a', '+b', '+c'])
+    t.strictSame(told(later), ['-a', '+b', '+c'])
     t.equal(later.length, 1)
     t.equal(differences(), 1)
     put('d')
-    t.same(told(later).at(-1), '+d')
+    t.strictSame(told(later).at(-1), '+d')
   }
   t.end()
 })
@@ -90,14 +90,14 @@ void t.test('a watch from before forgotten deletions is refused, except from the
       known.push(batch)
     })
     .catchUp()
-  t.same(told(known), ['-b', '-c', '+d'])
+  t.strictSame(told(known), ['-b', '-c', '+d'])
   const whole: Batch[] = []
   hub
     .add(revision(1), batch => {
       whole.push(batch)
     })
     .catchUp()
-  t.same(told(whole).at(-1), '+d')
+  t.strictSame(told(whole).at(-1), '+d')
   t.end()
 })
 
@@ -113,7 +113,7 @@ void t.test('a key that came back is not told as deleted', t => {
       batches.push(batch)
     })
     .catchUp()
-  t.same(told(batches), ['+a', '+b'])
+  t.strictSame(told(batches), ['+a', '+b'])
   t.end()
 })
 
@@ -130,7 +130,7 @@ void t.test('a watcher that throws does not take the others with it', async t =>
     seen.push(batch)
   })
   put('a')
-  t.same(told(seen), ['+a'])
+  t.strictSame(told(seen), ['+a'])
   t.match(await surfaced, { message: 'a defect above' })
 })
 
@@ -147,6 +147,6 @@ void t.test('a watcher that closes another, or itself, within a delivery', t => 
   })
   put('a')
   put('b')
-  t.same(seen, ['first'])
+  t.strictSame(seen, ['first'])
   t.end()
 })

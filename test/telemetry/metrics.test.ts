@@ -2,6 +2,7 @@ import fc from 'fast-check'
 import t from 'tap'
 import { createMetrics, type MetricsOptions } from '../../src/telemetry/index.js'
 import { Collected } from '../../src/telemetry/metric-intervals.js'
+import { EmptyArray } from '../support/empty.js'
 import { FakeClock } from '../support/fake-clock.js'
 
 function setup(options: Partial<MetricsOptions> = {}) {
@@ -84,7 +85,7 @@ void t.test('JSON shows the last complete interval, or the current one before th
   t.match(later, { Timestamp: '1970-01-12 13:46:50 +0000 UTC', Counters: [{ Count: 100, Rate: 10 }] })
   t.strictSame(later.Samples, [])
   await clock.advance(10_000)
-  t.match(await metrics.json(), { Counters: [] })
+  t.match(await metrics.json(), { Counters: EmptyArray })
   t.match(await metrics.prometheus(), /consul_dns_queries 105/, 'Prometheus counts from the start')
   metrics.close()
   t.equal(clock.pending, 0)

@@ -16,7 +16,7 @@ void t.test('a reason is said once, and counted once a minute while it lasts', a
     repeats.tell('warn', 'join failed', 'refused', { attempt })
     await clock.advance(1000)
   }
-  t.same(shown(), [
+  t.strictSame(shown(), [
     ['warn', 'join failed', { attempt: 1 }],
     ['warn', 'still: join failed', { attempt: 61, times: 60, seconds: 60 }],
     ['warn', 'still: join failed', { attempt: 121, times: 60, seconds: 60 }],
@@ -27,13 +27,13 @@ void t.test('a reason is said once, and counted once a minute while it lasts', a
 void t.test('a new reason is logged at once, alternating ones are not repeated', t => {
   const { repeats, shown } = made()
   for (const reason of ['a', 'b', 'a', 'b', 'c', 'a']) repeats.tell('error', 'failed', reason, { reason })
-  t.same(
+  t.strictSame(
     shown().map(([, , fields]) => fields),
     [{ reason: 'a' }, { reason: 'b' }, { reason: 'c' }],
   )
   repeats.over()
   repeats.tell('error', 'failed', 'a', { reason: 'again' })
-  t.same(shown().at(-1), ['error', 'failed', { reason: 'again' }])
+  t.strictSame(shown().at(-1), ['error', 'failed', { reason: 'again' }])
   t.end()
 })
 

@@ -60,7 +60,7 @@ for (const [dialect, expected] of [
     took.observe(0.375)
     const packet = once(server, 'message') as Promise<[Buffer]>
     await clock.advance(10_000)
-    t.same((await packet)[0].toString().split('\n'), expected)
+    t.strictSame((await packet)[0].toString().split('\n'), expected)
   })
 
 t.test('many figures go in packets that fit', async t => {
@@ -86,7 +86,7 @@ t.test('many figures go in packets that fit', async t => {
   })
   sink.send({ prefix: 'consul', gauges, counters: {}, samples: {} })
   await all
-  t.same(lines.sort(), gauges.map(({ name, value }) => `${name}:${value}|g`).sort())
+  t.strictSame(lines.sort(), gauges.map(({ name, value }) => `${name}:${value}|g`).sort())
 })
 
 t.test('a name server that does not answer is asked for one interval at a time', async t => {
@@ -107,7 +107,7 @@ t.test('a name server that does not answer is asked for one interval at a time',
   for (const value of [1, 2, 3]) send(value)
   t.equal(searches.length, 1)
   searches[0]?.(new Error('nobody knows it'), '', 0)
-  t.same(faults, ['nobody knows it'])
+  t.strictSame(faults, ['nobody knows it'])
   send(4)
   const packet = once(server, 'message') as Promise<[Buffer]>
   searches[1]?.(null, '127.0.0.1', 4)

@@ -10,7 +10,7 @@ const maxWeight = 120_000
 void t.test('the page is light, kept by browsers, and runs nothing but its own files', async t => {
   const agent = await startAgent(t, { dev: true })
   const root = await agent.api('/', { redirect: 'manual' })
-  t.same([root.status, root.headers.get('location')], [301, '/ui/'])
+  t.strictSame([root.status, root.headers.get('location')], [301, '/ui/'])
   const index = await agent.api('/ui/')
   const policy = index.headers.get('content-security-policy') ?? ''
   t.match(policy, "default-src 'none'")
@@ -24,7 +24,7 @@ void t.test('the page is light, kept by browsers, and runs nothing but its own f
   let weight = html.length
   for (const file of files) {
     const { headers } = await agent.api(`/ui/${file}`, { headers: { 'Accept-Encoding': 'gzip' } })
-    t.same(
+    t.strictSame(
       [headers.get('content-encoding'), headers.get('cache-control')],
       ['gzip', 'public, max-age=31536000, immutable'],
     )
@@ -36,7 +36,7 @@ void t.test('the page is light, kept by browsers, and runs nothing but its own f
   t.equal((await agent.api('/ui/nothing.js')).status, 404)
 
   const head = await agent.api('/ui/', { method: 'HEAD' })
-  t.same([head.status, head.headers.get('content-length')], [200, index.headers.get('content-length')])
+  t.strictSame([head.status, head.headers.get('content-length')], [200, index.headers.get('content-length')])
   t.equal(await head.text(), '')
   t.equal((await agent.api('/v1/agent/self', { method: 'HEAD' })).status, 405, "the API has Consul's methods")
 })

@@ -64,7 +64,11 @@ void t.test('a watch of events runs once for existing events, then for new ones 
   }
   watches.update([watchPlan({ written, origin: { file: 'w.json', line: 1, column: 1 } })])
   await until('the handler has seen all', () => bodies.length === 3 && paths.length === 5)
-  t.same(bodies, [[event('a'), event('b')], [event('c')], [event('d'), event('e')]], 'that an old one went is no news')
+  t.strictSame(
+    bodies,
+    [[event('a'), event('b')], [event('c')], [event('d'), event('e')]],
+    'that an old one went is no news',
+  )
   t.equal(paths[0], '/v1/event/list?name=deploy')
   t.match(paths[1], /^\/v1\/event\/list\?name=deploy&index=97&wait=/)
 })

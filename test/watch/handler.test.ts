@@ -76,10 +76,10 @@ void t.test(
     const [plain, own, known] = seen
     if (plain === undefined || own === undefined || known === undefined) throw new Error('it was not called')
     t.match(plain, { method: 'POST', url: '/hook', body: '{"a":1}' })
-    t.same([values(plain, 'content-type'), values(plain, 'x-consul-index')], [['application/json'], ['42']])
+    t.strictSame([values(plain, 'content-type'), values(plain, 'x-consul-index')], [['application/json'], ['42']])
     t.equal(own.method, 'PUT')
-    t.same(values(known, 'authorization'), [`Basic ${Buffer.from('me:p@ss').toString('base64')}`])
-    t.same(
+    t.strictSame(values(known, 'authorization'), [`Basic ${Buffer.from('me:p@ss').toString('base64')}`])
+    t.strictSame(
       [values(own, 'content-type'), values(own, 'host'), values(own, 'x-two'), values(own, 'x-consul-index')],
       [['text/x'], ['hooks.example'], ['1', '2'], ['42']],
     )
@@ -124,8 +124,8 @@ void t.test('headers for one origin are not sent to another', async t => {
   t.equal(await call({ path: `${url}/302`, header }), 'there')
   const [seen] = other.seen
   if (seen === undefined) throw new Error('it was not called')
-  t.match(seen, { method: 'GET', url: '/new', body: '' })
-  t.same(
+  t.matchStrict(seen, { method: 'GET', url: '/new', body: '' })
+  t.strictSame(
     ['authorization', 'cookie', 'x-consul-token', 'x-kept'].map(name => values(seen, name)),
     [[], [], [], ['d']],
   )
@@ -180,7 +180,7 @@ void t.test('while a handler runs nothing piles up: then it gets what there is b
   t.equal(asked, 1, 'nobody asks meanwhile')
   waiting.shift()?.end()
   await until('it runs again', () => waiting.length === 1)
-  t.same(
+  t.strictSame(
     seen.map(({ body }) => JSON.parse(body) as unknown),
     [
       { Session: '', Key: 'k', ModifyIndex: 1, Flags: 0 },

@@ -26,7 +26,7 @@ t.test('what each type asks', async t => {
     [{ type: 'agent_service', service_id: 'web 1' }, '/v1/agent/service/web%201'],
   ]
   for (const [written, path] of cases) t.equal(plan({ ...written, args }).query.path, path)
-  t.same(plan({ type: 'key', key: 'a', args }).query.pick([{ Key: 'a' }], true), { Key: 'a' })
+  t.strictSame(plan({ type: 'key', key: 'a', args }).query.pick([{ Key: 'a' }], true), { Key: 'a' })
   t.equal(plan({ type: 'key', key: 'a', args }).query.pick(null, false), null)
   t.equal(plan({ type: 'keyprefix', prefix: 'a', args }).query.pick(null, false), null)
 })

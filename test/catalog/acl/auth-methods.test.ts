@@ -45,7 +45,7 @@ void t.test('auth methods', async t => {
   await run(catalog, set({ displayName: 'M', maxTokenTtl: minutes(90), tokenLocality: 'global' }))
   const { instance } = catalog.authMethods.get('M') ?? {}
   await run(catalog, set({ type: '', description: 'x', config: { ...jwtConfig, BoundIssuer: 'i' } }))
-  t.match(catalog.authMethods.get('m'), {
+  t.matchStrict(catalog.authMethods.get('m'), {
     type: 'jwt',
     displayName: '',
     description: 'x',
@@ -113,7 +113,7 @@ void t.test('binding rules', async t => {
     'no selector',
   )
   await run(catalog, update({ authMethod: '', bindName: 'svc' }))
-  t.match(catalog.bindingRules.get(id), { authMethod: 'm', bindType: 'service', bindName: 'svc', selector: '' })
+  t.matchStrict(catalog.bindingRules.get(id), { authMethod: 'm', bindType: 'service', bindName: 'svc', selector: '' })
   await run(catalog, deleteAuthMethod('m'))
   t.equal(catalog.bindingRules.get(id), undefined, 'rules go with their method')
   t.equal(catalog.bindingRules.all().length, 1)
@@ -122,7 +122,7 @@ void t.test('binding rules', async t => {
 
 void t.test('names of binding rules are filled in, in small letters', async t => {
   const pattern = { bindType: 'service', bindName: 'a-${value.x}-${ value.y }' } as const
-  t.same(
+  t.strictSame(
     bindName(
       pattern,
       new Map([
@@ -132,7 +132,7 @@ void t.test('names of binding rules are filled in, in small letters', async t =>
     ),
     { ok: true, name: 'a-team-1', isValid: true },
   )
-  t.same(
+  t.strictSame(
     bindName(
       pattern,
       new Map([

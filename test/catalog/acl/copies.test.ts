@@ -75,7 +75,7 @@ const cases: readonly (readonly [string, ListedObject[], ListedObject[], string[
 void t.test('what differs between two datacenters', async t => {
   for (const [what, here, there, wanted, surplus] of cases) {
     const difference = copyDifference(here, there)
-    t.same([[...difference.wanted.keys()], difference.surplus], [wanted, surplus], what)
+    t.strictSame([[...difference.wanted.keys()], difference.surplus], [wanted, surplus], what)
     t.equal(copyDifference(here, there, difference.wanted).wanted.size, 0, `${what}, once it is settled`)
   }
   const settled = copyDifference([['a', '1']], [['a', '2']]).wanted
@@ -126,7 +126,7 @@ void t.test(
             const revision = to.revision
             await copy('policies', from, to)
             t.equal(to.revision, revision)
-            t.same(to.policies.all().map(said), from.policies.all().map(said))
+            t.strictSame(to.policies.all().map(said), from.policies.all().map(said))
             for (const { id, name } of from.policies.all()) t.equal(to.policies.named(name)?.id, id)
           }
         }
@@ -147,7 +147,7 @@ void t.test('tokens are copied whole, but for those that are valid in one datace
   const everywhere = await addToken(from, { policies: [byName('alpha')], roles: [byName('crew')] })
   const there = await addToken(from, { local: true })
   const here = await addToken(to, { local: true })
-  for (const kind of copiedKinds) t.same(await copy(kind, from, to), [])
+  for (const kind of copiedKinds) t.strictSame(await copy(kind, from, to), [])
   t.match(to.tokens.withSecret(everywhere.secret), { accessor: everywhere.accessor, createTime: now, local: false })
   t.equal(to.policies.named('alpha')?.id, from.policies.named('alpha')?.id)
   t.equal(to.tokens.withSecret(there.secret), undefined)
@@ -156,8 +156,8 @@ void t.test('tokens are copied whole, but for those that are valid in one datace
   await run(from, deleteToken(everywhere.accessor, ''))
   await run(from, createToken(tokenRequest({ secret: here.secret }), ids(), now))
   const late = await copy('tokens', from, to)
-  t.same(late, [from.tokens.withSecret(here.secret)?.accessor], 'a local token keeps its secret')
-  t.same(
+  t.strictSame(late, [from.tokens.withSecret(here.secret)?.accessor], 'a local token keeps its secret')
+  t.strictSame(
     to.tokens.all().map(({ accessor }) => accessor),
     [here.accessor],
   )
@@ -169,14 +169,14 @@ void t.test('the token of a login there lives here, where nobody knows its auth 
   await run(from, setAuthMethod(methodRequest({ tokenLocality: 'global' }), 'first'))
   const login = { method: 'm', description: '', roles: ['crew'], serviceIdentities: [], nodeIdentities: [] }
   const accessor = await run(from, createLoginToken(login, ids(), now))
-  t.same(await copy('tokens', from, to), [])
+  t.strictSame(await copy('tokens', from, to), [])
   const token = liveToken(to, accessor, now)
-  t.same(token.login, { method: 'm', instance: '' })
+  t.strictSame(token.login, { method: 'm', instance: '' })
   t.equal(copyDifference(listCopied(to, 'tokens', now), listCopied(from, 'tokens', now)).wanted.size, 0)
 })
 
 void t.test('each kind of object notes by itself how far it is copied, at the same time as others', async t => {
   const { catalog } = await openCatalog(t)
   await Promise.all(copiedKinds.map((kind, i) => run(catalog, noteCopyState('dc1', { copiedTo: { [kind]: i + 1 } }))))
-  t.same(catalog.aclCopies.get('dc1')?.copiedTo, { policies: 1, roles: 2, tokens: 3 })
+  t.strictSame(catalog.aclCopies.get('dc1')?.copiedTo, { policies: 1, roles: 2, tokens: 3 })
 })

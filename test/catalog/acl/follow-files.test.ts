@@ -14,6 +14,7 @@ import { systemClock } from '../../../src/common/clock.js'
 import { deferred } from '../../../src/common/deferred.js'
 import { milliseconds } from '../../../src/common/duration.js'
 import { errorMessage } from '../../../src/common/errors.js'
+import { EmptyArray } from '../../support/empty.js'
 import { engines, type Engine } from '../../support/engines.js'
 import { until } from '../../support/until.js'
 import { addPolicy, jwtConfig, now, refused, run, tokenRequest } from './requests.js'
@@ -163,13 +164,13 @@ for (const engine of engines(t)) {
     await until('the difference is made', () => namesOf(catalog) === holding('admin', 'by-hand', 'p', 'q'))
     t.match(catalog.policies.get(id), { rules: 'operator = "read"' }, 'the same policy as before')
     t.equal(catalog.tokens.withSecret(secret ?? ''), undefined)
-    t.match(catalog.tokens.withSecret(secrets.get('admin') ?? ''), { accessor, local: true, roles: [] })
+    t.match(catalog.tokens.withSecret(secrets.get('admin') ?? ''), { accessor, local: true, roles: EmptyArray })
     await until('a name that is taken is told', () => faults.length > 0)
     t.match(faults[0], /^acl.hcl:4 by-hand: there is already a policy "by-hand", which was made over the API/)
 
     files.write()
     await until('what the API made stays', () => namesOf(catalog) === holding('by-hand'))
-    t.same(catalog.aclOrigins.all(), [])
+    t.strictSame(catalog.aclOrigins.all(), [])
   })
 }
 

@@ -82,7 +82,7 @@ void t.test('access rules are part of what is saved and restored', async t => {
   t.equal(restored.authMethods.get('m')?.instance, 'first')
   t.equal(restored.aclBootstrap.has('done'), true)
   t.equal(await run(restored, foundAcl({ now })), false, 'what is builtin is there')
-  t.same(
+  t.strictSame(
     (await restored.save()).entries.map(({ key }) => key),
     entries.map(({ key }) => key),
   )

@@ -18,6 +18,7 @@ import {
 } from '../../../src/catalog/index.js'
 import { anonymousAccessor } from '../../../src/common/access.js'
 import { hours, milliseconds, minutes, seconds } from '../../../src/common/duration.js'
+import { EmptyArray } from '../../support/empty.js'
 import { openCatalog } from '../samples.js'
 import { addPolicy, addRole, addToken, byId, byName, ids, now, refused, run, tokenRequest } from './requests.js'
 
@@ -52,7 +53,7 @@ void t.test('what a token is granted stands once, links by id', async t => {
     policies: [beta, alpha],
     roles: [crew],
     serviceIdentities: [
-      { service: 'api', datacenters: [] },
+      { service: 'api', datacenters: EmptyArray },
       { service: 'web', datacenters: ['dc1', 'dc2'] },
     ],
     nodeIdentities: [{ node: 'n8' }, { node: 'n9' }],
@@ -61,9 +62,9 @@ void t.test('what a token is granted stands once, links by id', async t => {
   })
   t.equal(catalog.tokens.withSecret(secret), token)
   await run(catalog, deletePolicy(alpha))
-  t.same(linksOf(token.policies, catalog.policies), [{ id: beta, name: 'beta' }])
+  t.strictSame(linksOf(token.policies, catalog.policies), [{ id: beta, name: 'beta' }])
   await run(catalog, deleteRole(crew))
-  t.same(linksOf(token.roles, catalog.roles), [])
+  t.strictSame(linksOf(token.roles, catalog.roles), [])
 })
 
 void t.test('tokens that cannot be created', async t => {
@@ -146,7 +147,7 @@ void t.test('a token is changed but for what it keeps', async t => {
   const before = contentHash(liveToken(catalog, accessor, now))
   await run(catalog, change({ secret, description: 'changed' }))
   const changed = liveToken(catalog, accessor, now)
-  t.match(changed, { secret: login.secret, description: 'changed', policies: [], createTime: now })
+  t.match(changed, { secret: login.secret, description: 'changed', policies: EmptyArray, createTime: now })
   t.not(contentHash(changed), before)
   const { revision } = await catalog.execute(change({ description: 'changed' }))
   t.equal(catalog.tokens.get(accessor)?.modified, changed.modified, 'nothing is written that changes nothing')
@@ -245,7 +246,7 @@ void t.test('tokens of the first ACL system', async t => {
   const old = catalog.tokens.withSecret('my-own-id')
   t.match(old, { description: 'app', type: 'client', rules })
   await run(catalog, put({ id: 'my-own-id', rules: '' }))
-  t.match(catalog.tokens.withSecret('my-own-id'), { accessor: old?.accessor, rules: '' })
+  t.matchStrict(catalog.tokens.withSecret('my-own-id'), { accessor: old?.accessor, rules: '' })
   await run(catalog, put({ id: 'boss', type: 'management' }))
   t.match(catalog.tokens.withSecret('boss'), { policies: [managementPolicyId] })
   await refused(catalog, put({ id: 'x', type: 'other' }), 'Invalid ACL Type')
@@ -258,7 +259,7 @@ void t.test('tokens of the first ACL system', async t => {
   const own = old?.accessor ?? ''
   await refused(catalog, cloneToken(own, '', ids(), now), 'Cannot clone a legacy ACL with this endpoint')
   await run(catalog, updateToken(tokenRequest({ accessor: own, description: 'moved' }), now))
-  t.match(catalog.tokens.get(own), { type: '', rules: '', secret: 'my-own-id' })
+  t.matchStrict(catalog.tokens.get(own), { type: '', rules: '', secret: 'my-own-id' })
   await refused(catalog, put({ id: 'my-own-id' }), 'Cannot use legacy endpoint to modify a non-legacy token')
   await refused(catalog, destroyLegacyToken('anonymous'), 'Permission denied: Cannot delete anonymous token', 403)
   await run(catalog, destroyLegacyToken('my-own-id'))

@@ -67,7 +67,7 @@ void t.test('plain writers of one key do not wait for each other, and the last o
   const { catalog } = await openCatalog(t, { store })
   const writes = Array.from({ length: 200 }, (_, i) => catalog.execute(kvPut(entry('k', `v${i}`))))
   const revisions = (await Promise.all(writes)).map(({ revision }) => revision)
-  t.same(
+  t.strictSame(
     revisions,
     [...revisions].sort((a, b) => a - b),
     'in order of arrival',
@@ -90,9 +90,9 @@ void t.test('what a transaction that writes shows of a tree is all there was whe
   }
   await near.execute(kvPut(entry('tree/a')))
   await near.execute(kvPut(entry('tree/b')))
-  t.same(await shown(), ['tree/a', 'tree/b', 'seen'], 'keys that came')
+  t.strictSame(await shown(), ['tree/a', 'tree/b', 'seen'], 'keys that came')
   await near.execute(kvDelete('tree/a'))
-  t.same(await shown(), ['tree/b', 'seen'], 'a key that went')
+  t.strictSame(await shown(), ['tree/b', 'seen'], 'a key that went')
   for (const catalog of [near, far]) catalog.close()
   await inner.close()
 })

@@ -113,7 +113,7 @@ void t.test('a session ends in the same transaction as what it depends on', asyn
       t.equal(catalog.revision, before + 1, 'one transaction')
       t.equal(catalog.sessions.get(uuid('a')), undefined)
       for (const topic of topics) t.equal(topic.index, before + 1, topic.name)
-      t.match(catalog.kv.get('kept'), { session: '', lockIndex: 1, modified: before + 1 })
+      t.matchStrict(catalog.kv.get('kept'), { session: '', lockIndex: 1, modified: before + 1 })
       if (what === 'destroyed') return
       t.equal(catalog.sessions.get(uuid('b')), undefined)
       t.equal(catalog.kv.get('gone'), undefined)
@@ -156,7 +156,7 @@ void t.test('refusals, in the words that clients know', async t => {
   for (const [given, message] of cases) {
     await t.rejects(create(catalog, { id: uuid('a'), ...given }), { code: 'SESSION_INVALID', status: 500, message })
   }
-  t.same(catalog.sessions.all(), [])
+  t.strictSame(catalog.sessions.all(), [])
 })
 
 void t.test('lock-delay: the key cannot be locked for a while, plain writes succeed', async t => {
@@ -210,10 +210,10 @@ void t.test('a restart keeps sessions, locks and lock-delays', async t => {
     after.catalog.close()
     await after.store.close()
   })
-  t.same(after.catalog.kv.get('held'), held)
-  t.same(after.catalog.kv.get('binary'), binary)
-  t.same(after.catalog.sessions.get(uuid('b')), session)
-  t.same(after.catalog.locks.heldBy(uuid('b')), ['held'])
+  t.strictSame(after.catalog.kv.get('held'), held)
+  t.strictSame(after.catalog.kv.get('binary'), binary)
+  t.strictSame(after.catalog.sessions.get(uuid('b')), session)
+  t.strictSame(after.catalog.locks.heldBy(uuid('b')), ['held'])
   t.equal((await after.catalog.execute(kvAcquire(entry('delayed'), uuid('b')))).result, false)
   await after.clock.advance(5000)
   await until('the lock-delay is over', () => !after.catalog.lockDelays.has('delayed'))
@@ -240,10 +240,10 @@ void t.test('the reaper ends sessions at twice their TTL, renewal starts it anew
   t.ok(catalog.sessions.get(uuid('a')))
   await clock.advance(1)
   t.equal(catalog.sessions.get(uuid('a')), undefined)
-  t.match(catalog.kv.get('k'), { session: '', lockIndex: 1 })
+  t.matchStrict(catalog.kv.get('k'), { session: '', lockIndex: 1 })
   t.ok(catalog.sessions.get(uuid('b')))
   await clock.advance(5000)
-  t.same(
+  t.strictSame(
     catalog.sessions.all().map(({ id }) => id),
     [uuid('c'), uuid('d')],
     'without a TTL a session stays',

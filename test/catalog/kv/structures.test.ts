@@ -26,8 +26,8 @@ void t.test('sorted keys are a set in the byte order of UTF-8', async t => {
       }
       const sorted = [...model].sort(bytes)
       t.equal(keys.size, sorted.length)
-      t.same([...keys.below('')], sorted)
-      t.same(
+      t.strictSame([...keys.below('')], sorted)
+      t.strictSame(
         [...keys.below(text)],
         sorted.filter(key => key.startsWith(text)),
       )
@@ -41,10 +41,10 @@ void t.test('runs are split and dropped without losing a key', async t => {
   const keys = new SortedKeys()
   const all = Array.from({ length: 5000 }, (_, i) => `key/${(i * 7919) % 5000}`)
   for (const key of all) keys.add(key)
-  t.same([...keys.below('key/')], [...all].sort(bytes))
-  t.same([...keys.below('key/49')], all.filter(key => key.startsWith('key/49')).sort(bytes))
+  t.strictSame([...keys.below('key/')], [...all].sort(bytes))
+  t.strictSame([...keys.below('key/49')], all.filter(key => key.startsWith('key/49')).sort(bytes))
   for (const key of all.slice(100)) keys.delete(key)
-  t.same([...keys.below('')], all.slice(0, 100).sort(bytes))
+  t.strictSame([...keys.below('')], all.slice(0, 100).sort(bytes))
 })
 
 void t.test('a prefix set finds every prefix of a text, the longest first', async t => {
@@ -63,7 +63,7 @@ void t.test('a prefix set finds every prefix of a text, the longest first', asyn
         }
         t.equal(prefixes.size, model.size)
         for (const text of [...texts, ...model]) {
-          t.same(
+          t.strictSame(
             [...prefixes.of(text)],
             [...model].filter(prefix => text.startsWith(prefix)).sort((a, b) => b.length - a.length),
           )

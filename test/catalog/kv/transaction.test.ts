@@ -154,7 +154,7 @@ void t.test('why operations fail, word for word', async t => {
   const revision = catalog.revision
   for (const [op, what] of cases) {
     const outcome = await runTransaction(catalog, [kv('set', 'first'), op, node('set', 'n9'), op])
-    t.same(
+    t.strictSame(
       errorsOf(outcome),
       [
         { opIndex: 1, what },
@@ -163,7 +163,7 @@ void t.test('why operations fail, word for word', async t => {
       what,
     )
   }
-  t.same(contents(catalog), before)
+  t.strictSame(contents(catalog), before)
   t.equal(catalog.kv.get('first'), undefined)
   t.equal(catalog.revision, revision, 'nothing of a failed transaction is kept')
 })
@@ -188,7 +188,7 @@ void t.test('each operation sees what those before it did, all of it at one revi
     kv('get-tree', 'dir/'),
     kv('check-not-exists', 'dir/b'),
   ])
-  t.same(errorsOf(outcome), [])
+  t.strictSame(errorsOf(outcome), [])
   t.equal(catalog.revision, revision + 1)
   const summary =
     'results' in outcome
@@ -198,7 +198,7 @@ void t.test('each operation sees what those before it did, all of it at one revi
             : one.kind,
         )
       : []
-  t.same(summary, [
+  t.strictSame(summary, [
     'node',
     'service',
     'check',
@@ -215,7 +215,7 @@ void t.test('each operation sees what those before it did, all of it at one revi
     'dir/a x 1',
   ])
   for (const entry of entriesOf(outcome)) t.match(entry, { created: revision + 1, modified: revision + 1 })
-  t.match(entriesOf(outcome)[2], { node: 'New', status: 'critical', serviceName: 'api', type: '' })
+  t.matchStrict(entriesOf(outcome)[2], { node: 'New', status: 'critical', serviceName: 'api', type: '' })
   t.match(entriesOf(outcome)[5], { port: 2 })
   t.match(catalog.services.get('new', 'api'), { node: 'New', port: 2 })
   t.match(catalog.kv.get('dir/a'), { session: uuid('a'), lockIndex: 1, modified: revision + 1 })
@@ -247,7 +247,7 @@ void t.test(
       check('cas', 'n1', 'c', { status: 'warning', index: standing.check?.modified ?? 0 }),
       kv('cas', 'k', { index: standing.kv?.modified ?? 0 }),
     ])
-    t.same(
+    t.strictSame(
       errorsOf(changed).map(({ opIndex }) => opIndex),
       [5],
       'an index that this very transaction moved is stale',
@@ -261,7 +261,7 @@ void t.test(
     ])
     t.match(entriesOf(done)[0], { created: standing.kv?.created, modified: revision + 1 })
     t.match(entriesOf(done)[1], { created: standing.node?.created, address: '192.0.2.7', modified: revision + 1 })
-    t.same(catalog.services.ofNode('n1'), [])
+    t.strictSame(catalog.services.ofNode('n1'), [])
   },
 )
 
@@ -275,13 +275,13 @@ void t.test('removing catalog entries in a transaction ends the sessions on them
     const catalog = await prepared(t)
     const revision = catalog.revision
     const outcome = await runTransaction(catalog, ops)
-    t.same(errorsOf(outcome), [], what)
+    t.strictSame(errorsOf(outcome), [], what)
     t.equal(catalog.revision, revision + 1, what)
-    t.same(catalog.sessions.all(), [], what)
-    t.match(catalog.kv.get('held'), { session: '', lockIndex: 1, modified: revision + 1 }, what)
+    t.strictSame(catalog.sessions.all(), [], what)
+    t.matchStrict(catalog.kv.get('held'), { session: '', lockIndex: 1, modified: revision + 1 }, what)
     if (what === 'node deleted') {
-      t.match(entriesOf(outcome).at(-1), { session: '', lockIndex: 1 }, 'operations after it see that')
-      t.same(catalog.services.ofNode('n1'), [])
+      t.matchStrict(entriesOf(outcome).at(-1), { session: '', lockIndex: 1 }, 'operations after it see that')
+      t.strictSame(catalog.services.ofNode('n1'), [])
     }
   }
 })
@@ -289,7 +289,7 @@ void t.test('removing catalog entries in a transaction ends the sessions on them
 void t.test('reads alone are answered from the state', async t => {
   const catalog = await prepared(t)
   t.match(entriesOf(readTransaction(catalog, [kv('get', 'k'), kv('get-tree', 'h')]))[0], { key: 'k' })
-  t.same(
+  t.strictSame(
     errorsOf(readTransaction(catalog, [kv('get', 'none'), kv('frobnicate', 'k')])).map(({ opIndex }) => opIndex),
     [0, 1],
   )
@@ -307,6 +307,6 @@ void t.test('what a transaction deletes stays deleted when it writes below the s
     kv('delete-tree', 'a/'),
     kv('set', 'a/5'),
   ])
-  t.same(errorsOf(outcome), [])
-  t.same([...catalog.kv.keysBelow('a/')], ['a/5'])
+  t.strictSame(errorsOf(outcome), [])
+  t.strictSame([...catalog.kv.keysBelow('a/')], ['a/5'])
 })

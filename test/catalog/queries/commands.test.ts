@@ -38,14 +38,14 @@ void t.test('created, changed, deleted; unchanged ones are not written', async t
   })
   const { result, revision } = await catalog.execute(createQuery(query))
   t.equal(result, query.id)
-  t.same(catalog.queries.get(query.id), { ...query, created: revision, modified: revision })
+  t.strictSame(catalog.queries.get(query.id), { ...query, created: revision, modified: revision })
   t.equal((await catalog.execute(updateQuery(query))).revision, revision, 'equal in, nothing out')
   const changed = { ...query, id: query.id.toUpperCase(), name: 'web' }
   t.equal((await catalog.execute(updateQuery(changed))).revision, revision + 1)
   t.match(catalog.queries.get(query.id), { id: query.id, name: 'web', created: revision, modified: revision + 1 })
   await catalog.execute(deleteQuery(query.id))
   t.equal(catalog.queries.get(query.id), undefined)
-  t.same(catalog.queries.all(), [])
+  t.strictSame(catalog.queries.all(), [])
   const again = "Cannot modify non-existent prepared query: '" + query.id + "'"
   await t.rejects(catalog.execute(deleteQuery(query.id)), { code: 'QUERY_INVALID', status: 500, message: again })
   await t.rejects(catalog.execute(updateQuery(query)), { message: again })
@@ -90,7 +90,7 @@ void t.test("refusals, in Consul's words", async t => {
     status: 400,
     message: /^query name "n+…" is 1025 bytes long, at most 1024 are allowed$/,
   })
-  t.same(catalog.queries.all(), [])
+  t.strictSame(catalog.queries.all(), [])
   await catalog.execute(
     createQuery({ ...valid, service: { ...valid.service, nodeMeta: { 'consul-network-segment': '' } } }),
   )
@@ -140,7 +140,7 @@ void t.test('of many concurrent writers of one name, on two servers, one succeed
   )
   t.equal(outcomes.filter(({ status }) => status === 'fulfilled').length, 1)
   t.equal(catalog.queries.all().length, 1)
-  t.same(other.queries.all(), catalog.queries.all())
+  t.strictSame(other.queries.all(), catalog.queries.all())
 })
 
 void t.test('bound to a session, a query needs no name and ends with it, in the same revision', async t => {
@@ -152,7 +152,7 @@ void t.test('bound to a session, a query needs no name and ends with it, in the 
   await catalog.execute(createQuery(queryData({ id: queryId(3), session: uuid('b') })))
   const topic = catalog.queries.topics.one(queryId(1))
   const { revision } = await catalog.execute(destroySession(uuid('a')))
-  t.same(
+  t.strictSame(
     catalog.queries.all().map(({ id }) => id),
     [queryId(3)],
   )
@@ -161,7 +161,7 @@ void t.test('bound to a session, a query needs no name and ends with it, in the 
   await catalog.execute(createQuery(queryData({ id: queryId(4), name: 'named' })))
   t.equal(catalog.queries.named('named')?.id, queryId(4), 'the name is free again')
   await catalog.execute(removeNode('n1'))
-  t.same(
+  t.strictSame(
     catalog.queries.all().map(({ id }) => id),
     [queryId(4)],
     'a node takes its sessions and their queries along',
@@ -187,7 +187,7 @@ void t.test(
       const end = () => catalog.execute(destroySession(uuid('c')))
       if (round % 2 === 0) await Promise.all([bind(), end()])
       else await Promise.all([end(), bind()])
-      t.same([catalog.sessions.all(), catalog.queries.all()], [[], []])
+      t.strictSame([catalog.sessions.all(), catalog.queries.all()], [[], []])
     }
   },
 )

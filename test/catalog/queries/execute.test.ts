@@ -2,6 +2,7 @@ import t from 'tap'
 import { createQuery, preparedQueries, register, runQuery } from '../../../src/catalog/index.js'
 import type { Catalog, Instance, QueryRun, RemoteDatacenters, ServiceQuery } from '../../../src/catalog/index.js'
 import { failoverTargets } from '../../../src/catalog/queries/execute.js'
+import { EmptyArray } from '../../support/empty.js'
 import { openCatalog } from '../samples.js'
 import { queryData, queryId } from './samples.js'
 
@@ -90,7 +91,7 @@ void t.test('where nothing is found here, other datacenters are asked in turn', 
 
   const some = others(catalog, { dc2: 0, dc3: undefined, dc4: 2, dc5: 1 })
   t.match(await run('absent0', some), { datacenter: 'dc4', failovers: 2, ordered: false, instances: { length: 2 } })
-  t.same(
+  t.strictSame(
     some.asked,
     ['dc2 absent 5', 'dc4 absent 5'],
     'unknown ones are passed over, none is asked twice, and no more than needed',
@@ -104,9 +105,9 @@ void t.test('where nothing is found here, other datacenters are asked in turn', 
   t.match(await run('absent2', others(catalog, { dc2: 0, dc3: 0, dc4: 0, dc5: 1 })), {
     datacenter: 'dc1',
     failovers: 3,
-    instances: [],
+    instances: EmptyArray,
   })
-  t.match(await run('absent2', others(catalog, {})), { failovers: 0, instances: [] })
+  t.match(await run('absent2', others(catalog, {})), { failovers: 0, instances: EmptyArray })
 
   const unneeded = others(catalog, { dc2: 1 })
   await catalog.execute(
@@ -115,7 +116,7 @@ void t.test('where nothing is found here, other datacenters are asked in turn', 
     ),
   )
   t.match(await run('here', unneeded), { datacenter: 'dc1', failovers: 0, instances: { length: 4 } })
-  t.same(unneeded.asked, [])
+  t.strictSame(unneeded.asked, [])
 })
 
 void t.test('which datacenters are asked', t => {

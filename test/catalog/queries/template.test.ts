@@ -20,7 +20,7 @@ void t.test('every text of the service is filled, keys of maps stay', t => {
       },
     }),
   )
-  t.same(
+  t.strictSame(
     template.fill('geo-db'),
     serviceQuery({
       service: 'geo-db',
@@ -40,7 +40,7 @@ void t.test('prefix and suffix, whatever the case of the name', t => {
     queryData({ name: 'geo-', template: {}, service: { service: '${name.suffix}', tags: ['${name.prefix}'] } }),
   )
   t.match(template.fill('GEO-Db'), { service: 'Db', tags: ['geo-'] })
-  t.match(template.fill('geo-'), { service: '' })
+  t.matchStrict(template.fill('geo-'), { service: '' })
   t.end()
 })
 
@@ -52,14 +52,16 @@ void t.test('groups of an expression; without a match they are empty', t => {
     }),
   )
   t.match(template.fill('tag-eu-svc-cache'), { service: 'cache', tags: ['eu'] })
-  t.match(template.fill('something else'), { service: '', tags: [''] })
+  t.matchStrict(template.fill('something else'), { service: '', tags: [''] })
   t.end()
 })
 
 void t.test('empty tags can be left out', t => {
   const parts = { name: 'a', template: { regexp: '^a(.*)$', removeEmptyTags: true } }
-  t.same(compileTemplate(queryData({ ...parts, service: { tags: ['${match(1)}', 'eu', ''] } })).fill('a').tags, ['eu'])
-  t.same(compileTemplate(queryData({ ...parts, service: {} })).fill('a').tags, [])
+  t.strictSame(compileTemplate(queryData({ ...parts, service: { tags: ['${match(1)}', 'eu', ''] } })).fill('a').tags, [
+    'eu',
+  ])
+  t.strictSame(compileTemplate(queryData({ ...parts, service: {} })).fill('a').tags, [])
   t.end()
 })
 

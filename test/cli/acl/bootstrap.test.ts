@@ -33,7 +33,7 @@ const answers = {
 t.test('the agent gets what it needs itself, and the output says how it goes on elsewhere', async t => {
   const stub = await startApiStub(t, answers)
   const { code, out, err } = await runCommand(stub, ['acl', 'bootstrap'])
-  t.match({ code, err }, { code: 0, err: '' })
+  t.matchStrict({ code, err }, { code: 0, err: '' })
   const shown = out.slice(out.indexOf('Tokens that'))
   t.equal(
     shown,
@@ -50,7 +50,7 @@ The same for each other agent, on its machine (or from here with -http-addr=ADDR
    muster acl agent-tokens -token s0
 `,
   )
-  t.same(
+  t.strictSame(
     stub.asked.filter(one => one.startsWith('PUT /v1/acl/token ')),
     [
       { Description: 'agent n1', NodeIdentities: [{ NodeName: 'n1', Datacenter: 'dc1' }] },
@@ -78,7 +78,7 @@ t.test('programs read the first token alone, and nothing else is made where nobo
   t.match(json.err, 'Tokens that the agent n1 now uses itself')
   stub.asked.length = 0
   t.equal((await runCommand(stub, ['acl', 'bootstrap', '-no-agent-tokens'])).code, 0)
-  t.same(stub.asked, ['PUT /v1/acl/bootstrap'])
+  t.strictSame(stub.asked, ['PUT /v1/acl/bootstrap'])
   const bare = await startApiStub(t, { 'PUT /v1/acl/bootstrap': { body: first } })
   t.match(await runCommand(bare, ['acl', 'bootstrap']), {
     code: 0,

@@ -26,7 +26,7 @@ t.test('what comes out is rules and comments, whoever described a token and whic
   })
   const { code, out } = await runCommand(stub, ['acl', 'missing'])
   t.equal(code, 0)
-  t.same(
+  t.strictSame(
     readRules(out).map(one => (one.match === 'whole' ? one.resource : one.name)),
     ['a', 'a'],
   )

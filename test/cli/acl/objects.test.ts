@@ -139,17 +139,17 @@ t.test('what commands print', async t => {
     ['set-agent-token master x', 'ACL token "master" set successfully\n'],
   ]
   for (const [line, out] of rows)
-    t.same(await runCommand(stub, ['acl', ...line.split(' ')]), { code: 0, out, err: '' }, line)
+    t.strictSame(await runCommand(stub, ['acl', ...line.split(' ')]), { code: 0, out, err: '' }, line)
   const list = await runCommand(stub, ['acl', 'token', 'list'])
   t.match(list.out, /Legacy: {11}false\nPolicies:[^]*\n\nAccessorID: {7}bbbb0000/, 'an empty line between two')
   const json = await runCommand(stub, ['acl', 'policy', 'read', '-id', policyId, '-format', 'json'])
   t.ok(json.out.startsWith('{\n    "CreateIndex": 7,\n    "ModifyIndex": 8,\n    "ID"'), 'indexes come first')
-  t.same(JSON.parse(json.out), policy)
+  t.strictSame(JSON.parse(json.out), policy)
   const everywhere = await startApiStub(t, {
     [`GET /v1/acl/policy/${policyId}`]: { body: { ...policy, Datacenters: undefined } },
   })
   const read = await runCommand(everywhere, ['acl', 'policy', 'read', '-id', policyId, '-format', 'json'])
-  t.same(JSON.parse(read.out), { ...policy, Datacenters: null }, 'the API leaves them out, Consul prints null')
+  t.strictSame(JSON.parse(read.out), { ...policy, Datacenters: null }, 'the API leaves them out, Consul prints null')
 })
 
 t.test('what commands refuse', async t => {
@@ -182,7 +182,7 @@ t.test('what commands refuse', async t => {
     ],
   ]
   for (const [line, err] of rows)
-    t.match(await runCommand(stub, ['acl', ...line.split(' ')]), { code: 1, out: '', err }, line)
+    t.matchStrict(await runCommand(stub, ['acl', ...line.split(' ')]), { code: 1, out: '', err }, line)
   t.match(await runCommand(stub, ['logout']), {
     code: 1,
     err: 'Error destroying token: Unexpected response code: 403 (ACL not found)\n',
@@ -198,39 +198,42 @@ t.test('what commands ask for', async t => {
   }
   const nothing = { Policies: [], Roles: [], ServiceIdentities: [], NodeIdentities: [], TemplatedPolicies: [] }
   const { Legacy: _legacy, ...kept } = { ...token, Legacy: false }
-  t.same(await asked('token create -policy-id ba64 -role-name r -service-identity a:dc1 -local -expires-ttl 1h'), [
-    'PUT /v1/acl/token',
-    {
-      ...nothing,
-      AccessorID: '',
-      SecretID: '',
-      Description: '',
-      Local: true,
-      ExpirationTTL: '1h',
-      Policies: [{ ID: policyId }],
-      Roles: [{ Name: 'r' }],
-      ServiceIdentities: [{ ServiceName: 'a', Datacenters: ['dc1'] }],
-    },
-  ])
+  t.strictSame(
+    await asked('token create -policy-id ba64 -role-name r -service-identity a:dc1 -local -expires-ttl 1h'),
+    [
+      'PUT /v1/acl/token',
+      {
+        ...nothing,
+        AccessorID: '',
+        SecretID: '',
+        Description: '',
+        Local: true,
+        ExpirationTTL: '1h',
+        Policies: [{ ID: policyId }],
+        Roles: [{ Name: 'r' }],
+        ServiceIdentities: [{ ServiceName: 'a', Datacenters: ['dc1'] }],
+      },
+    ],
+  )
   t.match(await asked('token create -templated-policy builtin/service -var name:web'), [
     'PUT /v1/acl/token',
     { TemplatedPolicies: [{ TemplateName: 'builtin/service', TemplateVariables: { Name: 'web' } }] },
   ])
   const update = `PUT /v1/acl/token/${accessor}`
-  t.same(await asked('token update -id ad31 -description u'), [update, { ...kept, ...nothing, Description: 'u' }])
-  t.same(await asked('token update -id ad31 -merge-policies -policy-name q'), [
+  t.strictSame(await asked('token update -id ad31 -description u'), [update, { ...kept, ...nothing, Description: 'u' }])
+  t.strictSame(await asked('token update -id ad31 -merge-policies -policy-name q'), [
     update,
     { ...kept, ...nothing, Policies: [...token.Policies, { Name: 'q' }] },
   ])
-  t.same(await asked('token update -id ad31 -append-service-identity api'), [
+  t.strictSame(await asked('token update -id ad31 -append-service-identity api'), [
     update,
     { ...kept, ...nothing, ServiceIdentities: [...token.ServiceIdentities, { ServiceName: 'api' }] },
   ])
-  t.same(await asked('policy update -name p1 -description e'), [
+  t.strictSame(await asked('policy update -name p1 -description e'), [
     `PUT /v1/acl/policy/${policyId}`,
     { ...policy, Name: 'p1', Description: 'e' },
   ])
-  t.same(await asked(`policy update -id ${policyId} -no-merge -name q`), [
+  t.strictSame(await asked(`policy update -id ${policyId} -no-merge -name q`), [
     `PUT /v1/acl/policy/${policyId}`,
     { ID: policyId, Name: 'q' },
   ])
@@ -242,12 +245,12 @@ t.test('what commands ask for', async t => {
     `PUT /v1/acl/binding-rule/${rule.ID}`,
     { BindType: 'service', BindName: 'web', Description: 'u' },
   ])
-  t.same(await asked('set-agent-token master x'), ['PUT /v1/agent/token/agent_master?keep=', { Token: 'x' }])
+  t.strictSame(await asked('set-agent-token master x'), ['PUT /v1/agent/token/agent_master?keep=', { Token: 'x' }])
 })
 
 t.test('rules of old tokens are translated without an agent', async t => {
   const nowhere = { port: 1 }
-  t.same(await runCommand(nowhere, ['acl', 'translate-rules', '-'], 'key "a/" { policy = "read" }'), {
+  t.strictSame(await runCommand(nowhere, ['acl', 'translate-rules', '-'], 'key "a/" { policy = "read" }'), {
     code: 0,
     out: 'key_prefix "a/" {\n  policy = "read"\n}\n',
     err: '',
@@ -265,7 +268,7 @@ t.test('explanations say which policy decides, and the exit code whether it allo
   let body: object = { ...said, ...grant, Allow: false, Policy: 'p', Rule: 'service_prefix "" { policy = "read" }' }
   const stub = await startApiStub(t, { 'GET /v1/acl/explain': () => ({ body }) })
   const explain = (...args: string[]) => runCommand(stub, ['acl', 'explain', ...args])
-  t.same(await explain('service:web', 'write', '-token=x'), {
+  t.strictSame(await explain('service:web', 'write', '-token=x'), {
     code: 2,
     err: '',
     out: `denied: service:write on "web"

@@ -1,6 +1,7 @@
 import type { EventEmitter } from 'node:events'
 import { createRequire } from 'node:module'
 import type { Test } from 'tap'
+import { EmptyArray } from '../../support/empty.js'
 import { until } from '../../support/until.js'
 import { runCases, type Cases, type Open, type Target } from '../target.js'
 
@@ -140,28 +141,28 @@ async function services(t: Test, open: Open): Promise<void> {
   ])
   await client.agent.service.maintenance({ id: 'web1', enable: true, reason: 'moving' })
   t.match(await client.agent.checks(), { '_service_maintenance:web1': { Status: 'critical', Notes: 'moving' } })
-  t.same(await client.health.service({ service: 'web', passing: true }), [])
+  t.strictSame(await client.health.service({ service: 'web', passing: true }), [])
   await client.agent.service.maintenance({ id: 'web1', enable: false })
   t.notOk('_service_maintenance:web1' in (await entry(client.agent.checks())))
   await client.agent.service.deregister('web1')
-  t.same(await client.catalog.service.nodes('web'), [])
+  t.strictSame(await client.catalog.service.nodes('web'), [])
 }
 
 async function catalogAndHealth(t: Test, open: Open): Promise<void> {
   const { client, nodes, peers } = await connect(t, open)
-  t.same(await client.catalog.datacenters(), ['dc1'])
+  t.strictSame(await client.catalog.datacenters(), ['dc1'])
   await client.catalog.register({
     node: 'far',
     address: '192.0.2.9',
     service: { service: 'db', id: 'db1', port: 5432 },
     check: { node: 'far', name: 'up', checkid: 'up', serviceid: 'db1', status: 'passing' },
   })
-  t.same(
+  t.strictSame(
     (await list(client.catalog.node.list())).map(node => node.Node),
     [...nodes, 'far'].sort(),
   )
   t.match(await client.catalog.node.services('far'), { Node: { Node: 'far' }, Services: { db1: { Port: 5432 } } })
-  t.match(await client.catalog.service.list(), { consul: [], db: [] })
+  t.match(await client.catalog.service.list(), { consul: EmptyArray, db: EmptyArray })
   t.match(await client.catalog.service.nodes('db'), [{ Address: '192.0.2.9', ServicePort: 5432 }])
   t.match(await client.health.node('far'), [{ CheckID: 'up', Status: 'passing' }])
   t.match(await client.health.checks('db'), [{ ServiceID: 'db1' }])
@@ -170,12 +171,12 @@ async function catalogAndHealth(t: Test, open: Open): Promise<void> {
   ])
   t.equal((await list(client.health.state('any'))).filter(check => check.Node === 'far').length, 1)
   await client.catalog.deregister({ node: 'far' })
-  t.same(
+  t.strictSame(
     (await list(client.catalog.nodes())).map(node => node.Node),
     nodes,
   )
   t.ok(peers.includes((await client.status.leader()) as string))
-  t.same(((await client.status.peers()) as string[]).sort(), peers)
+  t.strictSame(((await client.status.peers()) as string[]).sort(), peers)
 }
 
 async function keys(t: Test, open: Open): Promise<void> {
@@ -183,7 +184,7 @@ async function keys(t: Test, open: Open): Promise<void> {
   t.equal(await client.kv.set('hello', 'world'), true)
   const found = await entry(client.kv.get('hello'))
   t.match(found, { Key: 'hello', Value: 'world', Flags: 0, LockIndex: 0 })
-  t.same(Buffer.from((await client.kv.get({ key: 'hello', raw: true })) as Uint8Array).toString(), 'world')
+  t.strictSame(Buffer.from((await client.kv.get({ key: 'hello', raw: true })) as Uint8Array).toString(), 'world')
   t.notOk(await client.kv.get('none'))
   t.notOk(await client.kv.set({ key: 'hello', value: 'again', flags: 42, cas: 1 }), 'the client shows false as nothing')
   t.equal(await client.kv.set({ key: 'hello', value: 'again', flags: 42, cas: found.ModifyIndex }), true)
@@ -192,10 +193,10 @@ async function keys(t: Test, open: Open): Promise<void> {
   t.equal((await entry(client.kv.get('empty'))).Value, null)
 
   for (const key of ['a/x/1', 'a/y/2', 'a/z/3']) await client.kv.set(key, 'value')
-  t.same(await client.kv.keys('a'), ['a/x/1', 'a/y/2', 'a/z/3'])
-  t.same(await client.kv.keys({ key: 'a/', separator: '/' }), ['a/x/', 'a/y/', 'a/z/'])
+  t.strictSame(await client.kv.keys('a'), ['a/x/1', 'a/y/2', 'a/z/3'])
+  t.strictSame(await client.kv.keys({ key: 'a/', separator: '/' }), ['a/x/', 'a/y/', 'a/z/'])
   t.equal((await list(client.kv.keys())).length, 5)
-  t.same(
+  t.strictSame(
     (await list(client.kv.get({ key: 'a/', recurse: true }))).map(item => item.Key),
     ['a/x/1', 'a/y/2', 'a/z/3'],
   )
@@ -207,7 +208,7 @@ async function keys(t: Test, open: Open): Promise<void> {
   await client.kv.del('hello')
   t.notOk(await client.kv.get('hello'))
   await client.kv.del({ key: 'a/', recurse: true })
-  t.same(await client.kv.keys(), ['empty'])
+  t.strictSame(await client.kv.keys(), ['empty'])
 }
 
 async function sessionsAndLocks(t: Test, open: Open): Promise<void> {
@@ -254,7 +255,7 @@ async function preparedQueries(t: Test, open: Open): Promise<void> {
   // It shows only the first item of a list, and this is none; what counts is that there is an answer.
   await client.query.explain('renamed')
   await client.query.destroy(ID)
-  t.same(await client.query.list(), [])
+  t.strictSame(await client.query.list(), [])
 }
 
 async function transactions(t: Test, open: Open): Promise<void> {

@@ -65,7 +65,7 @@ async function leaderElection(t: Test, open: Open): Promise<void> {
     await endSession(agent, session)
   }
   await Promise.all(candidates.map(campaign))
-  t.same([...terms].sort(), candidates, 'each had its turn')
+  t.strictSame([...terms].sort(), candidates, 'each had its turn')
 }
 
 async function unhealthyLeader(t: Test, open: Open): Promise<void> {
@@ -168,7 +168,7 @@ async function semaphore(t: Test, open: Open): Promise<void> {
 async function failover(t: Test, open: Open): Promise<void> {
   const agent = await open(t)
   const refused = await agent.api('/v1/session/create', { method: 'PUT', body: '{"name":"main-a","ttl":"5.0s"}' })
-  t.same(
+  t.strictSame(
     [refused.status, await refused.text()],
     [500, "Invalid Session TTL '5000000000', must be between [10s=24h0m0s]"],
     'by the text it knows that its TTL is too short',
@@ -187,7 +187,7 @@ async function failover(t: Test, open: Open): Promise<void> {
   t.equal(await put(agent, `service/main/leader?acquire=${a}`, 'a'), true)
   t.equal(await put(agent, `service/main/leader?acquire=${b}`, 'b'), false)
   t.equal((await agent.api(`/v1/session/renew/${a}`, { method: 'PUT' })).status, 200)
-  t.same(
+  t.strictSame(
     (await read(agent, 'service/main/?recurse=1')).keys.map(key => [
       key.Key.slice('service/main/'.length),
       key.Session,
@@ -207,16 +207,16 @@ async function failover(t: Test, open: Open): Promise<void> {
   const waiting = read(agent, `service/main/leader?index=${leader?.ModifyIndex ?? 0}&wait=10.0s`)
   await endSession(agent, a)
   const after = await waiting
-  t.same(after.keys, [], 'who waits for the leader wakes, and there is none')
+  t.strictSame(after.keys, [], 'who waits for the leader wakes, and there is none')
   t.ok(Number(after.index) > Number(index))
   await until('another takes over', () => put(agent, `service/main/leader?acquire=${b}`, 'b'))
-  t.same(
+  t.strictSame(
     (await read(agent, 'service/main/?recurse=1')).keys.map(key => key.Key.slice('service/main/'.length)),
     ['initialize', 'leader', 'members/b'],
   )
   t.equal((await agent.api(`/v1/session/renew/${a}`, { method: 'PUT' })).status, 404)
   const late = await agent.api(`/v1/kv/service/main/members/a?acquire=${a}`, { method: 'PUT', body: '{}' })
-  t.same(
+  t.strictSame(
     [late.status, late.status === 200 ? '' : await late.text()],
     [500, `raft apply failed: invalid session "${a}"`],
   )

@@ -83,13 +83,13 @@ void t.test('agents measure each other and report where they are', async t => {
   await until('it reports', () => a !== undefined && a.sent.length > 0)
   t.match(a?.sent[0], { node: 'a', coordinate: { vec: { length: 8 } } })
   t.equal(d?.coordinates.own, undefined, 'with coordinates off there is none')
-  t.same(d?.sent, [])
+  t.strictSame(d?.sent, [])
 })
 
 void t.test('an agent alone reports where all begin', async t => {
   const [alone] = await agents(t, ['a'])
   await until('it reports', () => alone?.sent.length === 1)
-  t.same(alone?.sent, [{ node: 'a', coordinate: startCoordinate }])
+  t.strictSame(alone?.sent, [{ node: 'a', coordinate: startCoordinate }])
 })
 
 void t.test('a server writes reports in batches, and no more than so many', async t => {
@@ -135,7 +135,7 @@ void t.test('a server writes reports in batches, and no more than so many', asyn
   await report({ node: 'B', coordinate: at(1) })
   who = everybody
   await clock.advance(4900)
-  t.same(catalog.coordinates.all(), [], 'not at once')
+  t.strictSame(catalog.coordinates.all(), [], 'not at once')
   const before = catalog.revision
   await clock.advance(200)
   await until('it is written', () => catalog.coordinates.all().length === 2)

@@ -101,15 +101,15 @@ void t.test('on a server: what is fired from now on, in order; old ones give way
   const names = gathered(t, catalogFeed(catalog, systemClock))
   for (let i = 0; i < 20; i++) await catalog.execute(fireEvent(event(`e${i}`)))
   await until('all came', () => names.length === 20)
-  t.same(
+  t.strictSame(
     names,
     Array.from({ length: 20 }, (_, i) => `e${i}`),
   )
-  t.same(
+  t.strictSame(
     catalog.events.since(catalog.events.all()[18]?.created ?? catalog.revision).map(({ name }) => name),
     ['e18', 'e19'],
   )
-  t.same(catalog.events.since(catalog.revision), [])
+  t.strictSame(catalog.events.since(catalog.revision), [])
   for (let round = 0; round < 30; round++) {
     await Promise.all(Array.from({ length: 100 }, (_, i) => catalog.execute(fireEvent(event(`f${round}-${i}`)))))
   }
@@ -167,7 +167,7 @@ void t.test(
     await catalog.execute(fireEvent(event('three')))
     await start(port)
     await until('they came', () => names.length === 3)
-    t.same(names, ['one', 'two', 'three'])
+    t.strictSame(names, ['one', 'two', 'three'])
     await waitsAtServer()
     const before = lost.length
     client.close()
@@ -213,8 +213,8 @@ void t.test('a server that is behind the last one, or another store, repeats not
     }),
   )
   await until('all came', () => asked.length === 7)
-  t.same(names, ['a', 'b', 'c', 'd'])
-  t.same(asked, [undefined, 100, 105, 90, 106, 106, 107])
+  t.strictSame(names, ['a', 'b', 'c', 'd'])
+  t.strictSame(asked, [undefined, 100, 105, 90, 106, 106, 107])
 })
 
 void t.test('an agent keeps the newest 256, and a list has an index of its last event', async t => {
@@ -245,9 +245,9 @@ void t.test('an agent keeps the newest 256, and a list has an index of its last 
   fire(stored(event('c', { nodeFilter: 'other' })))
   fire(stored(event('_internal')))
   fire(stored(event('_internal', { nodeFilter: 'other' })))
-  t.same(internal, ['_internal'])
-  t.same(log.list('_internal'), [])
-  t.same(
+  t.strictSame(internal, ['_internal'])
+  t.strictSame(log.list('_internal'), [])
+  t.strictSame(
     log.list('').map(({ name }) => name),
     ['a', 'b'],
   )
@@ -262,5 +262,5 @@ void t.test('an agent keeps the newest 256, and a list has an index of its last 
   t.equal((await inVain).length, 0, 'after the wait')
   t.equal((await log.wait('none', 1n, 60_000, AbortSignal.abort())).length, 0)
   for (let i = 0; i < 300; i++) fire(stored(event(`e${i}`)))
-  t.same([log.list('').length, log.list('')[0]?.name, log.list('').at(-1)?.name], [256, 'e44', 'e299'])
+  t.strictSame([log.list('').length, log.list('')[0]?.name, log.list('').at(-1)?.name], [256, 'e44', 'e299'])
 })

@@ -39,7 +39,7 @@ t.test('leadership is handed over, a peer is removed and enters again by itself'
     return voters.length === 3 && found.healthy ? found : undefined
   })
   t.equal(health.failureTolerance, 1)
-  t.same(
+  t.strictSame(
     health.servers
       .map(({ name, voter, status, version }) => ({ name, voter, status, version }))
       .sort((a, b) => a.name.localeCompare(b.name)),

@@ -12,7 +12,7 @@ t.test('the leader leaves a cluster of two: the other goes on alone, and it come
   t.equal(leader.formation.state.phase, 'left')
   await servers.agree([other])
   await other.put('k', 'w')
-  t.same(
+  t.strictSame(
     other.formation.servers().map(({ name }) => name),
     [other.name],
     'it is forgotten at once',

@@ -7,7 +7,7 @@ t.test('two servers that expect two: the first to be joined makes a cluster of b
   const one = await (await servers.make({ expect: 2 })).start()
   const two = await (await servers.make({ expect: 2 })).start()
   await Promise.all([one.formation.started, two.formation.started])
-  t.same(one.formation.leader, { address: '', self: false })
+  t.strictSame(one.formation.leader, { address: '', self: false })
   t.equal(one.formation.state.phase, 'waiting')
   // A join gives up after 2 s, which a busy machine may take; who joins tries again.
   t.equal(await until('they have met', () => two.formation.join([one.address])), 1)
@@ -16,14 +16,14 @@ t.test('two servers that expect two: the first to be joined makes a cluster of b
   await one.put('k', 'v')
   t.equal(await two.get('k'), 'v')
   const { servers: raft } = await two.formation.operator.raft()
-  t.same(
+  t.strictSame(
     raft.map(({ id, node, address, leader, voter }) => ({ id, node, address, leader, voter })),
     [
       { id: one.id, node: 's1', address: `${one.address}:8300`, leader: true, voter: true },
       { id: two.id, node: 's2', address: `${two.address}:8300`, leader: false, voter: true },
     ],
   )
-  t.same(
+  t.strictSame(
     two.formation
       .servers()
       .map(({ name }) => name)
@@ -49,7 +49,7 @@ t.test('two servers that expect two: the first to be joined makes a cluster of b
       code: 'CLUSTER_JOIN_FAILED',
       message: `Failed to join ${one.address}: Member 's4' part of wrong datacenter 'dc2'`,
     })
-    t.same(
+    t.strictSame(
       one.formation
         .servers()
         .map(({ name }) => name)

@@ -64,47 +64,47 @@ t.test('what a server does as things stand', async t => {
     ['decided before a restart', at('a', { ...promised, decided: true }), around([]), [{ do: 'found' }]],
   ]
   for (const [name, founding, surroundings, expected] of rows)
-    t.same(considerFounding(founding, surroundings).actions, expected, name)
-  t.same(
+    t.strictSame(considerFounding(founding, surroundings).actions, expected, name)
+  t.strictSame(
     considerFounding(at('b', { promise: { to: 'b', token: 't' } }), around(['a', 'c'])).founding.record,
     {},
     'it gives its own attempt up for a lower id',
   )
-  t.same([promisesNeeded(3, 3), promisesNeeded(2, 5), promisesNeeded(1, 1), promisesNeeded(3, 2)], [3, 3, 1, 3])
+  t.strictSame([promisesNeeded(3, 3), promisesNeeded(2, 5), promisesNeeded(1, 1), promisesNeeded(3, 2)], [3, 3, 1, 3])
 })
 
 t.test('promises', async t => {
   const asking = (id: string, carries = false): { id: string; carries: boolean } => ({ id, carries })
   const gave = askedToPromise(at('c'), asking('a'), 't1')
-  t.same(gave.answer, { promised: true })
-  t.same(gave.founding.record, { promise: { to: 'a', token: 't1' } })
-  t.same(askedToPromise(gave.founding, asking('a'), 't1').answer, { promised: true }, 'again')
-  t.same(askedToPromise(gave.founding, asking('b'), 't2').answer, { promised: false, to: 'a' }, 'another founder')
-  t.same(
+  t.strictSame(gave.answer, { promised: true })
+  t.strictSame(gave.founding.record, { promise: { to: 'a', token: 't1' } })
+  t.strictSame(askedToPromise(gave.founding, asking('a'), 't1').answer, { promised: true }, 'again')
+  t.strictSame(askedToPromise(gave.founding, asking('b'), 't2').answer, { promised: false, to: 'a' }, 'another founder')
+  t.strictSame(
     askedToPromise(gave.founding, asking('a'), 't0').answer,
     { promised: false, to: 'a' },
     'another token of the same founder might be an old one',
   )
-  t.same(
+  t.strictSame(
     askedToPromise(at('b', { promise: { to: 'b', token: 't' } }), asking('a'), 't1').answer,
     { promised: true },
     'the own attempt is given up for a lower id',
   )
-  t.same(
+  t.strictSame(
     askedToPromise(at('b', { promise: { to: 'b', token: 't' }, decided: true }), asking('a'), 't1').answer,
     { promised: false, to: 'b' },
     'not when it was decided',
   )
-  t.same(askedToPromise(at('a', { promise: { to: 'a', token: 't' } }), asking('b'), 't1').answer, {
+  t.strictSame(askedToPromise(at('a', { promise: { to: 'a', token: 't' } }), asking('b'), 't1').answer, {
     promised: false,
     to: 'a',
   })
-  t.same(withoutPromise(gave.founding, 'a', 't1').record, {})
-  t.same(withoutPromise(gave.founding, 'a', 't0').record, gave.founding.record, 'an answer about another token')
+  t.strictSame(withoutPromise(gave.founding, 'a', 't1').record, {})
+  t.strictSame(withoutPromise(gave.founding, 'a', 't0').record, gave.founding.record, 'an answer about another token')
   t.equal(isPromiseValid(at('a', { promise: { to: 'a', token: 't' } }), 't'), true)
   t.equal(isPromiseValid(at('a', { promise: { to: 'b', token: 't' } }), 't'), false)
   const gathering = considerFounding(at('a'), around(['b', 'c'])).founding
-  t.same(
+  t.strictSame(
     promiseGranted(gathering, 'b', 'former', around(['b', 'c'])).granted.size,
     0,
     'a late answer for a former token does not count',

@@ -56,39 +56,39 @@ const three = (now: PeerSecurity, wanted: PeerSecurity): readonly SecuredServer[
   ['a', 'b', 'c'].map(id => server(id, now, wanted))
 
 void t.test('nothing to do', async t => {
-  t.same(run(three(inClear, inClear)), [])
-  t.same(run(three(by('k1'), by('k1'))), [])
+  t.strictSame(run(three(inClear, inClear)), [])
+  t.strictSame(run(three(by('k1'), by('k1'))), [])
 })
 
 void t.test('from clear text to encrypted: first all can call so, then one after the other is called so', async t => {
-  t.same(run(three(by('k1', ['k1'], false), by('k1'))), [
+  t.strictSame(run(three(by('k1', ['k1'], false), by('k1'))), [
     'b: encrypted, trusts k1, is k1',
     'c: encrypted, trusts k1, is k1',
     'b leads',
     'a: encrypted, trusts k1, is k1',
   ])
-  t.same(run(three(by('k1'), by('k1', ['k1'], false))).length, 4, 'and back')
-  t.same(run(three(by('k1'), inClear)).at(-1), 'a: clear, trusts k1, is k1', 'also without any key')
+  t.strictSame(run(three(by('k1'), by('k1', ['k1'], false))).length, 4, 'and back')
+  t.strictSame(run(three(by('k1'), inClear)).at(-1), 'a: clear, trusts k1, is k1', 'also without any key')
 })
 
 void t.test('one that cannot call encrypted yet holds the others up', async t => {
   const servers = [server('a', by('k1', ['k1'], false), by('k1')), server('b', inClear, inClear)]
-  t.same(run(servers), [])
+  t.strictSame(run(servers), [])
 })
 
 void t.test('another key: trusted by all, then used, then the only one', async t => {
   const installed = run(three(by('k1'), by('k1', ['k1', 'k2'])))
-  t.same(installed, [
+  t.strictSame(installed, [
     'b: encrypted, trusts k1+k2, is k1',
     'c: encrypted, trusts k1+k2, is k1',
     'b leads',
     'a: encrypted, trusts k1+k2, is k1',
   ])
   const used = run(three(by('k1', ['k1', 'k2']), by('k2', ['k2', 'k1'])))
-  t.same(used.length, 3, 'no server starts again for that')
+  t.strictSame(used.length, 3, 'no server starts again for that')
   const removed = run(three(by('k2', ['k2', 'k1']), by('k2')))
-  t.same(removed.at(-1), 'a: encrypted, trusts k2, is k2')
-  t.same(run(three(by('k1'), by('k2'))).at(-1), 'b: encrypted, trusts k2, is k2', 'all at once comes to the same')
+  t.strictSame(removed.at(-1), 'a: encrypted, trusts k2, is k2')
+  t.strictSame(run(three(by('k1'), by('k2'))).at(-1), 'b: encrypted, trusts k2, is k2', 'all at once comes to the same')
 })
 
 void t.test('a server whose agent does not answer holds up what it may not understand', async t => {
@@ -98,8 +98,8 @@ void t.test('a server whose agent does not answer holds up what it may not under
     server('b', now, wanted),
     away,
   ]
-  t.same(run(others(by('k1', ['k1', 'k2']), by('k2', ['k2', 'k1']))), [], 'it may not trust the other key')
-  t.same(run(others(by('k1'), by('k1', ['k1', 'k2']))), [], 'there is no majority without another one')
+  t.strictSame(run(others(by('k1', ['k1', 'k2']), by('k2', ['k2', 'k1']))), [], 'it may not trust the other key')
+  t.strictSame(run(others(by('k1'), by('k1', ['k1', 'k2']))), [], 'there is no majority without another one')
 })
 
 void t.test('one that has just started again is waited for', async t => {
@@ -107,6 +107,10 @@ void t.test('one that has just started again is waited for', async t => {
   const [a, , c] = servers
   if (a === undefined || c === undefined) throw new Error('three servers')
   const done = server('b', by('k1', ['k1', 'k2']), by('k1', ['k1', 'k2']), { healthy: false })
-  t.same(nextSecurityStep([a, done, c]), undefined)
-  t.same(nextSecurityStep([a]), { do: 'secure', server: 'a', next: by('k1', ['k1', 'k2']) }, 'a lone one just does it')
+  t.strictSame(nextSecurityStep([a, done, c]), undefined)
+  t.strictSame(
+    nextSecurityStep([a]),
+    { do: 'secure', server: 'a', next: by('k1', ['k1', 'k2']) },
+    'a lone one just does it',
+  )
 })

@@ -152,7 +152,7 @@ t.test('a founder that stopped half-way begins anew', async t => {
   )
   await one.stop()
   t.equal(two.formation.state.phase, 'waiting', 'nobody enters what is not founded')
-  t.same(
+  t.strictSame(
     { decided: (one.facts.founding as { decided?: boolean }).decided, cluster: one.facts.cluster },
     { decided: true, cluster: undefined },
   )

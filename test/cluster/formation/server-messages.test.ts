@@ -21,9 +21,9 @@ const node = { node: 'c1', id: good.id, address: '127.0.0.1', taggedAddresses: n
 const changes = (changed: object): unknown => ({ node: { ...node, ...changed }, put: {}, remove: {} })
 
 void t.test('what other agents say of themselves and of others', t => {
-  t.same(readHello({ from: good, known: [server] }), { from: good, known: [server] })
-  t.same(readWanHello({ self: server, servers: [server] }), { self: server, servers: [server] })
-  t.same(readChanges(changes({})).node, node)
+  t.strictSame(readHello({ from: good, known: [server] }), { from: good, known: [server] })
+  t.strictSame(readWanHello({ self: server, servers: [server] }), { self: server, servers: [server] })
+  t.strictSame(readChanges(changes({})).node, node)
   t.end()
 })
 

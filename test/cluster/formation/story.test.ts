@@ -41,7 +41,7 @@ t.test('three servers that know each other become one cluster, and a fourth ente
   const all = await world.cluster(3)
   t.equal(clusters(world), 1)
   t.equal(world.leader(all).name, 's1', 'the lowest id has founded it')
-  t.same(
+  t.strictSame(
     all.map(({ starts }) => starts),
     [['found'], ['enter'], ['enter']],
   )
@@ -49,7 +49,7 @@ t.test('three servers that know each other become one cluster, and a fourth ente
   await world.settle(fourth.formation.started)
   await world.agree([...all, fourth])
   t.equal(new Set([...all, fourth].map(({ facts }) => facts.cluster)).size, 1)
-  t.same(fourth.log.messages('info'), ['joined', 'entering the cluster', 'entered the cluster'])
+  t.strictSame(fourth.log.messages('info'), ['joined', 'entering the cluster', 'entered the cluster'])
 })
 
 t.test('servers that wait say so, and found nothing while they are too few', async t => {
@@ -57,7 +57,7 @@ t.test('servers that wait say so, and found nothing while they are too few', asy
   const [one, two] = [world.make().start(), world.make().start()]
   await world.settle(one.formation.join([two.host]))
   await world.clock.advance(90_000)
-  t.same([one.phase, two.phase, clusters(world)], ['waiting', 'waiting', 0])
+  t.strictSame([one.phase, two.phase, clusters(world)], ['waiting', 'waiting', 0])
   t.ok(one.log.messages('info').includes('waiting for other servers'))
 })
 
@@ -103,10 +103,10 @@ t.test('a server leaves: its place is gone, and a later start begins afresh', as
   const others = all.filter(one => one !== leader)
   await world.settle(leader.formation.leave())
   t.equal(leader.phase, 'left')
-  t.same({ ...leader.facts, known: [] }, { version: 1, founding: {}, known: [], left: true })
+  t.strictSame({ ...leader.facts, known: [] }, { version: 1, founding: {}, known: [], left: true })
   t.equal(leader.disk.data, undefined)
-  t.same(raftIds(world), ids(others))
-  t.same(leader.log.messages('info').slice(-1), ['left the servers'])
+  t.strictSame(raftIds(world), ids(others))
+  t.strictSame(leader.log.messages('info').slice(-1), ['left the servers'])
   await world.agree(others)
   await leader.stop()
   leader.start()
@@ -138,11 +138,11 @@ t.test('all are killed and started again: each is what it was, without joining',
   for (const one of all) await one.kill()
   for (const one of [...all].reverse()) one.start()
   await world.agree(all)
-  t.same(
+  t.strictSame(
     all.map(({ starts }) => starts),
     [['again'], ['again'], ['again']],
   )
-  t.same(
+  t.strictSame(
     all.flatMap(({ log }) => log.messages('warn')),
     [],
   )
@@ -158,7 +158,7 @@ t.test('a server that is taken out enters afresh, whether it runs or not', async
   t.equal(await world.settle(leader.formation.remove(last.id)), true)
   last.start()
   await world.agree(all)
-  t.same(last.starts, ['again', 'enter'])
+  t.strictSame(last.starts, ['again', 'enter'])
   t.equal(warned(last, 'this server cannot go on'), 2)
 })
 
@@ -169,12 +169,12 @@ t.test('a server that lost its data, or whose data is damaged, takes its old pla
   last.disk.data = undefined
   last.start()
   await world.agree(all)
-  t.same(last.starts, ['enter'])
+  t.strictSame(last.starts, ['enter'])
   await last.kill()
   last.disk.damaged = true
   last.start()
   await world.agree(all)
-  t.same(last.starts, ['again', 'enter'])
+  t.strictSame(last.starts, ['again', 'enter'])
   t.equal(clusters(world), 1)
 })
 
@@ -197,9 +197,9 @@ t.test('raft/peers.json: the last of three goes on alone, and one of the lost en
   one.start()
   await world.settle(one.formation.started)
   await world.agree([one])
-  t.same(one.starts, ['alone'])
+  t.strictSame(one.starts, ['alone'])
   t.equal(one.files.read('raft/peers.json'), undefined)
-  t.same(one.log.messages('warn'), ['went on as the only server, as raft/peers.json says; others enter again'])
+  t.strictSame(one.log.messages('warn'), ['went on as the only server, as raft/peers.json says; others enter again'])
   const lost = all.find(server => server !== one)
   if (lost === undefined) return
   lost.start()
@@ -217,10 +217,10 @@ t.test('raft/peers.json: of two that are left the one that is further goes on', 
   for (const server of [one, two]) await writeSurvivors(server, listed)
   one.start()
   await world.clock.advance(30_000)
-  t.same([one.phase, warned(one, 'waiting for the other servers')], ['forming', 3], 'it waits for the other')
+  t.strictSame([one.phase, warned(one, 'waiting for the other servers')], ['forming', 3], 'it waits for the other')
   two.start()
   await world.agree([one, two])
-  t.same(
+  t.strictSame(
     [one.starts, two.starts],
     [
       ['again', 'enter'],
@@ -228,7 +228,7 @@ t.test('raft/peers.json: of two that are left the one that is further goes on', 
     ],
   )
   t.equal(warned(one, 'this server cannot go on'), 1)
-  t.same(
+  t.strictSame(
     [one, two].map(({ files }) => files.read('raft/peers.json')),
     [undefined, undefined],
   )
@@ -247,8 +247,8 @@ t.test('raft/peers.json that cannot be followed ends the start; without data it 
   await writeSurvivors(one, '["10.0.0.1:8300"]')
   one.start()
   await world.agree([one])
-  t.same(one.log.messages('warn'), ['raft/peers.json is of no use without data and is deleted'])
-  t.same(one.starts, ['found'])
+  t.strictSame(one.log.messages('warn'), ['raft/peers.json is of no use without data and is deleted'])
+  t.strictSame(one.starts, ['found'])
 })
 
 t.test('a server that moves tells the others before its etcd starts; all may move at once', async t => {
@@ -283,7 +283,7 @@ t.test('a catalog that was kept alone goes into the cluster that its server foun
   })
   await world.settle(two.formation.join([one.host]))
   await world.agree([one, two])
-  t.same(
+  t.strictSame(
     [one.starts, two.starts],
     [['enter'], ['found', 'again', 'found']],
     'whatever its id, and anew after a failure',
@@ -334,7 +334,7 @@ for (const [what, end] of [
         await world.agree(all, 200_000).catch((error: unknown) => {
           t.fail(`after ${at} ms: ${String(error)}`)
         })
-        t.same(raftIds(world), ids(all), `after ${at} ms`)
+        t.strictSame(raftIds(world), ids(all), `after ${at} ms`)
         t.equal(clusters(world), 1)
       }
     })

@@ -5,6 +5,7 @@ import type { Disk, Event, Outcome } from '../../../src/cluster/formation/event.
 import { beginning, next } from '../../../src/cluster/formation/next.js'
 import type { Transition } from '../../../src/cluster/formation/phases/transition.js'
 import { clusterOf, shownPhase, type Phase, type State } from '../../../src/cluster/formation/state.js'
+import { EmptyObject } from '../../support/empty.js'
 import { propertyRuns } from '../../support/property-runs.js'
 
 const error = new Error('it failed')
@@ -173,7 +174,7 @@ const rows: readonly (readonly [State, Event, string])[] = [
 t.test('each phase by what happens in it', async t => {
   for (const [state, event, expected] of rows) t.equal(told(state, event), expected, `${state.phase}, ${event.type}`)
   const named = new Set(rows.map(([{ phase }]) => phase))
-  t.same(
+  t.strictSame(
     Object.keys(states).filter(phase => !named.has(phase as Phase)),
     [],
     'every phase has its rows',
@@ -182,34 +183,40 @@ t.test('each phase by what happens in it', async t => {
 
 t.test('what the actions carry', async t => {
   const last = <Value>(list: readonly Value[]): Value | undefined => list.at(-1)
-  t.same(jobs(beginning), [{ do: 'read-disk' }])
-  t.same(jobs(next(states.searching, { type: 'cluster-found', through: 'b', token: 't2' })), [
+  t.strictSame(jobs(beginning), [{ do: 'read-disk' }])
+  t.strictSame(jobs(next(states.searching, { type: 'cluster-found', through: 'b', token: 't2' })), [
     { do: 'enter', through: 'b', token: 't2' },
   ])
-  t.same(next(states.searching, { type: 'cluster-found', through: 'b', token: 't2' }).state, {
+  t.strictSame(next(states.searching, { type: 'cluster-found', through: 'b', token: 't2' }).state, {
     phase: 'entering',
     token: 't2',
   })
-  t.same(next(states.recovering, { type: 'position-known', position }).state, { phase: 'recovering', position })
-  t.same(jobs(next(states.starting, { type: 'disk-read', disk: { ...disk, listed } })), [{ do: 'recover', listed }])
+  t.strictSame(next(states.recovering, { type: 'position-known', position }).state, { phase: 'recovering', position })
+  t.strictSame(jobs(next(states.starting, { type: 'disk-read', disk: { ...disk, listed } })), [
+    { do: 'recover', listed },
+  ])
   for (const [ms, at] of [
     [500, 15_999],
     [2000, 16_000],
   ] as const)
-    t.same(jobs(next(states.serving, { type: 'tended', at })), [{ do: 'pause', ms }], 'a young cluster is tended often')
+    t.strictSame(
+      jobs(next(states.serving, { type: 'tended', at })),
+      [{ do: 'pause', ms }],
+      'a young cluster is tended often',
+    )
   const lost = steps(next(states.resuming, { type: 'unusable', reason: 'its data is damaged' }))
   t.match(lost, [
     { do: 'log', level: 'warn', fields: { reason: 'its data is damaged' } },
     // It must not found another cluster before it has entered this one again.
-    { do: 'record', change: { removed: true, cluster: undefined, entering: undefined, founding: {} } },
+    { do: 'record', change: { removed: true, cluster: undefined, entering: undefined, founding: EmptyObject } },
     { do: 'reset-search' },
   ])
-  t.same(last(steps(next(states.starting, { type: 'failed', job: 'read-disk', error }))), {
+  t.strictSame(last(steps(next(states.starting, { type: 'failed', job: 'read-disk', error }))), {
     do: 'answer',
     to: 'start',
     error,
   })
-  t.same(steps(next(states.departing, { type: 'failed', job: 'depart', error })), [
+  t.strictSame(steps(next(states.departing, { type: 'failed', job: 'depart', error })), [
     { do: 'answer', to: 'leave', error },
   ])
   t.match(steps(next(states.closed, { type: 'leave' })), [{ to: 'leave', error: { code: 'CLUSTER_CLOSED' } }])
@@ -235,12 +242,12 @@ t.test('leaving in every phase: nothing that was under way counts any more', asy
   }
   for (const [phase, underWay] of Object.entries(under)) {
     const after = next(states[phase as keyof typeof states], { type: 'leave' })
-    t.same(after, { state: { phase: 'leaving', step: 'ending' }, actions: [{ do: 'abort' }] }, phase)
+    t.strictSame(after, { state: { phase: 'leaving', step: 'ending' }, actions: [{ do: 'abort' }] }, phase)
     t.equal(shownPhase(after.state), 'left', 'nobody takes it for one that waits or is a member')
     for (const outcome of underWay.flatMap(endsOf)) {
       const ended = next(after.state, outcome)
-      t.same(ended.state, { phase: 'leaving', step: 'giving-back' }, `${phase}, ${outcome.type}`)
-      t.same(
+      t.strictSame(ended.state, { phase: 'leaving', step: 'giving-back' }, `${phase}, ${outcome.type}`)
+      t.strictSame(
         jobs(ended),
         [{ do: 'give-back', when: outcome.type === 'entered' ? 'always' : 'entering' }],
         'a vote that came in this moment is given back as well',
@@ -253,23 +260,23 @@ t.test('leaving in every phase: nothing that was under way counts any more', asy
   }
   const departed = next(states.departing, { type: 'departed' })
   for (const outcome of (['tend', 'pause'] as const).flatMap(endsOf))
-    t.same(jobs(next(departed.state, outcome)), [{ do: 'give-back', when: 'entering' }])
+    t.strictSame(jobs(next(departed.state, outcome)), [{ do: 'give-back', when: 'entering' }])
 })
 
 t.test('closing in every phase ends with etcd stopped, after what was under way', async t => {
   for (const state of Object.values<State>(states)) {
     if (state.phase === 'closing' || state.phase === 'closed') continue
     const after = next(state, { type: 'close' })
-    t.same(names(after).slice(0, 4), ['abort', 'refuse-store', 'begin-stop', 'answer'], state.phase)
+    t.strictSame(names(after).slice(0, 4), ['abort', 'refuse-store', 'begin-stop', 'answer'], state.phase)
     t.equal(shownPhase(after.state), shownPhase(state), 'until its end it is what it was')
     t.equal(clusterOf(after.state), clusterOf(state))
     const idle = state.phase === 'left' || state.phase === 'halted'
     t.match(after.state, { phase: 'closing', awaits: idle ? 'etcd' : 'job' })
-    t.same(jobs(after), idle ? [{ do: 'stop-etcd' }] : [])
+    t.strictSame(jobs(after), idle ? [{ do: 'stop-etcd' }] : [])
   }
   t.match(next({ phase: 'leaving', step: 'saying-farewell' }, { type: 'close' }).state, { awaits: 'etcd' }, 'given up')
-  t.same(names(next(states.closing, { type: 'departed' })), [], 'nobody waits for leaving')
-  t.same(names(next(states.closing, { type: 'failed', job: 'depart', error })), [])
+  t.strictSame(names(next(states.closing, { type: 'departed' })), [], 'nobody waits for leaving')
+  t.strictSame(names(next(states.closing, { type: 'failed', job: 'depart', error })), [])
 })
 
 /** What is under way, and what the record says, as the table leads a server from event to event. */
@@ -354,7 +361,7 @@ t.test('every phase is reached by some life, and a server is shown as a member o
     }),
     { numRuns: 5000, seed: 1 },
   )
-  t.same(
+  t.strictSame(
     Object.keys(states).filter(phase => phase !== 'starting' && !reached.has(phase as Phase)),
     [],
   )

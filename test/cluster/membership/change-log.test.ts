@@ -36,7 +36,7 @@ for (const [old, now, reason] of [
     t.match(memberChanges(list(old), list(now)), [
       { node: 'n2', id: 'id-n2', address: '192.0.2.1', old: old ?? 'unknown', new: now ?? 'forgotten', reason },
     ])
-    t.same(memberChanges(list(now), list(now)), [], 'what is the same is no news')
+    t.strictSame(memberChanges(list(now), list(now)), [], 'what is the same is no news')
     t.end()
   })
 }
@@ -44,7 +44,7 @@ for (const [old, now, reason] of [
 void t.test('who leads', t => {
   const members = [member('c1'), server('s1', '192.0.2.1'), server('s2', '192.0.2.2')]
   t.equal(leaderChange('192.0.2.1:8300', '192.0.2.1:8300', members), undefined)
-  t.match(leaderChange('', '192.0.2.2:8300', members), {
+  t.matchStrict(leaderChange('', '192.0.2.2:8300', members), {
     node: 's2',
     old: '',
     new: '192.0.2.2:8300',
@@ -54,8 +54,8 @@ void t.test('who leads', t => {
     node: 's1',
     reason: 'another server was elected',
   })
-  t.match(leaderChange('192.0.2.2:8300', '', members), { node: 's2', new: '', reason: /^no leader is known/ })
-  t.match(leaderChange('', '192.0.2.9:8300', members), { node: '' })
+  t.matchStrict(leaderChange('192.0.2.2:8300', '', members), { node: 's2', new: '', reason: /^no leader is known/ })
+  t.matchStrict(leaderChange('', '192.0.2.9:8300', members), { node: '' })
   t.end()
 })
 
@@ -74,33 +74,37 @@ void t.test('each change is one line, and thousands at once are not thousands of
       .splice(0)
       .map(({ level, message, fields }) => [level, message, fields.node ?? fields.count, fields.old, fields.new])
   }
-  t.same(await told(), [], 'what is so at the start is no change')
+  t.strictSame(await told(), [], 'what is so at the start is no change')
   members = [member('n1'), server('s1', '192.0.2.1')]
   leader = '192.0.2.1:8300'
-  t.same(await told(), [
+  t.strictSame(await told(), [
     ['info', 'the status of a member has changed', 's1', 'unknown', 'alive'],
     ['info', 'the leader has changed', 's1', '', leader],
   ])
   members = [member('n1', 'failed'), server('s1', '192.0.2.1')]
   leader = ''
-  t.same(await told(), [
+  t.strictSame(await told(), [
     ['warn', 'the status of a member has changed', 'n1', 'alive', 'failed'],
     ['warn', 'the leader has changed', 's1', '192.0.2.1:8300', ''],
   ])
   members = [...members, ...Array.from({ length: 200 }, (_, i) => member(`c${i}`))]
   const many = await told()
   t.equal(many.length, 51)
-  t.same(many.at(-1)?.slice(0, 3), ['info', 'the status of more members has changed', 150])
+  t.strictSame(many.at(-1)?.slice(0, 3), ['info', 'the status of more members has changed', 150])
   running.close()
   members = []
-  t.same(await told(), [], 'closed')
+  t.strictSame(await told(), [], 'closed')
   members = [member('me')]
   leader = '192.0.2.1:8300'
   const leaving = logChanges({ ...parts, membership: { members: () => members, leader: () => leader } })
   await told()
   members = [member('me', 'left')]
   leader = ''
-  t.same(await told(), [['info', 'the status of a member has changed', 'me', 'alive', 'left']], 'then no leader is due')
+  t.strictSame(
+    await told(),
+    [['info', 'the status of a member has changed', 'me', 'alive', 'left']],
+    'then no leader is due',
+  )
   leaving.close()
   catalog.close()
   await store.close()

@@ -75,8 +75,8 @@ void t.test('agents of a server that ends go to another one, and none counts as 
   t.equal(s2.catalog.aliveMarks.get(uuid('c'))?.holder, uuid('b'))
   await pass(fake, 6000)
   await Promise.all([speakUp(s2, 'c1', 'c'), pass(fake, 10)])
-  t.same(standing(s2.membership), ['c1 alive', 'c2 failed', 's1 failed', 's2 alive'])
-  t.same(
+  t.strictSame(standing(s2.membership), ['c1 alive', 'c2 failed', 's1 failed', 's2 alive'])
+  t.strictSame(
     s2.log.lines.filter(({ message }) => message.includes('is back')),
     [],
   )
@@ -98,9 +98,9 @@ void t.test('nobody is silent for the time in which a server could hear nobody',
   asked.stalled = false
   await pass(fake, 2000)
   t.match(await late, { ttl: 8000 })
-  t.same(standing(server.membership), ['c1 alive', 'c2 alive', 's1 alive'])
+  t.strictSame(standing(server.membership), ['c1 alive', 'c2 alive', 's1 alive'])
   await pass(fake, 5000)
-  t.same(standing(server.membership), ['c1 alive', 'c2 failed', 's1 alive'])
+  t.strictSame(standing(server.membership), ['c1 alive', 'c2 failed', 's1 alive'])
 })
 
 void t.test('a client agent that becomes a server has a lease of its own from then on', async t => {
@@ -117,7 +117,7 @@ void t.test('a client agent that becomes a server has a lease of its own from th
   t.not(s1.catalog.aliveMarks.get(uuid('b'))?.lease, shared)
   t.equal(s1.catalog.aliveMarks.get(uuid('c'))?.lease, shared, 'and the one it shared goes on for the others')
   await Promise.all([speakUp(s1, 'c1', 'c'), pass(fake, 10)])
-  t.same(standing(s1.membership), ['c1 alive', 's1 alive', 'x alive'])
+  t.strictSame(standing(s1.membership), ['c1 alive', 's1 alive', 'x alive'])
   await x.stop()
   await s1.stop()
 })

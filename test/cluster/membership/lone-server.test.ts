@@ -6,7 +6,7 @@ import { pass, serverInfo, standing, startServer, uuid } from './samples.js'
 
 void t.test('a lone server is a member, leads itself, and is in the catalog', async t => {
   const { membership, catalog } = await startServer(t, serverInfo('n1', 'a'))
-  t.same(membership.members(), [
+  t.strictSame(membership.members(), [
     {
       name: 'n1',
       id: uuid('a'),
@@ -35,13 +35,13 @@ void t.test('a lone server is a member, leads itself, and is in the catalog', as
   ])
   t.match(membership.wanMembers(), [{ name: 'n1.dc1', port: 8302, status: 'alive' }])
   t.equal(membership.leader(), '127.0.0.1:8300')
-  t.same(membership.peers(), ['127.0.0.1:8300'])
-  t.same(membership.datacenters(), ['dc1'])
-  t.same(
+  t.strictSame(membership.peers(), ['127.0.0.1:8300'])
+  t.strictSame(membership.datacenters(), ['dc1'])
+  t.strictSame(
     membership.servers().map(({ name }) => name),
     ['n1'],
   )
-  t.match(catalog.checks.get('n1', 'serfHealth'), {
+  t.matchStrict(catalog.checks.get('n1', 'serfHealth'), {
     status: 'passing',
     output: 'Agent alive and reachable',
     name: 'Serf Health Status',
@@ -76,12 +76,12 @@ void t.test('joining itself succeeds, others are refused', async t => {
     message: "agent: No node found with name 'nobody'",
   })
   await membership.forceLeave('n1', false)
-  t.same(standing(membership), ['n1 alive'])
+  t.strictSame(standing(membership), ['n1 alive'])
 })
 
 void t.test('without a WAN port there are no members of the WAN', async t => {
   const { membership } = await startServer(t, serverInfo('n1', 'a', { ports: { raft: 8300, lan: 8301, wan: 0 } }))
-  t.same(membership.wanMembers(), [])
+  t.strictSame(membership.wanMembers(), [])
 })
 
 void t.test(
@@ -119,17 +119,17 @@ void t.test(
       }),
     )
     catalog.close()
-    t.same(
+    t.strictSame(
       await start('n1', 'b'),
       { nodes: [`n1 ${uuid('b')}`, `router ${external}`], members: [`n1 ${uuid('b')}`] },
       'the same name',
     )
-    t.same(
+    t.strictSame(
       await start('n2', 'a'),
       { nodes: [`n2 ${uuid('a')}`, `router ${external}`], members: [`n2 ${uuid('a')}`] },
       'another name',
     )
-    t.same(
+    t.strictSame(
       await start('n3', 'a'),
       { nodes: [`n3 ${uuid('a')}`, `router ${external}`], members: [`n3 ${uuid('a')}`] },
       'a rename',
@@ -147,7 +147,7 @@ void t.test('a restart writes nothing', async t => {
   await first.stop()
   const again = await startServer(t, serverInfo('n1', 'a'), { memory, fake: clock })
   t.equal(again.catalog.revision, revision)
-  t.same(again.catalog.nodes.find('n1')?.meta, { rack: 'r1' })
+  t.strictSame(again.catalog.nodes.find('n1')?.meta, { rack: 'r1' })
 })
 
 void t.test('what others took out of the catalog comes back, what has no member goes', async t => {
@@ -163,7 +163,7 @@ void t.test('what others took out of the catalog comes back, what has no member 
   )
   await pass(clock, 70_000)
   t.equal(catalog.checks.get('n1', 'serfHealth')?.status, 'passing')
-  t.same(
+  t.strictSame(
     [...catalog.nodes.all()].map(({ node }) => node),
     ['foreign', 'n1'],
   )
@@ -172,11 +172,11 @@ void t.test('what others took out of the catalog comes back, what has no member 
 void t.test('leaving takes the node out of the catalog', async t => {
   const { membership, catalog, clock } = await startServer(t, serverInfo('n1', 'a'))
   await membership.leave()
-  t.same([...catalog.nodes.all()], [])
-  t.same(catalog.checks.inState('any'), [])
-  t.same(standing(membership), ['n1 left'])
+  t.strictSame([...catalog.nodes.all()], [])
+  t.strictSame(catalog.checks.inState('any'), [])
+  t.strictSame(standing(membership), ['n1 left'])
   await pass(clock, 120_000)
-  t.same([...catalog.nodes.all()], [], 'nothing brings it back')
+  t.strictSame([...catalog.nodes.all()], [], 'nothing brings it back')
 })
 
 void t.test('operators see one server', async t => {

@@ -24,11 +24,15 @@ void t.test('an agent whose connection ended has failed long before its lease en
     [gone, back, slow, held].map(agent => server.membership.members().find(({ id }) => id === agent?.id)?.status)
   await pass(fake, 5000)
   await beat(back)
-  t.same(standing(), ['alive', 'alive', 'alive', 'alive'])
+  t.strictSame(standing(), ['alive', 'alive', 'alive', 'alive'])
   await pass(fake, 4000)
-  t.same(standing(), ['failed', 'alive', 'alive', 'alive'], 'after the time that agents of a small cluster have')
+  t.strictSame(standing(), ['failed', 'alive', 'alive', 'alive'], 'after the time that agents of a small cluster have')
   await pass(fake, 13_000)
-  t.same(standing(), ['failed', 'alive', 'alive', 'alive'])
+  t.strictSame(standing(), ['failed', 'alive', 'alive', 'alive'])
   await pass(fake, 3500)
-  t.same(standing(), ['failed', 'alive', 'failed', 'failed'], 'then the lease of those ends that only kept silent')
+  t.strictSame(
+    standing(),
+    ['failed', 'alive', 'failed', 'failed'],
+    'then the lease of those ends that only kept silent',
+  )
 })

@@ -60,7 +60,7 @@ void t.test('a client agent joins, fails, comes back and leaves', async t => {
     datacenters: ['dc1'],
     membersRevision: catalog.members.topics.all().index,
   })
-  t.same(standing(membership), ['c1 alive', 's1 alive'])
+  t.strictSame(standing(membership), ['c1 alive', 's1 alive'])
   t.match(membership.members()[0], {
     id: uuid('c'),
     address: '127.0.0.9',
@@ -92,7 +92,7 @@ void t.test('a client agent joins, fails, comes back and leaves', async t => {
 
   c1.stop()
   await pass(clock, 13_000)
-  t.same(standing(membership), ['c1 failed', 's1 alive'])
+  t.strictSame(standing(membership), ['c1 failed', 's1 alive'])
   t.match(catalog.checks.get('c1', 'serfHealth'), { status: 'critical', output: 'Agent not live or unreachable' })
   t.equal(catalog.checks.get('c1', 'web')?.status, 'passing', 'other checks keep their last status')
   t.equal(catalog.sessions.get(uuid('1')), undefined)
@@ -105,21 +105,21 @@ void t.test('a client agent joins, fails, comes back and leaves', async t => {
   t.equal(catalog.members.get(uuid('c'))?.modified, catalog.kv.get('lock')?.modified)
 
   await c1.beat()
-  t.same(standing(membership), ['c1 alive', 's1 alive'])
+  t.strictSame(standing(membership), ['c1 alive', 's1 alive'])
   t.equal(catalog.checks.get('c1', 'serfHealth')?.status, 'passing')
   t.ok(catalog.services.get('c1', 'web'), 'nothing lost')
 
   await calls.call(method.leave, { id: uuid('c') })
-  t.same(standing(membership), ['c1 left', 's1 alive'])
-  t.same(
+  t.strictSame(standing(membership), ['c1 left', 's1 alive'])
+  t.strictSame(
     [...catalog.nodes.all()].map(({ node }) => node),
     ['s1'],
   )
-  t.same(catalog.services.ofNode('c1'), [])
+  t.strictSame(catalog.services.ofNode('c1'), [])
   await pass(clock, 23 * 3_600_000)
-  t.same(standing(membership), ['c1 left', 's1 alive'])
+  t.strictSame(standing(membership), ['c1 left', 's1 alive'])
   await pass(clock, 2 * 3_600_000)
-  t.same(standing(membership), ['s1 alive'], 'forgotten after a day')
+  t.strictSame(standing(membership), ['s1 alive'], 'forgotten after a day')
 })
 
 void t.test('a member that stays away is reaped with its node, one that comes back in time is not', async t => {
@@ -130,13 +130,13 @@ void t.test('a member that stays away is reaped with its node, one that comes ba
   c1.stop()
   c2.stop()
   await pass(clock, 20_000)
-  t.same(standing(membership), ['c1 failed', 'c2 failed', 's1 alive'])
+  t.strictSame(standing(membership), ['c1 failed', 'c2 failed', 's1 alive'])
   await pass(clock, 50 * 60_000)
   const again = client(server, 'c2', 'd')
   await again.beat()
   await pass(clock, 50 * 60_000)
-  t.same(standing(membership), ['c2 alive', 's1 alive'])
-  t.same(
+  t.strictSame(standing(membership), ['c2 alive', 's1 alive'])
+  t.strictSame(
     [...catalog.nodes.all()].map(({ node }) => node),
     ['c2', 's1'],
   )
@@ -154,7 +154,7 @@ void t.test('force-leave', async t => {
   await membership.forceLeave('c1', false)
   await membership.forceLeave('C2.dc1', true)
   await calls.call(method.forceLeave, { name: 'c3', prune: false })
-  t.same(
+  t.strictSame(
     standing(membership),
     ['c1 left', 'c3 leaving', 's1 alive'],
     'left, pruned, and one that lives is shown as leaving',
@@ -165,13 +165,13 @@ void t.test('force-leave', async t => {
     'agents that keep the list are not told of it',
   )
   await pass(clock, 500)
-  t.same(standing(membership), ['c1 left', 'c3 alive', 's1 alive'], 'until it has refuted it')
-  t.same(
+  t.strictSame(standing(membership), ['c1 left', 'c3 alive', 's1 alive'], 'until it has refuted it')
+  t.strictSame(
     [...catalog.nodes.all()].map(({ node }) => node),
     ['c3', 's1'],
   )
   await membership.forceLeave('c1', true)
-  t.same(standing(membership), ['c3 alive', 's1 alive'])
+  t.strictSame(standing(membership), ['c3 alive', 's1 alive'])
   await t.rejects(membership.forceLeave('c1', true), { code: 'CLUSTER_UNKNOWN_MEMBER' })
   await t.rejects(calls.call(method.forceLeave, { name: 'x', prune: false }), {
     message: "agent: No node found with name 'x'",
@@ -194,8 +194,8 @@ void t.test('a rename is one transaction, and shows one row', async t => {
   })
   await renamed.beat()
   await watching
-  t.same(seen, ['new,s1'])
-  t.same(standing(membership), ['new alive', 's1 alive'])
+  t.strictSame(seen, ['new,s1'])
+  t.strictSame(standing(membership), ['new alive', 's1 alive'])
   t.match(catalog.nodes.find('new'), { id: uuid('c'), meta: { rack: 'r1' } })
   t.equal(catalog.services.ofNode('old').length, 0)
 })
@@ -204,7 +204,7 @@ void t.test('the same node at another address', async t => {
   const server = await startServer(t, serverInfo('s1', 'a'))
   await client(server, 'c1', 'c').beat()
   await client(server, 'c1', 'c', { address: '127.0.0.10' }).beat()
-  t.same(standing(server.membership), ['c1 alive', 's1 alive'])
+  t.strictSame(standing(server.membership), ['c1 alive', 's1 alive'])
   t.equal(server.catalog.nodes.find('c1')?.address, '127.0.0.10')
   t.equal(server.membership.members()[0]?.address, '127.0.0.10')
 })
@@ -230,7 +230,7 @@ void t.test(
     // The lease has lapsed, and the steward has not been through yet.
     await pass(clock, 8500)
     await other.beat()
-    t.same(standing(membership), ['WEB alive', 's1 alive'])
+    t.strictSame(standing(membership), ['WEB alive', 's1 alive'])
     t.match(catalog.nodes.find('web'), { id: uuid('d'), node: 'WEB', address: '127.0.0.10' })
     t.equal(catalog.services.get('web', 'old'), undefined)
     t.equal(catalog.sessions.get(uuid('1')), undefined, 'what the former owner held is free')
@@ -314,13 +314,13 @@ void t.test('a new steward gives everyone the time of a lease before it finds th
   await first.store.resumeLease(lease as never, ttl as never).revoke()
   const again = await startServer(t, serverInfo('s1', 'a'), { memory: first.store, fake: first.clock })
   await pass(again.clock, 7000)
-  t.same(standing(again.membership), ['c1 alive', 's1 alive'])
+  t.strictSame(standing(again.membership), ['c1 alive', 's1 alive'])
   await again.calls.call(method.heartbeat, heartbeatOf(c1.info))
   await pass(again.clock, 4000)
-  t.same(standing(again.membership), ['c1 alive', 's1 alive'])
+  t.strictSame(standing(again.membership), ['c1 alive', 's1 alive'])
   t.notOk(again.log.messages('warn').length)
   await pass(again.clock, 8000)
-  t.same(standing(again.membership), ['c1 failed', 's1 alive'])
+  t.strictSame(standing(again.membership), ['c1 failed', 's1 alive'])
 })
 
 void t.test('what is not a heartbeat is refused before it is looked at further', async t => {
@@ -342,6 +342,6 @@ void t.test('members say whether they have access control, in the catalog as wel
   ] as const)
     await client(started, name, digit, given).beat()
   const acls = started.membership.members().map(({ name, tags }) => [name, tags.acls])
-  t.same(Object.fromEntries(acls), { n1: '1', with: '1', without: '0' })
+  t.strictSame(Object.fromEntries(acls), { n1: '1', with: '1', without: '0' })
   t.equal(started.catalog.members.named('with')[0]?.info.acls, true)
 })

@@ -4,10 +4,10 @@ import { agentInfo, uuid } from './samples.js'
 
 void t.test('what a heartbeat says', async t => {
   const info = agentInfo('c1', 'a')
-  t.same(readHeartbeat({ info, tags: { role: 'node' } }, 'dc1'), { info, tags: { role: 'node' } })
-  t.same(readHeartbeat({ info }, 'dc1').tags, {})
+  t.strictSame(readHeartbeat({ info, tags: { role: 'node' } }, 'dc1'), { info, tags: { role: 'node' } })
+  t.strictSame(readHeartbeat({ info }, 'dc1').tags, {})
   const info6 = { ...info, address: '2001:db8::1' }
-  t.same(readHeartbeat({ info: info6, tags: {} }, 'dc1').info, info6)
+  t.strictSame(readHeartbeat({ info: info6, tags: {} }, 'dc1').info, info6)
 })
 
 void t.test('what is refused', async t => {
@@ -43,6 +43,6 @@ void t.test('what is refused', async t => {
     t.throws(() => readHeartbeat(body, 'dc1'), { message: expected, status: 400 })
   t.equal(readId({ id: uuid('a') }), uuid('a'))
   t.throws(() => readId({ id: '../x' }), { code: 'CLUSTER_MESSAGE' })
-  t.same(readForceLeave({ name: 'n1', prune: true }), { name: 'n1', prune: true })
+  t.strictSame(readForceLeave({ name: 'n1', prune: true }), { name: 'n1', prune: true })
   t.throws(() => readForceLeave({ name: 'n1' }), { code: 'CLUSTER_MESSAGE' })
 })

@@ -43,12 +43,12 @@ void t.test(
   'one of two servers looks after the cluster; when it goes the other one does, and finds it failed',
   async t => {
     const { s1, s2, fake } = await twoServers(t)
-    t.same([s1.membership.isSteward, s2.membership.isSteward], [true, false])
+    t.strictSame([s1.membership.isSteward, s2.membership.isSteward], [true, false])
     for (const { membership } of [s1, s2]) {
-      t.same(standing(membership), ['s1 alive', 's2 alive'])
+      t.strictSame(standing(membership), ['s1 alive', 's2 alive'])
       t.equal(membership.leader(), '127.0.0.1:8300')
-      t.same([...membership.peers()].sort(), ['127.0.0.1:8300', '127.0.0.2:8300'])
-      t.same(
+      t.strictSame([...membership.peers()].sort(), ['127.0.0.1:8300', '127.0.0.2:8300'])
+      t.strictSame(
         membership
           .servers()
           .map(({ name }) => name)
@@ -58,14 +58,14 @@ void t.test(
       t.match(membership.wanMembers(), [{ name: 's1.dc1' }, { name: 's2.dc1' }])
     }
     await pass(fake, 120_000)
-    t.same([s1.membership.isSteward, s2.membership.isSteward], [true, false], 'and goes on')
+    t.strictSame([s1.membership.isSteward, s2.membership.isSteward], [true, false], 'and goes on')
     await s1.stop()
     await pass(fake, 1000)
     t.equal(s2.membership.isSteward, true)
     await pass(fake, 30_000)
-    t.same(standing(s2.membership), ['s1 failed', 's2 alive'])
+    t.strictSame(standing(s2.membership), ['s1 failed', 's2 alive'])
     t.equal(s2.catalog.checks.get('s1', 'serfHealth')?.status, 'critical')
-    t.same(
+    t.strictSame(
       s2.membership.servers().map(({ name }) => name),
       ['s2'],
     )
@@ -78,13 +78,13 @@ void t.test('a heartbeat to any server keeps a member alive', async t => {
   for (let i = 0; i < 20; i++) {
     await Promise.all([(i % 2 === 0 ? s1 : s2).calls.call('member/heartbeat', beat), pass(fake, 3000)])
   }
-  t.same(standing(s2.membership), ['c1 alive', 's1 alive', 's2 alive'])
+  t.strictSame(standing(s2.membership), ['c1 alive', 's1 alive', 's2 alive'])
   t.equal([...s1.log.lines, ...s2.log.lines].filter(({ message }) => /back|failed/.test(message)).length, 0)
   await pass(fake, 20_000)
-  t.same(standing(s2.membership), ['c1 failed', 's1 alive', 's2 alive'])
+  t.strictSame(standing(s2.membership), ['c1 failed', 's1 alive', 's2 alive'])
   // Both at once: the member is back once.
   await Promise.all([s1.calls.call('member/heartbeat', beat), s2.calls.call('member/heartbeat', beat), pass(fake, 100)])
-  t.same(standing(s1.membership), ['c1 alive', 's1 alive', 's2 alive'])
+  t.strictSame(standing(s1.membership), ['c1 alive', 's1 alive', 's2 alive'])
 })
 
 void t.test(
@@ -134,8 +134,8 @@ void t.test('a server leaves', async t => {
     await t.rejects(s1.calls.call(method, body), { code: 'CLUSTER_UNREACHABLE' }, 'another server has to be asked')
   await s1.stop()
   await pass(fake, 1000)
-  t.same(standing(s2.membership), ['s1 left', 's2 alive'])
-  t.same(
+  t.strictSame(standing(s2.membership), ['s1 left', 's2 alive'])
+  t.strictSame(
     [...s2.catalog.nodes.all()].map(({ node }) => node),
     ['s2'],
   )
@@ -177,7 +177,7 @@ void t.test('before there is a catalog', async t => {
     await server.stop()
     await memory.close()
   })
-  t.same(standing(server.membership), ['s1 alive'])
+  t.strictSame(standing(server.membership), ['s1 alive'])
   t.equal(server.membership.leader(), '')
   const refused = t.rejects(server.calls.call('member/heartbeat', heartbeatOf(agentInfo('c1', 'c'))), {
     code: 'STORE_NO_LEADER',
@@ -229,6 +229,6 @@ void t.test(
     t.equal(s2.membership.isSteward, true)
     t.equal(s2.catalog.checks.get('c1', 'serfHealth')?.status, 'critical')
     await s2.calls.call('member/heartbeat', heartbeatOf(agentInfo('c1', 'c')))
-    t.same(standing(s2.membership), ['c1 alive', 's1 failed', 's2 alive'])
+    t.strictSame(standing(s2.membership), ['c1 alive', 's1 failed', 's2 alive'])
   },
 )

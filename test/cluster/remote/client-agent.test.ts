@@ -168,7 +168,7 @@ void t.test('a client joins through a server, is a member and in the catalog, an
   t.match(c1.remembered.at(-1), [{ name: 's1' }])
   await c1.membership.leave()
   await until('it is out of the catalog', () => s1.catalog.nodes.find('c1') === undefined)
-  t.match(s1.membership.members(), [{ name: 'c1', status: 'left' }, {}])
+  t.match(s1.membership.members(), [{ name: 'c1', status: 'left' }, Object])
 })
 
 void t.test('a client joins through another client, and by retry_join once somebody is there', async t => {
@@ -286,14 +286,14 @@ void t.test('the servers are remembered', async t => {
   const log = new RecordingLog()
   const clock = new FakeClock()
   const file = serversFile(directory, clock, log)
-  t.same(await file.read(), [])
+  t.strictSame(await file.read(), [])
   const servers = [serverInfo('s1', '1'), serverInfo('s2', '2')]
   file.write(servers.slice(0, 1))
   file.write(servers)
   await file.close()
-  t.same(await serversFile(directory, clock, log).read(), servers)
+  t.strictSame(await serversFile(directory, clock, log).read(), servers)
   t.match(readFileSync(path.join(directory, 'known-servers.json'), 'utf8'), /"s2"/)
-  t.same(log.lines, [])
+  t.strictSame(log.lines, [])
 
   rmSync(directory, { recursive: true })
   const again = serversFile(directory, clock, log)
@@ -301,11 +301,15 @@ void t.test('the servers are remembered', async t => {
   await until('that it failed is told', () => log.messages('warn').length === 1)
   await clock.advance(10_000)
   await until('it failed again', () => clock.pending === 1)
-  t.same(log.messages('warn'), ['the known servers could not be remembered, trying again until they are'], 'said once')
+  t.strictSame(
+    log.messages('warn'),
+    ['the known servers could not be remembered, trying again until they are'],
+    'said once',
+  )
   mkdirSync(directory)
   await clock.advance(10_000)
   await again.close()
-  t.same(await again.read(), servers)
+  t.strictSame(await again.read(), servers)
   t.equal(clock.pending, 0)
 })
 
@@ -340,7 +344,7 @@ void t.test("a client's entries are brought to the catalog in portions and read 
   const s1 = await startServer(t)
   const c1 = await startClient(t, { known: [s1.self()] })
   const target = remoteSyncTarget(c1.pool)
-  t.same(await target.read('c1', ''), { node: undefined, services: [], checks: [] })
+  t.strictSame(await target.read('c1', ''), { node: undefined, services: [], checks: [] })
   const services = Array.from({ length: 2500 }, (_, i) => service(`s${i}`))
   await target.write(
     {
@@ -361,7 +365,7 @@ void t.test("a client's entries are brought to the catalog in portions and read 
   t.equal(s1.catalog.checks.ofNode('c1').length, 2502)
   const back = await target.read('c1', '')
   t.match(back.node, node)
-  t.same(
+  t.strictSame(
     back.services.find(({ id }) => id === 's7'),
     s1.catalog.services.get('c1', 's7'),
   )
@@ -374,7 +378,7 @@ void t.test("a client's entries are brought to the catalog in portions and read 
     '',
   )
   t.match(s1.catalog.services.ofNode('c1'), [{ id: 's0' }])
-  t.same(
+  t.strictSame(
     s1.catalog.checks
       .ofNode('c1')
       .map(({ id }) => id)

@@ -48,9 +48,9 @@ void t.test('a busy agent leaves its own server only for one that is clearly fas
   for (const [what, times, reads, others] of cases) {
     const { handOn, first } = agentWith(times)
     await handOn(2)
-    t.same(first(), atHome, 'two measurements decide nothing')
+    t.strictSame(first(), atHome, 'two measurements decide nothing')
     await handOn(1)
-    t.same(first(), { reads, others }, what)
+    t.strictSame(first(), { reads, others }, what)
   }
 })
 
@@ -60,9 +60,9 @@ void t.test('a slow moment moves nobody, a server that stays slow does', async t
   await handOn(3)
   times.own = [9, 9]
   await handOn(7)
-  t.same(first(), atHome)
+  t.strictSame(first(), atHome)
   await handOn(1)
-  t.same(first(), { reads: 'second', others: 'second' })
+  t.strictSame(first(), { reads: 'second', others: 'second' })
 })
 
 void t.test('what was measured before a quiet time counts for nothing after it', async t => {
@@ -72,13 +72,13 @@ void t.test('what was measured before a quiet time counts for nothing after it',
   await clock.advance(3_600_000)
   times.third = [900, 900]
   await handOn(4)
-  t.same(first(), atHome)
+  t.strictSame(first(), atHome)
 })
 
 void t.test('a quiet agent measures nothing, a busy one each server once a second', async t => {
   const { handOn, measured } = agentWith(farFromHome())
   await handOn(60, 10)
-  t.same(measured, [])
+  t.strictSame(measured, [])
   await handOn(4, 5000)
   t.equal(measured.length, 4 * 3)
 })
@@ -88,18 +88,18 @@ void t.test('a choice ends when its server fails, loses its leader, or is measur
   const { clock, choice, failed, handOn, first } = agentWith(times)
   const chosen = async (): Promise<void> => {
     await handOn(4)
-    t.same(choice.addresses(), ['third', 'own', 'second'])
+    t.strictSame(choice.addresses(), ['third', 'own', 'second'])
   }
   await chosen()
   choice.failed('third')
-  t.same([first(), failed], [atHome, ['third']])
+  t.strictSame([first(), failed], [atHome, ['third']])
   await chosen()
   await clock.advance(5001)
-  t.same(first(), atHome)
+  t.strictSame(first(), atHome)
   await chosen()
   times.third = undefined
   await handOn(1)
-  t.same(first(), atHome)
+  t.strictSame(first(), atHome)
 })
 
 void t.test('one call tells the way to a server from the time of its barrier', async t => {
@@ -115,5 +115,5 @@ void t.test('one call tells the way to a server from the time of its barrier', a
     rpc.close()
     return server.close()
   })
-  t.same(await measureServer(rpc, `127.0.0.1:${server.ports.lan}`, agentClock), { roundTrip: 3, read: 10 })
+  t.strictSame(await measureServer(rpc, `127.0.0.1:${server.ports.lan}`, agentClock), { roundTrip: 3, read: 10 })
 })

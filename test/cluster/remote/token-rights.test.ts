@@ -41,7 +41,7 @@ function asked(parts: Partial<Options> = {}) {
 void t.test('what a token may do is asked once, however many want to know, and again after its time', async t => {
   const { clock, calls, rights } = asked()
   const found = await Promise.all(Array.from({ length: 50 }, async () => rights.of('x')))
-  t.same(calls, ['x'])
+  t.strictSame(calls, ['x'])
   t.match(found[0], { secret: 'x', token: { accessor: 'a1' }, unrestricted: false })
   t.equal(found[0]?.authorizer.allows('node', 'read', 'n1'), true)
   t.equal(found[0]?.authorizer.allows('node', 'write', 'n1'), false)
@@ -49,7 +49,7 @@ void t.test('what a token may do is asked once, however many want to know, and a
   t.notOk(rights.of('x') instanceof Promise, 'it is known at once')
   await clock.advance(2000)
   await rights.of('x')
-  t.same(calls, ['x', 'x'])
+  t.strictSame(calls, ['x', 'x'])
 })
 
 void t.test('a token that is gone stops counting within its time, and one that expires at its end', async t => {

@@ -39,14 +39,14 @@ void t.test(
     const [w1, w2] = [await west.start('w1'), await west.start('w2')]
     const s1 = await south.start('s1')
     await sees(e1, ...alive('e1.east', 'e2.east'))
-    t.same(e1.wan.datacenters(), ['east'])
+    t.strictSame(e1.wan.datacenters(), ['east'])
 
     t.equal(await w1.wan.join([e1.address]), 1)
     for (const server of [e1, e2, w1, w2]) await sees(server, ...alive('e1.east', 'e2.east', 'w1.west', 'w2.west'))
     t.equal(await s1.wan.join([w2.address]), 1, 'a third, through the second')
     for (const server of [e1, e2, w1, w2, s1])
       await sees(server, ...alive('e1.east', 'e2.east', 's1.south', 'w1.west', 'w2.west'))
-    t.same([...e2.wan.datacenters()].sort(), ['east', 'south', 'west'])
+    t.strictSame([...e2.wan.datacenters()].sort(), ['east', 'south', 'west'])
     t.equal(e2.wan.datacenters()[0], 'east', 'the own one first')
     const member = e1.wan.members().find(({ name }) => name === 'w1.west')
     t.match(member, {
@@ -78,7 +78,7 @@ void t.test('what cannot be joined', async t => {
     message: /is of a datacenter that is called 'East' as well/,
     hint: /two datacenters need two names/,
   })
-  t.same(shown(e1), alive('e1.east'))
+  t.strictSame(shown(e1), alive('e1.east'))
   t.equal(await e1.wan.join([e1.address]), 1, 'itself')
   t.equal(await e1.wan.join([e1.address.replace(/:\d+$/, '')]), 1, 'without a port: the one that it has itself')
   t.equal(await e1.wan.join([e1.address, '127.0.11.1:1']), 1, 'one of two')
@@ -87,7 +87,7 @@ void t.test('what cannot be joined', async t => {
   })
   await t.rejects(e1.wan.join(['nowhere:8302']), { message: /Failed to join nowhere:8302/ })
   const off = await east.start('e3', { self: () => ({ ...e1.info(), ports: { raft: 8300, lan: 1, wan: 0 } }) })
-  t.same(off.wan.members(), [])
+  t.strictSame(off.wan.members(), [])
   await t.rejects(off.wan.join([e1.address]), { message: /the WAN port of this server is off/ })
 })
 
@@ -173,7 +173,7 @@ void t.test('requests find a living server of another datacenter', async t => {
   t.equal(await ask(), 'nobody there')
   t.equal(await ask('PUT'), 'nobody there')
   t.equal(await get(), undefined)
-  t.same(e1.wan.datacenters(), ['east', 'west'], 'it is still known')
+  t.strictSame(e1.wan.datacenters(), ['east', 'west'], 'it is still known')
   t.equal(e1.wan.route('north'), undefined)
   await until('both failed', () => shown(e1).join() === 'e1.east alive,w1.west failed,w2.west failed')
 
@@ -219,9 +219,9 @@ void t.test('a record that runs out while the server lives is written again', as
   await e1.wan.join([w1.address])
   await until('it is kept', () => e1.catalog.wanServers.all().length === 1)
   await east.store.commit({ when: [], then: [{ kind: 'delete', key: `wan/west/${w1.info().id}` }] })
-  t.same(e1.catalog.wanServers.all(), [])
+  t.strictSame(e1.catalog.wanServers.all(), [])
   await until('it is kept again', () => e1.catalog.wanServers.all().length === 1)
-  t.same(shown(e1), alive('e1.east', 'w1.west'))
+  t.strictSame(shown(e1), alive('e1.east', 'w1.west'))
 })
 
 const plain: ServiceQuery = {
@@ -255,17 +255,17 @@ void t.test('a prepared query is asked in another datacenter', async t => {
       }),
     )
   }
-  t.same(e1.wan.remote.nearest(), ['west'])
+  t.strictSame(e1.wan.remote.nearest(), ['west'])
   const found = await e1.wan.remote.remote('west', plain, 0, '')
-  t.same(found?.map(({ node }) => node.node).sort(), ['a', 'c'], 'those that pass')
+  t.strictSame(found?.map(({ node }) => node.node).sort(), ['a', 'c'], 'those that pass')
   const sent = w1.catalog.health.instances('db').find(({ node }) => node.node === 'a')
-  t.same(
+  t.strictSame(
     found?.find(({ node }) => node.node === 'a'),
     sent,
     'whole',
   )
   t.equal((await e1.wan.remote.remote('west', plain, 1, ''))?.length, 1)
-  t.same(await e1.wan.remote.remote('west', { ...plain, service: 'none' }, 0, ''), [])
+  t.strictSame(await e1.wan.remote.remote('west', { ...plain, service: 'none' }, 0, ''), [])
   t.equal(await e1.wan.remote.remote('north', plain, 0, ''), undefined)
   await w1.crash()
   t.equal(await e1.wan.remote.remote('west', plain, 0, ''), undefined)
@@ -280,7 +280,7 @@ void t.test('servers measure how far they are', async t => {
     const all = e2.wan.coordinates()
     return all.flatMap(({ servers }) => servers).filter(({ coordinate }) => coordinate.error < 1.4).length === 3 && all
   })
-  t.same(
+  t.strictSame(
     coordinates.map(({ datacenter, servers }) => [datacenter, servers.map(({ node }) => node)]),
     [
       ['east', ['e1', 'e2']],
@@ -314,7 +314,7 @@ void t.test('malformed calls are refused, and leave nothing behind', async t => 
   await t.rejects(e1.client.call(e1.address, 'wan/hello', { self: good, servers: [{ id: 'x' }] }), {
     code: 'CLUSTER_MESSAGE',
   })
-  t.same(shown(e1), alive('e1.east'))
+  t.strictSame(shown(e1), alive('e1.east'))
   const many = Array.from({ length: 1500 }, (_, i) => ({
     ...good,
     id: `id${i}`,
@@ -341,8 +341,8 @@ void t.test('under access rules a stranger is answered, and what it says of serv
   t.equal(await s1.wan.join([e1.address]), 1)
   await sees(s1, ...alive('e1.east', 's1.south'))
   t.equal(await s1.wan.join([e1.address]), 1, 'again')
-  t.same(shown(e1), alive('e1.east', 'w1.west'), 'it is not taken in, nor hears of others')
-  t.same(
+  t.strictSame(shown(e1), alive('e1.east', 'w1.west'), 'it is not taken in, nor hears of others')
+  t.strictSame(
     e1.log.lines.filter(({ level }) => level === 'warn').map(({ fields }) => fields.server),
     ['s1.south'],
     'which is said once',

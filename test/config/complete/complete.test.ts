@@ -7,14 +7,14 @@ const limits = { checkOutputMaxSize: 4096 }
 
 function service(written: WrittenService): ServiceDefinition {
   const { definition, problems } = completeService(written, limits)
-  t.same(problems, [], JSON.stringify(written))
+  t.strictSame(problems, [], JSON.stringify(written))
   if (definition === undefined) throw new Error(JSON.stringify(problems))
   return definition
 }
 
 function check(written: WrittenCheck): CheckDefinition {
   const { definition, problems } = completeCheck(written, limits)
-  t.same(problems, [], JSON.stringify(written))
+  t.strictSame(problems, [], JSON.stringify(written))
   if (definition === undefined) throw new Error(JSON.stringify(problems))
   return definition
 }
@@ -305,7 +305,7 @@ t.test('addresses and URLs that Go reads, and with it Consul', async t => {
       )
   }
   t.match(completeCheck({ name: 'c', tcp: 'localhost:80O', interval: '10s' }, limits), {
-    definition: {},
+    definition: { kind: { address: 'localhost:80O' } },
     problems: [{ severity: 'warning', code: 'named-port', message: /"80o"/ }],
   })
 })
@@ -405,7 +405,7 @@ t.test('all problems of a declaration are found in one pass', async t => {
     { name: 'a b', port: 70000, check: {}, checks: [{ http: 'nope', interval: 'x' }] },
     limits,
   )
-  t.same(
+  t.strictSame(
     problems.map(({ path }) => path.join('.')),
     ['name', 'port', 'checks.0.interval', 'checks.0.http', 'check'],
   )
@@ -414,10 +414,10 @@ t.test('all problems of a declaration are found in one pass', async t => {
 t.test('what the catalog could not hold is an error where it is declared', async t => {
   const errors = ({ problems }: { readonly problems: readonly Problem[] }) =>
     problems.map(({ path, code, severity }) => `${path.join('.')} ${severity} ${code}`)
-  t.same(errors(completeService({ name: 'n'.repeat(1001) }, limits)), ['name error too-long'])
-  t.same(errors(completeService({ name: 'a', id: 'i'.repeat(1001) }, limits)), ['id error too-long'])
-  t.same(errors(completeService({ name: 'a', checks: [{ id: 'c'.repeat(1025), ttl: '1h' }] }, limits)), [
+  t.strictSame(errors(completeService({ name: 'n'.repeat(1001) }, limits)), ['name error too-long'])
+  t.strictSame(errors(completeService({ name: 'a', id: 'i'.repeat(1001) }, limits)), ['id error too-long'])
+  t.strictSame(errors(completeService({ name: 'a', checks: [{ id: 'c'.repeat(1025), ttl: '1h' }] }, limits)), [
     'checks.0.id error too-long',
   ])
-  t.same(errors(completeCheck({ name: 'c'.repeat(1025), ttl: '1h' }, limits)), ['id error too-long'])
+  t.strictSame(errors(completeCheck({ name: 'c'.repeat(1025), ttl: '1h' }, limits)), ['id error too-long'])
 })

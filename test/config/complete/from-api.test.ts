@@ -2,6 +2,7 @@ import fc from 'fast-check'
 import t from 'tap'
 import { MusterError } from '../../../src/common/errors.js'
 import { checkFromApi, serviceFromApi } from '../../../src/config/complete/index.js'
+import { EmptyArray, EmptyObject } from '../../support/empty.js'
 
 const limits = { checkOutputMaxSize: 4096 }
 
@@ -80,7 +81,7 @@ t.test('keys in any case, and the snake_case ones that Consul takes', async t =>
 
 t.test('the token is that of the request, whatever the body says', async t => {
   const service = serviceFromApi({ Name: 'a', Token: 'x', Checks: [{ TTL: '1h' }] }, limits, 'mine')
-  t.same([service.token, service.checks[0]?.token], ['mine', 'mine'])
+  t.strictSame([service.token, service.checks[0]?.token], ['mine', 'mine'])
   t.equal(checkFromApi({ Name: 'c', Token: 'x', TTL: '1h' }, limits, 'mine').token, 'mine')
   t.equal(checkFromApi({ Name: 'c', Token: 'x', TTL: '1h' }, limits).token, '')
 })
@@ -101,9 +102,9 @@ t.test('null is left out, mesh keys are kept as they came', async t => {
       limits,
     ),
     {
-      tags: [],
-      meta: {},
-      checks: [],
+      tags: EmptyArray,
+      meta: EmptyObject,
+      checks: EmptyArray,
       weights: { passing: 1, warning: 1 },
       mesh: { proxy: { Mode: 'x' }, connect: { Native: true } },
     },
@@ -123,8 +124,8 @@ t.test('null is left out, mesh keys are kept as they came', async t => {
     Interval: '1m0s',
     Timeout: undefined,
   })
-  t.same(serviceFromApi({ Name: 'a', Check: {} }, limits).checks, [])
-  t.same(
+  t.strictSame(serviceFromApi({ Name: 'a', Check: {} }, limits).checks, [])
+  t.strictSame(
     serviceFromApi({ Name: 'a', Check: { Name: '', TTL: 0, Header: {}, TLSSkipVerify: false } }, limits).checks,
     [],
   )
@@ -133,11 +134,11 @@ t.test('null is left out, mesh keys are kept as they came', async t => {
 
 t.test('Check comes before Checks, ids by position', async t => {
   const ids = (body: object) => serviceFromApi(body, limits).checks.map(check => check.id)
-  t.same(ids({ Name: 'both', Check: { CheckID: 'both-a', TTL: '1h' }, Checks: [{ CheckID: 'both-b', TTL: '1h' }] }), [
-    'both-a',
-    'both-b',
-  ])
-  t.same(
+  t.strictSame(
+    ids({ Name: 'both', Check: { CheckID: 'both-a', TTL: '1h' }, Checks: [{ CheckID: 'both-b', TTL: '1h' }] }),
+    ['both-a', 'both-b'],
+  )
+  t.strictSame(
     ids({
       ID: 'many-1',
       Name: 'many',
@@ -145,7 +146,7 @@ t.test('Check comes before Checks, ids by position', async t => {
     }),
     ['service:many-1:1', 'service:many-1:2', 'third'],
   )
-  t.same(ids({ Name: 'one', Check: { TTL: '1h' } }), ['service:one'])
+  t.strictSame(ids({ Name: 'one', Check: { TTL: '1h' } }), ['service:one'])
   t.equal(serviceFromApi({ Name: 'one', Check: { TTL: '1h', ServiceID: 'other' } }, limits).checks[0]?.serviceId, 'one')
 })
 

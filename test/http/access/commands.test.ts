@@ -132,7 +132,7 @@ const slow: Readonly<Record<string, Expected>> = { debug: [['-duration=10s', '-i
 const expected = { ...ofAgents, ...ofServers, ...ofAccess, ...slow }
 
 void t.test('what each command takes is written down, and nothing else is', async t => {
-  t.same(commands.map(({ name }) => name).sort(), [...Object.keys(expected), ...free].sort())
+  t.strictSame(commands.map(({ name }) => name).sort(), [...Object.keys(expected), ...free].sort())
 })
 
 for (const [name, [args, takes, says]] of Object.entries(expected))

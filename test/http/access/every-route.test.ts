@@ -24,7 +24,7 @@ function registered(): readonly string[] {
 }
 
 void t.test('what each registered request takes is written down, and nothing else is', async t => {
-  t.same(registered().toSorted(), Object.keys(expected).sort())
+  t.strictSame(registered().toSorted(), Object.keys(expected).sort())
 })
 
 /** What is wrong with an answer; '' when nothing is. */

@@ -91,7 +91,7 @@ void t.test('an answer that is kept is given only to those who may have it, what
           )
     }
     const { status, body } = await get(path, pick(ways.slice(0, 3))(pick(gone), asker.secret))
-    t.same({ status, body }, { status: 403, body: 'ACL not found' }, 'a token that is gone')
+    t.strictSame({ status, body }, { status: 403, body: 'ACL not found' }, 'a token that is gone')
   }
 })
 

@@ -113,7 +113,7 @@ export async function lookForLeaks(t: Test, { get, secretOf, dns, ofOthers = [] 
     for (const name of names) if ((seen = await shows(name))) break
     t.ok(seen, `${path} shows tenants what is theirs`)
   }
-  t.same(leaks.slice(0, 3), [])
+  t.strictSame(leaks.slice(0, 3), [])
   t.comment(`${answers} answers, ${own} of them with something that the caller may see`)
 }
 

@@ -34,7 +34,7 @@ void t.test('who brings a token hears that something was left out, in each list'
   for (const { ask, right } of filtered) {
     const told = async (token: string): Promise<unknown> =>
       (await world.get(ask, { headers: token === '' ? {} : { 'X-Consul-Token': token } })).headers[header]
-    t.same(
+    t.strictSame(
       { lacking: await told(await world.holder(allBut(right))), all: await told(all), none: await told('') },
       { lacking: 'true', all: undefined, none: undefined },
       `${ask} without ${right}`,

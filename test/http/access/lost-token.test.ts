@@ -26,7 +26,7 @@ void t.test('whoever waits for a change is refused as soon as their token is gon
   const changed = await put(`/v1/acl/token/${accessor}`, { Description: 'it is there still' }, asManager)
   t.equal(changed.status, 200)
   await get(`/v1/acl/token/${accessor}`, { method: 'DELETE', ...asManager })
-  t.same(await Promise.all(waiting), [403, 403, 403, 403])
+  t.strictSame(await Promise.all(waiting), [403, 403, 403, 403])
   t.equal((await log).status, 200, 'the log is shown no longer')
   t.equal(others, 0)
   await put('/v1/kv/app/key', 'x', asManager)

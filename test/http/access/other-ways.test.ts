@@ -83,7 +83,7 @@ const watched: Readonly<Record<string, Watched>> = {
 }
 
 void t.test('each type of watch sees what its token may see', async t => {
-  t.same(Object.keys(watched).sort(), Object.keys(watchTypes).sort(), 'all are listed')
+  t.strictSame(Object.keys(watched).sort(), Object.keys(watchTypes).sort(), 'all are listed')
   const world = await startWorld(t)
   const { signal } = new AbortController()
   for (const [type, { written, takes, shows }] of Object.entries(watched)) {

@@ -55,5 +55,5 @@ void t.test('a login gives a token that lives as long as its method says, and a 
     { status: 403 },
     'it ends with its method',
   )
-  t.same(await ok('GET', '/v1/acl/binding-rules'), [])
+  t.strictSame(await ok('GET', '/v1/acl/binding-rules'), [])
 })

@@ -31,7 +31,7 @@ void t.test('what was refused comes back as rules, and with them the same reques
     for (const [method, path, body] of requests) all.push((await call(method, path, body, secret)).status)
     return all
   }
-  t.same(
+  t.strictSame(
     await statuses(),
     requests.map(() => 403),
   )
@@ -69,7 +69,10 @@ void t.test('what DNS does not show counts as well, and with the rules it is sho
   const answers = async (): Promise<number> => (await ask(port, { name: 'web.service.consul' })).answers.length
   t.equal(await answers(), 0)
   const [missing] = (await ok<Found>('GET', `/v1/acl/missing?accessor=${accessor}`)).Tokens
-  t.same(missing?.Rules.split('\n').sort(), ['node "n9" { policy = "read" }', 'service "web" { policy = "read" }'])
+  t.strictSame(missing?.Rules.split('\n').sort(), [
+    'node "n9" { policy = "read" }',
+    'service "web" { policy = "read" }',
+  ])
   await ok('PUT', '/v1/acl/policy', { Name: 'dns', Rules: missing?.Rules })
   await ok('PUT', `/v1/acl/token/${accessor}`, { Description: 'dns', Policies: [{ Name: 'dns' }] })
   t.equal(await answers(), 1)

@@ -29,14 +29,14 @@ void t.test('tokens: what is written is shown, secrets to those alone who may wr
     ExpirationTime: /^20\d\d-/,
     Hash: /^.{44}$/,
   })
-  t.same(await ok('GET', path), token)
+  t.strictSame(await ok('GET', path), token)
   const hidden = { ...token, SecretID: '<hidden>' }
-  t.same(await ok('GET', path, undefined, token.SecretID), hidden, 'a reader sees no secrets')
-  t.same(await ok('GET', `${path}?token=${token.SecretID}`), hidden, 'the parameter comes before the header')
-  t.same(await ok('GET', '/v1/acl/token/self', undefined, token.SecretID), token, 'but its own')
-  t.same(await ok<Fields[]>('GET', `/v1/acl/tokens?role=${role.ID}`, undefined, token.SecretID), [hidden])
+  t.strictSame(await ok('GET', path, undefined, token.SecretID), hidden, 'a reader sees no secrets')
+  t.strictSame(await ok('GET', `${path}?token=${token.SecretID}`), hidden, 'the parameter comes before the header')
+  t.strictSame(await ok('GET', '/v1/acl/token/self', undefined, token.SecretID), token, 'but its own')
+  t.strictSame(await ok<Fields[]>('GET', `/v1/acl/tokens?role=${role.ID}`, undefined, token.SecretID), [hidden])
   t.equal((await ok<Fields[]>('GET', '/v1/acl/tokens')).length, 3)
-  t.same(await ok('PUT', path, token), token, 'what was read may be written again')
+  t.strictSame(await ok('PUT', path, token), token, 'what was read may be written again')
   t.match(await ok('GET', `${path}?expanded=true`), {
     ExpandedPolicies: [{ Name: 'reader', Rules: 'acl = "read"' }],
     ExpandedRoles: [{ Name: 'crew' }],
@@ -123,7 +123,7 @@ void t.test('what somebody may do is answered question by question', async t => 
     { Resource: 'key', Segment: 'b', Access: 'read' },
     { Resource: 'operator', Access: 'read' },
   ]
-  t.same(await ok('POST', path, ask, secret), [
+  t.strictSame(await ok('POST', path, ask, secret), [
     { Resource: 'key', Segment: 'a/b', Access: 'write', Allow: true },
     { Resource: 'key', Segment: 'b', Access: 'read', Allow: false },
     { Resource: 'operator', Access: 'read', Allow: false },
@@ -136,7 +136,7 @@ void t.test('what somebody may do is answered question by question', async t => 
 void t.test('policy templates', async t => {
   const { ok, call } = await serveAcl(t)
   const all = await ok<Fields>('GET', '/v1/acl/templated-policies')
-  t.same(Object.keys(all), [
+  t.strictSame(Object.keys(all), [
     'builtin/api-gateway',
     'builtin/dns',
     'builtin/node',
@@ -144,7 +144,7 @@ void t.test('policy templates', async t => {
     'builtin/nomad-server',
     'builtin/service',
   ])
-  t.same(await ok('GET', '/v1/acl/templated-policy/name/builtin/dns'), all['builtin/dns'])
+  t.strictSame(await ok('GET', '/v1/acl/templated-policy/name/builtin/dns'), all['builtin/dns'])
   t.equal((await call('GET', '/v1/acl/templated-policy/name/none')).status, 404)
   t.match(await ok('POST', '/v1/acl/templated-policy/preview/builtin/service', { Name: 'web' }), {
     Name: /^synthetic-policy-/,
@@ -161,11 +161,11 @@ void t.test('tokens of the first ACL system', async t => {
   const rules = 'key "app/" { policy = "write" }'
   const { ID: id } = await ok('PUT', '/v1/acl/create', { Name: 'app', Rules: rules })
   t.match(await ok('GET', `/v1/acl/info/${id}`, undefined, ''), [{ ID: id, Name: 'app', Type: 'client', Rules: rules }])
-  t.same(await ok('GET', '/v1/acl/info/none'), [])
+  t.strictSame(await ok('GET', '/v1/acl/info/none'), [])
   t.match(await call('GET', '/v1/acl/info/'), { status: 400, body: 'Missing ACL' })
   t.equal((await ok<Fields[]>('GET', '/v1/acl/list')).length, 2)
   t.match(await call('PUT', '/v1/acl/update', { Name: 'x' }), { status: 400, body: 'ACL ID must be set' })
-  t.same(await ok('PUT', '/v1/acl/update', { ID: id, Name: 'app 2', Rules: rules }), { ID: id })
+  t.strictSame(await ok('PUT', '/v1/acl/update', { ID: id, Name: 'app 2', Rules: rules }), { ID: id })
   const { ID: copy } = await ok('PUT', `/v1/acl/clone/${id}`)
   t.match(await ok('GET', `/v1/acl/info/${copy}`), [{ Name: 'app 2', Rules: rules }])
   t.equal((await call('PUT', '/v1/acl/clone/none')).status, 403)
@@ -178,7 +178,7 @@ void t.test('tokens of the first ACL system', async t => {
   t.equal((await call('POST', '/v1/acl/rules/translate', 'oops {')).status, 400)
   t.match(await call('PUT', `/v1/acl/token/${self.AccessorID}/clone`, {}), { status: 500 })
   t.equal((await call('PUT', `/v1/acl/destroy/${copy}`)).body, 'true')
-  t.same(await ok('GET', `/v1/acl/info/${copy}`), [])
+  t.strictSame(await ok('GET', `/v1/acl/info/${copy}`), [])
 })
 
 void t.test('why somebody may do something or not', async t => {
@@ -186,7 +186,7 @@ void t.test('why somebody may do something or not', async t => {
   await ok('PUT', '/v1/acl/policy', { Name: 'readers', Rules: 'service_prefix "" { policy = "read" }' })
   const token = await ok('PUT', '/v1/acl/token', { Description: 'd', Policies: [{ Name: 'readers' }] })
   const why = (question: string, secret = token.SecretID) => ok('GET', `/v1/acl/explain?${question}`, undefined, secret)
-  t.same(await why('resource=service&segment=web&access=write'), {
+  t.strictSame(await why('resource=service&segment=web&access=write'), {
     Resource: 'service',
     Segment: 'web',
     Access: 'write',

@@ -50,16 +50,16 @@ void t.test('another datacenter has the same access rules as soon as they change
   const local = await primary.ok('PUT', '/v1/acl/token', { Local: true })
   const copied = await until('the token is there', () => catalog.tokens.withSecret(token.SecretID ?? ''))
   await until('its policy is there', () => catalog.policies.get(policy.ID ?? ''))
-  t.same(copied.policies, [policy.ID])
+  t.strictSame(copied.policies, [policy.ID])
   await primary.ok('PUT', `/v1/acl/policy/${policy.ID}`, { Name: 'web', Rules: 'service "api" { policy = "read" }' })
   await until('it says the new', () => catalog.policies.named('web')?.rules.includes('api'))
-  t.match(catalog.aclCopies.get('dc1'), { isRunning: true, reason: '' })
+  t.matchStrict(catalog.aclCopies.get('dc1'), { isRunning: true, reason: '' })
   t.ok((catalog.aclCopies.get('dc1')?.copiedTo.policies ?? 0) > 0)
 
   line.cut = true
   await primary.ok('PUT', `/v1/acl/token/${token.AccessorID}`, { Description: 'x' })
   await until('it is noted that the primary is away', () => catalog.aclCopies.get('dc1')?.reason)
-  t.same([...new Set([...faults].map(fault => fault.replace(/^\w+: /, '')))], ['no server of dc1 can be reached'])
+  t.strictSame([...new Set([...faults].map(fault => fault.replace(/^\w+: /, '')))], ['no server of dc1 can be reached'])
   t.not(catalog.tokens.withSecret(token.SecretID ?? ''), undefined, 'which changes nothing')
   line.cut = false
   await primary.ok('DELETE', `/v1/acl/token/${token.AccessorID}`)
@@ -76,12 +76,12 @@ void t.test('a replication token that may not copy is told what it lacks', async
   await until('policies are copied all the same', () => catalog.policies.named('reader'))
   await until('tokens are not', () => faults.size > 0)
   const refusal = 'the replication token may not copy tokens from dc1: acl:write is needed there'
-  t.same([...faults], [`tokens: ${refusal}`])
+  t.strictSame([...faults], [`tokens: ${refusal}`])
   await until('everybody is told', () => catalog.aclCopies.get('dc1')?.reason === refusal)
-  t.same(catalog.tokens.all(), [])
+  t.strictSame(catalog.tokens.all(), [])
   const { faults: unknown } = await follow(t, primary, catalog, { token: 'x', kinds: ['roles'] })
   await until('one that there is not', () => unknown.size > 0)
-  t.same([...unknown], ['roles: dc1 does not know the replication token'])
+  t.strictSame([...unknown], ['roles: dc1 does not know the replication token'])
 })
 
 void t.test('how it goes can be asked for', async t => {
@@ -96,7 +96,7 @@ void t.test('how it goes can be asked for', async t => {
   })
   t.match(told, { Enabled: true, Running: true, SourceDatacenter: 'dc1', ReplicationType: 'policies', LastError: none })
   t.ok(Number(told.ReplicatedIndex) > 0)
-  t.same([...faults], [])
+  t.strictSame([...faults], [])
   t.match(await second.call('GET', '/v1/internal/acl/copies/policies'), {
     status: 503,
     body: 'access rules come from dc1, and not from dc2',
@@ -113,7 +113,7 @@ void t.test('what a token may do elsewhere is told to its holder', async t => {
   const local = await primary.ok('PUT', '/v1/acl/token', { Policies, Local: true })
   const told = (datacenter: string, secret = '') =>
     primary.call('GET', `/v1/internal/acl/rights?for=${datacenter}`, undefined, secret)
-  t.match((await told('dc1', token.SecretID)).json(), { accessor: token.AccessorID, parts: [{}, {}] })
+  t.match((await told('dc1', token.SecretID)).json(), { accessor: token.AccessorID, parts: [Object, Object] })
   t.match((await told('dc2', token.SecretID)).json(), { parts: [{ policy: 'everywhere', rules }] })
   t.equal((await told('dc1', local.SecretID)).status, 200)
   t.match(await told('dc2', local.SecretID), {

@@ -51,7 +51,7 @@ void t.test('keys, prefixes and sessions wake for what was asked, deletions incl
     t.equal(reply.status, status, path)
     t.ok(indexOf(reply) > indexOf(before), `${path}: the index rose`)
     const now = await served.get(path)
-    t.same([now.body, indexOf(now)], [reply.body, indexOf(reply)], path)
+    t.strictSame([now.body, indexOf(now)], [reply.body, indexOf(reply)], path)
   }
 })
 
@@ -84,5 +84,5 @@ void t.test('a released lock wakes those who wait for its key', async t => {
     Check: { CheckID: 'c', Status: 'critical' },
   })
   const [entry] = (await waiting.reply).json() as { Session?: string; LockIndex: number }[]
-  t.same([entry?.Session, entry?.LockIndex], [undefined, 1])
+  t.strictSame([entry?.Session, entry?.LockIndex], [undefined, 1])
 })

@@ -29,9 +29,9 @@ void t.test('whatever bytes, names and flags: what was put comes back', async t 
       [{ Key: name, Value: value.toString('base64'), Flags: 0, LockIndex: 0 }],
       name,
     )
-    t.same((await served.get(`${path}?raw`)).bytes, value)
+    t.strictSame((await served.get(`${path}?raw`)).bytes, value)
   }
-  t.same(
+  t.strictSame(
     (await served.get('/v1/kv/?keys')).json(),
     [...names].sort((a, b) => Buffer.compare(Buffer.from(a), Buffer.from(b))),
   )
@@ -84,7 +84,7 @@ void t.test('numbers that are none, and flags that exclude each other', async t 
   ]
   for (const [method, path, text, status = 500] of cases) {
     const reply = await served.get(path, { method, ...(method === 'PUT' && { body: 'x' }) })
-    t.same([reply.status, reply.body], [status, text])
+    t.strictSame([reply.status, reply.body], [status, text])
   }
   t.equal((await served.get('/v1/kv/k')).status, 404)
 })
@@ -117,10 +117,10 @@ void t.test('keys are cut at separators of any length', async t => {
   const served = await serve(t)
   for (const key of ['a', 'b--1', 'b--2', 'b--c--3', 'x']) await served.put(`/v1/kv/${key}`, '1')
   const keys = async (query: string): Promise<unknown> => (await served.get(`/v1/kv/${query}`)).json()
-  t.same(await keys('?keys&separator=--'), ['a', 'b--', 'x'])
-  t.same(await keys('?keys&seperator=--'), ['a', 'b--', 'x'], 'the old spelling')
-  t.same(await keys('b--?keys&separator=--'), ['b--1', 'b--2', 'b--c--'])
-  t.same(await keys('?keys&separator='), ['a', 'b--1', 'b--2', 'b--c--3', 'x'])
+  t.strictSame(await keys('?keys&separator=--'), ['a', 'b--', 'x'])
+  t.strictSame(await keys('?keys&seperator=--'), ['a', 'b--', 'x'], 'the old spelling')
+  t.strictSame(await keys('b--?keys&separator=--'), ['b--1', 'b--2', 'b--c--'])
+  t.strictSame(await keys('?keys&separator='), ['a', 'b--1', 'b--2', 'b--c--3', 'x'])
 })
 
 void t.test('a hundred thousand keys are written, listed and deleted', async t => {
@@ -136,7 +136,7 @@ void t.test('a hundred thousand keys are written, listed and deleted', async t =
   }
   const all = (await served.get('/v1/kv/bulk/?keys')).json() as string[]
   t.equal(all.length, 100_000)
-  t.same(all, [...all].sort())
+  t.strictSame(all, [...all].sort())
   t.equal(((await served.get('/v1/kv/bulk/1234?recurse')).json() as unknown[]).length, 11)
   const before = catalog.revision
   t.equal((await remove(served, '/v1/kv/bulk/1?recurse')).body, 'true')

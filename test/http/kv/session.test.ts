@@ -1,5 +1,6 @@
 import t from 'tap'
 import { serve, type Served } from '../support/serve.js'
+import { EmptyArray } from '../../support/empty.js'
 
 const prepared = async (...parts: Parameters<typeof serve>): Promise<Served> => {
   const served = await serve(...parts)
@@ -36,10 +37,10 @@ void t.test('what a session is created from', async t => {
     [{ LockDelay: 1000 }, { LockDelay: 1000 }],
     [{ LockDelay: '90s' }, { LockDelay: 90e9 }],
     [{ TTL: '1h0m' }, { TTL: '1h0m' }],
-    [{ Checks: [] }, { NodeChecks: [] }],
-    [{ NodeChecks: [] }, { NodeChecks: [] }],
-    [{ Checks: null }, { NodeChecks: [] }],
-    [{ NodeChecks: null, Checks: ['c'] }, { NodeChecks: [] }],
+    [{ Checks: [] }, { NodeChecks: EmptyArray }],
+    [{ NodeChecks: [] }, { NodeChecks: EmptyArray }],
+    [{ Checks: null }, { NodeChecks: EmptyArray }],
+    [{ NodeChecks: null, Checks: ['c'] }, { NodeChecks: EmptyArray }],
     [{ Checks: ['serfHealth'] }, {}],
     [{ Checks: ['c'] }, { Checks: ['c'] }],
     [
@@ -54,7 +55,7 @@ void t.test('what a session is created from', async t => {
     const { ID: id } = created.json() as { ID: string }
     const [shown] = (await served.get(`/v1/session/info/${id.toUpperCase()}`)).json() as Record<string, unknown>[]
     t.match(shown, { ...defaults, ...expected, ID: id }, JSON.stringify(body))
-    t.same((await served.put(`/v1/session/renew/${id}`)).json(), [shown])
+    t.strictSame((await served.put(`/v1/session/renew/${id}`)).json(), [shown])
   }
 })
 
@@ -73,31 +74,31 @@ void t.test('refused: bodies and ids that are none', async t => {
   ]
   for (const [body, text, status = 400] of bodies) {
     const reply = await served.put('/v1/session/create', body)
-    t.same([reply.status, reply.body], [status, text])
+    t.strictSame([reply.status, reply.body], [status, text])
   }
   t.equal((await served.put('/v1/session/create', { Name: 'x'.repeat(70_000) })).status, 413)
   for (const path of ['destroy', 'renew', 'info']) {
     const ask = (id: string) => served.get(`/v1/session/${path}/${id}`, { method: path === 'info' ? 'GET' : 'PUT' })
-    t.same([(await ask('')).status, (await ask('')).body], [400, 'Missing session'])
-    t.same(
+    t.strictSame([(await ask('')).status, (await ask('')).body], [400, 'Missing session'])
+    t.strictSame(
       [(await ask('x')).status, (await ask('x')).body],
       [500, 'failed session lookup: index error: UUID must be 36 characters'],
     )
-    t.same(
+    t.strictSame(
       (await ask(`${'1'.repeat(35)}z`)).body,
       "failed session lookup: index error: Invalid UUID: encoding/hex: invalid byte: U+007A 'z'",
     )
-    t.same(
+    t.strictSame(
       (await ask(`${'1'.repeat(35)}-`)).body,
       'failed session lookup: index error: Input (without hyphens) must be even length',
     )
-    t.same((await ask('1'.repeat(36))).status, path === 'renew' ? 404 : 200, 'where hyphens stand does not count')
+    t.strictSame((await ask('1'.repeat(36))).status, path === 'renew' ? 404 : 200, 'where hyphens stand does not count')
   }
   const absent = '11111111-2222-3333-4444-555555555555'
-  t.same(
+  t.strictSame(
     [(await served.put(`/v1/session/renew/${absent}`)).status, (await served.put(`/v1/session/renew/${absent}`)).body],
     [404, `Session id '${absent}' not found`],
   )
   t.equal((await served.put(`/v1/session/destroy/${absent}`)).body, 'true')
-  t.same((await served.get('/v1/session/list')).json(), [])
+  t.strictSame((await served.get('/v1/session/list')).json(), [])
 })

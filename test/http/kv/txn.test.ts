@@ -86,10 +86,10 @@ void t.test('invalid lists of operations', async t => {
       'Transaction contains too many operations (65 > 64)',
     ],
   ]
-  for (const [body, status, text] of cases) t.same(shown(await served.put('/v1/txn', body)), [status, text])
+  for (const [body, status, text] of cases) t.strictSame(shown(await served.put('/v1/txn', body)), [status, text])
   t.equal((await served.put('/v1/txn', ' '.repeat(524_289))).status, 413)
   t.equal((await served.put('/v1/txn?stale&consistent', [])).status, 400)
-  t.same((await served.get('/v1/kv/?keys')).json(), [])
+  t.strictSame((await served.get('/v1/kv/?keys')).json(), [])
 })
 
 void t.test('a transaction may be as large as one value', async t => {
@@ -101,7 +101,7 @@ void t.test('a transaction may be as large as one value', async t => {
     const served = await serve(t, { limits: { ...limits, txnMaxReqLen, kvMaxValueSize } })
     const body = (length: number): string => JSON.stringify([set('k')]).padEnd(length)
     t.equal((await served.put('/v1/txn', body(limit))).status, 200, `${limit} bytes`)
-    t.same(shown(await served.put('/v1/txn', body(limit + 1))), [
+    t.strictSame(shown(await served.put('/v1/txn', body(limit + 1))), [
       413,
       `Request body(${limit + 1} bytes) too large, max size: ${limit} bytes.`,
     ])
@@ -111,7 +111,7 @@ void t.test('a transaction may be as large as one value', async t => {
 void t.test('names are UTF-8 whatever the escapes say', async t => {
   const served = await serve(t)
   await served.put('/v1/txn', '[{"KV":{"Verb":"set","Key":"half \\ud800 pair \\u0000","Value":"eA=="}}]')
-  t.same((await served.get('/v1/kv/?keys')).json(), ['half \ufffd pair \u0000'])
+  t.strictSame((await served.get('/v1/kv/?keys')).json(), ['half \ufffd pair \u0000'])
 })
 
 void t.test('an operation that cannot be tried is told alone', async t => {
@@ -143,7 +143,7 @@ void t.test('all or nothing, and each failure by its place', async t => {
     { Service: { Verb: 'set', Node: 'none', Service: { Service: 's' } } },
   ])
   t.equal(failed.status, 409)
-  t.same(failed.json(), {
+  t.strictSame(failed.json(), {
     Results: null,
     Errors: [
       { OpIndex: 1, What: 'key "none" doesn\'t exist' },
@@ -182,7 +182,7 @@ void t.test('lists that only read say how current they are', async t => {
     NotModified: false,
   })
   t.equal(reply.headers['x-consul-knownleader'], 'true')
-  t.same((await served.put('/v1/txn', [])).json(), {
+  t.strictSame((await served.put('/v1/txn', [])).json(), {
     ...(reply.json() as object),
     Results: [],
     ConsistencyLevel: 'leader',

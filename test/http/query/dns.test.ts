@@ -6,6 +6,7 @@ import { queryData, queryId } from '../../catalog/queries/samples.js'
 import { ask } from '../../dns/support/dns-client.js'
 import { openCatalog } from '../../dns/support/fixture.js'
 import { dnsSettings, ttls } from '../../dns/support/settings.js'
+import { EmptyArray } from '../../support/empty.js'
 import { RecordingLog } from '../../support/recording-log.js'
 import { RecordingMetrics } from '../../support/recording-metrics.js'
 
@@ -72,14 +73,14 @@ void t.test('prepared queries by DNS, on the server that agents run', async t =>
     ['tpl-v1.query.consul', ['tpl-v1.query.consul 5 A 192.0.2.1']],
   ]
   for (const [name, wanted] of answers) t.match(await ask(port, { name }), { rcode: 'NOERROR', answers: wanted }, name)
-  t.same((await ask(port, { name: 'all.query.consul', type: 'SRV' })).answers, [
+  t.strictSame((await ask(port, { name: 'all.query.consul', type: 'SRV' })).answers, [
     'all.query.consul 7 SRV 1 1 80 a.node.dc1.consul',
     'all.query.consul 7 SRV 1 1 81 b.node.dc1.consul',
   ])
   for (const name of ['nobody', 'absent', 'tpl-v9', queryId(4), 'all.query.dc2'].map(label =>
     label.includes('.') ? `${label}.consul` : `${label}.query.consul`,
   )) {
-    t.match(await ask(port, { name }), { rcode: 'NXDOMAIN', answers: [] }, name)
+    t.match(await ask(port, { name }), { rcode: 'NXDOMAIN', answers: EmptyArray }, name)
   }
 
   const firsts = async (name: string, subnet?: string): Promise<readonly string[]> => {
@@ -91,17 +92,21 @@ void t.test('prepared queries by DNS, on the server that agents run', async t =>
       )
     return [...seen].sort()
   }
-  t.same(await firsts('mine.query.consul'), ['192.0.2.2'], 'this agent is b')
-  t.same(await firsts('near.query.consul', '192.0.2.1/32'), ['192.0.2.1'], 'the subnet that the question tells of')
-  t.same(await firsts('near.query.consul'), ['192.0.2.1', '192.0.2.2'], 'from an address of no node, by chance')
+  t.strictSame(await firsts('mine.query.consul'), ['192.0.2.2'], 'this agent is b')
+  t.strictSame(
+    await firsts('near.query.consul', '192.0.2.1/32'),
+    ['192.0.2.1'],
+    'the subnet that the question tells of',
+  )
+  t.strictSame(await firsts('near.query.consul'), ['192.0.2.1', '192.0.2.2'], 'from an address of no node, by chance')
 
   await catalog.execute(createQuery(queryData({ id: queryId(8), name: 'absent', service: { tags: ['v1'] } })))
-  t.same(
+  t.strictSame(
     (await ask(port, { name: 'absent.query.consul' })).answers,
     ['absent.query.consul 5 A 192.0.2.1'],
     'a query that has just been made',
   )
-  t.same(
+  t.strictSame(
     log.lines.filter(({ level }) => level === 'error'),
     [],
   )

@@ -2,6 +2,7 @@ import type http from 'node:http'
 import t from 'tap'
 import { createSession, destroySession, register } from '../../../src/catalog/index.js'
 import { milliseconds, seconds } from '../../../src/common/duration.js'
+import { EmptyArray, EmptyObject } from '../../support/empty.js'
 import { until } from '../../support/until.js'
 import type { AskOptions } from '../support/ask.js'
 import { serve, type Served } from '../support/serve.js'
@@ -59,7 +60,7 @@ void t.test('a query is shown as it was given, with what it left out', async t =
     ModifyIndex: index,
   }
   const one = await served.get(`/v1/query/${id.toUpperCase()}`)
-  t.same(one.json(), [shown])
+  t.strictSame(one.json(), [shown])
   t.match(one.headers, {
     'x-consul-index': String(index),
     'x-consul-knownleader': 'true',
@@ -85,10 +86,13 @@ void t.test('a query is shown as it was given, with what it left out', async t =
     DNS: { TTL: '10s' },
   }
   const changed = await served.put(`/v1/query/${id}`, { ...full, ID: missing, CreateIndex: 1, ModifyIndex: 1 })
-  t.match(changed, { status: 200, body: '' })
+  t.matchStrict(changed, { status: 200, body: '' })
   t.equal(changed.headers['content-type'], undefined)
-  t.match((await served.get('/v1/query')).json(), [{ ID: id, ...full, CreateIndex: index, ModifyIndex: index + 1 }])
-  t.match(await served.get(`/v1/query/${id}`, { method: 'DELETE' }), { status: 200, body: '' })
+  const Service = { ...full.Service, IgnoreCheckIDs: EmptyArray, ServiceMeta: EmptyObject }
+  t.match((await served.get('/v1/query')).json(), [
+    { ID: id, ...full, Service, CreateIndex: index, ModifyIndex: index + 1 },
+  ])
+  t.matchStrict(await served.get(`/v1/query/${id}`, { method: 'DELETE' }), { status: 200, body: '' })
   t.match(await served.get(`/v1/query/${id}`), { status: 404, body: 'Query not found' })
 })
 
@@ -186,10 +190,10 @@ void t.test('what a query gives', async t => {
   const encoded = await served.get('/v1/query/a%2Fb.c/execute?limit=1&pretty&stale')
   t.match(encoded.body, /^{\n {4}"Service": "web",\n {4}"Nodes": \[\n/)
   t.match(encoded.json(), { Nodes: { length: 1 }, ConsistencyLevel: 'stale' })
-  t.same([...nodesOf((await served.get(`/v1/query/${id}/execute`)).json())].sort(), ['a', 'b'])
+  t.strictSame([...nodesOf((await served.get(`/v1/query/${id}/execute`)).json())].sort(), ['a', 'b'])
   t.match((await served.get(`/v1/query/${id}/execute?cached`)).headers, { 'x-cache': 'HIT', 'age': '0' })
   t.match((await served.get(`/v1/query/${id}/execute?limit=0`)).json(), { Nodes: { length: 2 } })
-  t.match((await served.get(`/v1/query/${id}/execute?connect=true`)).json(), { Nodes: [] })
+  t.match((await served.get(`/v1/query/${id}/execute?connect=true`)).json(), { Nodes: EmptyArray })
 
   await served.put(`/v1/query/${id}`, { Name: 'q', Service: { Service: 'web', OnlyPassing: true } })
   t.equal(nodesOf((await served.get('/v1/query/q/execute')).json()), 'a')
@@ -201,7 +205,7 @@ void t.test('what a query gives', async t => {
   })
   t.match(
     (await served.get('/v1/query/q/execute')).json(),
-    { Service: 'absent', Nodes: [], Datacenter: 'dc1', Failovers: 0 },
+    { Service: 'absent', Nodes: EmptyArray, Datacenter: 'dc1', Failovers: 0 },
     'no other datacenter is known',
   )
 })
@@ -222,11 +226,11 @@ void t.test('near instances come first', async t => {
       )
     return seen
   }
-  t.same([...(await first(''))], ['n1'], 'this agent is n1')
-  t.same([...(await first('&near=n4'))], ['n4'])
-  t.same([...(await first('&near=_ip'))], ['n3'])
-  t.same([...(await first('&near=_ip', { 'X-Forwarded-For': '192.0.2.2, 10.0.0.1' }))], ['n2'])
-  t.same([...(await first('&near=_ip', { 'X-Forwarded-For': 'unknown' }))], ['n3'])
+  t.strictSame([...(await first(''))], ['n1'], 'this agent is n1')
+  t.strictSame([...(await first('&near=n4'))], ['n4'])
+  t.strictSame([...(await first('&near=_ip'))], ['n3'])
+  t.strictSame([...(await first('&near=_ip', { 'X-Forwarded-For': '192.0.2.2, 10.0.0.1' }))], ['n2'])
+  t.strictSame([...(await first('&near=_ip', { 'X-Forwarded-For': 'unknown' }))], ['n3'])
   t.ok((await first('&near=nobody')).size > 1, 'without a place it is by chance')
 })
 
@@ -282,7 +286,7 @@ void t.test('blocked reads wake for what they asked for, and for nothing else', 
   await served.catalog.execute(register({ node: 'x', address: '192.0.2.9', service: { name: 'web' } }))
   const other = await post(served, { Name: 'other', Service: { Service: 'web' } })
   t.match((await all).json(), { length: 2 })
-  t.same(ended, ['/v1/query'])
+  t.strictSame(ended, ['/v1/query'])
   await served.put(`/v1/query/${id}`, { Name: 'q', Service: { Service: 'api' } })
   t.match((await one).json(), [{ ID: id, Service: { Service: 'api' } }])
   const gone = wait(`/v1/query/${other}`)

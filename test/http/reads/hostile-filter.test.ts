@@ -33,7 +33,7 @@ t.test('a hostile filter is answered, and what is asked meanwhile is answered be
     t.equal((await served.get('/v1/status/leader')).status, 200)
     order.push('other')
   }
-  t.same((await hostile).json(), [])
+  t.strictSame((await hostile).json(), [])
   t.ok(order.indexOf('hostile') >= 3, `${order.indexOf('hostile')} others were answered first`)
   t.equal(
     ((await served.get(filtered('Service.Meta.k matches "^Z(a|b)*$"'))).json() as unknown[]).length,
@@ -98,7 +98,7 @@ t.test('those who ask for the same at once share one evaluation, and an answer i
   t.equal(new Set(replies.map(({ body }) => body)).size, 1)
   const [first] = replies
   const ids = (first?.json() as { Service: { ID: string } }[]).map(({ Service }) => Service.ID)
-  t.same([ids.includes('web-0'), ids.includes('new-1'), ids.length], [true, false, 2000])
+  t.strictSame([ids.includes('web-0'), ids.includes('new-1'), ids.length], [true, false, 2000])
   const after = await served.get(path)
   t.ok(Number(after.headers['x-consul-index']) > Number(first?.headers['x-consul-index']))
   t.equal((after.json() as unknown[]).length, 2000)

@@ -52,10 +52,10 @@ t.test('short work is over at once, long work comes in turns with others', async
     turns.run(work('b', 7_500, slices)),
     turns.run(work('c', 10, slices)),
   ])
-  t.same(slices, ['short', 'a'], 'no more than a turn holds')
+  t.strictSame(slices, ['short', 'a'], 'no more than a turn holds')
   await toTheEnd()
   await all
-  t.same(
+  t.strictSame(
     slices,
     ['short', 'a', 'a', 'b', 'a', 'c', 'b', 'a', 'a'],
     'those that have not begun take turns with those that have',
@@ -126,7 +126,7 @@ t.test(
     )
     await turn()
     await turn()
-    t.same(await short, [item('x')], 'while the other is under way')
+    t.strictSame(await short, [item('x')], 'while the other is under way')
     await toTheEnd()
     t.equal((await again).length, 1, 'it may cost as much again when it is asked again')
   },
@@ -151,16 +151,20 @@ t.test('the work of one request is limited, whatever the size of the catalog', a
   }
   const texts = Array.from({ length: 20_000 }, () => item('a'))
   const [code, status, seen] = (await outcome('Output == b', texts, 0.1)) as [string, number, number]
-  t.same([code, status], ['FILTER_TOO_COSTLY', 500])
+  t.strictSame([code, status], ['FILTER_TOO_COSTLY', 500])
   t.ok(seen >= 10_000 && seen <= 10_100, `${seen}: a second's, and what was begun`)
-  t.same(await outcome('Output == b', texts, 0.01), [], 'ten times as many')
-  t.same(
+  t.strictSame(await outcome('Output == b', texts, 0.01), [], 'ten times as many')
+  t.strictSame(
     await outcome('Output matches "(a|b)*a(a|b){500}c"', [item('a'.repeat(4000))], 0),
     ['FILTER_TOO_COSTLY', 500, 1],
     'one text alone',
   )
-  t.same(await outcome('Output matches "a{100}"', [item('b'.repeat(1_000_000))], 0), ['FILTER_TOO_COSTLY', 500, 1])
-  t.same(
+  t.strictSame(await outcome('Output matches "a{100}"', [item('b'.repeat(1_000_000))], 0), [
+    'FILTER_TOO_COSTLY',
+    500,
+    1,
+  ])
+  t.strictSame(
     await outcome(
       Array.from({ length: 200 }, () => 'Output matches "(a|b)*a(a|b){11}Z" or Output == x')
         .slice(0, 40)

@@ -73,7 +73,7 @@ void t.test('more than all windows together comes in one answer, and in a stream
       }, reject)
   })
   t.equal(fault, undefined)
-  t.same(messages, Array(40).fill(1_000_000))
+  t.strictSame(messages, Array(40).fill(1_000_000))
 })
 
 void t.test("a call's headers do not depend on earlier calls", async t => {
@@ -93,7 +93,7 @@ void t.test("a call's headers do not depend on earlier calls", async t => {
     'te': 'trailers',
     'content-type': 'application/grpc',
   }
-  t.same(heard, [plain, { ...plain, hasleader: 'true' }])
+  t.strictSame(heard, [plain, { ...plain, hasleader: 'true' }])
 })
 
 void t.test('what an answer says in its status', async t => {
@@ -190,7 +190,7 @@ void t.test('how calls fail that the other side breaks off', async t => {
     const channel = channelTo(t, endpoint)
     await t.rejects(channel.call(echo, Buffer.alloc(0), { timeout }), { name: 'GrpcFault', ...fault }, what)
     broken = false
-    t.same(await channel.call(echo, Buffer.alloc(0), { timeout }), Buffer.from('well'), `${what}: the next call`)
+    t.strictSame(await channel.call(echo, Buffer.alloc(0), { timeout }), Buffer.from('well'), `${what}: the next call`)
   }
 })
 
@@ -217,7 +217,7 @@ void t.test('a server that leaves: what it takes goes on, what it does not was n
   ])
   t.match(first, { status: 'fulfilled', value: Buffer.from('first') })
   t.match(second, { status: 'rejected', reason: { code: 14, sent: false } })
-  t.same(await channel.call(echo, Buffer.alloc(0), { timeout }), Buffer.from('later'))
+  t.strictSame(await channel.call(echo, Buffer.alloc(0), { timeout }), Buffer.from('later'))
   t.equal(sessions, 1)
 })
 
@@ -272,8 +272,8 @@ void t.test(
       streams[at]?.write(Buffer.from(name))
       await answer
     }
-    t.same(heard, ['one', 'two'])
-    t.same(ends, [])
+    t.strictSame(heard, ['one', 'two'])
+    t.strictSame(ends, [])
     abort?.()
     await t.rejects(never, { code: 1 })
     await cancelled
@@ -287,7 +287,7 @@ void t.test('an endpoint that cannot be reached', async t => {
   const channel = channelTo(t, 'unix:///nonexistent/socket', endpoint)
   await t.rejects(channel.call(echo, Buffer.alloc(0), { timeout }), { code: 14, sent: false, details: /ENOENT/ })
   channel.leave('unix:///nonexistent/socket')
-  t.same(await channel.call(echo, Buffer.alloc(0), { timeout }), Buffer.from('here'))
+  t.strictSame(await channel.call(echo, Buffer.alloc(0), { timeout }), Buffer.from('here'))
   channel.close()
   await t.rejects(channel.call(echo, Buffer.alloc(0), { timeout }), { code: 'STORE_CLOSED' })
 })

@@ -128,7 +128,11 @@ void t.test('an answer in pieces of any size, with pings, unknown frames, and an
       answer.subarray(i * size, (i + 1) * size),
     )
     const { endpoint } = await hostile(t, introduction, pieces)
-    t.same(await channelTo(t, endpoint).call(echo, Buffer.alloc(0), { timeout }), Buffer.from('abc'), `by ${size}`)
+    t.strictSame(
+      await channelTo(t, endpoint).call(echo, Buffer.alloc(0), { timeout }),
+      Buffer.from('abc'),
+      `by ${size}`,
+    )
   }
 })
 

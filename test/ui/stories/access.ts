@@ -44,7 +44,7 @@ export async function access(t: Test, browser: Browser): Promise<void> {
     .getByLabel('JWT')
     .last()
     .fill(await signed({ exp: Math.floor(Date.now() / 1000) + 60 }, key))
-  t.same(await barriers(page), [], 'login')
+  t.strictSame(await barriers(page), [], 'login')
   await picture(page, 'login')
   await page.getByRole('button', { name: 'Log in' }).last().click()
   await page.getByText('service "web"').first().waitFor()
@@ -59,13 +59,13 @@ export async function access(t: Test, browser: Browser): Promise<void> {
   await page.getByRole('button', { name: 'Log out' }).click()
   await page.getByText('You have not logged in').waitFor()
   const left = await agent.api('/v1/acl/tokens?authmethod=ci', { headers: { 'X-Consul-Token': secret } })
-  t.same(await left.json(), [], 'the token of the login ended with it')
+  t.strictSame(await left.json(), [], 'the token of the login ended with it')
 
   await logIn(page, 'a-wrong-one')
   await page.getByText('ACL not found').waitFor()
   await logIn(page, secret)
   await page.getByText('global-management').waitFor()
-  t.same(await barriers(page), [], 'oneself')
+  t.strictSame(await barriers(page), [], 'oneself')
   await picture(page, 'access')
   await go('#/files')
   await page.getByText('two.json').first().click()
@@ -73,7 +73,7 @@ export async function access(t: Test, browser: Browser): Promise<void> {
   t.notMatch(await page.content(), secret, 'a secret in a file is not shown')
   await makeToken(t, page, go)
   // The console of a browser names each request that was refused, the wrong secret among them.
-  t.same(
+  t.strictSame(
     faults.filter(fault => !fault.includes('status of 403')),
     [],
   )
@@ -96,13 +96,13 @@ async function makeToken(t: Test, page: Page, go: (hash: string) => Promise<void
   for (const [kind, shown] of kinds) {
     await go(`#/access/${kind}`)
     await page.getByText(shown).first().waitFor()
-    t.same(await barriers(page), [], kind)
+    t.strictSame(await barriers(page), [], kind)
     await picture(page, kind)
   }
   await go('#/access/policies?new=1')
   await page.getByLabel('Name').fill('web-read')
   await page.getByRole('textbox', { name: 'Rules' }).fill('service "web" { policy = "read" }')
-  t.same(await barriers(page), [], 'a policy')
+  t.strictSame(await barriers(page), [], 'a policy')
   await picture(page, 'policy')
   await page.getByRole('button', { name: 'Create' }).click()
   await page.getByRole('link', { name: 'web-read' }).waitFor()

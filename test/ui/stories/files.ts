@@ -38,7 +38,7 @@ export async function filesAndAgent(t: Test, browser: Browser): Promise<void> {
   t.match(await page.locator('.history li').allTextContents(), [/critical.*refused/, /passing/, /critical/])
   await web.open()
   await page.locator('.answer').getByText('127.0.0.1').first().waitFor()
-  t.same(faults, [])
+  t.strictSame(faults, [])
 
   await agent.stop('SIGKILL')
   await page.getByText('The agent has not answered since').waitFor()
@@ -48,7 +48,7 @@ export async function filesAndAgent(t: Test, browser: Browser): Promise<void> {
   t.equal(await page.getByText('The agent has not answered since').count(), 0)
   await go('#/')
   await page.getByText('Nothing needs attention').waitFor()
-  t.same(
+  t.strictSame(
     faults.filter(
       fault => !/ERR_(CONNECTION_REFUSED|INCOMPLETE_CHUNKED_ENCODING|EMPTY_RESPONSE|CONNECTION_RESET)/.test(fault),
     ),

@@ -27,5 +27,5 @@ export async function keyConflict(t: Test, browser: Browser): Promise<void> {
   await page.getByRole('heading', { name: 'Delete 1 key below app/?' }).waitFor()
   await page.getByRole('dialog').getByRole('button', { name: 'Delete' }).click()
   await page.getByText('No key begins with app/').waitFor()
-  t.same(faults, [])
+  t.strictSame(faults, [])
 }

@@ -33,7 +33,7 @@ export async function manyServices(t: Test, browser: Browser): Promise<void> {
   await page.keyboard.press('Escape')
   await page.keyboard.press('?')
   await page.getByRole('dialog', { name: 'Keys' }).waitFor()
-  t.same(await barriers(page), [], 'the list of keys')
+  t.strictSame(await barriers(page), [], 'the list of keys')
   await page.keyboard.press('Escape')
   await page.keyboard.press('j')
   await page.keyboard.press('Enter')
@@ -50,5 +50,5 @@ export async function manyServices(t: Test, browser: Browser): Promise<void> {
   await page.keyboard.press('g')
   await page.keyboard.press('n')
   await page.getByRole('heading', { name: 'Nodes' }).waitFor()
-  t.same(faults, [])
+  t.strictSame(faults, [])
 }

@@ -49,7 +49,7 @@ export async function allPages(t: Test, browser: Browser): Promise<void> {
   for (const [name, hash, shown] of pages) {
     await go(hash)
     await page.getByText(shown).first().waitFor()
-    t.same(await barriers(page), [], name)
+    t.strictSame(await barriers(page), [], name)
     await picture(page, name)
     await page.setViewportSize(narrow)
     const width = await page.evaluate<number>(widthOfNextFrame)
@@ -72,7 +72,7 @@ export async function allPages(t: Test, browser: Browser): Promise<void> {
   t.match(page.url(), /dc=dc2$/)
   await page.getByRole('link', { name: 'Overview' }).click()
   await page.getByRole('link', { name: /reports on far.*connection refused/ }).waitFor()
-  t.same(faults, [])
+  t.strictSame(faults, [])
 }
 
 /** An agent with something on each page, a client agent that has joined it, and another datacenter. */

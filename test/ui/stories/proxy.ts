@@ -18,7 +18,7 @@ export async function belowPath(t: Test, browser: Browser): Promise<void> {
   await agent.api('/v1/agent/service/register', { method: 'PUT', body: '{"Name": "web"}' })
   await page.getByRole('link', { name: 'web' }).waitFor()
   t.match(page.url(), /\/muster\/ui\/#\/services$/)
-  t.same(faults, [])
+  t.strictSame(faults, [])
 }
 
 /** Hands on what comes below a path, without it, and refuses the rest. Resolves with its port. */

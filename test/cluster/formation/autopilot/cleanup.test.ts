@@ -80,7 +80,7 @@ t.test('who is taken out of Raft', async t => {
     ['it enters again after it has left', { status: 'left', agent: true, etcd: true, voter: false }, []],
     ['it died as a learner', { status: 'failed', agent: false, etcd: false, voter: false }, ['three']],
   ]
-  for (const [name, trouble, removed] of cases) t.same((await minuteOf(trouble)).removed, removed, name)
+  for (const [name, trouble, removed] of cases) t.strictSame((await minuteOf(trouble)).removed, removed, name)
 })
 
 t.test('a learner that is listed as failed may vote: only then can it say that it is back', async t => {

@@ -53,7 +53,7 @@ t.test('a server that does not lead tells how all are, while the agent of the le
     )
   await autopilot.tend(undefined)
   t.equal(asked, 0, 'nobody is asked before someone wants to know')
-  t.same(
+  t.strictSame(
     await shown(),
     ['one leads failed', 'two alive healthy', 'three alive'],
     'three is too far behind the furthest of those that answer',
@@ -64,7 +64,7 @@ t.test('a server that does not lead tells how all are, while the agent of the le
   dead.clear()
   await clock.advance(2000)
   await autopilot.tend(undefined)
-  t.same(await shown(), ['one leads alive healthy', 'two alive healthy', 'three alive'])
+  t.strictSame(await shown(), ['one leads alive healthy', 'two alive healthy', 'three alive'])
   const [, two] = (await autopilot.health()).servers
   await clock.advance(16_000)
   const [, later] = (await autopilot.health()).servers

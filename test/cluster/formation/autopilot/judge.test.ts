@@ -33,11 +33,11 @@ t.test('tolerance', async t => {
     ...Array.from({ length: ill }, () => ({ voter: true, healthy: false })),
     { voter: false, healthy: true },
   ]
-  t.same(
+  t.strictSame(
     [servers(1, 0), servers(2, 0), servers(3, 0), servers(2, 1), servers(5, 0), servers(1, 2)].map(failureTolerance),
     [0, 0, 1, 0, 2, 0],
   )
-  t.same([1, 2, 3, 4, 5].map(quorum), [1, 2, 2, 3, 3])
+  t.strictSame([1, 2, 3, 4, 5].map(quorum), [1, 2, 2, 3, 3])
 })
 
 t.test('which dead servers may go', async t => {
@@ -61,5 +61,6 @@ t.test('which dead servers may go', async t => {
     ['a learner always', [server('a', 'well'), server('b', 'dead learner')], 3, ['b']],
     ['nobody is dead', [server('a', 'well'), server('b', 'silent')], 0, []],
   ]
-  for (const [name, servers, minQuorum, expected] of rows) t.same(removableServers(servers, minQuorum), expected, name)
+  for (const [name, servers, minQuorum, expected] of rows)
+    t.strictSame(removableServers(servers, minQuorum), expected, name)
 })

@@ -70,7 +70,7 @@ void t.test('a view shows what its token may see, and those who see the same sha
   )
   for (const view of [one, two, other]) t.equal(await view?.ready, true)
   t.equal(one?.catalog, two?.catalog)
-  t.same(
+  t.strictSame(
     [one, other].map(view => view && names(view.catalog)),
     [['red'], ['blue']],
   )
@@ -101,7 +101,7 @@ void t.test('no change is told to a token that is gone, or may see less', async 
   const view = views.exact('node-entries', 'n1', sightOf('red1'), 'red1')
   t.equal(await view.ready, true)
   for (const name of ['red', 'blue']) t.equal(await views.ready('service', name), true)
-  t.same(names(seen), ['red'], 'DNS sees what the own token may')
+  t.strictSame(names(seen), ['red'], 'DNS sees what the own token may')
   holders.delete('red1')
   holders.set('own', callerWith('own', blue))
   await catalog.execute(register({ node: 'n1', address: '192.0.2.1', service: { name: 'red', id: 'red', port: 81 } }))

@@ -6,6 +6,7 @@ import { openViews, ViewHub, type Views, type ViewsOptions } from '../../../../s
 import { readUpdate, viewMethods, type ViewUpdate } from '../../../../src/cluster/remote/views/view-messages.js'
 import { systemClock } from '../../../../src/common/clock.js'
 import { openMemoryStore } from '../../../../src/store/index.js'
+import { EmptyArray } from '../../../support/empty.js'
 import { hurriedClock } from '../../../support/hurried-clock.js'
 import { RecordingLog } from '../../../support/recording-log.js'
 import { testRpcServer } from '../../../support/rpc-server.js'
@@ -108,7 +109,7 @@ void t.test('a view shows a service as the server has it, and follows it', async
       checks: [{ status: 'passing' }, { id: 'up', status: 'passing' }],
     },
   ])
-  t.same(seen.health.instances('other'), [], 'nothing else is held')
+  t.strictSame(seen.health.instances('other'), [], 'nothing else is held')
   await catalog.execute(web('n2'))
   await until('the new instance is seen', () => seen.health.instances('web').length === 2)
   await catalog.execute(web('n2', 'critical'))
@@ -229,11 +230,11 @@ void t.test(
     )
     const updates = () => lines.filter(({ rows }) => rows !== undefined)
     await until('both have the view', () => updates().length === 2)
-    t.same(updates()[0], updates()[1])
+    t.strictSame(updates()[0], updates()[1])
     const { index, rows = [], ...rest } = updates()[0] ?? {}
-    t.same(rest, { kind: 'service', name: 'web' })
+    t.strictSame(rest, { kind: 'service', name: 'web' })
     t.equal(index, catalog.health.topics.instances('web').index)
-    t.same(
+    t.strictSame(
       rows.map(([key]) => key),
       ['node/n1', 'service/n1/web', 'check/n1/serfHealth', 'check/n1/up'],
     )
@@ -249,7 +250,7 @@ void t.test(
     await catalog.execute(web('n1', 'critical'))
     await until('both have the change', () => updates().length === 4)
     const { rows: changed = [], ...change } = updates()[3] ?? {}
-    t.match(change, { from: index, remove: [], index: catalog.health.topics.instances('web').index })
+    t.match(change, { from: index, remove: EmptyArray, index: catalog.health.topics.instances('web').index })
     t.equal(changed.length, 1, 'which is one row')
     t.match(JSON.parse(changed[0]?.[1] ?? ''), { id: 'up', status: 'critical' })
     end.abort()
@@ -261,7 +262,7 @@ void t.test(
 void t.test('a view of another version is refused', t => {
   const view = { kind: 'service', name: 'web', rights: '', index: 1 }
   const rows = [['node/n1', '{}']]
-  t.same(readUpdate({ ...view, rows }), {
+  t.strictSame(readUpdate({ ...view, rows }), {
     ...view,
     isFiltered: false,
     from: undefined,
@@ -269,7 +270,7 @@ void t.test('a view of another version is refused', t => {
     rows,
     remove: [],
   })
-  t.same(readUpdate({ ...view, filtered: true, from: 1, rows, remove: ['a'] }), {
+  t.strictSame(readUpdate({ ...view, filtered: true, from: 1, rows, remove: ['a'] }), {
     ...view,
     isFiltered: true,
     from: 1,

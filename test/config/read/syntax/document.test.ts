@@ -9,24 +9,28 @@ function parsed(text: string, format: ConfigFormat, listKeys?: ListKeys): Docume
     throw new Error(
       result.diagnostics.map(found => `${found.at?.line}:${found.at?.column} ${found.message}`).join('\n'),
     )
-  t.same(result.diagnostics, [])
+  t.strictSame(result.diagnostics, [])
   return result.document
 }
 
 t.test('what JSON5 allows beyond JSON', async t => {
   const text =
     '//web3.json\n{\n  service: {name: \'web\', "port": 0x50, tags: [\'a\', "b",],}, // end\n  /* and */ $ok: +Infinity, caf\\u00e9: .5,\n}\n'
-  t.same(parsed(text, 'json').value, { service: { name: 'web', port: 80, tags: ['a', 'b'] }, $ok: Infinity, café: 0.5 })
+  t.strictSame(parsed(text, 'json').value, {
+    service: { name: 'web', port: 80, tags: ['a', 'b'] },
+    $ok: Infinity,
+    café: 0.5,
+  })
   for (const empty of ['', ' \n', '// nothing yet', '/* a */\n// b\n'])
-    t.same(parsed(empty, 'json').value, {}, JSON.stringify(empty))
+    t.strictSame(parsed(empty, 'json').value, {}, JSON.stringify(empty))
 })
 
 t.test('HCL means the same with the line breaks of Windows', async t => {
   const text =
     'server = true,\nservice {\n  name = "crlf"\n  meta {\n    plain = <<EOF\nline1\n  line2\nEOF\n    taken = <<-EOF\n      line1\n      EOF\n  }\n}\n'
   const expected = { server: true, service: { name: 'crlf', meta: { plain: 'line1\n  line2\n', taken: 'line1\n' } } }
-  t.same(parsed(text, 'hcl').value, expected)
-  t.same(parsed(text.replaceAll('\n', '\r\n'), 'hcl').value, expected)
+  t.strictSame(parsed(text, 'hcl').value, expected)
+  t.strictSame(parsed(text.replaceAll('\n', '\r\n'), 'hcl').value, expected)
 })
 
 t.test('HCL has the shape that JSON of the same meaning has', async t => {
@@ -70,7 +74,7 @@ t.test('HCL has the shape that JSON of the same meaning has', async t => {
     ],
     ['\ufeffa = 1', { a: 1 }],
   ]
-  for (const [text, value] of cases) t.same(parsed(text, 'hcl').value, value, JSON.stringify(text))
+  for (const [text, value] of cases) t.strictSame(parsed(text, 'hcl').value, value, JSON.stringify(text))
 })
 
 t.test('the schema decides which HCL blocks are lists', async t => {
@@ -80,7 +84,7 @@ t.test('the schema decides which HCL blocks are lists', async t => {
     return path.at(-1) === 'paths' ? 'list' : path.at(-1) === 'ports' ? 'object' : 'unknown'
   }
   const document = parsed('paths { a = 1\n paths { b = 2 } }\nports { http = 1 }', 'hcl', listKeys)
-  t.same(document.value, { paths: [{ a: 1, paths: [{ b: 2 }] }], ports: { http: 1 } })
+  t.strictSame(document.value, { paths: [{ a: 1, paths: [{ b: 2 }] }], ports: { http: 1 } })
   t.ok(asked.includes('paths[0].paths'), 'asked with the place in the list')
   const twice = parseDocument('f', 'ports { http = 1 }\nports { dns = 2 }', 'hcl', listKeys)
   t.match(twice.diagnostics, [
@@ -135,7 +139,7 @@ t.test('__proto__ is refused and reaches nobody', async t => {
       t.fail(text)
       return
     }
-    t.same(Object.keys(result.document.value.a as object), [], text)
+    t.strictSame(Object.keys(result.document.value.a as object), [], text)
     t.equal(({} as { polluted?: boolean }).polluted, undefined)
     t.equal((result.document.value.a as { polluted?: boolean }).polluted, undefined)
   }
@@ -169,12 +173,12 @@ t.test('places of keys and values', async t => {
       t.equal(`${line}:${column}`, row[which + 2], `${format} ${dotted(row[0])} ${row[1]}`)
     }
   })
-  t.same(parsed('', 'json').locate(['a']), { line: 1, column: 1 })
-  t.same(parsed('\n {}', 'json').locate([]), { line: 2, column: 2 })
+  t.strictSame(parsed('', 'json').locate(['a']), { line: 1, column: 1 })
+  t.strictSame(parsed('\n {}', 'json').locate([]), { line: 2, column: 2 })
 })
 
 t.test('bytes are UTF-8, or the first that is not is named', async t => {
-  t.same(decodeUtf8('f', Buffer.from('\ufeff{"a": "é"}')), { ok: true, text: '{"a": "é"}' })
+  t.strictSame(decodeUtf8('f', Buffer.from('\ufeff{"a": "é"}')), { ok: true, text: '{"a": "é"}' })
   const bad = (bytes: readonly number[]) => {
     const result = decodeUtf8('f', Uint8Array.from(bytes))
     return result.ok ? undefined : result.diagnostics[0]
