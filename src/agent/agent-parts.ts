@@ -81,7 +81,7 @@ export function createAgentParts(deps: AgentDependencies, events: ReloadEvents):
   logStatusChanges(local, deps.log.child('checks'))
   const history = new CheckHistory(local, () => clock.now())
   const restored = persistence.restore()
-  const aliases = aliasSource(settings.nodeName, local, deps.catalog)
+  const aliases = aliasSource(settings.nodeName, local, deps.catalog, deps.clock)
   const runner = createRunner(deps, local, aliases, (serviceId, checkId) => {
     reapService({ local, registrations, log }, serviceId, checkId)
   })

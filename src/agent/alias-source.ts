@@ -4,15 +4,24 @@ import type { CheckStatus } from '../common/health.js'
 import { isCheckStatus } from '../common/health.js'
 import { sameName } from '../common/same-name.js'
 import type { LocalState } from './local-state.js'
+import type { Clock } from '../common/clock.js'
+import { pause } from '../common/pause.js'
 
 /** Milliseconds after which the wait on another node is begun again. */
 const waitFor = 600_000
+/** Milliseconds to pause after a wait without a change: waits return at once on a closed catalog. */
+const closedPause = 100
 
 /**
  * What alias checks mirror: this node's services from the local state, those of other nodes from the catalog. The
  * checks of the target's node count too, since they take the target out of DNS as well.
  */
-export function aliasSource(node: string, local: LocalState, catalog: CatalogReads): AliasSource & { close(): void } {
+export function aliasSource(
+  node: string,
+  local: LocalState,
+  catalog: CatalogReads,
+  clock: Clock,
+): AliasSource & { close(): void } {
   const listeners = new Set<() => void>()
   /** Other nodes that an alias has asked about, and how to end the wait for each. */
   const watched = new Map<string, AbortController>()
@@ -30,7 +39,9 @@ export function aliasSource(node: string, local: LocalState, catalog: CatalogRea
     watched.set(name, stop)
     while (!stop.signal.aborted) {
       const topic = catalog.nodes.topics.one(name)
-      if (await catalog.wait(topic, topic.index, waitFor, stop.signal)) wake()
+      const { index } = topic
+      if (!(await catalog.wait(topic, index, waitFor, stop.signal))) await pause(clock, closedPause, stop.signal)
+      if (topic.index !== index) wake()
     }
   }
   const stopFollowing = (): void => {

@@ -6,6 +6,7 @@ import { Repeats, type Logger } from '../telemetry/index.js'
 import { runHandler } from './handler.js'
 import { answered, indexOf, nextPosition, waiting, type Position } from './position.js'
 import type { WatchPlan, WatchSource } from './types.js'
+import { PollPacer } from '../common/poll-pacer.js'
 
 /** What a running watch needs. */
 export interface WatchDependencies {
@@ -32,8 +33,10 @@ export async function runWatch(
   let before: unknown
   let failures = 0
   const repeats = new Repeats(log, clock)
+  const pacer = new PollPacer(clock)
   while (!signal.aborted) {
     try {
+      await pacer.next(position?.value ?? '', signal)
       const answer = await source.get(waiting(plan.query.path, position), signal)
       if (answer.status !== 200 && (answer.status !== 404 || plan.query.byHash === true))
         throw new MusterError('WATCH_QUERY', `answered ${answer.status}: ${answer.body}`)

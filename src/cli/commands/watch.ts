@@ -19,6 +19,7 @@ import { printJson } from '../format.js'
 import type { Io } from '../io.js'
 import { commandClock } from '../../common/clock.js'
 import { pause } from '../../common/pause.js'
+import { PollPacer } from '../../common/poll-pacer.js'
 
 /** Flags that a watch in a file has as keys. */
 const texts = ['type', 'key', 'prefix', 'service', 'state', 'name'] as const
@@ -123,7 +124,9 @@ async function watch(client: Client, query: WatchQuery, flags: ParsedFlags, io: 
   let given: string | undefined
   let before: unknown
   let failures = 0
+  const pacer = new PollPacer(commandClock)
   for (;;) {
+    await pacer.next(position?.value ?? '', io.interrupted)
     let answer: Awaited<ReturnType<Client['request']>>
     try {
       answer = await client.request(

@@ -2,6 +2,8 @@ import { MusterError } from '../../common/errors.js'
 import { jobEvent, type JobPlace } from '../../common/job-place.js'
 import { unexpected, type Client } from '../client.js'
 import { kvQuery, kvWrite } from '../kv.js'
+import { commandClock } from '../../common/clock.js'
+import { PollPacer } from '../../common/poll-pacer.js'
 
 /** What agents are asked to run. Agents read it from the KV store; the names of its keys are Consul's. */
 export interface Job {
@@ -58,6 +60,7 @@ export class Reports {
   readonly #client: Client
   readonly #prefix: string
   readonly #seen = new Set<string>()
+  readonly #pacer = new PollPacer(commandClock)
   #index = ''
 
   constructor(client: Client, { prefix, session }: JobPlace) {
@@ -67,6 +70,7 @@ export class Reports {
 
   /** What is new, output before exit codes, waiting for something until `signal` is aborted. Rejects when it is. */
   async next(signal: AbortSignal): Promise<readonly Report[]> {
+    await this.#pacer.next(this.#index, signal)
     const { pairs, index } = await kvQuery(
       this.#client,
       this.#prefix,

@@ -4,6 +4,7 @@ import { limitedSignal } from '../../common/limited-signal.js'
 import { commandClock } from '../../common/clock.js'
 import { pause } from '../../common/pause.js'
 import { answerTime, questionWait, type Lock } from './types.js'
+import { PollPacer } from '../../common/poll-pacer.js'
 
 /** How long things take, in ms. */
 export interface MonitorTimes {
@@ -33,7 +34,9 @@ export async function untilLost(
 ): Promise<boolean> {
   let index = ''
   let failures = 0
+  const pacer = new PollPacer(commandClock)
   while (!signal.aborted) {
+    await pacer.next(index, signal)
     const limited = limitedSignal(signal, index === '' ? times.answer : times.change)
     try {
       const now = await lock.isHeld(index, limited.signal).finally(limited.release)

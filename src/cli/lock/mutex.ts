@@ -4,6 +4,7 @@ import { kvQuery, kvWrite, type KvPair } from '../kv.js'
 import { commandClock } from '../../common/clock.js'
 import { pause } from '../../common/pause.js'
 import { delayedRetry, overdue, questionWait, type Lock } from './types.js'
+import { PollPacer } from '../../common/poll-pacer.js'
 
 /** Marks a key as a lock, for every tool. */
 const lockFlags = 3304740253564472344n
@@ -22,7 +23,9 @@ export class Mutex implements Lock {
 
   async acquire(signal: AbortSignal): Promise<boolean> {
     let index = ''
+    const pacer = new PollPacer(commandClock)
     while (!signal.aborted) {
+      await pacer.next(index, signal)
       const { pair, now } = await this.#look(index, signal)
       this.#judge(pair)
       if (pair?.session === this.#session) return true

@@ -4,6 +4,7 @@ import { kvQuery, kvWrite, type KvPair } from '../kv.js'
 import { commandClock } from '../../common/clock.js'
 import { pause } from '../../common/pause.js'
 import { delayedRetry, overdue, questionWait, type Lock } from './types.js'
+import { PollPacer } from '../../common/poll-pacer.js'
 
 /** Marks keys of a semaphore, for every tool. */
 const semaphoreFlags = 16210313421097356768n
@@ -53,7 +54,9 @@ export class Semaphore implements Lock {
       throw new MusterError('LOCK_FAILED', `the key ${this.#own} could not be taken for the session`)
     }
     let index = ''
+    const pacer = new PollPacer(commandClock)
     while (!signal.aborted) {
+      await pacer.next(index, signal)
       const seen = await this.#look(index, signal)
       const holders = living(seen)
       if (holders.includes(this.#session)) return true

@@ -11,6 +11,7 @@ import { lanAddress, raftAddress } from '../addresses.js'
 import { pause } from '../../common/pause.js'
 import type { Formation } from '../formation/types.js'
 import type { ServerInfo } from '../types.js'
+import { PollPacer } from '../../common/poll-pacer.js'
 
 /** Elects the server that does the work that only one server of a cluster may do. */
 export interface Election {
@@ -142,7 +143,11 @@ export class LeaseElection implements Election {
   async #run(): Promise<void> {
     const { catalog, clock, log } = this.#parts
     const { signal } = this.#closed
+    const pacer = new PollPacer(clock, term / 6)
     while (!signal.aborted) {
+      // Waits return at once on a closed catalog, and a lost election may not be visible yet.
+      await pacer.next(String(catalog.steward.topics.ends().index), signal)
+      if (this.#closed.signal.aborted) return
       const at = catalog.steward.topics.ends().index
       try {
         await (this.#lease === undefined ? this.#stand() : this.#hold(this.#lease))
