@@ -15,7 +15,8 @@ import type { ApiAnswer, OwnRequest } from '../rpc/index.js'
 import type { Logger, LogHub, Metrics } from '../telemetry/index.js'
 import type { Page } from './page.js'
 import type { Callers } from './access/caller.js'
-import type { LostTokens } from './access/lost-tokens.js'
+import type { Revocations } from './access/revocations.js'
+import type { PermissionWatch } from '../catalog/index.js'
 import type { Forwarding } from './rules/forwarding.js'
 import type { FilterWork } from './reads/item-filter.js'
 import type { Reads } from './reads/reads.js'
@@ -64,7 +65,8 @@ export interface Deps {
   readonly acl: AclParts | undefined
   /** Whose requests are. */
   readonly callers: Callers
-  readonly lostTokens: LostTokens
+  readonly permissions: PermissionWatch
+  readonly revocations: Revocations
   /** Where agents are in the space of round trips; not given: nothing is measured. */
   readonly places: ServerCoordinates | undefined
   /** Where prepared queries look that find nothing here; not given: there is no other datacenter. */

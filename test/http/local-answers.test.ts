@@ -1,82 +1,11 @@
-import type { Test } from 'tap'
 import t from 'tap'
 import { deregister, register, type Catalog, type CatalogReads } from '../../src/catalog/index.js'
-import { openViews, upstreams, ViewHub, type Views, type ViewsOptions } from '../../src/cluster/index.js'
 import { systemClock } from '../../src/common/clock.js'
 import type { Settings } from '../../src/config/index.js'
-import { createRpcClient, type RpcServer } from '../../src/rpc/index.js'
-import { RecordingLog } from '../support/recording-log.js'
+import { createRpcClient } from '../../src/rpc/index.js'
 import { hurriedClock } from '../support/hurried-clock.js'
-import { testRpcServer } from '../support/rpc-server.js'
 import { until } from '../support/until.js'
-import { serve, type Served } from './support/serve.js'
-
-interface TestServer extends Served {
-  readonly hub: ViewHub
-  readonly address: string
-  /** Requests that were handed on to it. */
-  readonly asked: () => readonly string[]
-  stop(): Promise<void>
-  start(): Promise<void>
-}
-
-/** A server whose cluster port has views and takes requests for its API. It keeps its port while it is stopped. */
-async function server(t: Test, at = 0): Promise<TestServer> {
-  const served = await serve(t)
-  const hub = new ViewHub({ catalog: served.catalog, clock: systemClock })
-  const asked: string[] = []
-  let port = at
-  let rpc: RpcServer | undefined
-  const start = async (): Promise<void> => {
-    rpc = testRpcServer({
-      port,
-    })
-    hub.register(rpc)
-    rpc.serveApi((request, response, from) => {
-      asked.push(request.url ?? '')
-      served.server.serve(request, response, from)
-    })
-    await rpc.start()
-    port = rpc.ports.lan
-  }
-  await start()
-  t.teardown(() => rpc?.close())
-  const stop = async (): Promise<void> => {
-    await rpc?.close()
-  }
-  return { ...served, hub, address: `127.0.0.1:${port}`, asked: () => asked, stop, start }
-}
-
-const clientParts: Partial<Settings> = { nodeName: 'c1', server: false, engine: 'none', lone: false }
-
-/** An agent without a catalog that has its answers from some servers. */
-async function client(
-  t: Test,
-  addresses: readonly string[],
-  {
-    maxExactViews,
-    pace,
-    clock = systemClock,
-    ...parts
-  }: Partial<Settings> & Partial<Pick<ViewsOptions, 'maxExactViews' | 'pace' | 'clock'>> = {},
-): Promise<Served & { readonly views: Views }> {
-  const rpc = createRpcClient({ clock: systemClock })
-  const servers = { addresses: () => addresses }
-  const views = openViews({
-    rpc,
-    servers,
-    clock,
-    log: new RecordingLog(),
-    ...(maxExactViews !== undefined && { maxExactViews }),
-    ...(pace && { pace }),
-  })
-  const served = await serve(t, { ...clientParts, ...parts }, { forward: { servers: upstreams(rpc, servers), views } })
-  t.teardown(() => {
-    views.close()
-    rpc.close()
-  })
-  return { ...served, views }
-}
+import { client, server } from './support/server-and-client.js'
 
 const instance = (node: number, status = 'passing', output = '') =>
   register({

@@ -1,29 +1,9 @@
-import http from 'node:http'
-import t, { type Test } from 'tap'
+import t from 'tap'
 import { kvPut } from '../../src/catalog/index.js'
-import { bodyAfter, EventReader, type AnswerEvent } from '../../src/ui/live/events.js'
 import { addPolicy, addToken, byName } from '../catalog/acl/requests.js'
 import { until } from '../support/until.js'
-import { serve, type Served } from './support/serve.js'
-
-/** Follows requests as the web page does. `bodies`: what each is answered with now. */
-function follow(t: Test, { port }: Served, watches: readonly string[], headers: http.OutgoingHttpHeaders = {}) {
-  const events: AnswerEvent[] = []
-  const bodies: string[] = []
-  const reader = new EventReader()
-  const query = watches.map(path => `watch=${encodeURIComponent(path)}`).join('&')
-  const request = http.get({ port, path: `/v1/agent/stream?patch&${query}`, headers, agent: false }, response => {
-    response.setEncoding('utf8').on('data', (piece: string) => {
-      for (const event of reader.read(piece)) {
-        events.push(event)
-        bodies[event.watch] = bodyAfter(bodies[event.watch] ?? '', event)
-      }
-    })
-  })
-  request.on('error', () => undefined)
-  t.teardown(() => request.destroy())
-  return { events, bodies }
-}
+import { follow } from './support/follow.js'
+import { serve } from './support/serve.js'
 
 void t.test('several requests are answered over one connection, and again when their answers change', async t => {
   const served = await serve(t)

@@ -4,7 +4,7 @@ import { Sight } from '../../acl/index.js'
 import type { CatalogReads, CatalogWrites, Topic, ViewedCatalog } from '../../catalog/index.js'
 import type { Clock } from '../../common/clock.js'
 import type { Settings } from '../../config/index.js'
-import type { LostTokens } from '../access/lost-tokens.js'
+import type { Revocations } from '../access/revocations.js'
 import { isAborted } from '../request/aborted.js'
 import type { Answer } from '../answer/answer.js'
 import type { HeaderList } from '../header-list.js'
@@ -32,6 +32,8 @@ export interface Read {
   readonly coarse?: true
   /** A topic that affects the order of the list: its change invalidates a kept answer, but wakes no blocking query. */
   readonly order?: Topic
+  /** Checks a permission that the route's `needs` cannot express, before and after a wait. Throws to deny. */
+  readonly authorize?: (caller: Caller) => void
   /** `?cached` is shown in X-Cache and Age. */
   readonly cacheable?: true
   /**
@@ -69,7 +71,7 @@ export interface ReadsParts {
   /** Milliseconds since a leader was last heard of; 0 while there is one. */
   readonly lastContact: () => number
   readonly keepAnswer: KeepAnswer
-  readonly lostTokens: Pick<LostTokens, 'during'>
+  readonly revocations: Pick<Revocations, 'during'>
   /** Told how many queries more, or less, wait for a change. */
   readonly blocked: (more: 1 | -1) => void
 }
@@ -104,6 +106,7 @@ export class Reads {
    */
   async answer(request: ApiRequest, read: Read): Promise<Answer> {
     const { catalog, settings, alwaysCurrent, lastContact, view } = this.#parts
+    read.authorize?.(request.caller)
     const age = Math.floor((view?.age() ?? 0) / 1000)
     const options = readOptions(request.query, request.header('cache-control'), settings(), {
       path: request.path,
@@ -114,6 +117,7 @@ export class Reads {
     const blocks = options.index > 0 && read.topic.index <= options.index
     if (blocks) await this.#block(request, read, options)
     const caller = options.index > 0 ? await callerAgain(request) : request.caller
+    if (options.index > 0) read.authorize?.(caller)
     const sight = Sight.of(caller, request.shows)
     const key = contentKey(request.path, request.query, request.pretty, read.shapedBy, sight)
     const kept = this.#parts.cache.body(key)
@@ -160,10 +164,10 @@ export class Reads {
     return { kind: 'prepared', body, headers: sightHeaders(outcome(body), request.caller, request.shows) }
   }
 
-  /** Waits until the answer may have changed, the time is over, or nobody may have it any more who waits. */
+  /** Waits until the answer may have changed, the time is over, or the token loses a permission. */
   #block(request: ApiRequest, read: Read, options: ReadOptions): Promise<void> {
-    const { lostTokens } = this.#parts
-    return lostTokens.during(request.caller, request.gone(), ended => this.#blockUntil(ended, request, read, options))
+    const block = (ended: EndSignal): Promise<void> => this.#blockUntil(ended, request, read, options)
+    return this.#parts.revocations.during(request, block, read.authorize)
   }
 
   async #blockUntil(ended: EndSignal, request: ApiRequest, read: Read, { index, wait }: ReadOptions): Promise<void> {
@@ -177,9 +181,8 @@ export class Reads {
         if (left <= 0 || ended.aborted) return
         if (!(await catalog.wait(read.topic, after, left, ended))) return
         if (before === undefined) return
-        const now = await this.#current(request, read)
-        if (!before.equals(now.built.bytes)) return
-        after = now.index as Topic['index']
+        after = read.topic.index
+        if (!before.equals((await this.#current(request, read)).built.bytes)) return
       }
     } finally {
       blocked(-1)

@@ -26,7 +26,7 @@ const flushEvery = 200
  */
 const monitorBacklog = { lines: 512, characters: 256 * 1024 } as const
 
-/** `/v1/agent/monitor`: the log as it is written, until the client or its token goes. */
+/** `/v1/agent/monitor`: the log as it is written, until the client disconnects or loses its permission. */
 export const agentMonitorRoutes = (deps: Deps): readonly Route[] => [
   {
     path: '/v1/agent/monitor',
@@ -34,7 +34,7 @@ export const agentMonitorRoutes = (deps: Deps): readonly Route[] => [
     whileNotReady: true,
     GET: {
       summary: 'Follow the log',
-      details: 'Goes on until the client ends it.',
+      details: 'Goes on until the client ends it or its token loses the permission.',
       parameters: { loglevel: '`trace`, `debug`, `info` (default), `warn` or `err`.', logjson: 'Lines of JSON.' },
       needs: agentRead(deps),
       shows: 'nothing secret',
@@ -43,7 +43,8 @@ export const agentMonitorRoutes = (deps: Deps): readonly Route[] => [
   },
 ]
 
-function monitor(deps: Deps, { query, caller }: ApiRequest): Answer {
+function monitor(deps: Deps, request: ApiRequest): Answer {
+  const { query } = request
   const word = query.first('loglevel')
   const level = levels[word === '' ? 'info' : word.toLowerCase()]
   if (level === undefined)
@@ -53,8 +54,8 @@ function monitor(deps: Deps, { query, caller }: ApiRequest): Answer {
     kind: 'stream',
     type: 'text/plain; charset=utf-8',
     headers: ['X-Content-Type-Options', 'nosniff'],
-    start: (sink, gone) => {
-      void deps.lostTokens.during(caller, gone, ended => {
+    start: sink => {
+      void deps.revocations.during(request, ended => {
         follow(deps, level, asJson, sink, ended)
         return untilEnded(ended)
       })

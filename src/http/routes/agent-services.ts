@@ -218,7 +218,7 @@ const checkReads = (caller: Caller, { definition }: LocalService, id: string): v
   checkMay(caller, 'service', 'read', { found: definition.name, by: id })
 }
 
-async function service({ agent, settings, callers, lostTokens }: Deps, request: ApiRequest): Promise<Answer> {
+async function service({ agent, settings, callers, revocations }: Deps, request: ApiRequest): Promise<Answer> {
   const { rest: id, query } = request
   const hash = query.first('hash')
   const wait = readWait(query.first('wait'), settings())
@@ -226,7 +226,13 @@ async function service({ agent, settings, callers, lostTokens }: Deps, request: 
   if (asked !== undefined) checkReads(request.caller, asked, id)
   let { caller } = request
   if (hash !== '' && asked?.contentHash === hash) {
-    await lostTokens.during(caller, request.gone(), ended => agent.waitForService(id, hash, wait, ended))
+    await revocations.during(
+      request,
+      ended => agent.waitForService(id, hash, wait, ended),
+      now => {
+        checkReads(now, asked, id)
+      },
+    )
     caller = await request.callerNow()
   }
   const found = agent.services().get(id)

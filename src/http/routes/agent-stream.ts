@@ -1,6 +1,7 @@
 import { once } from 'node:events'
 import type { Writable } from 'node:stream'
-import type { EndSignal } from '../../common/end-signal.js'
+import { closingController } from '../../common/closing-controller.js'
+import { untilEnded, type EndSignal } from '../../common/end-signal.js'
 import { errorMessage, MusterError } from '../../common/errors.js'
 import { pause } from '../../common/pause.js'
 import { tokenForHeader, tokenHeader } from '../../common/token-header.js'
@@ -11,6 +12,8 @@ import { changedPart } from '../answer/changed-part.js'
 import type { Deps } from '../deps.js'
 import { ChangeCount } from '../reads/change-count.js'
 import type { ApiRequest, Route } from '../route.js'
+import { PollPacer } from '../../common/poll-pacer.js'
+import type { Caller } from '../../common/access.js'
 
 /** Requests that one stream may follow: a page shows few lists at a time, and each costs the agent an open query. */
 const maxWatches = 24
@@ -67,11 +70,8 @@ function stream(deps: Deps, { query, header }: ApiRequest): Answer {
     headers: ['Cache-Control', 'no-cache, no-transform', 'X-Accel-Buffering', 'no'],
     start: (sink, gone) => {
       const events = new Events(sink, gone)
-      const options = {
-        headers: secret === '' ? [] : [tokenHeader, tokenForHeader(secret)],
-        patches: query.has('patch'),
-      }
-      void Promise.all([
+      const options = { secret, patches: query.has('patch') }
+      void Promise.race([
         events.keepAlive(deps),
         ...targets.map((target, watch) => follow(deps, events, { target, watch, ...options })),
       ])
@@ -79,7 +79,7 @@ function stream(deps: Deps, { query, header }: ApiRequest): Answer {
           deps.log.error('a stream of answers has ended', { error: errorMessage(error) })
         })
         .finally(() => {
-          sink.end()
+          events.end()
         })
     },
   }
@@ -97,22 +97,26 @@ interface Watched {
   readonly target: string
   /** Its place among them, by which events name it. */
   readonly watch: number
-  /** Names and values in turn. */
-  readonly headers: readonly string[]
+  /** The client's token, '' for none. */
+  readonly secret: string
   /** The client puts together what it has and what changed. */
   readonly patches: boolean
 }
 
-/** Sends the answer to one request, and again after each change, until the client goes. */
-async function follow(deps: Deps, events: Events, { target, watch, headers, patches }: Watched): Promise<void> {
+/** Sends the response to one request, and again after each change, until the stream ends or the permission is lost. */
+async function follow(deps: Deps, events: Events, { target, watch, secret, patches }: Watched): Promise<void> {
   const { clock } = deps
   const { gone } = events
+  const headers = secret === '' ? [] : [tokenHeader, tokenForHeader(secret)]
   const own = ownFacts(deps)
+  const pacer = new PollPacer(clock, refresh)
   let sent: ApiAnswer | undefined
-  let next = target
+  let index = ''
   while (!gone.aborted) {
+    await pacer.next(index, gone)
     const seen = own.index
-    const answer = await events.ask(deps, next, headers)
+    const caller = await callerOf(deps, secret)
+    const answer = await events.ask(deps, sent === undefined ? target : withIndex(target, index), headers)
     if (answer === undefined) return
     if (sent?.status !== answer.status || sent.body !== answer.body) {
       const part = patches && sent !== undefined ? changedPart(sent.body, answer.body) : undefined
@@ -126,17 +130,41 @@ async function follow(deps: Deps, events: Events, { target, watch, headers, patc
         },
         part?.text ?? answer.body,
       )
+      // A client that resumes with an index had the permission when it got that index.
+      const wasPermitted = sent === undefined ? /[?&](?:index|hash)=/.test(target) : sent.status !== 403
+      if (answer.status === 403 && wasPermitted) return
       sent = answer
       await pause(clock, restAfter(part?.text.length ?? answer.body.length), gone)
     }
     // What is not there has an index, too, and is told as soon as it is.
-    if (answer.index !== '') next = withIndex(target, answer.index)
-    else {
-      next = target
-      for (let waited = 0; waited < refresh && own.index === seen && !gone.aborted; waited += lookEvery)
-        await pause(clock, lookEvery, gone)
-    }
+    index = answer.index
+    if (index === '') await untilStale(deps, () => own.index !== seen, caller, gone)
   }
+}
+
+/** Undefined for a token that does not exist; each watched request reports that itself. */
+async function callerOf({ callers }: Deps, secret: string): Promise<Caller | undefined> {
+  try {
+    return await callers.of(secret, false)
+  } catch {
+    return undefined
+  }
+}
+
+/** Waits until a response without an index is due again: the agent or the permissions changed, or time has passed. */
+async function untilStale(
+  { clock, permissions }: Deps,
+  hasChanged: () => boolean,
+  caller: Caller | undefined,
+  gone: EndSignal,
+): Promise<void> {
+  let left = refresh
+  const cancel = caller && permissions.once(caller, () => (left = 0))
+  do {
+    await pause(clock, lookEvery, gone)
+    left -= lookEvery
+  } while (left > 0 && !hasChanged() && !gone.aborted)
+  cancel?.()
 }
 
 /** What answers about this agent are made of: they have no index to wait with. */
@@ -150,27 +178,41 @@ const ownFacts = ({ agent, membership, settings }: Deps): ChangeCount =>
     membership.leader(),
   ])
 
-const withIndex = (target: string, index: string): string => {
-  const bare = target.replace(/([?&])index=[^&]*&?/, '$1').replace(/[?&]$/, '')
-  return `${bare}${bare.includes('?') ? '&' : '?'}index=${index}`
+/** The target with this `index`, '' for none. The client's own `index` and `wait` apply to the first request only. */
+function withIndex(target: string, index: string): string {
+  const [path = '', ...search] = target.split('?')
+  const parameters = new URLSearchParams(`?${search.join('?')}`)
+  parameters.delete('index')
+  if (index !== '') {
+    parameters.delete('wait')
+    parameters.set('index', index)
+  }
+  return parameters.size === 0 ? path : `${path}?${parameters.toString()}`
 }
 
 /** Server-sent events on their way to one client, at the pace at which it takes them. */
 class Events {
-  readonly gone: EndSignal
   readonly #sink: Writable
-  readonly #end = new AbortController()
+  readonly #end = closingController()
   #last = 0
   #sending: Promise<unknown> = Promise.resolve()
 
-  constructor(sink: Writable, gone: EndSignal) {
+  constructor(sink: Writable, clientGone: EndSignal) {
     this.#sink = sink
-    this.gone = gone
-    const end = (): void => {
-      this.#end.abort()
-    }
-    if (gone.aborted) end()
-    else gone.addEventListener('abort', end, { once: true })
+    void untilEnded(clientGone).then(() => {
+      this.end()
+    })
+  }
+
+  /** Aborted when the stream has ended, from either side. */
+  get gone(): EndSignal {
+    return this.#end.signal
+  }
+
+  end(): void {
+    if (this.gone.aborted) return
+    this.#end.abort()
+    this.#sink.end()
   }
 
   /** The answer to a request of the same client; undefined once that has gone. */

@@ -58,17 +58,15 @@ async function fire({ catalog }: Deps, { rest, query, body }: ApiRequest): Promi
   return json(eventView(event, 0))
 }
 
-async function list({ events, settings, lostTokens }: Deps, request: ApiRequest): Promise<Answer> {
-  const { query, gone } = request
+async function list({ events, settings, revocations }: Deps, request: ApiRequest): Promise<Answer> {
+  const { query } = request
   const name = query.first('name')
   const index = readExactIndex(query.first('index'))
   const { defaultQueryTime, maxQueryTime } = settings()
   const wait =
     query.first('wait') === '' ? maxQueryTime : readWait(query.first('wait'), { defaultQueryTime, maxQueryTime })
   const found =
-    index === 0n
-      ? events.list(name)
-      : await lostTokens.during(request.caller, gone(), ended => events.wait(name, index, wait, ended))
+    index === 0n ? events.list(name) : await revocations.during(request, ended => events.wait(name, index, wait, ended))
   const caller = index === 0n ? request.caller : await request.callerNow()
   const sight = Sight.of(caller, request.shows)
   const seen = sight.of(found, event => sight.sees('event', event.name))

@@ -20,6 +20,7 @@ import { absent, builtJson } from '../reads/reads.js'
 import type { ApiRequest, Route } from '../route.js'
 import { required } from '../reads/selection.js'
 import { foldKeys, kvJson } from '../views/kv-views.js'
+import type { Caller } from '../../common/access.js'
 
 /** `/v1/kv/*`. What follows the slash is the key, or with `recurse` and `keys` the beginning of keys. */
 export const kvRoutes = (deps: Deps): readonly Route[] => [
@@ -75,8 +76,9 @@ function read(deps: Deps, request: ApiRequest): Promise<Answer> {
     checkMay(caller, 'key', 'read', required(rest, noKey))
     return get(deps, request)
   }
-  if (deps.settings().acl.enableKeyListPolicy) checkMay(caller, 'key', 'list', rest)
-  return below(deps, request)
+  return below(deps, request, lister => {
+    if (deps.settings().acl.enableKeyListPolicy) checkMay(lister, 'key', 'list', rest)
+  })
 }
 
 function get({ catalog, reads }: Deps, request: ApiRequest): Promise<Answer> {
@@ -97,11 +99,12 @@ function get({ catalog, reads }: Deps, request: ApiRequest): Promise<Answer> {
   })
 }
 
-function list({ catalog, reads }: Deps, request: ApiRequest): Promise<Answer> {
+function list({ catalog, reads }: Deps, request: ApiRequest, authorize: (caller: Caller) => void): Promise<Answer> {
   const prefix = request.rest
   return reads.answer(request, {
     topic: catalog.kv.topics.below(prefix),
     shapedBy: ['recurse'],
+    authorize,
     build: (_isWanted, sight) => {
       const entries = sight.isWhole
         ? Array.from(catalog.kv.below(prefix), entry => kvJson(entry))
@@ -111,13 +114,14 @@ function list({ catalog, reads }: Deps, request: ApiRequest): Promise<Answer> {
   })
 }
 
-function keys({ catalog, reads }: Deps, request: ApiRequest): Promise<Answer> {
+function keys({ catalog, reads }: Deps, request: ApiRequest, authorize: (caller: Caller) => void): Promise<Answer> {
   const { rest: prefix, query } = request
   // Old clients use this misspelled name.
   const separator = query.first(query.has('separator') ? 'separator' : 'seperator')
   return reads.answer(request, {
     topic: catalog.kv.topics.below(prefix),
     shapedBy: ['keys', 'separator', 'seperator'],
+    authorize,
     build: (_isWanted, sight) => {
       const all = catalog.kv.keysBelow(prefix)
       const seen = sight.isWhole ? all : [...all].filter(key => sight.sees('key', key))

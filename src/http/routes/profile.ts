@@ -4,6 +4,7 @@ import type { Deps } from '../deps.js'
 import { activeResources, takeProfile, type ProfileKind } from '../../telemetry/index.js'
 import type { Parameters } from '../parameters.js'
 import type { ApiRequest, Operation, Route } from '../route.js'
+import { pause } from '../../common/pause.js'
 
 /**
  * Seconds: how long each is taken unless asked otherwise, and at most. Go has the heap at once, and `consul debug`
@@ -75,26 +76,13 @@ function resources(deps: Deps): Promise<Answer> {
   })
 }
 
-async function profile(deps: Deps, { query, gone }: ApiRequest, kind: ProfileKind): Promise<Answer> {
+async function profile(deps: Deps, request: ApiRequest, kind: ProfileKind): Promise<Answer> {
   requireDebug(deps)
-  const { clock } = deps
-  const seconds = readSeconds(query.first('seconds'), usually[kind])
-  const signal = gone()
-  const found = await takeProfile(
-    kind,
-    () =>
-      new Promise<void>(resolve => {
-        const done = (): void => {
-          timer.cancel()
-          signal.removeEventListener('abort', done)
-          resolve()
-        }
-        const timer = clock.after(seconds * 1000, done)
-        signal.addEventListener('abort', done)
-        if (signal.aborted) done()
-      }),
-  )
-  if (signal.aborted) return empty(503)
+  const { clock, revocations } = deps
+  const seconds = readSeconds(request.query.first('seconds'), usually[kind])
+  const found = await revocations.during(request, ended => takeProfile(kind, () => pause(clock, seconds * 1000, ended)))
+  if (request.gone().aborted) return empty(503)
+  await request.callerNow()
   return {
     kind: 'bytes',
     bytes: Buffer.from(JSON.stringify(found)),

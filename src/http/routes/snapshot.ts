@@ -54,8 +54,10 @@ class Saves {
 
   readonly save = (request: ApiRequest): Promise<Answer> => {
     const gone = request.gone()
-    const answer = this.#last.then(() => {
+    const answer = this.#last.then(async () => {
       if (gone.aborted) throw aborted('the client went away before its turn came')
+      // The token may have lost its permission while the request was queued.
+      await request.callerNow()
       return save(this.#deps, request)
     })
     this.#last = answer.catch(() => undefined)

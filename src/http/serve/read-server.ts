@@ -158,7 +158,7 @@ export class ReadServer {
       lastContact: () => 0,
       // Nothing waits for a change here.
       blocked: () => undefined,
-      lostTokens: { during: (_caller, gone, run) => run(gone) },
+      revocations: { during: (request, run) => run(request.gone()) },
     })
     const deps: ReadDeps = {
       catalog,

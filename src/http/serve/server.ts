@@ -1,5 +1,6 @@
 import type { AgentApi } from '../../agent/index.js'
 import {
+  PermissionWatch,
   remotePerspective,
   type CatalogReads,
   type CatalogWrites,
@@ -18,14 +19,14 @@ import {
 import type { ApiAnswer, ApiListener, ApiReader } from '../../rpc/index.js'
 import type { Clock } from '../../common/clock.js'
 import { closingController } from '../../common/closing-controller.js'
-import { pause } from '../../common/pause.js'
+import type { Caller } from '../../common/access.js'
 import { clientFault } from '../../common/trust-fault.js'
 import type { Settings } from '../../config/index.js'
 import { KeptCertificates } from '../../tls/index.js'
 import { Repeats, type Distribution, type LogHub, type Metrics } from '../../telemetry/index.js'
 import { ClientConnections } from './client-connections.js'
 import { Callers, type AccessParts } from '../access/caller.js'
-import { LostTokens } from '../access/lost-tokens.js'
+import { Revocations } from '../access/revocations.js'
 import type { AclParts, Deps, LookUp } from '../deps.js'
 import type { Page } from '../page.js'
 import { Endpoints } from './endpoint.js'
@@ -137,9 +138,6 @@ export interface HttpServer {
 
 // Answers that are under way get this long before their connections are cut, in milliseconds.
 const drainTime = 5000
-/** ms. While requests wait: how old what a client agent knows of their token is at least, and how long one wait is. */
-const minTokenAge = 1000
-const maxTokenWait = 600_000
 const alwaysWritable: StandingSource = { standing: () => Promise.resolve({ writable: true }), unheard: () => undefined }
 
 /** Builds the HTTP API; nothing listens before {@link HttpServer.start}. */
@@ -166,8 +164,8 @@ class AgentHttpServer implements HttpServer {
     const log = logs.root.child('http')
     const knownLeader = (): boolean => membership.leader() !== ''
     const lastContact = (): number => (knownLeader() ? 0 : Math.round(options.lastContact?.() ?? 0))
-    const lostTokens = this.#lostTokens(options)
-    const readsParts = { ...this.#readsParts(knownLeader), lostTokens }
+    const access = this.#access(options)
+    const readsParts = { ...this.#readsParts(knownLeader), revocations: access.revocations }
     const reads = new Reads({ ...readsParts, catalog, alwaysCurrent: options.alwaysCurrent, lastContact })
     this.#deps = {
       agent,
@@ -175,7 +173,7 @@ class AgentHttpServer implements HttpServer {
       membership,
       acl: options.acl,
       callers: this.#callers,
-      lostTokens,
+      ...access,
       places: options.places,
       others: options.others,
       keyrings: options.keyrings,
@@ -309,21 +307,15 @@ class AgentHttpServer implements HttpServer {
     cut.cancel()
   }
 
-  /** What all reads are answered with, of whichever catalog. */
-  /** A server sees that a token changes; a client agent asks again when what it knows of it is out of date. */
-  #lostTokens({ catalog, acl, clock }: HttpServerOptions): LostTokens {
-    return new LostTokens({
-      callers: this.#callers,
-      mayBeGone: async (accessor, over) => {
-        if (acl === undefined) return pause(clock, Math.max(minTokenAge, this.#prepared.settings.acl.ttl), over)
-        const topic = catalog.tokens.topics.one(accessor)
-        // Waits end at once on a closed catalog.
-        if (!(await catalog.wait(topic, topic.index, maxTokenWait, over))) await pause(clock, 100, over)
-      },
-    })
+  #access({ catalog, acl, clock }: HttpServerOptions): Pick<Deps, 'permissions' | 'revocations'> {
+    // A caller's secret already includes the agent's default token, so '' is the anonymous token.
+    const callerOf = (secret: string): Caller | Promise<Caller> => this.#callers.of(secret, secret === '')
+    const permissions = new PermissionWatch({ callerOf, catalog: acl === undefined ? undefined : catalog, clock })
+    return { permissions, revocations: new Revocations(permissions) }
   }
 
-  #readsParts(knownLeader: () => boolean): Omit<ConstructorParameters<typeof LocalAnswers>[2], 'lostTokens'> {
+  /** What all reads are answered with, of whichever catalog. */
+  #readsParts(knownLeader: () => boolean): Omit<ConstructorParameters<typeof LocalAnswers>[2], 'revocations'> {
     const { clock, random, metrics } = this.#options
     const blocked = metrics.gauge('http.blocked_queries', 'Queries that wait for a change')
     let waiting = 0

@@ -1,27 +1,11 @@
 import t from 'tap'
-import type { Deps } from '../../../src/http/deps.js'
-import { methods } from '../../../src/http/route.js'
-import { allRoutes } from '../../../src/http/routes/index.js'
 import { milliseconds } from '../../../src/common/duration.js'
 import { addToken } from '../../catalog/acl/requests.js'
 import type { Reply } from '../support/ask.js'
-import { settingsWith } from '../support/settings.js'
+import { registered } from '../support/registered.js'
 import { expected, type Expected, type Told } from './expected.js'
 import { allBut, only } from './holders.js'
 import { ids, startWorld } from './world.js'
-
-/** Every method of every path that is registered. */
-function registered(): readonly string[] {
-  const deps = { settings: () => settingsWith() } as Deps
-  return allRoutes(deps).flatMap(route =>
-    [
-      { path: route.path, endpoint: route },
-      ...Object.entries(route.endings ?? {}).map(([ending, endpoint]) => ({ path: route.path + ending, endpoint })),
-    ].flatMap(({ path, endpoint }) =>
-      methods.filter(method => endpoint[method] !== undefined).map(method => `${method} ${path}`),
-    ),
-  )
-}
 
 void t.test('what each registered request takes is written down, and nothing else is', async t => {
   t.strictSame(registered().toSorted(), Object.keys(expected).sort())

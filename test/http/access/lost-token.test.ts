@@ -23,7 +23,11 @@ void t.test('whoever waits for a change is refused as soon as their token is gon
     return status
   })
   await until('they wait', () => metrics.values.get('http.blocked_queries') === 4)
-  const changed = await put(`/v1/acl/token/${accessor}`, { Description: 'it is there still' }, asManager)
+  const changed = await put(
+    `/v1/acl/token/${accessor}`,
+    { Description: 'it is there still', Policies: [{ Name: 'holder-0' }] },
+    asManager,
+  )
   t.equal(changed.status, 200)
   await get(`/v1/acl/token/${accessor}`, { method: 'DELETE', ...asManager })
   t.strictSame(await Promise.all(waiting), [403, 403, 403, 403])

@@ -1,11 +1,17 @@
 import { untilEnded, type EndSignal } from '../../../common/end-signal.js'
-import type { CatalogReads, CatalogWrites, Topic, ViewKind } from '../../../catalog/index.js'
-import type { Caller, Decisions } from '../../../common/access.js'
+import {
+  PermissionWatch,
+  type CatalogReads,
+  type CatalogWrites,
+  type Topic,
+  type ViewKind,
+} from '../../../catalog/index.js'
+import type { Caller } from '../../../common/access.js'
 import { MusterError } from '../../../common/errors.js'
-import type { Clock, Timer } from '../../../common/clock.js'
+import type { Clock } from '../../../common/clock.js'
 import type { CallTerms, RpcServer, RpcSink } from '../../../rpc/index.js'
 import { LiveView, shownByViews } from './live-view.js'
-import { Allowance, type ViewPace } from './view-pace.js'
+import { Stream, type Live } from './view-stream.js'
 import {
   isExact,
   maxViews,
@@ -51,17 +57,7 @@ const terms: CallTerms = {
 interface Seen {
   /** The same for all who see the same; '' where access control is off. */
   readonly sight: string
-  readonly authorizer: Decisions | undefined
-}
-
-/** A view that agents want. It is waited for and built once for all of them. */
-interface Live {
-  readonly key: string
-  /** What may be seen in it, see {@link Seen}. */
-  readonly sight: string
-  readonly view: LiveView
-  readonly streams: Set<Stream>
-  readonly gone: AbortController
+  readonly caller: Caller | undefined
 }
 
 /**
@@ -72,9 +68,14 @@ export class ViewHub {
   readonly #options: ViewHubOptions
   readonly #live = new Map<string, Live>()
   readonly #streams = new Map<string, Stream>()
+  readonly #permissions: PermissionWatch | undefined
 
   constructor(options: ViewHubOptions) {
     this.#options = options
+    const { callerOf, catalog, clock, ready } = options
+    // A catalog of views has no ACL tables.
+    this.#permissions =
+      callerOf && new PermissionWatch({ callerOf, clock, catalog: ready === undefined ? catalog : undefined })
   }
 
   /**
@@ -105,7 +106,7 @@ export class ViewHub {
       throw new MusterError('CLUSTER_BUSY', `${maxStreams} agents follow views here`, { status: 429 })
     const stream: Stream = new Stream(sink, this.#options.clock, {
       pace,
-      isStillSeen: (live, token) => this.#isStillSeen(live, stream, token),
+      isStillSeen: async (live, token) => (await this.#reauthorize(live, stream, token)) !== undefined,
     })
     this.#streams.set(id, stream)
     try {
@@ -156,11 +157,30 @@ export class ViewHub {
       live.streams.add(stream)
       const { index, state } = live.view
       // An agent's own views say nothing of what their token was allowed to see before.
-      const isSame = index === want.index && (seen.authorizer === undefined || want.rights !== noRights)
+      const isSame = index === want.index && (seen.caller === undefined || want.rights !== noRights)
       const has = ready === undefined && isSame ? state : 0
-      if (!stream.views.has(live)) stream.follow(live, has, want.token)
+      if (!stream.views.has(live)) {
+        stream.follow(live, has, want.token)
+        this.#watchToken(live, stream, seen.caller)
+      }
       if (state > 0) stream.offer(live)
     }
+  }
+
+  /** Authorizes a view again as soon as the permissions of its token change, even if its content does not. */
+  #watchToken(live: Live, stream: Stream, caller: Caller | undefined): void {
+    const followed = stream.views.get(live)
+    if (caller === undefined || followed === undefined) return
+    followed.unwatch?.()
+    followed.unwatch = this.#permissions?.once(caller, () => {
+      // After a failure the token is checked again before the next change is sent.
+      this.#reauthorize(live, stream, followed.token).then(
+        seen => {
+          this.#watchToken(live, stream, seen?.caller)
+        },
+        () => undefined,
+      )
+    })
   }
 
   #leave(live: Live, stream: Stream): void {
@@ -175,11 +195,9 @@ export class ViewHub {
   #seenBy(want: Want): Seen | undefined | Promise<Seen | undefined> {
     const { callerOf } = this.#options
     if (callerOf === undefined) return want.rights === noRights ? everything : undefined
-    const seenBy = ({ authorizer }: Caller): Seen | undefined => {
-      const sight = authorizer.view(...shownByViews)
-      return want.rights === sight || (want.rights === noRights && !isExact(want.kind))
-        ? { sight, authorizer }
-        : undefined
+    const seenBy = (caller: Caller): Seen | undefined => {
+      const sight = caller.authorizer.view(...shownByViews)
+      return want.rights === sight || (want.rights === noRights && !isExact(want.kind)) ? { sight, caller } : undefined
     }
     try {
       const caller = callerOf(want.token)
@@ -189,19 +207,21 @@ export class ViewHub {
     }
   }
 
-  /** A token may be gone by now, or have other rights: then it sees another view, or none. */
-  async #isStillSeen(live: Live, stream: Stream, token: string): Promise<boolean> {
-    if (this.#options.callerOf === undefined) return true
+  /** Undefined if the token no longer sees this view; the stream then gets another view or a denial. */
+  async #reauthorize(live: Live, stream: Stream, token: string): Promise<Seen | undefined> {
+    if (this.#options.callerOf === undefined) return everything
     const want = { ...live.view.id, index: 0, token }
     const found = this.#seenBy(want)
     const seen = found instanceof Promise ? await found : found
-    if (seen?.sight === live.sight) return true
+    // The stream may have closed or dropped the view during the lookup.
+    if (!stream.views.has(live)) return undefined
+    if (seen?.sight === live.sight) return seen
     this.#leave(live, stream)
     await this.#add(stream, [want])
-    return false
+    return undefined
   }
 
-  #view({ kind, name, rights }: ViewId, { sight, authorizer }: Seen): Live {
+  #view({ kind, name, rights }: ViewId, { sight, caller }: Seen): Live {
     const { ready, catalog } = this.#options
     const key = `${sight} ${viewKey({ kind, name, rights })}`
     const known = this.#live.get(key)
@@ -209,7 +229,7 @@ export class ViewHub {
     const live: Live = {
       key,
       sight,
-      view: new LiveView({ kind, name, rights }, authorizer),
+      view: new LiveView({ kind, name, rights }, caller?.authorizer),
       streams: new Set(),
       gone: new AbortController(),
     }
@@ -261,121 +281,9 @@ function inViews(kind: ViewId['kind']): ViewKind {
   throw new MusterError('CLUSTER_MESSAGE', `there are no views of other datacenters' ${kind}`, { status: 400 })
 }
 
-const everything: Seen = { sight: '', authorizer: undefined }
+const everything: Seen = { sight: '', caller: undefined }
 
 /** @throws what is no refusal of a token */
 function refusedToken(error: unknown): undefined {
   if (!(error instanceof MusterError) || !error.code.startsWith('ACL_')) throw error
-}
-
-/** A view of one stream. */
-interface Followed {
-  readonly token: string
-  /** The state of it that the agent has; 0: none. */
-  state: number
-  /** Given where changes are told at a pace. */
-  readonly allowance: Allowance | undefined
-  /** Runs while a change waits for the pace to allow it. */
-  later?: Timer | undefined
-}
-
-/** One agent's stream. */
-class Stream {
-  readonly views = new Map<Live, Followed>()
-  readonly #byName = new Map<string, Live>()
-  readonly #sink: RpcSink
-  readonly #clock: Clock
-  readonly #pace: ViewPace | undefined
-  readonly #isStillSeen: (live: Live, token: string) => Promise<boolean>
-  readonly #waiting = new Set<Live>()
-  #busy = false
-  #closed = false
-
-  constructor(
-    sink: RpcSink,
-    clock: Clock,
-    {
-      pace,
-      isStillSeen,
-    }: { readonly pace: ViewPace | undefined; readonly isStillSeen: (live: Live, token: string) => Promise<boolean> },
-  ) {
-    this.#sink = sink
-    this.#clock = clock
-    this.#pace = pace
-    this.#isStillSeen = isStillSeen
-  }
-
-  /** The view that the agent has under this name. */
-  wanted(want: ViewId): Live | undefined {
-    return this.#byName.get(viewKey(want))
-  }
-
-  /** Takes a view of which the agent has a state; 0: none. */
-  follow(live: Live, state: number, token: string): void {
-    const allowance = this.#pace && new Allowance(this.#pace, this.#clock.monotonic())
-    this.views.set(live, { state, allowance, token })
-    this.#byName.set(viewKey(live.view.id), live)
-  }
-
-  drop(live: Live): void {
-    this.views.get(live)?.later?.cancel()
-    this.views.delete(live)
-    const name = viewKey(live.view.id)
-    if (this.#byName.get(name) === live) this.#byName.delete(name)
-  }
-
-  /** Sends what a view has become: at once, when what was sent before has gone out, or when the pace allows it. */
-  offer(live: Live): void {
-    const followed = this.views.get(live)
-    if (followed === undefined || followed.later !== undefined || followed.state === live.view.state) return
-    const wait = followed.allowance?.take(this.#clock.monotonic()) ?? 0
-    if (wait > 0) {
-      followed.later = this.#clock.after(wait, () => {
-        followed.later = undefined
-        this.offer(live)
-      })
-      return
-    }
-    this.#waiting.add(live)
-    if (!this.#busy) void this.#send()
-  }
-
-  /** Tells the agent that it cannot have a view. */
-  refuse({ kind, name, rights }: ViewId): void {
-    this.#sink.send({ kind, name, rights, index: 0, refused: true })
-  }
-
-  close(): void {
-    this.#closed = true
-    this.#waiting.clear()
-  }
-
-  /** Whether a change may be sent. While nobody can tell what the token may see, the change waits. */
-  async #mayGo(live: Live, followed: Followed): Promise<boolean> {
-    try {
-      return await this.#isStillSeen(live, followed.token)
-    } catch {
-      followed.later ??= this.#clock.after(coarseEvery, () => {
-        followed.later = undefined
-        this.offer(live)
-      })
-      return false
-    }
-  }
-
-  async #send(): Promise<void> {
-    this.#busy = true
-    for (const live of this.#waiting) {
-      this.#waiting.delete(live)
-      const has = this.views.get(live)
-      if (this.#closed || has === undefined) continue
-      if (live.sight !== '' && !(await this.#mayGo(live, has))) continue
-      const lines = live.view.linesAfter(has.state)
-      has.state = live.view.state
-      let isTaken = true
-      for (const line of lines) isTaken = this.#sink.sendLine(line)
-      if (!isTaken) await this.#sink.drained()
-    }
-    this.#busy = false
-  }
 }

@@ -129,3 +129,13 @@ void t.test('a change waits while nobody can tell what its token may see', async
   holders.set('red1', callerWith('red1', red))
   await until('it is told once that is known again', () => port() === 81)
 })
+
+void t.test('a view ends when its token loses the permission, even if its content does not change', async t => {
+  const { holders, hub, views, sightOf, close } = await open()
+  t.teardown(close)
+  const { catalog, ready } = views.exact('node-entries', 'n1', sightOf('red1'), 'red1')
+  t.equal(await ready, true)
+  holders.set('red1', callerWith('red1', blue))
+  await until('the view is retired', () => catalog.source(catalog.topics.all()).index === -1, 10_000)
+  t.equal(hub.size.views, 0)
+})

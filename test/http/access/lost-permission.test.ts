@@ -1,0 +1,82 @@
+import t from 'tap'
+import { until } from '../../support/until.js'
+import { follow } from '../support/follow.js'
+import { ids, startWorld, type World } from './world.js'
+
+const rules = ['agent', 'event', 'key', 'node', 'service', 'session']
+  .map(word => `${word}_prefix "" { policy = "read" }`)
+  .concat('acl = "read"')
+  .join('\n')
+
+/** Blocking queries, and the status of each once the token has no permissions: lists are filtered, not denied. */
+const blocking = {
+  '/v1/kv/app/key': 403,
+  '/v1/acl/policies': 403,
+  '/v1/health/service/web': 200,
+  '/v1/session/list': 200,
+  '/v1/event/list': 200,
+}
+
+type Created = Readonly<Record<'ID' | 'AccessorID' | 'SecretID', string>>
+
+async function acl({ put }: World, path: string, body: object): Promise<Created> {
+  const reply = await put(`/v1/acl/${path}`, body, { headers: { 'X-Consul-Token': ids.manager } })
+  if (reply.status !== 200) throw new Error(`${path}: ${reply.body}`)
+  return reply.json() as Created
+}
+
+/** A token that has `rules` through a role, and long-lived requests of every kind with it. */
+async function waitingToken(t: Parameters<typeof follow>[0], anonymous = false) {
+  const world = await startWorld(t)
+  const policy = await acl(world, 'policy', { Name: 'reader', Rules: rules })
+  const role = await acl(world, 'role', { Name: 'reader', Policies: [{ Name: 'reader' }] })
+  const path = anonymous ? 'token/00000000-0000-0000-0000-000000000002' : 'token'
+  const token = await acl(world, path, { Roles: [{ Name: 'reader' }] })
+  const headers = anonymous ? {} : { 'X-Consul-Token': token.SecretID }
+  const ended: Record<string, number> = {}
+  const start = (name: string, search: string): void => {
+    void world.get(name + search, { headers }).then(({ status }) => (ended[name] = status))
+  }
+  for (const name of Object.keys(blocking)) {
+    // An index far ahead, so that the ACL edit itself does not end the wait for policies.
+    const index = (await world.get(name, { headers })).headers['x-consul-index']
+    start(name, `?index=${name === '/v1/acl/policies' ? 1_000_000 : String(index)}`)
+  }
+  start('/v1/agent/monitor', '')
+  const streams = ['/v1/kv/app/key', '/v1/agent/self'].map(watch => follow(t, world, [watch], headers))
+  await until('all wait', () => world.metrics.values.get('http.blocked_queries') === 5)
+  await until('the streams have started', () => streams.every(({ events }) => events.length === 1))
+  return { world, policy, role, token, ended, streams }
+}
+
+type Waiting = Awaited<ReturnType<typeof waitingToken>>
+
+const emptyPolicy = ({ world, policy }: Waiting) => acl(world, `policy/${policy.ID}`, { Name: 'reader', Rules: '' })
+
+const losses: readonly (readonly [string, (waiting: Waiting) => Promise<unknown>, boolean?])[] = [
+  ['its policy is edited', emptyPolicy],
+  ['its role is edited', ({ world, role }) => acl(world, `role/${role.ID}`, { Name: 'reader' })],
+  ['the token is edited', ({ world, token }) => acl(world, `token/${token.AccessorID}`, { Roles: [] })],
+  ['the policy of the anonymous token is edited', emptyPolicy, true],
+]
+
+for (const [cause, revoke, anonymous] of losses)
+  void t.test(`long-lived responses end when ${cause}`, async t => {
+    const waiting = await waitingToken(t, anonymous)
+    const { ended, streams } = waiting
+    await revoke(waiting)
+    await until('all have ended', () => Object.keys(ended).length === 6 && streams.every(one => one.hasEnded), 3000)
+    t.strictSame(ended, { ...blocking, '/v1/agent/monitor': 200 })
+    for (const { events } of streams) t.equal(events.at(-1)?.status, 403)
+  })
+
+void t.test('an edit ends only the responses that lose their permission', async t => {
+  const { world, policy, ended, streams } = await waitingToken(t)
+  const edit = (text: string) => acl(world, `policy/${policy.ID}`, { Name: 'reader', Rules: text })
+  await edit(rules.replace('acl = "read"', 'operator = "read"'))
+  await until('the wait for policies has ended', () => '/v1/acl/policies' in ended)
+  await edit(rules.replace('acl = "read"', '').replace('agent_prefix', 'query_prefix'))
+  await until('the monitor has ended', () => '/v1/agent/monitor' in ended)
+  t.strictSame(ended, { '/v1/acl/policies': 403, '/v1/agent/monitor': 200 })
+  t.equal(streams[0]?.hasEnded, false)
+})
