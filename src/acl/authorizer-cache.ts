@@ -1,5 +1,7 @@
-import { keepNewest } from '../common/keep-newest.js'
+import { createHash } from 'node:crypto'
+import { WeakCache } from '../common/weak-cache.js'
 import { Authorizer, type DefaultPolicy } from './authorizer.js'
+import { CompiledPolicy } from './compiled-policy.js'
 import type { PolicyRules } from './merge.js'
 import { readRules } from './rules/read-rules.js'
 
@@ -13,17 +15,14 @@ export interface Part {
   readonly language: 'current' | 'legacy'
 }
 
-/** How many authorizers are kept, and how many parts: those asked for last. Real clusters have some dozens. */
-const maxKept = 1000
-
 /**
- * Authorizers by the parts that they are made of, so that all tokens with the same parts share one. What was not asked
- * for in a long time is forgotten, and made again when somebody asks.
+ * Compiles each part once, and returns one authorizer for all tokens with the same parts. Entries live as long as a
+ * caller holds the authorizer.
  */
 export class AuthorizerCache {
   readonly #defaultPolicy: DefaultPolicy
-  readonly #authorizers = new RecentlyUsed<Authorizer>()
-  readonly #parts = new RecentlyUsed<PolicyRules>()
+  readonly #authorizers = new WeakCache<Authorizer>()
+  readonly #policies = new WeakCache<CompiledPolicy>()
 
   constructor(defaultPolicy: DefaultPolicy) {
     this.#defaultPolicy = defaultPolicy
@@ -35,9 +34,14 @@ export class AuthorizerCache {
    */
   get(parts: readonly Part[]): Authorizer {
     const distinct = new Map(parts.map(part => [part.id, part]))
-    const key = [...distinct.keys()].sort().join('\n')
+    // Hashed, because a token may have hundreds of parts and the key is stored for each token.
+    const key = createHash('sha256')
+      .update([...distinct.keys()].sort().join('\n'))
+      .digest('base64url')
     return this.#authorizers.get(key, () => {
-      const policies = [...distinct.values()].map(part => this.#parts.get(part.id, () => readPart(part)))
+      const policies = [...distinct.values()].map(part =>
+        this.#policies.get(part.id, () => new CompiledPolicy(readPart(part))),
+      )
       return new Authorizer(policies, this.#defaultPolicy)
     })
   }
@@ -48,17 +52,3 @@ export const readPart = ({ policy, rules, language }: Part): PolicyRules => ({
   policy,
   rules: readRules(rules, language),
 })
-
-/** Values by key; of too many the one that was not asked for the longest goes. */
-class RecentlyUsed<Value extends object> {
-  readonly #values = new Map<string, Value>()
-
-  get(key: string, make: () => Value): Value {
-    const known = this.#values.get(key)
-    if (known !== undefined) this.#values.delete(key)
-    const value = known ?? make()
-    this.#values.set(key, value)
-    keepNewest(this.#values, maxKept)
-    return value
-  }
-}

@@ -1,11 +1,10 @@
-import { createHash } from 'node:crypto'
 import type { Access, NamedResource, Resource, WholeResource } from '../common/access.js'
-import { compareText } from '../common/text-order.js'
-import { mergeRules } from './merge.js'
-import type { PolicyRules, Ruling, ServiceRuling } from './merge.js'
-import { grants, NameRulings } from './name-rulings.js'
+import { CompiledPolicy } from './compiled-policy.js'
+import { LayeredRulings } from './layered-rulings.js'
+import { mergeRulings, type PolicyRules, type Ruling } from './merge.js'
+import { grants } from './name-rulings.js'
 import type { Level, Rule } from './rules/types.js'
-import { readableOf } from './view.js'
+import { readableHash } from './view.js'
 
 /** What holds where no rule says anything. */
 export type DefaultPolicy = 'allow' | 'deny'
@@ -16,23 +15,19 @@ export type Reason =
   | { readonly allowed: boolean; readonly byDefault: DefaultPolicy }
 
 /**
- * Says what the holder of some policies may do. A question about a name costs a look-up of that name and a walk along
- * its beginnings, and changes nothing. Names are compared as they are, letter case included.
+ * Decides what the holder of some policies may do, as if their rules were merged. It references the compiled policies
+ * and copies no rules. Names are case-sensitive.
  */
 export class Authorizer {
-  /** The same for all authorizers that give the same answers to all questions for the same reasons of rules. */
-  readonly fingerprint: string
   readonly #defaultPolicy: DefaultPolicy
-  readonly #whole = new Map<WholeResource, Ruling>()
-  /** Of those resources that there are rules about: most holders of tokens have two or three. */
-  readonly #named = new Map<NamedResource | 'intention', NameRulings>()
+  readonly #policies: readonly CompiledPolicy[]
+  /** Filled on first use. */
+  readonly #named: Partial<Record<NamedResource, LayeredRulings>> = {}
   readonly #views = new Map<string, string>()
 
-  constructor(policies: readonly PolicyRules[], defaultPolicy: DefaultPolicy) {
+  constructor(policies: readonly (CompiledPolicy | PolicyRules)[], defaultPolicy: DefaultPolicy) {
     this.#defaultPolicy = defaultPolicy
-    const rulings = mergeRules(policies)
-    for (const ruling of rulings) this.#place(ruling)
-    this.fingerprint = fingerprintOf(rulings, defaultPolicy)
+    this.#policies = policies.map(policy => (policy instanceof CompiledPolicy ? policy : new CompiledPolicy(policy)))
   }
 
   /**
@@ -41,14 +36,13 @@ export class Authorizer {
    */
   allows(resource: Resource, access: Access, name = ''): boolean {
     if (resource === 'intention' && name === '*') return this.#allowsIntentions(access)
-    const ruling = this.#ruling(resource, name)
-    return ruling === undefined ? this.#byDefault(resource) : grants(ruling.level, access)
+    return this.#grants(resource, this.#ruling(resource, name), access)
   }
 
   /** Whether an access is allowed to anything of a resource at all, e.g. to at least one service. */
   allowsSome(resource: NamedResource | 'intention', access: Access): boolean {
     if (this.#allowsBeginning(resource, access, '')) return true
-    for (const { level } of this.#rulings(resource).below('')) if (grants(level, access)) return true
+    for (const ruling of this.#rulings(resource).below('')) if (this.#grants(resource, ruling, access)) return true
     return false
   }
 
@@ -59,7 +53,8 @@ export class Authorizer {
    */
   allowsAll(resource: NamedResource | 'intention', access: Access, prefix = ''): boolean {
     if (!this.#allowsBeginning(resource, access, prefix)) return false
-    for (const { level } of this.#rulings(resource).below(prefix)) if (!grants(level, access)) return false
+    for (const ruling of this.#rulings(resource).below(prefix))
+      if (!this.#grants(resource, ruling, access)) return false
     return true
   }
 
@@ -67,14 +62,14 @@ export class Authorizer {
    * The same for all who may read the same things of some resources, whatever else they may: an answer that holds
    * nothing but these, filtered for one of them, is right for the others.
    */
-  view(...resources: readonly (NamedResource | 'intention')[]): string {
+  view(...resources: readonly NamedResource[]): string {
     const key = resources.join()
     const known = this.#views.get(key)
     if (known !== undefined) return known
-    const texts = resources.map(
-      resource => `${resource}\n${readableOf(this.#rulings(resource), this.#byDefault(resource))}`,
+    const view = readableHash(
+      resources.map(resource => [resource, this.#rulings(resource)]),
+      this.#defaultPolicy === 'allow',
     )
-    const view = createHash('sha256').update(texts.join('\n\n')).digest('base64url')
     this.#views.set(key, view)
     return view
   }
@@ -89,8 +84,12 @@ export class Authorizer {
   }
 
   #allowsBeginning(resource: NamedResource | 'intention', access: Access, prefix: string): boolean {
-    const ruling = this.#rulings(resource).ofBeginning(prefix)
-    return ruling === undefined ? this.#byDefault(resource) : grants(ruling.level, access)
+    return this.#grants(resource, this.#rulings(resource).longestPrefix(prefix), access)
+  }
+
+  #grants(resource: Resource, ruling: Ruling | undefined, access: Access): boolean {
+    if (ruling === undefined) return this.#byDefault(resource)
+    return grants(resource === 'intention' ? intentionLevel(ruling) : ruling.level, access)
   }
 
   /** Rights on all intentions at once, which `*` stands for: to read some is enough to see that there are any. */
@@ -104,56 +103,41 @@ export class Authorizer {
       case 'acl':
       case 'keyring':
       case 'operator':
-        return this.#whole.get(resource)
+        return this.#whole(resource)
       case 'mesh':
-        return this.#whole.get('mesh') ?? this.#whole.get('operator')
+        return this.#whole('mesh') ?? this.#whole('operator')
       default:
         return this.#rulings(resource).of(name)
     }
   }
 
-  #rulings(resource: NamedResource | 'intention'): NameRulings {
-    return this.#named.get(resource) ?? noRulings
+  #whole(resource: WholeResource): Ruling | undefined {
+    let merged: Ruling | undefined
+    for (const policy of this.#policies) {
+      const ruling = policy.whole(resource)
+      if (ruling !== undefined) merged = mergeRulings(merged, ruling)
+    }
+    return merged
   }
 
-  #tableOf(resource: NamedResource | 'intention'): NameRulings {
-    const table = this.#named.get(resource) ?? new NameRulings()
-    this.#named.set(resource, table)
-    return table
+  /** Service rules also decide on intentions. */
+  #rulings(about: NamedResource | 'intention'): LayeredRulings {
+    const resource = about === 'intention' ? 'service' : about
+    return (this.#named[resource] ??= layersOf(this.#policies, resource))
   }
 
   /** Access rules themselves, and snapshots, are never open to everybody. */
   #byDefault(resource: Resource): boolean {
     return this.#defaultPolicy === 'allow' && resource !== 'acl'
   }
-
-  #place(ruling: ServiceRuling): void {
-    const { rule } = ruling
-    if (rule.match === 'whole') {
-      this.#whole.set(rule.resource, ruling)
-      return
-    }
-    this.#tableOf(rule.resource).set(rule.match, rule.name, ruling)
-    if (rule.resource === 'service')
-      this.#tableOf('intention').set(rule.match, rule.name, { ...ruling, level: intentionLevel(ruling) })
-  }
 }
 
 /** Who may see a service may see its intentions, unless it is said otherwise. */
-const intentionLevel = ({ level, intentions }: ServiceRuling): Level =>
-  intentions ?? (level === 'deny' ? 'deny' : 'read')
+const intentionLevel = ({ level, intentions }: Ruling): Level => intentions ?? (level === 'deny' ? 'deny' : 'read')
 
-const noRulings = new NameRulings()
+const noRulings = new LayeredRulings([])
 
-/** Of what the rules come to, whatever policies they stand in and in whatever order. */
-function fingerprintOf(rulings: readonly ServiceRuling[], defaultPolicy: DefaultPolicy): string {
-  const lines = rulings.map(ruling => {
-    const { rule, level } = ruling
-    const name = rule.match === 'whole' ? [] : [rule.name]
-    const intentions = rule.resource === 'service' ? [intentionLevel(ruling)] : []
-    return JSON.stringify([rule.resource, rule.match, level, ...intentions, ...name])
-  })
-  const hash = createHash('sha256').update(defaultPolicy)
-  for (const line of lines.sort(compareText)) hash.update(`\n${line}`)
-  return hash.digest('base64url')
+function layersOf(policies: readonly CompiledPolicy[], resource: NamedResource): LayeredRulings {
+  const tables = policies.flatMap(policy => policy.named(resource) ?? [])
+  return tables.length === 0 ? noRulings : new LayeredRulings(tables)
 }

@@ -6,40 +6,27 @@ export interface PolicyRules {
   readonly rules: readonly Rule[]
 }
 
-/** What holds for one name, one beginning or a whole resource, and which rule of which policy says so. */
+/** The effective level for one name, one prefix or a whole resource, and the rule and policy it comes from. */
 export interface Ruling {
   readonly level: Level
   readonly rule: Rule
   readonly policy: string
-}
-
-/** What holds for one name or beginning of services. */
-export interface ServiceRuling extends Ruling {
-  /** The strongest word on intentions, where there is one. */
+  /** For services: the strongest explicit `intentions` level, if any. */
   readonly intentions?: Level
 }
 
-/** Which of two statements about the same name holds: the one with the greater number. */
+/** Precedence between rules for the same name: the greater number wins. */
 const weight: Readonly<Record<Level, number>> = { deny: 4, write: 3, list: 2, read: 1 }
 
 /**
- * Of several rules about the same thing one holds, in whichever policies they stand: deny before write before list
- * before read. Words on intentions are compared by themselves.
+ * Merges two rulings for the same name: deny beats write beats list beats read, and the first wins a tie. `intentions`
+ * are merged separately by the same precedence.
  */
-export function mergeRules(policies: readonly PolicyRules[]): readonly ServiceRuling[] {
-  const merged = new Map<string, ServiceRuling>()
-  for (const { policy, rules } of policies) {
-    for (const rule of rules) {
-      const key = rule.match === 'whole' ? rule.resource : `${rule.resource}\0${rule.match}\0${rule.name}`
-      const standing = merged.get(key)
-      const given = rule.match === 'whole' ? undefined : rule.intentions
-      const intentions = stronger(standing?.intentions, given)
-      const holds = standing !== undefined && weight[standing.level] >= weight[rule.level] ? standing : undefined
-      const ruling = holds ?? { level: rule.level, rule, policy }
-      merged.set(key, intentions === ruling.intentions ? ruling : { ...ruling, ...(intentions && { intentions }) })
-    }
-  }
-  return [...merged.values()]
+export function mergeRulings<Kind extends Ruling>(first: Kind | undefined, second: Kind): Kind {
+  if (first === undefined) return second
+  const winner = weight[first.level] >= weight[second.level] ? first : second
+  const intentions = stronger(first.intentions, second.intentions)
+  return intentions === undefined || intentions === winner.intentions ? winner : { ...winner, intentions }
 }
 
 const stronger = (a: Level | undefined, b: Level | undefined): Level | undefined =>

@@ -1,4 +1,5 @@
 import { Authorizer, type DefaultPolicy } from './authorizer.js'
+import { CompiledPolicy } from './compiled-policy.js'
 import type { LackedRight } from './lacked-right.js'
 import type { PolicyRules } from './merge.js'
 import { grants } from './name-rulings.js'
@@ -25,8 +26,9 @@ export function missingRules(
   own: readonly PolicyRules[],
   defaultPolicy: DefaultPolicy,
 ): MissingRules {
+  const compiled = own.map(policy => new CompiledPolicy(policy))
   const withRules = (rules: readonly Rule[]): Authorizer =>
-    new Authorizer([...own, { policy: 'what is missing', rules }], defaultPolicy)
+    new Authorizer([...compiled, { policy: 'what is missing', rules }], defaultPolicy)
   const present = withRules([])
   const needed = lacked.filter(right => !isGranted(present, right))
   const held = own.flatMap(({ rules }) => rules)

@@ -2,11 +2,11 @@ interface Node<Value> {
   /** What leads from the node above to this one. */
   label: string
   value: Value | undefined
-  /** By the first unit of their labels. */
-  readonly children: Map<number, Node<Value>>
+  /** By the first unit of their labels. Leaves have no map, which would triple their size. */
+  children: Map<number, Node<Value>> | undefined
 }
 
-const newNode = <Value>(label: string, value: Value | undefined): Node<Value> => ({ label, value, children: new Map() })
+const newNode = <Value>(label: string, value: Value | undefined): Node<Value> => ({ label, value, children: undefined })
 
 /**
  * Values by the beginnings of names that they are for. To find the longest one costs as many steps as there are
@@ -20,8 +20,9 @@ export class PrefixTree<Value> {
     let node = this.#root
     let at = 0
     while (at < prefix.length) {
-      const child = node.children.get(prefix.charCodeAt(at))
+      const child = node.children?.get(prefix.charCodeAt(at))
       if (child === undefined) {
+        node.children ??= new Map()
         node.children.set(prefix.charCodeAt(at), newNode(prefix.slice(at), value))
         return
       }
@@ -37,7 +38,7 @@ export class PrefixTree<Value> {
     let node = this.#root
     let found = node.value
     for (let at = 0; at < text.length; at += node.label.length) {
-      const child = node.children.get(text.charCodeAt(at))
+      const child = node.children?.get(text.charCodeAt(at))
       if (child === undefined || !text.startsWith(child.label, at)) break
       node = child
       if (child.value !== undefined) found = child.value
@@ -45,16 +46,11 @@ export class PrefixTree<Value> {
     return found
   }
 
-  /** All beginnings with their values. */
-  entries(): Generator<readonly [prefix: string, value: Value]> {
-    return entriesOf(this.#root, '')
-  }
-
   /** The values of all beginnings that begin with `prefix` themselves. */
   *below(prefix: string): Generator<Value> {
     let node = this.#root
     for (let at = 0; at < prefix.length; at += node.label.length) {
-      const child = node.children.get(prefix.charCodeAt(at))
+      const child = node.children?.get(prefix.charCodeAt(at))
       const rest = prefix.slice(at)
       if (child === undefined || !(child.label.startsWith(rest) || rest.startsWith(child.label))) return
       node = child
@@ -65,13 +61,7 @@ export class PrefixTree<Value> {
 
 function* valuesOf<Value>(node: Node<Value>): Generator<Value> {
   if (node.value !== undefined) yield node.value
-  for (const child of node.children.values()) yield* valuesOf(child)
-}
-
-function* entriesOf<Value>(node: Node<Value>, above: string): Generator<readonly [string, Value]> {
-  const prefix = above + node.label
-  if (node.value !== undefined) yield [prefix, node.value]
-  for (const child of node.children.values()) yield* entriesOf(child, prefix)
+  for (const child of node.children?.values() ?? []) yield* valuesOf(child)
 }
 
 function sharedLength(label: string, text: string, at: number): number {
@@ -83,8 +73,8 @@ function sharedLength(label: string, text: string, at: number): number {
 /** Puts a node between two, where the lower one's label is cut. */
 function split<Value>(above: Node<Value>, below: Node<Value>, at: number): Node<Value> {
   const between = newNode<Value>(below.label.slice(0, at), undefined)
-  above.children.set(between.label.charCodeAt(0), between)
+  above.children?.set(between.label.charCodeAt(0), between)
   below.label = below.label.slice(at)
-  between.children.set(below.label.charCodeAt(0), below)
+  between.children = new Map([[below.label.charCodeAt(0), below]])
   return between
 }

@@ -10,8 +10,6 @@ export type Access = 'read' | 'list' | 'write'
 
 /** Says what somebody may do. Names are compared as they are, letter case included. */
 export interface Decisions {
-  /** The same for all who may do the same. */
-  readonly fingerprint: string
   /** Whether an access is allowed; `name` is left out for whole resources, and '' for what has no name. */
   allows(resource: Resource, access: Access, name?: string): boolean
   /** Whether an access is allowed to any name at all. */
@@ -19,7 +17,7 @@ export interface Decisions {
   /** Whether an access is allowed to all names that begin with `prefix`, whatever they are. */
   allowsAll(resource: NamedResource | 'intention', access: Access, prefix?: string): boolean
   /** The same for all who may read the same things of some resources, whatever else they may. */
-  view(...resources: readonly (NamedResource | 'intention')[]): string
+  view(...resources: readonly NamedResource[]): string
 }
 
 /** Whose request or call it is, and what they may do. */

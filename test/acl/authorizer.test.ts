@@ -3,6 +3,7 @@ import fc from 'fast-check'
 import t from 'tap'
 import { Authorizer } from '../../src/acl/authorizer.js'
 import type { DefaultPolicy } from '../../src/acl/authorizer.js'
+import { CompiledPolicy } from '../../src/acl/compiled-policy.js'
 import type { PolicyRules } from '../../src/acl/merge.js'
 import { answerQuestion } from '../../src/acl/question.js'
 import { recoveryAuthorizer } from '../../src/acl/recovery.js'
@@ -98,9 +99,6 @@ t.test('of several policies the stronger word about the same thing holds', async
   }
   ask(authorizer([one, two]), answers)
   ask(authorizer([two, one]), answers)
-  assert.equal(authorizer([one, two]).fingerprint, authorizer([two, one]).fingerprint)
-  assert.notEqual(authorizer([one, two]).fingerprint, authorizer([one]).fingerprint)
-  assert.notEqual(authorizer([one]).fingerprint, authorizer([one], 'allow').fingerprint)
 })
 
 t.test('what no rule is about follows the default, access rules apart', async () => {
@@ -196,7 +194,6 @@ t.test('the recovery token of an agent', async () => {
 
 t.test('tokens with equal read rights have the same view, whatever their write rights', async () => {
   const [web, api, node] = [serviceRules('web'), serviceRules('api'), nodeRules('n1')].map(text => authorizer([text]))
-  assert.notEqual(web?.fingerprint, api?.fingerprint)
   assert.equal(web?.view('service', 'node'), api?.view('service', 'node'))
   assert.equal(web?.view('service'), node?.view('service'))
   assert.notEqual(web?.view('service', 'node'), node?.view('service', 'node'))
@@ -315,6 +312,82 @@ t.test('every decision equals that of a plain reference implementation', async (
   )
 })
 
+/** One policy that has, for each name, the single rule that merging all policies yields. */
+function mergedForm(given: readonly PolicyRules[]): { readonly rules: readonly Rule[]; owner(rule: Rule): string } {
+  const precedence = ['deny', 'write', 'list', 'read'] as const
+  const target = (one: Rule): string => JSON.stringify([one.resource, one.match, one.match === 'whole' ? '' : one.name])
+  const all = given.flatMap(({ policy, rules }) => rules.map(one => ({ policy, one })))
+  const winners = new Map<string, { readonly policy: string; readonly one: Rule }>()
+  for (const key of new Set(all.map(({ one }) => target(one)))) {
+    const rivals = all.filter(({ one }) => target(one) === key)
+    const [best] = rivals.toSorted((a, b) => precedence.indexOf(a.one.level) - precedence.indexOf(b.one.level))
+    const intentions = precedence.find(word => rivals.some(({ one }) => 'intentions' in one && one.intentions === word))
+    if (best) winners.set(key, { policy: best.policy, one: { ...best.one, ...(intentions && { intentions }) } })
+  }
+  return { rules: [...winners.values()].map(({ one }) => one), owner: one => winners.get(target(one))?.policy ?? '' }
+}
+
+t.test('shared policies decide and explain like their merged form', async () => {
+  const many = fc.array(fc.array(rule, { maxLength: 8 }), { maxLength: 40, size: 'max' })
+  const questions = fc.array(question, { minLength: 1, maxLength: 30, size: 'max' })
+  fc.assert(
+    fc.property(many, otherwise, questions, (lists, fallback, asked) => {
+      const given = lists.map((rules, i): PolicyRules => ({ policy: `p${i}`, rules }))
+      const form = mergedForm(given)
+      const merged = new Authorizer([{ policy: 'merged', rules: form.rules }], fallback)
+      const compiled = given.map(policy => new CompiledPolicy(policy))
+      // A second token has the same policies but one, and must not affect the first.
+      new Authorizer(compiled.slice(1), fallback).view(...resources)
+      const shared = new Authorizer(compiled, fallback)
+      assert.equal(shared.view(...resources), merged.view(...resources))
+      for (const [resource, access, text] of asked) {
+        const [actual, expected] = [shared.explain(resource, access, text), merged.explain(resource, access, text)]
+        assert.equal(actual.allowed, expected.allowed)
+        assert.deepEqual(
+          'rule' in actual && [actual.policy, actual.rule.level],
+          'rule' in expected && [form.owner(expected.rule), expected.rule.level],
+        )
+        for (const about of ['key', 'service', 'intention'] as const) {
+          assert.equal(shared.allowsSome(about, access), merged.allowsSome(about, access))
+          assert.equal(shared.allowsAll(about, access, text), merged.allowsAll(about, access, text))
+        }
+      }
+    }),
+    { numRuns: propertyRuns(600) },
+  )
+})
+
+t.test('a cached view is never that of a token with other read permissions', async () => {
+  const text = fc.stringMatching(/^[ab]{0,2}$/)
+  const one = fc.record({ match: fc.constantFrom('exact', 'prefix'), resource: fc.constant('key'), name: text, level })
+  const identities = fc.array(fc.array(one, { maxLength: 3 }), { maxLength: 3 })
+  const base = fc.array(one, { maxLength: 10 })
+  fc.assert(
+    fc.property(base, fc.array(identities), otherwise, (rules, tokens, fallback) => {
+      const common = new CompiledPolicy({ policy: 'common', rules })
+      for (const own of tokens) {
+        const shared = new Authorizer([common, ...own.map(list => ({ policy: 'own', rules: list }))], fallback)
+        // Padded with rules that change nothing, so that its table is not looked up in the cache by content.
+        const padding = ['1', '2', '3', '4', '5'].map((suffix): Rule => {
+          const name = `z${suffix}`
+          return { match: 'exact', resource: 'key', name, level: shared.allows('key', 'read', name) ? 'read' : 'deny' }
+        })
+        const merged = new Authorizer([{ policy: 'merged', rules: [...rules, ...own.flat(), ...padding] }], fallback)
+        assert.equal(shared.view('key'), merged.view('key'))
+      }
+    }),
+    { numRuns: propertyRuns(600) },
+  )
+})
+
+t.test('the view hash, which agents of different versions compare, does not change', async () => {
+  const rights = authorizer([
+    serviceRules('web'),
+    'service "db" { policy = "deny" } node_prefix "x" { policy = "deny" }',
+  ])
+  assert.equal(rights.view('node', 'service'), 'w8gcMWQOjtxpVvg6QhNeFKhiSx-hS50EEJ-d0RSn_MA')
+})
+
 t.test('access allowed for a prefix is allowed for all names with it', async () => {
   const resource = fc.constantFrom<NamedResource>('key', 'service')
   fc.assert(
@@ -356,8 +429,8 @@ t.test('rules mean the same as text', async () => {
     fc.property(fc.uniqueArray(rule, { maxLength: 6, selector: one => textOf(one).split(':')[0] }), rules => {
       fc.pre(!rules.some(one => one.match !== 'whole' && /\$\{|__proto__/.test(one.name)))
       const read = readRules(`{${rules.map(textOf).join(',')}}`)
-      const [a, b] = [rules, read].map(list => new Authorizer([{ policy: 'p', rules: list }], 'deny').fingerprint)
-      assert.equal(a, b)
+      const [a, b] = [rules, read].map(list => list.map(textOf).sort())
+      assert.deepEqual(a, b)
     }),
   )
 })

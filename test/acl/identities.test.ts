@@ -118,14 +118,19 @@ t.test('tokens with the same parts share an authorizer', async () => {
   assert.ok(changed.allows('acl', 'write'))
 })
 
-t.test('unused authorizers are dropped', async () => {
+t.test('a part is compiled once, however many authorizers use it', async () => {
   const cache = new AuthorizerCache('deny')
-  const first = cache.get([part('first', 'acl = "read"')])
-  const kept = part('kept', 'acl = "write"')
-  const second = cache.get([kept])
-  for (let i = 0; i < 1000; i++) {
-    cache.get([part(`other ${i}`, '')])
-    assert.equal(cache.get([kept]), second)
-  }
-  assert.notEqual(cache.get([part('first', 'acl = "read"')]), first)
+  let reads = 0
+  const counted = (id: string) => ({
+    ...part(id, ''),
+    get rules() {
+      reads++
+      return 'acl = "read"'
+    },
+  })
+  const policies = Array.from({ length: 1500 }, (_, i) => counted(`policy ${i}`))
+  const tokens = ['a', 'b'].flatMap(own => policies.map(policy => [policy, part(own, serviceRules(own))]))
+  const first = tokens.map(parts => cache.get(parts))
+  assert.equal(reads, policies.length)
+  assert.ok(tokens.every((parts, i) => cache.get(parts) === first[i]))
 })

@@ -1,6 +1,6 @@
 import { nodeRules, serviceRules, templateRules, type Part } from '../../acl/index.js'
 import type { CatalogReads } from '../api.js'
-import type { Grants, Token } from './types.js'
+import type { Grants, Policy, Token } from './types.js'
 
 /** What rights are read from. */
 export type AclReads = Pick<CatalogReads, 'tokens' | 'policies' | 'roles' | 'authMethods'>
@@ -16,6 +16,12 @@ export function partsOf(state: AclReads, token: Token, datacenter: string): read
     ...(token.rules === '' ? [] : [legacyPart(token)]),
   ]
 }
+
+/** The policies linked to a token, directly or through its roles. */
+export const policiesOf = (state: AclReads, token: Token): readonly Policy[] =>
+  [token, ...token.roles.flatMap(id => state.roles.get(id) ?? [])].flatMap(({ policies }) =>
+    policies.flatMap(id => state.policies.get(id) ?? []),
+  )
 
 function partsOfGrants(state: AclReads, grants: Grants, datacenter: string): readonly Part[] {
   const holds = (datacenters: readonly string[]): boolean =>

@@ -11,8 +11,8 @@ import type { Caller } from '../../common/access.js'
 import type { Revision } from '../../store/index.js'
 import { isLive } from './live.js'
 import { invalidAcl, isRootName, unknownSecret } from './names.js'
-import { partsOf, type AclReads } from './parts.js'
-import { anonymousSecret, type Token } from './types.js'
+import { partsOf, policiesOf, type AclReads } from './parts.js'
+import { anonymousSecret, type Policy, type Token } from './types.js'
 
 /** Whose request it is, and what they may do, with all that the catalog knows of it. */
 export interface Rights extends Caller {
@@ -24,9 +24,13 @@ export interface Rights extends Caller {
 /** What is known of a token as long as no policy and no role has changed. */
 interface Known {
   readonly authorizer: Authorizer
+  readonly policies: readonly Policy[]
   readonly policiesAt: Revision
   readonly rolesAt: Revision
 }
+
+/** Number of policy changes between two scans for outdated authorizers. */
+const changesPerSweep = 16
 
 /**
  * What the holders of tokens may do, by what the catalog holds at the moment. To ask again costs two look-ups until a
@@ -39,6 +43,8 @@ export class TokenRights {
   readonly #now: () => number
   readonly #authorizers: AuthorizerCache
   readonly #known = new WeakMap<Token, Known>()
+  #policiesAt: Revision | undefined
+  #policyChanges = 0
 
   /** @param parts `now` in ms since 1970, by which tokens expire */
   constructor(parts: {
@@ -92,8 +98,17 @@ export class TokenRights {
     const known = this.#known.get(token)
     if (known?.policiesAt === policiesAt && known.rolesAt === rolesAt) return known.authorizer
     const authorizer = this.#authorizers.get(partsOf(this.#state, token, this.#datacenter))
-    this.#known.set(token, { authorizer, policiesAt, rolesAt })
+    this.#known.set(token, { authorizer, policies: policiesOf(this.#state, token), policiesAt, rolesAt })
+    if (policiesAt !== this.#policiesAt && ++this.#policyChanges % changesPerSweep === 0) this.#dropOutdated()
+    this.#policiesAt = policiesAt
     return authorizer
+  }
+
+  /** Without this, every idle token would retain the version of each policy that it last used. */
+  #dropOutdated(): void {
+    const isOutdated = (policy: Policy): boolean => this.#state.policies.get(policy.id) !== policy
+    for (const token of this.#state.tokens.all())
+      if (this.#known.get(token)?.policies.some(isOutdated) === true) this.#known.delete(token)
   }
 }
 

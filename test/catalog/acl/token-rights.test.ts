@@ -184,6 +184,30 @@ function gathered(catalog: Catalog, secret: string): Authorizer {
   )
 }
 
+const decisions = (authorizer: Authorizer): readonly boolean[] =>
+  (['acl', 'operator', 'key', 'node', 'service'] as const).flatMap(resource =>
+    ['', 'a', 'b'].flatMap(name =>
+      (['read', 'write'] as const).map(access => authorizer.allows(resource, access, name)),
+    ),
+  )
+
+void t.test('creating unrelated policies rebuilds no authorizer', async t => {
+  const { catalog } = await openCatalog(t)
+  const rights = rightsIn(catalog)
+  const policies = [byId(await addPolicy(catalog, 'kv', read))]
+  const tokens = await Promise.all(
+    Array.from({ length: 1100 }, (_, i) =>
+      addToken(catalog, { policies, serviceIdentities: [{ service: `s${i}`, datacenters: [] }] }),
+    ),
+  )
+  const before = tokens.map(({ secret }) => rights.of(secret).authorizer)
+  for (let i = 0; i < 20; i++) {
+    await addPolicy(catalog, `other-${i}`, write)
+    rights.of(tokens[0]?.secret ?? '')
+  }
+  t.equal(tokens.filter(({ secret }, i) => rights.of(secret).authorizer !== before[i]).length, 0)
+})
+
 void t.test('cached rights always equal those of the catalog', async () => {
   const names = ['p0', 'p1', 'p2']
   await fc.assert(
@@ -221,7 +245,7 @@ void t.test('cached rights always equal those of the catalog', async () => {
             await run(catalog, one.policy ? deletePolicy(standing.id) : deleteRole(standing.id))
         }
         for (const { secret } of tokens)
-          assert.equal(rights.of(secret).authorizer.fingerprint, gathered(catalog, secret).fingerprint)
+          assert.deepEqual(decisions(rights.of(secret).authorizer), decisions(gathered(catalog, secret)))
       }
       for (const end of undo) await end()
     }),

@@ -1,0 +1,29 @@
+import type { NamedResource, WholeResource } from '../common/access.js'
+import { mergeRulings, type PolicyRules, type Ruling } from './merge.js'
+import { NameRulings } from './name-rulings.js'
+
+/** The lookup tables of one policy. Immutable, so the authorizers of all tokens that have the policy share it. */
+export class CompiledPolicy {
+  readonly #whole: Partial<Record<WholeResource, Ruling>> = {}
+  readonly #named: Partial<Record<NamedResource, NameRulings>> = {}
+
+  constructor({ policy, rules }: PolicyRules) {
+    for (const rule of rules) {
+      const { level } = rule
+      if (rule.match === 'whole') {
+        this.#whole[rule.resource] = mergeRulings(this.#whole[rule.resource], { level, rule, policy })
+        continue
+      }
+      const table = (this.#named[rule.resource] ??= new NameRulings())
+      table.add({ level, rule, policy, ...(rule.intentions && { intentions: rule.intentions }) })
+    }
+  }
+
+  whole(resource: WholeResource): Ruling | undefined {
+    return this.#whole[resource]
+  }
+
+  named(resource: NamedResource): NameRulings | undefined {
+    return this.#named[resource]
+  }
+}

@@ -1,0 +1,66 @@
+import { mergeRulings } from './merge.js'
+import { NameRulings, type NamedRuling } from './name-rulings.js'
+import type { NamedRule } from './rules/types.js'
+
+/** Up to this many tables are always searched one by one. */
+const fewTables = 8
+
+/** The tables of several policies for one resource. Lookups return what the merged table would, without copying it. */
+export class LayeredRulings {
+  readonly tables: readonly NameRulings[]
+  readonly #size: number
+  #lookups = 0
+  #merged: WeakRef<readonly NameRulings[]> | undefined
+
+  constructor(tables: readonly NameRulings[]) {
+    this.tables = tables
+    this.#size = tables.reduce((sum, { size }) => sum + size, 0)
+  }
+
+  /** The ruling for exactly this name, or else for its longest prefix. */
+  of(name: string): NamedRuling | undefined {
+    return this.#at('exact', name) ?? this.longestPrefix(name)
+  }
+
+  /** The ruling for the longest prefix of a string, itself included. */
+  longestPrefix(text: string): NamedRuling | undefined {
+    let best: NamedRuling | undefined
+    for (const table of this.#searched()) {
+      const found = table.longestPrefix(text)
+      if (found === undefined) continue
+      const gain = found.rule.name.length - (best?.rule.name.length ?? -1)
+      if (gain >= 0) best = gain > 0 ? found : mergeRulings(best, found)
+    }
+    return best
+  }
+
+  /** All rulings for names and prefixes that start with `prefix`, possibly with duplicates. */
+  *below(prefix: string): Generator<NamedRuling> {
+    for (const table of this.#searched())
+      for (const own of table.below(prefix)) yield this.#at(own.rule.match, own.rule.name) ?? own
+  }
+
+  #at(match: NamedRule['match'], name: string): NamedRuling | undefined {
+    let merged: NamedRuling | undefined
+    for (const table of this.#searched()) {
+      const found = table.at(match, name)
+      if (found !== undefined) merged = mergeRulings(merged, found)
+    }
+    return merged
+  }
+
+  /**
+   * Filtering a long list with many policies would cost entries x policies. So the tables are merged once the lookups
+   * have cost about as much as merging does. The copy is held weakly, so memory does not grow as tokens x rules.
+   */
+  #searched(): readonly NameRulings[] {
+    if (this.tables.length <= fewTables) return this.tables
+    const cached = this.#merged?.deref()
+    if (cached !== undefined) return cached
+    if (++this.#lookups * this.tables.length < this.#size * 32) return this.tables
+    const merged = [NameRulings.merged(this.tables)]
+    this.#merged = new WeakRef(merged)
+    this.#lookups = 0
+    return merged
+  }
+}
