@@ -17,6 +17,8 @@ export class ServiceHealth implements HealthReads {
   readonly #tables: Pick<Tables, 'nodes' | 'services' | 'checks'>
   /** Joined instances by service, kept until the service's topic moves: the hot path of DNS and HTTP. */
   readonly #instances = new Map<string, readonly Instance[]>()
+  /** Each joined instance by its service row, so that one change does not join all other instances again. */
+  readonly #joined = new WeakMap<object, Instance>()
   readonly topics: HealthReads['topics']
 
   constructor(registry: Topics, tables: Pick<Tables, 'nodes' | 'services' | 'checks'>) {
@@ -28,7 +30,10 @@ export class ServiceHealth implements HealthReads {
     const name = service.toLowerCase()
     const kept = this.#instances.get(name)
     if (kept !== undefined) return kept
-    const joined = this.#tables.services.named(name).flatMap(instance => this.#join(instance))
+    const joined = this.#tables.services
+      .named(name)
+      .map(row => this.#joined.get(row) ?? this.#join(row))
+      .filter(instance => instance !== undefined)
     if (joined.length > 0) this.#instances.set(name, joined)
     return joined
   }
@@ -36,14 +41,17 @@ export class ServiceHealth implements HealthReads {
   /** Drops the joined instances that a batch of changes made outdated. */
   forget(touched: Touched): void {
     for (const name of touched.names(this.#tables.services.byNameTopics)) this.#instances.delete(name)
+    for (const row of touched.instances) this.#joined.delete(row)
   }
 
   /** An instance with its node and checks; none while its node is missing. */
-  #join(service: Service): readonly Instance[] {
+  #join(service: Service): Instance | undefined {
     const node = this.#tables.nodes.named(service.node)
-    if (node === undefined) return []
+    if (node === undefined) return undefined
     const shared = this.#tables.checks.ofInstance(service.node, '')
     const own = this.#tables.checks.ofInstance(service.node, service.id)
-    return [{ node, service, checks: own.length === 0 ? shared : [...shared, ...own] }]
+    const instance = { node, service, checks: own.length === 0 ? shared : [...shared, ...own] }
+    this.#joined.set(service, instance)
+    return instance
   }
 }

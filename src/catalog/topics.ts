@@ -49,6 +49,8 @@ export class Touched {
   readonly #marks = new Map<TopicFamily, Map<string, Revision>>()
   /** The revision that marks get from now on; the caller sets it before each change, never lower than before. */
   at: Revision = revision(1)
+  /** Service instances whose node or checks changed. */
+  readonly instances = new Set<object>()
 
   add(family: TopicFamily, name: string): void {
     let names = this.#marks.get(family)

@@ -87,6 +87,8 @@ export class Gathering {
   readonly profile: Profile
   readonly now: number
   readonly random: () => number
+  /** The most records that the response can hold. */
+  readonly maxAnswers: number
   readonly #client: QueryClient
   readonly #learned: Learned
   readonly inside: (gathering: Gathering, name: string, type: number, depth: number) => AnswerSet | undefined
@@ -109,7 +111,7 @@ export class Gathering {
     profile: Profile,
     now: number,
     random: () => number,
-    client: QueryClient,
+    { maxAnswers, ...client }: QueryClient & { readonly maxAnswers: number },
     learned: Learned,
     /** Answers a name of the zone, for host names that lie in it; undefined for one that does not. */
     inside: (gathering: Gathering, name: string, type: number, depth: number) => AnswerSet | undefined,
@@ -118,6 +120,7 @@ export class Gathering {
     this.profile = profile
     this.now = now
     this.random = random
+    this.maxAnswers = maxAnswers
     this.#client = client
     this.#learned = learned
     this.inside = inside

@@ -1,55 +1,65 @@
 import { filled } from '../common/filled.js'
-import { remotePerspective, localPerspective, type Instance, type Node } from '../catalog/index.js'
+import { remotePerspective, localPerspective, type Instance, type Node, type Service } from '../catalog/index.js'
 import { parseAddress } from '../common/address-bytes.js'
+import { addressToHex } from './addresses.js'
 import { recordType } from './protocol.js'
 
 /** Where something is: an address, or a host name that leads to one. */
-export type Place = { readonly ip: Uint8Array; readonly text: string } | { readonly host: string }
+export type Place = IpPlace | { readonly host: string }
 
-/** A default address and those by family, '' where there is none. */
-interface Choices {
-  readonly any: string
-  readonly ipv4: string
-  readonly ipv6: string
+interface IpPlace {
+  readonly ip: Uint8Array
+  readonly text: string
+  readonly hex: string
 }
+
+/** A default address and those by family. */
+type Choices = Readonly<Record<'any' | 'ipv4' | 'ipv6', Place | undefined>>
+
+/** Parsed addresses by catalog row. Rows are immutable, and a check change replaces neither nodes nor services. */
+const parsed = { lan: new WeakMap<Node | Service, Choices>(), wan: new WeakMap<Node | Service, Choices>() }
 
 /**
  * The place of a service's own address for a question of a type: `lan_ipv4` and `lan_ipv6` are taken for A and AAAA
  * when present, else the address, if it is of that family or a host name. `wan`: across datacenters with
  * `translate_wan_addrs` the WAN ones go first.
  */
-export function servicePlace(instance: Instance, type: number, wan: boolean): Place | undefined {
-  const tagged = instance.service.taggedAddresses ?? {}
-  return place(
-    choices(instance.service.address, name => tagged[name]?.address, wan),
-    type,
-  )
-}
+export const servicePlace = ({ service }: Instance, type: number, wan: boolean): Place | undefined =>
+  place(choicesOf(service, wan), type)
 
 /** The same for a node. */
-export function nodePlace(node: Node, type: number, wan: boolean): Place | undefined {
-  const tagged = node.taggedAddresses ?? {}
-  return place(
-    choices(node.address, name => tagged[name], wan),
-    type,
-  )
-}
+export const nodePlace = (node: Node, type: number, wan: boolean): Place | undefined =>
+  place(choicesOf(node, wan), type)
 
 /** The port that an instance is reached at. */
 export function servicePort(instance: Instance, wan: boolean): number {
   return (wan ? remotePerspective : localPerspective).service(instance.service).port
 }
 
-function choices(address: string, tagged: (name: string) => string | undefined, wan: boolean): Choices {
-  const first = (...names: string[]): string => names.map(tagged).find(filled) ?? ''
-  if (!wan) return { any: address, ipv4: first('lan_ipv4'), ipv6: first('lan_ipv6') }
-  return { any: first('wan') || address, ipv4: first('wan_ipv4', 'lan_ipv4'), ipv6: first('wan_ipv6', 'lan_ipv6') }
+function choicesOf(row: Node | Service, wan: boolean): Choices {
+  const cache = wan ? parsed.wan : parsed.lan
+  let choices = cache.get(row)
+  if (choices === undefined) cache.set(row, (choices = parseChoices(row, wan)))
+  return choices
 }
 
-function place({ any, ipv4, ipv6 }: Choices, type: number): Place | undefined {
-  if (type === recordType.A && ipv4 !== '') return placeOf(ipv4)
-  if (type === recordType.AAAA && ipv6 !== '') return placeOf(ipv6)
-  const found = placeOf(any)
+function parseChoices({ address, taggedAddresses }: Node | Service, wan: boolean): Choices {
+  const tagged = (name: string): string | undefined => {
+    const value = taggedAddresses?.[name]
+    return typeof value === 'object' ? value.address : value
+  }
+  const first = (...names: string[]): Place | undefined => placeOf(names.map(tagged).find(filled) ?? '')
+  if (!wan) return { any: placeOf(address), ipv4: first('lan_ipv4'), ipv6: first('lan_ipv6') }
+  return {
+    any: first('wan') ?? placeOf(address),
+    ipv4: first('wan_ipv4', 'lan_ipv4'),
+    ipv6: first('wan_ipv6', 'lan_ipv6'),
+  }
+}
+
+function place({ any: found, ipv4, ipv6 }: Choices, type: number): Place | undefined {
+  if (type === recordType.A && ipv4 !== undefined) return ipv4
+  if (type === recordType.AAAA && ipv6 !== undefined) return ipv6
   if (found === undefined || 'host' in found) return found
   if (type === recordType.A && found.ip.length !== 4) return undefined
   return type === recordType.AAAA && found.ip.length !== 16 ? undefined : found
@@ -58,5 +68,5 @@ function place({ any, ipv4, ipv6 }: Choices, type: number): Place | undefined {
 function placeOf(text: string): Place | undefined {
   if (text === '') return undefined
   const ip = parseAddress(text)
-  return ip === undefined ? { host: text.replace(/\.$/, '') } : { ip, text }
+  return ip === undefined ? { host: text.replace(/\.$/, '') } : { ip, text, hex: addressToHex(ip) }
 }

@@ -17,7 +17,7 @@ import { isQuery, isStandardQuery, layOut, newLayout, readQuery, type Query } fr
 import type { AnswerSet, DnsRecord } from './records.js'
 import type { Recursors } from './recursors.js'
 import { isAnsweredClass, resolve, resolveInside, type Resolution } from './resolve.js'
-import { isTruncated, limitsFor, writeAnswer } from './truncate.js'
+import { isTruncated, limitsFor, maxAnswersOf, writeAnswer } from './truncate.js'
 
 export type Transport = 'udp' | 'tcp'
 
@@ -180,7 +180,7 @@ export class Responder {
       this.#profile,
       clock.now(),
       random,
-      { address: client, subnet },
+      { address: client, subnet, maxAnswers: maxAnswersOf(limitsFor(query, asked.transport, this.#profile)) },
       learned,
       resolveInside,
     )

@@ -12,6 +12,7 @@ import { metadataRecords } from './node-records.js'
 import { wholeSeconds } from './profile.js'
 import { recordType } from './protocol.js'
 import type { AnswerSet, DnsRecord, Unit } from './records.js'
+import { sampleUnits } from './sample.js'
 
 /** What every instance of one answer shares. */
 interface Shared {
@@ -69,20 +70,24 @@ function answerInstances(
     datacenter: local ? gathering.profile.datacenter : datacenter,
     wan: !local && gathering.profile.translateWanAddresses,
   }
+  const unitsOf = (unitOf: (instance: Instance) => Unit | undefined): readonly Unit[] =>
+    sampleUnits(gathering, instances, shuffle, unitOf)
   const parts = { shuffled: shuffle, isCounted: true }
   if (ask.type === recordType.SRV) {
-    const units = instances.flatMap(instance => srvUnit(shared, instance) ?? [])
+    const units = unitsOf(instance => srvUnit(shared, instance))
     return units.length === 0 ? noData(gathering, ask) : answerSet(gathering, { ...parts, units })
   }
-  if (!answersAddress(ask.type)) return aliasAnswers(shared, instances, shuffle)
-  const units = instances.flatMap(instance => addressUnit(shared, instance) ?? [])
-  if (units.length === 0) return noData(gathering, ask)
-  const addresses = units.filter(unit => unit.answers[0]?.type !== 'CNAME')
+  const addresses = answersAddress(ask.type) ? unitsOf(instance => addressUnit(shared, instance)) : []
+  if (addresses.length > 0)
+    return answerSet(gathering, { ...parts, units: addresses, limit: gathering.profile.aRecordLimit })
   // A name can have one CNAME and nothing beside it, so host names count only where there is no address, and then just
   // one of them.
-  return addresses.length > 0
-    ? answerSet(gathering, { ...parts, units: addresses, limit: gathering.profile.aRecordLimit })
-    : answerSet(gathering, { ...parts, units, oneOf: true })
+  const aliases = answersAddress(ask.type)
+    ? unitsOf(instance => hostUnit(shared, instance))
+    : instances.some(instance => targetOf(shared, instance) === 'address')
+      ? []
+      : unitsOf(instance => aliasUnit(shared, instance))
+  return aliases.length === 0 ? noData(gathering, ask) : answerSet(gathering, { ...parts, units: aliases, oneOf: true })
 }
 
 /** TXT too: Consul 1.10 answers a question for TXT with a service's addresses too. */
@@ -93,20 +98,15 @@ const answersAddress = (type: number): boolean =>
  * For a type that instances have nothing of: the CNAME record of a service whose instances all are host names (RFC
  * 1034, 3.6.2).
  */
-function aliasAnswers(shared: Shared, instances: readonly Instance[], shuffle: boolean): AnswerSet {
-  const { gathering, ask, ttl } = shared
-  const places = instances.map(instance => leadsTo(ask, type => placeOf(shared, instance, type)))
-  const hosts = places.includes('address')
-    ? []
-    : places.flatMap(place => (typeof place === 'string' ? [] : [place.host]))
-  if (hosts.length === 0) return noData(gathering, ask)
-  const units = hosts.map((host): Unit => ({
-    key: host.toLowerCase(),
-    answers: [{ type: 'CNAME', name: ask.name, ttl, target: host }],
-    additional: [],
-  }))
-  return answerSet(gathering, { shuffled: shuffle, isCounted: true, units, oneOf: true })
+function aliasUnit(shared: Shared, instance: Instance): Unit | undefined {
+  const target = targetOf(shared, instance)
+  if (typeof target === 'string') return undefined
+  const cname: DnsRecord = { type: 'CNAME', name: shared.ask.name, ttl: shared.ttl, target: target.host }
+  return { key: target.host.toLowerCase(), answers: [cname], additional: [] }
 }
+
+const targetOf = (shared: Shared, instance: Instance): ReturnType<typeof leadsTo> =>
+  leadsTo(shared.ask, type => placeOf(shared, instance, type))
 
 /** Where an instance is, for a question of a type. */
 function placeOf({ ask, wan }: Shared, instance: Instance, type: number): Place | undefined {
@@ -117,12 +117,16 @@ function placeOf({ ask, wan }: Shared, instance: Instance, type: number): Place 
 }
 
 function addressUnit(shared: Shared, instance: Instance): Unit | undefined {
+  const { ask, ttl } = shared
+  const place = placeOf(shared, instance, ask.type)
+  if (place === undefined || 'host' in place) return undefined
+  return { key: place.hex, answers: [addressRecord(ask.name, ttl, place.ip)], additional: [] }
+}
+
+function hostUnit(shared: Shared, instance: Instance): Unit | undefined {
   const { gathering, ask, ttl } = shared
   const place = placeOf(shared, instance, ask.type)
-  if (place === undefined) return undefined
-  if ('ip' in place)
-    return { key: addressToHex(place.ip), answers: [addressRecord(ask.name, ttl, place.ip)], additional: [] }
-  if (!isDomainName(place.host) || isItself(place, ask)) return undefined
+  if (place === undefined || 'ip' in place || !isDomainName(place.host) || isItself(place, ask)) return undefined
   const cname: DnsRecord = { type: 'CNAME', name: ask.name, ttl, target: place.host }
   return {
     key: place.host.toLowerCase(),

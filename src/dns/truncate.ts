@@ -77,6 +77,9 @@ export function limitsFor(query: Query, transport: 'udp' | 'tcp', cutting: Cutti
   }
 }
 
+/** An upper bound on the instances in one response: none takes fewer bytes than an A record with a compressed name. */
+export const maxAnswersOf = ({ answers, bytes }: Limits): number => Math.min(answers, Math.ceil(bytes / 16))
+
 /**
  * Bytes of the largest UDP answer to a query: what the client says it can take, at least 512, and no more than
  * `udp_answer_size`.

@@ -107,6 +107,6 @@ export class CheckTable implements Table<CheckReads>, CheckReads {
       return
     }
     const service = this.#services.get(node, check.serviceId)
-    if (service !== undefined) touched.add(this.#services.byNameTopics, service.name.toLowerCase())
+    if (service !== undefined) this.#services.touchHealth(service, touched)
   }
 }

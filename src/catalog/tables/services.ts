@@ -82,7 +82,13 @@ export class ServiceTable implements Table<ServiceReads>, ServiceReads {
 
   /** Marks each service that has an instance on the node: the node itself, or a check of it, changed. */
   touchNode(node: string, touched: Touched): void {
-    for (const service of this.#byNode.unordered(node)) touched.add(this.byNameTopics, service.name.toLowerCase())
+    for (const service of this.#byNode.unordered(node)) this.touchHealth(service, touched)
+  }
+
+  /** Marks an instance whose node or checks changed. */
+  touchHealth(service: Service, touched: Touched): void {
+    touched.add(this.byNameTopics, service.name.toLowerCase())
+    touched.instances.add(service)
   }
 
   apply(change: Change, touched: Touched): void {
