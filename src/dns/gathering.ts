@@ -152,7 +152,12 @@ export class Gathering {
     // For an unknown name depend on the topic of the whole table: a topic for each made-up name would cost memory.
     this.topics.add(found.length === 0 ? catalog.services.topics.names() : catalog.health.topics.instances(service))
     if (access === undefined) return found
-    return found.filter(({ node, service }) => seesInstance(access, node.node, service.name))
+    // Instances share their service name, apart from letter case.
+    const services = new Map<string, boolean>()
+    return found.filter(({ node, service: { name } }) => {
+      if (!services.has(name)) services.set(name, access.service(name))
+      return access.node(node.node) && services.get(name) === true
+    })
   }
 
   node(datacenter: string, nameOrId: string): Node | undefined {

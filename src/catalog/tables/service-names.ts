@@ -1,4 +1,3 @@
-import { sameData } from '../../common/plain-data.js'
 import { compareText } from '../../common/text-order.js'
 import type { Service } from '../types.js'
 
@@ -22,8 +21,10 @@ export class ServiceNames {
   readonly #uses = new Map<string, Use>()
   /** Made when they are asked for, which takes a set each. */
   readonly #shown = new Map<string, NamedTags>()
-  /** Names that changed since the last {@link settle}, with the tags that they had then. */
-  readonly #changed = new Map<string, readonly string[] | undefined>()
+  /** Names with upper-case letters, by their lower-case form. */
+  readonly #mixedCase = new Map<string, readonly string[]>()
+  /** Names that changed since the last {@link settle}: whether the name and each affected tag were in use then. */
+  readonly #changed = new Map<string, { readonly existed: boolean; readonly tags: Map<string, boolean> }>()
   #list: readonly NamedTags[] | undefined
 
   /** All names in use, in order. */
@@ -32,12 +33,15 @@ export class ServiceNames {
     return this.#list
   }
 
+  /** The names in use that differ from this one in letter case at most. */
+  spellings(name: string): readonly string[] {
+    const lower = name.toLowerCase()
+    return [...(this.#uses.has(lower) ? [lower] : []), ...(this.#mixedCase.get(lower) ?? [])]
+  }
+
   /** Counts one instance out and another in. */
   replace(before: Service | undefined, after: Service | undefined): void {
-    for (const service of [before, after]) {
-      if (service !== undefined && !this.#changed.has(service.name))
-        this.#changed.set(service.name, this.#tags(service.name))
-    }
+    for (const service of [before, after]) if (service !== undefined) this.#remember(service)
     if (before !== undefined) this.#count(before, -1)
     if (after !== undefined) this.#count(after, 1)
   }
@@ -48,10 +52,34 @@ export class ServiceNames {
    */
   settle(): boolean {
     let different = false
-    for (const [name, before] of this.#changed) if (!sameData(before, this.#tags(name))) different = true
+    for (const [name, { existed, tags }] of this.#changed)
+      different ||= existed !== this.#uses.has(name) || [...tags].some(([tag, had]) => had !== this.#hasTag(name, tag))
     this.#changed.clear()
     if (different) this.#list = undefined
     return different
+  }
+
+  /** Looks at the instance's own tags only: a service may have as many distinct tags as instances. */
+  #remember({ name, tags }: Service): void {
+    const before = this.#changed.get(name) ?? { existed: this.#uses.has(name), tags: new Map<string, boolean>() }
+    this.#changed.set(name, before)
+    for (const tag of tags) if (!before.tags.has(tag)) before.tags.set(tag, this.#hasTag(name, tag))
+  }
+
+  #hasTag(name: string, tag: string): boolean {
+    const tags = this.#uses.get(name)?.tags ?? []
+    return tags instanceof Map ? tags.has(tag) : tags.includes(tag)
+  }
+
+  #updateSpellings(name: string): void {
+    const lower = name.toLowerCase()
+    if (lower === name) return
+    const names = [
+      ...(this.#mixedCase.get(lower) ?? []).filter(other => other !== name),
+      ...(this.#uses.has(name) ? [name] : []),
+    ]
+    if (names.length > 0) this.#mixedCase.set(lower, names)
+    else this.#mixedCase.delete(lower)
   }
 
   #show(name: string): NamedTags {
@@ -72,11 +100,13 @@ export class ServiceNames {
     const use = this.#uses.get(name)
     if (use === undefined) {
       this.#uses.set(name, { instances: 1, tags: service.tags })
+      this.#updateSpellings(name)
       return
     }
     use.instances += by
     if (use.instances === 0) {
       this.#uses.delete(name)
+      this.#updateSpellings(name)
       return
     }
     if (!(use.tags instanceof Map)) use.tags = new Map([...new Set(use.tags)].map(tag => [tag, 1]))

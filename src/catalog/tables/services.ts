@@ -64,9 +64,7 @@ export class ServiceTable implements Table<ServiceReads>, ServiceReads {
     return this.#names.list()
   }
   spellings(name: string): readonly string[] {
-    const found = new Set<string>()
-    for (const service of this.#byName.unordered(name.toLowerCase())) found.add(service.name)
-    return [...found]
+    return this.#names.spellings(name)
   }
   /** Instances of a name in lower case. */
   named(name: string): readonly Service[] {

@@ -85,9 +85,7 @@ function byName(deps: Deps, request: ApiRequest): Answer {
 /** A service with its own checks and those of the node, which count for every service on it. */
 function health({ agent, settings }: Deps, service: LocalService) {
   const { datacenter, nodeName } = settings()
-  const checks = [...agent.checks().values()].filter(
-    ({ serviceId }) => serviceId === '' || serviceId === service.definition.id,
-  )
+  const checks = [...agent.checksOfService(service.definition.id), ...agent.checksOfService('')]
   const status = statusOf(checks)
   return {
     status,
