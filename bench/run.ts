@@ -29,6 +29,7 @@ const benches: Readonly<Record<string, () => Promise<Bench>>> = {
   encrypt: () => import('./encrypt.js'),
   page: () => import('./page.js'),
   scale: () => import('./scale.js'),
+  growth: () => import('./growth.js'),
 }
 
 const asked = new Map(

@@ -24,6 +24,8 @@ export interface AgentPlan {
   readonly flags?: readonly string[]
   /** Files of its conf directory: texts as they are, anything else as JSON. */
   readonly conf?: Readonly<Record<string, unknown>>
+  /** Flags for Node.js itself. */
+  readonly nodeFlags?: readonly string[]
   readonly env?: Readonly<Record<string, string>>
 }
 
@@ -107,10 +109,13 @@ export class ClusterAgent {
       ...this.flags,
     ]
     const log = fs.openSync(this.#log, 'a')
-    const child = spawn(...this.place.command(...plainly(process.execPath, [program, ...words])), {
-      stdio: ['ignore', log, log],
-      env: { ...process.env, ...this.#plan.env },
-    })
+    const child = spawn(
+      ...this.place.command(...plainly(process.execPath, [...(this.#plan.nodeFlags ?? []), program, ...words])),
+      {
+        stdio: ['ignore', log, log],
+        env: { ...process.env, ...this.#plan.env },
+      },
+    )
     fs.closeSync(log)
     this.#child = child
     const ended = (): boolean => !this.running
