@@ -36,9 +36,12 @@ export const toldName = (
   resource: Resource,
   about: Subject,
 ): string | undefined =>
-  typeof about === 'string' || about.by.includes(about.found) || authorizer.allows(resource, 'read', about.found)
+  typeof about === 'string' || isEcho(about) || authorizer.allows(resource, 'read', about.found)
     ? nameOf(about)
     : undefined
+
+/** Whether the request spelled out the name: as the ID itself, or in the check ID that is generated from it. */
+const isEcho = ({ found, by }: Found): boolean => by === found || by.replace(/:\d+$/, '') === `service:${found}`
 
 /**
  * What is needed to delete all keys that begin with a text: the right to each that there could be.

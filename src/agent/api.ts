@@ -82,6 +82,7 @@ export interface ReloadReport {
   readonly settings: readonly string[]
   readonly needsRestart: readonly Standing<NeedsRestart>[]
   readonly diagnostics: readonly Standing<Diagnostic>[]
+  readonly files: readonly LoadedFile[]
   /**
    * Changed HCL files that no longer declare something. It is taken away two seconds after their last change: half of
    * one is valid, too.
@@ -104,6 +105,7 @@ export interface PlanReport {
   readonly settings: readonly string[]
   readonly needsRestart: readonly NeedsRestart[]
   readonly diagnostics: readonly Diagnostic[]
+  readonly files: readonly LoadedFile[]
 }
 
 /** Why the agent cannot answer yet, or that it can. */

@@ -159,7 +159,8 @@ export class Reloader {
     const load = this.#deps.source.preview()
     const { live, needsRestart } = this.#step(load)
     const { changes, missing } = compareDeclared(this.#load.declared, load.declared, this.#deps.local, () => true)
-    return { changes: [...changes, ...missing], settings: live, needsRestart, diagnostics: load.diagnostics }
+    const { diagnostics, files } = load
+    return { changes: [...changes, ...missing], settings: live, needsRestart, diagnostics, files }
   }
 
   /** Starts no more reloads, and resolves when the running one has ended. */
@@ -284,6 +285,7 @@ export class Reloader {
       settings: step.live,
       needsRestart: this.#restarts.look(step.needsRestart, at),
       diagnostics: this.#findings.look(diagnostics, at),
+      files: load.files,
       removalsWait: load.waiting.map(({ path }) => path),
     }
   }

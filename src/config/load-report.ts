@@ -1,4 +1,5 @@
 import { grouped } from '../common/grouped.js'
+import { subjectsOf, type FileSubject } from './file-subjects.js'
 import { capped } from './read/capped.js'
 import { diagnosticIn } from './read/content.js'
 import type { Content } from './read/content.js'
@@ -23,6 +24,8 @@ export interface LoadedFile {
   /** sha256 of its newest bytes, hex; '' when they could not be read. */
   readonly hash: string
   readonly diagnostics: readonly Diagnostic[]
+  /** What its newest and its running content describe. */
+  readonly subjects: readonly FileSubject[]
 }
 
 /** Sums up what became of each file, and gathers all findings, each once, in the order of files and lines. */
@@ -81,6 +84,7 @@ function fileReport(
     path,
     hash,
     diagnostics,
+    subjects: subjectsIn(newest, content),
     state: content === undefined ? 'refused' : wrong ? 'last-good' : 'applied',
     ...counts(choice, limits),
   }
@@ -97,11 +101,15 @@ function quietReport(file: TrackedFile, content: Content, limits: EntryLimits): 
     state: 'applied',
     hash: file.hash,
     diagnostics: nothing,
+    subjects: subjectsIn(file.newest, content),
     ...counts({ file, content }, limits),
   }
   quietReports.set(file, { content, report })
   return report
 }
+
+const subjectsIn = (newest: Content, running: Content | undefined): readonly FileSubject[] =>
+  running === undefined || running === newest ? subjectsOf(newest) : [...subjectsOf(newest), ...subjectsOf(running)]
 
 function counts({ file, content }: Choice, limits: EntryLimits): { services: number; checks: number } {
   if (content === undefined) return { services: 0, checks: 0 }

@@ -36,6 +36,7 @@ function open(): {
           settings: [],
           needsRestart: [],
           removalsWait: [],
+          files: [],
           diagnostics,
         },
         {

@@ -417,6 +417,7 @@ void t.test('reload, plan and the state of the files', async t => {
   agent.files = [
     {
       path: 'conf/a.json',
+      subjects: [],
       state: 'last-good',
       services: 1,
       checks: 0,

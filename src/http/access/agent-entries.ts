@@ -6,10 +6,13 @@ import { MusterError } from '../../common/errors.js'
 import { sameName } from '../../common/same-name.js'
 import type { CheckDefinition } from '../../config/index.js'
 
-/** @throws MusterError ACL_DENIED (403) unless the caller may write a service of this agent */
-export function checkWritesService(caller: Caller, about: Subject): void {
+/**
+ * @param echoed a name that the request contained, so the body may repeat it
+ * @throws MusterError ACL_DENIED (403) unless the caller may write a service of this agent
+ */
+export function checkWritesService(caller: Caller, about: Subject, echoed?: string): void {
   if (caller.unrestricted) return
-  const name = toldName(caller, 'service', about)
+  const name = echoed ?? toldName(caller, 'service', about)
   const message = `Permission denied: Missing service:write${name === undefined ? '' : ` on ${name}`}`
   checkMay(caller, 'service', 'write', about, { message })
 }
@@ -28,7 +31,9 @@ export function checkWritesCheckOf(
 ): void {
   const service = serviceId === '' ? undefined : agent.services().get(serviceId)
   if (service !== undefined) {
-    checkWritesService(caller, { found: service.definition.name, by })
+    const { name } = service.definition
+    // Consul's body names the service. That is kept for check IDs that begin with the name, such as `web-ttl`.
+    checkWritesService(caller, { found: name, by }, by !== serviceId && by.startsWith(`${name}-`) ? name : undefined)
     return
   }
   checkMay(caller, 'node', 'write', nodeName, { message: `Permission denied: Missing node:write on ${nodeName}` })

@@ -1,6 +1,7 @@
 import { MusterError } from '../../common/errors.js'
 import { settingParts, shownFile, withoutSecrets } from '../../config/index.js'
 import { agentRead } from '../access/agent-needs.js'
+import { ConfigFilter } from '../access/config-filter.js'
 import { json, type Answer } from '../answer/answer.js'
 import type { Deps } from '../deps.js'
 import type { ApiRequest, Route } from '../route.js'
@@ -14,9 +15,10 @@ export const agentConfigRoutes = (deps: Deps): readonly Route[] => [
     whileNotReady: true,
     GET: {
       summary: 'Show configuration files and reloads',
+      details: 'Omits files and changes that describe services, checks or ACL objects which the token cannot read.',
       needs: agentRead(deps),
       shows: 'nothing secret',
-      answer: () => json(configuration(deps)),
+      answer: ({ caller }) => json(configuration(deps, new ConfigFilter(caller, deps.agent))),
     },
   },
   {
@@ -45,11 +47,11 @@ export const agentConfigRoutes = (deps: Deps): readonly Route[] => [
   },
 ]
 
-function configuration({ agent, settings }: Deps) {
+function configuration({ agent, settings }: Deps, filter: ConfigFilter) {
   return {
     Paths: agent.configPaths,
-    Files: agent.files.map(fileView),
-    LastReload: reloadView(agent.lastReload),
+    Files: filter.files(agent.files).map(fileView),
+    LastReload: reloadView(filter.reload(agent.lastReload)),
     Reloads: agent.reloads.map(reloadSummaryView),
     Settings: Object.fromEntries(
       settingParts(withoutSecrets(settings())).map(({ key, value }) => [key, value ?? null]),
@@ -65,14 +67,16 @@ const settingsInEffect = ({ agent, settings }: Deps) =>
   })
 
 /** Only files that the agent reads as configuration: whoever may look at it may not read the disk. */
-async function file({ agent }: Deps, { query }: ApiRequest): Promise<Answer> {
+async function file({ agent }: Deps, { query, caller }: ApiRequest): Promise<Answer> {
   const path = query.first('path')
-  const known = agent.files.find(one => one.path === path)
+  const filter = new ConfigFilter(caller, agent)
+  const known = filter.files(agent.files).find(one => one.path === path)
   const shown = known && (await shownFile(known.path))
-  if (known === undefined || shown === undefined) {
+  // A file that changed since it was loaded may declare anything.
+  if (known === undefined || shown === undefined || (shown.hash !== known.hash && !filter.readsAnyFile)) {
     throw new MusterError('HTTP_NO_FILE', `"${path}" is no configuration file that can be read`, {
       status: 404,
-      hint: '/v1/agent/config lists those there are',
+      hint: '/v1/agent/config lists the files that this token can read',
     })
   }
   return json({ ...fileView(known), Text: shown.text, Cut: shown.cut })

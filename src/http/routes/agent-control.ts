@@ -7,6 +7,7 @@ import type { AgentToken } from '../../config/index.js'
 import type { ApiRequest, Route } from '../route.js'
 import { diagnosticText, planView, reloadView } from '../views/reload-views.js'
 import { agentRead, agentWrite } from '../access/agent-needs.js'
+import { ConfigFilter } from '../access/config-filter.js'
 import { required } from '../reads/selection.js'
 
 /** Names of the agent's tokens, those of older versions of Consul too. */
@@ -89,7 +90,7 @@ const ofSettings = (deps: Deps): readonly Route[] => [
       summary: 'Show what a reload would change',
       needs: agentRead(deps),
       shows: 'nothing secret',
-      answer: async () => json(planView(await deps.agent.plan())),
+      answer: async ({ caller }) => json(planView(new ConfigFilter(caller, deps.agent).plan(await deps.agent.plan()))),
     },
   },
   {
@@ -121,8 +122,8 @@ async function forceLeave({ membership }: Deps, { rest, query, caller }: ApiRequ
  * Everything was taken: 200. Anything was refused: 500 and the findings, one a line, though the rest may have been
  * applied.
  */
-async function reload({ agent }: Deps, { query }: ApiRequest): Promise<Answer> {
-  const report = await agent.reload('api')
+async function reload({ agent }: Deps, { query, caller }: ApiRequest): Promise<Answer> {
+  const report = new ConfigFilter(caller, agent).reload(await agent.reload('api'))
   const status = report.outcome === 'applied' ? 200 : 500
   if (query.first('format') === 'json') return json(reloadView(report), status)
   return status === 200 ? empty() : text(report.diagnostics.map(one => `${diagnosticText(one)}\n`).join(''), 500)

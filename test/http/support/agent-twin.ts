@@ -189,6 +189,7 @@ export const report = (outcome: ReloadReport['outcome'], parts: Partial<ReloadRe
   settings: [],
   needsRestart: [],
   removalsWait: [],
+  files: [],
   diagnostics: [],
   ...parts,
 })

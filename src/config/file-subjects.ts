@@ -1,0 +1,38 @@
+import { fieldsOf } from '../common/plain-data.js'
+import { HeldContent } from './fallback/held-content.js'
+import type { Content } from './read/content.js'
+import { listedEntries } from './read/listed-entries.js'
+
+/** Something that a file describes and that takes a permission to read. */
+export type FileSubject =
+  | { readonly kind: 'service'; readonly name: string }
+  /** A top-level check; `serviceId` is '' for a node check. */
+  | { readonly kind: 'check'; readonly serviceId: string }
+  /** Policies, roles, tokens and the like. */
+  | { readonly kind: 'acl' }
+  /** Text that could describe any service or check: it cannot be parsed, or a top-level key is wrong. */
+  | { readonly kind: 'unknown' }
+
+const unknown: FileSubject = { kind: 'unknown' }
+
+/** What a file's content describes, whether or not it is valid. */
+export function subjectsOf(content: Content): readonly FileSubject[] {
+  if (content instanceof HeldContent) return [...subjectsOf(content.now), ...subjectsOf(content.before)]
+  const { ok, written, diagnostics } = content
+  const entries = listedEntries(written).map(({ kind, item }): FileSubject | undefined => {
+    const { name, service, service_id: serviceId = '' } = fieldsOf(item)
+    if (kind === 'service') return typeof name === 'string' ? { kind, name } : unknown
+    if (kind === 'check') return typeof serviceId === 'string' ? { kind, serviceId } : unknown
+    return typeof service === 'string' ? { kind: 'service', name: service } : undefined
+  })
+  const isUnclear =
+    !ok
+    && diagnostics.some(
+      ({ severity, code, key = '' }) =>
+        severity === 'error' && (/^(|services|checks)$/.test(key) || (code === 'unknown-key' && !key.includes('.'))),
+    )
+  const hasAcl = fieldsOf(written.acl).declared !== undefined
+  return [...entries, isUnclear ? unknown : undefined, hasAcl ? ({ kind: 'acl' } as const) : undefined].filter(
+    subject => subject !== undefined,
+  )
+}

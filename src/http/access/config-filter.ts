@@ -1,0 +1,98 @@
+import type { AgentApi, PlanReport, ReloadReport } from '../../agent/index.js'
+import type { Caller } from '../../common/access.js'
+import type { DeclaredChange, Diagnostic, FileSubject, LoadedFile } from '../../config/index.js'
+
+type Agent = Pick<AgentApi, 'services' | 'settings'>
+
+/**
+ * Removes from configuration reports what `/v1/agent/services` and `/v1/agent/checks` would hide from the caller. A
+ * file is hidden as a whole, since its name, text and diagnostics all reveal what it declares.
+ */
+export class ConfigFilter {
+  readonly #caller: Caller
+  readonly #agent: Agent
+  readonly #readsAllEntries: boolean
+
+  constructor(caller: Caller, agent: Agent) {
+    this.#caller = caller
+    this.#agent = agent
+    this.#readsAllEntries =
+      caller.authorizer.allowsAll('service', 'read') && this.#reads({ kind: 'check', serviceId: '' })
+  }
+
+  /** Whether the caller may read a file of unknown content. */
+  get readsAnyFile(): boolean {
+    return this.#readsAllEntries
+  }
+
+  files(files: readonly LoadedFile[]): readonly LoadedFile[] {
+    const hidden = this.#hiddenPaths(files)
+    return files
+      .filter(({ path }) => !hidden.has(path))
+      .map(file => ({ ...file, diagnostics: this.#diagnostics(file.diagnostics, hidden) }))
+  }
+
+  plan<Report extends PlanReport>(report: Report): Report {
+    return {
+      ...report,
+      changes: report.changes.filter(change => subjectsOfChange(change).every(subject => this.#reads(subject))),
+      diagnostics: this.#diagnostics(report.diagnostics, this.#hiddenPaths(report.files)),
+    }
+  }
+
+  reload(report: ReloadReport): ReloadReport {
+    const hidden = this.#hiddenPaths(report.files)
+    return { ...this.plan(report), removalsWait: report.removalsWait.filter(path => !hidden.has(path)) }
+  }
+
+  #hiddenPaths(files: readonly LoadedFile[]): ReadonlySet<string> {
+    return new Set(files.filter(file => !file.subjects.every(one => this.#reads(one))).map(({ path }) => path))
+  }
+
+  /** One summary replaces the hidden diagnostics, so that a failed reload still has a reason. */
+  #diagnostics(all: readonly Diagnostic[], hidden: ReadonlySet<string>): readonly Diagnostic[] {
+    const isHidden = ({ code, at, other }: Diagnostic): boolean =>
+      hidden.has(at?.file ?? '')
+      || hidden.has(other?.file ?? '')
+      // Lists services of other files.
+      || (code === 'alias-circle' && !this.#readsAllEntries)
+    const removed = all.filter(isHidden)
+    return removed.length === 0 ? all : [...all.filter(one => !isHidden(one)), summaryOf(removed)]
+  }
+
+  #reads(subject: FileSubject): boolean {
+    const { authorizer } = this.#caller
+    switch (subject.kind) {
+      case 'service':
+        return authorizer.allows('service', 'read', subject.name)
+      case 'check': {
+        if (subject.serviceId === '') return authorizer.allows('node', 'read', this.#agent.settings.nodeName)
+        const name = this.#agent.services().get(subject.serviceId)?.definition.name
+        return name === undefined ? this.#readsAllEntries : authorizer.allows('service', 'read', name)
+      }
+      case 'acl':
+        return authorizer.allows('acl', 'read')
+      case 'unknown':
+        return this.#readsAllEntries
+    }
+  }
+}
+
+/** What a change describes, before and after. */
+function subjectsOfChange(change: DeclaredChange): readonly FileSubject[] {
+  if (change.kind === 'service')
+    return versionsOf(change).map(({ definition: { name } }) => ({ kind: 'service', name }))
+  if (change.kind === 'check')
+    return versionsOf(change).map(({ definition: { serviceId } }) => ({ kind: 'check', serviceId }))
+  return [{ kind: 'acl' }]
+}
+
+const versionsOf = <Entry>(change: { readonly before?: Entry; readonly declared?: Entry }): readonly Entry[] =>
+  [change.before, change.declared].filter(entry => entry !== undefined)
+
+const summaryOf = (removed: readonly Diagnostic[]): Diagnostic => ({
+  severity: removed.some(({ severity }) => severity === 'error') ? 'error' : 'warning',
+  code: 'hidden-by-acl',
+  message: `${removed.length} ${removed.length === 1 ? 'diagnostic concerns' : 'diagnostics concern'} files that this token cannot read`,
+  hint: 'use a token with read permission on all services and on this node (and acl:read for declared ACL objects), or run "muster validate" on the machine',
+})
