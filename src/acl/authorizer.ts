@@ -1,3 +1,4 @@
+import { createHash } from 'node:crypto'
 import type { Access, NamedResource, Resource, WholeResource } from '../common/access.js'
 import { CompiledPolicy } from './compiled-policy.js'
 import { LayeredRulings } from './layered-rulings.js'
@@ -24,10 +25,18 @@ export class Authorizer {
   /** Filled on first use. */
   readonly #named: Partial<Record<NamedResource, LayeredRulings>> = {}
   readonly #views = new Map<string, string>()
+  #fingerprint: string | undefined
 
   constructor(policies: readonly (CompiledPolicy | PolicyRules)[], defaultPolicy: DefaultPolicy) {
     this.#defaultPolicy = defaultPolicy
     this.#policies = policies.map(policy => (policy instanceof CompiledPolicy ? policy : new CompiledPolicy(policy)))
+  }
+
+  /** Equal for authorizers whose policies have the same rules, in any order. */
+  get fingerprint(): string {
+    return (this.#fingerprint ??= createHash('sha256')
+      .update([this.#defaultPolicy, ...[...new Set(this.#policies.map(({ digest }) => digest))].sort()].join())
+      .digest('base64url'))
   }
 
   /**

@@ -1,3 +1,4 @@
+import { createHash } from 'node:crypto'
 import type { NamedResource, WholeResource } from '../common/access.js'
 import { mergeRulings, type PolicyRules, type Ruling } from './merge.js'
 import { NameRulings } from './name-rulings.js'
@@ -6,6 +7,7 @@ import { NameRulings } from './name-rulings.js'
 export class CompiledPolicy {
   readonly #whole: Partial<Record<WholeResource, Ruling>> = {}
   readonly #named: Partial<Record<NamedResource, NameRulings>> = {}
+  #digest: string | undefined
 
   constructor({ policy, rules }: PolicyRules) {
     for (const rule of rules) {
@@ -17,6 +19,19 @@ export class CompiledPolicy {
       const table = (this.#named[rule.resource] ??= new NameRulings())
       table.add({ level, rule, policy, ...(rule.intentions && { intentions: rule.intentions }) })
     }
+  }
+
+  /** A hash of the effective rules, independent of their order and of the policy's name. */
+  get digest(): string {
+    if (this.#digest !== undefined) return this.#digest
+    const rulings = [
+      ...Object.values(this.#whole),
+      ...Object.values(this.#named).flatMap(table => [...table.below('')]),
+    ]
+    const lines = rulings.map(({ rule, level, intentions }) =>
+      JSON.stringify([rule.resource, rule.match, 'name' in rule ? rule.name : '', level, intentions]),
+    )
+    return (this.#digest = createHash('sha256').update(lines.sort().join('\n')).digest('base64url'))
   }
 
   whole(resource: WholeResource): Ruling | undefined {

@@ -10,6 +10,8 @@ export type Access = 'read' | 'list' | 'write'
 
 /** Says what somebody may do. Names are compared as they are, letter case included. */
 export interface Decisions {
+  /** Changes when any rule does. Equal fingerprints imply equal permissions. */
+  readonly fingerprint: string
   /** Whether an access is allowed; `name` is left out for whole resources, and '' for what has no name. */
   allows(resource: Resource, access: Access, name?: string): boolean
   /** Whether an access is allowed to any name at all. */

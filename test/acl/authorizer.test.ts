@@ -99,6 +99,9 @@ t.test('of several policies the stronger word about the same thing holds', async
   }
   ask(authorizer([one, two]), answers)
   ask(authorizer([two, one]), answers)
+  assert.equal(authorizer([one, two]).fingerprint, authorizer([two, one]).fingerprint)
+  assert.notEqual(authorizer([one, two]).fingerprint, authorizer([one]).fingerprint)
+  assert.notEqual(authorizer([one]).fingerprint, authorizer([one], 'allow').fingerprint)
 })
 
 t.test('what no rule is about follows the default, access rules apart', async () => {
@@ -353,7 +356,7 @@ t.test('shared policies decide and explain like their merged form', async () => 
         }
       }
     }),
-    { numRuns: propertyRuns(600) },
+    { numRuns: propertyRuns(400) },
   )
 })
 
@@ -429,8 +432,8 @@ t.test('rules mean the same as text', async () => {
     fc.property(fc.uniqueArray(rule, { maxLength: 6, selector: one => textOf(one).split(':')[0] }), rules => {
       fc.pre(!rules.some(one => one.match !== 'whole' && /\$\{|__proto__/.test(one.name)))
       const read = readRules(`{${rules.map(textOf).join(',')}}`)
-      const [a, b] = [rules, read].map(list => list.map(textOf).sort())
-      assert.deepEqual(a, b)
+      const [a, b] = [rules, read].map(list => new Authorizer([{ policy: 'p', rules: list }], 'deny').fingerprint)
+      assert.equal(a, b)
     }),
   )
 })

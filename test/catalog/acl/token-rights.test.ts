@@ -184,13 +184,6 @@ function gathered(catalog: Catalog, secret: string): Authorizer {
   )
 }
 
-const decisions = (authorizer: Authorizer): readonly boolean[] =>
-  (['acl', 'operator', 'key', 'node', 'service'] as const).flatMap(resource =>
-    ['', 'a', 'b'].flatMap(name =>
-      (['read', 'write'] as const).map(access => authorizer.allows(resource, access, name)),
-    ),
-  )
-
 void t.test('creating unrelated policies rebuilds no authorizer', async t => {
   const { catalog } = await openCatalog(t)
   const rights = rightsIn(catalog)
@@ -245,7 +238,7 @@ void t.test('cached rights always equal those of the catalog', async () => {
             await run(catalog, one.policy ? deletePolicy(standing.id) : deleteRole(standing.id))
         }
         for (const { secret } of tokens)
-          assert.deepEqual(decisions(rights.of(secret).authorizer), decisions(gathered(catalog, secret)))
+          assert.equal(rights.of(secret).authorizer.fingerprint, gathered(catalog, secret).fingerprint)
       }
       for (const end of undo) await end()
     }),
