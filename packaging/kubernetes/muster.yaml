@@ -85,7 +85,7 @@ spec:
               labelSelector: { matchLabels: { app: muster-server } }
       containers:
         - name: muster
-          image: muster:0.1.0
+          image: muster:0.2.0
           args:
             - agent
             - -server
@@ -146,7 +146,7 @@ spec:
       initContainers:
         # The node makes the folder, as root's.
         - name: own-data
-          image: muster:0.1.0
+          image: muster:0.2.0
           command: [busybox, chown, '990:990', /var/lib/muster]
           securityContext:
             runAsNonRoot: false
@@ -156,7 +156,7 @@ spec:
           volumeMounts: [{ name: data, mountPath: /var/lib/muster }]
       containers:
         - name: muster
-          image: muster:0.1.0
+          image: muster:0.2.0
           args:
             - agent
             - -node=$(NAME)

@@ -1,5 +1,5 @@
 # The package that `npm run package` has made, on the machine that Ansible runs on.
-muster_package: muster_0.1.0_amd64.deb
+muster_package: muster_0.2.0_amd64.deb
 # The agent's own settings, as in /etc/muster/00-agent.json5. A server of three also has server and bootstrap_expect.
 muster_settings:
   data_dir: /var/lib/muster
