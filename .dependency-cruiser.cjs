@@ -2,6 +2,7 @@
  * The import directions of the architecture: data flows
  * config -> agent (local state, sync) -> catalog -> store, and dns and http only ask.
  * A folder may import the folders listed for it and nothing else, through their index.ts.
+ * The exception is compat, which adapts internals for earlier releases: any folder may import it, and it any file.
  */
 const allowed = {
   'common': [],
@@ -122,7 +123,7 @@ module.exports = {
       comment: `${folder} may import: ${allowed[folder].join(', ') || 'nothing of ours'}`,
       severity: 'error',
       from: { path: `^src/${folder}/` },
-      to: { path: '^src/', pathNot: [`^src/(${[folder, ...allowed[folder]].join('|')})/`] },
+      to: { path: '^src/', pathNot: [`^src/(${[folder, 'compat', ...allowed[folder]].join('|')})/`] },
     })),
     ...folders
       .filter(folder => !['common', 'generated'].includes(folder))
@@ -130,7 +131,7 @@ module.exports = {
         name: `${folder}-public-face`,
         comment: `other folders import ${folder} through its index.ts`,
         severity: 'error',
-        from: { path: '^src/', pathNot: `^src/${folder}/` },
+        from: { path: '^src/', pathNot: `^src/(${folder}|compat)/` },
         to: { path: `^src/${folder}/(?!index\\.ts$)`, pathNot: folder === 'cli' ? '^src/cli/' : undefined },
       }))
       .map(({ to, ...rule }) => ({ ...rule, to: to.pathNot ? to : { path: to.path } })),

@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util'
 import { openViews, type Views, type ViewsOptions } from '../cluster/index.js'
+import { withWholeViews } from '../compat/whole-views-client.js'
 import type { AgentTokens } from './agent-tokens.js'
 import type { Settings } from '../config/index.js'
 
@@ -23,7 +24,7 @@ export class PacedViews {
       this.#cache.entryFetchRate > 0
         ? { rate: this.#cache.entryFetchRate, burst: this.#cache.entryFetchMaxBurst }
         : undefined
-    const views = openViews({ ...options, pace, token: () => this.#tokens.dns })
+    const views = openViews({ ...options, rpc: withWholeViews(options.rpc), pace, token: () => this.#tokens.dns })
     this.#open.push(views)
     return views
   }

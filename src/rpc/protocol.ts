@@ -3,8 +3,8 @@ import { fieldsOf } from '../common/plain-data.js'
 import { version } from '../common/version.js'
 
 /**
- * The versions of the protocol that this program speaks, lowest and highest. Raise the second for what older agents can
- * do without.
+ * The protocol versions that this program speaks. New calls and optional fields need no new version. An incompatible
+ * change raises `highest` and leaves `lowest` alone: the previous calls are still served, from src/compat.
  */
 const supported = { lowest: 1, highest: 1 } as const
 

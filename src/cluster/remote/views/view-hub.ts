@@ -9,17 +9,19 @@ import {
 import type { Caller } from '../../../common/access.js'
 import { MusterError } from '../../../common/errors.js'
 import type { Clock } from '../../../common/clock.js'
+import { wholeViews } from '../../../compat/whole-views.js'
 import type { CallTerms, RpcServer, RpcSink } from '../../../rpc/index.js'
 import { LiveView, shownByViews } from './live-view.js'
 import { Stream, type Live } from './view-stream.js'
 import {
+  incrementalViews,
   isExact,
   maxViews,
   noRights,
   readWants,
   viewKey,
-  viewMethods,
   type ViewId,
+  type ViewProtocol,
   type Want,
   type Wants,
 } from './view-messages.js'
@@ -88,24 +90,32 @@ export class ViewHub {
       if (hub === undefined) throw new MusterError('CLUSTER_NO_DATACENTER', 'No path to datacenter', { status: 500 })
       return hub
     }
-    server.handleStream(viewMethods.stream, terms, async (body, caller, sink) => {
-      const wants = readWants(body)
-      await hubOf(wants.datacenter).#serve(wants, sink, caller.aborted)
-    })
-    server.handle(viewMethods.want, terms, async body => {
-      const wants = readWants(body)
-      await hubOf(wants.datacenter).#change(wants)
-      return {}
-    })
+    for (const protocol of [incrementalViews, wholeViews]) {
+      server.handleStream(protocol.stream, terms, async (body, caller, sink) => {
+        const wants = readWants(body)
+        await hubOf(wants.datacenter).#serve(wants, protocol, sink, caller.aborted)
+      })
+      server.handle(protocol.want, terms, async body => {
+        const wants = readWants(body)
+        await hubOf(wants.datacenter).#change(wants)
+        return {}
+      })
+    }
   }
 
-  async #serve({ stream: id, add, pace }: Wants, sink: RpcSink, aborted: EndSignal): Promise<void> {
+  async #serve(
+    { stream: id, add, pace }: Wants,
+    protocol: ViewProtocol,
+    sink: RpcSink,
+    aborted: EndSignal,
+  ): Promise<void> {
     this.#assertLoaded()
     if (this.#streams.has(id)) throw new MusterError('CLUSTER_MESSAGE', 'there is a stream of that id', { status: 409 })
     if (this.#streams.size >= maxStreams)
       throw new MusterError('CLUSTER_BUSY', `${maxStreams} agents follow views here`, { status: 429 })
     const stream: Stream = new Stream(sink, this.#options.clock, {
       pace,
+      protocol,
       isStillSeen: async (live, token) => (await this.#reauthorize(live, stream, token)) !== undefined,
     })
     this.#streams.set(id, stream)

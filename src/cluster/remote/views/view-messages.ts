@@ -5,6 +5,17 @@ import type { ViewPace } from './view-pace.js'
 
 export const viewMethods = { stream: 'view/entries', want: 'view/wanted', datacenters: 'view/datacenters' } as const
 
+/** The calls and the message format with which a server serves views. */
+export interface ViewProtocol {
+  readonly stream: string
+  readonly want: string
+  /** The lines that bring an agent from `state` (0: nothing) to the view's current state. */
+  lines(view: { linesAfter(state: number): readonly Buffer[] }, state: number): readonly Buffer[]
+}
+
+/** Sends a view once, then its changes. */
+export const incrementalViews: ViewProtocol = { ...viewMethods, lines: (view, state) => view.linesAfter(state) }
+
 /** Most views of one stream: every service of a large cluster. A client keeps fewer. */
 export const maxViews = 32_768
 /** Longest name of a view in characters, as in the catalog. */
@@ -48,9 +59,7 @@ export type ViewRow =
  * the server encodes it once for each revision, for all agents and views that get it, and the client keeps it as it
  * comes and decodes it only when it has changed.
  * A view that the server refuses is said so by `refused` in the place of rows.
- * Versions before sent whole views only, under other methods: agents of those and of this version find no such method
- * with each other, and have no views from each other until both are upgraded. Another format gets another method: what
- * is missing in a message would read as nothing changed.
+ * Another format needs another {@link ViewProtocol}: a missing field would read as no change.
  */
 export interface ViewUpdate extends Omit<Want, 'token'> {
   /** Whether there are entries that it leaves out, since they may not be seen. */

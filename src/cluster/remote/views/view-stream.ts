@@ -1,7 +1,7 @@
 import type { Clock, Timer } from '../../../common/clock.js'
 import type { RpcSink } from '../../../rpc/index.js'
 import type { LiveView } from './live-view.js'
-import { viewKey, type ViewId } from './view-messages.js'
+import { viewKey, type ViewId, type ViewProtocol } from './view-messages.js'
 import { Allowance, type ViewPace } from './view-pace.js'
 
 /** Milliseconds until a change is offered again whose token could not be resolved. */
@@ -37,6 +37,7 @@ export class Stream {
   readonly #sink: RpcSink
   readonly #clock: Clock
   readonly #pace: ViewPace | undefined
+  readonly #protocol: ViewProtocol
   readonly #isStillSeen: (live: Live, token: string) => Promise<boolean>
   readonly #waiting = new Set<Live>()
   #busy = false
@@ -47,12 +48,18 @@ export class Stream {
     clock: Clock,
     {
       pace,
+      protocol,
       isStillSeen,
-    }: { readonly pace: ViewPace | undefined; readonly isStillSeen: (live: Live, token: string) => Promise<boolean> },
+    }: {
+      readonly pace: ViewPace | undefined
+      readonly protocol: ViewProtocol
+      readonly isStillSeen: (live: Live, token: string) => Promise<boolean>
+    },
   ) {
     this.#sink = sink
     this.#clock = clock
     this.#pace = pace
+    this.#protocol = protocol
     this.#isStillSeen = isStillSeen
   }
 
@@ -122,7 +129,7 @@ export class Stream {
       const has = this.views.get(live)
       if (this.#closed || has === undefined) continue
       if (live.sight !== '' && !(await this.#mayGo(live, has))) continue
-      const lines = live.view.linesAfter(has.state)
+      const lines = this.#protocol.lines(live.view, has.state)
       has.state = live.view.state
       let isTaken = true
       for (const line of lines) isTaken = this.#sink.sendLine(line)

@@ -1,0 +1,57 @@
+import { isExact, noRights, readWants, viewMethods, type Want } from '../cluster/remote/views/view-messages.js'
+import { MusterError } from '../common/errors.js'
+import { fieldsOf } from '../common/plain-data.js'
+import type { RpcClient } from '../rpc/types.js'
+import { fromWholeView, wholeViews, type WholeView } from './whole-views.js'
+
+type ViewCalls = Pick<RpcClient, 'call' | 'stream'>
+type Receive = (message: unknown) => void
+
+const isServed = ({ kind, rights }: Want): boolean => !isExact(kind) && rights === noRights
+
+/**
+ * Wraps the calls of one set of views so that they also work with servers of release 4b75d01, such as those of a
+ * datacenter that is upgraded later. Views that those servers lack are reported as refused, which makes the agent
+ * forward the request instead.
+ */
+export function withWholeViews(rpc: ViewCalls): ViewCalls {
+  /** The receivers of the open streams that use the older calls, by stream ID. */
+  const legacyStreams = new Map<unknown, Receive>()
+  const legacyRequest = (body: unknown, receive: Receive): object => {
+    const { stream, datacenter, add, remove } = readWants(body)
+    for (const { kind, name, rights } of add.filter(want => !isServed(want)))
+      receive({ kind, name, rights, index: 0, refused: true })
+    const served = (wants: readonly Want[]): object[] =>
+      wants.filter(isServed).map(({ kind, name, index }) => ({ kind, name, index }))
+    return { stream, datacenter, add: served(add), remove: served(remove) }
+  }
+  return {
+    call: (address, method, body, options) => {
+      const receive = method === viewMethods.want ? legacyStreams.get(fieldsOf(body).stream) : undefined
+      if (receive === undefined) return rpc.call(address, method, body, options)
+      return rpc.call(address, wholeViews.want, legacyRequest(body, receive), options)
+    },
+    stream: async (address, method, body, receive, signal) => {
+      try {
+        await rpc.stream(address, method, body, receive, signal)
+        return
+      } catch (error) {
+        if (!(error instanceof MusterError) || error.code !== 'CLUSTER_UNKNOWN_METHOD') throw error
+      }
+      const { stream } = fieldsOf(body)
+      // The first message marks the stream as open, so refusals wait for the server's greeting.
+      const refusals: unknown[] = []
+      const request = legacyRequest(body, refusal => refusals.push(refusal))
+      const translate: Receive = message => {
+        receive('hello' in fieldsOf(message) ? message : fromWholeView(message as WholeView))
+        for (const refusal of refusals.splice(0)) receive(refusal)
+      }
+      legacyStreams.set(stream, receive)
+      try {
+        await rpc.stream(address, wholeViews.stream, request, translate, signal)
+      } finally {
+        legacyStreams.delete(stream)
+      }
+    },
+  }
+}
