@@ -1,11 +1,10 @@
 import { join } from 'node:path'
 import type { Clock } from '../common/clock.js'
+import { legacyRegistrations } from '../compat/registration-files.js'
 import type { CheckDefinition, LastGoodStore, ServiceDefinition } from '../config/index.js'
 import type { Logger } from '../telemetry/index.js'
 import { EntryLog } from './entry-log.js'
-import { FormerEntries } from './former-entries.js'
 import { Journal } from './journal.js'
-import { maintenanceCheckId } from './maintenance.js'
 import { parsePersistedCheck, parsePersistedService, parsePersistedStatus } from './persisted-shape.js'
 import type { PersistedCheck, PersistedService, PersistedStatus } from './persisted-shape.js'
 
@@ -50,7 +49,12 @@ export function openPersistence(dataDir: string, clock: Clock, log: Logger): Per
   const registered = new EntryLog(join(dataDir, 'registered', 'journal'), clock, log)
   const statuses = new Journal(join(dataDir, 'checks', 'state', 'journal'), clock, log)
   const texts = new Journal(join(dataDir, 'config', 'last-good'), clock, log)
-  adoptFormer(dataDir, registered, log)
+  const legacy = legacyRegistrations(dataDir, log)
+  const migrated = [
+    ...legacy.services.map(Service => [servicePrefix + Service.id, { Source: 'remote', Service }] as const),
+    ...legacy.checks.map(([id, check]) => [checkPrefix + id, check] as const),
+  ]
+  if (migrated.length > 0) registered.adopt(migrated, legacy.remove)
   const kept = registered.entries()
   const found = {
     services: readable(kept, servicePrefix, parsePersistedService, log),
@@ -113,26 +117,6 @@ function readable<Entry>(
   if (entries.length < ofKind.length)
     log.warn('skipped persisted entries that are not of this version', { entries: ofKind.length - entries.length })
   return entries
-}
-
-const idOf = (entry: PersistedCheck): string =>
-  entry.Source === 'remote' ? entry.Check.id : maintenanceCheckId(entry.ServiceID === '' ? undefined : entry.ServiceID)
-
-/** Takes over what an earlier version kept in a file for each entry. */
-function adoptFormer(dataDir: string, registered: EntryLog, log: Logger): void {
-  const services = new FormerEntries(join(dataDir, 'services'), log)
-  const checks = new FormerEntries(join(dataDir, 'checks'), log)
-  const adopted: readonly (readonly [string, PersistedService | PersistedCheck])[] = [
-    ...services
-      .load(parsePersistedService)
-      .map(Service => [servicePrefix + Service.id, { Source: 'remote', Service }] as const),
-    ...checks.load(parsePersistedCheck).map(entry => [checkPrefix + idOf(entry), entry] as const),
-  ]
-  if (adopted.length === 0) return
-  registered.adopt(adopted, async () => {
-    await services.remove()
-    await checks.remove()
-  })
 }
 
 /**

@@ -20,7 +20,7 @@ import { measureCluster } from './cluster-metrics.js'
 import { DeclaredAccessFiles } from './declared-access.js'
 import { loneMembership } from './lone-membership.js'
 import { PacedViews } from './paced-views.js'
-import { removeRemains } from './data-dir.js'
+import { markFormat, removeRemains } from './data-dir.js'
 import { openIdentities } from './identity.js'
 import { releaseMemoryOnceStarted } from './release-memory.js'
 import { keepYoungGenerationSmall } from './young-generation.js'
@@ -120,7 +120,7 @@ async function start(options: DaemonOptions, opened: Closers): Promise<Daemon> {
   }
   const role = await openRole(parts, own && (await ownKind(parts, own)))
   // Only now is the directory locked, by the store or by etcd.
-  if (settings.dataDir !== '') removeRemains(settings.dataDir, log)
+  if (settings.dataDir !== '') for (const step of [removeRemains, markFormat]) step(settings.dataDir, log)
   const membership = settings.lone
     ? loneMembership(role.membership, { ...parts, catalog: role.catalog, startAnew })
     : role.membership

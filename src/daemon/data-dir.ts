@@ -5,24 +5,43 @@ import { openPersistence, type Persistence } from '../agent/index.js'
 import type { Clock } from '../common/clock.js'
 import { MusterError, errorCode, errorMessage } from '../common/errors.js'
 import { assertWritable, ensureFolder } from '../common/folder.js'
-import { removeTemporaries } from '../common/durable-files.js'
+import { checkFormat, formatMarker } from '../common/data-format.js'
+import { removeTemporaries, replaceFileSync } from '../common/durable-files.js'
+import { readSmallFile } from '../common/small-files.js'
 import { uploadSuffix } from '../http/index.js'
 import type { Logger } from '../telemetry/index.js'
 
 /**
  * Opens what the agent keeps in its data directory, which is made where it is missing.
- * @throws MusterError DATA_DIR when it cannot be used, and what to do about it.
+ * @throws MusterError DATA_DIR when it cannot be used, and what to do about it; DATA_FORMAT when it is too new.
  */
 export function openDataDir(dataDir: string, clock: Clock, log: Logger): Persistence {
   try {
     ensureFolder(dataDir, 0o700)
+    checkDataDirFormat(dataDir)
     assertWritable(dataDir)
     return openPersistence(dataDir, clock, log)
   } catch (error) {
+    if (error instanceof MusterError && error.code === 'DATA_FORMAT') throw error
     throw new MusterError('DATA_DIR', `cannot use the data directory ${dataDir}: ${errorMessage(error)}`, {
       cause: error,
       hint: remedy(dataDir, error),
     })
+  }
+}
+
+const formatFile = 'format.json'
+
+const checkDataDirFormat = (dataDir: string): boolean =>
+  checkFormat(readSmallFile(path.join(dataDir, formatFile)), `the data directory ${dataDir}`)
+
+/** Stores the format marker of a locked data directory. A full disk does not stop the agent: the next start retries. */
+export function markFormat(dataDir: string, log: Logger): void {
+  if (!checkDataDirFormat(dataDir)) return
+  try {
+    replaceFileSync(path.join(dataDir, formatFile), formatMarker)
+  } catch (error) {
+    log.warn('cannot write the format marker of the data directory', { error: errorMessage(error) })
   }
 }
 
@@ -34,7 +53,7 @@ export const isKnownNode = (dataDir: string): boolean => fs.existsSync(path.join
  * directory itself only our own.
  */
 const folders: readonly { readonly folder: string; readonly names?: readonly string[] }[] = [
-  { folder: '', names: ['node-id', 'role.json', 'servers.json', 'known-servers.json'] },
+  { folder: '', names: [formatFile, 'node-id', 'role.json', 'servers.json', 'known-servers.json'] },
   { folder: 'registered' },
   { folder: 'services' },
   { folder: 'checks' },

@@ -1,4 +1,5 @@
 import fs from 'node:fs'
+import type { Catalog } from '../catalog/index.js'
 import { MusterError, errorMessage } from '../common/errors.js'
 import { followStore, openQuorum, standingFrom } from './follow-store.js'
 import { openSharedStore, sharedPeers } from './shared-store.js'
@@ -20,9 +21,14 @@ export function externalKind(parts: RoleParts): ServerKind {
     ...(Object.keys(tls).length > 0 && { tls }),
     ...(user !== '' && { auth: { user, password } }),
   }
-  const store = openSharedStore(parts, full, connection, sharedPeers(parts))
+  const store = openSharedStore(
+    parts,
+    full,
+    connection,
+    sharedPeers(parts, () => catalog),
+  )
   parts.opened.add('store', () => store.close())
-  const catalog = followStore(parts, Promise.resolve(store))
+  const catalog: Catalog = followStore(parts, Promise.resolve(store))
   const quorum = openQuorum(parts, catalog)
   const standing = standingFrom(() => ({
     // The external etcd elects its leader itself, so a server only knows whether etcd answers.

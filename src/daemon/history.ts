@@ -2,7 +2,9 @@ import path from 'node:path'
 import { hasEtcdData } from '../etcd/index.js'
 import { replaceFileSync } from '../common/durable-files.js'
 import { MusterError, errorMessage } from '../common/errors.js'
+import { fieldsOf } from '../common/plain-data.js'
 import { readSmallFile } from '../common/small-files.js'
+import { legacyClientFile, legacyClientRole } from '../compat/client-file.js'
 import type { AgentHistory, Settings } from '../config/index.js'
 
 /** There from the first time that the agent was told what it is: by its settings, or by being told to join others. */
@@ -28,10 +30,9 @@ export const joinedThrough = (dataDir: string): readonly string[] => readTold(da
 /** A file that cannot be read says nothing. */
 function readTold(dataDir: string): Told {
   try {
-    const { role, joined } = JSON.parse(readSmallFile(path.join(dataDir, roleFile)) ?? '') as {
-      role?: unknown
-      joined?: unknown
-    }
+    const text = readSmallFile(path.join(dataDir, roleFile))
+    const legacy = text === undefined ? readSmallFile(path.join(dataDir, legacyClientFile)) : undefined
+    const { role, joined } = legacy === undefined ? fieldsOf(JSON.parse(text ?? '')) : legacyClientRole(legacy)
     if (role !== 'server' && role !== 'client') return nothing
     return { role, joined: Array.isArray(joined) ? joined.filter(address => typeof address === 'string') : [] }
   } catch {

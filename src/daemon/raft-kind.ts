@@ -71,7 +71,7 @@ function openProcess({ settings, nodeId, identities, clock, log, metrics }: Role
 function openPlace(parts: RoleParts, process: EtcdProcess, catalog: Catalog, full: { is: boolean }): OpenedFormation {
   const { settings, nodeId, calls, clock, log, giveUp } = parts
   const { cluster } = settings
-  const peers = sharedPeers(parts)
+  const peers = sharedPeers(parts, () => catalog)
   const former = path.join(settings.dataDir, storeFolder)
   const formation: OpenedFormation = openFormation({
     self: selfServer(settings, nodeId, calls.server),

@@ -1,5 +1,7 @@
+import type { Catalog } from '../catalog/index.js'
 import { lanAddress, readPeers } from '../cluster/index.js'
 import { milliseconds } from '../common/duration.js'
+import { allRespectReadLease } from '../compat/read-lease.js'
 import { openEtcdStore, type EtcdConnection, type EtcdStoreEvent, type ReadPeers, type Store } from '../store/index.js'
 import type { RoleParts } from './role.js'
 import { selfServer } from './self.js'
@@ -9,7 +11,7 @@ import { selfServer } from './self.js'
  * whether this server leaves those that share the store, so that its loss is meant.
  */
 export function openSharedStore(
-  { settings, nodeId, clock, log, metrics }: RoleParts,
+  { settings, nodeId, clock, log, metrics, giveUp }: RoleParts,
   full: { is: boolean },
   connection: EtcdConnection,
   peers: ReadPeers,
@@ -24,6 +26,7 @@ export function openSharedStore(
     peers,
     clock,
     holdTimeout: milliseconds(settings.cluster.rpcHoldTimeout),
+    onIncompatible: giveUp,
     report: event => {
       if (event.kind === 'full' || event.kind === 'writable') full.is = event.kind === 'full'
       if (event.kind === 'lost' && isLeaving()) storeLog.debug(event.message)
@@ -32,9 +35,16 @@ export function openSharedStore(
   })
 }
 
-/** The other servers of a shared store, of which each can be reached once its cluster port is bound. */
-export const sharedPeers = ({ settings, nodeId, calls }: RoleParts): ReadPeers =>
-  readPeers(calls, () => (calls.server.ports.lan > 0 ? lanAddress(selfServer(settings, nodeId, calls.server)) : ''))
+/**
+ * The other servers of a shared store. This server offers its address, and with it may take the read lease, once its
+ * cluster port is bound and all servers respect the lease.
+ */
+export const sharedPeers = ({ settings, nodeId, calls }: RoleParts, catalog: () => Catalog): ReadPeers =>
+  readPeers(calls, () =>
+    calls.server.ports.lan > 0 && allRespectReadLease(catalog().members.servers())
+      ? lanAddress(selfServer(settings, nodeId, calls.server))
+      : '',
+  )
 
 const levels: Readonly<Record<EtcdStoreEvent['kind'], 'debug' | 'info' | 'warn' | 'error'>> = {
   'lost': 'warn',

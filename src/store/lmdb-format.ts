@@ -2,15 +2,7 @@ import { join } from 'node:path'
 import type { RootDatabase } from 'lmdb'
 import type { MusterError } from '../common/errors.js'
 import { corrupt, unknownFormat } from './lmdb-errors.js'
-import {
-  decodeFormerRevision,
-  decodeRevision,
-  encodeRevision,
-  entryRange,
-  metaKey,
-  revisionKey,
-  upgradedRecord,
-} from './lmdb-record.js'
+import { decodeRevision, encodeRevision, metaKey, revisionKey } from './lmdb-record.js'
 import type { Owner } from './owner.js'
 import { revision } from './store.js'
 import type { Revision } from './store.js'
@@ -18,7 +10,7 @@ import type { Revision } from './store.js'
 export type Database = RootDatabase<Buffer, Buffer>
 
 /** Written into every database; a later layout gets another number. */
-const format = 'muster-store-2'
+export const format = 'muster-store-2'
 /** The format before: records and the revision without checksums. It is brought to this one when a store is opened. */
 const former = 'muster-store-1'
 /** Where the format stands. */
@@ -39,9 +31,6 @@ export function putOwner(database: Database, owner: Owner): void {
   void database.put(claimKey(owner.token), Buffer.alloc(0))
   void database.put(ownerKey, Buffer.from(JSON.stringify(owner)))
 }
-
-/** Records that are given their checksums in one transaction. */
-const upgradedAtOnce = 5_000
 
 /** Makes an empty database a store; called within a transaction. */
 export function initialise(database: Database): void {
@@ -69,38 +58,6 @@ export function foreignFormat(directory: string, found: string | undefined): Mus
   return found === format || found === former
     ? undefined
     : unknownFormat(directory, found ?? 'of another program', format)
-}
-
-/**
- * Gives all records their checksums, some thousands in each transaction; the format is the last to change, so that what
- * a kill has interrupted is done again.
- * @throws MusterError STORE_FAILED for a record that makes no sense
- */
-export function upgrade(database: Database, directory: string): void {
-  const present = decodeFormerRevision(database.get(revisionKey))
-  if (present === undefined) throw corrupt(directory, 'it has no revision')
-  let from: Buffer | undefined = entryRange.start
-  while (from !== undefined) from = upgradeSome(database, directory, from)
-  database.transactionSync(() => {
-    void database.put(revisionKey, encodeRevision(present))
-    void database.put(formatKey, Buffer.from(format))
-  })
-}
-
-/** The key to go on with; undefined at the end. */
-function upgradeSome(database: Database, directory: string, start: Buffer): Buffer | undefined {
-  const some = [...database.getRange({ start, end: entryRange.end, limit: upgradedAtOnce + 1 })].map(
-    ({ key, value }) => ({ key: Buffer.from(key), value: Buffer.from(value) }),
-  )
-  const next = some.length > upgradedAtOnce ? some.pop()?.key : undefined
-  database.transactionSync(() => {
-    for (const { key, value } of some) {
-      const record = upgradedRecord(key, value)
-      if (record === undefined) throw damagedRecord(directory, key)
-      void database.put(key, record)
-    }
-  })
-  return next
 }
 
 /** @throws MusterError STORE_FAILED */

@@ -13,15 +13,13 @@ import type { LeaseId, Revision } from './store.js'
  *   l<sha256(key)>  an entry whose key is longer than LMDB allows; the key stands in the record
  * A record is: kind and flags (1 byte), created (6), modified (6), with a lease its id (1 + n) and ttl (8), with a long
  * key the key (4 + n), then the value, and the CRC-32 of the database key and all that (4). Numbers are big-endian. The
- * store's revision ends with its own. In the format before, records have another kind, and neither has a checksum.
+ * store's revision ends with its own.
  */
 
 /** LMDB's own limit at pages of 4 KiB is 1978 bytes, the first of which is ours. */
 const maxDirectKeyLength = 1900
 
 const recordKind = 0x20
-/** A record of the format before: it has no checksum. */
-const formerKind = 0x10
 const hasLease = 0x01
 const hasKey = 0x02
 const fixedPart = 13
@@ -84,7 +82,7 @@ export function encodeRecord(
 }
 
 /** Puts the checksum into the last bytes. */
-function sealed(databaseKey: Buffer, bytes: Buffer): Buffer {
+export function sealed(databaseKey: Buffer, bytes: Buffer): Buffer {
   const end = bytes.length - checksumPart
   bytes.writeUInt32BE(crc32(bytes.subarray(0, end), crc32(databaseKey)), end)
   return bytes
@@ -93,19 +91,6 @@ function sealed(databaseKey: Buffer, bytes: Buffer): Buffer {
 const isSealed = (databaseKey: Buffer, bytes: Buffer): boolean => {
   const end = bytes.length - checksumPart
   return end >= 0 && bytes.readUInt32BE(end) === crc32(bytes.subarray(0, end), crc32(databaseKey))
-}
-
-/**
- * The record with its checksum, of one that the format before has written; undefined when it is not of that format or
- * makes no sense.
- */
-export function upgradedRecord(databaseKey: Buffer, former: Buffer): Buffer | undefined {
-  const flags = former[0]
-  if (flags === undefined || (flags & ~(hasLease | hasKey)) !== formerKind) return undefined
-  const bytes = Buffer.concat([former, Buffer.alloc(checksumPart)])
-  bytes[0] = (flags & ~formerKind) | recordKind
-  sealed(databaseKey, bytes)
-  return decodeRecord(databaseKey, bytes) === undefined ? undefined : bytes
 }
 
 /** When the record was last modified, without decoding the rest. */
@@ -152,7 +137,3 @@ export function encodeRevision(of: Revision): Buffer {
 /** Reads a store revision; undefined when the bytes are not one. */
 export const decodeRevision = (bytes: Buffer | undefined): Revision | undefined =>
   bytes?.length === 6 + checksumPart && isSealed(revisionKey, bytes) ? revision(bytes.readUIntBE(0, 6)) : undefined
-
-/** Reads a store revision of the format before. */
-export const decodeFormerRevision = (bytes: Buffer | undefined): Revision | undefined =>
-  bytes?.length === 6 ? revision(bytes.readUIntBE(0, 6)) : undefined

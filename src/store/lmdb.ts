@@ -2,6 +2,7 @@ import { randomUUID } from 'node:crypto'
 import { existsSync, mkdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { open } from 'lmdb'
+import { migrateFormat1 } from '../compat/lmdb-format-1.js'
 import { systemClock } from '../common/clock.js'
 import type { Duration } from '../common/duration.js'
 import type { MusterError } from '../common/errors.js'
@@ -36,7 +37,6 @@ import {
   putOwner,
   recordName,
   revisionOf,
-  upgrade,
   type Database,
 } from './lmdb-format.js'
 import { pageSize } from './lmdb-pages.js'
@@ -86,7 +86,7 @@ export async function openLmdbStore(options: LmdbOptions): Promise<Store> {
     const taken = takeOwnership(database, directory)
     owner = taken.owner
     removeUnfinished(directory)
-    if (taken.former) upgrade(database, directory)
+    if (taken.former) migrateFormat1(database, directory)
     return new EmbeddedStore(readAll(database, options, owner, restoreInheritance), options)
   } catch (thrown) {
     if (owner !== undefined) release(owner)

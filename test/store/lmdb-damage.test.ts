@@ -3,6 +3,8 @@ import { cpSync, mkdirSync, readFileSync, readdirSync, renameSync, rmSync, trunc
 import { join } from 'node:path'
 import { open } from 'lmdb'
 import t from 'tap'
+import { encodeRecord } from '../../src/store/lmdb-record.js'
+import { revision as toRevision } from '../../src/store/store.js'
 import { MusterError } from '../../src/common/errors.js'
 import { openLmdbStore } from '../../src/store/index.js'
 import { damageOf } from '../../src/store/lmdb-check.js'
@@ -269,8 +271,8 @@ function formerRecord(
   return Buffer.concat([head, Buffer.from([lease.id.length]), Buffer.from(lease.id), ttl, Buffer.from(value)])
 }
 
-async function formerStore(directory: string, records: number): Promise<void> {
-  const database = open<Buffer, Buffer>({
+const openRaw = (directory: string) =>
+  open<Buffer, Buffer>({
     path: directory,
     noSubdir: false,
     encoding: 'binary',
@@ -279,6 +281,9 @@ async function formerStore(directory: string, records: number): Promise<void> {
     overlappingSync: false,
     eventTurnBatching: false,
   })
+
+async function formerStore(directory: string, records: number): Promise<void> {
+  const database = openRaw(directory)
   await database.batch(() => {
     void database.put(Buffer.from('mformat'), Buffer.from('muster-store-1'))
     void database.put(Buffer.from('mrevision'), Buffer.from([0, 0, 0, 0, 0xff, 0xff]))
@@ -288,6 +293,20 @@ async function formerStore(directory: string, records: number): Promise<void> {
   })
   await database.close()
 }
+
+void t.test('a migration from format 1 that was interrupted resumes', async t => {
+  const directory = temporaryDirectory(t)
+  await formerStore(directory, 3)
+  const database = openRaw(directory)
+  const key = Buffer.from('kold/0')
+  const state = { created: toRevision(2), modified: toRevision(2), lease: undefined }
+  await database.put(key, encodeRecord(key, 'old/0', state, undefined, Buffer.from('value 0')))
+  await database.close()
+  const store = await openLmdbStore({ directory })
+  const values = (await store.load()).entries.map(({ value }) => Buffer.from(value).toString())
+  t.strictSame(values, ['with a lease', 'value 0', 'value 1', 'value 2'])
+  await store.close()
+})
 
 void t.test('a store of the format before gets its checksums, and nothing else changes', async t => {
   const directory = temporaryDirectory(t)

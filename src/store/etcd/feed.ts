@@ -6,6 +6,7 @@ import { Pauses } from './caller.js'
 import type { Caller } from './caller.js'
 import type { Stream } from './channel.js'
 import { detailsOf, isConnectionFault } from './failures.js'
+import type { FormatGuard } from './format.js'
 import type { Keyspace } from './keyspace.js'
 import { load } from './load.js'
 import { eventType } from './etcd-messages.js'
@@ -43,6 +44,7 @@ export class Feed {
    * made again.
    */
   readonly #silence: number
+  readonly #format: FormatGuard
   readonly #lease: ReadLease | undefined
   #stream: Stream<WatchRequest> | undefined
   #endStream: ((ended: Ended) => void) | undefined
@@ -59,6 +61,7 @@ export class Feed {
     options: {
       readonly history?: HistoryLimits | undefined
       readonly silence: number
+      readonly format: FormatGuard
       /** Says what watchers may see; not given: everything. */
       readonly lease?: ReadLease | undefined
     },
@@ -66,6 +69,7 @@ export class Feed {
     this.#caller = caller
     this.#keys = keys
     this.#silence = options.silence
+    this.#format = options.format
     this.#lease = options.lease
     this.reached = new Reached(snapshot.revision)
     this.received = new Reached(snapshot.revision)
@@ -236,6 +240,7 @@ export class Feed {
     if (kv.modRevision <= this.received.revision) return undefined
     const key = this.#keys.read(kv.key)
     if (key === undefined) {
+      if (type !== eventType.delete) this.#format.observe(kv.key, kv.value)
       if (this.#lease?.isRecord(kv.key) === true)
         this.#lease.observe(type === eventType.delete ? undefined : kv.value, kv.modRevision)
       return undefined
@@ -287,6 +292,7 @@ export class Feed {
       message: `etcd has compacted its history to revision ${compacted} before it was read; loading afresh`,
     })
     const snapshot = await load(this.#caller, this.#keys)
+    await this.#format.ensure()
     await this.#lease?.learn()
     // What waits is part of what was loaded.
     this.#keptBack = []

@@ -3,6 +3,7 @@ import { systemClock } from '../../common/clock.js'
 import type { Clock } from '../../common/clock.js'
 import { milliseconds } from '../../common/duration.js'
 import type { Duration } from '../../common/duration.js'
+import type { MusterError } from '../../common/errors.js'
 import { compacted, storeClosed } from '../errors.js'
 import { revision } from '../store.js'
 import type {
@@ -26,6 +27,7 @@ import { EtcdChannel } from './channel.js'
 import { noLeader } from './failures.js'
 import { Feed } from './feed.js'
 import { Fence } from './fence.js'
+import { FormatGuard } from './format.js'
 import { Groups } from './groups.js'
 import { Keyspace } from './keyspace.js'
 import { EtcdLeases } from './leases.js'
@@ -54,6 +56,8 @@ export interface EtcdStoreOptions {
   readonly silence?: Duration
   /** Gets what people may want to know: the watch lost and found, the quota used up. */
   readonly report?: (event: EtcdStoreEvent) => void
+  /** Called with DATA_FORMAT when the data is too new for this version, at a load or later. Stop using the store. */
+  readonly onIncompatible?: (error: MusterError) => void
   readonly history?: HistoryLimits
   /** The other servers of this store, with which reads are answered under a lease; not given: a majority is asked. */
   readonly peers?: ReadPeers
@@ -80,6 +84,7 @@ class EtcdStore implements Store {
   readonly #keys: Keyspace
   readonly #options: EtcdStoreOptions
   readonly #admin: EtcdAdmin
+  readonly #format: FormatGuard
   #parts: Parts | undefined
   #beginning: Promise<Snapshot> | undefined
   #closing: Promise<void> | undefined
@@ -96,6 +101,7 @@ class EtcdStore implements Store {
       hold: options.holdTimeout ?? 7000,
       report: options.report ?? (() => undefined),
     })
+    this.#format = new FormatGuard(this.#caller, this.#keys, options.onIncompatible ?? (() => undefined))
     options.connection.takeBrake?.(() => this.#parts?.groups.holdBack() ?? Promise.resolve(() => undefined))
   }
 
@@ -185,8 +191,12 @@ class EtcdStore implements Store {
 
   /** Loads, and follows from there on. */
   #begin(): Promise<Snapshot> {
-    return (this.#beginning ??= load(this.#caller, this.#keys, { hold: Infinity })
+    return (this.#beginning ??= this.#format
+      .ensure()
+      .then(() => load(this.#caller, this.#keys, { hold: Infinity }))
       .then(async snapshot => {
+        // The watch does not report a format that was raised during the load.
+        await this.#format.ensure()
         const parts = this.#build(snapshot)
         await parts.lease?.learn()
         await parts.lease?.admit(snapshot.revision)
@@ -208,6 +218,7 @@ class EtcdStore implements Store {
     const feed = new Feed(caller, keys, snapshot, {
       history: this.#options.history,
       silence: this.#options.silence ?? 5000,
+      format: this.#format,
       lease,
     })
     const settle = new Settle(caller, feed, keys)

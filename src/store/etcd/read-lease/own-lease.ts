@@ -91,7 +91,7 @@ export class OwnLease {
   }
 
   #hold(): Promise<void> {
-    return this.#idle >= idleTicks ? this.#release() : this.#write()
+    return this.#idle >= idleTicks || !this.#parts.isReachable() ? this.#release() : this.#write()
   }
 
   #mayTake(): boolean {

@@ -1,13 +1,40 @@
 import { readdirSync, statSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
+import { maintenanceCheckId } from '../agent/maintenance.js'
+import { parsePersistedCheck, parsePersistedService, type PersistedCheck } from '../agent/persisted-shape.js'
 import { flushFolder, isTemporary } from '../common/durable-files.js'
 import { errorCode, errorMessage } from '../common/errors.js'
 import { readSmallFile } from '../common/small-files.js'
+import type { ServiceDefinition } from '../config/index.js'
 import type { Logger } from '../telemetry/index.js'
 
-/** A directory in which an earlier version kept a JSON file an entry. */
-export class FormerEntries {
+/** Registrations that release 4b75d01 persisted as one file each. */
+interface LegacyRegistrations {
+  readonly services: readonly ServiceDefinition[]
+  readonly checks: readonly (readonly [id: string, check: PersistedCheck])[]
+  /** Deletes the files. Call it once their entries are durable elsewhere. */
+  readonly remove: () => Promise<void>
+}
+
+/** Reads the files in `services/` and `checks/` of a data directory. */
+export function legacyRegistrations(dataDir: string, log: Logger): LegacyRegistrations {
+  const services = new EntryFiles(join(dataDir, 'services'), log)
+  const checks = new EntryFiles(join(dataDir, 'checks'), log)
+  return {
+    services: services.load(parsePersistedService),
+    checks: checks.load(parsePersistedCheck).map(check => [idOf(check), check]),
+    remove: async () => {
+      await services.remove()
+      await checks.remove()
+    },
+  }
+}
+
+const idOf = (entry: PersistedCheck): string =>
+  entry.Source === 'remote' ? entry.Check.id : maintenanceCheckId(entry.ServiceID === '' ? undefined : entry.ServiceID)
+
+class EntryFiles {
   readonly #directory: string
   readonly #log: Logger
   readonly #loaded: string[] = []
@@ -17,10 +44,7 @@ export class FormerEntries {
     this.#log = log
   }
 
-  /**
-   * All entries that `parse` understands. Others are logged and left where they are; `*tmp` files are remains of a
-   * kill.
-   */
+  /** Returns the entries that `parse` accepts. Other files are logged and left in place. */
   load<Entry>(parse: (value: unknown) => Entry | undefined): readonly Entry[] {
     const entries: Entry[] = []
     for (const name of this.#names()) {
@@ -42,7 +66,7 @@ export class FormerEntries {
     return entries
   }
 
-  /** Removes the files of what was loaded, for good. Rejects with the system's error. */
+  /** Durably deletes the files that were loaded. */
   async remove(): Promise<void> {
     if (this.#loaded.length === 0) return
     for (const path of this.#loaded.splice(0)) await rm(path, { force: true })

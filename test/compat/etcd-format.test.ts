@@ -1,0 +1,27 @@
+import t from 'tap'
+import { formatMarker } from '../../src/common/data-format.js'
+import type { MusterError } from '../../src/common/errors.js'
+import { EtcdChannel } from '../../src/store/etcd/channel.js'
+import { methods } from '../../src/store/etcd/methods.js'
+import { opened } from '../store/etcd-opened.js'
+import { startEtcd } from '../support/etcd.js'
+import { until } from '../support/until.js'
+
+t.test('the catalog in etcd gets a format marker, and a newer one stops running and starting stores', async t => {
+  const { endpoint } = await startEtcd(t)
+  const channel = new EtcdChannel({ endpoints: [endpoint] })
+  t.teardown(() => {
+    channel.close()
+  })
+  const key = Buffer.from('m/\0format')
+  const errors: MusterError[] = []
+  const { store } = opened(t, [endpoint], { onIncompatible: error => errors.push(error) })
+  t.strictSame((await store.load()).entries, [], 'the marker is no entry')
+  t.equal((await channel.call(methods.range, { key }, { timeout: 30_000 })).kvs[0]?.value.toString(), formatMarker)
+
+  const requestPut = { key, value: Buffer.from('{"format":99,"muster":"7.0.0"}') }
+  await channel.call(methods.txn, { compare: [], success: [{ requestPut }] }, { timeout: 30_000 })
+  const message = /^the catalog in etcd has format 99, written by muster 7\.0\.0/
+  t.match(await until('the running store notices', () => errors[0]), { code: 'DATA_FORMAT', message })
+  await t.rejects(opened(t, [endpoint]).store.load(), { code: 'DATA_FORMAT', message })
+})
