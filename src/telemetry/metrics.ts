@@ -1,6 +1,7 @@
 import { collectDefaultMetrics, Counter as PromCounter, Gauge as PromGauge, Registry } from 'prom-client'
 import type { Clock, Timer } from '../common/clock.js'
 import { MusterError } from '../common/errors.js'
+import { legacyGauges } from '../compat/counter-gauges.js'
 import { Histogram, secondsBounds } from './histogram.js'
 import { Collected, intervalMilliseconds, ofCounter, type Aggregate } from './metric-intervals.js'
 import { runtimeGauges } from './runtime-metrics.js'
@@ -172,7 +173,17 @@ class MetricsRegistry implements Metrics {
     const list = (figures: Figures): unknown[] =>
       Object.entries(figures).map(([Name, figure]) => ({ Name, ...figure, Labels: {} }))
     const host = this.#options.hostname === undefined ? '' : `${this.#options.hostname}.`
-    const gauges = this.#gauges(host).map(({ name, value, labels }) => ({ Name: name, Value: value, Labels: labels }))
+    const totals = [...legacyGauges].flatMap(name => {
+      const made = this.#instruments.get(name)
+      return made instanceof CountedNumber
+        ? { name: `${this.#options.prefix}.${host}${name}`, value: made.value, labels: {} }
+        : []
+    })
+    const gauges = [...this.#gauges(host), ...totals].map(({ name, value, labels }) => ({
+      Name: name,
+      Value: value,
+      Labels: labels,
+    }))
     return Promise.resolve({
       Timestamp: goTime(start),
       Gauges: gauges,

@@ -10,6 +10,9 @@ const elsewhere = /^acl |^snapshot inspect$|^rtt$/
 /** Whose JSON has names of datacenters, services and the like as keys. */
 const keyedByName = ['info', 'catalog services', 'keyring', 'operator usage instances']
 
+/** Whose JSON also has the deprecated lower-case fields. */
+const withLegacyFields = ['validate', 'plan', 'reload']
+
 /** What has no `-format=json`, since it shows no data, or nothing else than JSON. */
 const without: Readonly<Record<string, readonly string[]>> = {
   'it runs until it is stopped, or runs programs': ['agent', 'exec', 'lock', 'monitor'],
@@ -47,7 +50,7 @@ t.test('every command that shows something prints JSON for programs, and nothing
       const line = [...entry.name.split(' '), '-format=json', ...(needed[entry.name] ?? [])]
       const { out, err } = await commandLine(line, { port: agent.http })
       t.doesNotThrow(() => void JSON.parse(out), `${entry.name}: ${out.slice(0, 200)}${err}`)
-      if (!keyedByName.includes(entry.name))
+      if (![...keyedByName, ...withLegacyFields].includes(entry.name))
         t.notMatch(out, /^ {2,4}"[a-z][A-Za-z_]*":/m, `${entry.name}: keys as Consul's`)
     }
   }

@@ -27,8 +27,9 @@ t.test('arguments that a command does not take are refused, or ignored aloud whe
     'GET /v1/agent/members': {
       body: [{ Name: 'n', Addr: '10.0.0.1', Port: 8301, Status: 1, ProtocolCur: 2, Tags: {} }],
     },
+    'PUT /v1/agent/service/register': { body: '' },
   })
-  for (const name of ['leave', 'catalog nodes', 'catalog services', 'catalog datacenters', 'login', 'logout', 'checks'])
+  for (const name of ['leave', 'login', 'logout', 'checks'])
     t.matchStrict(
       await commandLine([...name.split(' '), 'other'], { port }),
       { code: 1, out: '', err: 'Error: Too many arguments (expected 0, got 1)\n' },
@@ -40,9 +41,11 @@ t.test('arguments that a command does not take are refused, or ignored aloud whe
     out: '10.0.0.1:8301',
     err: 'note: muster members takes no arguments and ignores true\n',
   })
-  t.match(await commandLine(['services', 'register', '-name=web', 'web.json'], { port }), {
-    code: 1,
-    err: 'Service registration requires arguments or -name, not both.',
+  const file = path.resolve('conf.example/web3.json')
+  t.match(await commandLine(['services', 'register', '-name=other', file], { port }), {
+    code: 0,
+    out: 'web3',
+    err: 'note: muster services register ignores -name when files are given\n',
   })
 })
 

@@ -141,12 +141,6 @@ for (const [name, value, given, expected] of modes) {
 const refused: readonly [string, Record<string, unknown>, Given, RegExp][] = [
   ['-dev beside others', { server: true, bootstrap_expect: 3 }, { dev: true }, /can only be 1/],
   ['-dev that joins', { server: true, retry_join: ['a'] }, { dev: true }, /joins no others/],
-  [
-    'views that are never told',
-    { cache: { entry_fetch_rate: 0 } },
-    {},
-    /^cache.entry_fetch_rate must be strictly positive/,
-  ],
   ['-dev as a client', { server: false }, { dev: true }, /-dev makes a server/],
   [
     '-dev on etcd',

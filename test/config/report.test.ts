@@ -108,6 +108,12 @@ t.test('text: a line is shown without the secrets in it, and the mark stays in i
 
 t.test('json', t => {
   t.strictSame(JSON.parse(report('json', input)), {
+    valid: false,
+    errors: 3,
+    warnings: 1,
+    files: 3,
+    summary: '3 errors, 1 warning in 3 files',
+    diagnostics,
     Valid: false,
     Errors: 3,
     Warnings: 1,

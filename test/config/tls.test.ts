@@ -94,7 +94,7 @@ const faults: readonly (readonly [Record<string, unknown>, string, string, byVal
     'warning',
   ],
   [
-    { tls_cipher_suites: 'FOO' },
+    { tls_cipher_suites: 'FOO', ports: { https: 8501 } },
     'tls_cipher_suites',
     'tls_cipher_suites: invalid tls cipher suites: unsupported cipher "FOO"',
     'error',

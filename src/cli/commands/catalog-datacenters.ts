@@ -10,7 +10,6 @@ export const command: Command = {
   description: 'Lists the datacenters that the agent knows, one a line, the nearest first.',
   examples: [['muster catalog datacenters', '']],
   flags: [formatFlag, ...clientFlags, ...serverFlags],
-  refusesArguments: true,
   async run(flags, io) {
     const json = wantsJson(flags)
     const names = await (await Client.connect(flags, io)).get<string[]>('/v1/catalog/datacenters')

@@ -52,7 +52,6 @@ export const command: Command = {
     ...clientFlags,
     ...serverFlags,
   ],
-  refusesArguments: true,
   async run(flags, io) {
     const json = wantsJson(flags)
     const client = await Client.connect(flags, io)

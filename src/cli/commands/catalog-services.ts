@@ -29,7 +29,6 @@ export const command: Command = {
     ...serverFlags,
     ...tenancyFlags,
   ],
-  refusesArguments: true,
   async run(flags, io) {
     const json = wantsJson(flags)
     const client = await Client.connect(flags, io)

@@ -1,3 +1,4 @@
+import { fromAnyRelease } from '../../compat/lower-case-reports.js'
 import { changeLines, changeSummary, type ChangeReport } from '../changes.js'
 import { Client } from '../client.js'
 import { clientFlags } from '../client-settings.js'
@@ -20,11 +21,10 @@ export const command: Command = {
     ['muster plan -format=json', 'for scripts'],
   ],
   flags: [formatFlag, ...clientFlags],
-  refusesArguments: true,
   async run(flags, io) {
     const json = wantsJson(flags)
     const client = await Client.connect(flags, io)
-    const report = await getOwn<ChangeReport>(client, '/v1/agent/plan', 'plan of a reload')
+    const report = fromAnyRelease(await getOwn<ChangeReport>(client, '/v1/agent/plan', 'plan of a reload'))
     if (json) printJson(io, report)
     else {
       for (const { Text } of report.Diagnostics) io.err(`${Text}\n`)

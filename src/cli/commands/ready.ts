@@ -47,7 +47,6 @@ export const command: Command = {
     formatFlag,
     ...clientFlags,
   ],
-  refusesArguments: true,
   async run(flags, io) {
     const text = flagValue(flags, 'wait') ?? '0s'
     const wait = parseDuration(text)

@@ -1,3 +1,4 @@
+import { fromAnyRelease } from '../../compat/lower-case-reports.js'
 import { MusterError } from '../../common/errors.js'
 import { changeLines, changeSummary, type ChangeReport } from '../changes.js'
 import { Client, unexpected } from '../client.js'
@@ -56,7 +57,7 @@ export const command: Command = {
 
 function parse(body: string): ChangeReport | undefined {
   try {
-    return JSON.parse(body) as ChangeReport
+    return fromAnyRelease(JSON.parse(body) as ChangeReport)
   } catch {
     return undefined
   }

@@ -33,7 +33,6 @@ export const command: Command = {
     { name: 'filter', type: 'string', placeholder: 'EXPRESSION', help: 'only services for which the expression holds' },
     ...clientFlags,
   ],
-  refusesArguments: true,
   async run(flags, io) {
     const json = wantsJson(flags)
     const client = await Client.connect(flags, io)

@@ -38,7 +38,7 @@ export const command: Command = {
     if (name === '' && flags.positional.length === 0)
       throw new MusterError('USAGE', 'Service registration requires at least one argument or flags.')
     if (name !== '' && flags.positional.length > 0)
-      throw new MusterError('USAGE', 'Service registration requires arguments or -name, not both.')
+      io.err('note: muster services register ignores -name when files are given\n')
     const bodies =
       flags.positional.length > 0 ? (await servicesInFiles(flags.positional, io)).map(toApi) : [fromFlags(name, flags)]
     const client = await Client.connect(flags, io)

@@ -1,3 +1,4 @@
+import { withLegacyFields } from '../../compat/lower-case-reports.js'
 import { countFindings, summary } from './line.js'
 import type { Diagnostic } from '../types.js'
 import type { ReportInput } from './types.js'
@@ -5,18 +6,15 @@ import type { ReportInput } from './types.js'
 /** Findings for programs, with keys as in the answers of the API. */
 export function jsonReport({ diagnostics, files }: ReportInput): string {
   const { errors, warnings } = countFindings(diagnostics)
-  return `${JSON.stringify(
-    {
-      Valid: errors === 0,
-      Errors: errors,
-      Warnings: warnings,
-      Files: files.length,
-      Summary: summary(diagnostics, files.length),
-      Diagnostics: diagnostics.map(diagnosticFields),
-    },
-    null,
-    2,
-  )}\n`
+  const report = {
+    Valid: errors === 0,
+    Errors: errors,
+    Warnings: warnings,
+    Files: files.length,
+    Summary: summary(diagnostics, files.length),
+    Diagnostics: diagnostics.map(diagnosticFields),
+  }
+  return `${JSON.stringify(withLegacyFields(report, { diagnostics }), null, 2)}\n`
 }
 
 /** A finding as programs get it, from the API too; keys without a value are left out of JSON. */

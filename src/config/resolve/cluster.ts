@@ -3,6 +3,7 @@ import { isIPv6 } from 'node:net'
 import type { Duration } from '../../common/duration.js'
 import { quote } from '../read/finding.js'
 import { insteadOfCloudJoin } from '../read/gone-keys.js'
+import { nodeAt } from '../read/keys.js'
 import type { Settings } from '../settings.js'
 import type { InterfaceAddress } from './interface-address.js'
 import { expandAddress, singleAddress } from './addresses.js'
@@ -57,9 +58,10 @@ export function resolveCluster(reader: Reader, bindAddr: string, interfaces: Int
 export function resolveCache(reader: Reader): Settings['cache'] {
   const positive = (key: string): number => {
     const value = reader.number(key)
-    if (reader.written(key) !== undefined && value <= 0)
-      reader.report(key, { code: 'out-of-range', message: `${key} must be strictly positive, was: ${value}` })
-    return value
+    const byDefault = Number(nodeAt(key.split('.'))?.default)
+    if (value > 0 || value === byDefault) return value
+    reader.report(key, { code: 'out-of-range', message: `${key} must be strictly positive, was: ${value}` })
+    return byDefault
   }
   const old = positive('cache.entry_fetch_rate_limit')
   const rate = positive('cache.entry_fetch_rate')

@@ -1,3 +1,4 @@
+import { tolerated } from '../../compat/ignored-values.js'
 import type { Merged } from '../combine/merge.js'
 import { isAlone, type Settings } from '../settings.js'
 import type { Declared, Diagnostic } from '../types.js'
@@ -98,11 +99,12 @@ export function resolve(merged: Merged, environment: Environment): Resolved {
   checkPortClashes(reader, settings)
   checkPortsOf(reader, settings)
   checkSecurity(reader, settings)
-  const bad = reader.diagnostics.some(diagnostic => diagnostic.severity === 'error')
+  const diagnostics = reader.diagnostics.map(diagnostic => tolerated(diagnostic, settings))
+  const bad = diagnostics.some(diagnostic => diagnostic.severity === 'error')
   return {
     settings: bad ? undefined : deepFreeze(settings),
     access,
-    diagnostics: [...merged.disagreements, ...reader.diagnostics],
+    diagnostics: [...merged.disagreements, ...diagnostics],
   }
 }
 

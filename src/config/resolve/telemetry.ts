@@ -10,13 +10,13 @@ export const statsdPort = 8125
 export function resolveTelemetry(reader: Reader): Settings['telemetry'] {
   const address = (key: string): string => {
     const written = reader.text(key)
-    if (written !== '' && parseHostPort(written, statsdPort) === undefined)
-      reader.report(key, {
-        code: 'bad-address',
-        message: `the address of a StatsD server is host:port, found ${quote(written)}`,
-        hint: 'e.g. "127.0.0.1:8125"',
-      })
-    return written
+    if (written === '' || parseHostPort(written, statsdPort) !== undefined) return written
+    reader.report(key, {
+      code: 'bad-address',
+      message: `the address of a StatsD server is host:port, found ${quote(written)}`,
+      hint: 'e.g. "127.0.0.1:8125"',
+    })
+    return ''
   }
   return {
     metricsPrefix: reader.text('telemetry.metrics_prefix'),

@@ -1,4 +1,6 @@
 import { MusterError } from '../../common/errors.js'
+import { withLegacyFields } from '../../compat/lower-case-reports.js'
+import { nestedSettings } from '../../compat/nested-settings.js'
 import { settingParts, shownFile, withoutSecrets } from '../../config/index.js'
 import { agentRead } from '../access/agent-needs.js'
 import { ConfigFilter } from '../access/config-filter.js'
@@ -15,7 +17,8 @@ export const agentConfigRoutes = (deps: Deps): readonly Route[] => [
     whileNotReady: true,
     GET: {
       summary: 'Show configuration files and reloads',
-      details: 'Omits files and changes that describe services, checks or ACL objects which the token cannot read.',
+      details:
+        'Omits files and changes that describe services, checks or ACL objects which the token cannot read. The lower-case fields are deprecated duplicates of the capitalized ones.',
       needs: agentRead(deps),
       shows: 'nothing secret',
       answer: ({ caller }) => json(configuration(deps, new ConfigFilter(caller, deps.agent))),
@@ -48,15 +51,15 @@ export const agentConfigRoutes = (deps: Deps): readonly Route[] => [
 ]
 
 function configuration({ agent, settings }: Deps, filter: ConfigFilter) {
-  return {
+  const shown = withoutSecrets(settings())
+  const report = {
     Paths: agent.configPaths,
     Files: filter.files(agent.files).map(fileView),
     LastReload: reloadView(filter.reload(agent.lastReload)),
     Reloads: agent.reloads.map(reloadSummaryView),
-    Settings: Object.fromEntries(
-      settingParts(withoutSecrets(settings())).map(({ key, value }) => [key, value ?? null]),
-    ),
+    Settings: Object.fromEntries(settingParts(shown).map(({ key, value }) => [key, value ?? null])),
   }
+  return withLegacyFields(report, { settings: nestedSettings(shown) })
 }
 
 /** Every setting by its key in files, with its value and the place that sets it; '' for defaults and flags. */

@@ -1,3 +1,4 @@
+import { withLegacyFields } from '../../compat/lower-case-reports.js'
 import { decodeBody, object, string } from '../request/decode.js'
 import { decodedAs } from '../request/json-body.js'
 import { empty, json, text, type Answer } from '../answer/answer.js'
@@ -77,7 +78,7 @@ const ofSettings = (deps: Deps): readonly Route[] => [
       summary: 'Read the configuration files again',
       details:
         'Waits for the outcome. A broken file keeps its last good content and the rest applies; 500 says what is wrong, and where.',
-      parameters: { format: '`json`: what changed and what is wrong as JSON.' },
+      parameters: { format: '`json`: what changed and what is wrong as JSON. Its lower-case fields are deprecated.' },
       needs: agentWrite(deps),
       shows: 'nothing secret',
       answer: request => reload(deps, request),
@@ -88,9 +89,11 @@ const ofSettings = (deps: Deps): readonly Route[] => [
     reach: 'local',
     GET: {
       summary: 'Show what a reload would change',
+      details: 'The lower-case fields are deprecated duplicates of the capitalized ones.',
       needs: agentRead(deps),
       shows: 'nothing secret',
-      answer: async ({ caller }) => json(planView(new ConfigFilter(caller, deps.agent).plan(await deps.agent.plan()))),
+      answer: async ({ caller }) =>
+        json(withLegacyFields(planView(new ConfigFilter(caller, deps.agent).plan(await deps.agent.plan())))),
     },
   },
   {
@@ -125,7 +128,7 @@ async function forceLeave({ membership }: Deps, { rest, query, caller }: ApiRequ
 async function reload({ agent }: Deps, { query, caller }: ApiRequest): Promise<Answer> {
   const report = new ConfigFilter(caller, agent).reload(await agent.reload('api'))
   const status = report.outcome === 'applied' ? 200 : 500
-  if (query.first('format') === 'json') return json(reloadView(report), status)
+  if (query.first('format') === 'json') return json(withLegacyFields(reloadView(report)), status)
   return status === 200 ? empty() : text(report.diagnostics.map(one => `${diagnosticText(one)}\n`).join(''), 500)
 }
 

@@ -1,0 +1,65 @@
+import t from 'tap'
+import type { MemberRecord } from '../../src/catalog/members/types.js'
+import { fromAnyRelease } from '../../src/compat/lower-case-reports.js'
+import { allRespectReadLease } from '../../src/compat/read-lease.js'
+import { validateText } from '../../src/config/index.js'
+import { commandLine } from '../support/command-line.js'
+
+const origin = 'conf/a.json:1'
+const legacyPlan = {
+  outcome: 'planned',
+  changes: [{ op: 'add', kind: 'service', id: 'web', origin }],
+  settings: ['log_level'],
+  needsRestart: [{ key: 'tagged_addresses', running: { Path: 'a' }, written: { line: 'b' }, origin }],
+  diagnostics: [],
+}
+const currentPlan = {
+  Outcome: 'planned',
+  Changes: [{ Op: 'add', Kind: 'service', ID: 'web', Origin: origin }],
+  Settings: ['log_level'],
+  NeedsRestart: [{ Key: 'tagged_addresses', Running: { Path: 'a' }, Written: { line: 'b' }, Origin: origin }],
+  Diagnostics: [],
+}
+
+t.test('a report of any release ends up with both spellings, the deprecated one first', async t => {
+  const both = { ...legacyPlan, ...currentPlan }
+  for (const report of [legacyPlan, currentPlan, both])
+    t.equal(JSON.stringify(fromAnyRelease(report)), JSON.stringify(both))
+})
+
+t.test('validate prints the fields of 4b75d01, whose diagnostics have a nested position', async t => {
+  const { out } = await commandLine(['validate', '-format=json', '-'], { input: '{service: {name: "a", prot: 1}}' })
+  t.hasStrict(JSON.parse(out), {
+    valid: false,
+    errors: 1,
+    diagnostics: [{ severity: 'error', code: 'unknown-key', at: { file: '<stdin>', line: 1, column: 23 } }],
+    Valid: false,
+  })
+})
+
+t.test('a value that 4b75d01 ignored is an error only where the agent needs it', async t => {
+  const cases: readonly (readonly [settings: object, severity: string | undefined])[] = [
+    [{ cache: { entry_fetch_rate: -1 } }, undefined],
+    [{ cache: { entry_fetch_rate: 0 } }, 'warning'],
+    [{ cache: { entry_fetch_max_burst: 0 } }, 'warning'],
+    [{ telemetry: { statsd_address: 'http://x' } }, 'warning'],
+    [{ acl: { token_ttl: '-1s' } }, 'warning'],
+    [{ acl: { token_ttl: '-1s', enabled: true } }, 'error'],
+    [{ addresses: { https: 'x' } }, 'warning'],
+    [{ addresses: { https: 'x' }, ports: { https: 8501 } }, 'error'],
+    [{ tls_cipher_suites: 'x' }, 'warning'],
+    [{ tls_cipher_suites: 'x', encrypt: Buffer.alloc(32).toString('base64') }, 'error'],
+  ]
+  for (const [settings, severity] of cases) {
+    const { diagnostics } = validateText('a.json', JSON.stringify(settings), 'json')
+    const found = diagnostics.find(({ code }) => /^(out-of-range|bad-)/.test(code))
+    t.equal(found?.severity, severity, JSON.stringify(settings))
+  }
+})
+
+t.test('no server takes the read lease while one of version 0.1.0 may write', async t => {
+  const server = (build: string, state = 'alive') => ({ info: { build }, state }) as MemberRecord
+  t.equal(allRespectReadLease([server('0.2.0'), server('0.1.0')]), false)
+  t.equal(allRespectReadLease([server('0.2.0'), server('0.1.0', 'failed')]), false)
+  t.equal(allRespectReadLease([server('0.2.0'), server('0.1.0', 'left')]), true)
+})
