@@ -1,0 +1,51 @@
+// Writes the fixture of a data format with the release that introduced it:
+//   node tools/build.mjs --tests && node build/test/compat/fixture-writer.js COMMIT
+import { execFileSync } from 'node:child_process'
+import fs from 'node:fs'
+import os from 'node:os'
+import path from 'node:path'
+import { loopbackAddress } from '../support/loopback-address.js'
+import { until } from '../support/until.js'
+import { ReleaseAgent } from './agent.js'
+import { buildRelease, fixtureOf, releases } from './releases.js'
+import { aclSettings, managementToken, readAgent, readCatalog, seedAgent, seedCatalog } from './sample-data.js'
+
+const release = releases.find(({ commit }) => commit === process.argv[2])
+if (release === undefined) throw new Error(`name one of ${releases.map(({ commit }) => commit).join(', ')}`)
+const program = await buildRelease(release)
+const fixture = fixtureOf(release.format)
+const work = fs.mkdtempSync(path.join(os.tmpdir(), 'muster-fixture-'))
+fs.mkdirSync(fixture, { recursive: true })
+
+async function start(name: string, hasAcls: boolean): Promise<ReleaseAgent> {
+  const token = hasAcls ? managementToken : undefined
+  const agent = new ReleaseAgent({ name, host: await loopbackAddress(), directory: path.join(work, name), token })
+  // Without leave_on_terminate, the client agent stays a member when it stops.
+  agent.writeConf('agent.json', { leave_on_terminate: false, ...(hasAcls && aclSettings) })
+  await agent.start(program)
+  return agent
+}
+
+const server = await start('server', release.hasAcls)
+await seedCatalog(server)
+await seedAgent(server)
+await server.command(program, ['snapshot', 'save', path.join(fixture, 'catalog.snap')])
+
+// The client agent has no cluster settings: only its data directory says that `join` made it one.
+const [joined, client] = [await start('joined', false), await start('client', false)]
+await client.json('PUT', `/v1/agent/join/${joined.host}`)
+await until('it has restarted as a client agent', async () =>
+  JSON.stringify(await readAgent(client)).includes('"server":false'),
+)
+await seedAgent(client)
+
+const expected = {
+  catalog: await readCatalog(server),
+  server: await readAgent(server),
+  client: await readAgent(client),
+}
+fs.writeFileSync(path.join(fixture, 'expected.json'), `${JSON.stringify(expected, null, 2)}\n`)
+for (const agent of [client, joined, server]) await agent.stop()
+const tarFlags = ['--sort=name', '--owner=0', '--group=0', '--numeric-owner', '--exclude=lock.mdb']
+execFileSync('tar', ['-czf', path.join(fixture, 'agents.tar.gz'), ...tarFlags, '-C', work, 'server', 'client'])
+fs.rmSync(work, { recursive: true })

@@ -1,0 +1,83 @@
+import path from 'node:path'
+import { isDeepStrictEqual } from 'node:util'
+import t, { type Test } from 'tap'
+import { program } from '../support/agent-process.js'
+import { loopbackAddress } from '../support/loopback-address.js'
+import { temporaryDirectory } from '../support/temporary-directory.js'
+import { until } from '../support/until.js'
+import { ReleaseAgent } from './agent.js'
+import { buildRelease, releases, type Release } from './releases.js'
+import { aclSettings, managementToken, readAgent, readCatalog } from './sample-data.js'
+import { seedAgent, seedCatalog, untilWhole } from './sample-data.js'
+
+/** Three servers and two client agents; with ACLs and encryption where the release has them. */
+async function cluster(t: Test, { hasAcls }: Release): Promise<readonly ReleaseAgent[]> {
+  const agents: ReleaseAgent[] = []
+  t.teardown(() => Promise.all(agents.map(agent => agent.stop())))
+  const root = temporaryDirectory(t)
+  for (const name of ['s1', 's2', 's3', 'early', 'late']) {
+    const flags = /^s\d/.test(name) ? ['-server', '-bootstrap-expect=3'] : []
+    const token = hasAcls ? managementToken : undefined
+    agents.push(
+      new ReleaseAgent({ name, host: await loopbackAddress(), directory: path.join(root, name), flags, token }),
+    )
+  }
+  const settings = {
+    retry_join: agents.slice(0, 3).map(({ host }) => host),
+    retry_interval: '1s',
+    performance: { raft_multiplier: 2, leave_drain_time: '10ms' },
+    ...(hasAcls && { ...aclSettings, encrypt: Buffer.alloc(32, 7).toString('base64') }),
+  }
+  for (const agent of agents) agent.writeConf('agent.json', settings)
+  return agents
+}
+
+for (const release of releases) {
+  t.test(`a cluster of ${release.commit} is upgraded one agent at a time`, { timeout: 900_000 }, async t => {
+    const old = await buildRelease(release)
+    const agents = await cluster(t, release)
+    const [s1, s2, s3, early, late] = agents as [ReleaseAgent, ReleaseAgent, ReleaseAgent, ReleaseAgent, ReleaseAgent]
+    await Promise.all(agents.map(agent => agent.start(old)))
+    await seedCatalog(s1)
+    for (const agent of [s1, late]) await seedAgent(agent)
+    const catalog = await readCatalog(s1)
+    const locals = [await readAgent(s1), await readAgent(late)]
+    const ports: number[] = []
+
+    // One client agent goes first, so that both directions of every call are mixed at some point.
+    for (const upgraded of [early, s1, s2, s3, late]) {
+      await upgraded.stop()
+      await upgraded.start(program)
+      for (const agent of agents) {
+        const port = ports.length + 1
+        const Service = { ID: 'probe', Service: `probe-${upgraded.name}`, Port: port }
+        await until(`${agent.name} accepts a write`, () =>
+          agent.json('PUT', '/v1/catalog/register', { Node: `probe-${port}`, Address: '192.0.2.9', Service }),
+        )
+        ports.push(port)
+        const expected = ports.slice(-agents.indexOf(agent) - 1)
+        for (const reader of agents) {
+          await until(`the DNS of ${reader.name} follows`, async () =>
+            isDeepStrictEqual(await reader.ports(`${Service.Service}.service.consul`), expected),
+          )
+          const instances = await reader.json<unknown[]>('GET', `/v1/health/service/${Service.Service}`)
+          t.equal(instances.length, expected.length, `${reader.name} reads what ${agent.name} wrote`)
+          await until(`the cached reads of ${reader.name} follow`, async () => {
+            const cached = await reader.json<unknown[]>('GET', `/v1/health/service/${Service.Service}?cached`)
+            return cached.length === expected.length
+          })
+        }
+        await untilWhole(`${agent.name} has the catalog`, catalog, () => readCatalog(agent))
+      }
+      await untilWhole('local entries are whole', locals, () => Promise.all([readAgent(s1), readAgent(late)]))
+      for (const [cli, command] of [old, program].flatMap(cli =>
+        ['reload', 'plan', 'services'].map(one => [cli, one] as const),
+      ))
+        t.hasStrict(
+          await s2.command(cli, [command]),
+          { code: 0 },
+          `${command} of ${cli === old ? release.commit : 'today'}`,
+        )
+    }
+  })
+}

@@ -1,0 +1,108 @@
+import { isObject } from '../../src/common/plain-data.js'
+import { until } from '../support/until.js'
+import type { ReleaseAgent } from './agent.js'
+
+export const managementToken = '11111111-2222-4333-8444-555555555555'
+const readerToken = '22222222-2222-4333-8444-555555555555'
+/** Long enough that no check expires while its fixture is in use. */
+const century = '876000h'
+
+/** Settings that turn ACLs on and give the agent every permission. */
+export const aclSettings = {
+  acl: {
+    enabled: true,
+    default_policy: 'deny',
+    tokens: Object.fromEntries(
+      ['initial_management', 'agent', 'config_file_service_registration', 'dns'].map(kind => [kind, managementToken]),
+    ),
+  },
+}
+
+/** Writes one of everything that servers store. */
+export async function seedCatalog(agent: ReleaseAgent): Promise<void> {
+  const put = <Body>(route: string, body: unknown) => agent.json<Body>('PUT', route, body)
+  await until('the catalog accepts writes', () => put('/v1/kv/app/plain?flags=42', 'grüße'))
+  await put('/v1/kv/app/empty', '')
+  await put(`/v1/kv/app/${'long'.repeat(500)}`, 'a key that is too long for LMDB')
+  await put('/v1/catalog/register', {
+    Node: 'external',
+    Address: '192.0.2.1',
+    NodeMeta: { rack: 'r1' },
+    TaggedAddresses: { wan: '192.0.2.2' },
+    Service: { ID: 'db-1', Service: 'db', Port: 5432, Tags: ['main'], Meta: { v: '16' } },
+    Check: { CheckID: 'db-up', Name: 'db is up', Status: 'passing', ServiceID: 'db-1', Output: 'fine' },
+  })
+  const session = { Name: 'holder', Node: 'external', NodeChecks: ['db-up'], TTL: '24h' }
+  const { ID } = await put<{ ID: string }>('/v1/session/create', session)
+  await put(`/v1/kv/app/lock?acquire=${ID}`, 'held')
+  await agent.json('POST', '/v1/query', { Name: 'main-db', Service: { Service: 'db', Tags: ['main'] } })
+  if (agent.token === '') return
+  await put('/v1/acl/policy', { Name: 'reader', Rules: 'key "app/plain" { policy = "read" }' })
+  await put('/v1/acl/role', { Name: 'readers', Policies: [{ Name: 'reader' }] })
+  await put('/v1/acl/token', {
+    SecretID: readerToken,
+    Roles: [{ Name: 'readers' }],
+    ServiceIdentities: [{ ServiceName: 'db' }],
+  })
+}
+
+/** What {@link seedCatalog} wrote, as clients see it. */
+export async function readCatalog(agent: ReleaseAgent): Promise<unknown> {
+  const routes = ['kv/app/?recurse', 'session/list', 'query', 'health/service/db']
+  if (agent.token !== '') routes.push('acl/policy/name/reader', 'acl/roles', 'acl/tokens')
+  const statusOf = async (key: string) => (await agent.request('GET', `/v1/kv/${key}`, undefined, readerToken)).status
+  return {
+    ...(await readAll(agent, routes)),
+    dns: [await agent.ports('db.service.consul'), await agent.ports('main-db.query.consul')],
+    permissions: [await statusOf('app/plain'), await statusOf('app/empty')],
+  }
+}
+
+/** Writes one of everything that an agent persists itself. Leaves `web.json` broken after a good version. */
+export async function seedAgent(agent: ReleaseAgent): Promise<void> {
+  const put = (route: string, body?: unknown) => agent.json('PUT', `/v1/agent/${route}`, body)
+  await until('the agent accepts registrations', async () => {
+    const Check = { CheckID: 'beat', TTL: century, Notes: 'a note' }
+    await put('service/register', { ID: 'api/1', Name: 'api', Port: 8080, Tags: ['a'], Meta: { team: 'blue' }, Check })
+    return true
+  })
+  await put('service/register', { Name: 'resting', Port: 2 })
+  await put('check/register', { ID: 'disk', Name: 'disk space', TTL: century })
+  await put('check/pass/beat?note=alive')
+  await put('check/warn/disk?note=91')
+  await put('service/maintenance/resting?enable=true&reason=moving')
+  agent.writeConf('web.json', { service: { name: 'web', port: 80 } })
+  await put('reload')
+  agent.writeConf('web.json', '{ service: { nmae: ')
+  await agent.request('PUT', '/v1/agent/reload')
+}
+
+/** What {@link seedAgent} wrote, and who the agent is. */
+export async function readAgent(agent: ReleaseAgent): Promise<unknown> {
+  const { Config } = await agent.json<{ Config: { NodeID: string; Server: boolean } }>('GET', '/v1/agent/self')
+  return { id: Config.NodeID, server: Config.Server, ...(await readAll(agent, ['agent/services', 'agent/checks'])) }
+}
+
+async function readAll(agent: ReleaseAgent, routes: readonly string[]): Promise<object> {
+  const bodies = await Promise.all(routes.map(route => agent.json<unknown>('GET', `/v1/${route}`)))
+  return Object.fromEntries(routes.map((route, at) => [route, bodies[at]]))
+}
+
+/** The values of `before` that `after` has lost or changed. New fields are fine. */
+export function losses(before: unknown, after: unknown, at = ''): readonly string[] {
+  if (Array.isArray(before) && Array.isArray(after) && before.length === after.length)
+    return before.flatMap((item, index) => losses(item, after[index], `${at}[${index}]`))
+  if (isObject(before) && isObject(after))
+    return Object.keys(before).flatMap(key => losses(before[key], after[key], `${at}.${key}`))
+  return before === after ? [] : [`${at}: was ${JSON.stringify(before)}, is ${JSON.stringify(after)}`]
+}
+
+/** Resolves once `read` returns everything in `expected`. Rejects with what is missing. */
+export function untilWhole(what: string, expected: unknown, read: () => Promise<unknown>): Promise<true> {
+  const isWhole = async (): Promise<true> => {
+    const lost = losses(expected, await read())
+    if (lost.length > 0) throw new Error(lost.join('\n'))
+    return true
+  }
+  return until(what, isWhole, 60_000)
+}

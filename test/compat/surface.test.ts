@@ -1,0 +1,40 @@
+import fs from 'node:fs'
+import t from 'tap'
+import { program } from '../support/agent-process.js'
+import { commandLine } from '../support/command-line.js'
+import { loopbackAddress } from '../support/loopback-address.js'
+import { temporaryDirectory } from '../support/temporary-directory.js'
+import { ReleaseAgent } from './agent.js'
+import { declaredSurface } from './declared-surface.js'
+import { observedSurface } from './observed-surface.js'
+import { aclSettings, managementToken } from './sample-data.js'
+
+const file = 'test/compat/surface.txt'
+
+/** The lines that no longer line implies: `config ports.dns integer` says that `config ports.dns` exists. */
+function mostSpecific(lines: ReadonlySet<string>): readonly string[] {
+  const implied = new Set([...lines].flatMap(line => /^(.*)(?: \w+|\.[^.]*|\[\])$/.exec(line)?.[1] ?? []))
+  return [...lines].filter(line => !/^(json|config) /.test(line) || !implied.has(line))
+}
+
+t.test('the public surface only grows', async t => {
+  const directory = temporaryDirectory(t)
+  const agent = new ReleaseAgent({ name: 'server', host: await loopbackAddress(), directory, token: managementToken })
+  t.teardown(() => agent.stop('SIGKILL'))
+  agent.writeConf('agent.json', { ...aclSettings, auto_reload_config: false })
+  await agent.start(program)
+  const env = { MUSTER_HTTP_ADDR: `${agent.host}:8500`, MUSTER_HTTP_TOKEN: agent.token }
+  const offered = new Set([
+    ...(await declaredSurface()),
+    ...(await observedSurface(agent, args => commandLine(args, { env, cwd: directory }))),
+  ])
+  const listed = new Set(fs.readFileSync(file, 'utf8').split('\n').filter(Boolean))
+  const added = mostSpecific(offered).filter(line => !listed.has(line))
+  if (process.env.UPDATE_SURFACE === '1') fs.writeFileSync(file, `${[...listed, ...added].sort().join('\n')}\n`)
+  else t.strictSame(added, [], 'everything that is offered is listed; "npm run surface" adds it')
+  t.strictSame(
+    [...listed].filter(line => !offered.has(line)),
+    [],
+    'everything that was ever listed is still offered; restore it instead of deleting its line',
+  )
+})
