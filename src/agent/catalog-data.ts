@@ -1,6 +1,7 @@
 import type { CheckData, NodeData, ServiceData } from '../catalog/index.js'
 import type { ServiceDefinition, Settings } from '../config/index.js'
 import type { LocalCheck } from './api.js'
+import { storedOutput } from '../common/entry-limits.js'
 
 /**
  * This node as the catalog should show it. Agents always carry the (empty) network segment in their meta, as Consul's
@@ -68,7 +69,7 @@ export function checkData(node: string, check: LocalCheck): CheckData {
     name,
     status,
     notes,
-    output,
+    output: storedOutput(output),
     serviceId,
     type,
     definition: {},

@@ -1,6 +1,6 @@
 import type { Clock, Timer } from '../common/clock.js'
 import type { CheckDefinition } from '../config/index.js'
-import { firstBytes } from './ttl-checks.js'
+import { firstBytes } from '../common/first-bytes.js'
 import type { AliasedCheck, AliasSource, CheckResult } from './types.js'
 import { redefine } from './redefine.js'
 

@@ -5,6 +5,7 @@ import type { CheckDefinition } from '../config/index.js'
 import { Schedule, type Scheduled } from './schedule.js'
 import type { CheckResult, ResumedState } from './types.js'
 import { redefine } from './redefine.js'
+import { firstBytes } from '../common/first-bytes.js'
 
 class Ttl implements Scheduled {
   due = 0
@@ -86,15 +87,3 @@ function expiredOutput(last: string): string {
 }
 
 const expired = 'TTL expired'
-
-/**
- * The first bytes of a report, with a note when that is not all; a character that the cut would go through is left out.
- */
-export function firstBytes(output: string, limit: number): string {
-  const total = Buffer.byteLength(output)
-  if (total <= limit) return output
-  const bytes = Buffer.from(output)
-  let end = limit
-  while (end > 0 && ((bytes[end] ?? 0) & 0xc0) === 0x80) end--
-  return `${bytes.toString('utf8', 0, end)} ... (captured ${limit} of ${total} bytes)`
-}

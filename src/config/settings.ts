@@ -100,6 +100,8 @@ export interface Settings {
     readonly httpMaxConnsPerClient: number
     readonly kvMaxValueSize: number
     readonly txnMaxReqLen: number
+    readonly txnMaxResponseBytes: number
+    readonly httpMaxResponseBytes: number
     readonly httpsHandshakeTimeout: Duration
     readonly rpcHandshakeTimeout: Duration
   }

@@ -35,6 +35,7 @@ interface Asked {
   readonly body?: string | Buffer | undefined
   readonly headers?: readonly string[]
   readonly errand: Errand
+  readonly reserve?: OwnRequest['reserve']
   /** ms; 0: as long as it takes. */
   readonly timeout: number
   readonly signal: AbortSignal | undefined
@@ -103,7 +104,7 @@ class Calls implements RpcClient {
 
   async ask(
     address: string,
-    { method, target, body, headers: given = [] }: OwnRequest,
+    { method, target, body, headers: given = [], reserve }: OwnRequest,
     signal: AbortSignal,
   ): Promise<ApiAnswer> {
     const answer = await this.#ask({
@@ -113,6 +114,7 @@ class Calls implements RpcClient {
       body,
       headers: [headers.hops, '1', ...given],
       errand: laneOf(target),
+      reserve,
       timeout: 0,
       signal,
     })
@@ -162,7 +164,8 @@ class Calls implements RpcClient {
     ]
   }
 
-  #ask({ address, method, path, body, headers: more = [], errand, timeout, signal }: Asked): Promise<Answered> {
+  #ask(asked: Asked): Promise<Answered> {
+    const { address, method, path, body, headers: more = [], errand, timeout, signal } = asked
     return new Promise((resolve, reject) => {
       let underWay: UnderWay | undefined
       let over = false
@@ -201,12 +204,9 @@ class Calls implements RpcClient {
           })
         },
         (error, wasSent) => {
-          stop(
-            error instanceof MusterError && error.code === 'CLUSTER_TOO_LARGE'
-              ? error
-              : unreachable(address, wasSent, error),
-          )
+          stop(isTooLarge(error) ? error : unreachable(address, wasSent, error))
         },
+        asked.reserve,
       )
       void this.#pools
         .send(
@@ -223,16 +223,24 @@ class Calls implements RpcClient {
   }
 }
 
+const isTooLarge = (error: Error): boolean => error instanceof MusterError && error.code.endsWith('_TOO_LARGE')
+
 /** Collects a whole answer. */
 class Collect implements Exchange {
   readonly #done: (answer: Answered) => void
   readonly #failed: (error: Error, sent: boolean) => void
+  readonly #reserve: OwnRequest['reserve']
   readonly #chunks: Buffer[] = []
   #size = 0
   #status = 0
   #headers: readonly string[] = []
 
-  constructor(done: (answer: Answered) => void, failed: (error: Error, sent: boolean) => void) {
+  constructor(
+    done: (answer: Answered) => void,
+    failed: (error: Error, sent: boolean) => void,
+    reserve: OwnRequest['reserve'],
+  ) {
+    this.#reserve = reserve
     this.#done = done
     this.#failed = failed
   }
@@ -240,6 +248,11 @@ class Collect implements Exchange {
   head(status: number, rawHeaders: readonly string[]): void {
     this.#status = status
     this.#headers = rawHeaders
+    try {
+      this.#reserve?.(Number(this.#header('content-length') ?? 0))
+    } catch (error) {
+      this.#failed(error as Error, true)
+    }
   }
 
   data(chunk: Buffer): void {
@@ -249,11 +262,12 @@ class Collect implements Exchange {
   }
 
   end(): void {
-    const header = (name: string): string | undefined => {
-      const at = this.#headers.findIndex((one, i) => i % 2 === 0 && one.toLowerCase() === name)
-      return at < 0 ? undefined : this.#headers[at + 1]
-    }
-    this.#done({ status: this.#status, header, body: Buffer.concat(this.#chunks).toString() })
+    this.#done({ status: this.#status, header: this.#header, body: Buffer.concat(this.#chunks).toString() })
+  }
+
+  readonly #header = (name: string): string | undefined => {
+    const at = this.#headers.findIndex((one, i) => i % 2 === 0 && one.toLowerCase() === name)
+    return at < 0 ? undefined : this.#headers[at + 1]
   }
 
   failed(error: Error, sent: boolean): void {

@@ -5,6 +5,7 @@ import { endToEnd, forwardedHeaders } from './forwarded-headers.js'
 import { laneOf, type Exchange, type Pools, type UnderWay } from './pools.js'
 import { headers as names } from './protocol.js'
 import type { ProxyOptions } from './types.js'
+import { endAfterUpload, isUploading } from '../common/end-after-upload.js'
 
 /**
  * Hands a request on and streams the answer back. Resolves false while another agent can still be asked: nothing was
@@ -163,7 +164,10 @@ class Relay implements Exchange {
       this.#done('refused')
       return
     }
-    if (this.#whole === undefined) this.#response.end()
+    if (isUploading(this.#response)) {
+      if (this.#whole !== undefined) this.#response.write(this.#whole)
+      endAfterUpload(this.#response)
+    } else if (this.#whole === undefined) this.#response.end()
     else endJoined(this.#response, this.#whole)
     this.#done('ended')
   }

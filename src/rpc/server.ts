@@ -38,6 +38,7 @@ import type {
   RpcStreamHandler,
 } from './types.js'
 import { writeLines } from './write-lines.js'
+import { headersTooLarge, isRejected, rejectConnection } from '../common/reject-connection.js'
 
 /** Where one of the two ports listens. Port 0: a free one; -1: not at all. `allowed` are CIDRs; empty: everyone. */
 export interface RpcListen {
@@ -72,7 +73,11 @@ export const streamsPerConnection = 20
  * being ended.
  */
 const timingMs = { headers: 10_000, request: 120_000, idle: 90_000, check: 2_000, drain: 2_000, look: 10 }
-const maxHeaderBytes = 32 * 1024
+/** The default of the HTTP API, whose requests are forwarded here, and room for the headers that agents add. */
+const maxHeaderBytes = 1024 * 1024 + 16 * 1024
+const headerOverflow = headersTooLarge(maxHeaderBytes, 'requests between agents', [
+  `${headers.protocol}: ${protocolRange}`,
+])
 const defaultBodyLimit = 1024 * 1024
 
 /** Builds the cluster port and the WAN port; nothing listens before {@link RpcServer.start}. */
@@ -198,8 +203,10 @@ class ClusterPort implements RpcServer {
     const { admit } = new ConnectionLimit(networks(allowed), () => this.#perClient)
     const entrance = this.#entranceOf(server, which, admit)
     if (entrance === undefined) server.on('connection', admit)
-    server.on('clientError', (_error, socket) => {
-      socket.destroy()
+    server.on('clientError', (error: NodeJS.ErrnoException, socket) => {
+      if (isRejected(socket)) return
+      if (error.code === 'HPE_HEADER_OVERFLOW' && socket.writable) rejectConnection(socket, headerOverflow)
+      else socket.destroy()
     })
     await new Promise<void>((resolve, reject) => {
       server.once('error', error => {

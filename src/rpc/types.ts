@@ -171,6 +171,8 @@ export interface OwnRequest {
   readonly body?: Buffer
   /** Names and values in turn. */
   readonly headers?: readonly string[]
+  /** Called with the size of the response body before it is copied. Throws HTTP_TOO_LARGE to reject it. */
+  readonly reserve?: ((bytes: number) => void) | undefined
 }
 
 /** An answer of the API; `index` is X-Consul-Index, '' for none; `hint`: what would help, where it was refused. */

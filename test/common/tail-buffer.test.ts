@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import t from 'tap'
 import { TailBuffer } from '../../src/common/tail-buffer.js'
-import { firstBytes } from '../../src/checks/ttl-checks.js'
+import { firstBytes } from '../../src/common/first-bytes.js'
 
 void t.test('keeps exactly the last bytes, however they come', t => {
   fc.assert(

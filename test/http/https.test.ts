@@ -2,55 +2,12 @@ import fs from 'node:fs'
 import net from 'node:net'
 import path from 'node:path'
 import { connect, type PeerCertificate } from 'node:tls'
-import t, { type Test } from 'tap'
+import t from 'tap'
 import { seconds } from '../../src/common/duration.js'
-import type { ListenerTls } from '../../src/common/tls-settings.js'
-import { testAuthority, writePem, type TestAuthority } from '../support/authority.js'
+import { testAuthority, writePem } from '../support/authority.js'
 import { run } from '../support/run.js'
-import { temporaryDirectory } from '../support/temporary-directory.js'
 import { until } from '../support/until.js'
-import { serve, type Served } from './support/serve.js'
-import { settingsWith } from './support/settings.js'
-
-const leader = '/v1/status/leader'
-
-interface Secured extends Served {
-  readonly folder: string
-  readonly authority: TestAuthority
-  /** Port of the HTTPS API. */
-  readonly secure: number
-  /** Runs the program curl against the HTTPS API; gives its exit code and what it printed. */
-  readonly curl: (...args: readonly string[]) => Promise<{ readonly code: number | null; readonly out: string }>
-}
-
-async function serveSecurely(t: Test, more: Partial<ListenerTls> = {}, limits = {}): Promise<Secured> {
-  const folder = temporaryDirectory(t)
-  const authority = testAuthority()
-  const { cert, key } = authority.sign('api.test')
-  const files = writePem(folder, { ca: authority.ca, cert, key })
-  const usual = settingsWith()
-  const served = await serve(t, {
-    addresses: { ...usual.addresses, https: ['127.0.0.1'] },
-    ports: { ...usual.ports, https: 0 },
-    limits: { ...usual.limits, ...limits },
-    tls: {
-      ...usual.tls,
-      https: { ...usual.tls.https, caFile: files.ca, certFile: files.cert, keyFile: files.key, ...more },
-    },
-  })
-  const secure = served.server.addresses.find(({ scheme }) => scheme === 'https')?.port ?? 0
-  const curl: Secured['curl'] = async (...args) => {
-    const { code, out } = await run('curl', [
-      '-s',
-      '--cacert',
-      files.ca,
-      ...args,
-      `https://127.0.0.1:${secure}${leader}`,
-    ])
-    return { code, out }
-  }
-  return { ...served, folder, authority, secure, curl }
-}
+import { leader, serveSecurely } from './support/serve-securely.js'
 
 /** The certificate that a new connection is shown. */
 const shown = (port: number, ca: string): Promise<PeerCertificate> =>

@@ -9,6 +9,7 @@ import { drafted } from './draft.js'
 import type { Draft } from './draft.js'
 import { nodeIdFault } from './node-id.js'
 import { placeNode } from './place-node.js'
+import { outputProblem, tagsProblem } from '../../common/entry-limits.js'
 
 /** A service as `PUT /v1/catalog/register` gives it; what is left out gets Consul's default. */
 export type RegisterService = Partial<Omit<ServiceData, 'node'>>
@@ -28,6 +29,9 @@ export interface RegisterRequest {
   readonly checks?: readonly RegisterCheck[]
 }
 
+/** Bytes that one registration may write. */
+const maxStoredBytes = 32 * 1024 * 1024
+
 /**
  * Registers a node, and a service or checks on it, in one transaction. Writes only what differs; the result is how many
  * entries that was. Refusals have Consul's texts and statuses: REGISTER_INVALID for a bad request, and those of {@link
@@ -38,9 +42,17 @@ export const register = (request: RegisterRequest): Command<{ readonly writes: n
     assertNode(request)
     assertNodeIsOwn(draft.state, request.node)
     const service = request.service === undefined ? undefined : completeService(request.service)
+    assertWithinLimit(tagsProblem(service?.tags))
     const node = registerNode(draft, request)
     if (service !== undefined) draft.putService({ ...service, node })
-    for (const check of request.checks ?? []) draft.putCheck({ ...completeCheck(check, request.node), node })
+    for (const check of request.checks ?? []) {
+      assertWithinLimit(outputProblem(check.output))
+      draft.putCheck({ ...completeCheck(check, request.node), node })
+      if (draft.bytes > maxStoredBytes)
+        assertWithinLimit(
+          `the registration stores more than ${maxStoredBytes} bytes: each check holds a copy of its service's tags`,
+        )
+    }
     return { writes: draft.size }
   })
 
@@ -123,6 +135,11 @@ export function completeCheck(given: RegisterCheck, requestNode: string): CheckD
     ...(given.timeout !== undefined && { timeout: given.timeout }),
     ...(given.since !== undefined && { since: given.since }),
   }
+}
+
+/** @throws MusterError REGISTER_INVALID (400) with the description of an exceeded limit */
+export function assertWithinLimit(problem: string | undefined): void {
+  if (problem !== undefined) throw new MusterError('REGISTER_INVALID', problem, { status: 400 })
 }
 
 const invalid = (message: string): MusterError => new MusterError('REGISTER_INVALID', message)

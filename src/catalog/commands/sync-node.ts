@@ -10,6 +10,7 @@ import { drafted } from './draft.js'
 import type { Draft } from './draft.js'
 import { placeNode } from './place-node.js'
 import { SyncPermits, type SyncRefusal } from './sync-permits.js'
+import { storedOutput } from '../../common/entry-limits.js'
 
 /**
  * What an agent tells the catalog about its own node. `put` holds what is to be as given, `remove` the ids of what is
@@ -175,7 +176,9 @@ function putService(draft: Draft, service: ServiceData, node: string): void {
 
 function putCheck(draft: Draft, check: CheckData, node: string): void {
   assertId('check id', check.id)
-  draft.putCheck(onNode(check, node))
+  // Truncate rather than reject: a rejection would block the rest of the node's sync.
+  const output = storedOutput(check.output)
+  draft.putCheck(onNode(output === check.output ? check : { ...check, output }, node))
 }
 
 /** An entry under the name of the node that it is written under, which is nearly always the one that it came with. */

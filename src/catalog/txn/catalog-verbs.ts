@@ -2,13 +2,14 @@ import { entryId } from '../entry-id.js'
 import type { Draft } from '../commands/draft.js'
 import { nodeIdFault } from '../commands/node-id.js'
 import { placeNode } from '../commands/place-node.js'
-import { completeCheck, completeService } from '../commands/register.js'
+import { assertWithinLimit, completeCheck, completeService } from '../commands/register.js'
 import { checkKey, nodeKey, serviceKey } from '../keys.js'
 import { assertNodeIsOwn } from '../mirrored.js'
 import type { Check, Node, Service } from '../types.js'
 import { failure, invalidOp, quoted } from './failure.js'
 import type { After } from './kv-verbs.js'
 import type { CheckOp, NodeOp, ServiceOp, TxnResult } from './types.js'
+import { outputProblem, tagsProblem } from '../../common/entry-limits.js'
 
 const none: After = () => []
 
@@ -68,6 +69,7 @@ export function runServiceOp(draft: Draft, { verb, node: on, service: given, ind
     if (standing !== undefined) draft.deleteService(standing)
     return none
   }
+  assertWithinLimit(tagsProblem(given.tags))
   const complete = completeService(given)
   const owner = ownerOf(draft, on)
   draft.putService({ ...complete, node: owner })
@@ -107,6 +109,7 @@ export function runCheckOp(draft: Draft, { verb, check: given, index }: CheckOp)
   const { serviceId = '' } = given
   if (serviceId !== '' && draft.state.services.get(owner, serviceId) === undefined)
     throw failure('Missing service registration')
+  assertWithinLimit(outputProblem(given.output))
   // Unlike a registration, a transaction stores the type as it was given.
   const complete = { ...completeCheck(given, on), type: given.type ?? '', node: owner }
   draft.putCheck(complete)

@@ -18,12 +18,31 @@ export type Permits = (op: TxnOp, state: CatalogReads) => boolean
 
 const everything: Permits = () => true
 
+/** Bounds the results of a transaction: 64 `get-tree` operations can return the whole store 64 times. */
+export interface ResultLimit {
+  readonly maxBytes: number
+  /** Bytes that a result adds to the response. */
+  readonly sizeOf: (result: TxnResult) => number
+}
+
+const unlimited: ResultLimit = { maxBytes: Infinity, sizeOf: () => 0 }
+
+const tooLarge = (maxBytes: number): MusterError =>
+  new MusterError(
+    'TXN_TOO_LARGE',
+    `Transaction response too large, max size: ${maxBytes} bytes (limits.txn_max_response_bytes).`,
+    {
+      status: 413,
+      hint: 'nothing was applied: read less in one transaction, or raise the limit',
+    },
+  )
+
 /**
  * The operations, one after the other, each seeing what those before it wrote, committed as one transaction or not at
  * all. Results with revision {@link pending} were written by it.
  */
 const transaction =
-  (ops: readonly TxnOp[], permits: Permits): Command<TxnOutcome> =>
+  (ops: readonly TxnOp[], permits: Permits, { maxBytes, sizeOf }: ResultLimit): Command<TxnOutcome> =>
   state => {
     const forbidden = ops.flatMap((op, opIndex) => (permits(op, state) ? [] : [{ opIndex, what: 'Permission denied' }]))
     if (forbidden.length > 0) return { when: [], then: [], result: { errors: forbidden } }
@@ -33,6 +52,7 @@ const transaction =
     const results: TxnResult[] = []
     const errors: TxnError[] = []
     const invalid: TxnError[] = []
+    let bytes = 0
     for (const [opIndex, op] of ops.entries()) {
       const draft = new Draft(overlay)
       try {
@@ -45,7 +65,11 @@ const transaction =
         }
         for (const write of parts.then) then.add(write)
         overlay.adopt(parts.then)
-        results.push(...after(overlay))
+        for (const result of after(overlay)) {
+          bytes += sizeOf(result)
+          if (bytes > maxBytes) return { refusal: tooLarge(maxBytes) }
+          results.push(result)
+        }
       } catch (error) {
         if (!(error instanceof MusterError)) throw error
         const told = { opIndex, what: error.message }
@@ -59,21 +83,34 @@ const transaction =
     return { when: then.isEmpty ? [] : [...when.values(), ...then.conditions], then: then.list(), result: { results } }
   }
 
-/** Runs a transaction. What it wrote is shown with the revision that it got. @throws MusterError of the store */
+/**
+ * Runs a transaction. What it wrote is shown with the revision that it got.
+ * @throws MusterError TXN_TOO_LARGE, or one of the store
+ */
 export async function runTransaction(
   catalog: CatalogWrites,
   ops: readonly TxnOp[],
   permits: Permits = everything,
+  limit = unlimited,
 ): Promise<TxnOutcome> {
-  const { result, revision } = await catalog.execute(transaction(ops, permits))
+  const { result, revision } = await catalog.execute(transaction(ops, permits, limit))
   return 'errors' in result ? result : { results: result.results.map(one => settled(one, revision)) }
 }
 
-/** Answers a transaction that only reads, from the state as it is. @throws TypeError for one that writes */
-export function readTransaction(state: CatalogReads, ops: readonly TxnOp[], permits: Permits = everything): TxnOutcome {
+/**
+ * Runs a read-only transaction on the current state.
+ * @throws MusterError TXN_TOO_LARGE; TypeError if it writes
+ */
+export function readTransaction(
+  state: CatalogReads,
+  ops: readonly TxnOp[],
+  permits: Permits = everything,
+  limit = unlimited,
+): TxnOutcome {
   if (ops.some(isWriteOp)) throw new TypeError('a transaction that writes is to be run')
-  const plan = transaction(ops, permits)(state)
-  return 'refusal' in plan ? { errors: [{ opIndex: 0, what: plan.refusal.message }] } : plan.result
+  const plan = transaction(ops, permits, limit)(state)
+  if ('refusal' in plan) throw plan.refusal
+  return plan.result
 }
 
 function run(draft: Draft, op: TxnOp): After {

@@ -13,6 +13,7 @@ import { checkFields, serviceFields } from './api-fields.js'
 import { buildCheck, serviceCheckIdentity } from './build-check.js'
 import { buildService, isWildcard, serviceId } from './build-service.js'
 import type { Limits } from './problem.js'
+import { tagsProblem } from '../../common/entry-limits.js'
 
 /**
  * The definition in the body of `PUT /v1/agent/service/register`. As lenient as Consul where files are judged more
@@ -34,6 +35,8 @@ export function serviceFromApi(body: unknown, limits: Limits, token = ''): Servi
   if (filled(socket) && (filled(address) || port !== 0))
     throw refused('Invalid service: SocketPath cannot be set together with Address or Port')
   const written = checksOf(given)
+  const excess = tagsProblem(given.tags, written.length)
+  if (excess !== undefined) throw refused(`Invalid service: ${excess}`)
   const kinds = written.map(kindOf)
   for (const { status } of written)
     if (!isStatus(status)) throw refused("Status for checks must 'passing', 'warning', 'critical'")

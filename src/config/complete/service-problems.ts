@@ -5,6 +5,7 @@ import { lengthFault, maxServiceIdBytes } from '../../common/name-limits.js'
 import type { WrittenService } from '../../generated/types.js'
 import { isWildcard } from './build-service.js'
 import type { Problems } from './problem.js'
+import { tagsProblem } from '../../common/entry-limits.js'
 
 /** Most letters in one label of a DNS name (RFC 1035). */
 const labelLimit = 63
@@ -28,6 +29,8 @@ export function judgeService(written: WrittenService, problems: Problems): void 
     )
   }
   judgeWeights(written, problems)
+  const excess = tagsProblem(written.tags, (written.checks?.length ?? 0) + (written.check === undefined ? 0 : 1))
+  if (excess !== undefined) problems.error(['tags'], 'too-long', excess, 'use fewer or shorter tags')
   if (meta === undefined) return
   const fault = metaFault(meta)
   if (fault !== undefined)

@@ -112,6 +112,8 @@ const resolveLimits = (reader: Reader): Settings['limits'] => ({
   httpMaxConnsPerClient: reader.number('limits.http_max_conns_per_client'),
   kvMaxValueSize: reader.number('limits.kv_max_value_size'),
   txnMaxReqLen: reader.number('limits.txn_max_req_len'),
+  txnMaxResponseBytes: reader.number('limits.txn_max_response_bytes'),
+  httpMaxResponseBytes: reader.number('limits.http_max_response_bytes'),
   httpsHandshakeTimeout: reader.duration('limits.https_handshake_timeout'),
   rpcHandshakeTimeout: reader.duration('limits.rpc_handshake_timeout'),
 })

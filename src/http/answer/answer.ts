@@ -1,7 +1,7 @@
 import type { Writable } from 'node:stream'
 import type { EndSignal } from '../../common/end-signal.js'
 import type { HeaderList } from '../header-list.js'
-import type { PreparedBody } from './prepared-body.js'
+import { PreparedBody, type Built } from './prepared-body.js'
 
 /** What a handler answers with; how it travels (pretty, gzip, common headers) is decided by {@link send}. */
 export type Answer =
@@ -49,14 +49,23 @@ export const text = (body: string, status = 200, headers: HeaderList = [], type 
   headers,
 })
 
+/** A body that was serialized for this request alone. */
+export const builtAnswer = (built: Built, headers: HeaderList = []): Answer => ({
+  kind: 'prepared',
+  body: new PreparedBody(built, { index: 0 }, 0),
+  headers,
+})
+
 /** No body and no Content-Type. */
 export const empty = (status = 200, headers: HeaderList = []): Answer => ({ kind: 'empty', status, headers })
 
 const hintHeader = 'X-Muster-Hint'
+/** A hint may quote the request, and HTTP clients reject responses with more than 16 KiB of headers. */
+const maxHintLength = 8192
 
 /** Says what would help; muster's own header. */
 export const hintHeaders = (hint: string | undefined): HeaderList =>
-  hint === undefined ? [] : [hintHeader, headerText(hint)]
+  hint === undefined ? [] : [hintHeader, headerText(hint.slice(0, maxHintLength))]
 
 /** Whether headers say what would help the one who asked, by their token: nobody else may be given them. */
 export const areForOne = (headers: HeaderList): boolean => headers.includes(hintHeader)

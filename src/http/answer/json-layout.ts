@@ -1,39 +1,55 @@
-import { skipString } from '../../common/json/skip.js'
+const indent = 4
+const [quote, backslash, comma, colon, openList, closeList, openObject, closeObject] = Buffer.from('"\\,:[]{}')
+const newline = 0x0a
 
-const indent = '    '
+/** The length of {@link layoutJson}'s result, without building it. */
+export const layoutLength = (compact: Buffer): number => layOut(compact, undefined)
 
 /**
- * Lays compact JSON text out as `?pretty` shows it: four spaces, a newline at the end. It goes by the text and not by
- * the value, since numbers above 2^53 would not survive being read.
+ * Formats compact JSON as `?pretty` shows it: four spaces, a newline at the end. It works on the bytes, since numbers
+ * above 2^53 would not survive parsing.
  */
-export function layoutJson(compact: string): string {
-  const parts: string[] = []
+export function layoutJson(compact: Buffer, length = layoutLength(compact)): Buffer {
+  const pretty = Buffer.alloc(length, ' ')
+  layOut(compact, pretty)
+  return pretty
+}
+
+/** Writes everything but the added spaces to `out`, and returns the total length. */
+function layOut(compact: Buffer, out: Buffer | undefined): number {
+  let length = 0
   let depth = 0
-  let from = 0
-  const line = (): string => `\n${indent.repeat(depth)}`
+  const put = (byte = 0): void => {
+    if (out !== undefined) out[length] = byte
+    length++
+  }
+  const breakLine = (): void => {
+    put(newline)
+    length += indent * depth
+  }
   for (let at = 0; at < compact.length; at++) {
-    const found = compact[at]
-    if (found === '"') at = skipString(compact, at) - 1
-    else if (found === '{' || found === '[') {
-      const isEmpty = compact[at + 1] === '}' || compact[at + 1] === ']'
-      if (isEmpty) at++
+    const byte = compact[at]
+    if (byte === closeList || byte === closeObject) {
+      depth--
+      breakLine()
+    }
+    put(byte)
+    if (byte === quote) {
+      for (at++; at < compact.length && compact[at] !== quote; at++) {
+        if (compact[at] === backslash) put(compact[at++])
+        put(compact[at])
+      }
+      put(quote)
+    } else if (byte === colon) length++
+    else if (byte === comma) breakLine()
+    else if (byte === openList || byte === openObject) {
+      if (compact[at + 1] === closeList || compact[at + 1] === closeObject) put(compact[++at])
       else {
         depth++
-        parts.push(compact.slice(from, at + 1), line())
-        from = at + 1
+        breakLine()
       }
-    } else if (found === '}' || found === ']') {
-      depth--
-      parts.push(compact.slice(from, at), line())
-      from = at
-    } else if (found === ',') {
-      parts.push(compact.slice(from, at + 1), line())
-      from = at + 1
-    } else if (found === ':') {
-      parts.push(compact.slice(from, at + 1), ' ')
-      from = at + 1
     }
   }
-  parts.push(compact.slice(from), '\n')
-  return parts.join('')
+  put(newline)
+  return length
 }

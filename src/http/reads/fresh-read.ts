@@ -1,14 +1,15 @@
-import { text, type Answer } from '../answer/answer.js'
+import { builtAnswer, type Answer } from '../answer/answer.js'
 import type { HeaderList } from '../header-list.js'
 import type { Deps } from '../deps.js'
-import { layoutJson } from '../answer/json-layout.js'
+import type { JsonList } from '../answer/body-serializer.js'
+import { builtJson } from './reads.js'
 import { cacheHit } from './cache-hit.js'
 import { readOptions } from './read-options.js'
 import type { ApiRequest } from '../route.js'
 
 /** The members of a JSON object, and headers that say more about them. */
 export interface FreshBody {
-  readonly members: string
+  readonly members: string | Required<JsonList>
   readonly headers?: HeaderList
 }
 
@@ -18,7 +19,7 @@ export interface FreshBody {
  * @throws MusterError 400 for bad parameters, and what building the answer throws.
  */
 export async function freshRead(
-  { catalog, settings, membership, lastContact }: Deps,
+  { catalog, settings, membership, lastContact, reads }: Deps,
   request: ApiRequest,
   build: () => FreshBody | Promise<FreshBody>,
 ): Promise<Answer> {
@@ -50,6 +51,10 @@ export async function freshRead(
     ...(cached ? cacheHit() : []),
     ...more,
   ]
-  const json = `{${members},${JSON.stringify(about).slice(1)}`
-  return text(request.pretty ? layoutJson(json) : json, 200, headers, 'application/json')
+  const end = `,${JSON.stringify(about).slice(1)}`
+  const content =
+    typeof members === 'string'
+      ? builtJson(`{${members}${end}`)
+      : { items: members.items, before: `{${members.before}`, after: members.after + end }
+  return builtAnswer(await reads.serialize(request, content), headers)
 }

@@ -2,7 +2,7 @@ import { aborted } from '../request/aborted.js'
 import { Meter, compileFilter, filterTooCostly } from '../../filter/index.js'
 import { selectors } from './selectors.js'
 import { Turns, type SlicedWork } from './turns.js'
-import type { Built } from '../answer/prepared-body.js'
+import type { Content } from '../answer/body-serializer.js'
 import type { Query } from '../request/query.js'
 
 /** The shapes of items that a filter can be written for. */
@@ -104,7 +104,7 @@ export function ofKept<Item>(
   items: readonly Item[],
   view: (item: Item) => object,
   isWanted: () => boolean,
-  build: (kept: readonly Item[]) => Built,
-): Built | Promise<Built> {
+  build: (kept: readonly Item[]) => Content,
+): Content | Promise<Content> {
   return filter === undefined ? build(items) : filter.keep(items, view, isWanted).then(build)
 }

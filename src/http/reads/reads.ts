@@ -9,7 +9,7 @@ import { isAborted } from '../request/aborted.js'
 import type { Answer } from '../answer/answer.js'
 import type { HeaderList } from '../header-list.js'
 import { fromParameter } from '../rules/forwarding.js'
-import { layoutJson } from '../answer/json-layout.js'
+import { jsonType, type BodySerializer, type Content } from '../answer/body-serializer.js'
 import { PreparedBody, type Built, type Source } from '../answer/prepared-body.js'
 import type { Query } from '../request/query.js'
 import { cacheHit } from './cache-hit.js'
@@ -44,7 +44,7 @@ export interface Read {
 }
 
 /** Builds an answer's content, now or later, of what `sight` shows. */
-export type Build = (isWanted: () => boolean, sight: Sight) => Built | Promise<Built>
+export type Build = (isWanted: () => boolean, sight: Sight) => Content | Promise<Content>
 
 /** An answer that is being built, and the requests that wait for it. */
 interface UnderWay {
@@ -63,6 +63,7 @@ export interface ReadsParts {
   readonly view?: { readonly catalog: Pick<ViewedCatalog, 'source' | 'isFiltered'>; readonly age: () => number }
   readonly settings: () => Settings
   readonly cache: ResponseCache
+  readonly serializer: BodySerializer
   readonly clock: Clock
   readonly random: () => number
   /** Reads need no barrier to be as new as every acknowledged write: the store is in this process. */
@@ -76,8 +77,6 @@ export interface ReadsParts {
   readonly blocked: (more: 1 | -1) => void
 }
 
-const jsonType = 'application/json'
-
 /** JSON text as an answer's content. */
 export const builtJson = (jsonText: string, status = 200): Built => ({
   status,
@@ -87,9 +86,6 @@ export const builtJson = (jsonText: string, status = 200): Built => ({
 
 /** 404 without a body. */
 export const absent: Built = { status: 404, type: '', bytes: Buffer.alloc(0) }
-
-/** JSON laid out as `?pretty` shows it. */
-export const prettyJson = (value: unknown): string => `${JSON.stringify(value, null, 4)}\n`
 
 /** Answers reads of the catalog: consistency, blocking, and one prepared body for all requests of the same thing. */
 export class Reads {
@@ -142,7 +138,7 @@ export class Reads {
    * kept.
    * @throws MusterError 400 for bad parameters, and what building the answer throws.
    */
-  async unshared(request: ApiRequest, topic: Topic, build: (caller: Caller) => Built): Promise<Answer> {
+  async unshared(request: ApiRequest, topic: Topic, build: (caller: Caller) => Content): Promise<Answer> {
     const { catalog, settings, alwaysCurrent, lastContact } = this.#parts
     const view = { path: request.path, age: lastContact() }
     const options = readOptions(request.query, request.header('cache-control'), settings(), view)
@@ -151,7 +147,8 @@ export class Reads {
     if (options.index > 0 && topic.index <= options.index)
       await this.#block(request, { topic, shapedBy: [], build: () => build(request.caller) }, options)
     const caller = options.index > 0 ? await callerAgain(request) : request.caller
-    const body = new PreparedBody(laidOut(request, build(caller)), topic, topic.index)
+    const { index } = topic
+    const body = new PreparedBody(await this.serialize(request, build(caller)), topic, index)
     return { kind: 'prepared', body, headers: this.#headers(options, body, caller, request) }
   }
 
@@ -162,6 +159,15 @@ export class Reads {
     const body = this.#parts.cache.body(key) ?? (await this.#prepare(request, source, { build }, key, sight))
     this.#parts.keepAnswer(request, key, body, [])
     return { kind: 'prepared', body, headers: sightHeaders(outcome(body), request.caller, request.shows) }
+  }
+
+  /** Serializes content as the request wants it; above `maxBytes` the result is a 413 response. */
+  serialize(
+    { pretty }: ApiRequest,
+    content: Content,
+    maxBytes = this.#parts.settings().limits.httpMaxResponseBytes,
+  ): Built | Promise<Built> {
+    return this.#parts.serializer.serialize(content, { pretty, maxBytes })
   }
 
   /** Waits until the answer may have changed, the time is over, or the token loses a permission. */
@@ -221,7 +227,7 @@ export class Reads {
     const waiting = [request.gone]
     const prepared = (built: Built): PreparedBody => {
       const body = new PreparedBody(
-        { ...laidOut(request, built), leftOut: sight.leftOut || this.#parts.view?.catalog.isFiltered === true },
+        { ...built, leftOut: sight.leftOut || this.#parts.view?.catalog.isFiltered === true },
         source,
         index,
         order,
@@ -229,7 +235,11 @@ export class Reads {
       this.#parts.cache.keepBody(key, body)
       return body
     }
-    const built = build(() => waiting.some(gone => !gone().aborted), sight)
+    const content = build(() => waiting.some(gone => !gone().aborted), sight)
+    const built =
+      content instanceof Promise
+        ? content.then(later => this.serialize(request, later))
+        : this.serialize(request, content)
     if (!(built instanceof Promise)) return prepared(built)
     const body = built.then(prepared).finally(() => {
       if (this.#underWay.get(key)?.body === body) this.#underWay.delete(key)
@@ -264,10 +274,6 @@ export class Reads {
     ]
   }
 }
-
-/** What was built, as the request wants to see it. */
-const laidOut = ({ pretty }: ApiRequest, built: Built): Built =>
-  pretty && built.type === jsonType ? { ...built, bytes: Buffer.from(layoutJson(built.bytes.toString())) } : built
 
 const outcome = ({ built }: PreparedBody) => ({ leftOut: built.leftOut === true, isEmpty: isBare(built.bytes) })
 

@@ -5,7 +5,7 @@ import type { Query } from '../request/query.js'
 
 /** Whether a node has every `?node-meta=key:value` asked for. Undefined when none is asked for. */
 export function nodeMetaFilter(query: Query): ((node: Pick<Node, 'meta'>) => boolean) | undefined {
-  const wanted = query.all('node-meta').map(pair => {
+  const wanted = [...new Set(query.all('node-meta'))].map(pair => {
     const colon = pair.indexOf(':')
     return colon < 0 ? ([pair, ''] as const) : ([pair.slice(0, colon), pair.slice(colon + 1)] as const)
   })
@@ -16,7 +16,7 @@ export function nodeMetaFilter(query: Query): ((node: Pick<Node, 'meta'>) => boo
 /** Whether a list of tags has every `?tag=` asked for, in any case. Undefined when none is asked for. */
 function tagFilter(query: Query): ((tags: readonly string[]) => boolean) | undefined {
   // An empty one counts: hardly an instance has such a tag.
-  const wanted = query.all('tag').map(tag => tag.toLowerCase())
+  const wanted = [...new Set(query.all('tag').map(tag => tag.toLowerCase()))]
   if (wanted.length === 0) return undefined
   return tags => {
     const present = new Set(tags.map(tag => tag.toLowerCase()))

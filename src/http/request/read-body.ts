@@ -75,4 +75,7 @@ export async function* readPieces(request: IncomingMessage, limit: number): Asyn
 const incomplete = (): MusterError => aborted('the client went away before its request was complete')
 
 const tooLarge = (size: number, limit: number): MusterError =>
-  new MusterError('HTTP_TOO_LARGE', `Request body(${size} bytes) too large, max size: ${limit} bytes.`, { status: 413 })
+  new MusterError('HTTP_TOO_LARGE', `Request body(${size} bytes) too large, max size: ${limit} bytes.`, {
+    status: 413,
+    hint: 'limits.kv_max_value_size and limits.txn_max_req_len set this for keys and transactions; other routes have fixed limits',
+  })

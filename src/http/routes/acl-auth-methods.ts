@@ -22,6 +22,7 @@ import { readAuthMethodBody, readBindingRule } from '../request/acl-bodies.js'
 import type { ApiRequest, Route } from '../route.js'
 import { authMethodStubView, authMethodView, bindingRuleView } from '../views/acl-views.js'
 import { aclEndpoint, type AclCall } from './acl-endpoint.js'
+import { viewList } from '../answer/body-serializer.js'
 
 /** Room for the keys and certificates of an auth method. */
 const bodyLimit = (): number => 512 * 1024
@@ -115,7 +116,7 @@ const noId = 'Bad request: Missing binding rule ID'
 function listMethods({ catalog, reads }: Deps, request: ApiRequest): Promise<Answer> {
   return reads.unshared(request, catalog.authMethods.topics.all(), () => {
     const byName = catalog.authMethods.all().toSorted((a, b) => compareText(a.name, b.name))
-    return builtJson(JSON.stringify(byName.map(method => authMethodStubView(method, catalog))))
+    return viewList(byName, method => authMethodStubView(method, catalog))
   })
 }
 
@@ -157,7 +158,7 @@ function listRules({ catalog, reads }: Deps, request: ApiRequest): Promise<Answe
   const method = request.query.first('authmethod')
   return reads.unshared(request, catalog.bindingRules.topics.all(), () => {
     const found = catalog.bindingRules.all().filter(({ authMethod }) => method === '' || authMethod === method)
-    return builtJson(JSON.stringify(found.map(rule => bindingRuleView(rule, catalog))))
+    return viewList(found, rule => bindingRuleView(rule, catalog))
   })
 }
 

@@ -18,6 +18,7 @@ import { readLegacyToken } from '../request/acl-bodies.js'
 import type { ApiRequest, Route } from '../route.js'
 import { legacyTokenView } from '../views/acl-views.js'
 import { aclEndpoint } from './acl-endpoint.js'
+import { viewList } from '../answer/body-serializer.js'
 
 /**
  * Tokens of the first ACL system, `/v1/acl/create` to `/v1/acl/list`, where a token is its secret and has rules of its
@@ -165,7 +166,7 @@ function list(deps: Deps, request: ApiRequest): Promise<Answer> {
   const { catalog, reads } = deps
   return reads.unshared(request, catalog.tokens.topics.all(), () => {
     const known = catalog.tokens.all().filter(token => isKnown(deps, token))
-    return builtJson(JSON.stringify(known.map(legacyTokenView)))
+    return viewList(known, legacyTokenView)
   })
 }
 

@@ -12,6 +12,7 @@ import { warningHeader } from '../rules/registration-warnings.js'
 import type { ApiRequest, Route } from '../route.js'
 import { policyStubView, policyView } from '../views/acl-views.js'
 import { aclEndpoint } from './acl-endpoint.js'
+import { viewList } from '../answer/body-serializer.js'
 
 /** `/v1/acl/policies` and `/v1/acl/policy`. */
 export const aclPolicyRoutes = (deps: Deps): readonly Route[] => [
@@ -64,7 +65,7 @@ export const aclPolicyRoutes = (deps: Deps): readonly Route[] => [
 
 function list({ catalog, reads }: Deps, request: ApiRequest): Promise<Answer> {
   return reads.unshared(request, catalog.policies.topics.all(), () =>
-    builtJson(JSON.stringify(catalog.policies.all().map(policy => policyStubView(policy, catalog)))),
+    viewList(catalog.policies.all(), policy => policyStubView(policy, catalog)),
   )
 }
 

@@ -51,7 +51,7 @@ function copies({ catalog, clock, reads, settings }: Deps, kind: CopiedKind, req
   if (isSecondary(settings()))
     throw refused(`access rules come from ${settings().primaryDatacenter}, and not from ${settings().datacenter}`)
   if (!isFounded(catalog)) throw refused('there are no access rules to copy yet')
-  const ids = request.query.all('id')
+  const ids = [...new Set(request.query.all('id'))]
   if (ids.length > maxAsked)
     throw new MusterError('ACL_COPY', `${ids.length} objects are asked for, at most ${maxAsked} may be`, {
       status: 400,

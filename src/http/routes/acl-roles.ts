@@ -10,6 +10,7 @@ import { readRole } from '../request/acl-bodies.js'
 import type { ApiRequest, Route } from '../route.js'
 import { roleView } from '../views/acl-views.js'
 import { aclEndpoint } from './acl-endpoint.js'
+import { viewList } from '../answer/body-serializer.js'
 
 /** `/v1/acl/roles` and `/v1/acl/role`. */
 export const aclRoleRoutes = (deps: Deps): readonly Route[] => [
@@ -64,7 +65,7 @@ function list({ catalog, reads }: Deps, request: ApiRequest): Promise<Answer> {
   const policy = request.query.first('policy').toLowerCase()
   return reads.unshared(request, catalog.roles.topics.all(), () => {
     const found = catalog.roles.all().filter(({ policies }) => policy === '' || policies.includes(policy))
-    return builtJson(JSON.stringify(found.map(role => roleView(role, catalog))))
+    return viewList(found, role => roleView(role, catalog))
   })
 }
 

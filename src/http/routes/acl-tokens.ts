@@ -18,6 +18,7 @@ import { readCloneDescription, readToken } from '../request/acl-bodies.js'
 import type { Route } from '../route.js'
 import { policyView, roleView, tokenStubView, tokenView } from '../views/acl-views.js'
 import { aclEndpoint, seesSecrets, type AclCall } from './acl-endpoint.js'
+import { viewList } from '../answer/body-serializer.js'
 
 /** `/v1/acl/tokens` and `/v1/acl/token`. */
 export const aclTokenRoutes = (deps: Deps): readonly Route[] => [
@@ -89,7 +90,7 @@ function list({ catalog, clock, reads }: Deps, call: AclCall): Promise<Answer> {
   return reads.unshared(request, catalog.tokens.topics.all(), caller => {
     const showsSecrets = seesSecrets({ caller })
     const found = catalog.tokens.all().filter(token => isLive(catalog, token, clock.now()) && isWanted(token))
-    return builtJson(JSON.stringify(found.map(token => tokenStubView(token, catalog, showsSecrets))))
+    return viewList(found, token => tokenStubView(token, catalog, showsSecrets))
   })
 }
 

@@ -5,7 +5,7 @@ import { untilEnded, type EndSignal } from '../../common/end-signal.js'
 import { errorMessage, MusterError } from '../../common/errors.js'
 import { pause } from '../../common/pause.js'
 import { tokenForHeader, tokenHeader } from '../../common/token-header.js'
-import type { ApiAnswer } from '../../rpc/index.js'
+import type { ApiAnswer, OwnRequest } from '../../rpc/index.js'
 import { secretOf } from '../access/caller.js'
 import type { Answer } from '../answer/answer.js'
 import { changedPart } from '../answer/changed-part.js'
@@ -14,6 +14,7 @@ import { ChangeCount } from '../reads/change-count.js'
 import type { ApiRequest, Route } from '../route.js'
 import { PollPacer } from '../../common/poll-pacer.js'
 import type { Caller } from '../../common/access.js'
+import { StreamMemory, type StreamShare } from '../answer/stream-memory.js'
 
 /** Requests that one stream may follow: a page shows few lists at a time, and each costs the agent an open query. */
 const maxWatches = 24
@@ -33,7 +34,7 @@ const refresh = 5000
 const restAfter = (characters: number): number => 50 + Math.min(characters / 10_000, 1000)
 
 /** `/v1/agent/stream`: the answers to several GET requests, each sent again when it has changed. */
-export const agentStreamRoutes = (deps: Deps): readonly Route[] => [
+export const agentStreamRoutes = (deps: Deps, memory = new StreamMemory()): readonly Route[] => [
   {
     path: '/v1/agent/stream',
     reach: 'local',
@@ -48,12 +49,12 @@ export const agentStreamRoutes = (deps: Deps): readonly Route[] => [
       },
       needs: 'nothing',
       shows: 'nothing secret',
-      answer: request => stream(deps, request),
+      answer: request => stream(deps, memory, request),
     },
   },
 ]
 
-function stream(deps: Deps, { query, header }: ApiRequest): Answer {
+function stream(deps: Deps, memory: StreamMemory, { query, header }: ApiRequest): Answer {
   const targets = query.all('watch')
   const fault = faultOf(targets)
   if (fault !== undefined) {
@@ -70,7 +71,8 @@ function stream(deps: Deps, { query, header }: ApiRequest): Answer {
     headers: ['Cache-Control', 'no-cache, no-transform', 'X-Accel-Buffering', 'no'],
     start: (sink, gone) => {
       const events = new Events(sink, gone)
-      const options = { secret, patches: query.has('patch') }
+      const share = memory.open()
+      const options = { secret, share, patches: query.has('patch') }
       void Promise.race([
         events.keepAlive(deps),
         ...targets.map((target, watch) => follow(deps, events, { target, watch, ...options })),
@@ -80,6 +82,7 @@ function stream(deps: Deps, { query, header }: ApiRequest): Answer {
         })
         .finally(() => {
           events.end()
+          share.release()
         })
     },
   }
@@ -99,15 +102,19 @@ interface Watched {
   readonly watch: number
   /** The client's token, '' for none. */
   readonly secret: string
+  readonly share: StreamShare
   /** The client puts together what it has and what changed. */
   readonly patches: boolean
 }
 
 /** Sends the response to one request, and again after each change, until the stream ends or the permission is lost. */
-async function follow(deps: Deps, events: Events, { target, watch, secret, patches }: Watched): Promise<void> {
+async function follow(deps: Deps, events: Events, { target, watch, secret, share, patches }: Watched): Promise<void> {
   const { clock } = deps
   const { gone } = events
   const headers = secret === '' ? [] : [tokenHeader, tokenForHeader(secret)]
+  const reserve = (bytes: number): void => {
+    share.reserve(watch, bytes)
+  }
   const own = ownFacts(deps)
   const pacer = new PollPacer(clock, refresh)
   let sent: ApiAnswer | undefined
@@ -116,8 +123,15 @@ async function follow(deps: Deps, events: Events, { target, watch, secret, patch
     await pacer.next(index, gone)
     const seen = own.index
     const caller = await callerOf(deps, secret)
-    const answer = await events.ask(deps, sent === undefined ? target : withIndex(target, index), headers)
+    const answer = await events.ask(deps, {
+      method: 'GET',
+      target: sent === undefined ? target : withIndex(target, index),
+      headers,
+      reserve,
+    })
     if (answer === undefined) return
+    // An error replaces the previous body, whose bytes are still reserved.
+    if (answer.status >= 400) reserve(0)
     if (sent?.status !== answer.status || sent.body !== answer.body) {
       const part = patches && sent !== undefined ? changedPart(sent.body, answer.body) : undefined
       await events.send(
@@ -216,9 +230,9 @@ class Events {
   }
 
   /** The answer to a request of the same client; undefined once that has gone. */
-  async ask({ ask }: Deps, target: string, headers: readonly string[]): Promise<ApiAnswer | undefined> {
+  async ask({ ask }: Deps, request: OwnRequest): Promise<ApiAnswer | undefined> {
     try {
-      return await ask({ method: 'GET', target, headers }, this.#end.signal)
+      return await ask(request, this.#end.signal)
     } catch (error) {
       if (this.gone.aborted) return undefined
       throw error

@@ -11,7 +11,7 @@ import { builtJson } from '../reads/reads.js'
 import type { ApiRequest, Route } from '../route.js'
 import { nodeMetaFilter, orderOf, required, selectInstances, sortNear } from '../reads/selection.js'
 import { catalogServiceView, nodeServiceView, nodeView } from '../views/catalog-views.js'
-import type { Built } from '../answer/prepared-body.js'
+import { jsonList } from '../answer/body-serializer.js'
 
 /** Reads of `/v1/catalog/*`. */
 export const catalogRoutes = (deps: Deps): readonly Route[] => [
@@ -111,10 +111,9 @@ function nodes(deps: ReadDeps, request: ApiRequest): Promise<Answer> {
         one => nodeView(one, datacenter),
         isWanted,
         chosen =>
-          builtList(
-            sortNear(chosen, request.query, { catalog, agentNode: nodeName, sight }, one => one.node).map(one =>
-              fragments.node(one),
-            ),
+          jsonList(
+            sortNear(chosen, request.query, { catalog, agentNode: nodeName, sight }, one => one.node),
+            one => fragments.node(one),
           ),
       ),
   })
@@ -187,7 +186,7 @@ function service(deps: ReadDeps, request: ApiRequest): Promise<Answer> {
         isWanted,
         chosen => {
           const sorted = sortNear(chosen, request.query, { catalog, agentNode: nodeName, sight }, one => one.node.node)
-          return builtList(sorted.map(one => fragments.catalogService(one)))
+          return jsonList(sorted, one => fragments.catalogService(one))
         },
       ),
   })
@@ -240,6 +239,3 @@ function ofNode(
 
 const seenServices = (services: readonly Service[], sight: Sight): readonly Service[] =>
   sight.of(services, one => sight.sees('service', one.name))
-
-/** A list of JSON texts as one. */
-const builtList = (items: readonly string[]): Built => builtJson(`[${items.join(',')}]`)

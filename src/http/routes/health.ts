@@ -4,10 +4,11 @@ import type { ReadDeps } from '../deps.js'
 import { cached, filter, near, nodeMeta, tag, waiting } from '../parameters.js'
 import { fragmentsFor } from '../reads/fragments-for.js'
 import { itemFilter, ofKept } from '../reads/item-filter.js'
-import { builtJson, type Read } from '../reads/reads.js'
+import { type Read } from '../reads/reads.js'
 import type { ApiRequest, Route } from '../route.js'
 import { nodeMetaFilter, orderOf, required, selectInstances, sortNear } from '../reads/selection.js'
 import { checkView, healthEntryView } from '../views/catalog-views.js'
+import { jsonList } from '../answer/body-serializer.js'
 
 /** `/v1/health/*`. */
 export const healthRoutes = (deps: ReadDeps): readonly Route[] => [
@@ -90,7 +91,7 @@ function instances(deps: ReadDeps, request: ApiRequest): Promise<Answer> {
         isWanted,
         chosen => {
           const sorted = sortNear(chosen, request.query, { catalog, agentNode: nodeName, sight }, one => one.node.node)
-          return builtJson(`[${sorted.map(one => fragments.healthEntry(one)).join(',')}]`)
+          return jsonList(sorted, one => fragments.healthEntry(one))
         },
       )
     },
@@ -150,7 +151,7 @@ function checks(
             { catalog, agentNode: settings().nodeName, sight },
             check => check.node,
           )
-          return builtJson(`[${sorted.map(check => fragments.check(check)).join(',')}]`)
+          return jsonList(sorted, check => fragments.check(check))
         },
       ),
   })

@@ -12,6 +12,7 @@ import type { ApiRequest, Route } from '../route.js'
 import { required } from '../reads/selection.js'
 import { sessionView } from '../views/session-views.js'
 import { checkView, healthEntryView, nodeServiceView } from '../views/catalog-views.js'
+import { jsonList } from '../answer/body-serializer.js'
 
 /** `/v1/internal/ui/*`: whole nodes, and services counted up. */
 export const internalUiRoutes = (deps: Deps): readonly Route[] => [
@@ -127,7 +128,7 @@ function nodes(deps: Deps, request: ApiRequest): Promise<Answer> {
         sight.of([...catalog.nodes.all()], one => sight.sees('node', one.node)).map(one => wholeNode(deps, one, sight)),
         nodeInfoView,
         isWanted,
-        chosen => builtJson(`[${chosen.map(one => nodeInfo(deps, one)).join(',')}]`),
+        chosen => jsonList(chosen, one => nodeInfo(deps, one)),
       ),
   })
 }

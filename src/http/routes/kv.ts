@@ -21,6 +21,7 @@ import type { ApiRequest, Route } from '../route.js'
 import { required } from '../reads/selection.js'
 import { foldKeys, kvJson } from '../views/kv-views.js'
 import type { Caller } from '../../common/access.js'
+import { jsonList, viewList } from '../answer/body-serializer.js'
 
 /** `/v1/kv/*`. What follows the slash is the key, or with `recurse` and `keys` the beginning of keys. */
 export const kvRoutes = (deps: Deps): readonly Route[] => [
@@ -106,10 +107,8 @@ function list({ catalog, reads }: Deps, request: ApiRequest, authorize: (caller:
     shapedBy: ['recurse'],
     authorize,
     build: (_isWanted, sight) => {
-      const entries = sight.isWhole
-        ? Array.from(catalog.kv.below(prefix), entry => kvJson(entry))
-        : [...catalog.kv.below(prefix)].filter(({ key }) => sight.sees('key', key)).map(entry => kvJson(entry))
-      return entries.length === 0 ? absent : builtJson(`[${entries.join(',')}]`)
+      const entries = sight.of([...catalog.kv.below(prefix)], ({ key }) => sight.sees('key', key))
+      return entries.length === 0 ? absent : jsonList(entries, entry => kvJson(entry))
     },
   })
 }
@@ -127,7 +126,7 @@ function keys({ catalog, reads }: Deps, request: ApiRequest, authorize: (caller:
       const seen = sight.isWhole ? all : [...all].filter(key => sight.sees('key', key))
       const found = foldKeys(seen, prefix, separator)
       // Who sees some of the keys at most is told that there is none in the way of an empty list.
-      return found.length === 0 && prefix !== '' && !sight.leftOut ? absent : builtJson(JSON.stringify(found))
+      return found.length === 0 && prefix !== '' && !sight.leftOut ? absent : viewList(found, key => key)
     },
   })
 }

@@ -27,6 +27,7 @@ import { agentHeader, perspectiveOn } from '../rules/forwarding.js'
 import { builtJson } from '../reads/reads.js'
 import type { ApiRequest, Route } from '../route.js'
 import { hiddenToken, QueryNodes, queryView } from '../views/query-views.js'
+import { jsonList, viewList } from '../answer/body-serializer.js'
 
 /** Room for hundreds of tags and datacenters, and little enough to be looked at with each run. */
 const bodyLimit = (): number => 64 * 1024
@@ -121,12 +122,9 @@ function list({ catalog, reads }: Deps, request: ApiRequest): Promise<Answer> {
     topic: catalog.queries.topics.all(),
     shapedBy: [],
     build: (_isWanted, sight) =>
-      builtJson(
-        JSON.stringify(
-          sight
-            .of(catalog.queries.all(), one => sight.seesSecrets || (hasName(one) && sight.sees('query', one.name)))
-            .map(one => queryView(one, sight.seesSecrets)),
-        ),
+      viewList(
+        sight.of(catalog.queries.all(), one => sight.seesSecrets || (hasName(one) && sight.sees('query', one.name))),
+        one => queryView(one, sight.seesSecrets),
       ),
   })
 }
@@ -210,9 +208,11 @@ function execute(deps: Deps, nodes: QueryNodes, request: ApiRequest): Promise<An
     const seen = perspectiveOn(request, outcome.datacenter, settings)
     // Everybody may run every query: those who may not see its service learn nothing of it, its name included.
     const service = sight.sees('service', query.service.service) ? query.service.service : ''
-    const members =
-      `"Service":${JSON.stringify(service)},"Nodes":[${instances.map(one => nodes.json(one, outcome.datacenter, seen)).join(',')}],`
-      + `"DNS":{"TTL":${JSON.stringify(query.ttl)}},"Datacenter":${JSON.stringify(outcome.datacenter)},"Failovers":${failovers}`
+    const members = {
+      before: `"Service":${JSON.stringify(service)},"Nodes":`,
+      items: jsonList(instances, one => nodes.json(one, outcome.datacenter, seen)).items,
+      after: `,"DNS":{"TTL":${JSON.stringify(query.ttl)}},"Datacenter":${JSON.stringify(outcome.datacenter)},"Failovers":${failovers}`,
+    }
     // Whose token a query has is told to nobody who runs it.
     const shows = token === '' ? request.shows : 'nothing secret'
     return {

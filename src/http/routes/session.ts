@@ -11,14 +11,13 @@ import {
 } from '../../catalog/index.js'
 import { json, text, type Answer } from '../answer/answer.js'
 import type { Deps } from '../deps.js'
-import type { Built } from '../answer/prepared-body.js'
 import { waiting } from '../parameters.js'
 import { agentHeader } from '../rules/forwarding.js'
-import { builtJson } from '../reads/reads.js'
 import type { ApiRequest, Route } from '../route.js'
 import { required } from '../reads/selection.js'
 import { readSessionCreation } from '../request/session-body.js'
 import { sessionView } from '../views/session-views.js'
+import { viewList, type Content } from '../answer/body-serializer.js'
 
 /** Names, checks and a few numbers: far more than any session has. */
 const creationLimit = 64 * 1024
@@ -153,8 +152,11 @@ const list = ({ catalog, reads }: Deps, request: ApiRequest): Promise<Answer> =>
     build: (_isWanted, sight) => builtSessions(catalog.sessions.all(), sight),
   })
 
-const builtSessions = (sessions: readonly Session[], sight: Sight): Built =>
-  builtJson(JSON.stringify(sight.of(sessions, ({ node }) => sight.sees('session', node)).map(sessionView)))
+const builtSessions = (sessions: readonly Session[], sight: Sight): Content =>
+  viewList(
+    sight.of(sessions, ({ node }) => sight.sees('session', node)),
+    sessionView,
+  )
 
 /** An unknown one passes: what is done with it comes to nothing. */
 function checkWritesSession(catalog: Pick<CatalogReads, 'sessions'>, { caller }: ApiRequest, id: string): void {

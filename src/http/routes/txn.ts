@@ -6,18 +6,23 @@ import {
   type CatalogReads,
   type TxnOp,
   type TxnOutcome,
+  type TxnResult,
   permits,
   seesResult,
 } from '../../catalog/index.js'
-import { text, type Answer } from '../answer/answer.js'
+import { builtAnswer, type Answer } from '../answer/answer.js'
 import type { HeaderList } from '../header-list.js'
 import type { Deps } from '../deps.js'
-import { layoutJson } from '../answer/json-layout.js'
 import { freshness } from '../parameters.js'
 import { readOptions } from '../reads/read-options.js'
 import type { ApiRequest, Route } from '../route.js'
 import { readTransaction } from '../request/txn-body.js'
-import { txnJson } from '../views/txn-views.js'
+import { resultJson } from '../views/txn-views.js'
+import { jsonList, jsonType, type Content } from '../answer/body-serializer.js'
+import { layoutLength } from '../answer/json-layout.js'
+
+/** Bytes charged for a result that the caller may not see: it costs work, but its size must not show. */
+const hiddenResultSize = 100
 
 /** `/v1/txn`. */
 export const txnRoutes = (deps: Deps): readonly Route[] => [
@@ -37,20 +42,28 @@ export const txnRoutes = (deps: Deps): readonly Route[] => [
 ]
 
 async function transact(deps: Deps, request: ApiRequest): Promise<Answer> {
-  const { catalog, settings, membership, lastContact } = deps
+  const { catalog, settings, membership, lastContact, reads } = deps
   const { limits, datacenter } = settings()
   const ops = readTransaction(request.body, limits.kvMaxValueSize)
   const permitted = (op: TxnOp, state: CatalogReads): boolean => permits(request.caller, op, state)
-  if (ops.some(isWriteOp)) {
-    const outcome = shown(await runTransaction(catalog, ops, permitted), request)
-    return answer(`{${txnJson(outcome, datacenter)}}`, 'errors' in outcome, request)
+  const sight = Sight.of(request.caller, request.shows)
+  const limit = {
+    maxBytes: limits.txnMaxResponseBytes,
+    sizeOf: (result: TxnResult): number =>
+      seesResult(result, sight) ? resultSize(result, datacenter, request.pretty) : hiddenResultSize,
   }
+  const respond = async (outcome: TxnOutcome, more?: object, headers?: HeaderList): Promise<Answer> => {
+    const shown = 'errors' in outcome ? outcome : { results: outcome.results.filter(one => seesResult(one, sight)) }
+    // The size was checked before the commit; an applied transaction always gets its results.
+    return builtAnswer(await reads.serialize(request, txnContent(shown, datacenter, more), Infinity), headers)
+  }
+  if (ops.some(isWriteOp)) return respond(await runTransaction(catalog, ops, permitted, limit))
   const { consistency } = readOptions(request.query, request.header('cache-control'), settings(), {
     path: request.path,
     age: lastContact(),
   })
   if (consistency !== 'stale') await catalog.barrier({ ofMajority: consistency === 'consistent' })
-  const outcome = shown(answerFrom(catalog, ops, permitted), request)
+  const outcome = answerFrom(catalog, ops, permitted, limit)
   const knownLeader = membership.leader() !== ''
   const about = {
     Index: catalog.revision,
@@ -60,7 +73,7 @@ async function transact(deps: Deps, request: ApiRequest): Promise<Answer> {
     NotModified: false,
     Backend: 0,
   }
-  return answer(`{${txnJson(outcome, datacenter)},${JSON.stringify(about).slice(1)}`, 'errors' in outcome, request, [
+  return respond(outcome, about, [
     'X-Consul-Knownleader',
     String(knownLeader),
     'X-Consul-Lastcontact',
@@ -68,12 +81,19 @@ async function transact(deps: Deps, request: ApiRequest): Promise<Answer> {
   ])
 }
 
-/** What the caller may see of an outcome. */
-function shown(outcome: TxnOutcome, { caller, shows }: ApiRequest): TxnOutcome {
-  if ('errors' in outcome) return outcome
-  const sight = Sight.of(caller, shows)
-  return { results: sight.of(outcome.results, one => seesResult(one, sight)) }
+/** How a transaction ended. `more`: further members of the object. */
+function txnContent(outcome: TxnOutcome, datacenter: string, more: object = {}): Content {
+  if ('errors' in outcome) {
+    const Errors = outcome.errors.map(({ opIndex, what }) => ({ OpIndex: opIndex, What: what }))
+    return { status: 409, type: jsonType, bytes: Buffer.from(JSON.stringify({ Results: null, Errors, ...more })) }
+  }
+  const after = `,${JSON.stringify({ Errors: null, ...more }).slice(1)}`
+  return { ...jsonList(outcome.results, one => resultJson(one, datacenter)), before: '{"Results":', after }
 }
 
-const answer = (jsonText: string, conflict: boolean, { pretty }: ApiRequest, headers: HeaderList = []): Answer =>
-  text(pretty ? layoutJson(jsonText) : jsonText, conflict ? 409 : 200, headers, 'application/json')
+/** About how many bytes a result adds to the response, without encoding a KV value. */
+function resultSize(result: TxnResult, datacenter: string, pretty: boolean): number {
+  const json = resultJson(result.kind === 'kv' ? { ...result, withValue: false } : result, datacenter)
+  const value = result.kind === 'kv' && result.withValue ? (result.entry.value.length * 4) / 3 : 0
+  return value + (pretty ? layoutLength(Buffer.from(json)) : json.length)
+}

@@ -1,5 +1,5 @@
 import type { Socket } from 'node:net'
-import { lastWords } from './last-words.js'
+import { isRejected, rejectConnection } from '../../common/reject-connection.js'
 
 /**
  * Counts connections by client address, and refuses those above the limit. Unix sockets have no address and are
@@ -8,7 +8,6 @@ import { lastWords } from './last-words.js'
 export class ClientConnections {
   readonly #limit: () => number
   readonly #counts = new Map<string, number>()
-  readonly #refused = new WeakSet<Socket>()
   #open = 0
 
   /** @param limit the most connections of one address; 0 or less: no limit */
@@ -41,13 +40,12 @@ export class ClientConnections {
 
   /** Tells a connection that was not admitted why, with 429. */
   refuse(socket: Socket): void {
-    this.#refused.add(socket)
-    lastWords(socket, refusal)
+    rejectConnection(socket, refusal)
   }
 
   /** Whether requests of this connection are to be left unanswered. */
   isRefused(socket: Socket): boolean {
-    return this.#refused.has(socket)
+    return isRejected(socket)
   }
 }
 

@@ -10,7 +10,7 @@ import { isAborted } from '../request/aborted.js'
 import { type Callers, secretOf } from '../access/caller.js'
 import { empty, headerText, hintHeaders, text, type Answer } from '../answer/answer.js'
 import { acceptsGzip } from '../answer/prepared-body.js'
-import type { HeaderList } from '../header-list.js'
+import { headerValue, type HeaderList } from '../header-list.js'
 import { Departures } from './departures.js'
 import type { Deps } from '../deps.js'
 import {
@@ -42,8 +42,11 @@ import {
   type Route,
 } from '../route.js'
 import type { Router } from './router.js'
-import { complete, flatten, send, type SendOptions } from './send.js'
+import { complete, flatten, send, type Flat, type SendOptions } from './send.js'
 import { refuseTenancy } from '../rules/tenancy.js'
+
+/** A larger body would not fit into a batch even compressed, so it is not retained for compression. */
+const maxBatchedBytes = 1024 * 1024
 
 /** What requests are run with. */
 export interface EndpointDeps extends Pick<Deps, 'clock' | 'log' | 'closing' | 'forwarding' | 'unread'> {
@@ -131,7 +134,9 @@ export class Endpoints {
       answer = this.#refusal('GET', error, asked)
     }
     if (answer === undefined || answer.kind === 'stream') return undefined
-    const whole = complete(answer, flatten(answer, asked.pretty), [], acceptsGzip(exchange.header('accept-encoding')))
+    const flat = flatten(answer, asked.pretty)
+    if (flat.bytes.length > maxBatchedBytes) return undefined
+    const whole = complete(answer, flat, [], acceptsGzip(exchange.header('accept-encoding')))
     this.#took(began)
     return whole
   }
@@ -143,21 +148,22 @@ export class Endpoints {
   async local(own: OwnRequest, signal: AbortSignal): Promise<ApiAnswer> {
     const { gone, release } = eitherSignal(signal, this.#deps.closing)
     const asked = { ...this.#asked(own.target, () => gone), pretty: false }
-    let answer: Answer | undefined
+    let flat: Flat
     try {
-      answer = asked.atOnce ?? (await this.#answer(inProcess(own, gone), asked))
+      const answer = asked.atOnce ?? (await this.#answer(inProcess(own, gone), asked)) ?? empty()
+      flat = flatten(answer.kind === 'stream' ? endless : answer, false)
+      own.reserve?.(flat.bytes.length)
     } catch (error) {
-      answer = this.#refusal(own.method, error, asked)
+      flat = flatten(this.#refusal(own.method, error, asked), false)
     } finally {
       release()
     }
     signal.throwIfAborted()
-    if (answer?.kind === 'stream') answer = text('this answer has no end: ask for it by itself', 400)
-    const { status, bytes, headers } = flatten(answer ?? empty(), false)
-    const hint = valueOf('X-Muster-Hint', headers)
+    const { status, bytes, headers } = flat
+    const hint = headerValue(headers, 'X-Muster-Hint')
     return {
       status,
-      index: valueOf('X-Consul-Index', headers) ?? '',
+      index: headerValue(headers, 'X-Consul-Index') ?? '',
       body: bytes.toString(),
       ...(hint !== undefined && { hint }),
     }
@@ -332,11 +338,6 @@ export class Endpoints {
   }
 }
 
-const valueOf = (name: string, headers: HeaderList): string | undefined => {
-  const at = headers.indexOf(name)
-  return at < 0 ? undefined : headers[at + 1]
-}
-
 /** What a request is made of for its endpoint. */
 interface RequestParts {
   readonly exchange: Exchange
@@ -374,6 +375,7 @@ function requestOf(
   }
 }
 
+const endless = text('this answer has no end: ask for it by itself', 400)
 const nowhere = { endpoint: undefined, rest: '' }
 
 /** What a request line asks for, of an agent with the settings of that moment. */

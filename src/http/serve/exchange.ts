@@ -6,6 +6,7 @@ import type { Clock } from '../../common/clock.js'
 import { hintHeaders, text, type Answer } from '../answer/answer.js'
 import { agentHeader, type HandOver } from '../rules/forwarding.js'
 import { readBody, readPieces } from '../request/read-body.js'
+import { headerValue } from '../header-list.js'
 
 /** Where a request comes from: a socket, or this process itself. */
 export interface Exchange {
@@ -68,26 +69,26 @@ export const inCompany = ({ headers }: GatheredRead, { port, address }: Gathered
   method: 'GET',
   served: port,
   client: address,
-  header: name => valueIn(headers, name),
+  header: name => headerValue(headers, name),
   body: () => Promise.resolve(noBody),
   upload: () => Readable.from([]),
   handOn: () => Promise.resolve(undefined),
 })
 
-const valueIn = (headers: readonly string[], name: string): string | undefined =>
-  headers.find((_, at) => at % 2 === 1 && headers[at - 1] === name)
-
 /** A request from within this process, given up when `gone` is aborted. */
-export const inProcess = ({ method, body = noBody, headers: own = [] }: OwnRequest, gone: AbortSignal): Exchange => ({
+export const inProcess = (
+  { method, body = noBody, headers: own = [], reserve }: OwnRequest,
+  gone: AbortSignal,
+): Exchange => ({
   method,
   served: undefined,
   client: undefined,
-  header: name => valueIn(own, name),
+  header: name => headerValue(own, name),
   body: () => Promise.resolve(body),
   upload: () => Readable.from([body]),
   handOn: async (upstreams, { target, requestHeaders: headers }) => {
     const answer = await upstreams.ask(
-      { method, target, headers: [...own, ...headers], ...(method === 'PUT' && { body }) },
+      { method, target, headers: [...own, ...headers], reserve, ...(method === 'PUT' && { body }) },
       gone,
     )
     return answer === undefined

@@ -2,13 +2,14 @@ import { hostPort } from '../../common/host-port.js'
 import http from 'node:http'
 import type { RequestListener, Server } from 'node:http'
 import type { AddressInfo, Socket } from 'node:net'
+import type { Duplex } from 'node:stream'
 import { MusterError, errorMessage } from '../../common/errors.js'
 import { listenRemedy } from '../../common/listen-remedy.js'
 import type { Settings } from '../../config/index.js'
 import { TlsDoor, type KeptCertificates } from '../../tls/index.js'
 import { answerHalfOpen } from './half-open.js'
 import { announceIdleTime, closeWhenIdle } from './idle-connections.js'
-import { lastWords } from './last-words.js'
+import { headersTooLarge, isRejected, rawResponse, rejectConnection } from '../../common/reject-connection.js'
 import { clearSocketFile, ownSocketFile } from './unix-socket.js'
 
 /** Where a listener can be reached. For a unix socket `host` is its path and `port` 0. */
@@ -92,7 +93,9 @@ export function createApiServer({ http: { maxHeaderBytes } }: Settings, answer: 
     },
   )
   server.on('connection', closeWhenIdle)
-  server.on('clientError', refuseMalformed)
+  server.on('clientError', (error, socket) => {
+    rejectMalformed(error, socket, maxHeaderBytes)
+  })
   answerHalfOpen(server)
   return server
 }
@@ -174,31 +177,30 @@ function remedy(error: unknown, scheme: Scheme, address: string, path: string | 
   })
 }
 
-const malformed: Readonly<Record<string, string>> = {
-  HPE_HEADER_OVERFLOW: '431 Request Header Fields Too Large',
-  ERR_HTTP_REQUEST_TIMEOUT: '408 Request Timeout',
+/** Responds to bytes that Node.js cannot parse, or closes the connection if a response has already started. */
+function rejectMalformed(
+  error: NodeJS.ErrnoException,
+  socket: Duplex & { _httpMessage?: { headersSent?: boolean } | null },
+  maxHeaderBytes: number,
+): void {
+  if (isRejected(socket)) return
+  if (error.code === 'ECONNRESET' || !socket.writable || socket._httpMessage?.headersSent === true) socket.destroy()
+  else if (error.code === 'HPE_HEADER_OVERFLOW')
+    rejectConnection(socket, headersTooLarge(maxHeaderBytes, 'http_config.max_header_bytes'))
+  else if (error.code === 'ERR_HTTP_REQUEST_TIMEOUT') rejectConnection(socket, timedOut)
+  else rejectConnection(socket, rawResponse('400 Bad Request', ''))
 }
 
-/** Answers bytes that are not HTTP; when an answer has already begun, the connection can only be closed. */
-function refuseMalformed(
-  error: NodeJS.ErrnoException,
-  socket: Socket & { _httpMessage?: { headersSent?: boolean } | null },
-): void {
-  if (error.code === 'ECONNRESET' || !socket.writable || socket._httpMessage?.headersSent === true) {
-    socket.destroy()
-    return
-  }
-  const status = malformed[error.code ?? ''] ?? '400 Bad Request'
-  socket.end(
-    `HTTP/1.1 ${status}\r\nContent-Type: text/plain; charset=utf-8\r\nContent-Length: 0\r\nConnection: close\r\n\r\n`,
-  )
-}
+const timedOut = rawResponse(
+  '408 Request Timeout',
+  `Request too slow, max time: ${timingMs.headers / 1000}s for the headers, ${timingMs.request / 1000}s in all.`,
+)
 
 /** Go's answer, by which its clients tell what is wrong. */
 const clearTextRefusal = 'HTTP/1.0 400 Bad Request\r\n\r\nClient sent an HTTP request to an HTTPS server.\n'
 
 /** Tells a client that speaks HTTP what the port speaks; what does not begin as HTTP does gets no answer. */
 function refuseClearText(socket: Socket, first: Buffer): void {
-  if (/^[A-Z]/.test(first.toString('latin1', 0, 1))) lastWords(socket, clearTextRefusal)
+  if (/^[A-Z]/.test(first.toString('latin1', 0, 1))) rejectConnection(socket, clearTextRefusal)
   else socket.destroy()
 }

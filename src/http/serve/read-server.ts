@@ -22,6 +22,7 @@ import { createApiServer } from './listeners.js'
 import { answerKeeper, prepare, type Prepared } from './prepared.js'
 import { ReadConnection, type ReadConnectionParts } from './read-connection.js'
 import { Router } from './router.js'
+import { BodySerializer } from '../answer/body-serializer.js'
 
 /** What reads are answered with beside an agent. */
 export interface ReadServerOptions extends Pick<ReadConnectionParts, 'mayAnswer'> {
@@ -152,6 +153,7 @@ export class ReadServer {
       random,
       alwaysCurrent,
       cache: this.#cache,
+      serializer: new BodySerializer(),
       keepAnswer: answerKeeper(this.#cache, callers, () => this.#prepared),
       settings: () => this.#prepared.settings,
       knownLeader: () => true,

@@ -6,7 +6,8 @@ import type { EndSignal } from '../../common/end-signal.js'
 import { text, type Answer } from '../answer/answer.js'
 import type { HeaderList } from '../header-list.js'
 import { acceptsGzip, gzipFrom, type Built, type PreparedBody } from '../answer/prepared-body.js'
-import { prettyJson } from '../reads/reads.js'
+import { layoutJson } from '../answer/json-layout.js'
+import { endAfterUpload, isUploading } from '../../common/end-after-upload.js'
 import type { UnreadAnswers } from '../answer/unread-answers.js'
 import { noBody } from './exchange.js'
 
@@ -75,7 +76,8 @@ export function complete(
   }))
 }
 
-type Flat = Required<Omit<Built, 'leftOut'>>
+/** A response with its body as bytes. */
+export type Flat = Required<Omit<Built, 'leftOut'>>
 
 const noRoom = text('too many large answers wait for their readers: try again', 503, ['Retry-After', '1'])
 
@@ -108,8 +110,8 @@ export function flatten(answer: Answer, pretty: boolean): Flat {
 const success = Buffer.from('true')
 
 function jsonBytes(value: unknown, pretty: boolean): Buffer {
-  if (pretty) return Buffer.from(prettyJson(value))
-  return value === true ? success : Buffer.from(JSON.stringify(value))
+  const compact = value === true ? success : Buffer.from(JSON.stringify(value))
+  return pretty ? layoutJson(compact) : compact
 }
 
 const pack = (bytes: Buffer): Promise<Buffer> =>
@@ -129,7 +131,11 @@ export function preparedHeaders(body: PreparedBody, headers: HeaderList, packed?
 
 /** Writes head and body of an answer. */
 export function writeWhole(response: ServerResponse, status: number, headers: HeaderList, bytes: Buffer): void {
-  endJoined(response.writeHead(status, headers as string[]), bytes)
+  response.writeHead(status, headers as string[])
+  if (status >= 400 && isUploading(response)) {
+    response.write(bytes)
+    endAfterUpload(response)
+  } else endJoined(response, bytes)
 }
 
 function stream(

@@ -45,6 +45,7 @@ import { allRoutes } from '../routes/index.js'
 import { pageRoutes } from '../routes/page.js'
 import { UnreadAnswers, type UnreadLimits } from '../answer/unread-answers.js'
 import { Fragments } from '../views/fragments.js'
+import { BodySerializer } from '../answer/body-serializer.js'
 
 /** What the HTTP API is built on. */
 export interface HttpServerOptions {
@@ -322,6 +323,7 @@ class AgentHttpServer implements HttpServer {
     return {
       clock,
       cache: this.#cache,
+      serializer: new BodySerializer(),
       random,
       keepAnswer: answerKeeper(this.#cache, this.#callers, () => this.#prepared),
       settings: () => this.#prepared.settings,

@@ -1,16 +1,9 @@
-import type { TxnOutcome, TxnResult } from '../../catalog/index.js'
+import type { TxnResult } from '../../catalog/index.js'
 import { checkView, nodeServiceView, nodeView } from './catalog-views.js'
 import { kvJson } from './kv-views.js'
 
-/** How a transaction ended, as the members of a JSON object. */
-export function txnJson(outcome: TxnOutcome, datacenter: string): string {
-  if ('errors' in outcome)
-    return `"Results":null,"Errors":${JSON.stringify(outcome.errors.map(({ opIndex, what }) => ({ OpIndex: opIndex, What: what })))}`
-  return `"Results":[${outcome.results.map(one => resultJson(one, datacenter)).join(',')}],"Errors":null`
-}
-
-/** Unlike elsewhere, a list of tags that is empty shows as null. */
-function resultJson(result: TxnResult, datacenter: string): string {
+/** One result of a transaction as JSON text. Unlike elsewhere, a list of tags that is empty shows as null. */
+export function resultJson(result: TxnResult, datacenter: string): string {
   switch (result.kind) {
     case 'kv':
       return `{"KV":${kvJson(result.entry, result.withValue)}}`

@@ -79,6 +79,8 @@ export const settingsWith = (parts: Partial<Settings> = {}): Settings => ({
     httpMaxConnsPerClient: 200,
     kvMaxValueSize: 524288,
     txnMaxReqLen: 524288,
+    txnMaxResponseBytes: 67108864,
+    httpMaxResponseBytes: 268435456,
     httpsHandshakeTimeout: seconds(5),
     rpcHandshakeTimeout: seconds(5),
   },

@@ -1,0 +1,99 @@
+import { nextTurn } from '../../common/next-turn.js'
+import { layoutJson, layoutLength } from './json-layout.js'
+import type { Built } from './prepared-body.js'
+
+/** A JSON array that is serialized item by item, so that it can be abandoned at the size limit. */
+export interface JsonList {
+  /** JSON text of each item. */
+  readonly items: Iterable<string>
+  /** The JSON text around the array, where it is a member of an object. */
+  readonly before?: string
+  readonly after?: string
+}
+
+/** The content of a response, serialized or not. */
+export type Content = Built | JsonList
+
+/** The media type of JSON responses. */
+export const jsonType = 'application/json'
+
+/** A list whose items become JSON text later; `items` must not change until then. */
+export const jsonList = <Item>(items: readonly Item[], json: (item: Item) => string): JsonList => ({
+  items: {
+    *[Symbol.iterator]() {
+      for (const item of items) yield json(item)
+    },
+  },
+})
+
+/** The same for items that are shown through a view. */
+export const viewList = <Item>(items: readonly Item[], view: (item: Item) => unknown): JsonList =>
+  jsonList(items, item => JSON.stringify(view(item)))
+
+/** Characters collected before they move from the JavaScript heap to a buffer. */
+const chunkLength = 256 * 1024
+/** Bytes after which no further body is started in the same turn of the event loop. */
+const bytesPerTurn = 8 * 1024 * 1024
+
+/** How a body is serialized. */
+export interface Format {
+  readonly pretty: boolean
+  /** A longer body is replaced by a 413 response. */
+  readonly maxBytes: number
+}
+
+/**
+ * Serializes response bodies. Large ones take turns, so that each is sent or rejected before the next takes up memory:
+ * pipelined requests, batched reads and the watches of a stream all arrive in one turn.
+ */
+export class BodySerializer {
+  #bytes = 0
+
+  serialize(content: Content, format: Format): Built | Promise<Built> {
+    if (this.#bytes >= bytesPerTurn) return nextTurn().then(() => this.serialize(content, format))
+    const built = serialize(content, format)
+    const bytes = built?.bytes.length ?? format.maxBytes
+    if (bytes >= chunkLength) {
+      if (this.#bytes === 0) setImmediate(() => (this.#bytes = 0))
+      this.#bytes += bytes
+    }
+    return built ?? tooLarge(format.maxBytes)
+  }
+}
+
+/** Undefined when the body exceeds the limit. */
+function serialize(content: Content, { pretty, maxBytes }: Format): Built | undefined {
+  const built = 'items' in content ? serializeList(content, maxBytes) : content
+  if (built?.type !== jsonType) return built
+  const length = pretty ? layoutLength(built.bytes) : built.bytes.length
+  if (length > maxBytes) return undefined
+  return pretty ? { ...built, bytes: layoutJson(built.bytes, length) } : built
+}
+
+function serializeList({ items, before = '', after = '' }: JsonList, maxBytes: number): Built | undefined {
+  const chunks: Buffer[] = []
+  let length = 0
+  let text = `${before}[`
+  let separator = ''
+  for (const item of items) {
+    text += separator + item
+    separator = ','
+    if (text.length < chunkLength) continue
+    const chunk = Buffer.from(text)
+    text = ''
+    length += chunk.length
+    if (length > maxBytes) return undefined
+    chunks.push(chunk)
+  }
+  const last = Buffer.from(`${text}]${after}`)
+  const bytes = chunks.length === 0 ? last : Buffer.concat([...chunks, last])
+  return { status: 200, type: jsonType, bytes }
+}
+
+const tooLarge = (maxBytes: number): Built => ({
+  status: 413,
+  type: 'text/plain; charset=utf-8',
+  bytes: Buffer.from(
+    `Response too large, max size: ${maxBytes} bytes (limits.http_max_response_bytes). Use a longer prefix or a filter, or raise the limit.`,
+  ),
+})

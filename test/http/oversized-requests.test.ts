@@ -1,0 +1,70 @@
+import net from 'node:net'
+import tls from 'node:tls'
+import t from 'tap'
+import { serve } from './support/serve.js'
+import { client, server } from './support/server-and-client.js'
+import { serveSecurely } from './support/serve-securely.js'
+
+const mebibyte = 1024 * 1024
+
+/** Like most simple clients: writes the whole request, and only then reads. Rejects on a reset. */
+function writeThenRead(socket: net.Socket, request: string): Promise<string> {
+  return new Promise((resolve, reject) => {
+    let response = ''
+    socket.on('error', reject).on('end', () => {
+      resolve(response)
+    })
+    socket.pause().write(request, () => {
+      socket.on('data', (chunk: Buffer) => (response += chunk.toString())).resume()
+    })
+  })
+}
+
+const head = (line: string, ...headers: readonly string[]): string =>
+  [`${line} HTTP/1.1`, 'Host: localhost', 'Connection: close', ...headers, '', ''].join('\r\n')
+
+const large = 'x'.repeat(12 * mebibyte)
+const headersTooLarge = /^HTTP\/1.1 431 [^]*headers too large, max size: \d+ bytes \(http_config.max_header_bytes\)\.$/
+const bodyTooLarge = /^HTTP\/1.1 413 [^]*Request body\(\d+ bytes\) too large, max size: 524288 bytes\.$/
+
+const cases: readonly (readonly [string, string, RegExp])[] = [
+  ['a header', head('GET /v1/kv/a', `X-Large: ${large}`), headersTooLarge],
+  ['a URL', head(`GET /v1/kv/a?${large}`), headersTooLarge],
+  ['a body', head('PUT /v1/kv/a', `Content-Length: ${large.length}`) + large, bodyTooLarge],
+  [
+    'a chunked body',
+    `${head('PUT /v1/txn', 'Transfer-Encoding: chunked')}${large.length.toString(16)}\r\n${large}\r\n0\r\n\r\n`,
+    bodyTooLarge,
+  ],
+  ['a body for no route', head('PUT /v1/nothing', `Content-Length: ${large.length}`) + large, /^HTTP\/1.1 404 /],
+  ['a header within the limit', head('GET /v1/catalog/nodes', `X-Large: ${large.slice(0, 60_000)}`), /^HTTP\/1.1 200 /],
+]
+
+async function check(t: Parameters<typeof serve>[0], connect: () => net.Socket): Promise<void> {
+  for (const [name, request, response] of cases) t.match(await writeThenRead(connect(), request), response, name)
+}
+
+void t.test('an oversized request gets a message over HTTP', async t => {
+  const { port } = await serve(t)
+  await check(t, () => net.connect(port, '127.0.0.1'))
+})
+
+void t.test('and over HTTPS', async t => {
+  const { secure, authority } = await serveSecurely(t)
+  await check(t, () => tls.connect({ port: secure, host: '127.0.0.1', ca: authority.ca }))
+})
+
+void t.test('and through a client agent', async t => {
+  const { port } = await client(t, [(await server(t)).address])
+  await check(t, () => net.connect(port, '127.0.0.1'))
+})
+
+void t.test('headers that a client agent accepts and the cluster port does not get a message too', async t => {
+  const { address, settings } = await server(t)
+  const { port } = await client(t, [address], { http: { ...settings.http, maxHeaderBytes: 4 * mebibyte } })
+  const request = head('GET /v1/kv/a', `X-Large: ${large.slice(0, 3 * mebibyte)}`)
+  t.match(
+    await writeThenRead(net.connect(port, '127.0.0.1'), request),
+    /^HTTP\/1.1 431 [^]*\(requests between agents\)\.$/,
+  )
+})
