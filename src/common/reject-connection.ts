@@ -1,0 +1,43 @@
+import type { Duplex } from 'node:stream'
+
+/** How long a client may take to read the response before the connection is closed, in milliseconds. */
+const lingering = 1000
+
+const rejected = new WeakSet<Duplex>()
+
+/** Whether {@link rejectConnection} is closing this socket. Node.js reports each further chunk as a `clientError`. */
+export const isRejected = (socket: Duplex): boolean => rejected.has(socket)
+
+/** Writes a response to a connection that is not served, and closes it. What the client still sends is discarded. */
+export function rejectConnection(socket: Duplex, response: string): void {
+  rejected.add(socket)
+  socket.on('error', () => {
+    socket.destroy()
+  })
+  // Closing with unread bytes would reset the connection before the client has read the response.
+  socket.resume()
+  socket.end(response)
+  setTimeout(() => {
+    socket.destroy()
+  }, lingering).unref()
+}
+
+/** A complete plain text response. `status`: code and reason; `headers`: whole lines. */
+export const rawResponse = (status: string, message: string, headers: readonly string[] = []): string =>
+  [
+    `HTTP/1.1 ${status}`,
+    'Content-Type: text/plain; charset=utf-8',
+    `Content-Length: ${Buffer.byteLength(message)}`,
+    'Connection: close',
+    ...headers,
+    '',
+    message,
+  ].join('\r\n')
+
+/** The response to a request whose URL and headers exceed `limit` bytes. `name`: which limit that is. */
+export const headersTooLarge = (limit: number, name: string, headers?: readonly string[]): string =>
+  rawResponse(
+    '431 Request Header Fields Too Large',
+    `Request URL and headers too large, max size: ${limit} bytes (${name}).`,
+    headers,
+  )
