@@ -1,3 +1,4 @@
+import { printable } from '../common/printable.js'
 import { styled } from './style.js'
 
 /** A difference between files and what runs, as the agent's `plan` and `reload` answers give it. */
@@ -42,12 +43,12 @@ const styles = { add: 'green', change: 'yellow', remove: 'red' } as const
 export function changeLines(report: ChangeReport, color: boolean): string {
   const width = Math.max(0, ...report.Changes.map(({ Kind, ID }) => Kind.length + ID.length + 1))
   const lines = report.Changes.map(({ Op, Kind, ID, Origin }) => {
-    const line = `${marks[Op]} ${`${Kind} ${ID}`.padEnd(width)}  ${Origin}`
+    const line = printable(`${marks[Op]} ${`${Kind} ${ID}`.padEnd(width)}  ${Origin}`)
     return color ? styled(styles[Op], line) : line
   })
   for (const key of report.Settings) lines.push(`~ setting ${key}`)
   for (const { Key, Running, Written, Origin } of report.NeedsRestart) {
-    lines.push(`${Origin} ${Key} needs a restart: running ${shown(Running)}, file ${shown(Written)}`)
+    lines.push(printable(`${Origin} ${Key} needs a restart: running ${shown(Running)}, file ${shown(Written)}`))
   }
   return lines.map(line => `${line}\n`).join('')
 }

@@ -28,14 +28,14 @@ export function processIo(): Io {
     out: data => {
       process.stdout.write(
         typeof data === 'string'
-          ? shownText(data, color)
+          ? shownText(data)
           : process.stdout.isTTY
-            ? shownText(Buffer.from(data).toString(), false)
+            ? shownText(Buffer.from(data).toString())
             : data,
       )
     },
     err: text => {
-      process.stderr.write(shownText(text, false))
+      process.stderr.write(shownText(text))
     },
     stdin: process.stdin,
     env: process.env,

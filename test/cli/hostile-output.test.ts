@@ -41,12 +41,19 @@ const answers = {
   'GET /v1/agent/services': {
     body: { [evil]: { ID: evil, Service: evil, Address: evil, Port: 1, Tags: [evil], Origin: evil } },
   },
-  'GET /v1/agent/checks': { body: { [evil]: { CheckID: evil, ServiceID: evil, Status: 'critical', Output: evil } } },
+  'GET /v1/agent/checks': {
+    body: {
+      [evil]: { CheckID: evil, ServiceID: evil, Status: 'critical', Output: evil },
+      _node_maintenance: { CheckID: '_node_maintenance', Node: evil, ServiceID: '', Notes: evil },
+    },
+  },
   'GET /v1/kv/a': {
     body: [
       { Key: 'a', Value: Buffer.from(evil).toString('base64'), Flags: 0, LockIndex: 0, CreateIndex: 1, ModifyIndex: 1 },
     ],
   },
+  'GET /v1/kv/b': { body: [{ Key: evil, Value: null, Flags: 0, LockIndex: 0, CreateIndex: 1, ModifyIndex: 1 }] },
+  'GET /v1/acl/roles': { body: [{ ID: 'a', Name: 'a', Description: evil, Policies: [{ ID: 'b', Name: evil }] }] },
   'GET /v1/kv/': { body: [evil] },
   'PUT /v1/agent/join/x': { status: 500, body: evil },
 }
@@ -66,6 +73,9 @@ t.test('names and outputs from elsewhere neither drive a terminal nor forge line
     ['operator', 'usage', 'instances'],
     ['services'],
     ['kv', 'get', '-keys', ''],
+    ['kv', 'get', '-detailed', 'b'],
+    ['maint'],
+    ['acl', 'role', 'list'],
     ['join', 'x'],
     ['members', '-format=json'],
     ['catalog', 'nodes', '-format=json'],
@@ -82,7 +92,7 @@ t.test('names and outputs from elsewhere neither drive a terminal nor forge line
     t.notMatch((out + err).replace(/[\n\t]/g, ''), /[\p{Cc}\u202e]/u, args.join(' '))
     if (args.includes('-format=json'))
       t.match(JSON.stringify(JSON.parse(out)), /evil\\u001b\[2J\\nforged/, `${args.join(' ')}: the value is whole`)
-    else if (args[0] !== 'info' && args[0] !== 'join' && args[0] !== 'kv') t.notMatch(out, /^forged/m, args.join(' '))
+    else if (args[0] !== 'join') t.notMatch(out, /^forged/m, args.join(' '))
   }
 })
 
@@ -101,8 +111,6 @@ t.test('what is written out, and what of our own stays', async t => {
   t.equal(printable('a\tb\n\u001b[0m\u2028'), 'a\\u0009b\\n\\u001b[0m\\u2028')
   t.equal(printableLines('a\tb\nc\rd\u0000'), 'a\tb\nc\\u000dd\\u0000')
   t.equal(printable('gr\u00fc\u00df \u{1f600} e\u0301'), 'gr\u00fc\u00df \u{1f600} e\u0301')
-  const line = styled('red', 'x')
-  t.equal(shownText(line, true), line)
-  t.equal(shownText(line, false), '\\u001b[31mx\\u001b[0m')
-  t.equal(shownText('\u001b[2J\u001b[8m', true), '\\u001b[2J\\u001b[8m')
+  t.equal(shownText(styled('red', 'x')), '\u001b[31mx\u001b[0m')
+  t.equal(shownText(styled('red', '\u001b[32mx')), '\u001b[31m\\u001b[32mx\u001b[0m', 'user text brings no colours')
 })

@@ -1,6 +1,7 @@
 import t from 'tap'
 import { age, type ShownCheck } from '../../src/cli/check-lines.js'
 import { standingOf } from '../../src/cli/commands/services-list.js'
+import { shownText } from '../../src/cli/style.js'
 import { statusLayout, table } from '../../src/cli/table.js'
 
 t.test('a table fits the terminal, and is whole where there is none', async t => {
@@ -40,7 +41,7 @@ t.test('colours on a terminal only, and of statuses only', async t => {
     ['d', 'odd', ''],
   ]
   t.equal(
-    table(rows, statusLayout({ color: true, width: undefined }, 1)),
+    shownText(table(rows, statusLayout({ color: true, width: undefined }, 1))),
     [
       'Check     Status    Output',
       'critical  \u001b[31mcritical\u001b[0m  critical',
@@ -50,7 +51,7 @@ t.test('colours on a terminal only, and of statuses only', async t => {
       '',
     ].join('\n'),
   )
-  t.notMatch(table(rows, statusLayout({ color: false, width: 80 }, 1)), '\u001b')
+  t.notMatch(shownText(table(rows, statusLayout({ color: false, width: 80 }, 1))), '\u001b')
 })
 
 t.test('how long ago', async t => {

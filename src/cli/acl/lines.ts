@@ -1,5 +1,6 @@
 import type { ParsedFlags } from '../../common/flags.js'
 import { flagIsSet, type FlagSpec } from '../../common/flags.js'
+import { printable } from '../../common/printable.js'
 import { printJson, wantsJson } from '../format.js'
 import type { Io } from '../io.js'
 import type { Links, Meta } from './objects.js'
@@ -9,7 +10,7 @@ export const metaFlag: FlagSpec = { name: 'meta', type: 'bool', help: 'show inde
 
 /** Lines of a name and a value each, values below each other. */
 export const lines = (width: number, pairs: readonly (readonly [name: string, value: string])[]): readonly string[] =>
-  pairs.map(([name, value]) => `${`${name}:`.padEnd(width)}${value}`)
+  pairs.map(([name, value]) => `${`${name}:`.padEnd(width)}${printable(value)}`)
 
 /** Which file declares an object, if one does, and what `-meta` shows. */
 export const metaPairs = (
@@ -57,7 +58,7 @@ const places = (datacenters: readonly string[] | undefined): string =>
   datacenters === undefined || datacenters.length === 0 ? 'all' : datacenters.join(', ')
 
 const titled = (title: string, items: readonly string[]): readonly string[] =>
-  items.length === 0 ? [] : [`${title}:`, ...items.map(indented)]
+  items.length === 0 ? [] : [`${title}:`, ...items.map(printable).map(indented)]
 
 /** A line that belongs to the one above. */
 export const indented = (line: string): string => `   ${line}`

@@ -12,6 +12,7 @@ import { kvPath } from '../kv.js'
 import { createSession } from '../lock/session.js'
 import { commandClock } from '../../common/clock.js'
 import { pause } from '../../common/pause.js'
+import { printable } from '../../common/printable.js'
 
 /** `muster exec`. */
 export const command: Command = {
@@ -143,18 +144,19 @@ async function follow(reports: Reports, wait: number, { io, say }: Telling): Pro
   const acknowledged = new Set<string>()
   const exits = new Map<string, number>()
   const tell = (report: Report): void => {
+    const node = printable(report.node)
     if (report.kind === 'ack') {
       acknowledged.add(report.node)
-      say(`==> ${report.node}: acknowledged`)
+      say(`==> ${node}: acknowledged`)
     } else if (report.kind === 'exit') {
       exits.set(report.node, report.code)
-      io.out(`==> ${report.node}: finished with exit code ${report.code}\n`)
-    } else if (report.text === '') say(`==> ${report.node}: heartbeat received`)
+      io.out(`==> ${node}: finished with exit code ${report.code}\n`)
+    } else if (report.text === '') say(`==> ${node}: heartbeat received`)
     else
       io.out(
         report.text
           .split('\n')
-          .map(line => `    ${report.node}: ${line}\n`)
+          .map(line => `    ${node}: ${line}\n`)
           .join(''),
       )
   }

@@ -1,3 +1,4 @@
+import { printable } from '../../common/printable.js'
 import { Client } from '../client.js'
 import { clientFlags } from '../client-settings.js'
 import type { Command } from '../command.js'
@@ -19,8 +20,8 @@ export const command: Command = {
     }
     for (const [section, values] of sorted(Stats)) {
       io.out(
-        `${section}:\n${sorted(values)
-          .map(([key, value]) => `\t${key} = ${value}\n`)
+        `${printable(section)}:\n${sorted(values)
+          .map(([key, value]) => `\t${printable(key)} = ${printable(value)}\n`)
           .join('')}`,
       )
     }

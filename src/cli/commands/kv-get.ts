@@ -1,4 +1,5 @@
 import { flagIsSet, flagValue } from '../../common/flags.js'
+import { printable } from '../../common/printable.js'
 import { Client, unexpected } from '../client.js'
 import { clientFlags, serverFlags, tenancyFlags } from '../client-settings.js'
 import type { Command } from '../command.js'
@@ -43,7 +44,7 @@ export const command: Command = {
     if (flagIsSet(flags, 'keys')) {
       const names = await namesBelow(client, key, flagValue(flags, 'separator') ?? '/')
       if (json) printJson(io, names)
-      else io.out(names.map(name => `${name}\n`).join(''))
+      else io.out(names.map(name => `${printable(name)}\n`).join(''))
       return 0
     }
     const recurse = flagIsSet(flags, 'recurse')
@@ -58,10 +59,12 @@ export const command: Command = {
     }
     const value = (pair: KvPair): Buffer =>
       flagIsSet(flags, 'base64') ? Buffer.from(pair.value.toString('base64')) : pair.value
+    // A pipe gets `key:value` byte for byte.
+    const label = ({ key }: KvPair): string => `${io.width === undefined ? key : printable(key)}:`
     pairs.forEach((pair, i) => {
       if (flagIsSet(flags, 'detailed'))
         io.out(Buffer.concat([Buffer.from(`${i === 0 ? '' : '\n'}${details(pair)}`), value(pair), newline]))
-      else io.out(Buffer.concat([Buffer.from(recurse ? `${pair.key}:` : ''), value(pair), newline]))
+      else io.out(Buffer.concat([Buffer.from(recurse ? label(pair) : ''), value(pair), newline]))
     })
     return 0
   },
@@ -92,7 +95,7 @@ function details({ key, flags, lockIndex, session, createIndex, modifyIndex }: K
   const lines = [
     ['CreateIndex', createIndex],
     ['Flags', flags],
-    ['Key', key],
+    ['Key', printable(key)],
     ['LockIndex', lockIndex],
     ['ModifyIndex', modifyIndex],
     ['Session', session === '' ? '-' : session],

@@ -2,6 +2,7 @@ import { parseExactly, readUint64 } from '../../common/big-numbers.js'
 import { MusterError, errorMessage } from '../../common/errors.js'
 import { flagValue } from '../../common/flags.js'
 import { fieldsOf, type Fields } from '../../common/plain-data.js'
+import { printable } from '../../common/printable.js'
 import { Client } from '../client.js'
 import { clientFlags, serverFlags, tenancyFlags } from '../client-settings.js'
 import type { Command } from '../command.js'
@@ -49,7 +50,7 @@ export const command: Command = {
     for (const { key, flags: number, value } of entries) {
       const target = prefix === '' ? key : `${prefix}/${keyArgument(key)}`
       await write(client, target, number, value)
-      io.out(`Imported: ${target}\n`)
+      io.out(`Imported: ${printable(target)}\n`)
     }
     return 0
   },

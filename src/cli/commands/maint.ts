@@ -5,6 +5,7 @@ import { clientFlags } from '../client-settings.js'
 import type { Command } from '../command.js'
 import { formatFlag, printJson, wantsJson } from '../format.js'
 import { nodeMaintenanceCheckId, serviceMaintenancePrefix } from '../../common/health.js'
+import { printable } from '../../common/printable.js'
 
 interface Check {
   readonly CheckID: string
@@ -78,5 +79,5 @@ const inMaintenance = (checks: readonly Check[]): readonly Maintained[] =>
 
 const shown = ({ Node, ServiceID, Reason }: Maintained): string =>
   ServiceID === ''
-    ? `Node:\n  Name:   ${Node}\n  Reason: ${Reason}\n\n`
-    : `Service:\n  ID:     ${ServiceID}\n  Reason: ${Reason}\n\n`
+    ? `Node:\n  Name:   ${printable(Node)}\n  Reason: ${printable(Reason)}\n\n`
+    : `Service:\n  ID:     ${printable(ServiceID)}\n  Reason: ${printable(Reason)}\n\n`
