@@ -1,39 +1,20 @@
-/** What the names of fields and keys that hold secrets have in them, in any letter case: `token`, `SecretID`. */
-export const secretWords = 'token|secret|passw|encrypt|credential|authorization|cookie|private.?key'
+/** Regular expression source for the names of keys and fields that hold secrets. Match it case-insensitively. */
+export const secretWords = 'token|secret|passw|encrypt|credential|authorization|cookie|private.?key|api.?key'
 
-/** Secrets of tokens; other ids look the same, and are seldom missed. */
-const uuid = /[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}/gi
+const hidden = '<hidden>'
 
-/** Such a name and what stands between it and its value, in JSON, JSON5 and HCL. */
-const name = `((?:${secretWords})[\\w.-]*["']?\\s*[:=]\\s*)`
+/** A slash in a URL path, also when the path is itself a query parameter. */
+const slash = '(?:/|%2f)+'
 
-/** Where secrets stand; the first group is what comes before one. The end of a text may be missing. */
-const places: readonly RegExp[] = [
-  // A text, or all texts of a list.
-  new RegExp(`${name}("(?:[^"\\\\]|\\\\.)*|'(?:[^'\\\\]|\\\\.)*|\\[[^\\]]*)`, 'gi'),
-  // Several lines of HCL.
-  new RegExp(`${name}(?=<<-?(\\w+))([^]*?\\n\\s*\\2)`, 'gi'),
-  // Arguments of programs and parameters of addresses.
-  new RegExp(`((?:--?|[?&])[\\w-]*(?:${secretWords})[\\w-]*(?:=|\\s+|["']\\s*,\\s*["']))([^\\s"'&]+)`, 'gi'),
-  // The password in an address.
-  /(:\/\/[^\s/:@"']*:)([^\s/@"']+)(?=@)/g,
-]
+/** Routes whose last path segment is a token's secret, or an accessor that callers confuse with one. */
+const tokenPath = new RegExp(
+  `(v1${slash}acl${slash}(?:clone|destroy|info|update|token|rules${slash}translate)${slash})(?!self\\b|<hidden>)[^\\s"'?&]+`,
+  'gi',
+)
+const parameter = new RegExp(`([?&][\\w-]{0,32}(?:${secretWords})(?:ord|d|s|_?id)?=)[^&\\s"']+`, 'gi')
+const header = /(\b(?:x-consul-token|authorization)["']?\s*[:=]\s*["']?(?:(?:bearer|basic)\s+)?)[^\s"',}]+/gi
+const userInfo = /(:\/\/[^/\s:@]*:)[^/\s@]+(?=@)/g
 
-const stars = (text: string): string => '*'.repeat(text.length)
-/** Quotes stay, and what stands between the texts of a list, so that the piece reads as it did. */
-const starred = (text: string): string =>
-  /^["'[]/.test(text)
-    ? text.replace(
-        /(["'])((?:\\.|(?!\1)[^\\])*)(\1?)/g,
-        (_all, quote: string, value: string, end: string) => quote + stars(value) + end,
-      )
-    : text.replace(/\S/g, '*')
-
-/** A piece of a configuration file with stars in place of secrets, as long as it was. */
-export const withoutSecretValues = (source: string): string =>
-  places
-    .reduce(
-      (text, place) => text.replace(place, (all: string, before: string) => before + starred(all.slice(before.length))),
-      source,
-    )
-    .replace(uuid, stars)
+/** Replaces the secrets in URLs (path, query, password) and HTTP headers that a message quotes. */
+export const withoutRequestSecrets = (message: string): string =>
+  [tokenPath, parameter, header, userInfo].reduce((text, pattern) => text.replace(pattern, `$1${hidden}`), message)

@@ -5,6 +5,7 @@ import { diagnosticIn } from './read/content.js'
 import type { Content } from './read/content.js'
 import type { EntryLimits } from './complete/entries.js'
 import { quote } from './read/finding.js'
+import { maskDiagnostics } from './read/mask-diagnostics.js'
 import type { Environment } from './resolve/index.js'
 import type { Choice } from './fallback/settle.js'
 import type { TrackedFile } from './fallback/tracked-file.js'
@@ -47,7 +48,7 @@ export function reportFiles(
     return report
   })
   const rest = others.filter(diagnostic => !own.has(diagnostic.at?.file))
-  return { reports, diagnostics: [...once(rest), ...inFiles] }
+  return { reports, diagnostics: [...maskDiagnostics(once(rest), []), ...inFiles] }
 }
 
 const nothing: readonly Diagnostic[] = []
@@ -75,7 +76,8 @@ function fileReport(
         hint: 'paths are seen from the working directory of the agent',
       }),
     )
-  const diagnostics = capped(path, once([...newest.diagnostics, ...entries.diagnostics, ...missing, ...others]))
+  const found = capped(path, once([...newest.diagnostics, ...entries.diagnostics, ...missing, ...others]))
+  const diagnostics = maskDiagnostics(found, [newest.text, (content ?? candidate).text])
   const wrong =
     content !== candidate
     || (newest.blank && content !== newest)

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto'
 import fs from 'node:fs/promises'
-import { withoutSecretValues } from '../common/secret-words.js'
+import { withoutSecretValues } from '../common/syntax/secret-spans.js'
 
 /** Bytes of a file that are shown: far more than people write, and no burden for whoever looks at it. */
 const maxShown = 256 * 1024

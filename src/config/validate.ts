@@ -3,6 +3,7 @@ import { aliasCircleWarnings } from './combine/alias-circles.js'
 import { capped } from './read/capped.js'
 import { combine } from './combine/combine.js'
 import { readContent } from './read/content.js'
+import { maskDiagnostics } from './read/mask-diagnostics.js'
 import { contributionOf } from './combine/contribution.js'
 import { entriesOf } from './complete/entries.js'
 import { merge } from './combine/merge.js'
@@ -77,7 +78,7 @@ export function validateText(name: string, text: string, format: ConfigFormat): 
   ]
   const inServices = entries.services.map(({ declared }) => declared.definition.checks.length)
   return {
-    diagnostics: capped(name, all),
+    diagnostics: maskDiagnostics(capped(name, all), [text]),
     files: [name],
     services: entries.services.length,
     checks: entries.checks.length + sum(inServices),

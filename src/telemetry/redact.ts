@@ -1,5 +1,5 @@
 import { errorCode } from '../common/errors.js'
-import { secretWords } from '../common/secret-words.js'
+import { secretWords, withoutRequestSecrets } from '../common/secret-words.js'
 
 /** Replaces secrets in the log. */
 const hidden = '<hidden>'
@@ -12,16 +12,10 @@ const maxTextLength = 8192
 const deepest = 4
 const maxEntries = 64
 
-/**
- * A text without the secrets that URLs carry: `?token=`, `X-Consul-Token: `, `user:password@`. Cut at 8 KB, so that
- * what a stranger sends cannot blow up the log.
- */
+/** Masks the secrets in URLs and headers, and truncates at 8 KB so that a request cannot flood the log. */
 export function scrub(text: string): string {
   const short = text.length > maxTextLength ? `${text.slice(0, maxTextLength)}... (${text.length} characters)` : text
-  return short
-    .replace(/([?&](?:token|secret)=)[^&\s"']+/gi, `$1${hidden}`)
-    .replace(/(\b(?:x-consul-token|authorization)["']?\s*[:=]\s*["']?(?:bearer\s+)?)[^\s"',}]+/gi, `$1${hidden}`)
-    .replace(/([a-z][a-z0-9+.-]*:\/\/[^/\s:@]*):[^/\s@]+@/gi, `$1:${hidden}@`)
+  return withoutRequestSecrets(short)
 }
 
 /**

@@ -1,10 +1,21 @@
 import fc from 'fast-check'
 import t from 'tap'
+import type { Deps } from '../../src/http/deps.js'
+import { allRoutes } from '../../src/http/routes/index.js'
 import { cleanFields, scrub } from '../../src/telemetry/redact.js'
+import { settingsWith } from '../http/support/settings.js'
 
 void t.test('texts', t => {
   for (const [text, expected] of [
     ['GET /v1/kv/x?token=abc-1&raw', 'GET /v1/kv/x?token=<hidden>&raw'],
+    [
+      'http://db/?api_key=abc&access_token=def&token_ttl=5',
+      'http://db/?api_key=<hidden>&access_token=<hidden>&token_ttl=5',
+    ],
+    ['PUT /v1/acl//destroy/abc?dc=a', 'PUT /v1/acl//destroy/<hidden>?dc=a'],
+    ['/v1/agent/stream?watch=%2Fv1%2Facl%2Finfo%2Fabc', '/v1/agent/stream?watch=%2Fv1%2Facl%2Finfo%2F<hidden>'],
+    ['GET /v1/acl/token/self', 'GET /v1/acl/token/self'],
+    ['Authorization: Basic abc', 'Authorization: Basic <hidden>'],
     ['X-Consul-Token: abc', 'X-Consul-Token: <hidden>'],
     ['{"Authorization":"Bearer abc"}', '{"Authorization":"Bearer <hidden>"}'],
     ['http://me:pw@host/path', 'http://me:<hidden>@host/path'],
@@ -14,6 +25,12 @@ void t.test('texts', t => {
     t.equal(scrub(text), expected)
   t.equal(scrub('x'.repeat(9000)), `${'x'.repeat(8192)}... (9000 characters)`)
   t.end()
+})
+
+void t.test('the path of every route that takes a secret is masked', async t => {
+  const routes = allRoutes({ settings: () => settingsWith() } as Deps).filter(({ secretRest }) => secretRest)
+  t.ok(routes.length >= 5)
+  for (const { path } of routes) t.equal(scrub(path.replace('*', 's3cret')), path.replace('*', '<hidden>'))
 })
 
 void t.test('fields', t => {

@@ -27,6 +27,11 @@ export class LineMap {
     return { line: low + 1, column: at - (starts[low] ?? 0) + 1 }
   }
 
+  /** The inverse of {@link place}. */
+  offset({ line, column }: LineColumn): number {
+    return ((this.#starts ??= lineStarts(this.#text))[line - 1] ?? this.#text.length) + column - 1
+  }
+
   /** The place as messages write it, `3:14`. */
   label(offset: number): string {
     const { line, column } = this.place(offset)

@@ -22,7 +22,7 @@ export const isSecret = (key: string): boolean => secret.test(key)
  */
 export function describe(value: unknown, key = ''): string {
   if (typeof value === 'string') return isSecret(key) ? 'a text' : `the text ${quote(value)}`
-  if (typeof value === 'number') return `the number ${value}`
+  if (typeof value === 'number') return isSecret(key) ? 'a number' : `the number ${value}`
   if (typeof value === 'boolean') return String(value)
   if (value === null || value === undefined) return 'null'
   return Array.isArray(value) ? 'a list' : 'an object'

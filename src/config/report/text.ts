@@ -1,4 +1,4 @@
-import { withoutSecretValues } from '../../common/secret-words.js'
+import { withoutSecretValues } from '../../common/syntax/secret-spans.js'
 import { diagnosticLine, summary } from './line.js'
 import type { ReportInput } from './types.js'
 
@@ -6,7 +6,7 @@ const tabWidth = 8
 
 /** Findings for people: one line each, below it the line of the file with a mark, and at the end a sum. */
 export function textReport({ diagnostics, files, sourceOf }: ReportInput): string {
-  const linesOf = latest((file: string) => sourceOf?.(file)?.split(/\r\n|[\n\r]/))
+  const linesOf = latest((file: string) => withoutSecretValues(sourceOf?.(file) ?? '').split(/\r\n|[\n\r]/))
   const lines = diagnostics.flatMap(diagnostic => {
     const { at } = diagnostic
     const source = at === undefined || aboutTheWhole.has(diagnostic.code) ? undefined : linesOf(at.file)?.[at.line - 1]
@@ -30,14 +30,11 @@ function latest<Answer>(ask: (about: string) => Answer): (about: string) => Answ
 
 /** How much of a long line is shown, with the mark in the middle. */
 const widest = 100
-/** How much beside it is looked at, so that no secret is shown of which only a part fits. */
-const margin = 200
 
 function excerpt(all: string, line: number, at: number): readonly string[] {
   // A line may be as long as the file, so only this many characters around the mark are shown.
   const from = Math.max(0, at - 1 - widest)
-  const wider = Math.max(0, from - margin)
-  const source = withoutSecretValues(all.slice(wider, at + widest + margin)).slice(from - wider, at + widest - wider)
+  const source = all.slice(from, at + widest)
   const column = at - from
   const before = source.slice(0, column - 1).replaceAll('\t', ' '.repeat(tabWidth))
   const whole = source.replaceAll('\t', ' '.repeat(tabWidth))

@@ -329,7 +329,7 @@ export class Endpoints {
       })
       return text(`internal error: ${errorMessage(error)}`, 500)
     }
-    this.#callers.failed(error, { method, path })
+    this.#callers.failed(error, { method, path: fields.path })
     if (error.status >= 500) this.#refusals.warn(error.code, { ...fields, status: error.status })
     return text(error.message, error.status, [
       ...(error.status === 503 ? ['Retry-After', '1'] : []),

@@ -31,6 +31,17 @@ void t.test('a secret is in no line of the log and in no answer, wherever a requ
   clean(JSON.stringify([...world.metrics.values]), 'metrics')
 })
 
+void t.test('a denied request is recorded without the secret in its path', async t => {
+  const { refusals, put } = await startWorld(t)
+  if (refusals === undefined) throw new Error('ACLs are disabled')
+  const notes = t.capture(refusals, 'note')
+  t.equal((await put('/v1/acl/destroy/two%20words')).status, 403)
+  t.strictSame(
+    notes.args().map(([, where]) => where),
+    [{ method: 'PUT', path: '/v1/acl/destroy/<hidden>' }],
+  )
+})
+
 void t.test('tokens of the first access control may be any text, and are sent in every way', async t => {
   const { holder, put, get, port } = await startWorld(t)
   const manager = { headers: { 'X-Consul-Token': await holder('acl = "write"') } }

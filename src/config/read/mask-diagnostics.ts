@@ -1,0 +1,48 @@
+import { withoutRequestSecrets } from '../../common/secret-words.js'
+import { LineMap } from '../../common/syntax/line-map.js'
+import type { Diagnostic } from '../types.js'
+import { secretsIn } from '../../common/syntax/secret-spans.js'
+
+/** A diagnostic quotes the source at its own position, so secrets are searched this many characters around it. */
+const reach = 4096
+
+/** Messages truncate and escape what they quote, so any part of a secret of this length is masked. */
+const shortestPart = 5
+
+/**
+ * Masks the secrets that diagnostics quote. Every diagnostic passes through here before it is logged or reported.
+ * @param sources the versions of the file that the positions may refer to; none for diagnostics about flags
+ */
+export function maskDiagnostics(diagnostics: readonly Diagnostic[], sources: readonly string[]): readonly Diagnostic[] {
+  const files = [...new Set(sources)].map(text => ({ text, lines: new LineMap(text) }))
+  return diagnostics.map(diagnostic => {
+    const { at, code, key, message, hint } = diagnostic
+    const secrets = files.flatMap(({ text, lines }) => {
+      const offset = at === undefined ? 0 : lines.offset(at)
+      // In a file that does not parse, the key of a UUID may be unrecognizable.
+      return secretsIn(text.slice(Math.max(offset - reach, 0), offset + reach), { uuids: code === 'syntax' })
+    })
+    return {
+      ...diagnostic,
+      ...(key !== undefined && { key: maskParts(key, secrets) }),
+      message: maskParts(withoutRequestSecrets(message), secrets),
+      ...(hint !== undefined && { hint: maskParts(withoutRequestSecrets(hint), secrets) }),
+    }
+  })
+}
+
+function maskParts(text: string, secrets: readonly string[]): string {
+  if (secrets.length === 0) return text
+  const all = secrets.join('\n')
+  const [firstQuote, lastQuote] = [text.search(/["']/), text.search(/["'…][^"'…]*$/)]
+  const masked = text.split('')
+  for (let at = 0; at + shortestPart <= text.length; at++) {
+    const part = text.slice(at, at + shortestPart)
+    // Plain words outside of quotes are the message's own. Masking them would reveal that a secret contains them.
+    const isProse = (at < firstQuote || at > lastQuote) && /^[a-z_. ]+$/.test(part)
+    if (!isProse && all.includes(part)) masked.fill('*', at, at + shortestPart)
+  }
+  return secrets
+    .filter(secret => secret.length < shortestPart && /\w/.test(secret))
+    .reduce((shown, secret) => shown.replaceAll(`"${secret}"`, `"${'*'.repeat(secret.length)}"`), masked.join(''))
+}
