@@ -5,10 +5,10 @@
 // npm does not look for a shrinkwrap in a package that it is given as a file.
 //   node tools/pack.mjs           builds dist/ and writes both; on a fresh clone it installs what building needs
 //   node tools/pack.mjs --after   puts back what was there: in the repository package-lock.json says the same
-import { spawnSync } from 'node:child_process'
 import fs from 'node:fs'
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { buildClone } from './build-clone.mjs'
 
 process.chdir(path.join(path.dirname(fileURLToPath(import.meta.url)), '..'))
 const shrinkwrap = 'npm-shrinkwrap.json'
@@ -19,8 +19,7 @@ if (process.argv.includes('--after')) {
   fs.rmSync(shrinkwrap, { force: true })
   if (fs.existsSync(original)) fs.renameSync(original, 'package.json')
 } else {
-  if (!fs.existsSync('node_modules/esbuild')) run('npm', ['ci', '--ignore-scripts'])
-  run(process.execPath, ['tools/build.mjs'])
+  buildClone()
   const lock = withoutDevelopment(JSON.parse(fs.readFileSync('package-lock.json', 'utf8')))
   fs.writeFileSync(shrinkwrap, text(lock))
   const manifest = fs.readFileSync('package.json', 'utf8')
@@ -74,13 +73,4 @@ function withoutDevelopment(lock) {
 
 function without(object, keys) {
   return Object.fromEntries(Object.entries(object).filter(([key]) => !keys.includes(key)))
-}
-
-/** Runs a program; its output goes to stderr, as `npm pack` prints the file's name to stdout. */
-function run(program, args) {
-  const { status, error } = spawnSync(program, args, { stdio: ['ignore', 2, 2] })
-  if (status !== 0) {
-    console.error(`${program} ${args.join(' ')} failed${error ? `: ${error.message}` : ` with exit code ${status}`}`)
-    process.exit(1)
-  }
 }

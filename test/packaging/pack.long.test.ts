@@ -1,6 +1,6 @@
 import fs from 'node:fs'
 import path from 'node:path'
-import t from 'tap'
+import t, { type Test } from 'tap'
 import { plainly } from '../support/agent-process.js'
 import { run, type Outcome } from '../support/run.js'
 import { temporaryDirectory } from '../support/temporary-directory.js'
@@ -17,7 +17,7 @@ interface Locked {
 /** Runs npm as from a shell of its own. */
 async function npm(cwd: string, ...args: string[]): Promise<Outcome> {
   const [command, plain] = plainly('npm', args)
-  const outcome = await run(command, plain, { cwd, timeout: 200_000 })
+  const outcome = await run(command, plain, { cwd, timeout: 600_000 })
   if (outcome.code !== 0) throw new Error(`npm ${args.join(' ')}: ${outcome.err}`)
   return outcome
 }
@@ -40,13 +40,19 @@ function locked(lock: string): Map<string, Set<string>> {
   return versions
 }
 
-t.test('a package made of a clone holds the program, and an installed one runs with the tested versions', async t => {
-  const [clone, elsewhere] = [temporaryDirectory(t), temporaryDirectory(t)]
+/** Copies the working tree, without tests, to a new directory. */
+async function copyOfTree(t: Test): Promise<string> {
+  const clone = temporaryDirectory(t)
   const { out: tracked } = await run('git', ['ls-files', '--cached', '--others', '--exclude-standard'])
   for (const file of tracked
     .split('\n')
     .filter(name => name !== '' && !name.startsWith('test/') && fs.existsSync(name)))
     fs.cpSync(file, path.join(clone, file))
+  return clone
+}
+
+t.test('a package made of a clone holds the program, and an installed one runs with the tested versions', async t => {
+  const [clone, elsewhere] = [await copyOfTree(t), temporaryDirectory(t)]
   // What building needs is here already; a clone without it is given it by npm ci.
   fs.symlinkSync(path.resolve('node_modules'), path.join(clone, 'node_modules'))
 
@@ -74,4 +80,33 @@ t.test('a package made of a clone holds the program, and an installed one runs w
   }
   const version = await run(...plainly(path.join(elsewhere, 'node_modules/.bin/muster'), ['version']))
   t.match(version, { code: 0, out: /^muster v\d/ })
+})
+
+t.test('npm installs muster from a git URL', async t => {
+  const repository = await copyOfTree(t)
+  const author = ['-c', 'user.name=test', '-c', 'user.email=test@example.com']
+  for (const args of [['init'], ['add', '.'], [...author, 'commit', '-m', 'Import']])
+    t.equal((await run('git', args, { cwd: repository })).code, 0)
+  const url = `git+file://${repository}`
+  const works = async (t: Test, command: string): Promise<void> => {
+    t.match(await run(...plainly(command, ['validate', 'conf.example'])), { code: 0, out: /is valid/ })
+    // The native module is the part that the bundle does not contain.
+    const store = `require('module').createRequire(process.argv[1])('lmdb').open({ path: process.argv[2] }).close()`
+    const args = ['-e', store, fs.realpathSync(command), temporaryDirectory(t)]
+    t.matchStrict(await run(...plainly(process.execPath, args)), { code: 0, err: '' })
+  }
+
+  await t.test('in a project', async t => {
+    const project = temporaryDirectory(t)
+    fs.writeFileSync(path.join(project, 'package.json'), '{"private":true}')
+    await npm(project, 'install', url)
+    await works(t, path.join(project, 'node_modules/.bin/muster'))
+  })
+
+  await t.test('globally, where npm needs --install-links', async t => {
+    const prefix = temporaryDirectory(t)
+    await t.rejects(npm(prefix, 'install', '-g', `--prefix=${prefix}`, url), /without --install-links: add that flag/)
+    await npm(prefix, 'install', '-g', '--install-links', `--prefix=${prefix}`, url)
+    await works(t, path.join(prefix, 'bin/muster'))
+  })
 })
