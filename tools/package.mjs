@@ -5,9 +5,10 @@
 //   muster-X.Y.Z-PLATFORM.tar.gz   the program with its Node.js, for any Linux with glibc
 //   muster_X.Y.Z_ARCHITECTURE.deb  the same for Debian and Ubuntu, with a unit for systemd
 //   muster-X.Y.Z-PLATFORM-image.tar.gz   the same for containers; made on Debian or Ubuntu
-//   npm run package
+//   npm run package                                    for this machine, with the Node.js that runs the script
+//   npm run package -- --node PATH --node PATH         for the platforms of these builds of Node.js
 //   npm run package -- --platform=linux-x64 --kind=deb    these platforms and kinds only: archive, deb, image
-// The same commit gives the same bytes; in images, as long as Debian's packages are the same.
+// The same commit and Node.js give the same bytes; in images, as long as Debian's packages are the same.
 import { spawnSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import fs from 'node:fs'
@@ -15,17 +16,20 @@ import os from 'node:os'
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
-import { openToAll, writeDebianPackage, writeTarball } from './package/archives.mjs'
+import { debianArchitectures, openToAll, writeDebianPackage, writeTarball } from './package/archives.mjs'
 import { writeImage } from './package/image.mjs'
+import { selectNodes } from './package/node.mjs'
 import { run } from './package/registry.mjs'
 import { layOutTree } from './package/tree.mjs'
 
+// npm runs scripts in the root of the project; relative paths are the caller's.
+const startedIn = process.env.npm_lifecycle_event === 'package' ? process.env.INIT_CWD : process.cwd()
 process.chdir(path.join(path.dirname(fileURLToPath(import.meta.url)), '..'))
 
 const target = 'release'
 const list = { type: 'string', multiple: true }
-const { values } = parseArgs({ options: { platform: list, kind: list } })
-const platforms = chosen('platform', Object.keys(JSON.parse(fs.readFileSync('packaging/node.json', 'utf8')).integrity))
+const { values } = parseArgs({ options: { platform: list, kind: list, node: list } })
+const nodes = chosenNodes()
 const kinds = chosen('kind', ['archive', 'image', 'deb'])
 if (kinds.includes('image') && spawnSync('apt-get', ['--version']).status !== 0) {
   console.error('images are made of packages of Debian, with apt-get: leave them out with --kind=archive --kind=deb')
@@ -45,9 +49,11 @@ run('npm', ['pack', `--pack-destination=${target}`])
 run('npm', ['pack', './client', `--pack-destination=${target}`])
 const work = fs.mkdtempSync(path.join(os.tmpdir(), 'muster-package-'))
 try {
-  for (const platform of platforms) {
+  for (const node of nodes) {
+    const { platform } = node
+    console.log(`${platform}: Node.js ${node.version} from ${node.executable}`)
     const tree = path.join(work, platform)
-    layOutTree(tree, platform)
+    layOutTree(tree, node)
     if (kinds.includes('archive')) writeTarball(tree, { name: `muster-${version}-${platform}`, epoch, target })
     if (kinds.includes('image')) writeImage(tree, { version, platform, epoch, target })
     // This one takes the tree with it.
@@ -70,6 +76,17 @@ function chosen(option, known) {
   if (unknown === undefined) return known.filter(one => wanted.includes(one))
   console.error(`--${option}=${unknown}: there are ${known.join(', ')}`)
   return process.exit(1)
+}
+
+/** The Node.js of each platform to package. Exits when one is missing or unsuitable. */
+function chosenNodes() {
+  const locations = (values.node ?? []).map(location => path.resolve(startedIn, location))
+  try {
+    return selectNodes(locations, values.platform && chosen('platform', Object.keys(debianArchitectures)))
+  } catch (error) {
+    console.error(error.message)
+    return process.exit(1)
+  }
 }
 
 function sha256(file) {

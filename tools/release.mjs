@@ -74,7 +74,7 @@ ${tag} is made, here only. To send it out:
   git push origin main ${tag}
   npm publish ${folder}/${name}-${version}.tgz
   npm publish ${folder}/${readJson('client/package.json').name}-${version}.tgz
-The tag has .github/workflows/release.yml make the same files again and publish them. To take it back instead:
+The tag has .github/workflows/release.yml build the packages for all platforms and publish them. To take it back instead:
   git tag --delete ${tag} && git reset --hard HEAD~1`)
 }
 

@@ -11,6 +11,7 @@
 import fs from 'node:fs'
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { inspectNode } from './package/node.mjs'
 import { groupFiles } from './test/groups.mjs'
 import { ensureNamespaces, ensurePrograms, run } from './test/programs.mjs'
 import { recordedCases } from './test/recorded-cases.mjs'
@@ -38,7 +39,8 @@ ensurePrograms({ long })
 ensureNamespaces()
 const files = [...new Set((only.length > 0 ? only : ['test']).flatMap(testFilesAt))]
 // Making packages builds dist/ anew, so no test may run meanwhile.
-if (process.env.MUSTER_PACKAGES === undefined && files.some(needsPackages)) run('node', ['tools/package.mjs'])
+if (process.env.MUSTER_PACKAGES === undefined && files.some(needsPackages))
+  run('node', ['tools/package.mjs', ...packageFlags()])
 run('node', ['tools/build.mjs', '--tests'])
 const durations = JSON.parse(fs.readFileSync(durationsFile, 'utf8'))
 const tasks = [
@@ -67,6 +69,13 @@ function sum(numbers) {
 function measuredOf(names) {
   const known = names.map(name => durations[name])
   return known.includes(undefined) ? undefined : [0, 1].map(at => sum(known.map(measured => measured[at])))
+}
+
+/** Packages are made for this machine, and for the platform of each Node.js in MUSTER_NODE. */
+function packageFlags() {
+  const locations = process.env.MUSTER_NODE?.split(path.delimiter) ?? []
+  const platforms = [`linux-${process.arch}`, ...locations.map(location => inspectNode(location).platform)]
+  return [...locations.map(location => `--node=${location}`), ...platforms.map(platform => `--platform=${platform}`)]
 }
 
 function needsPackages(file) {

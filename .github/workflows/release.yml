@@ -12,10 +12,16 @@ jobs:
       - uses: actions/setup-node@v4
         with: { node-version: 'lts/*', cache: npm }
       - run: npm ci
-      - name: The Node.js in the packages is its makers' own
-        run: npm run node-version
+      - name: Copy the official builds of Node.js out of the Node.js project's images
+        env: { IMAGE: 'node:24.24.0-bookworm-slim' }
+        run: |
+          for architecture in amd64 arm64; do
+            docker pull --quiet --platform "linux/$architecture" "$IMAGE"
+            container=$(docker create --platform "linux/$architecture" "$IMAGE")
+            docker cp "$container:/usr/local" "$RUNNER_TEMP/node-$architecture"
+          done
       - run: sudo apt-get update -qq && sudo apt-get install -y -qq debian-archive-keyring
-      - run: npm run package
+      - run: npm run package -- --node "$RUNNER_TEMP/node-amd64" --node "$RUNNER_TEMP/node-arm64"
       - run: sudo env "PATH=$PATH" MUSTER_PACKAGES=release npm test -- test/packaging/{debian,debian-arm64,image}.long.test.ts
       # The checkout left the tag without its text, which is what is new.
       - run: git fetch --force origin "$GITHUB_REF:$GITHUB_REF"

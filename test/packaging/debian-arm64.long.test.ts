@@ -5,7 +5,7 @@ import t, { type Test } from 'tap'
 import { run } from '../support/run.js'
 import { until } from '../support/until.js'
 import { debianRoot, layOver, must } from './machine.js'
-import { packageFile } from './packages.js'
+import { packageFile, withoutArm64 } from './packages.js'
 
 /** Has the kernel start programs for arm64 in an emulator, in whatever root they are; many machines do so already. */
 async function emulate(t: Test): Promise<void> {
@@ -24,7 +24,7 @@ async function emulate(t: Test): Promise<void> {
   })
 }
 
-t.test('the Debian package for arm64 is installed, runs and goes', async t => {
+t.test('the Debian package for arm64 is installed, runs and goes', { skip: withoutArm64('_arm64.deb') }, async t => {
   await emulate(t)
   const root = await layOver(t, await debianRoot('debian-arm64', ['--arch=arm64']))
   const inside = (...command: string[]): string[] => ['--mount', '--net', '--pid', '--fork', 'chroot', root, ...command]

@@ -5,7 +5,7 @@ import t, { type Test } from 'tap'
 import { run } from '../support/run.js'
 import { temporaryDirectory } from '../support/temporary-directory.js'
 import { until } from '../support/until.js'
-import { packageFile } from './packages.js'
+import { packageFile, withoutArm64 } from './packages.js'
 
 /** The image's settings, as an engine for containers reads them. */
 interface Configuration {
@@ -70,7 +70,7 @@ t.test('the image runs as its first process, not as root, and ends when it is to
   t.equal(await ended, 1, 'a server that is stopped')
 })
 
-t.test('the image for the other processor', async t => {
+t.test('the image for the other processor', { skip: withoutArm64('-linux-arm64-image.tar.gz') }, async t => {
   const { root, User, Env } = await unpacked(t, 'linux-arm64')
   fs.copyFileSync('/usr/bin/qemu-aarch64-static', path.join(root, 'usr/bin/qemu'))
   fs.chmodSync(path.join(root, 'usr/bin/qemu'), 0o755)

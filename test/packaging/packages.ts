@@ -10,3 +10,8 @@ export function packageFile(ending: string): string {
   if (name === undefined) throw new Error(`${folder} has no package *${ending}: make it with npm run package`)
   return path.resolve(folder, name)
 }
+
+/** Why a test of the arm64 package with this ending is skipped; false when the package exists. */
+export const withoutArm64 = (ending: string): string | false =>
+  !fs.readdirSync(folder).some(name => name.endsWith(ending))
+  && 'there is no package for arm64: set MUSTER_NODE to an official build of Node.js for linux-arm64'

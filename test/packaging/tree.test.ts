@@ -1,10 +1,11 @@
 import fs from 'node:fs'
 import path from 'node:path'
-import { pathToFileURL } from 'node:url'
 import t from 'tap'
+import { errorMessage } from '../../src/common/errors.js'
 import { plainly } from '../support/agent-process.js'
 import { run } from '../support/run.js'
 import { temporaryDirectory } from '../support/temporary-directory.js'
+import { importTool, selectNodes, type NodeBuild } from './node-builds.js'
 
 interface Made {
   readonly version: string
@@ -13,25 +14,39 @@ interface Made {
   readonly target: string
 }
 
-const load = async (file: string): Promise<unknown> => import(pathToFileURL(path.resolve(file)).href)
-const { layOutTree } = (await load('tools/package/tree.mjs')) as {
-  layOutTree: (folder: string, platform: string) => void
+const { layOutTree } = (await importTool('tools/package/tree.mjs')) as {
+  layOutTree: (folder: string, node: NodeBuild) => void
 }
-const { writeDebianPackage } = (await load('tools/package/archives.mjs')) as {
+const { writeDebianPackage } = (await importTool('tools/package/archives.mjs')) as {
   writeDebianPackage: (tree: string, options: Made) => string
 }
 
 const platform = `linux-${process.arch}`
 
-t.test('the program runs from its tree on the Node.js in there, through a link too', async t => {
+/** This machine's Node.js, or why it cannot be packaged: that of a distribution needs its shared libraries. */
+function ownNode(): NodeBuild | string {
+  try {
+    return selectNodes(process.env.MUSTER_NODE?.split(path.delimiter) ?? [], [platform])[0] ?? ''
+  } catch (error) {
+    return `${errorMessage(error)} (for tests: MUSTER_NODE)`
+  }
+}
+
+const build = ownNode()
+const skip = typeof build === 'string' && build
+
+t.test('the program runs from its tree on the Node.js in there, through a link too', { skip }, async t => {
+  if (typeof build === 'string') return
   const folder = temporaryDirectory(t)
   const tree = path.join(folder, 'tree')
-  layOutTree(tree, platform)
+  layOutTree(tree, build)
   const link = path.join(folder, 'muster')
   fs.symlinkSync(path.join(tree, 'bin/muster'), link)
-  const { version } = JSON.parse(fs.readFileSync('packaging/node.json', 'utf8')) as { version: string }
   const node = { PATH: '/usr/bin:/bin' }
-  t.match(await run(...plainly(link, ['version']), { env: node }), { code: 0, out: `runs on Node.js v${version}` })
+  t.match(await run(...plainly(link, ['version']), { env: node }), {
+    code: 0,
+    out: `runs on Node.js v${build.version}`,
+  })
   // Loads the native module.
   const store = `require('${tree}/lib/muster/node_modules/lmdb').open({ path: '${folder}/store' }).close()`
   t.matchStrict(await run(...plainly(`${tree}/lib/muster/node`, ['-e', store])), { code: 0, err: '' })

@@ -6,10 +6,10 @@ import os from 'node:os'
 import path from 'node:path'
 
 /**
- * Unpacks a package of any platform into a folder that is not there yet: only the `files` of it where some are named.
+ * Unpacks a package of any platform into a folder that is not there yet.
  * Nothing of it is run. Throws an Error when it is not what `integrity` says.
  */
-export function unpackPackage({ name, version, integrity }, folder, files = []) {
+export function unpackPackage({ name, version, integrity }, folder) {
   const place = fs.mkdtempSync(path.join(os.tmpdir(), 'muster-package-'))
   try {
     run('npm', ['pack', '--silent', '--prefer-offline', `--pack-destination=${place}`, `${name}@${version}`])
@@ -19,7 +19,7 @@ export function unpackPackage({ name, version, integrity }, folder, files = []) 
     const found = `${algorithm}-${createHash(algorithm).update(fs.readFileSync(file)).digest('base64')}`
     if (found !== integrity) throw new Error(`${name}@${version} is ${found}, and ${integrity} was expected`)
     fs.mkdirSync(folder, { recursive: true })
-    run('tar', ['-xzf', file, '-C', folder, '--strip-components=1', ...files.map(one => `package/${one}`)])
+    run('tar', ['-xzf', file, '-C', folder, '--strip-components=1'])
   } finally {
     fs.rmSync(place, { recursive: true, force: true })
   }

@@ -19,8 +19,8 @@ const completions = {
   fish: 'share/fish/vendor_completions.d/muster.fish',
 }
 
-/** Lays the program out in a new folder, for a platform such as `linux-arm64`. dist/ has been built. */
-export function layOutTree(folder, platform) {
+/** Lays the program out in a new folder, with a Node.js that `selectNodes` returned. dist/ has been built. */
+export function layOutTree(folder, { platform, executable, license }) {
   const lib = path.join(folder, 'lib/muster')
   fs.mkdirSync(lib, { recursive: true })
   fs.cpSync('packaging/bin', path.join(folder, 'bin'), { recursive: true })
@@ -29,7 +29,8 @@ export function layOutTree(folder, platform) {
     filter: name => !name.endsWith('.map') && path.basename(name) !== 'compiled',
   })
   layOutPackages(path.join(lib, 'node_modules'), platform)
-  layOutNode(lib, platform)
+  fs.copyFileSync(executable, path.join(lib, 'node'))
+  fs.copyFileSync(license, path.join(lib, 'node.LICENSE'))
   for (const note of notes) fs.cpSync(note, path.join(folder, 'share/doc/muster', note), { recursive: true })
   for (const kind of ['systemd', 'dns', 'logrotate'])
     fs.cpSync(path.join('packaging', kind), path.join(folder, 'share/doc/muster/packaging', kind), { recursive: true })
@@ -47,16 +48,6 @@ function layOutHelp(folder) {
     fs.mkdirSync(path.dirname(place), { recursive: true })
     fs.writeFileSync(place, run(process.execPath, ['dist/muster.js', 'completion', shell]))
   }
-}
-
-function layOutNode(lib, platform) {
-  const { version, integrity } = JSON.parse(fs.readFileSync('packaging/node.json', 'utf8'))
-  const unpacked = path.join(lib, 'unpacked')
-  const wanted = { name: `node-${platform}`, version, integrity: integrity[platform] }
-  unpackPackage(wanted, unpacked, ['bin/node', 'LICENSE'])
-  fs.renameSync(path.join(unpacked, 'bin/node'), path.join(lib, 'node'))
-  fs.renameSync(path.join(unpacked, 'LICENSE'), path.join(lib, 'node.LICENSE'))
-  fs.rmSync(unpacked, { recursive: true })
 }
 
 /** Lays out the packages that the bundle leaves outside, and what those need, at the versions of the lock. */

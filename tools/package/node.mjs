@@ -1,0 +1,62 @@
+// The Node.js that goes into the packages. The caller supplies it; nothing is downloaded.
+import fs from 'node:fs'
+import path from 'node:path'
+import { readElf } from './elf.mjs'
+
+/** The libraries that every supported Linux and the container image have. */
+const systemLibrary = /^(?:ld-linux-[\w-]+|lib(?:c|m|dl|rt|pthread|gcc_s|stdc\+\+))\.so\.\d+$/
+
+/** Relative to the directory above bin/: in the official builds, and in NodeSource's packages. */
+const licenseFiles = ['LICENSE', 'share/doc/nodejs/LICENSE']
+
+const remedy = 'pass an official build of Node.js with --node PATH'
+
+/**
+ * Validates a Node.js for packaging, and returns its `platform`, `version`, `executable` and `license` file.
+ * @param location the executable, or the directory of an unpacked official build
+ * @throws Error when it would not run on a machine that has only the system's libraries
+ */
+export function inspectNode(location) {
+  const named = fs.statSync(location, { throwIfNoEntry: false })?.isDirectory()
+    ? path.join(location, 'bin/node')
+    : location
+  if (!fs.existsSync(named)) throw new Error(`${named} does not exist: ${remedy}`)
+  const executable = fs.realpathSync(named)
+  const bytes = fs.readFileSync(executable)
+  const elf = readElf(bytes)
+  if (elf === undefined) throw new Error(`${named} is not a Linux executable for x64 or arm64: ${remedy}`)
+  const missing = elf.libraries.filter(name => !systemLibrary.test(name))
+  if (missing.length > 0) throw new Error(`${named} is not self-contained, it needs ${missing.join(', ')}: ${remedy}`)
+  const version = versionIn(bytes)
+  if (version === undefined) throw new Error(`${named} is not Node.js: ${remedy}`)
+  const oldest = JSON.parse(fs.readFileSync('package.json', 'utf8')).engines.node.replace('>=', '')
+  if (version.localeCompare(oldest, 'en', { numeric: true }) < 0)
+    throw new Error(`${named} is Node.js ${version}, and muster needs ${oldest} or newer: ${remedy}`)
+  const candidates = licenseFiles.map(name => path.join(executable, '../..', name))
+  const license = candidates.find(file => fs.existsSync(file))
+  if (license === undefined) throw new Error(`the license of ${named} is not at ${candidates.join(' or ')}: ${remedy}`)
+  return { platform: `linux-${elf.architecture}`, version, executable, license }
+}
+
+/** A build for another architecture cannot be run, so the version comes from the name that its inspector reports. */
+function versionIn(bytes) {
+  const at = bytes.indexOf('node.js/v')
+  return at < 0 ? undefined : /\d+\.\d+\.\d+/.exec(bytes.toString('latin1', at, at + 32))?.[0]
+}
+
+/**
+ * The Node.js for each platform to package. Without `platforms`, those of `locations`; without either, this machine's.
+ * The running Node.js serves its own platform unless `locations` has one for it.
+ * @throws Error when a platform has no suitable Node.js, or two
+ */
+export function selectNodes(locations, platforms) {
+  const given = locations.map(inspectNode)
+  const own = `${process.platform}-${process.arch}`
+  const wanted = platforms ?? (given.length > 0 ? given.map(({ platform }) => platform) : [own])
+  return wanted.map(platform => {
+    const matching = given.filter(node => node.platform === platform)
+    if (matching.length > 1) throw new Error(`--node names ${matching.length} builds for ${platform}: pass one`)
+    if (matching.length === 0 && platform !== own) throw new Error(`there is no Node.js for ${platform}: ${remedy}`)
+    return matching[0] ?? inspectNode(process.execPath)
+  })
+}
