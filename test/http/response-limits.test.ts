@@ -82,15 +82,19 @@ void t.test('a list is abandoned at the limit, and the next large body waits for
   const list = jsonList(times(1000, {}), () => `"${++serialized}${'x'.repeat(mebibyte)}"`)
   const format = { pretty: false, maxBytes: 10 * mebibyte }
   const both = [serializer.serialize(list, format), serializer.serialize(list, format)]
-  t.equal(serialized, 10)
+  t.equal(serialized, 11)
+  t.match(serializer.serialize(jsonList([1], String), format), { status: 200 }, 'a small body does not wait')
   for (const built of both) t.equal((await built).status, 413)
-  t.equal(serialized, 20)
+  t.equal(serialized, 21)
 })
 
 void t.test('?pretty is what JSON.stringify makes of the value', async t => {
-  const property = fc.property(fc.jsonValue({ stringUnit: 'binary' }), value => {
-    return layoutJson(Buffer.from(JSON.stringify(value))).toString() === `${JSON.stringify(value, null, 4)}\n`
-  })
+  const property = fc.property(
+    fc.jsonValue({ stringUnit: fc.constantFrom('\\', '"', '{', ',', 'é', 'x'.repeat(70)) }),
+    value => {
+      return layoutJson(Buffer.from(JSON.stringify(value))).toString() === `${JSON.stringify(value, null, 4)}\n`
+    },
+  )
   t.doesNotThrow(() => {
     fc.assert(property, { seed: 1, numRuns: 300 })
   })

@@ -1,10 +1,11 @@
-import { nextTurn } from '../../common/next-turn.js'
+import { setTimeout } from 'node:timers/promises'
 import { layoutJson, layoutLength } from './json-layout.js'
 import type { Built } from './prepared-body.js'
+import { nextTurn } from '../../common/next-turn.js'
 
 /** A JSON array that is serialized item by item, so that it can be abandoned at the size limit. */
 export interface JsonList {
-  /** JSON text of each item. */
+  /** JSON text of each item. May be iterated more than once. */
   readonly items: Iterable<string>
   /** The JSON text around the array, where it is a member of an object. */
   readonly before?: string
@@ -32,8 +33,9 @@ export const viewList = <Item>(items: readonly Item[], view: (item: Item) => unk
 
 /** Characters collected before they move from the JavaScript heap to a buffer. */
 const chunkLength = 256 * 1024
-/** Bytes after which no further body is started in the same turn of the event loop. */
+/** After this many bytes of large bodies, the next one waits for `restMs`, in which other requests run. */
 const bytesPerTurn = 8 * 1024 * 1024
+const restMs = 10
 
 /** How a body is serialized. */
 export interface Format {
@@ -48,16 +50,29 @@ export interface Format {
  */
 export class BodySerializer {
   #bytes = 0
+  #rest: Promise<void> | undefined
 
   serialize(content: Content, format: Format): Built | Promise<Built> {
-    if (this.#bytes >= bytesPerTurn) return nextTurn().then(() => this.serialize(content, format))
-    const built = serialize(content, format)
+    const rest = this.#bytes >= bytesPerTurn ? this.#rest : undefined
+    // During a rest only small bodies are built, so that they never queue behind large ones.
+    const built = serialize(
+      content,
+      rest === undefined ? format : { ...format, maxBytes: Math.min(format.maxBytes, chunkLength) },
+    )
+    if (built === undefined && rest !== undefined) return rest.then(() => this.serialize(content, format))
     const bytes = built?.bytes.length ?? format.maxBytes
-    if (bytes >= chunkLength) {
-      if (this.#bytes === 0) setImmediate(() => (this.#bytes = 0))
-      this.#bytes += bytes
-    }
+    if (bytes > chunkLength) this.#count(bytes)
     return built ?? tooLarge(format.maxBytes)
+  }
+
+  #count(bytes: number): void {
+    this.#bytes += bytes
+    // The timer starts in the next turn, since Node.js counts a delay from the start of the current one.
+    this.#rest ??= nextTurn().then(async () => {
+      await setTimeout(restMs)
+      this.#bytes = 0
+      this.#rest = undefined
+    })
   }
 }
 
@@ -65,7 +80,7 @@ export class BodySerializer {
 function serialize(content: Content, { pretty, maxBytes }: Format): Built | undefined {
   const built = 'items' in content ? serializeList(content, maxBytes) : content
   if (built?.type !== jsonType) return built
-  const length = pretty ? layoutLength(built.bytes) : built.bytes.length
+  const length = pretty && built.bytes.length <= maxBytes ? layoutLength(built.bytes) : built.bytes.length
   if (length > maxBytes) return undefined
   return pretty ? { ...built, bytes: layoutJson(built.bytes, length) } : built
 }

@@ -1,6 +1,8 @@
 const indent = 4
 const [quote, backslash, comma, colon, openList, closeList, openObject, closeObject] = Buffer.from('"\\,:[]{}')
 const newline = 0x0a
+/** From this length on, a native copy is faster than a loop. */
+const longString = 64
 
 /** The length of {@link layoutJson}'s result, without building it. */
 export const layoutLength = (compact: Buffer): number => layOut(compact, undefined)
@@ -33,14 +35,16 @@ function layOut(compact: Buffer, out: Buffer | undefined): number {
       depth--
       breakLine()
     }
-    put(byte)
     if (byte === quote) {
-      for (at++; at < compact.length && compact[at] !== quote; at++) {
-        if (compact[at] === backslash) put(compact[at++])
-        put(compact[at])
-      }
-      put(quote)
-    } else if (byte === colon) length++
+      const end = stringEnd(compact, at)
+      if (out !== undefined && end - at > longString) length += compact.copy(out, length, at, end)
+      else if (out === undefined) length += end - at
+      else for (; at < end; at++) put(compact[at])
+      at = end - 1
+      continue
+    }
+    put(byte)
+    if (byte === colon) length++
     else if (byte === comma) breakLine()
     else if (byte === openList || byte === openObject) {
       if (compact[at + 1] === closeList || compact[at + 1] === closeObject) put(compact[++at])
@@ -52,4 +56,14 @@ function layOut(compact: Buffer, out: Buffer | undefined): number {
   }
   put(newline)
   return length
+}
+
+/** The position after the string that starts at `start`. */
+function stringEnd(json: Buffer, start: number): number {
+  for (let end = json.indexOf(0x22, start + 1); end >= 0; end = json.indexOf(0x22, end + 1)) {
+    let backslashes = 0
+    while (json[end - 1 - backslashes] === backslash) backslashes++
+    if (backslashes % 2 === 0) return end + 1
+  }
+  return json.length
 }
