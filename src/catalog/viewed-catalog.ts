@@ -17,6 +17,8 @@ const tombstones = 16
 export class ViewedCatalog extends CatalogState {
   /** Whether what it is a view of has entries that it leaves out, since its readers may not see them. */
   isFiltered = false
+  /** Whether the server ended the view because its token lost the permission. */
+  isRevoked = false
   readonly #rows = new Map<string, ExactRow>()
   #index = 0
   /** Another one with each set of revisions that has nothing to do with those before. */

@@ -68,6 +68,11 @@ export class ServerRights implements CallRights {
     return this.#isElsewhere(secret) ? askPrimary(settings, wan).call('', {}, { token: secret }) : own.describe(secret)
   }
 
+  /** See {@link RemoteRights.refresh}; only tokens of the primary datacenter are cached. */
+  async refresh(secret: string): Promise<void> {
+    if (this.#isElsewhere(secret)) await this.#primary.refresh(secret)
+  }
+
   #remember(secret: string, caller: Caller): Caller {
     this.#last.set(secret, caller)
     keepNewest(this.#last, maxRemembered)

@@ -145,7 +145,18 @@ export class RemoteRights {
     return asking
   }
 
+  /** Looks a token up again before its cache entry expires. If no server responds, the entry stays. */
+  async refresh(secret: string): Promise<void> {
+    await this.#fetch(secret).catch(() => undefined)
+  }
+
   async #askServers(secret: string): Promise<Caller> {
+    const known = await this.#fetch(secret)
+    return known === undefined ? this.#whileDown(secret) : callerOf(known)
+  }
+
+  /** Caches what a server says of a token; undefined when none responds. */
+  async #fetch(secret: string): Promise<Known | undefined> {
     const { pool, ttl } = this.#parts
     try {
       const answer = await pool.call(method, {}, { timeout: timeoutMs, mayRepeat: true, token: secret })
@@ -157,12 +168,11 @@ export class RemoteRights {
         authorizer: this.#authorizers[defaultPolicy].get(parts),
         unrestricted: false,
       }
-      return callerOf(this.#keep(secret, { caller, expires }, Math.min(ttl, expires - this.#parts.clock.now())))
+      return this.#keep(secret, { caller, expires }, Math.min(ttl, expires - this.#parts.clock.now()))
     } catch (error) {
       if (!(error instanceof MusterError)) throw error
-      if (isAnswer(error))
-        return callerOf(this.#keep(secret, { caller: error, expires: Infinity }, Math.min(ttl, unknownFor)))
-      return this.#whileDown(secret)
+      if (isAnswer(error)) return this.#keep(secret, { caller: error, expires: Infinity }, Math.min(ttl, unknownFor))
+      return undefined
     }
   }
 

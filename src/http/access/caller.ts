@@ -11,6 +11,8 @@ import type { Query } from '../request/query.js'
 export interface RightsSource {
   /** @throws MusterError ACL_NOT_FOUND (403) for a token that there is not */
   of(secret: string): Caller | Promise<Caller>
+  /** Given where tokens are cached: looks one up again. Never rejects. */
+  refresh?(secret: string): Promise<void>
 }
 
 /** How access control is done here. */
@@ -112,6 +114,12 @@ export class Callers {
   async setAgentToken(kind: AgentToken, secret: string, keep: boolean): Promise<boolean> {
     if (this.#parts === undefined) throw aclDisabled()
     return this.#parts.tokens.set(kind, secret, keep)
+  }
+
+  /** Updates the cached permissions of a caller, on an agent that caches them. */
+  async refresh({ secret, token }: Caller): Promise<void> {
+    // The recovery token has no accessor, and must not leave this agent.
+    if (token !== undefined) await this.#parts?.rights.refresh?.(secret)
   }
 
   /** A request failed: where that is for want of rights, it is remembered. */

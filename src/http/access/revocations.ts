@@ -2,16 +2,44 @@ import type { PermissionWatch } from '../../catalog/index.js'
 import type { Caller } from '../../common/access.js'
 import { End, type EndSignal } from '../../common/end-signal.js'
 import type { ApiRequest } from '../route.js'
+import type { Clock } from '../../common/clock.js'
+import { pause } from '../../common/pause.js'
+import type { Callers } from './caller.js'
 
 /** What is needed of a request to authorize it again. */
 export type LongRequest = Pick<ApiRequest, 'caller' | 'callerNow' | 'gone' | 'shows'>
 
+/** Milliseconds between two lookups by {@link Revocations.keepFresh}. */
+const refreshMs = 2000
+
 /** Ends long-lived requests whose token loses a permission that they rely on. */
 export class Revocations {
   readonly #permissions: PermissionWatch
+  readonly #callers: Pick<Callers, 'refresh'>
+  readonly #clock: Clock
+  /** By secret: when its last lookup started. */
+  readonly #refreshed = new Map<string, number>()
 
-  constructor(permissions: PermissionWatch) {
+  constructor(permissions: PermissionWatch, callers: Pick<Callers, 'refresh'>, clock: Clock) {
     this.#permissions = permissions
+    this.#callers = callers
+    this.#clock = clock
+  }
+
+  /**
+   * Bypasses the token cache of a client agent until `ended`, for a response that keeps sending data. Not for blocking
+   * queries: every agent has many, and the servers would bear a lookup for each.
+   */
+  async keepFresh(caller: Caller, ended: EndSignal): Promise<void> {
+    if (caller.unrestricted) return
+    while (!ended.aborted) {
+      await pause(this.#clock, refreshMs, ended)
+      const now = this.#clock.monotonic()
+      if (ended.aborted || now - (this.#refreshed.get(caller.secret) ?? -Infinity) < refreshMs / 2) continue
+      this.#refreshed.set(caller.secret, now)
+      await this.#callers.refresh(caller)
+    }
+    this.#refreshed.delete(caller.secret)
   }
 
   /**

@@ -56,6 +56,7 @@ function monitor(deps: Deps, request: ApiRequest): Answer {
     headers: ['X-Content-Type-Options', 'nosniff'],
     start: sink => {
       void deps.revocations.during(request, ended => {
+        void deps.revocations.keepFresh(request.caller, ended)
         follow(deps, level, asJson, sink, ended)
         return untilEnded(ended)
       })

@@ -73,6 +73,7 @@ function stream(deps: Deps, memory: StreamMemory, { query, header }: ApiRequest)
       const events = new Events(sink, gone)
       const share = memory.open()
       const options = { secret, share, patches: query.has('patch') }
+      void callerOf(deps, secret).then(caller => caller && deps.revocations.keepFresh(caller, events.gone))
       void Promise.race([
         events.keepAlive(deps),
         ...targets.map((target, watch) => follow(deps, events, { target, watch, ...options })),

@@ -82,6 +82,7 @@ async function profile(deps: Deps, request: ApiRequest, kind: ProfileKind): Prom
   const seconds = readSeconds(request.query.first('seconds'), usually[kind])
   const found = await revocations.during(request, ended => takeProfile(kind, () => pause(clock, seconds * 1000, ended)))
   if (request.gone().aborted) return empty(503)
+  await deps.callers.refresh(request.caller)
   await request.callerNow()
   return {
     kind: 'bytes',

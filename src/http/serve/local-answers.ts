@@ -2,7 +2,7 @@ import type { ExactKind, ViewedCatalog } from '../../catalog/index.js'
 import { noRights } from '../../cluster/index.js'
 import { sameName } from '../../common/same-name.js'
 import type { Answer } from '../answer/answer.js'
-import type { ReadDeps } from '../deps.js'
+import type { Deps, ReadDeps } from '../deps.js'
 import { maxCacheAge, readOptions, type ReadOptions } from '../reads/read-options.js'
 import { Reads, type ReadsParts } from '../reads/reads.js'
 import type { ApiRequest, Handler, Route } from '../route.js'
@@ -31,6 +31,8 @@ interface Local {
   readonly name: string
 }
 
+type LocalDeps = Omit<ReadDeps, 'catalog' | 'reads'> & Pick<Deps, 'callers'>
+
 type Asked = Pick<ApiRequest, 'path' | 'rest' | 'query' | 'header'>
 
 /**
@@ -39,13 +41,13 @@ type Asked = Pick<ApiRequest, 'path' | 'rest' | 'query' | 'header'>
  * those with `?cached`, and stale ones.
  */
 export class LocalAnswers {
-  readonly #deps: Omit<ReadDeps, 'catalog' | 'reads'>
+  readonly #deps: LocalDeps
   readonly #views: LocalViews
   readonly #reads: Omit<ReadsParts, 'catalog' | 'alwaysCurrent' | 'lastContact' | 'view'>
   readonly #handlers = new WeakMap<ViewedCatalog, ReadonlyMap<string, Handler>>()
 
   constructor(
-    deps: Omit<ReadDeps, 'catalog' | 'reads'>,
+    deps: LocalDeps,
     views: LocalViews,
     reads: Omit<ReadsParts, 'catalog' | 'alwaysCurrent' | 'lastContact' | 'view'>,
   ) {
@@ -72,7 +74,10 @@ export class LocalAnswers {
     const { catalog, ready } = this.#views.exact(local.kind, local.name, rights, caller.secret)
     const isThere = ready === true
     if (!isThere && !(await ready)) return undefined
-    return this.#handlersOn(catalog).get(route.path)?.({ ...request, caller, viewIsNew: !isThere })
+    const callerNow: ApiRequest['callerNow'] = () =>
+      // The server knows of a revocation before this agent's token cache does.
+      catalog.isRevoked ? this.#deps.callers.refresh(caller).then(request.callerNow) : request.callerNow()
+    return this.#handlersOn(catalog).get(route.path)?.({ ...request, caller, callerNow, viewIsNew: !isThere })
   }
 
   #localOf(route: Route | undefined, request: Asked): Local | undefined {

@@ -312,7 +312,7 @@ class AgentHttpServer implements HttpServer {
     // A caller's secret already includes the agent's default token, so '' is the anonymous token.
     const callerOf = (secret: string): Caller | Promise<Caller> => this.#callers.of(secret, secret === '')
     const permissions = new PermissionWatch({ callerOf, catalog: acl === undefined ? undefined : catalog, clock })
-    return { permissions, revocations: new Revocations(permissions) }
+    return { permissions, revocations: new Revocations(permissions, this.#callers, clock) }
   }
 
   /** What all reads are answered with, of whichever catalog. */

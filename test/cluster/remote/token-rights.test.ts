@@ -99,3 +99,14 @@ void t.test('async-cache answers at once, and asks behind that', async t => {
   await new Promise(setImmediate)
   await t.rejects(sees(), { code: 'ACL_NOT_FOUND' }, 'the next one hears of it')
 })
+
+void t.test('a refresh replaces the cached permissions, unless no server responds', async t => {
+  const { server, rights, sees } = asked({ downPolicy: 'deny' })
+  t.equal(await sees(), true)
+  server.says = gone
+  await rights.refresh('x')
+  t.equal(await sees(), true)
+  server.says = { ...reads, parts: [] }
+  await rights.refresh('x')
+  t.equal(await sees(), false)
+})

@@ -253,7 +253,9 @@ class LiveViews implements Views {
   #refused(view: View): void {
     view.refused = true
     if (view.known) {
-      this.#exact.get(viewKey(view))?.catalog.retire()
+      const catalog = this.#exact.get(viewKey(view))?.catalog
+      if (catalog !== undefined) catalog.isRevoked = true
+      catalog?.retire()
       for (const views of [this.#reduced, this.#exact]) views.delete(viewKey(view))
       this.store.drop(view)
     }
