@@ -11,7 +11,7 @@ const tokenPath = new RegExp(
   `(v1${slash}acl${slash}(?:clone|destroy|info|update|token|rules${slash}translate)${slash})(?!self\\b|<hidden>)[^\\s"'?&]+`,
   'gi',
 )
-const parameter = new RegExp(`([?&][\\w-]{0,32}(?:${secretWords})(?:ord|d|s|_?id)?=)[^&\\s"']+`, 'gi')
+const parameter = new RegExp(`([?&;][\\w-]{0,32}(?:${secretWords})(?:ord|d|s|_?id)?=)[^&\\s"']+`, 'gi')
 const header = /(\b(?:x-consul-token|authorization)["']?\s*[:=]\s*["']?(?:(?:bearer|basic)\s+)?)[^\s"',}]+/gi
 const userInfo = /(:\/\/[^/\s:@]*:)[^/\s@]+(?=@)/g
 

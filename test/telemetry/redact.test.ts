@@ -14,6 +14,7 @@ void t.test('texts', t => {
     ],
     ['PUT /v1/acl//destroy/abc?dc=a', 'PUT /v1/acl//destroy/<hidden>?dc=a'],
     ['/v1/agent/stream?watch=%2Fv1%2Facl%2Finfo%2Fabc', '/v1/agent/stream?watch=%2Fv1%2Facl%2Finfo%2F<hidden>'],
+    ['/v1/kv/a?raw;token=abc', '/v1/kv/a?raw;token=<hidden>'],
     ['GET /v1/acl/token/self', 'GET /v1/acl/token/self'],
     ['Authorization: Basic abc', 'Authorization: Basic <hidden>'],
     ['X-Consul-Token: abc', 'X-Consul-Token: <hidden>'],
