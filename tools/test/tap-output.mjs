@@ -4,7 +4,7 @@
  * What the output of one test file says.
  * `passed`, `failed`: assertions; `complete`: the file ran to its end and summed itself up.
  * `failures`: every assertion that failed, with its tests' names from the outside in, the details that tap gives (place,
- * difference, source) and the comments of the test that it is the end of. `noise`: lines that are no TAP.
+ * difference, source) and the comments of the test that it is the end of. `noise`: lines that are no TAP, and skipped tests.
  */
 export function readTap(output) {
   const failures = []
@@ -33,6 +33,7 @@ export function readTap(output) {
       at = last
       const inner = open[depth + 1]?.name === point[2] ? open[depth + 1] : undefined
       if (inner) open[depth + 1] = undefined
+      if (text.includes(' # SKIP')) noise.push(text.replace(/^ok \d+ - /, 'skipped: ').replace(' # SKIP', ':'))
       if (!point[1] || / # (SKIP|TODO)/.test(text)) continue
       // A test that failed because of an assertion inside it has been told of already, except for its comments.
       if (inner?.failed !== true || inner.comments.length > 0)
