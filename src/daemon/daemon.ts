@@ -19,6 +19,7 @@ import { Closers } from './closers.js'
 import { measureCluster } from './cluster-metrics.js'
 import { DeclaredAccessFiles } from './declared-access.js'
 import { loneMembership } from './lone-membership.js'
+import { acceptSecondServer, noteMissingEtcd } from './move-to-etcd.js'
 import { PacedViews } from './paced-views.js'
 import { markFormat, removeRemains } from './data-dir.js'
 import { openIdentities } from './identity.js'
@@ -48,7 +49,7 @@ export interface DaemonOptions {
   readonly random: () => number
   /** Asks the process to stop: the agent was told to leave. */
   readonly stop: () => void
-  /** Asks the process to start the agent again: it was told to join others, and is a client agent from now on. */
+  /** Restarts the agent within the process, after a join has changed its role. */
   readonly startAnew: () => void
   /** The agent cannot go on, and the process ends with this error. */
   readonly giveUp: (error: MusterError) => void
@@ -82,7 +83,7 @@ export async function startDaemon(options: DaemonOptions): Promise<Daemon> {
 }
 
 async function start(options: DaemonOptions, opened: Closers): Promise<Daemon> {
-  const { config, logs, clock, random, giveUp, startAnew } = options
+  const { config, logs, clock, random, giveUp } = options
   const { settings } = config
   const log = logs.root
   const metrics = openMetrics(settings, { clock, log: log.child('metrics'), opened })
@@ -121,9 +122,7 @@ async function start(options: DaemonOptions, opened: Closers): Promise<Daemon> {
   const role = await openRole(parts, own && (await ownKind(parts, own)))
   // Only now is the directory locked, by the store or by etcd.
   if (settings.dataDir !== '') for (const step of [removeRemains, markFormat]) step(settings.dataDir, log)
-  const membership = settings.lone
-    ? loneMembership(role.membership, { ...parts, catalog: role.catalog, startAnew })
-    : role.membership
+  const membership = openMembership(role, parts, options)
   const context: Context = { options, nodeId, role, membership, metrics, tokens, certificates }
   const agent = (running = createAgent(context))
   config.knownServices(() => agent.services().keys())
@@ -142,6 +141,18 @@ async function start(options: DaemonOptions, opened: Closers): Promise<Daemon> {
     cluster: { ...calls.server.ports, encrypted: identities.agent.keyring !== undefined },
     close: () => opened.close(),
   }
+}
+
+/** The role's membership, with the joins that restart the agent in another role. */
+function openMembership(
+  { membership, catalog }: Role,
+  parts: RoleParts,
+  { config, startAnew }: DaemonOptions,
+): Membership {
+  const { server, engine, lone } = parts.settings
+  if (server && engine !== 'etcd') acceptSecondServer(parts, config, startAnew)
+  noteMissingEtcd(parts)
+  return lone ? loneMembership(membership, { ...parts, catalog, startAnew }) : membership
 }
 
 /** Lets other processes answer as well, where the settings have it so. */

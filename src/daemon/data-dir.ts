@@ -30,6 +30,9 @@ export function openDataDir(dataDir: string, clock: Clock, log: Logger): Persist
   }
 }
 
+/** The folder of a single server's catalog in the data directory. */
+export const storeFolder = 'store'
+
 const formatFile = 'format.json'
 
 const checkDataDirFormat = (dataDir: string): boolean =>

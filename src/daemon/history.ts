@@ -1,3 +1,4 @@
+import fs from 'node:fs'
 import path from 'node:path'
 import { hasEtcdData } from '../etcd/index.js'
 import { replaceFileSync } from '../common/durable-files.js'
@@ -6,6 +7,7 @@ import { fieldsOf } from '../common/plain-data.js'
 import { readSmallFile } from '../common/small-files.js'
 import { legacyClientFile, legacyClientRole } from '../compat/client-file.js'
 import type { AgentHistory, Settings } from '../config/index.js'
+import { storeFolder } from './data-dir.js'
 
 /** There from the first time that the agent was told what it is: by its settings, or by being told to join others. */
 const roleFile = 'role.json'
@@ -18,9 +20,12 @@ interface Told {
 
 const nothing: Told = { role: undefined, joined: [] }
 
+/** Marks a single server's store as one to import into etcd. It is moved aside with the store once that is done. */
+export const moveMarker = (dataDir: string): string => path.join(dataDir, storeFolder, 'move-to-etcd')
+
 /** What a data directory says about the agent that it belongs to. */
 export const readHistory = (dataDir: string): AgentHistory => ({
-  etcd: hasEtcdData(path.join(dataDir, 'etcd')),
+  etcd: hasEtcdData(path.join(dataDir, 'etcd')) || fs.existsSync(moveMarker(dataDir)),
   role: readTold(dataDir).role,
 })
 

@@ -4,14 +4,11 @@ import { Catalog } from '../catalog/index.js'
 import type { StandingSource } from '../cluster/index.js'
 import { errorMessage } from '../common/errors.js'
 import { openLmdbStore, openMemoryStore, type Store } from '../store/index.js'
-import { isKnownNode } from './data-dir.js'
+import { isKnownNode, storeFolder } from './data-dir.js'
 import { foundAccess } from './found-acl.js'
 import { unreadable } from './follow-store.js'
 import type { RoleParts } from './role.js'
 import type { ServerKind } from './server-role.js'
-
-/** Where a lone server keeps its catalog, below the data directory. */
-export const storeFolder = 'store'
 
 /** A server on its own, whose store is already open. */
 export async function ownKind(

@@ -7,6 +7,7 @@ import {
   configPaths,
   ConfigSource,
   machineInterfaces,
+  type AgentHistory,
   type ConfigFormat,
   type ConfigLoad,
   type LastGoodStore,
@@ -28,6 +29,8 @@ export interface StartConfig {
    * Tells the source, once there is an agent, which services exist without a file: checks in files may belong to them.
    */
   knownServices(ids: () => Iterable<string>): void
+  /** The configuration that a restart would load if the data directory had this history. Changes nothing. */
+  preview(history: AgentHistory): ConfigLoad
 }
 
 /**
@@ -41,7 +44,7 @@ export function readStartConfig(flags: ParsedFlags, clock: Clock, log: Logger): 
   const at = clock.now()
   const begun = clock.monotonic()
   let known: () => Iterable<string> = () => []
-  const open = (lastGood: LastGoodStore): ConfigSource =>
+  const open = (lastGood: LastGoodStore, history = readHistory): ConfigSource =>
     new ConfigSource({
       paths,
       flags,
@@ -49,7 +52,7 @@ export function readStartConfig(flags: ParsedFlags, clock: Clock, log: Logger): 
       interfaces: machineInterfaces,
       lastGood,
       knownServices: () => known(),
-      history: readHistory,
+      history,
       ...(format !== undefined && { format }),
     })
   const late = new LateLastGood()
@@ -81,6 +84,7 @@ export function readStartConfig(flags: ParsedFlags, clock: Clock, log: Logger): 
     knownServices: ids => {
       known = ids
     },
+    preview: history => open({ all: () => persistence.lastGood.all(), set: () => undefined }, () => history).load(),
   }
 }
 

@@ -26,6 +26,13 @@ export async function listenable(first: string, others: readonly string[]): Prom
   return free
 }
 
+/** Whether this machine can listen on an `ip:port`. */
+export async function isListenable(address: string): Promise<boolean> {
+  const server = await listen(`http://${address}`)
+  if (server !== undefined) await new Promise(resolve => server.close(resolve))
+  return server !== undefined
+}
+
 function listen(url: string): Promise<net.Server | undefined> {
   const { hostname, port } = new URL(url)
   return new Promise(resolve => {

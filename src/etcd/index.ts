@@ -1,3 +1,4 @@
+export { isListenable } from './can-listen.js'
 export { hasEtcdData } from './data.js'
 export type { EtcdProcessOptions } from './options.js'
 export type { PeerSecurity } from './peer-security.js'

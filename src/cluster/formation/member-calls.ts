@@ -72,12 +72,7 @@ function answerEntrants(group: Group, { life, admission, cluster, entering }: Me
     const formed = cluster()
     if (formed === undefined) return { wait: `server ${life.self.name} is not part of the cluster yet` }
     const server = readServer((body as { readonly server: unknown }).server)
-    if (server.datacenter !== life.self.datacenter) {
-      throw new MusterError(
-        'CLUSTER_WRONG_DATACENTER',
-        `Member '${server.name}' part of wrong datacenter '${server.datacenter}'`,
-      )
-    }
+    checkDatacenter(server, life.self)
     const token = asked.text('token')
     if (!caller.isServer() && !(await admission.isKnown(server, token))) checkMayEnter(await caller.who(), server)
     life.contacts.welcome(server)
@@ -103,13 +98,20 @@ function answerEntrants(group: Group, { life, admission, cluster, entering }: Me
  * Whoever enters gets all that the catalog holds, secrets of tokens included. Servers that took part in founding, or
  * were members before, are known and need no token: they have none before access control was bootstrapped.
  */
-const entry: CallTerms = {
+export const entry: CallTerms = {
   from: 'servers',
   needs: { decidedInside: 'a server that is known may, at the address where it is known; others need acl:write' },
   shows: 'nothing secret',
 }
 
-const checkMayEnter = (caller: Caller, { name }: ServerInfo): void => {
+/** @throws MusterError CLUSTER_WRONG_DATACENTER */
+export function checkDatacenter({ name, datacenter }: ServerInfo, self: ServerInfo): void {
+  if (datacenter !== self.datacenter)
+    throw new MusterError('CLUSTER_WRONG_DATACENTER', `Member '${name}' part of wrong datacenter '${datacenter}'`)
+}
+
+/** @throws MusterError ACL_DENIED */
+export const checkMayEnter = (caller: Caller, { name }: ServerInfo): void => {
   checkMay(caller, 'acl', 'write', undefined, {
     message: `Permission denied: server '${name}' is new here, and would get all that the catalog holds: give it a token with acl:write as acl.tokens.agent until it has entered`,
   })

@@ -170,6 +170,7 @@ export class ClusterMembership implements Membership {
       self: self(),
       client: calls?.anyone ?? calls?.client,
       isMember: id => this.#catalog.members.get(id) !== undefined,
+      acceptsServers: store === 'own',
       refusal: store === 'own' ? storeIsOwn() : storeIsShared(),
     })
   }

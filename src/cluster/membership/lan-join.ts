@@ -10,6 +10,8 @@ export interface LanJoinParts {
   readonly self: AgentInfo
   readonly isMember: (id: string) => boolean
   readonly client: RpcClient | undefined
+  /** Whether a server that has no cluster yet can join. */
+  readonly acceptsServers?: boolean
   /** Why an agent that is not a member cannot be joined. */
   readonly refusal: MusterError
 }
@@ -21,7 +23,7 @@ export interface LanJoinParts {
  */
 export function joinMembers(
   addresses: readonly string[],
-  { self, isMember, client, refusal }: LanJoinParts,
+  { self, isMember, client, refusal, acceptsServers = false }: LanJoinParts,
 ): Promise<number> {
   const own = hostPort(self.address, self.ports.lan)
   return joinAddresses(addresses, {
@@ -37,7 +39,10 @@ export function joinMembers(
           { hint: 'join other datacenters with -wan' },
         )
       }
-      const isFree = !answer.self.server && answer.servers.every(({ id }) => id === self.id)
+      // A server without a cluster asks to enter once it has been greeted.
+      const isFree = answer.self.server
+        ? acceptsServers && answer.cluster === undefined
+        : answer.servers.every(({ id }) => id === self.id)
       if (answer.self.id !== self.id && !isFree && !isMember(answer.self.id)) throw refusal
     },
   })
@@ -45,8 +50,8 @@ export function joinMembers(
 
 /** A server on a store of its own has the only catalog there is. */
 export const storeIsOwn = (): MusterError =>
-  new MusterError('CLUSTER_JOIN_FAILED', 'this agent keeps its catalog on one machine', {
-    hint: 'servers that are to share a catalog are started with bootstrap_expect of 2 or more; client agents that know other servers already belong to those, and an agent that is a server for want of other words joins from its own side (`muster join` there)',
+  new MusterError('CLUSTER_JOIN_FAILED', 'it has a catalog of its own, or belongs to another cluster', {
+    hint: 'only one server may be started with -bootstrap; start the others with -server -retry-join on an empty data directory, and run `muster join` on an unconfigured agent itself',
   })
 
 /** Servers on one etcd are members of one cluster by that alone. */

@@ -159,9 +159,8 @@ function checkExpect(reader: Reader, history: AgentHistory): void {
     reader.report(expect === 1 ? 'bootstrap_expect' : 'bootstrap', {
       severity: 'warning',
       code: 'ignored-key',
-      message:
-        'the data directory belongs to one of several servers: it takes its place among them again, and does not lead on its own',
-      hint: 'name another data_dir for a server that is alone; where the other servers are lost for good, put this one into raft/peers.json',
+      message: 'this server is a member of a cluster now, so it rejoins that cluster instead of bootstrapping',
+      hint: 'remove the setting; if the other servers are permanently lost, recover with raft/peers.json',
     })
   }
   if (expect === 2) {
@@ -188,7 +187,7 @@ function checkSingle(reader: Reader): void {
   reader.report(join, {
     severity: 'warning',
     code: 'joins-no-servers',
-    message: `this server leads on its own: through ${quote(join)} client agents find it, but it becomes one with no other server`,
-    hint: 'write into "bootstrap_expect" how many servers there are to be',
+    message: `this server bootstraps its own cluster, so ${quote(join)} cannot join it to an existing one`,
+    hint: 'set "bootstrap_expect" to the number of servers',
   })
 }
