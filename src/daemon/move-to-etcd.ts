@@ -17,9 +17,9 @@ import { selfServer } from './self.js'
 const responseMs = 100
 
 /**
- * Lets a second server join a single server: the agent restarts in place as the first member of a cluster, which imports
- * the LMDB store into etcd. The decision is persisted first, so a killed agent completes the move at its next start.
- * Servers that cannot do this reject the caller with the reason.
+ * Lets a second server join a single server: the agent restarts in place as the first member of a cluster and
+ * imports its LMDB store into etcd. The decision is persisted first, so a killed agent completes the move at its next
+ * start. Servers that cannot do this reject the caller with the reason.
  */
 export function acceptSecondServer(parts: RoleParts, config: StartConfig, restart: () => void): void {
   const { settings, nodeId, calls, clock } = parts
