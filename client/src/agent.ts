@@ -1,4 +1,5 @@
 import { AgentError } from './agent-error.js'
+import { checkedBundle, fetchWithCa } from './fetch-with-ca.js'
 
 /** How long an agent has for an answer that waits for nothing, in seconds. */
 const answerSeconds = 10
@@ -26,10 +27,14 @@ export interface Answer<Body> {
 export class Agent {
   readonly #address: URL
   readonly #headers: Headers
+  readonly #ca: string | undefined
 
   /** @throws TypeError for an address that is none, or a token that cannot be sent */
-  constructor(address: string, token: string | undefined) {
+  constructor(address: string, token: string | undefined, ca?: string) {
     this.#address = new URL(address)
+    if (ca !== undefined && this.#address.protocol !== 'https:')
+      throw new TypeError('"ca" requires an https:// address')
+    this.#ca = ca === undefined ? undefined : checkedBundle(ca)
     this.#headers = headersWith(token)
   }
 
@@ -50,7 +55,9 @@ export class Agent {
     try {
       // A redirect would take the token elsewhere.
       const init = { method, headers: this.#headers, signal: limit.signal, redirect: 'error' } as const
-      const response = await fetch(url, body === undefined ? init : { ...init, body })
+      const response = await (this.#ca === undefined
+        ? fetch(url, body === undefined ? init : { ...init, body })
+        : fetchWithCa(url, { ...init, body }, this.#ca))
       const text = await response.text()
       const index = Number(response.headers.get('X-Consul-Index') ?? 0)
       // Any web server answers 404; one that names its index has looked.

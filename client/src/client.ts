@@ -8,6 +8,8 @@ export interface ClientOptions {
   readonly address?: string | undefined
   /** Sent with every request. */
   readonly token?: string | undefined
+  /** PEM certificates of the CAs to trust for an `https://` address, root or intermediate. Default: those of Node.js. */
+  readonly ca?: string | undefined
 }
 
 /** What programs need of a muster or Consul agent. It keeps no connection of its own, so there is nothing to close. */
@@ -15,8 +17,8 @@ export class Client {
   readonly kv: KeyValues
   readonly #agent: Agent
 
-  constructor({ address = 'http://127.0.0.1:8500', token }: ClientOptions = {}) {
-    this.#agent = new Agent(address, token)
+  constructor({ address = 'http://127.0.0.1:8500', token, ca }: ClientOptions = {}) {
+    this.#agent = new Agent(address, token, ca)
     this.kv = new KeyValues(this.#agent)
   }
 

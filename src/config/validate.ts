@@ -10,6 +10,7 @@ import { merge } from './combine/merge.js'
 import { resolve } from './resolve/index.js'
 import { ConfigSource } from './source.js'
 import type { ConfigFormat } from './read/syntax/index.js'
+import { tlsFileFindings } from './tls-file-findings.js'
 import type { Diagnostic } from './types.js'
 
 /** What `muster validate` found. Valid when no diagnostic is an error. */
@@ -27,7 +28,7 @@ const limits = { checkOutputMaxSize: 4096 }
 
 /**
  * Judges configuration files and folders as an agent would at its start, and everything in one pass. Asks neither the
- * network nor the data folder, so it says the same on every machine. Files alone, without a folder, may be a part of
+ * network nor the data folder, but loads the TLS files. Files alone, without a folder, may be a part of
  * what an agent reads: there it is a warning when something is missed that others may bring.
  */
 export function validatePaths(paths: readonly string[], options: { readonly format?: ConfigFormat } = {}): Validation {
@@ -41,9 +42,12 @@ export function validatePaths(paths: readonly string[], options: { readonly form
     hostname: 'localhost',
     lastGood: forgetful,
   })
-  const { files, diagnostics } = source.load()
+  const { files, diagnostics, settings, settingOrigin } = source.load()
   return {
-    diagnostics,
+    diagnostics: [
+      ...diagnostics,
+      ...(settings === undefined ? [] : tlsFileFindings(settings, settingOrigin, diagnostics)),
+    ],
     files: files.map(file => file.path),
     services: sum(files.map(file => file.services)),
     checks: sum(files.map(file => file.checks)),
@@ -73,6 +77,7 @@ export function validateText(name: string, text: string, format: ConfigFormat): 
     ...content.diagnostics,
     ...entries.diagnostics,
     ...diagnostics,
+    ...(settings === undefined ? [] : tlsFileFindings(settings, key => merged.origin(key), content.diagnostics)),
     ...faults.map(fault => fault.diagnostic),
     ...aliasCircleWarnings(declared),
   ]

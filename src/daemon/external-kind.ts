@@ -1,6 +1,7 @@
-import fs from 'node:fs'
 import type { Catalog } from '../catalog/index.js'
 import { MusterError, errorMessage } from '../common/errors.js'
+import type { TlsFiles } from '../common/tls-settings.js'
+import { readTlsFiles, type KeyMaterial } from '../tls/index.js'
 import { followStore, openQuorum, standingFrom } from './follow-store.js'
 import { openSharedStore, sharedPeers } from './shared-store.js'
 import type { RoleParts } from './role.js'
@@ -10,11 +11,8 @@ import type { ServerKind } from './server-role.js'
 export function externalKind(parts: RoleParts): ServerKind {
   const { settings } = parts
   const { endpoints, caFile, certFile, keyFile, user, password } = settings.etcd
-  const tls = {
-    ...(caFile !== '' && { ca: pem(caFile) }),
-    ...(certFile !== '' && { cert: pem(certFile) }),
-    ...(keyFile !== '' && { key: pem(keyFile) }),
-  }
+  const { ca, pair } = readEtcdTls({ caFile, caPath: '', certFile, keyFile })
+  const tls = { ...(ca !== undefined && { ca: ca.join('') }), ...pair }
   const full = { is: false }
   const connection = {
     endpoints,
@@ -43,13 +41,15 @@ export function externalKind(parts: RoleParts): ServerKind {
   return { store: 'shared', catalog, standing, begin: () => Promise.resolve() }
 }
 
-function pem(file: string): string {
+function readEtcdTls(files: TlsFiles): KeyMaterial {
   try {
-    return fs.readFileSync(file, 'utf8')
+    return readTlsFiles(files)
   } catch (cause) {
-    throw new MusterError('ETCD_TLS', `cannot read ${file} for the connection to etcd: ${errorMessage(cause)}`, {
+    throw new MusterError('ETCD_TLS', `cannot load the TLS files for the connection to etcd: ${errorMessage(cause)}`, {
       cause,
-      hint: 'store.etcd.ca_file, cert_file and key_file name PEM files that the agent may read',
+      hint:
+        (cause instanceof MusterError ? cause.hint : undefined)
+        ?? 'store.etcd.ca_file, cert_file and key_file name PEM files that the agent may read',
     })
   }
 }

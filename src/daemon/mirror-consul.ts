@@ -1,4 +1,3 @@
-import { readFileSync } from 'node:fs'
 import type { Catalog } from '../catalog/index.js'
 import type { Clock } from '../common/clock.js'
 import { MusterError, errorMessage } from '../common/errors.js'
@@ -7,6 +6,7 @@ import { untilClosed } from '../common/until-closed.js'
 import type { Settings } from '../config/index.js'
 import { endMirroring, mirrorConsul } from '../migration/index.js'
 import { Repeats, type Logger } from '../telemetry/index.js'
+import { readTlsFiles } from '../tls/index.js'
 
 interface MirroringParts {
   readonly settings: Settings
@@ -45,7 +45,7 @@ export const startMirroring = (parts: MirroringParts): { close(): void } =>
 
 function mirror({ settings, catalog, clock, log }: MirroringParts, closed: AbortSignal): Promise<void> {
   const { address, token, caFile, kvPrefixes } = settings.mirror
-  const caCert = caFile === '' ? '' : readFileSync(caFile, 'utf8')
+  const caCert = readTlsFiles({ caFile, caPath: '', certFile: '', keyFile: '' }).ca?.join('') ?? ''
   const repeats = new Map<string, Repeats>()
   const repeatsOf = (part: string): Repeats => {
     const told = repeats.get(part) ?? new Repeats(log, clock)

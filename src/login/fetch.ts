@@ -2,6 +2,7 @@ import { STATUS_CODES } from 'node:http'
 import { seconds } from '../common/duration.js'
 import { errorCode, errorMessage } from '../common/errors.js'
 import { limitedSignal } from '../common/limited-signal.js'
+import { trustAnchors } from '../common/pem-certificates.js'
 import { noAnswer } from './refusals.js'
 
 /** A question to somebody who knows identities. */
@@ -37,7 +38,7 @@ const maxReplyBytes = 1024 * 1024
 /** Asks over real sockets, each time over a new one: logins are rare, and certificates may have changed. */
 export const ask: Ask = async ({ url, caCert, body, bearer }, closing) => {
   const { Agent, request } = await import('../common/http-client.js')
-  const agent = new Agent({ connect: caCert === '' ? {} : { ca: caCert } })
+  const agent = new Agent({ connect: caCert === '' ? {} : { ca: trustAnchors(caCert) } })
   const limit = limitedSignal(closing, timeout)
   try {
     const response = await request(url, {

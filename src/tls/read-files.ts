@@ -1,7 +1,9 @@
 import { createPrivateKey, X509Certificate, type KeyObject } from 'node:crypto'
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { tryDecodeText } from '../common/decode-text.js'
 import { MusterError, errorCode, errorMessage } from '../common/errors.js'
+import { certificateChain, trustAnchors } from '../common/pem-certificates.js'
 import type { TlsFiles } from '../common/tls-settings.js'
 
 /** Authorities to trust and the own certificate with its key, PEM; undefined where no file is named. */
@@ -67,19 +69,21 @@ function readFolder(folder: string): readonly string[] {
 function readAuthorities(file: string, code: FaultCode): string {
   const fault = faultOf(code, `Error loading from ${file}`)
   const text = read(file, fault)
-  certificatesIn(text, cause => fault(`failed to parse PEM`, { cause, hint: 'it must hold certificates in PEM' }))
-  return text
+  try {
+    return trustAnchors(text)
+  } catch (cause) {
+    throw fault('failed to parse PEM', { cause, hint: errorMessage(cause) })
+  }
 }
 
 function readPair(certFile: string, keyFile: string): { cert: string; key: string } {
   const failed = 'Failed to load cert/key pair'
   const [ofCert, ofKey] = [faultOf('TLS_CERT_FILE', failed), faultOf('TLS_KEY_FILE', failed)]
-  const cert = read(certFile, ofCert)
+  const cert = readChain(certFile, ofCert)
   const key = read(keyFile, ofKey)
-  const [own] = certificatesIn(cert, cause => ofCert(`${certFile} holds no certificate in PEM`, { cause }))
-  if (own?.checkPrivateKey(privateKey(key, keyFile, ofKey)) !== true) {
+  if (!new X509Certificate(cert).checkPrivateKey(privateKey(key, keyFile, ofKey))) {
     throw ofKey('tls: private key does not match public key', {
-      hint: `${keyFile} is not the key of the first certificate in ${certFile}`,
+      hint: `the file ${keyFile} is not the key of the first certificate in ${certFile}`,
     })
   }
   return { cert, key }
@@ -93,23 +97,22 @@ function privateKey(text: string, file: string, fault: Fault): KeyObject {
   }
 }
 
-const pemCertificate = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g
-
-/** The certificates of a PEM text, in its order. @throws what `fault` makes, where there is none or a broken one */
-function certificatesIn(text: string, fault: (cause?: unknown) => MusterError): readonly X509Certificate[] {
-  let found: readonly X509Certificate[]
+function readChain(file: string, fault: Fault): string {
+  const text = read(file, fault)
   try {
-    found = (text.match(pemCertificate) ?? []).map(pem => new X509Certificate(pem))
-  } catch (error) {
-    throw fault(error)
+    return certificateChain(text)
+  } catch (cause) {
+    if (!text.includes('CERTIFICATE-----')) throw fault(`${file} holds no certificate in PEM`, { cause })
+    throw fault(`${file}: ${errorMessage(cause)}`, { cause })
   }
-  if (found.length === 0) throw fault()
-  return found
 }
 
 function read(file: string, fault: Fault): string {
   try {
-    return readFileSync(file, 'utf8')
+    const bytes = readFileSync(file)
+    const decoded = tryDecodeText(bytes)
+    // PEM is ASCII. The comments between its blocks may be in any encoding.
+    return decoded.ok ? decoded.text : bytes.toString('latin1')
   } catch (error) {
     throw fault(opening(file, error), { cause: error })
   }

@@ -1,5 +1,6 @@
-import { readFileSync } from 'node:fs'
 import { rootCertificates } from 'node:tls'
+import { trustAnchors } from '../common/pem-certificates.js'
+import { readableText } from '../common/readable-text.js'
 
 /** Where systems keep the authorities that they trust, as one PEM file. */
 const systemFiles = [
@@ -26,9 +27,11 @@ export function systemAuthorities(): readonly string[] {
 }
 
 function contentOf(file: string): string | undefined {
+  const text = readableText(file)
   try {
-    return readFileSync(file, 'utf8')
+    return text === undefined ? undefined : trustAnchors(text)
   } catch {
-    return undefined
+    // A damaged system bundle must not stop the agent: OpenSSL uses the certificates before the damage.
+    return text
   }
 }

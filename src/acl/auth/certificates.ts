@@ -1,11 +1,12 @@
 import { createPublicKey, X509Certificate, type KeyObject } from 'node:crypto'
 import { errorMessage } from '../../common/errors.js'
+import { certificateChain } from '../../common/pem-certificates.js'
 import { invalidConfig } from './config-reader.js'
 
 /** @throws MusterError ACL_INVALID when a text is not certificates in PEM; `key` is where it stands */
 export function assertCertificates(key: string, pem: string): void {
   try {
-    new X509Certificate(pem)
+    certificateChain(pem)
   } catch {
     throw invalidConfig(`error checking ${key}: could not parse CA PEM value successfully`)
   }
