@@ -1,5 +1,6 @@
 import fs from 'node:fs'
 import path from 'node:path'
+import { decodeText } from '../common/decode-text.js'
 import { MusterError, errorMessage } from '../common/errors.js'
 import { filled } from '../common/filled.js'
 import { flagIsSet, flagValue, type FlagSpec, type ParsedFlags } from '../common/flags.js'
@@ -116,9 +117,11 @@ export async function clientSettings(flags: ParsedFlags, io: Io): Promise<Client
   }
 }
 
-/** `MUSTER_HTTP_ADDR` before `CONSUL_HTTP_ADDR`; an empty variable counts as unset. */
+/** `MUSTER_HTTP_ADDR` before `CONSUL_HTTP_ADDR`, trimmed; an empty variable counts as unset. */
 function variableValue(env: Io['env'], name: string): string | undefined {
-  return [env[`MUSTER_${name}`], env[`CONSUL_${name}`]].find(filled)
+  // A password may end in a space.
+  const clean = (value = ''): string => (name === 'HTTP_AUTH' ? value.replace(/^\ufeff|[\r\n]+$/g, '') : value.trim())
+  return [env[`MUSTER_${name}`], env[`CONSUL_${name}`]].map(clean).find(filled)
 }
 
 /** Whether a variable says yes. What is neither yes nor no counts as no, as for Consul's tools, and is told. */
@@ -161,9 +164,9 @@ interface TokenSource {
  */
 function token(sources: readonly TokenSource[], cwd: string): string {
   const { inFile, plain = '' } = sources.find(one => one.inFile !== undefined || one.plain !== undefined) ?? {}
-  if (inFile === undefined) return plain
+  if (inFile === undefined) return plain.trim()
   try {
-    return fs.readFileSync(path.resolve(cwd, inFile), 'utf8').trim()
+    return decodeText(fs.readFileSync(path.resolve(cwd, inFile)), 'the file').trim()
   } catch (error) {
     throw new MusterError('CLI_SETTINGS', `cannot read ${inFile}: ${errorMessage(error)}`, {
       hint: 'it is named by -token-file, MUSTER_HTTP_TOKEN_FILE, CONSUL_HTTP_TOKEN_FILE or .musterrc',

@@ -2,6 +2,7 @@ import { readFile } from 'node:fs/promises'
 import path from 'node:path'
 import { buffer } from 'node:stream/consumers'
 import { decodeBase64 } from '../common/base64.js'
+import { decodeText } from '../common/decode-text.js'
 import { MusterError, errorMessage } from '../common/errors.js'
 import type { Io } from './io.js'
 
@@ -19,6 +20,13 @@ export async function readData(argument: string, io: Io): Promise<Buffer> {
     throw new MusterError('CLI_DATA', `the data in ${file} cannot be read: ${errorMessage(cause)}`, { cause })
   }
 }
+
+/** A DATA argument as text. @throws MusterError CLI_DATA, ENCODING */
+export const readDataText = async (argument: string, io: Io): Promise<string> =>
+  decodeText(
+    await readData(argument, io),
+    argument === '-' ? 'standard input' : argument.startsWith('@') ? argument.slice(1) : 'the argument',
+  )
 
 /** The bytes that base64 text stands for, line breaks and spaces in it aside; undefined when it is none. */
 export const unwrapBase64 = (text: string): Buffer | undefined => decodeBase64(text.replace(/\s/g, ''))

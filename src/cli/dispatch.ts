@@ -1,6 +1,7 @@
 import { MusterError, errorCode } from '../common/errors.js'
 import { flagIsSet, parseFlags, type FlagSpec, type ParsedFlags } from '../common/flags.js'
 import { nearest } from '../common/nearest.js'
+import { checkArgumentEncoding } from './argument-encoding.js'
 import type { Command, CommandEntry } from './command.js'
 import { commands } from './commands.js'
 import { errorLines } from './error-lines.js'
@@ -48,6 +49,7 @@ async function runCommand(entry: CommandEntry, argv: readonly string[], io: Io):
       io.out(commandHelp(command))
       return 0
     }
+    checkArgumentEncoding(argv)
     const flags = parseFlags(command.flags, argv, command.interspersed)
     late = lateFlag(command, flags)
     judgeArguments(entry.name, command, flags.positional, io)

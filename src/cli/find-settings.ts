@@ -1,4 +1,6 @@
-import { cosmiconfig, defaultLoaders } from 'cosmiconfig'
+import { readFileSync } from 'node:fs'
+import { cosmiconfig, defaultLoaders, type Loader } from 'cosmiconfig'
+import { decodeText } from '../common/decode-text.js'
 
 /**
  * The first settings file of muster, from a directory upwards to another, then in the user's configuration directory.
@@ -9,12 +11,14 @@ export const findSettings = (
   { from, to }: { readonly from: string; readonly to: string },
 ): ReturnType<ReturnType<typeof cosmiconfig>['search']> => {
   // No loaders for code: a .js file in the working directory must not be executed.
-  const loaders = {
-    'noExt': defaultLoaders['.yaml'],
-    '.json': defaultLoaders['.json'],
-    '.yaml': defaultLoaders['.yaml'],
-    '.yml': defaultLoaders['.yml'],
-  }
+  const [yaml, json] = [decoding(defaultLoaders['.yaml']), decoding(defaultLoaders['.json'])]
+  const loaders = { 'noExt': yaml, '.json': json, '.yaml': yaml, '.yml': yaml }
   const options = { loaders, searchPlaces: [...searchPlaces], stopDir: to, searchStrategy: 'global' as const }
   return cosmiconfig('muster', options).search(from)
 }
+
+/** cosmiconfig reads every file as UTF-8 and replaces invalid bytes. */
+const decoding =
+  (load: Loader): Loader =>
+  (file): unknown =>
+    load(file, decodeText(readFileSync(file), file))

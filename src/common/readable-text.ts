@@ -1,11 +1,15 @@
 import { readFileSync } from 'node:fs'
+import { tryDecodeText } from './decode-text.js'
 
 /**
  * The text of a file; undefined where there is none, or where it cannot be read, for those to whom that is the same.
+ * Invalid bytes are replaced, so the result must not be stored.
  */
 export function readableText(file: string): string | undefined {
   try {
-    return readFileSync(file, 'utf8')
+    const bytes = readFileSync(file)
+    const decoded = tryDecodeText(bytes)
+    return decoded.ok ? decoded.text : bytes.toString()
   } catch {
     return undefined
   }

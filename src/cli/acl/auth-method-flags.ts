@@ -1,8 +1,9 @@
 import { errorMessage } from '../../common/errors.js'
 import { flagValue, type FlagSpec, type ParsedFlags } from '../../common/flags.js'
 import { isObject } from '../../common/plain-data.js'
-import { readData } from '../data-argument.js'
+import { readDataText } from '../data-argument.js'
 import type { Io } from '../io.js'
+import { parseUserJson } from '../parse-json.js'
 import { saidAlready } from './failing.js'
 import { textFlag } from './flags.js'
 
@@ -35,9 +36,10 @@ export async function givenAuthMethod(flags: ParsedFlags, io: Io): Promise<Reado
 async function configOf(flags: ParsedFlags, io: Io): Promise<Readonly<Record<string, unknown>>> {
   const written = flagValue(flags, 'config')
   if (written === undefined) return {}
+  const text = await readDataText(written, io)
   let config: unknown
   try {
-    config = JSON.parse((await readData(written, io)).toString('utf8'))
+    config = parseUserJson(text, JSON.parse)
   } catch (error) {
     throw saidAlready(`Error parsing JSON for auth method config: ${errorMessage(error)}`)
   }
@@ -50,7 +52,7 @@ async function kubernetesOf(flags: ParsedFlags, io: Io): Promise<Readonly<Record
   const jwt = flagValue(flags, 'kubernetes-service-account-jwt')
   return {
     ...(host !== undefined && { Host: host }),
-    ...(cert !== undefined && { CACert: (await readData(cert, io)).toString('utf8') }),
-    ...(jwt !== undefined && { ServiceAccountJWT: jwt }),
+    ...(cert !== undefined && { CACert: await readDataText(cert, io) }),
+    ...(jwt !== undefined && { ServiceAccountJWT: jwt.trim() }),
   }
 }

@@ -2,10 +2,11 @@ import { readNodeIdentity, readServiceIdentity } from '../../acl/index.js'
 import { errorMessage } from '../../common/errors.js'
 import type { FlagSpec, ParsedFlags } from '../../common/flags.js'
 import { flagValue } from '../../common/flags.js'
+import { FaultError } from '../../common/syntax/fault.js'
 import { LineMap } from '../../common/syntax/line-map.js'
 import { parseHclItems, type HclItem, type HclValue } from '../../common/hcl/parser.js'
 import type { Client } from '../client.js'
-import { readData } from '../data-argument.js'
+import { readDataText } from '../data-argument.js'
 import type { Io } from '../io.js'
 import { fullId } from './api.js'
 import { saidAlready } from './failing.js'
@@ -110,7 +111,7 @@ async function templatedPolicies(flags: ParsedFlags, io: Io): Promise<readonly T
   const variables = flags.values.get('var') ?? []
   if (template === undefined && variables.length > 0)
     throw saidAlready('Cannot specify variables without the templated-policy flag')
-  if (file !== undefined) return fromFile((await readData(`@${file}`, io)).toString('utf8'), file)
+  if (file !== undefined) return fromFile(await readDataText(`@${file}`, io), file)
   return template === undefined ? [] : [{ TemplateName: template, ...variablesOf(variables) }]
 }
 
@@ -128,7 +129,8 @@ function fromFile(text: string, file: string): readonly TemplatedPolicy[] {
   try {
     items = parseHclItems(text, new LineMap(text))
   } catch (error) {
-    throw saidAlready(`${file} cannot be read: ${errorMessage(error)}`)
+    const position = error instanceof FaultError ? `:${new LineMap(text).label(error.fault.at)}` : ''
+    throw saidAlready(`${file}${position} cannot be read: ${errorMessage(error)}`)
   }
   const form = 'write TemplatedPolicy "builtin/service" { Name = "web" }'
   return items.map(({ key, labels, value }) => {

@@ -9,7 +9,7 @@ import type { Token } from '../acl/objects.js'
 import { tokenLines } from '../acl/shown.js'
 import { Client } from '../client.js'
 import type { Command } from '../command.js'
-import { readData } from '../data-argument.js'
+import { readDataText } from '../data-argument.js'
 import { wantsJson } from '../format.js'
 import type { Io } from '../io.js'
 
@@ -60,5 +60,4 @@ const forOthers = (credential: string): readonly string[] => [
   `   muster acl agent-tokens ${credential}`,
 ]
 
-const secretIn = async (argument: string, io: Io): Promise<string> =>
-  (await readData(argument, io)).toString('utf8').trim()
+const secretIn = async (argument: string, io: Io): Promise<string> => (await readDataText(argument, io)).trim()

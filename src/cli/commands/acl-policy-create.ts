@@ -6,7 +6,7 @@ import { objectFlags, textFlag, yesFlag } from '../acl/flags.js'
 import { printPolicy } from '../acl/shown.js'
 import { Client } from '../client.js'
 import type { Command } from '../command.js'
-import { readData } from '../data-argument.js'
+import { readDataText } from '../data-argument.js'
 import { wantsJson } from '../format.js'
 import type { Io } from '../io.js'
 
@@ -49,7 +49,7 @@ export const command: Command = {
 async function rulesOf(client: Client, flags: ParsedFlags, io: Io): Promise<string> {
   const [written, token] = [flagValue(flags, 'rules'), flagValue(flags, 'from-token')]
   if (written !== undefined && token !== undefined) throw saidAlready('Cannot specify both -rules and -from-token')
-  if (token === undefined) return written === undefined ? '' : (await readData(written, io)).toString('utf8')
+  if (token === undefined) return written === undefined ? '' : await readDataText(written, io)
   try {
     const accessor = flagIsSet(flags, 'token-secret')
       ? await accessorOf(client, token)

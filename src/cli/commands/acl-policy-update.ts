@@ -6,7 +6,7 @@ import type { Policy } from '../acl/objects.js'
 import { printPolicy } from '../acl/shown.js'
 import { Client } from '../client.js'
 import type { Command } from '../command.js'
-import { readData } from '../data-argument.js'
+import { readDataText } from '../data-argument.js'
 import { wantsJson } from '../format.js'
 
 /** `muster acl policy update`. */
@@ -40,7 +40,7 @@ export const command: Command = {
       const given = {
         ...(name !== '' && { Name: name }),
         ...(flagValue(flags, 'description') !== undefined && { Description: flagValue(flags, 'description') }),
-        ...(rules !== undefined && { Rules: (await readData(rules, io)).toString('utf8') }),
+        ...(rules !== undefined && { Rules: await readDataText(rules, io) }),
         ...(flags.values.has('valid-datacenter') && { Datacenters: flags.values.get('valid-datacenter') }),
       }
       const before = flagIsSet(flags, 'no-merge') ? {} : await client.get<Policy>(`/v1/acl/policy/${id}`)

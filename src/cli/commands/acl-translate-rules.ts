@@ -6,7 +6,7 @@ import { failingAs } from '../acl/failing.js'
 import { agentFlags, textFlag } from '../acl/flags.js'
 import { Client, unexpected } from '../client.js'
 import type { Command } from '../command.js'
-import { readData } from '../data-argument.js'
+import { readDataText } from '../data-argument.js'
 
 /** `muster acl translate-rules`. */
 export const command: Command = {
@@ -28,7 +28,7 @@ export const command: Command = {
       if (accessor === undefined && secret === undefined) {
         const [rules, ...more] = flags.positional
         if (rules === undefined || more.length > 0) throw new MusterError('USAGE', 'rules must be given, once')
-        io.out(`${translateLegacyRules((await readData(rules, io)).toString('utf8'))}\n`)
+        io.out(`${translateLegacyRules(await readDataText(rules, io))}\n`)
         return
       }
       const client = await Client.connect(flags, io)

@@ -1,4 +1,3 @@
-import { text } from 'node:stream/consumers'
 import { MusterError, errorMessage } from '../../common/errors.js'
 import { parseDuration } from '../../common/duration.js'
 import { limitedSignal } from '../../common/limited-signal.js'
@@ -6,6 +5,7 @@ import { flagIsSet, flagValue, type ParsedFlags } from '../../common/flags.js'
 import { Client } from '../client.js'
 import { clientFlags, serverFlags } from '../client-settings.js'
 import type { Command } from '../command.js'
+import { readDataText } from '../data-argument.js'
 import { announceJob, Reports, writeJob, type Job, type Receivers, type Report } from '../exec/job.js'
 import type { Io } from '../io.js'
 import { kvPath } from '../kv.js'
@@ -124,7 +124,7 @@ async function jobOf(flags: ParsedFlags, io: Io, wait: number): Promise<Job> {
   const words = flags.positional
   if (words.length === 0) throw new MusterError('USAGE', 'Must specify a command to execute')
   const shell = flagValue(flags, 'shell') === undefined || flagIsSet(flags, 'shell')
-  const script = words.length === 1 && words[0] === '-' ? await text(io.stdin) : undefined
+  const script = words.length === 1 && words[0] === '-' ? await readDataText('-', io) : undefined
   if (script?.trim() === '') throw new MusterError('USAGE', 'The script on standard input is empty')
   return {
     Command: shell && script === undefined ? words.join(' ') : '',

@@ -3,7 +3,7 @@ import { MusterError } from '../../common/errors.js'
 import { flagValue } from '../../common/flags.js'
 import { readEncryptionKey } from '../../tls/index.js'
 import type { Command } from '../command.js'
-import { readData } from '../data-argument.js'
+import { readDataText } from '../data-argument.js'
 
 /** `muster keygen`. */
 export const command: Command = {
@@ -28,7 +28,7 @@ export const command: Command = {
       io.out(`${randomBytes(32).toString('base64')}\n`)
       return 0
     }
-    const { joinKey, servers } = readEncryptionKey((await readData(source, io)).toString().trim())
+    const { joinKey, servers } = readEncryptionKey((await readDataText(source, io)).trim())
     if (servers.issuer === undefined) throw new MusterError('USAGE', 'this is a join key already')
     io.out(`${joinKey}\n`)
     return 0

@@ -1,4 +1,4 @@
-import { parseExactly, readUint64 } from '../../common/big-numbers.js'
+import { readUint64 } from '../../common/big-numbers.js'
 import { MusterError, errorMessage } from '../../common/errors.js'
 import { flagValue } from '../../common/flags.js'
 import { fieldsOf, type Fields } from '../../common/plain-data.js'
@@ -6,8 +6,10 @@ import { printable } from '../../common/printable.js'
 import { Client } from '../client.js'
 import { clientFlags, serverFlags, tenancyFlags } from '../client-settings.js'
 import type { Command } from '../command.js'
-import { unwrapBase64, readData } from '../data-argument.js'
+import { unwrapBase64, readDataText } from '../data-argument.js'
+import type { Io } from '../io.js'
 import { keyArgument, kvWrite } from '../kv.js'
+import { parseUserJson } from '../parse-json.js'
 
 interface Exported {
   readonly key: string
@@ -44,7 +46,7 @@ export const command: Command = {
       io.err('Error! Empty DATA argument\n')
       return 1
     }
-    const entries = readEntries((await readData(argument, io)).toString())
+    const entries = readEntries(await readDataText(argument, io), io)
     const prefix = keyArgument(flagValue(flags, 'prefix')).replace(/\/$/, '')
     const client = await Client.connect(flags, io)
     for (const { key, flags: number, value } of entries) {
@@ -70,18 +72,24 @@ async function write(client: Client, key: string, flags: bigint, value: Buffer):
 }
 
 /** @throws MusterError CLI_DATA naming what is wrong with which entry */
-function readEntries(source: string): readonly Exported[] {
+function readEntries(source: string, io: Io): readonly Exported[] {
   let read: unknown
   try {
-    read = parseExactly(source)
+    read = parseUserJson(source)
   } catch (cause) {
     throw refused(errorMessage(cause), cause)
   }
   if (!Array.isArray(read)) throw refused('a list of entries was expected')
-  return read.map((entry: unknown, i) => {
-    const { key, flags, value } = fields(entry)
+  const ignored = new Set<string>()
+  const entries = read.map((entry: unknown, i) => {
+    const { key, flags, value, ...others } = fields(entry)
     const number = readUint64(flags ?? 0)
     if (typeof key !== 'string' || key === '') throw refused(`entry ${i} has no key`)
+    for (const name of Object.keys(others).filter(name => !apiFields.has(name))) {
+      // A misspelled "value" would overwrite the key with nothing.
+      if (value === undefined) throw refused(`"${key}" has the unknown field "${name}" and no "value"`)
+      ignored.add(name)
+    }
     if (number === undefined) throw refused(`flags of "${key}" are no whole number of 64 bits`)
     const bytes =
       typeof value === 'string'
@@ -92,7 +100,12 @@ function readEntries(source: string): readonly Exported[] {
     if (bytes === undefined) throw refused(`the value of "${key}" is not in base64`)
     return { key, flags: number, value: bytes }
   })
+  for (const name of ignored) io.err(`Warning: the unknown field "${printable(name)}" is ignored\n`)
+  return entries
 }
+
+/** Fields of the API's listings and of Consul's exports that an import does not restore. */
+const apiFields = new Set(['createindex', 'modifyindex', 'lockindex', 'session', 'namespace', 'partition'])
 
 /** An entry's fields in whatever case they are written: what the API lists can be imported as well. */
 const fields = (entry: unknown): Fields =>

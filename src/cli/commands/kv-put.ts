@@ -2,7 +2,7 @@ import { flagIsSet, flagValue, type ParsedFlags } from '../../common/flags.js'
 import { Client, type Query } from '../client.js'
 import { clientFlags, serverFlags, tenancyFlags } from '../client-settings.js'
 import type { Command } from '../command.js'
-import { unwrapBase64, readData } from '../data-argument.js'
+import { unwrapBase64, readData, readDataText } from '../data-argument.js'
 import { keyArgument, kvWrite } from '../kv.js'
 
 /** `muster kv put`. */
@@ -41,8 +41,9 @@ export const command: Command = {
       io.err(`Error! ${fault}\n`)
       return 1
     }
-    const given = await readData(argument, io)
-    const data = flagIsSet(flags, 'base64') ? unwrapBase64(given.toString()) : given
+    const data = flagIsSet(flags, 'base64')
+      ? unwrapBase64(await readDataText(argument, io))
+      : await readData(argument, io)
     if (data === undefined) {
       io.err('Error! Cannot base 64 decode data\n')
       return 1

@@ -1,5 +1,6 @@
 import { readFile } from 'node:fs/promises'
 import path from 'node:path'
+import { decodeText } from '../../common/decode-text.js'
 import { replaceFile } from '../../common/durable-files.js'
 import { errorMessage } from '../../common/errors.js'
 import { flagValue } from '../../common/flags.js'
@@ -44,7 +45,7 @@ async function bearerOf(file: string, io: Io): Promise<string> {
   if (file === '') throw saidAlready("Missing required '-bearer-token-file' flag")
   let bearer: string
   try {
-    bearer = (await readFile(path.resolve(io.cwd, file), 'utf8')).trim()
+    bearer = decodeText(await readFile(path.resolve(io.cwd, file)), file).trim()
   } catch (error) {
     throw saidAlready(`Error reading bearer token file: ${errorMessage(error)}`)
   }

@@ -1,4 +1,5 @@
-import { MusterError, errorMessage } from '../../common/errors.js'
+import { decodeText } from '../../common/decode-text.js'
+import { MusterError } from '../../common/errors.js'
 import { flagIsSet, flagValue, type ParsedFlags } from '../../common/flags.js'
 import { readableText } from '../../common/readable-text.js'
 import {
@@ -108,11 +109,7 @@ async function readAll(io: Io): Promise<string> {
     if (size > stdinLimit) throw new MusterError('USAGE', `standard input is longer than ${stdinLimit} bytes`)
     chunks.push(bytes)
   }
-  try {
-    return new TextDecoder('utf-8', { fatal: true }).decode(Buffer.concat(chunks))
-  } catch (error) {
-    throw new MusterError('USAGE', `standard input is not UTF-8: ${errorMessage(error)}`)
-  }
+  return decodeText(Buffer.concat(chunks), 'standard input')
 }
 
 const count = (number: number, noun: string): string => `${number} ${noun}${number === 1 ? '' : 's'}`

@@ -1,6 +1,7 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { randomBytes, type KeyObject } from 'node:crypto'
+import { decodeText } from '../../common/decode-text.js'
 import { MusterError, errorCode, errorMessage } from '../../common/errors.js'
 import { flagValue, type FlagSpec, type ParsedFlags } from '../../common/flags.js'
 import { newKey } from '../../tls/index.js'
@@ -85,7 +86,7 @@ function save(file: string, content: string | Buffer, mode: number, io: Io): voi
 /** @throws MusterError CLI_FILE that begins with `what` */
 export function readText(file: string, what: string, io: Io): string {
   try {
-    return readFileSync(path.resolve(io.cwd, file), 'utf8')
+    return decodeText(readFileSync(path.resolve(io.cwd, file)), file)
   } catch (cause) {
     const reason = errorCode(cause) === 'ENOENT' ? `open ${file}: no such file or directory` : errorMessage(cause)
     throw new MusterError('CLI_FILE', `${what}: ${reason}`, {

@@ -9,7 +9,7 @@ import { entriesOf } from '../complete/entries.js'
 import type { EntryLimits } from '../complete/entries.js'
 import { HeldContent, heldContribution, takesAway } from './held-content.js'
 import { danglingAt, missingAt, tooLargeAt, unreadableAt } from '../read/listing.js'
-import { decodeUtf8, sizeLimit } from '../read/syntax/index.js'
+import { decodeFile, sizeLimit } from '../read/syntax/index.js'
 import type { ConfigFormat } from '../read/syntax/index.js'
 import type { Diagnostic } from '../types.js'
 
@@ -99,7 +99,7 @@ export class TrackedFile {
     const hash = createHash('sha256').update(bytes).digest('hex')
     if (hash === this.hash) return
     this.hash = hash
-    const decoded = decodeUtf8(this.path, bytes)
+    const decoded = decodeFile(this.path, bytes)
     this.#take(
       decoded.ok ? readContent(this.path, decoded.text, this.format) : unreadable(this.path, '', decoded.diagnostics),
     )

@@ -5,7 +5,7 @@ import { parseJson } from './json-document.js'
 import { LineMap } from '../../../common/syntax/line-map.js'
 import type { ConfigFormat, ListKeys, ParseResult } from './types.js'
 
-export { decodeUtf8 } from './decode-utf8.js'
+export { decodeFile } from './decode-file.js'
 export { dotted } from './fault.js'
 export { parseHcl } from './hcl-file.js'
 export type { ConfigFormat, Document, ListKeys, ParseResult } from './types.js'

@@ -1,6 +1,6 @@
 import fs from 'node:fs'
 import t from 'tap'
-import { decodeUtf8, dotted, parseDocument } from '../../../../src/config/read/syntax/index.js'
+import { decodeFile, dotted, parseDocument } from '../../../../src/config/read/syntax/index.js'
 import type { ConfigFormat, Document, ListKeys } from '../../../../src/config/read/syntax/index.js'
 
 function parsed(text: string, format: ConfigFormat, listKeys?: ListKeys): Document {
@@ -178,9 +178,9 @@ t.test('places of keys and values', async t => {
 })
 
 t.test('bytes are UTF-8, or the first that is not is named', async t => {
-  t.strictSame(decodeUtf8('f', Buffer.from('\ufeff{"a": "é"}')), { ok: true, text: '{"a": "é"}' })
+  t.strictSame(decodeFile('f', Buffer.from('\ufeff{"a": "é"}')), { ok: true, text: '{"a": "é"}' })
   const bad = (bytes: readonly number[]) => {
-    const result = decodeUtf8('f', Uint8Array.from(bytes))
+    const result = decodeFile('f', Uint8Array.from(bytes))
     return result.ok ? undefined : result.diagnostics[0]
   }
   t.match(bad([0x7b, 0x0a, 0x20, 0xff, 0x7d]), {
@@ -194,7 +194,7 @@ t.test('bytes are UTF-8, or the first that is not is named', async t => {
     'behind a byte order mark and a real U+FFFD',
   )
   t.match(bad([0x7b, 0xe2, 0x82]), { at: { line: 1, column: 2 } }, 'a character cut short')
-  t.match(bad([0xff, 0xfe, 0x7b, 0x00]), { hint: /UTF-16/ })
+  t.strictSame(decodeFile('f', Uint8Array.of(0xff, 0xfe, 0x7b, 0x00)), { ok: true, text: '{' })
 })
 
 t.test('the example declarations of the conformance cases parse', async t => {
