@@ -1,5 +1,6 @@
 import t from 'tap'
 import { milliseconds, seconds } from '../../src/common/duration.js'
+import { openEtcdAdmin } from '../../src/store/index.js'
 import { startEtcdCluster } from '../support/etcd.js'
 import { until } from '../support/until.js'
 import { codeOf, following, opened, revived } from './etcd-opened.js'
@@ -64,6 +65,11 @@ void t.test('without a quorum writes and barriers end with No cluster leader', a
   await store.load()
   await store.commit(always(put('a')))
   await etcds[1]?.stop('SIGKILL')
+  const admin = openEtcdAdmin({ endpoints: [etcds[0]?.endpoint ?? ''] }, { timeout: milliseconds(300) })
+  t.teardown(() => {
+    admin.close()
+  })
+  await t.rejects(admin.members(true), 'a linearizable member list needs a quorum, on etcd 3.4 too')
   await until('the leader is lost', async () => !(await store.status()).writable)
   const expected = { code: 'STORE_NO_LEADER', status: 500, message: 'No cluster leader' }
   await Promise.all([

@@ -23,9 +23,8 @@ const freePort = (): Promise<number> =>
     })
   })
 
-void t.test('a user with a role for the prefix, whose token lapses', async t => {
-  const etcd = await startEtcd(t, { args: ['--auth-token-ttl=1'] })
-  const { endpoint } = etcd
+/** Adds the users `root` and `agent`, and returns a function that runs etcdctl. */
+async function withUsers(endpoint: string): Promise<(...args: readonly string[]) => Promise<void>> {
   const etcdctl = async (...args: readonly string[]): Promise<void> => {
     const { code, err } = await run('etcdctl', [`--endpoints=${endpoint}`, ...args], { env: { ETCDCTL_API: '3' } })
     if (code !== 0) throw new Error(err)
@@ -36,6 +35,13 @@ void t.test('a user with a role for the prefix, whose token lapses', async t => 
   await etcdctl('role', 'grant-permission', 'muster', '--prefix=true', 'readwrite', 'm/')
   await etcdctl('user', 'add', 'agent:agentpw')
   await etcdctl('user', 'grant-role', 'agent', 'muster')
+  return etcdctl
+}
+
+void t.test('a user with a role for the prefix, whose token lapses', async t => {
+  const etcd = await startEtcd(t, { args: ['--auth-token-ttl=1'] })
+  const { endpoint } = etcd
+  const etcdctl = await withUsers(endpoint)
   await etcdctl('auth', 'enable')
   const auth = { user: 'agent', password: 'agentpw' }
   const store = openEtcdStore({ connection: { endpoints: [endpoint], auth }, prefix: 'm/' })
@@ -61,6 +67,26 @@ void t.test('a user with a role for the prefix, whose token lapses', async t => 
   })
   t.teardown(() => wrong.close())
   await t.rejects(wrong.load(), { code: 'STORE_FAILED', message: /authentication failed/ })
+})
+
+void t.test('a JWT is renewed when users change, and when authentication is switched on or off', async t => {
+  const key = join(temporaryDirectory(t), 'jwt.key')
+  writeFileSync(key, 'a signing key for this test')
+  const etcd = await startEtcd(t, { args: [`--auth-token=jwt,priv-key=${key},sign-method=HS256`, '--bcrypt-cost=4'] })
+  const etcdctl = await withUsers(etcd.endpoint)
+  const connection = { endpoints: [etcd.endpoint], auth: { user: 'agent', password: 'agentpw' } }
+  const store = openEtcdStore({ connection, prefix: 'm/' })
+  t.teardown(() => store.close())
+  const follower = await following(store)
+  await etcdctl('auth', 'enable')
+  await store.commit(always(put('a')))
+  await etcdctl('--user=root:rootpw', 'user', 'add', 'first:pw')
+  await store.commit(always(put('b')))
+  await etcdctl('--user=root:rootpw', 'user', 'add', 'second:pw')
+  await store.barrier()
+  await etcdctl('--user=root:rootpw', 'auth', 'disable')
+  await store.commit(always(put('c')))
+  t.strictSame([...follower.entries.keys()].sort(), ['a', 'b', 'c'])
 })
 
 void t.test('TLS with certificates of both sides', async t => {

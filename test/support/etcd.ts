@@ -2,7 +2,7 @@ import { spawn, type ChildProcess } from 'node:child_process'
 import http from 'node:http'
 import path from 'node:path'
 import type { Test } from 'tap'
-import { loopbackAddress } from './loopback-address.js'
+import { loopbackPlace, type Place } from './place.js'
 import { temporaryDirectory } from './temporary-directory.js'
 import { until } from './until.js'
 
@@ -16,6 +16,8 @@ export interface EtcdOptions {
   readonly existing?: boolean
   /** An own loopback address, where ports 2379 and 2380 are free. */
   readonly address?: string
+  /** Where it runs, instead of `address`. */
+  readonly place?: Place
   /** More flags, such as `--max-txn-ops=10000`. */
   readonly args?: readonly string[]
   readonly env?: Readonly<Record<string, string>>
@@ -50,7 +52,7 @@ export async function startEtcd(t: Test, options: EtcdOptions = {}): Promise<Tes
   const directory = temporaryDirectory(t)
   const running = new Set<ChildProcess>()
   t.teardown(() => Promise.all([...running].map(child => ended(child, 'SIGKILL'))))
-  const address = options.address ?? (await loopbackAddress())
+  const address = options.address ?? (options.place ?? (await loopbackPlace())).address
   return launch(directory, { ...options, address }, running)
 }
 
@@ -58,13 +60,13 @@ export async function startEtcd(t: Test, options: EtcdOptions = {}): Promise<Tes
 export async function startEtcdCluster(
   t: Test,
   size: number,
-  options: Pick<EtcdOptions, 'args' | 'env'> = {},
+  options: Pick<EtcdOptions, 'args' | 'env'> & { readonly places?: readonly Place[] } = {},
 ): Promise<readonly TestEtcd[]> {
-  const addresses: string[] = []
-  while (addresses.length < size) addresses.push(await loopbackAddress())
-  const members = addresses.map((address, at) => `m${at + 1}=http://${address}:2380`)
+  const places = [...(options.places ?? [])]
+  while (places.length < size) places.push(await loopbackPlace())
+  const members = places.map(({ address }, at) => `m${at + 1}=http://${address}:2380`)
   const started = await Promise.all(
-    addresses.map((address, at) => startEtcd(t, { ...options, name: `m${at + 1}`, address, members, ready: false })),
+    places.map((place, at) => startEtcd(t, { ...options, name: `m${at + 1}`, place, members, ready: false })),
   )
   await Promise.all(started.map(etcd => etcd.ready()))
   return started
@@ -77,25 +79,27 @@ async function launch(
 ): Promise<TestEtcd> {
   const { name = 'm1', address } = options
   const [endpoint, peerUrl] = [`http://${address}:2379`, `http://${address}:2380`]
-  const child = spawn(
-    'etcd',
-    [
-      `--name=${name}`,
-      '--data-dir=data',
-      '--logger=zap',
-      '--log-outputs=stderr',
-      '--pre-vote',
-      // The socket lies in the working directory: etcd takes no path here.
-      `--listen-client-urls=${endpoint},unix://client:0`,
-      `--advertise-client-urls=${endpoint}`,
-      `--listen-peer-urls=${peerUrl}`,
-      `--initial-advertise-peer-urls=${peerUrl}`,
-      `--initial-cluster=${(options.members ?? [`${name}=${peerUrl}`]).join(',')}`,
-      `--initial-cluster-state=${options.existing === true ? 'existing' : 'new'}`,
-      ...(options.args ?? []),
-    ],
-    { cwd: directory, stdio: ['ignore', 'ignore', 'pipe'], env: { ...process.env, ...options.env } },
-  )
+  const args = [
+    `--name=${name}`,
+    '--data-dir=data',
+    '--logger=zap',
+    '--log-outputs=stderr',
+    '--pre-vote',
+    // The socket lies in the working directory: etcd takes no path here.
+    `--listen-client-urls=${endpoint},unix://client:0`,
+    `--advertise-client-urls=${endpoint}`,
+    `--listen-peer-urls=${peerUrl}`,
+    `--initial-advertise-peer-urls=${peerUrl}`,
+    `--initial-cluster=${(options.members ?? [`${name}=${peerUrl}`]).join(',')}`,
+    `--initial-cluster-state=${options.existing === true ? 'existing' : 'new'}`,
+    ...(options.args ?? []),
+  ]
+  const [program, words] = options.place?.command('etcd', args) ?? ['etcd', args]
+  const child = spawn(program, words, {
+    cwd: directory,
+    stdio: ['ignore', 'ignore', 'pipe'],
+    env: { ...process.env, ...options.env },
+  })
   running.add(child)
   let output = ''
   child.stderr.on('data', (chunk: Buffer) => {

@@ -3,7 +3,7 @@ import type { Duration } from '../../common/duration.js'
 import { revision, type Revision } from '../store.js'
 import { EtcdChannel } from './channel.js'
 import type { CallOptions } from './channel.js'
-import { adminFailure, isCompacted } from './failures.js'
+import { adminFailure, isCompacted, isEndpointFault } from './failures.js'
 import { alarmAction, alarmKind } from './etcd-messages.js'
 import type { Member } from './etcd-messages.js'
 import type { EtcdAdmin, EtcdConnection, EtcdMember, EtcdStatus } from './types.js'
@@ -30,7 +30,9 @@ class Admin implements EtcdAdmin {
   }
 
   async status(): Promise<EtcdStatus> {
+    const { endpoint } = this.#channel
     const status = await this.#call(methods.status, {})
+    if (status.leader === '0') this.#channel.leave(endpoint)
     return {
       member: hexadecimal(status.header.memberId),
       cluster: hexadecimal(status.header.clusterId),
@@ -44,11 +46,13 @@ class Admin implements EtcdAdmin {
       size: Number(status.dbSize),
       inUse: Number(status.dbSizeInUse),
       // The alarm request itself would need a quorum.
-      alarms: [...new Set(status.errors.flatMap(error => /alarm:([A-Z]+)/.exec(error)?.[1] ?? []))],
+      alarms: [...new Set(status.errors.flatMap(error => /alarm:\s*([A-Z]+)/.exec(error)?.[1] ?? []))],
     }
   }
 
   async members(linearizable: boolean): Promise<readonly EtcdMember[]> {
+    // etcd 3.4 ignores the flag. After a linearizable read, the member has applied every committed membership change.
+    if (linearizable) await this.#decide(methods.range, { key: Buffer.from([0]), countOnly: true })
     const { members } = await this.#call(
       methods.memberList,
       { linearizable },
@@ -125,7 +129,7 @@ class Admin implements EtcdAdmin {
       return await this.#channel.call(method, request, options)
     } catch (fault) {
       const failure = adminFailure(fault, this.#endpoints)
-      if (failure.code === 'STORE_UNREACHABLE') this.#channel.leave(endpoint)
+      if (failure.code === 'STORE_UNREACHABLE' || isEndpointFault(fault)) this.#channel.leave(endpoint)
       throw failure
     }
   }

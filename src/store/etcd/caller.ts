@@ -2,7 +2,7 @@ import type { Clock } from '../../common/clock.js'
 import type { MusterError } from '../../common/errors.js'
 import { storeClosed } from '../errors.js'
 import type { EtcdChannel } from './channel.js'
-import { isConnectionFault, isNoSpace, isUnappliedForNow, isUncertain, noLeader, noSpace, refused } from './failures.js'
+import { isEndpointFault, isNoSpace, isUnappliedForNow, isUncertain, noLeader, noSpace, refused } from './failures.js'
 import type { Method } from './methods.js'
 
 /**
@@ -70,7 +70,7 @@ export class Caller {
       } catch (fault) {
         if (isNoSpace(fault)) throw noSpace(fault)
         if (!isUnappliedForNow(fault) && !isUncertain(fault)) throw refuse(fault)
-        if (isConnectionFault(fault)) this.channel.leave(endpoint)
+        if (isEndpointFault(fault)) this.channel.leave(endpoint)
         const pause = pauses.next()
         if (this.clock.monotonic() + pause >= end) throw noLeader(fault)
         await this.pause(pause)

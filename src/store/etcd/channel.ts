@@ -1,6 +1,6 @@
 import { MalformedMessage } from '../../common/protobuf.js'
 import { storeClosed } from '../errors.js'
-import { isAuthFault } from './failures.js'
+import { isAuthDisabled, isAuthFault } from './failures.js'
 import { Call, type CallEvents } from './grpc/call.js'
 import { GrpcFault, grpcCode } from './grpc/fault.js'
 import { Link } from './link.js'
@@ -23,15 +23,19 @@ export interface Stream<Request> {
 }
 
 /**
- * Calls to one of the endpoints, the next one when it cannot be reached. With a user, each call carries that user's
- * token, fetched again when etcd no longer knows it.
+ * Calls to one of the endpoints, the next one after {@link EtcdChannel.leave}. Streams on other endpoints are ended
+ * once the current one proves to have a leader. With a user, each call carries that user's token, fetched again when
+ * etcd no longer accepts it.
  */
 export class EtcdChannel {
   readonly #connection: EtcdConnection
   readonly #links: readonly Link[]
   #at = 0
   #closed = false
-  #token: Promise<string> | undefined
+  /** Resolves with undefined while etcd has authentication disabled. */
+  #token: Promise<string | undefined> | undefined
+  /** The open streams: how each is ended, and its endpoint. */
+  readonly #streams = new Map<(fault: Error) => void, string>()
 
   constructor(connection: EtcdConnection) {
     this.#connection = connection
@@ -43,18 +47,24 @@ export class EtcdChannel {
     return this.#links[this.#at]?.endpoint ?? ''
   }
 
+  get hasAlternatives(): boolean {
+    return this.#links.length > 1
+  }
+
   /** Makes one call. Rejects with a {@link GrpcFault}; {@link failures} tells what it means. */
   async call<Request, Response>(
     method: Method<Request, Response>,
     request: Request,
     options: CallOptions,
   ): Promise<Response> {
-    const token = await this.#authenticated(options)
+    const login = this.#authenticated(options)
+    const token = await login
     try {
       return await this.#unary(method, request, options, token)
     } catch (fault) {
-      if (token === undefined || !isAuthFault(fault)) throw fault
-      this.#token = undefined
+      if (this.#connection.auth === undefined || !isAuthFault(fault)) throw fault
+      // Concurrent calls share one new token.
+      if (this.#token === login) this.#token = undefined
       return await this.#unary(method, request, options, await this.#authenticated(options))
     }
   }
@@ -70,18 +80,25 @@ export class EtcdChannel {
   ): Promise<Stream<Request>> {
     const token = await this.#authenticated(options)
     return await new Promise((resolve, reject) => {
-      let isOpen = false
+      const { endpoint } = this
+      let close: (() => void) | undefined
+      const abort = (fault: Error): void => {
+        close?.()
+        handlers.end(fault)
+      }
       this.#start(method, options, token, {
         begun: call => {
-          isOpen = true
           call.lift()
+          close = () => {
+            this.#streams.delete(abort)
+            call.cancel()
+          }
+          this.#streams.set(abort, endpoint)
           resolve({
             write: request => {
               call.write(method.encode(request), false)
             },
-            close: () => {
-              call.cancel()
-            },
+            close,
           })
         },
         message: bytes => {
@@ -89,7 +106,8 @@ export class EtcdChannel {
         },
         end: fault => {
           if (isAuthFault(fault)) this.#token = undefined
-          if (isOpen) handlers.end(fault)
+          this.#streams.delete(abort)
+          if (close !== undefined) handlers.end(fault)
           else reject(fault ?? new Error('the stream ended before it began'))
         },
       })
@@ -113,6 +131,7 @@ export class EtcdChannel {
     token: string | undefined,
   ): Promise<Response> {
     return new Promise((resolve, reject) => {
+      const { endpoint } = this
       let response: Response | undefined
       const call = this.#start(method, options, token, {
         begun: call => {
@@ -125,7 +144,10 @@ export class EtcdChannel {
         end: fault => {
           if (fault !== undefined) reject(fault)
           else if (response === undefined) reject(new GrpcFault(grpcCode.internal, 'no message'))
-          else resolve(response)
+          else {
+            if (options.needsLeader === true && endpoint === this.endpoint) this.#endStreamsElsewhere()
+            resolve(response)
+          }
         },
       })
       options.begun?.(() => {
@@ -133,6 +155,12 @@ export class EtcdChannel {
         reject(new GrpcFault(grpcCode.cancelled, 'the call was cancelled here'))
       })
     })
+  }
+
+  /** A member that is cut off from its peers leaves its streams open, but has nothing new to send. */
+  #endStreamsElsewhere(): void {
+    for (const [abort, endpoint] of this.#streams)
+      if (endpoint !== this.endpoint) abort(new Error(`switching from ${endpoint} to ${this.endpoint}`))
   }
 
   /** @throws MusterError STORE_CLOSED */
@@ -153,9 +181,15 @@ export class EtcdChannel {
     const asked = (this.#token ??= this.#unary(
       methods.authenticate,
       { name: auth.user, password: auth.password },
-      { timeout: options.timeout },
+      { timeout: options.timeout, needsLeader: true },
       undefined,
-    ).then(({ token }) => token))
+    ).then(
+      ({ token }) => token,
+      (fault: unknown) => {
+        if (!isAuthDisabled(fault)) throw fault
+        return undefined
+      },
+    ))
     // Do not cache a failed authentication: the next call tries again.
     asked.catch(() => {
       if (this.#token === asked) this.#token = undefined

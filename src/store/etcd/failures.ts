@@ -9,26 +9,36 @@ export function detailsOf(fault: unknown): string {
   return details.replace(/^etcdserver: /, '')
 }
 
-/** The user's token is no longer known, or was never asked for. */
+// The texts below are those of `rpctypes` in etcd 3.4 to 3.7. Some have another gRPC code from 3.6 on.
+
+/** A user or role changed after the JWT was issued. Early 3.4 releases send the second text. */
+const outdatedToken = /revision of auth store is old|revision in header is old/
+
+/** The token is missing, expired or outdated. */
 export const isAuthFault = (fault: unknown): boolean =>
   codeOf(fault) === grpcCode.unauthenticated
-  || /invalid auth token|user name is empty|revision in header is old/.test(detailsOf(fault))
+  || /invalid auth token|user name is empty/.test(detailsOf(fault))
+  || outdatedToken.test(detailsOf(fault))
+
+export const isAuthDisabled = (fault: unknown): boolean => detailsOf(fault) === 'authentication is not enabled'
 
 /** No member could be reached, or the member reported that nothing was applied. */
 const wasNotSent = (fault: unknown): boolean => fault instanceof GrpcFault && !fault.sent
 
-/** The connection broke, or the endpoint could not be reached: another one may answer. */
-export const isConnectionFault = (fault: unknown): boolean =>
-  codeOf(fault) === grpcCode.unavailable
-  && !detailsOf(fault).startsWith('no leader')
-  && !detailsOf(fault).includes('leader failure')
+/** The member rejects a request before proposing it, because of its own state. */
+const memberUnfit = /^(no leader|not capable|rpc not supported for learner|raft proposal dropped)/
 
-/** Etcd answered that it did nothing, for want of a leader or of time; the same may work a moment later. */
-const refusedForNow =
-  /^(no leader|not capable|rpc not supported for learner|too many requests|raft proposal dropped|auth: revision in header is old)|proposal dropped/
+/** The endpoint is unreachable, does not respond or has no leader: another one may serve the request. */
+export const isEndpointFault = (fault: unknown): boolean =>
+  fault instanceof GrpcFault
+  && (fault.code === grpcCode.unavailable || fault.code === grpcCode.deadline || memberUnfit.test(detailsOf(fault)))
+
+/** etcd did nothing, and the same request may work a moment later. */
+const refusedForNow = [memberUnfit, outdatedToken, /^too many requests/]
 
 /** Whether a call that failed like this was certainly not applied, and may be made again. */
-export const isUnappliedForNow = (fault: unknown): boolean => wasNotSent(fault) || refusedForNow.test(detailsOf(fault))
+export const isUnappliedForNow = (fault: unknown): boolean =>
+  wasNotSent(fault) || refusedForNow.some(text => text.test(detailsOf(fault)))
 
 /** Whether it is unknown if a call that failed like this was applied. For reads: whether it may be made again. */
 export const isUncertain = (fault: unknown): boolean => {

@@ -5,7 +5,7 @@ import type { Change, Snapshot } from '../store.js'
 import { Pauses } from './caller.js'
 import type { Caller } from './caller.js'
 import type { Stream } from './channel.js'
-import { detailsOf, isConnectionFault } from './failures.js'
+import { detailsOf, isEndpointFault } from './failures.js'
 import type { FormatGuard } from './format.js'
 import type { Keyspace } from './keyspace.js'
 import { load } from './load.js'
@@ -15,8 +15,11 @@ import { Reached } from './reached.js'
 import type { ReadLease } from './read-lease/read-lease.js'
 import { methods } from './methods.js'
 
-/** How a stream ended: what was compacted, or what went wrong. */
-type Ended = { readonly compacted: number } | { readonly fault: unknown }
+/** etcd drops a progress request while the watch is catching up, so it is repeated. */
+const progressRetryMs = 250
+
+/** How a stream ended: what was compacted, or what went wrong. `canceled`: etcd rejected the watch. */
+type Ended = { readonly compacted: number } | { readonly fault: unknown; readonly canceled?: true }
 
 /** What came at once, up to a revision. */
 interface Arrival {
@@ -100,7 +103,12 @@ export class Feed {
   progress(): Promise<number> {
     return new Promise(resolve => {
       this.#progress.push(resolve)
-      this.#stream?.write({ progressRequest: {} })
+      const request = (): void => {
+        if (this.#caller.closed || !this.#progress.includes(resolve)) return
+        this.#stream?.write({ progressRequest: {} })
+        this.#caller.clock.after(progressRetryMs, request)
+      }
+      request()
     })
   }
 
@@ -122,7 +130,10 @@ export class Feed {
         if ('compacted' in ended) await this.#reload(ended.compacted)
         else {
           this.#noteLoss(ended.fault)
-          if (isConnectionFault(ended.fault)) this.#caller.channel.leave(endpoint)
+          if (isEndpointFault(ended.fault)) this.#caller.channel.leave(endpoint)
+          // For an outdated token, etcd 3.4 cancels a watch with "permission denied". A read renews the token.
+          if (ended.canceled)
+            await this.#caller.ask(methods.range, { key: this.#keys.note('barrier'), countOnly: true })
         }
       } catch (fault) {
         this.#noteLoss(fault)
@@ -156,12 +167,13 @@ export class Feed {
       stream.write({
         createRequest: {
           ...this.#keys.all,
-          startRevision: this.received.revision + 1,
+          // Not the next revision: if that one was compacted, etcd before 3.4.36 accepts the watch and omits its deletes.
+          // etcd also ignores progress requests of a watch that starts in the future (since 3.5.22).
+          startRevision: this.received.revision,
           progressNotify: true,
           fragment: true,
         },
       })
-      for (const _ of this.#progress) stream.write({ progressRequest: {} })
       const watchdog = this.#guard(stream)
       const result = await ended
       watchdog.cancel()
@@ -176,7 +188,6 @@ export class Feed {
   }
 
   #guard(stream: Stream<WatchRequest>): { cancel(): void } {
-    let asked = false
     let timer = this.#caller.clock.after(this.#silence / 2, () => {
       look()
     })
@@ -186,11 +197,7 @@ export class Feed {
         this.#endStream?.({ fault: new Error(`nothing heard for ${silent} ms`) })
         return
       }
-      if (silent < this.#silence) asked = false
-      else if (!asked) {
-        asked = true
-        stream.write({ progressRequest: {} })
-      }
+      if (silent >= this.#silence) stream.write({ progressRequest: {} })
       timer = this.#caller.clock.after(this.#silence / 2, look)
     }
     return {
@@ -207,7 +214,7 @@ export class Feed {
       this.#endStream?.(
         response.compactRevision > 0
           ? { compacted: response.compactRevision }
-          : { fault: new Error(response.cancelReason) },
+          : { fault: new Error(response.cancelReason), canceled: true },
       )
       return
     }
@@ -236,7 +243,7 @@ export class Feed {
   }
 
   #change({ type, kv }: WatchResponse['events'][number]): Change | undefined {
-    // Skip revisions that were already delivered, in case a stream repeats them.
+    // Every stream starts by repeating the last revision that was received.
     if (kv.modRevision <= this.received.revision) return undefined
     const key = this.#keys.read(kv.key)
     if (key === undefined) {

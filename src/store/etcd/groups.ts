@@ -9,7 +9,7 @@ import { footprintOf } from './claims.js'
 import type { Claims } from './claims.js'
 import { encode } from './encode.js'
 import {
-  isConnectionFault,
+  isEndpointFault,
   isLeaseGone,
   isNoSpace,
   isTooLarge,
@@ -191,7 +191,7 @@ export class Groups {
       return
     }
     const { fault } = outcome
-    if (isConnectionFault(fault)) this.#caller.channel.leave(endpoint)
+    if (isEndpointFault(fault)) this.#caller.channel.leave(endpoint)
     if (isUnappliedForNow(fault)) await this.#requeue(group, fault)
     else if (isLeaseGone(fault)) this.#findLost(group)
     else if (isNoSpace(fault)) this.#refuseFull(group, fault)

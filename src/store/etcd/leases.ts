@@ -5,8 +5,9 @@ import type { Lease, LeaseId } from '../store.js'
 import { Pauses } from './caller.js'
 import type { Caller } from './caller.js'
 import type { Stream } from './channel.js'
-import { isConnectionFault, isLeaseGone, noLeader } from './failures.js'
+import { isEndpointFault, isLeaseGone, noLeader } from './failures.js'
 import type { KeepAliveRequest, KeepAliveResponse } from './etcd-messages.js'
+import { GrpcFault, grpcCode } from './grpc/fault.js'
 import type { Settle } from './settle.js'
 import { methods } from './methods.js'
 
@@ -90,7 +91,7 @@ export class EtcdLeases {
       const endpoint = this.#caller.channel.endpoint
       const fault = await this.#serve()
       if (fault === undefined || this.#caller.closed) continue
-      if (isConnectionFault(fault)) this.#caller.channel.leave(endpoint)
+      if (isEndpointFault(fault)) this.#caller.channel.leave(endpoint)
       const due = this.#caller.clock.monotonic() - this.#caller.hold
       this.#rejectAll(({ since }) => since <= due, noLeader(fault))
       await this.#caller.pause(pauses.next())
@@ -129,7 +130,7 @@ export class EtcdLeases {
         )
         if (this.#waiting.size === 0 && now - answered >= lingering) this.#endStream?.(undefined)
         else if (this.#waiting.size > 0 && now - oldest >= silence)
-          this.#endStream?.(new Error('no answer to a keep-alive'))
+          this.#endStream?.(new GrpcFault(grpcCode.deadline, 'no answer to a keep-alive'))
         else timer = this.#caller.clock.after(silence / 3, look)
       }
       timer = this.#caller.clock.after(silence / 3, look)

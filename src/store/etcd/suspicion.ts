@@ -1,38 +1,47 @@
 import type { Caller } from './caller.js'
 import { methods } from './methods.js'
 
-/** A group that is under way longer than this is looked after. */
+/** Milliseconds that a group is under way before its endpoint is polled. */
 const suspectAfterMs = 400
 const interval = 100
+/** A member that commits nothing for so many more milliseconds counts as cut off. Its own election timeout may be 2 s. */
+const stalledAfterMs = 800
 
 /**
- * Notices that a call waits for a leader that is no longer there: what a follower has passed on to a leader that died
- * is lost, and etcd answers only after 7 seconds. `on` is called once, when there is another leader in a later term.
- * Returns what ends the watch over it.
+ * Detects a write that will get no response: a proposal for a dead or unreachable leader is lost, and etcd reports that
+ * only after 7 seconds. Calls `on` once, when there is a leader in a later term, or when the endpoint has been left for
+ * another one because it has no leader or has stalled. Returns a function that stops the polling.
  */
 export function suspect(caller: Caller, sentIn: number, on: () => void): () => void {
+  const { channel, clock } = caller
+  const { endpoint } = channel
   let over = false
   let known = sentIn
-  const look = async (): Promise<void> => {
-    try {
-      const { leader, raftTerm } = await caller.channel.call(methods.status, {}, { timeout: 2 * interval })
-      const term = Number(raftTerm)
+  let committed: string | undefined
+  let advancedAt = clock.monotonic() + suspectAfterMs
+  const isLost = async (): Promise<boolean> => {
+    if (channel.endpoint !== endpoint) return true
+    const status = await channel.call(methods.status, {}, { timeout: 2 * interval }).catch(() => undefined)
+    if (status !== undefined) {
+      const term = Number(status.raftTerm)
       if (known === 0) known = term
-      if (!over && term > known && leader !== '0') {
-        over = true
-        on()
-      }
-    } catch {
-      // Ignore a server that does not answer: the call fails anyway when its connection ends.
+      if (term > known && status.leader !== '0') return true
+      if (committed !== undefined && committed !== status.raftIndex) advancedAt = clock.monotonic()
+      committed = status.raftIndex
     }
-    if (!over)
-      timer = caller.clock.after(interval, () => {
-        void look()
-      })
+    if (over || !channel.hasAlternatives) return false
+    if (status?.leader !== '0' && clock.monotonic() - advancedAt < stalledAfterMs) return false
+    channel.leave(endpoint)
+    return true
   }
-  let timer = caller.clock.after(suspectAfterMs, () => {
-    void look()
-  })
+  const poll = (): void => {
+    void isLost().then(lost => {
+      if (over) return
+      if (lost) on()
+      else timer = clock.after(interval, poll)
+    })
+  }
+  let timer = clock.after(suspectAfterMs, poll)
   return () => {
     over = true
     timer.cancel()
