@@ -2,7 +2,13 @@ import fs from 'node:fs'
 import path from 'node:path'
 import { deferred } from '../common/deferred.js'
 import type { Catalog } from '../catalog/index.js'
-import { catalogConfiguration, openFormation, type OpenedFormation, type StandingSource } from '../cluster/index.js'
+import {
+  catalogConfiguration,
+  EtcdFailover,
+  openFormation,
+  type OpenedFormation,
+  type StandingSource,
+} from '../cluster/index.js'
 import { openEtcdProcess, type EtcdProcess } from '../etcd/index.js'
 import type { Store } from '../store/index.js'
 import { storeFolder } from './data-dir.js'
@@ -27,6 +33,7 @@ export function raftKind(parts: RoleParts): ServerKind {
   })
   store.resolve(formation.store)
   measureRaft(parts, formation)
+  startFailover(parts, formation, process)
   let heard = clock.monotonic()
   return {
     store: 'raft',
@@ -40,6 +47,22 @@ export function raftKind(parts: RoleParts): ServerKind {
       return now - heard
     },
   }
+}
+
+function startFailover(parts: RoleParts, formation: OpenedFormation, process: EtcdProcess): void {
+  const { nodeId, calls, clock, log, opened } = parts
+  const failover = new EtcdFailover({
+    self: nodeId,
+    formation,
+    process,
+    rpc: calls.client,
+    clock,
+    log: log.child('cluster'),
+  })
+  calls.server.divertBy(failover)
+  opened.add('failover', () => {
+    failover.close()
+  })
 }
 
 function measureRaft({ metrics, settings }: RoleParts, formation: OpenedFormation): void {

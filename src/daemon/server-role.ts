@@ -283,7 +283,7 @@ function registerHandlers(
   serveEvents(server, catalog, clock, node => {
     membership.connectionLost(node)
   })
-  server.handle(memberMethods.standing, openCall, () => standing.standing())
+  server.handle(memberMethods.standing, { ...openCall, anyServer: true }, () => standing.standing())
   answerServerTimes(server, catalog, clock)
   registerQueryHandler(server, (node, { secret }) => queriesOf(node, () => secret))
   new ViewHub({ catalog, clock, ...(rights && { callerOf: token => rights.of(token) }) }).register(server, datacenter =>

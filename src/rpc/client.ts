@@ -119,7 +119,8 @@ class Calls implements RpcClient {
       signal,
     })
     checkProtocol(answer.header(headers.protocol), `what answers at ${address}`)
-    if (answer.header(headers.elsewhere) !== undefined) throw unreachable(address, false, new Error('it is stopping'))
+    if (answer.header(headers.elsewhere) !== undefined)
+      throw unreachable(address, false, new Error('it is stopping or has lost its etcd'))
     const hint = answer.header('x-muster-hint')
     return {
       status: answer.status,

@@ -5,6 +5,7 @@ export type {
   CallAuthority,
   CallOptions,
   CallTerms,
+  Failover,
   GatheredFrom,
   GatheredRead,
   JudgedCall,

@@ -18,7 +18,7 @@ export const headers = {
   hops: 'muster-hops',
   /** Shows that a call comes from a server of the same cluster. */
   proof: 'muster-proof',
-  /** Marks the refusal of an agent that is stopping: it has done nothing, and another one may be asked the same. */
+  /** The agent is stopping or has lost its etcd. It has done nothing, so the request can go to another one. */
   elsewhere: 'muster-elsewhere',
 } as const
 

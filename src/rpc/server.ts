@@ -13,6 +13,7 @@ import { Repeats } from '../telemetry/index.js'
 import { answerGathered } from './answer-gathered.js'
 import { cannotListen } from './cannot-listen.js'
 import { ConnectionLimit } from './connection-limit.js'
+import { Diversion, redirectElsewhere } from './diversion.js'
 import { Entrance, type EntranceParts } from './entrance.js'
 import {
   checkProtocol,
@@ -31,6 +32,7 @@ import type {
   ApiReader,
   CallAuthority,
   CallTerms,
+  Failover,
   RpcCaller,
   RpcHandler,
   RpcPort,
@@ -100,6 +102,7 @@ class ClusterPort implements RpcServer {
   /** Requests under way that may change something. */
   readonly #changes = new Set<ServerResponse>()
   #retired = false
+  #diversion: Diversion | undefined
   #perClient: number
 
   constructor(options: RpcServerOptions) {
@@ -127,6 +130,10 @@ class ClusterPort implements RpcServer {
 
   serveApi(listener: ApiListener, reader: ApiReader = () => undefined): void {
     this.#api = { listener, reader }
+  }
+
+  divertBy(failover: Failover): void {
+    this.#diversion = new Diversion(failover)
   }
 
   update(connectionsPerClient: number): void {
@@ -272,7 +279,7 @@ class ClusterPort implements RpcServer {
   #serveApi(request: IncomingMessage, response: ServerResponse, which: RpcPort): void {
     this.#mustHaveProved(which, request)
     if (this.#retired) {
-      refuseForNow(response)
+      redirectElsewhere(response)
       return
     }
     if (this.#api === undefined) throw new MusterError('NOT_READY', 'the agent is starting', { status: 503 })
@@ -282,16 +289,22 @@ class ClusterPort implements RpcServer {
         hint: 'two agents take each other for a server',
       })
     }
-    if (request.method !== 'GET' && request.url !== gatheredPath) {
+    const isWrite = request.method !== 'GET' && request.url !== gatheredPath
+    if (isWrite) {
       this.#changes.add(response)
       response.once('close', () => this.#changes.delete(response))
     }
     const { listener, reader } = this.#api
-    if (request.url !== gatheredPath) listener(request, response, which)
-    else
-      answerGathered(request, response, reader, which).catch((error: unknown) => {
-        refuseText(response, error)
-      })
+    const serve = (): void => {
+      if (request.url !== gatheredPath) listener(request, response, which)
+      else
+        answerGathered(request, response, reader, which).catch((error: unknown) => {
+          refuseText(response, error)
+        })
+    }
+    // No other server can respond for this agent's own services and checks.
+    if (this.#diversion === undefined || request.url?.startsWith('/v1/agent/') === true) serve()
+    else this.#diversion.request(response, isWrite, serve)
   }
 
   async #call(which: RpcPort, path: string, request: IncomingMessage, response: ServerResponse): Promise<void> {
@@ -308,6 +321,7 @@ class ClusterPort implements RpcServer {
         if (!response.writableFinished) aborted.abort()
       })
       const body = await readJson(request, method.terms.bodyLimit ?? defaultBodyLimit)
+      if (method.terms.anyServer === true) await this.#diversion?.call(response, method.stream !== undefined)
       const call = {
         method: name,
         body,
@@ -375,12 +389,4 @@ function refuseText(response: ServerResponse, error: unknown): void {
   if (!response.req.complete) response.setHeader('connection', 'close')
   response.writeHead(status, { 'content-type': 'text/plain; charset=utf-8', 'content-length': bytes.length })
   response.end(bytes)
-}
-
-/** Says that another agent may be asked, once the request has come to its end: its sender hears nothing before. */
-function refuseForNow(response: ServerResponse): void {
-  response.req.resume().once('end', () => {
-    response.setHeader(headers.elsewhere, '1')
-    response.writeHead(503, { 'content-length': 0 }).end()
-  })
 }

@@ -30,6 +30,17 @@ export interface CallTerms {
   readonly shows: Shows
   readonly wan?: boolean
   readonly bodyLimit?: number
+  /** The call needs the store, and its callers try the next server: it is rejected during a {@link Failover}. */
+  readonly anyServer?: boolean
+}
+
+/** Whether callers should use another server, because that one can reach the store and this one cannot. */
+export interface Failover {
+  /** The last known state. */
+  readonly isActive: boolean
+  /** The current state. Never rejects. */
+  check(): boolean | Promise<boolean>
+  onActive(listener: () => void): void
 }
 
 /** A call as it is judged. `token` and `proof` are what it brings, '' for none. */
@@ -119,6 +130,8 @@ export interface RpcServer {
    * say. `reader` takes those that come together; without it they come one by one.
    */
   serveApi(listener: ApiListener, reader?: ApiReader): void
+  /** Rejects forwarded requests and `anyServer` calls while the failover is active. */
+  divertBy(failover: Failover): void
   /**
    * The agent is about to stop: it takes no requests for such paths any more, and those who hand them on ask another
    * agent. Resolves when what was to change something is done, or has taken too long.

@@ -72,6 +72,7 @@ export function serveEvents(
       needs: { decidedInside: 'the agent of a node gets all events, as Consul tells them, others those they may read' },
       shows: shownEvents,
       bodyLimit: 1024,
+      anyServer: true,
     },
     async (body, { aborted, who }) => {
       await who()

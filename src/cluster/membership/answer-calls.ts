@@ -34,6 +34,7 @@ const aboutMember: CallTerms = {
   from: 'agents',
   needs: { decidedInside: 'the right is that on the node of the member, which the message names by id' },
   shows: 'nothing secret',
+  anyServer: true,
 }
 
 const byOperators: CallTerms = {

@@ -19,6 +19,7 @@ const terms: CallTerms = {
   from: 'agents',
   needs: { decidedInside: 'it finds what the caller may see, or the holder of the token of the query' },
   shows: ['node', 'service'],
+  anyServer: true,
 }
 
 /**

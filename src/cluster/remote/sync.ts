@@ -116,6 +116,7 @@ const readTerms: CallTerms = {
   from: 'agents',
   needs: { decidedInside: 'it shows what the caller may read' },
   shows: ['node', 'service'],
+  anyServer: true,
 }
 
 /** Answers client agents that compare their entries with the catalog and bring them there. */
@@ -137,6 +138,7 @@ export function registerSyncHandlers(
       needs: { decidedInside: 'each entry takes the right that it takes to register it over HTTP' },
       shows: 'nothing secret',
       bodyLimit: writeLimit,
+      anyServer: true,
     },
     async (body, { who }) => {
       const { writes, revision, refused } = await pushNode(catalog, readChanges(body), undefined, await who())

@@ -22,6 +22,7 @@ const terms: CallTerms = {
   from: 'agents',
   needs: { decidedInside: 'whoever has a token may ask what it may do' },
   shows: 'nothing secret',
+  anyServer: true,
 }
 /** More parts than any token has. */
 const maxParts = 10_000

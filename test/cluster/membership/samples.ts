@@ -63,6 +63,7 @@ export function callTwin() {
       handleStream: () => undefined,
       update: () => undefined,
       serveApi: () => undefined,
+      divertBy: () => undefined,
       retire: () => Promise.resolve(),
       start: () => Promise.resolve(),
       ports: { lan: 0, wan: 0 },

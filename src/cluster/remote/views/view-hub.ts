@@ -53,6 +53,7 @@ const terms: CallTerms = {
   shows: shownByViews,
   wan: true,
   bodyLimit: wantLimit,
+  anyServer: true,
 }
 
 /** What the holder of a token may see in a view. */
