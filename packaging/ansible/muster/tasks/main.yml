@@ -1,3 +1,7 @@
+- name: Install etcd
+  ansible.builtin.include_tasks: etcd.yml
+  when: muster_install_etcd | bool
+
 - name: Bring the package
   ansible.builtin.copy:
     src: '{{ muster_package }}'
