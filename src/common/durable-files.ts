@@ -59,7 +59,7 @@ export function replaceFileSync(file: string, content: string): void {
  * As {@link replaceFileSync}, without holding anything up. The content is on the disk when this resolves. Two calls for
  * one file must not overlap. Rejects with the system's error.
  */
-export const replaceFile = (file: string, content: string): Promise<void> =>
+export const replaceFile = (file: string, content: string | Uint8Array): Promise<void> =>
   replaceVerified(file, content, () => Promise.resolve())
 
 /**

@@ -42,6 +42,7 @@ export function steadyArguments(
   options: EtcdProcessOptions,
   security: PeerSecurity,
   formerUrls: readonly string[],
+  version: string,
 ): readonly string[] {
   const { directory, name, bindAddress, advertiseAddress, port, quotaBytes, raftMultiplier } = options
   const { heartbeat, election } = raftTiming(raftMultiplier)
@@ -53,7 +54,7 @@ export function steadyArguments(
     `--advertise-client-urls=unix://${socketName}`,
     `--listen-peer-urls=${[peerUrlOf(bindAddress, port, security.encrypted), ...formerUrls].join(',')}`,
     `--initial-advertise-peer-urls=${peerUrlOf(advertiseAddress, port, security.encrypted)}`,
-    ...securityArguments(security),
+    ...securityArguments(security, version),
     `--heartbeat-interval=${heartbeat}`,
     `--election-timeout=${election}`,
     // A member that was cut off must not depose a working leader when it comes back.

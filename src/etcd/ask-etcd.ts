@@ -19,6 +19,12 @@ export interface PeerAnswer {
 export const servesClients = async (socketPath: string, timeout: number): Promise<boolean> =>
   (await get({ socketPath, path: '/version', timeout })) !== undefined
 
+/** The cluster's minor version; undefined while etcd does not respond or the cluster has not decided on one. */
+export async function clusterVersion(socketPath: string, timeout: number): Promise<string | undefined> {
+  const response = await get({ socketPath, path: '/version', timeout })
+  return /"etcdcluster":\s*"(\d+\.\d+)/.exec(response?.body ?? '')?.[1]
+}
+
 /**
  * Members as an etcd knows them, asked on its peer port; undefined while it does not answer. `tls` where that is
  * encrypted.

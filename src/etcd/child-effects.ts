@@ -18,6 +18,9 @@ import type { Renumbering } from './renumbering.js'
 import type { EtcdStart, EtcdState } from './types.js'
 import { etcdVersion } from './version.js'
 
+/** A package upgrade can replace the program while the agent runs, so its version is cached only briefly. */
+const versionTtlMs = 5000
+
 /** What the actions of an etcd child are carried out with. */
 export interface ChildEffectsParts {
   readonly options: EtcdProcessOptions
@@ -36,6 +39,7 @@ export class EtcdChildEffects implements ChildEffects {
   readonly #restarts: Counter
   readonly #up: Gauge
   #version = ''
+  #versionReadAt = -Infinity
 
   constructor(parts: ChildEffectsParts) {
     const { log, clock, metrics } = parts.options
@@ -58,16 +62,29 @@ export class EtcdChildEffects implements ChildEffects {
     return this.#version
   }
 
+  /** Rejects like {@link etcdVersion}. */
+  async programVersion(): Promise<string> {
+    const { program, clock } = this.#parts.options
+    if (clock.monotonic() - this.#versionReadAt >= versionTtlMs) {
+      this.#version = await etcdVersion(program)
+      this.#versionReadAt = clock.monotonic()
+    }
+    return this.#version
+  }
+
   async open(): Promise<readonly FoundEtcd[]> {
     const { options, held } = this.#parts
-    this.#version = await etcdVersion(options.program)
+    await this.programVersion()
     held.take()
     return findEtcds(options.directory)
   }
 
   async adopt(found: FoundEtcd): Promise<boolean> {
     const { options, held, renumbering, credentials } = this.#parts
-    if (!isSameEtcd(found.args, steadyArguments(options, inClear, [])) || !(await renumbering.adopt(found.proxyPort)))
+    if (
+      !isSameEtcd(found.args, steadyArguments(options, inClear, [], this.#version))
+      || !(await renumbering.adopt(found.proxyPort))
+    )
       return false
     credentials.adopt(found.args)
     options.log.info('goes on with the etcd that an agent before has started', { pid: found.pid })
@@ -79,8 +96,8 @@ export class EtcdChildEffects implements ChildEffects {
     return this.#parts.questions.announce(found)
   }
 
-  launch(start: EtcdStart): Promise<LaunchedProcess> {
-    return launchEtcd(this.#parts.options, start, this.#parts)
+  async launch(start: EtcdStart): Promise<LaunchedProcess> {
+    return launchEtcd(this.#parts.options, start, await this.programVersion(), this.#parts)
   }
 
   untilGone(child: ChildProcess): Promise<void> {

@@ -71,7 +71,13 @@ const patterns: readonly Pattern[] = [
     words: /flag provided but not defined|unknown flag|invalid value .* for flag/,
     kind: 'hopeless',
     reason: 'this etcd does not take the flags that it is given',
-    hint: 'use etcd 3.4 to 3.6: apt-get install etcd-server',
+    hint: 'use etcd 3.4 or 3.5: apt-get install etcd-server',
+  },
+  {
+    words: /cannot be downgraded|invalid downgrade|incompatible with current running cluster/,
+    kind: 'hopeless',
+    reason: 'its version is older than that of its cluster',
+    hint: 'install the minor version of etcd that the other servers run; etcd cannot be downgraded',
   },
   {
     words:

@@ -19,6 +19,7 @@ import { keepWholeLog } from './whole-log.js'
 export async function launchEtcd(
   options: EtcdProcessOptions,
   start: EtcdStart,
+  version: string,
   {
     held,
     renumbering,
@@ -33,11 +34,11 @@ export async function launchEtcd(
     })
   const { formerUrls, proxyPort } = await renumbering.prepare()
   removeSocket(directory)
-  if (start.how === 'alone') await keepWholeLog(directory, log)
+  if (start.how === 'alone') await keepWholeLog(directory, version, log)
   held.heard?.begin()
   const security = credentials.prepare()
   const args = [
-    ...steadyArguments(options, security, formerUrls),
+    ...steadyArguments(options, security, formerUrls, version),
     ...initialArguments(options, security, start, randomUUID()),
   ]
   const machine = { architecture: process.arch, cores: availableParallelism() }

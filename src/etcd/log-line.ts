@@ -16,6 +16,7 @@ const meant = new Set([
   'simple token is not cryptographically signed',
   'serving client traffic insecurely; this is strongly discouraged!',
   'exceeded recommended request limit',
+  'Running http and grpc server on single port. This is not recommended for production.',
   'established TCP streaming connection with remote peer',
   'closed TCP streaming connection with remote peer',
   'stopped TCP streaming connection with remote peer',

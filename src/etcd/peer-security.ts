@@ -1,3 +1,5 @@
+import { isOlderMinor } from './version.js'
+
 /**
  * How a member's connections with the others are secured. Keys stand here by their ids, which tell nothing of them.
  */
@@ -27,8 +29,8 @@ export const isTrustFile = (name: string): boolean => /^trusted-[0-9a-f-]+\.pem$
 
 const trustFlag = '--peer-trusted-ca-file'
 
-/** The flags that come with it; none without a key. */
-export const securityArguments = ({ trusts }: PeerSecurity): readonly string[] =>
+/** The flags for this version of etcd; none without a key. */
+export const securityArguments = ({ trusts }: PeerSecurity, version: string): readonly string[] =>
   trusts.length === 0
     ? []
     : [
@@ -37,7 +39,7 @@ export const securityArguments = ({ trusts }: PeerSecurity): readonly string[] =
         `${trustFlag}=${trustFileOf(trusts)}`,
         '--peer-client-cert-auth',
         // Who calls may come from another address than it is reached at, through NAT or from a second interface.
-        '--experimental-peer-skip-client-san-verification',
+        `--${isOlderMinor(version, '3.6') ? 'experimental-' : ''}peer-skip-client-san-verification`,
       ]
 
 /** What an etcd was started with, from its command line. */

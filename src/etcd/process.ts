@@ -5,7 +5,7 @@ import { milliseconds } from '../common/duration.js'
 import { pause } from '../common/pause.js'
 import { openEtcdAdmin, type Brake, type EtcdAdmin } from '../store/index.js'
 import { peerUrlOf } from './arguments.js'
-import { askPeerPort } from './ask-etcd.js'
+import { askPeerPort, clusterVersion } from './ask-etcd.js'
 import { EtcdChildEffects } from './child-effects.js'
 import { mayStart } from './child/next.js'
 import { shownState } from './child/phases.js'
@@ -42,6 +42,8 @@ export const openEtcdProcess = (options: EtcdProcessOptions): EtcdProcess => new
 class EtcdChild implements EtcdProcess {
   readonly endpoint: string
   readonly admin: EtcdAdmin
+  readonly programVersion: EtcdProcess['programVersion']
+  readonly clusterVersion: EtcdProcess['clusterVersion']
   readonly #options: EtcdProcessOptions
   readonly #directory: string
   readonly #credentials: PeerCredentials
@@ -105,6 +107,8 @@ class EtcdChild implements EtcdProcess {
         for (const run of this.#listeners) run(state)
       },
     })
+    this.programVersion = () => effects.programVersion()
+    this.clusterVersion = () => clusterVersion(socket.path, askTimeoutMs)
     this.#members = members
     this.#credentials = credentials
     this.#renumbering = renumbering

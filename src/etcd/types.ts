@@ -36,6 +36,10 @@ export interface EtcdProcess {
    * with what to do.
    */
   start(start: EtcdStart): Promise<void>
+  /** The version of the etcd program, such as `3.5.16`. Rejects ETCD_MISSING, ETCD_TOO_OLD or ETCD_FAILED. */
+  programVersion(): Promise<string>
+  /** The minor version that the cluster runs at, such as `3.5`: the lowest of its members. Undefined if unknown. */
+  clusterVersion(): Promise<string | undefined>
   /** Called with each new state. */
   onState(run: (state: EtcdState) => void): void
   stop(): Promise<void>

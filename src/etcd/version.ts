@@ -2,7 +2,7 @@ import { MusterError, errorCode } from '../common/errors.js'
 import { runProcess } from '../common/process.js'
 
 /** The first version with learners, which the way of entering a cluster rests on. */
-const oldest = [3, 4] as const
+const oldest = '3.4'
 /** How long the program may take to tell its version, from a cold disk too. */
 const versionTimeoutMs = 10_000
 
@@ -27,7 +27,7 @@ export async function etcdVersion(program: string): Promise<string> {
       { hint, cause: how.error },
     )
   }
-  const found = /etcd Version: v?(\d+)\.(\d+)\.(\S+)/.exec(output.text())
+  const found = /etcd Version: v?(\d+\.\d+\.\S+)/.exec(output.text())
   if (found === null) {
     throw new MusterError(
       'ETCD_FAILED',
@@ -35,14 +35,24 @@ export async function etcdVersion(program: string): Promise<string> {
       { hint },
     )
   }
-  const [major, minor] = [Number(found[1]), Number(found[2])]
-  const version = `${major}.${minor}.${found[3]}`
-  if (major < oldest[0] || (major === oldest[0] && minor < oldest[1])) {
+  const version = found[1] ?? ''
+  if (isOlderMinor(version, oldest)) {
     throw new MusterError(
       'ETCD_TOO_OLD',
-      `the etcd program "${program}" is version ${version}; ${oldest.join('.')} or later is needed`,
-      { hint },
+      `the etcd program "${program}" is version ${version}; ${oldest} or later is needed`,
+      {
+        hint: 'install a release from etcd.io and name it with store.etcd.program; the package of Ubuntu 22.04 is too old',
+      },
     )
   }
   return version
+}
+
+/** Compares major and minor versions only. False if either string is not a version. */
+export function isOlderMinor(version: string, than: string): boolean {
+  const rank = (text: string): number => {
+    const [, major, minor] = /^(\d+)\.(\d+)/.exec(text) ?? []
+    return Number(major) * 1000 + Number(minor)
+  }
+  return rank(version) < rank(than)
 }

@@ -1,9 +1,13 @@
-import { open, readFile, readdir } from 'node:fs/promises'
-import { join } from 'node:path'
+import { open, readFile, readdir, rm } from 'node:fs/promises'
+import { basename, join } from 'node:path'
+import { replaceFile } from '../common/durable-files.js'
 import { MusterError, errorMessage } from '../common/errors.js'
 import type { Logger } from '../telemetry/index.js'
 import { dataFolder } from './arguments.js'
 import { readWalPart, stateRecord, type EntryPlace, type RaftState, type WalPart } from './wal-records.js'
+
+/** The etcd versions whose WAL format the tests have appended to. */
+const testedVersions = /^3\.[45]\./
 
 /** The state that a member's write-ahead log describes. */
 interface Written {
@@ -23,7 +27,11 @@ export async function lastEntry(directory: string): Promise<EntryPlace | undefin
 }
 
 /** {@link commitWholeLog}, told in the log. Rejects ETCD_FAILED when the log can not be read or written. */
-export async function keepWholeLog(directory: string, log: Logger): Promise<void> {
+export async function keepWholeLog(directory: string, version: string, log: Logger): Promise<void> {
+  if (!testedVersions.test(version)) {
+    log.warn(`not editing the WAL of etcd ${version}, which is untested; the last writes before the outage may be lost`)
+    return
+  }
   try {
     const entries = await commitWholeLog(directory)
     if (entries > 0)
@@ -32,7 +40,7 @@ export async function keepWholeLog(directory: string, log: Logger): Promise<void
       })
   } catch (cause) {
     throw new MusterError('ETCD_FAILED', `the end of etcd's log cannot be looked after: ${errorMessage(cause)}`, {
-      hint: `make ${directory} readable and writable for the agent`,
+      hint: `make ${directory} readable and writable for the agent, with room for a copy of one WAL segment (64 MB)`,
       cause,
     })
   }
@@ -42,7 +50,8 @@ export async function keepWholeLog(directory: string, log: Logger): Promise<void
  * Notes all entries of a member's log as committed, before it is made a cluster of its own: etcd keeps only those that
  * it knows to be, and it learns that of the last ones with whatever is written next. An entry that a majority has
  * acknowledged, and with it a client, would be lost. Consul's servers recover in the same way. Resolves with how many
- * entries that was. Only while no etcd runs; a log that does not end with a whole record is left as it is.
+ * entries that was. Only while no etcd runs; a log that does not end with a whole record is left as it is. The
+ * segment is first copied to `<segment>.before-recovery` in `directory`.
  */
 export async function commitWholeLog(directory: string): Promise<number> {
   const log = await readLog(directory)
@@ -50,6 +59,7 @@ export async function commitWholeLog(directory: string): Promise<number> {
   const { last, state, tail, file } = log
   const more = last.index - Number(state.commit)
   if (more <= 0) return 0
+  await backUp(file, directory)
   const handle = await open(file, 'r+')
   try {
     const record = stateRecord({ ...state, commit: BigInt(last.index) }, tail.checksum)
@@ -59,6 +69,14 @@ export async function commitWholeLog(directory: string): Promise<number> {
     await handle.close()
   }
   return more
+}
+
+/** Replaces the copy of an earlier recovery, since a segment takes 64 MB. */
+async function backUp(file: string, directory: string): Promise<void> {
+  const name = `${basename(file)}.before-recovery`
+  await replaceFile(join(directory, name), await readFile(file))
+  for (const old of await readdir(directory))
+    if (old.endsWith('.before-recovery') && old !== name) await rm(join(directory, old))
 }
 
 async function readLog(directory: string): Promise<Written | undefined> {

@@ -32,7 +32,7 @@ void t.test('the version of the program', async t => {
   t.match(await caught(etcdVersion(fake(t, 'etcd Version: 3.3.27'))), {
     code: 'ETCD_TOO_OLD',
     message: /3\.3\.27; 3\.4 or later/,
-    hint: /apt-get install etcd-server/,
+    hint: /etcd\.io/,
   })
   t.match(await caught(etcdVersion(fake(t, 'hello'))), { code: 'ETCD_FAILED', message: /"hello"/ })
   t.match(await caught(etcdVersion('/nowhere/etcd')), { code: 'ETCD_MISSING', hint: /store\.etcd\.program/ })
@@ -53,22 +53,35 @@ void t.test('a directory whose socket path is too long for a socket', async t =>
 
 void t.test('arguments', async t => {
   const options = childOptions('/data/etcd', '10.0.0.1', 'n1')
-  const steady = steadyArguments(options, inClear, [])
+  const steady = steadyArguments(options, inClear, [], '3.4.23')
   t.notOk(
     steady.some(arg => /http:.*client/.test(arg)),
     'no port for clients',
   )
-  t.ok(isSameEtcd([...steadyArguments(options, inClear, ['http://10.0.0.9:2380']), '--force-new-cluster'], steady))
-  t.notOk(isSameEtcd(steadyArguments({ ...options, quotaBytes: 1 }, inClear, []), steady))
-  t.notOk(isSameEtcd(steadyArguments({ ...options, bindAddress: '10.0.0.2' }, inClear, []), steady))
+  t.ok(
+    isSameEtcd(
+      [...steadyArguments(options, inClear, ['http://10.0.0.9:2380'], '3.4.23'), '--force-new-cluster'],
+      steady,
+    ),
+  )
+  t.notOk(isSameEtcd(steadyArguments({ ...options, quotaBytes: 1 }, inClear, [], '3.4.23'), steady))
+  t.notOk(isSameEtcd(steadyArguments({ ...options, bindAddress: '10.0.0.2' }, inClear, [], '3.4.23'), steady))
   const secured = { encrypted: true, trusts: ['0a1b2c3d', '99887766'], proves: '0a1b2c3d' }
-  const encrypted = steadyArguments(options, secured, [])
+  const encrypted = steadyArguments(options, secured, [], '3.4.23')
+  for (const [version, prefix] of Object.entries({ '3.5.30': 'experimental-', '3.6.0': '', '3.7.0-rc.1': '' })) {
+    const args = steadyArguments(options, secured, [], version)
+    t.strictSame(
+      args.filter(arg => arg.includes('san-verification')),
+      [`--${prefix}peer-skip-client-san-verification`],
+    )
+    t.ok(isSameEtcd(args, encrypted), `an etcd that was started as ${version} is adopted`)
+  }
   t.ok(encrypted.includes('--listen-peer-urls=https://10.0.0.1:2380'))
   t.ok(isSameEtcd(encrypted, steady), 'servers change how they talk one after the other, and not when an agent starts')
   t.strictSame(securityOf(encrypted), { encrypted: true, trusts: secured.trusts })
   t.strictSame(securityOf(steady), { encrypted: false, trusts: [] })
   t.ok(
-    steadyArguments({ ...options, advertiseAddress: 'fd00::1' }, inClear, []).includes(
+    steadyArguments({ ...options, advertiseAddress: 'fd00::1' }, inClear, [], '3.4.23').includes(
       '--initial-advertise-peer-urls=http://[fd00::1]:2380',
     ),
   )

@@ -68,7 +68,7 @@ void t.test('members with one key talk encrypted, and to nobody else', async t =
   t.notOk(await asks([]), 'no key')
   await until(
     'its log says why',
-    () => first.log.lines.filter(({ message }) => message === 'rejected connection').length >= 2,
+    () => first.log.lines.filter(({ message }) => message.startsWith('rejected connection')).length >= 2,
   )
 
   const impostor = http.createServer((_request, response) => response.end('[]')).listen(0, '127.0.0.1')

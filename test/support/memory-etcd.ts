@@ -172,6 +172,14 @@ export class MemoryEtcd implements EtcdProcess {
     this.#become('running')
   }
 
+  programVersion(): Promise<string> {
+    return Promise.resolve('3.4.30')
+  }
+
+  clusterVersion(): Promise<string> {
+    return Promise.resolve('3.4')
+  }
+
   onState(run: (state: EtcdState) => void): void {
     this.#listeners.push(run)
   }

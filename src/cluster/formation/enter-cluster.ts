@@ -26,7 +26,7 @@ export async function enterCluster(life: MemberLife, through: ServerInfo, token:
       await rpc.call(
         lanAddress(through),
         methods.enter,
-        { server: life.self, peerUrl: process.peerUrl, token },
+        { server: life.self, peerUrl: process.peerUrl, token, etcd: await process.programVersion() },
         { timeout: 15_000, signal, token: credentials() },
       ),
     )
@@ -86,8 +86,8 @@ export async function othersHaveLeader(
 }
 
 /**
- * Asks the members whether this server's own member is one of theirs still. True only when a leader's own list lacks
- * it.
+ * Asks the members whether this server's own member is one of theirs still. True only when a list that a quorum has
+ * confirmed lacks it. Earlier releases send a list that may be stale on etcd 3.4, so theirs does not count.
  */
 export async function wasRemoved(
   { contacts, rpc, log, signal }: MemberLife,
@@ -112,5 +112,6 @@ function isListOfOthers(
 ): boolean {
   const list = new Shape(answer, 'the list of members')
   const members = list.list('members', maxServers, String)
+  if (!list.has('linearizable') || !list.flag('linearizable')) return false
   return list.text('cluster') === cluster && members.length > 0 && !members.includes(member)
 }

@@ -61,7 +61,9 @@ export class EtcdFormation implements OpenedFormation {
     const { state } = this.#runner
     const phase = shownPhase(state)
     if (phase === 'member') return { phase, cluster: clusterOf(state) ?? '' }
-    if (phase === 'waiting') return { phase, expect: this.#expect, known: this.servers() }
+    const { conflict } = this.#parts.search
+    if (phase === 'waiting')
+      return { phase, expect: this.#expect, known: this.servers(), ...(conflict && { conflict }) }
     return { phase }
   }
   get isLeaving(): boolean {
@@ -135,6 +137,9 @@ export class EtcdFormation implements OpenedFormation {
       founding: () => search.founding,
       keep: founding => {
         search.keep(founding)
+      },
+      reportConflict: error => {
+        search.reportConflict(error)
       },
       entering: () => {
         const { state } = this.#runner

@@ -3,6 +3,7 @@ import type { Caller } from '../../common/access.js'
 import { MusterError } from '../../common/errors.js'
 import type { Admission } from './admission.js'
 import { askedToPromise, isPromiseValid, type Founding } from './founding-promises.js'
+import { versionConflict } from './etcd-versions.js'
 import type { Group } from './group.js'
 import type { MemberLife } from './member-life.js'
 import { methods, readServer, type ServerStanding } from '../server-messages.js'
@@ -24,6 +25,8 @@ export interface MemberCalls {
   readonly founding: () => Founding
   /** Keeps a changed promise on disk before it returns. */
   readonly keep: (founding: Founding) => void
+  /** Reports why this server cannot join the server that would bootstrap the cluster. */
+  readonly reportConflict: (error: MusterError) => void
   /** Whether it may promise itself to anyone. */
   readonly mayPromise: () => boolean
   /** The token of the attempt to enter that is under way. */
@@ -39,19 +42,30 @@ export function answerServers(group: Group, calls: MemberCalls): void {
   answerMembers(group, calls)
 }
 
-function answerFounders(group: Group, { founding, keep, mayPromise, cluster, position }: MemberCalls): void {
-  group.handle(methods.promise, openToServers, body => {
+function answerFounders(group: Group, calls: MemberCalls): void {
+  const { life, founding, keep, mayPromise, reportConflict, cluster, position } = calls
+  group.handle(methods.promise, openToServers, async body => {
     const asked = new Shape(body, 'a request for a promise')
+    const version = await life.process.programVersion()
     const formed = cluster()
-    if (formed !== undefined) return Promise.resolve({ cluster: formed })
-    if (!mayPromise()) return Promise.resolve({ promised: false, to: '' })
+    if (formed !== undefined) return { cluster: formed }
+    if (!mayPromise()) return { promised: false, to: '' }
+    const from = asked.text('from')
+    const conflict = versionConflict(
+      { name: `server ${life.self.name}`, version },
+      { name: `server ${life.contacts.get(from)?.name ?? from}`, version: asked.optionalText('etcd') },
+    )
+    if (conflict !== undefined) {
+      reportConflict(conflict)
+      throw conflict
+    }
     const { founding: after, answer } = askedToPromise(
       founding(),
-      { id: asked.text('from'), carries: asked.flag('carries') },
+      { id: from, carries: asked.flag('carries') },
       asked.text('token'),
     )
     keep(after)
-    return Promise.resolve(answer)
+    return answer
   })
   group.handle(methods.meant, openToServers, body =>
     Promise.resolve({ meant: isPromiseValid(founding(), new Shape(body, 'a question about a promise').text('token')) }),
@@ -75,6 +89,11 @@ function answerEntrants(group: Group, { life, admission, cluster, entering }: Me
     checkDatacenter(server, life.self)
     const token = asked.text('token')
     if (!caller.isServer() && !(await admission.isKnown(server, token))) checkMayEnter(await caller.who(), server)
+    const conflict = versionConflict(
+      { name: `server ${server.name}`, version: asked.optionalText('etcd') },
+      { name: 'the cluster', version: await life.process.clusterVersion() },
+    )
+    if (conflict !== undefined) throw conflict
     life.contacts.welcome(server)
     life.member.soon()
     return admission.enter({ server, peerUrl: asked.text('peerUrl'), token }, formed)
@@ -122,7 +141,7 @@ function answerMembers(group: Group, { life, operator, cluster }: MemberCalls): 
   group.handle(methods.members, openToServers, async () => {
     requireLeader(life)
     const members = await life.admin.members(true)
-    return { cluster: cluster() ?? '', members: members.map(({ id }) => id) }
+    return { cluster: cluster() ?? '', members: members.map(({ id }) => id), linearizable: true }
   })
   group.handle(methods.remove, amongServers, async body => {
     if (!(await operator.remove(new Shape(body, 'a removal').text('id'))))

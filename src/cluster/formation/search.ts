@@ -11,6 +11,7 @@ import {
 } from './founding-promises.js'
 import type { MemberLife } from './member-life.js'
 import { methods } from '../server-messages.js'
+import { Repeats } from '../../telemetry/index.js'
 import { Shape } from '../../rpc/index.js'
 
 /** Rounds after which it is said again what is waited for. */
@@ -30,15 +31,29 @@ export class Search {
   readonly #expect: number
   #founding: Founding
   #rounds = 0
+  readonly #conflicts: Repeats
+  #conflict: MusterError | undefined
 
   constructor(life: MemberLife, expect: number) {
     this.#life = life
     this.#expect = expect
+    this.#conflicts = new Repeats(life.log, life.clock)
     this.#founding = this.#remembered()
   }
 
   get founding(): Founding {
     return this.#founding
+  }
+
+  /** The last conflict of etcd versions that prevented the bootstrap. */
+  get conflict(): MusterError | undefined {
+    return this.#conflict
+  }
+
+  reportConflict(error: MusterError): void {
+    this.#conflict = error
+    const { message, hint } = error
+    this.#conflicts.tell('error', 'cannot bootstrap the cluster', message, { error: message, hint })
   }
 
   /** Begins with what is on the disk. */
@@ -82,16 +97,18 @@ export class Search {
   }
 
   async #askPromise(id: string, token: string): Promise<void> {
-    const { self, newToken, importFrom, log } = this.#life
+    const { self, newToken, importFrom, process, log } = this.#life
     try {
+      const etcd = await process.programVersion()
       const answer = new Shape(
-        await this.#ask(id, methods.promise, { from: self.id, carries: importFrom !== undefined, token }),
+        await this.#ask(id, methods.promise, { from: self.id, carries: importFrom !== undefined, token, etcd }),
         'the answer to a request for a promise',
       )
       if (!answer.has('cluster') && answer.flag('promised'))
         this.keep(promiseGranted(this.#founding, id, token, { ...this.#around(), token: newToken() }))
     } catch (error) {
-      log.debug('a server does not answer a request for its promise', { id, reason: errorMessage(error) })
+      if (error instanceof MusterError && error.code === 'ETCD_VERSION') this.reportConflict(error)
+      else log.debug('a server does not answer a request for its promise', { id, reason: errorMessage(error) })
     }
   }
 

@@ -1,9 +1,16 @@
+import type { MusterError } from '../../common/errors.js'
 import type { Store } from '../../store/index.js'
 import type { ClusterOperator, ServerInfo } from '../types.js'
 
 /** Where a server stands: looking for enough others, becoming part of a cluster, or a member of one. */
 export type FormationState =
-  | { readonly phase: 'waiting'; readonly expect: number; readonly known: readonly ServerInfo[] }
+  | {
+      readonly phase: 'waiting'
+      readonly expect: number
+      readonly known: readonly ServerInfo[]
+      /** Why the known servers cannot bootstrap. */
+      readonly conflict?: MusterError
+    }
   | { readonly phase: 'forming' | 'entering' }
   | { readonly phase: 'member'; readonly cluster: string }
   | { readonly phase: 'left' }

@@ -37,6 +37,8 @@ export function serverStanding(facts: ServerFacts): ClusterStanding {
     heard,
     ...(silence !== undefined && { since: now - silence }),
   } as const
+  if (state?.phase === 'waiting' && state.conflict !== undefined)
+    return { ...at, reason: `the cluster has not formed: ${state.conflict.message}`, hint: state.conflict.hint ?? '' }
   if (state?.phase === 'waiting') {
     return {
       ...at,
