@@ -20,7 +20,7 @@ export async function twoEtcdVersions(): Promise<readonly [EtcdProgram, EtcdProg
   return isOlderMinor(own.version, other.version) ? [own, other] : [other, own]
 }
 
-/** Unpacks a suite's etcd into the cache, once, from this machine's Debian mirror. The system's apt state is not touched. */
+/** Unpacks a suite's etcd into the cache, once, from this machine's Debian mirror. It uses its own apt state. */
 async function fromDebian(suite: string): Promise<string | undefined> {
   const directory = path.resolve('node_modules/.cache/muster', `etcd-${suite}`)
   const program = path.join(directory, 'usr/bin/etcd')

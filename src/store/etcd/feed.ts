@@ -17,6 +17,8 @@ import { methods } from './methods.js'
 
 /** etcd drops a progress request while the watch is catching up, so it is repeated. */
 const progressRetryMs = 250
+/** etcd serves a watch that starts in the past from a loop that runs every 100 ms. */
+const catchUpMs = 200
 
 /** How a stream ended: what was compacted, or what went wrong. `canceled`: etcd rejected the watch. */
 type Ended = { readonly compacted: number } | { readonly fault: unknown; readonly canceled?: true }
@@ -52,6 +54,7 @@ export class Feed {
   #stream: Stream<WatchRequest> | undefined
   #endStream: ((ended: Ended) => void) | undefined
   #heard = 0
+  #startedAt = 0
   #pieces: WatchResponse['events'][] = []
   #keptBack: Arrival[] = []
   #lost = false
@@ -83,6 +86,11 @@ export class Feed {
     )
     for (const { key, modified } of snapshot.entries) this.#index.set(key, modified)
     void this.#run()
+  }
+
+  /** Milliseconds for which changes may still be late because the watch has just started. */
+  get catchingUp(): number {
+    return Math.max(0, this.#startedAt + catchUpMs - this.#caller.clock.monotonic())
   }
 
   /** Whether a key was put or deleted after a revision, as far as the feed has come. */
@@ -149,7 +157,7 @@ export class Feed {
       this.#endStream = resolve
     })
     this.#pieces = []
-    this.#heard = this.#caller.clock.monotonic()
+    this.#startedAt = this.#heard = this.#caller.clock.monotonic()
     try {
       const stream = await this.#caller.channel.stream(
         methods.watch,
@@ -167,7 +175,7 @@ export class Feed {
       stream.write({
         createRequest: {
           ...this.#keys.all,
-          // Not the next revision: if that one was compacted, etcd before 3.4.36 accepts the watch and omits its deletes.
+          // Not the next revision: if that was compacted, etcd before 3.4.36 accepts the watch and omits its deletes.
           // etcd also ignores progress requests of a watch that starts in the future (since 3.5.22).
           startRevision: this.received.revision,
           progressNotify: true,

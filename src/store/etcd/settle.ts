@@ -38,7 +38,7 @@ export class Settle {
 
   async #received(revision: number): Promise<void> {
     const { received } = this.#feed
-    if (received.revision >= revision || (await this.#within(revision, usual))) return
+    if (received.revision >= revision || (await this.#within(revision, usual + this.#feed.catchingUp))) return
     const end = this.#caller.clock.monotonic() + this.#caller.hold
     while (received.revision < revision) {
       const beat = await (this.#beating ??= this.#beat().finally(() => {

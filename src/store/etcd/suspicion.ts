@@ -4,7 +4,7 @@ import { methods } from './methods.js'
 /** Milliseconds that a group is under way before its endpoint is polled. */
 const suspectAfterMs = 400
 const interval = 100
-/** A member that commits nothing for so many more milliseconds counts as cut off. Its own election timeout may be 2 s. */
+/** A member that commits nothing for so many more milliseconds counts as cut off. Its election may take 2 s. */
 const stalledAfterMs = 800
 
 /**
