@@ -42,10 +42,9 @@ const allowed = {
     'telemetry',
   ],
   'watch': ['common', 'config', 'telemetry'],
-  'readers': ['common', 'config', 'store', 'catalog', 'dns', 'http', 'telemetry'],
   'daemon': [
     ...['common', 'acl', 'config', 'store', 'rpc', 'tls', 'etcd', 'catalog', 'checks', 'cluster', 'exec', 'agent'],
-    ...['dns', 'http', 'login', 'migration', 'readers', 'watch', 'telemetry'],
+    ...['dns', 'http', 'login', 'migration', 'watch', 'telemetry'],
   ],
   'cli': ['common', 'acl', 'config', 'daemon', 'etcd', 'migration', 'snapshot', 'tls', 'watch'],
   // Runs in browsers, and knows of the agent what its API says.

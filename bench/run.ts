@@ -15,7 +15,6 @@ const benches: Readonly<Record<string, () => Promise<Bench>>> = {
   store: () => import('./store.js'),
   etcd: () => import('./etcd.js'),
   dns: () => import('./dns.js'),
-  readers: () => import('./readers.js'),
   http: () => import('./http.js'),
   hostile: () => import('./hostile.js'),
   blocked: () => import('./blocked.js'),

@@ -1,8 +1,8 @@
 import { spawn as spawnNode } from 'node:child_process'
-import type { ChildProcess, SendHandle, SpawnOptions as NodeSpawnOptions } from 'node:child_process'
+import type { ChildProcess, SpawnOptions as NodeSpawnOptions } from 'node:child_process'
 import { closeSync, openSync } from 'node:fs'
 
-export type { ChildProcess, SendHandle }
+export type { ChildProcess }
 
 /**
  * How a program is started: its three standard streams are always said, and it never goes through a shell that Node
@@ -10,8 +10,6 @@ export type { ChildProcess, SendHandle }
  */
 export type SpawnOptions = Pick<NodeSpawnOptions, 'cwd' | 'env' | 'detached'> & {
   readonly stdio: readonly ['ignore' | 'pipe' | 'inherit', 'pipe' | 'inherit' | number, 'pipe' | 'inherit' | number]
-  /** The program is a Node.js one that messages and sockets are exchanged with. */
-  readonly ipc?: boolean
 }
 
 /** Descriptors of this process that a program it starts must not get, see {@link hideFromChildren}. */
@@ -40,10 +38,7 @@ export function hideFromChildren(descriptors: readonly number[]): () => void {
  * @throws the system's error, for arguments that no program can be given; else the child's `error` event tells
  */
 export function spawn(program: string, args: readonly string[], options: SpawnOptions): ChildProcess {
-  const { ipc = false, ...rest } = options
-  const stdio: ('ignore' | 'pipe' | 'inherit' | 'ipc' | number)[] = withNothing(options.stdio)
-  if (ipc) stdio.push('ipc')
-  return spawnNode(program, args, { ...rest, stdio, ...(ipc && { serialization: 'advanced' }) })
+  return spawnNode(program, args, { ...options, stdio: withNothing(options.stdio) })
 }
 
 function withNothing(stdio: SpawnOptions['stdio']): ('ignore' | 'pipe' | 'inherit' | number)[] {

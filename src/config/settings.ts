@@ -156,7 +156,7 @@ export interface Settings {
   readonly leaveOnTerminate: boolean
   readonly skipLeaveOnInterrupt: boolean
   readonly leaveDrainTime: Duration
-  /** Processes that answer beside the agent's own; 0: none. */
+  /** Accepted for compatibility; has no effect. */
   readonly readers: number
   readonly translateWanAddrs: boolean
   readonly log: {

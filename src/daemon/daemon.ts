@@ -9,7 +9,6 @@ import { errorMessage } from '../common/errors.js'
 import { createDnsServer, lookUp, type DnsServer } from '../dns/index.js'
 import { createHttpServer, type HttpServer } from '../http/index.js'
 import type { Logger, LogHub, Metrics } from '../telemetry/index.js'
-import { Readers } from '../readers/index.js'
 import { watchPlan, Watches } from '../watch/index.js'
 import { AgentTokens } from './agent-tokens.js'
 import { connectionsPerClient, openCalls } from './calls.js'
@@ -29,7 +28,7 @@ import { rememberRole } from './history.js'
 import { isAlone, type Settings } from '../config/index.js'
 import { openMetrics } from './open-metrics.js'
 import { openPage } from './page-files.js'
-import { openRefusals, refusedOverDns } from './refused-access.js'
+import { openRefusals } from './refused-access.js'
 import { warnIfOpen } from './open-to-others.js'
 import { openAccess } from './open-access.js'
 import type { StartConfig } from './read-config.js'
@@ -100,14 +99,12 @@ async function start(options: DaemonOptions, opened: Closers): Promise<Daemon> {
   const calls = await openCalls(settings, { clock, log, metrics, opened, refusals, identity: identities.agent })
   const serversChanged = (): void => running?.serversChanged()
   const views = new PacedViews(settings, tokens)
-  const readers = new Readers({ settings, clock, log, metrics, onRefused: refusedOverDns(refusals) })
   const parts: RoleParts = {
     settings,
     tokens,
     views,
     refusals,
     declaredAccess: new DeclaredAccessFiles(config.initial.load.declared.access),
-    readers,
     nodeId,
     calls,
     identities,
@@ -130,7 +127,6 @@ async function start(options: DaemonOptions, opened: Closers): Promise<Daemon> {
   calls.server.serveApi(servers.http.serve, servers.http.read)
   followSettings(agent, servers, parts, options)
   await startParts(context, agent, servers, opened)
-  startReaders(context, agent, servers, parts)
   releaseMemory(settings, clock, opened)
   opened.add('requests that agents hand on', () => calls.server.retire())
   return {
@@ -155,44 +151,20 @@ function openMembership(
   return lone ? loneMembership(membership, { ...parts, catalog, startAnew }) : membership
 }
 
-/** Lets other processes answer as well, where the settings have it so. */
-function startReaders(
-  { role }: Context,
-  agent: Agent,
-  { dns, http }: Servers,
-  { readers, tokens, opened }: RoleParts,
-): void {
-  opened.add('readers', () => readers.close())
-  readers.start({
-    dns,
-    http,
-    catalog: role.catalog,
-    standing: () => ({
-      isReady: mayAnswer(role, agent),
-      age: role.dns.freshness?.age() ?? 0,
-      dnsToken: tokens.dns,
-      httpToken: tokens.default,
-      isHttpOpen: http.mayBeReadElsewhere,
-    }),
-  })
-}
-
 /** Every part takes over what a reload has changed, or another token of the agent. */
 function followSettings(
   agent: Agent,
   { dns, http }: Servers,
-  { tokens, declaredAccess, views, readers, calls }: RoleParts,
+  { tokens, declaredAccess, views, calls }: RoleParts,
   { logs }: DaemonOptions,
 ): void {
   tokens.onSet(() => {
     agent.tokensChanged()
-    return readers.standingChanged()
   })
   agent.onSettings(next => {
     logs.setLevel(next.log.level)
     tokens.update(next)
     views.update(next)
-    void readers.update(next)
     dns.update(next)
     http.update(next)
     calls.server.update(connectionsPerClient(next))

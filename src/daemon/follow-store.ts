@@ -6,10 +6,10 @@ import { Repeats } from '../telemetry/index.js'
 import type { RoleParts } from './role.js'
 
 /** The catalog of a server whose store other servers write as well. */
-export function followStore({ settings, readers, clock, log, opened }: RoleParts, store: Promise<Store>): Catalog {
+export function followStore({ settings, clock, log, opened }: RoleParts, store: Promise<Store>): Catalog {
   const failures = new Repeats(log, clock)
   const catalog = Catalog.follow({
-    store: store.then(one => readers.follow(one)),
+    store,
     clock,
     onUnreadable: unreadable(log),
     holdTimeout: settings.cluster.rpcHoldTimeout,

@@ -1,15 +1,17 @@
 import os from 'node:os'
 import type { Clock } from '../common/clock.js'
 import { parseHostPort } from '../common/host-port.js'
+import { registerReaderMetric } from '../compat/reader-metric.js'
 import { statsdPort, type Settings } from '../config/index.js'
 import { createMetrics, Repeats, StatsdSink, type Logger, type Metrics, type StatsdTarget } from '../telemetry/index.js'
 import type { Closers } from './closers.js'
 
 /** The agent's metrics, which also go to the servers that the settings name. */
 export function openMetrics(
-  { telemetry }: Settings,
+  settings: Settings,
   { clock, log, opened }: { readonly clock: Clock; readonly log: Logger; readonly opened: Closers },
 ): Metrics {
+  const { telemetry } = settings
   const hostname = telemetry.disableHostname ? '' : os.hostname()
   const faults = new Repeats(log, clock)
   const sinks = targets(telemetry, hostname).map(
@@ -34,6 +36,7 @@ export function openMetrics(
     metrics.close()
     for (const sink of sinks) sink.close()
   })
+  registerReaderMetric(metrics, settings)
   return metrics
 }
 

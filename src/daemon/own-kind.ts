@@ -12,10 +12,10 @@ import type { ServerKind } from './server-role.js'
 
 /** A server on its own, whose store is already open. */
 export async function ownKind(
-  { settings, readers, clock, log, opened }: Pick<RoleParts, 'settings' | 'readers' | 'clock' | 'log' | 'opened'>,
+  { settings, clock, log, opened }: Pick<RoleParts, 'settings' | 'clock' | 'log' | 'opened'>,
   store: Store,
 ): Promise<ServerKind> {
-  const catalog = await Catalog.open({ store: readers.follow(store), clock, onUnreadable: unreadable(log) })
+  const catalog = await Catalog.open({ store, clock, onUnreadable: unreadable(log) })
   opened.add('catalog', () => {
     catalog.close()
   })

@@ -8,7 +8,6 @@ import type {
   ServerCoordinates,
   StandingSource,
 } from '../cluster/index.js'
-import type { Readers } from '../readers/index.js'
 import type { MusterError } from '../common/errors.js'
 import type { Clock } from '../common/clock.js'
 import type { Settings } from '../config/index.js'
@@ -36,7 +35,6 @@ export interface RoleParts {
   readonly views: PacedViews
   /** What the files declare of access control. */
   readonly declaredAccess: DeclaredAccessFiles
-  readonly readers: Readers
   /** What was refused for want of rights, wherever it was asked. */
   readonly refusals: Refusals
   readonly log: Logger

@@ -41,8 +41,6 @@ export interface Sources {
   readonly queries?: PreparedQueries
   /** Not given: the catalogs are whole. */
   readonly views?: DnsViews
-  /** Prepared queries and other datacenters are another process's, which answers questions about them. */
-  readonly onlyCatalog?: boolean
 }
 
 /**
@@ -97,8 +95,6 @@ export class Gathering {
   maxAge = Number.POSITIVE_INFINITY
   isDated = false
   perClient = false
-  /** Set when the answer needs what only another process knows, see {@link Sources.onlyCatalog}. */
-  isBeyond = false
   /** Set when a datacenter's state is not there to answer from. */
   unavailable = false
   readonly wantedNames = new Map<string, ExternalName>()
@@ -190,7 +186,6 @@ export class Gathering {
   query(name: string): ResolvedQuery | undefined {
     this.perClient = true
     this.maxAge = 0
-    this.isBeyond ||= this.#sources.onlyCatalog === true
     if (this.#sources.queries === undefined) return undefined
     if (this.#learned.failed) this.unavailable = true
     if (this.#learned.queries.has(name)) return this.#learned.queries.get(name)
@@ -248,10 +243,7 @@ export class Gathering {
 
   #catalog(datacenter: string): CatalogReads | undefined {
     const catalog = this.isLocal(datacenter) ? this.#sources.catalog : this.#sources.remote?.(datacenter)
-    if (!this.isLocal(datacenter)) {
-      this.keepFor(1000)
-      this.isBeyond ||= this.#sources.onlyCatalog === true
-    }
+    if (!this.isLocal(datacenter)) this.keepFor(1000)
     if (catalog !== undefined && !catalog.loaded) this.unavailable = true
     return catalog?.loaded === true ? catalog : undefined
   }

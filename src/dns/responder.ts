@@ -29,17 +29,12 @@ export interface Freshness {
   age(): number
 }
 
-/** Has a question answered elsewhere. */
-export type HandOn = (packet: Buffer, transport: Transport, client: string) => Promise<Buffer>
-
 /** What answering needs. */
 export interface ResponderDeps {
   readonly sources: Sources
   /** Whether the agent may answer from its state; asked for each query, so it has to be cheap. */
   readonly ready: () => boolean
   readonly freshness?: Freshness
-  /** Has another process answer a question, where this one has the catalog alone. */
-  readonly handOn?: HandOn
   readonly recursors: Recursors
   readonly counts: Counts
   readonly log: Logger
@@ -52,8 +47,6 @@ interface Asked {
   readonly transport: Transport
   readonly client: string
   readonly key: string | undefined
-  /** As it came, where it may have to be handed on. */
-  readonly packet: Buffer | undefined
 }
 
 /** Rounds of asking elsewhere for one question: a name may lead to a query, whose instances lead to names. */
@@ -124,7 +117,6 @@ export class Responder {
       transport,
       client,
       key: copy ? undefined : key,
-      packet: this.#deps.handOn && Buffer.from(packet),
     }
     return counts.timed(() => this.#attempt(asked))
   }
@@ -185,8 +177,6 @@ export class Responder {
       resolveInside,
     )
     const resolution = resolve(gathering, query)
-    if (gathering.isBeyond && asked.packet !== undefined && this.#deps.handOn !== undefined)
-      return this.#deps.handOn(asked.packet, asked.transport, client)
     const complete =
       gathering.wantedNames.size === 0 && gathering.wantedQueries.size === 0 && gathering.wantedViews.size === 0
     if (gathering.wantedViews.size > 0 && round >= maxRounds) return this.#plain(query, rcode.SERVFAIL)

@@ -1,4 +1,3 @@
-import type { Socket } from 'node:dgram'
 import type { CatalogReads } from '../catalog/index.js'
 import type { Clock } from '../common/clock.js'
 import { errorCode, errorMessage, MusterError } from '../common/errors.js'
@@ -8,7 +7,7 @@ import type { Logger } from '../telemetry/index.js'
 import { Counts, type DnsMetrics } from './counts.js'
 import type { DnsAccess, DnsViews, PreparedQueries } from './gathering.js'
 import { Recursors } from './recursors.js'
-import { Responder, type Freshness, type HandOn, type Transport } from './responder.js'
+import { Responder, type Freshness, type Transport } from './responder.js'
 import { TcpListener } from './tcp.js'
 import { UdpListener } from './udp.js'
 
@@ -36,11 +35,6 @@ export interface DnsServerDeps {
   readonly views?: DnsViews
   /** What DNS may show; not given: everything. */
   readonly access?: DnsAccess
-  /**
-   * For a process that has the catalog and nothing else: has another one answer what needs more. Not given: this one
-   * answers everything.
-   */
-  readonly handOn?: HandOn
   /** For `allow_stale` and `max_stale`; not given: the catalog is never stale. */
   readonly freshness?: Freshness
 }
@@ -50,9 +44,6 @@ export interface DnsAddress {
   readonly address: string
   readonly port: number
 }
-
-/** A socket that several processes may answer on. */
-export type SharedSocket = Pick<UdpListener, 'socket' | 'rest'>
 
 /** The DNS server of an agent. */
 export interface DnsServer {
@@ -65,11 +56,7 @@ export interface DnsServer {
   readonly addresses: readonly DnsAddress[]
   /** Takes over new settings at once; addresses and port stay as they were. */
   update(settings: Settings): void
-  /** The sockets that questions over UDP come to, to be shared with processes that answer as well. */
-  readonly shared: readonly SharedSocket[]
-  /** Answers on a socket that another process shares. */
-  adopt(socket: Socket): void
-  /** Answers one question that another process hands on; undefined when no answer is due. */
+  /** Answers a query from within this process; undefined if it gets no response. */
   answer(packet: Buffer, transport: Transport, client: string): Buffer | undefined | Promise<Buffer>
   /** Stops answering and releases the sockets. */
   close(): Promise<void>
@@ -99,7 +86,7 @@ class Listeners implements DnsServer {
   constructor(deps: DnsServerDeps) {
     this.#deps = deps
 
-    const { settings, catalog, remote, access, queries, views, freshness, handOn, ready, clock, random } = deps
+    const { settings, catalog, remote, access, queries, views, freshness, ready, clock, random } = deps
     this.#log = deps.log.child('dns')
     this.#counts = new Counts(deps.metrics, clock)
     this.#responder = new Responder(settings, {
@@ -109,9 +96,7 @@ class Listeners implements DnsServer {
         ...(access && { access }),
         ...(queries && { queries }),
         ...(views && { views }),
-        ...(handOn && { onlyCatalog: true }),
       },
-      ...(handOn && { handOn }),
       ...(freshness && { freshness }),
       recursors: new Recursors({ log: this.#log, clock, random }),
       counts: this.#counts,
@@ -137,15 +122,6 @@ class Listeners implements DnsServer {
     const port = this.#listeners[0]?.port ?? 0
     this.addresses = addresses.dns.map(address => ({ address, port }))
     this.#counts.start()
-  }
-
-  get shared(): readonly SharedSocket[] {
-    return this.#listeners.filter(listener => listener instanceof UdpListener)
-  }
-
-  adopt(socket: Socket): void {
-    if (this.#listeners.length === 0) this.#counts.start()
-    this.#listeners = [...this.#listeners, UdpListener.adopt(socket, this.#responder)]
   }
 
   answer(packet: Buffer, transport: Transport, client: string): Buffer | undefined | Promise<Buffer> {

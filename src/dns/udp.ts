@@ -1,7 +1,6 @@
 import { createSocket, type RemoteInfo, type Socket } from 'node:dgram'
 import { isIPv6 } from 'node:net'
 import { errorMessage } from '../common/errors.js'
-import { fieldsOf } from '../common/plain-data.js'
 import type { Logger } from '../telemetry/index.js'
 import type { Responder } from './responder.js'
 
@@ -45,53 +44,11 @@ export class UdpListener {
     })
   }
 
-  /** Answers on a socket that another process has bound and shares with this one. */
-  static adopt(socket: Socket, responder: Responder): UdpListener {
-    const handle = handleOf(socket)
-    // As `lookup` in `open`, which cannot be given to a socket that comes from another process.
-    if (handle?.lookup !== undefined)
-      handle.lookup = (host, found) => {
-        found(null, host)
-      }
-    serve(socket, responder)
-    const { address, port } = socket.address()
-    return new UdpListener(socket, address, port)
-  }
-
-  /** To be shared with another process. */
-  get socket(): Socket {
-    return this.#socket
-  }
-
-  /** Leaves what comes to the processes that the socket is shared with, or takes part again. */
-  rest(isResting: boolean): void {
-    const handle = handleOf(this.#socket)
-    if (isResting) handle?.recvStop()
-    else handle?.recvStart()
-  }
-
   close(): Promise<void> {
     return new Promise(resolve => {
       this.#socket.close(resolve)
     })
   }
-}
-
-interface SocketHandle {
-  recvStart(): unknown
-  recvStop(): unknown
-  lookup?: (host: string, found: (error: null, address: string) => void) => void
-}
-
-/**
- * What Node.js keeps below a socket. There is no public way to stop reading from one that stays bound; where this way
- * has gone, all processes that share a socket read from it.
- */
-function handleOf(socket: Socket): SocketHandle | undefined {
-  const key = Object.getOwnPropertySymbols(socket).find(({ description }) => description === 'state symbol')
-  const { handle } = fieldsOf(key && Reflect.get(socket, key))
-  const has = (name: string): boolean => typeof fieldsOf(handle)[name] === 'function'
-  return has('recvStart') && has('recvStop') ? (handle as SocketHandle) : undefined
 }
 
 function growReceiveBuffer(socket: Socket, log: Logger): void {

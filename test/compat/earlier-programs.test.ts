@@ -57,6 +57,14 @@ t.test('a value that 4b75d01 ignored is an error only where the agent needs it',
   }
 })
 
+t.test('performance.readers is accepted with a warning', async t => {
+  const { diagnostics } = validateText('a.json', '{performance: {readers: 2}}', 'json')
+  t.strictSame(
+    diagnostics.map(({ severity, key }) => [severity, key]),
+    [['warning', 'performance.readers']],
+  )
+})
+
 t.test('no server takes the read lease while one of version 0.1.0 may write', async t => {
   const server = (build: string, state = 'alive') => ({ info: { build }, state }) as MemberRecord
   t.equal(allRespectReadLease([server('0.2.0'), server('0.1.0')]), false)

@@ -251,7 +251,6 @@ const warned: readonly [string, Record<string, unknown>, Given, string[]][] = [
     {},
     [],
   ],
-  ['readers of no catalog', { retry_join: ['a'], performance: { readers: 2 } }, {}, ['ignored-key']],
   [
     'a server that leads on its own and joins',
     { server: true, bootstrap_expect: 1, retry_join: ['a'] },

@@ -34,7 +34,6 @@ const stores = [
     flags: ['--etcd'],
     usual: ['blocking', 'catalog', 'kv', 'session', 'txn'],
   },
-  { store: 'answered by readers', flags: ['--readers', '2'], usual: [] },
 ]
 
 /**

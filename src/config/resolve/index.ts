@@ -64,7 +64,7 @@ export function resolve(merged: Merged, environment: Environment): Resolved {
     ...addresses,
     ...resolveChecks(reader),
     ...resolveTimes(reader),
-    readers: resolveReaders(reader, mode.engine),
+    readers: reader.number('performance.readers'),
     ports,
     dev: environment.dev,
     dataDir,
@@ -164,18 +164,6 @@ function resolveTimes(
     sessionTtlMin: reader.duration('session_ttl_min'),
     leaveDrainTime: reader.duration('performance.leave_drain_time'),
   }
-}
-
-function resolveReaders(reader: Reader, engine: Settings['engine']): number {
-  const readers = reader.number('performance.readers')
-  if (readers === 0 || engine !== 'none') return readers
-  reader.report('performance.readers', {
-    severity: 'warning',
-    code: 'ignored-key',
-    message: '"readers" is ignored: a client agent has no catalog for them to follow',
-    hint: 'set it on servers',
-  })
-  return 0
 }
 
 function resolveDataDir(reader: Reader, { dev, kindOf }: Environment): string {

@@ -9,7 +9,6 @@ import { writeWhole } from './send.js'
 import { hintsAtBrowser } from '../rules/browsers.js'
 import { tenancyHeaders } from '../rules/tenancy.js'
 import { AnswerOrder } from './answer-order.js'
-import type { PassedConnections } from './passed-connections.js'
 import type { UnreadAnswers } from '../answer/unread-answers.js'
 
 interface FrontParts {
@@ -27,8 +26,6 @@ interface FrontParts {
   /** How many items of a kept answer's headers, at their beginning, are those that every answer carries. */
   readonly commonHeaders: () => number
   readonly unread: UnreadAnswers
-  /** Passes connections on which nothing but reads come to other processes; not given: there are none. */
-  readonly passed?: PassedConnections
 }
 
 /**
@@ -70,14 +67,8 @@ export class Front {
     this.all++
     if (this.#parts.isRefused(request.socket)) return
     this.#order.take(request.socket, response, () => {
-      const { passed, slowPath } = this.#parts
-      if (request.method === 'GET' && this.#answerKept(request, response, port)) {
-        this.fast++
-        if (port === undefined) passed?.read(request.socket, response)
-      } else {
-        passed?.other(request.socket)
-        slowPath(request, response, port)
-      }
+      if (request.method === 'GET' && this.#answerKept(request, response, port)) this.fast++
+      else this.#parts.slowPath(request, response, port)
     })
   }
 

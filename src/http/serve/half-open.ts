@@ -18,7 +18,7 @@ export function answerHalfOpen(server: Server): void {
  * Ends a connection some time after its client's half. One that waits for a change has hardly closed only its half:
  * most have gone, and their connections count for them until they end.
  */
-export function leaveWhenAnswered(socket: Socket & { _httpMessage?: ServerResponse | null }): void {
+function leaveWhenAnswered(socket: Socket & { _httpMessage?: ServerResponse | null }): void {
   socket.once('end', () => {
     const response = socket._httpMessage
     if (response === undefined || response === null) return

@@ -77,7 +77,7 @@ export async function openListeners(
 }
 
 /** A server of the API that does not listen yet, with the limits that all of them have. */
-export function createApiServer({ http: { maxHeaderBytes } }: Settings, answer: RequestListener): Server {
+function createApiServer({ http: { maxHeaderBytes } }: Settings, answer: RequestListener): Server {
   const server = http.createServer(
     {
       headersTimeout: timingMs.headers,

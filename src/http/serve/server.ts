@@ -38,7 +38,6 @@ import { Readiness } from '../rules/readiness.js'
 import { ownFilterWork } from '../reads/item-filter.js'
 import { Reads } from '../reads/reads.js'
 import { ResponseCache } from '../reads/response-cache.js'
-import { PassedConnections, type ConnectionTaker } from './passed-connections.js'
 import { answerKeeper, prepare, type Prepared } from './prepared.js'
 import { Router } from './router.js'
 import { allRoutes } from '../routes/index.js'
@@ -122,15 +121,6 @@ export interface HttpServer {
    */
   put(path: string, body: Buffer, signal: AbortSignal): Promise<ApiAnswer>
   /**
-   * Has somebody else answer on connections on which nothing but reads come. These count as open here as long as they
-   * are.
-   */
-  passReadsTo(taker: ConnectionTaker): void
-  /** Whether others may answer reads as this server would: no request has to be logged, and a leader is known. */
-  readonly mayBeReadElsewhere: boolean
-  /** Counts requests that were answered elsewhere. */
-  countElsewhere(answered: { readonly all: number; readonly kept: number }): void
-  /**
    * Stops accepting, lets blocked queries answer now, and resolves when all connections are gone (after 5 s they are
    * cut).
    */
@@ -153,8 +143,6 @@ class AgentHttpServer implements HttpServer {
   readonly #front: Front
   readonly #endpoints: Endpoints
   readonly #callers: Callers
-  readonly #passed = new PassedConnections()
-  readonly #mayGiveKept: () => boolean
   #prepared: Prepared
   #listeners: readonly Listener[] = []
 
@@ -203,33 +191,18 @@ class AgentHttpServer implements HttpServer {
     const router = new Router([...allRoutes(this.#deps), ...pageRoutes(this.#deps)])
     const timed = { ...this.#deps, took: this.#timing() }
     this.#endpoints = new Endpoints(timed, router, this.#callers, () => this.#prepared, local)
-    this.#mayGiveKept = this.#keptMayBeGiven(knownLeader, local)
     this.#front = new Front({
       cache: this.#cache,
       reader: (headers, handedOn) => this.#callers.readerWith(headers, handedOn),
-      fastPath: this.#mayGiveKept,
+      fastPath: this.#keptMayBeGiven(knownLeader, local),
       slowPath: (request, response, port) => {
         void this.#endpoints.run(request, response, port)
       },
       isRefused: socket => this.#connections.isRefused(socket),
       commonHeaders: () => this.#prepared.common.length,
       unread: this.#deps.unread,
-      passed: this.#passed,
     })
     this.#measure()
-  }
-
-  passReadsTo(taker: ConnectionTaker): void {
-    this.#passed.passTo(taker)
-  }
-
-  get mayBeReadElsewhere(): boolean {
-    return this.#mayGiveKept()
-  }
-
-  countElsewhere({ all, kept }: { readonly all: number; readonly kept: number }): void {
-    this.#front.all += all
-    this.#front.fast += kept
   }
 
   get addresses(): readonly BoundAddress[] {

@@ -4,7 +4,7 @@ import type { SharedAgent } from './leaks.js'
 import { commonNode, tenants, type Tenant } from './tenants.js'
 
 /** The management token of agents that tenants share. */
-export const manager = '5c0b6b1e-1c0d-4f4e-9a52-6a0f5a3d0001'
+const manager = '5c0b6b1e-1c0d-4f4e-9a52-6a0f5a3d0001'
 
 /** What such an agent declares: nothing is allowed that no rule allows. */
 export const sharedAccess = {

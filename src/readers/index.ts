@@ -1,2 +1,0 @@
-export { runReader } from './reader.js'
-export { Readers } from './readers.js'
