@@ -3,7 +3,7 @@
 //   node tools/build.mjs              dist/
 //   node tools/build.mjs --tests      build/, which is what tests and benchmarks run; and dist/
 //   node tools/build.mjs --generate   src/generated only
-import { build, transform } from 'esbuild'
+import { build } from 'esbuild'
 import fs from 'node:fs'
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -35,51 +35,27 @@ if (!process.argv.includes('--generate')) {
   if (process.argv.includes('--tests')) await bundleTests()
 }
 
-/**
- * Writes dist/: the chunks as modules of the older format, since those start faster and V8 can keep what it compiled of
- * them, and what loads them (src/launch.ts).
- */
+/** Writes dist/: the entry point, and chunks that each command loads as it needs them. */
 async function bundle() {
   fs.rmSync('dist', { recursive: true, force: true })
-  const common = { platform: 'node', target: 'node20.19', legalComments: 'none', logLevel: 'warning' }
-  const { metafile, outputFiles } = await build({
-    ...common,
-    entryPoints: { main: 'src/main.ts' },
-    outdir: 'dist/chunks',
+  const { metafile } = await build({
+    entryPoints: { muster: 'src/launch.ts' },
+    outdir: 'dist',
+    chunkNames: 'chunks/[name]-[hash]',
     bundle: true,
     splitting: true,
     format: 'esm',
+    platform: 'node',
+    target: 'node20.19',
     external: unbundled,
-    sourcemap: 'inline',
+    banner: { js: requireForPackages },
+    legalComments: 'none',
+    sourcemap: 'linked',
     sourcesContent: false,
     metafile: true,
-    write: false,
-    entryNames: '[name]-[hash]',
-    chunkNames: '[name]-[hash]',
+    logLevel: 'warning',
   })
-  fs.mkdirSync('dist/chunks', { recursive: true })
-  for (const { path: file, text } of outputFiles) {
-    const { code, map } = await transform(text, {
-      ...common,
-      format: 'cjs',
-      supported: { 'dynamic-import': false },
-      sourcemap: 'external',
-      sourcesContent: false,
-      sourcefile: path.basename(file),
-    })
-    fs.writeFileSync(file, `${code}//# sourceMappingURL=${path.basename(file)}.map\n`)
-    fs.writeFileSync(`${file}.map`, map)
-  }
-  const [main] = Object.entries(metafile.outputs).find(([, { entryPoint }]) => entryPoint === 'src/main.ts')
-  await build({
-    ...common,
-    entryPoints: { muster: 'src/launch.ts' },
-    outdir: 'dist',
-    format: 'cjs',
-    banner: { js: '#!/usr/bin/env node' },
-    define: { mainChunk: JSON.stringify(`./${path.basename(main)}`) },
-  })
-  fs.writeFileSync('dist/package.json', JSON.stringify({ type: 'commonjs' }))
+  fs.writeFileSync('dist/package.json', JSON.stringify({ type: 'module' }))
   fs.chmodSync('dist/muster.js', 0o755)
   const page = await buildPage()
   const inputs = { ...metafile.inputs, ...page.inputs }

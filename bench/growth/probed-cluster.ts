@@ -51,7 +51,7 @@ async function start(cluster: Cluster, plan: Omit<AgentPlan, 'place' | 'director
     ...plan,
     flags: ['-log-level=error', ...(plan.flags ?? [])],
     conf: { 'agent.json': settings },
-    nodeFlags: [`--import=${path.resolve('build/bench/support/usage-probe.js')}`],
+    nodeFlags: ['--expose-gc', `--import=${path.resolve('build/bench/support/usage-probe.js')}`],
     env: { USAGE_PROBE: socketPath },
   })
   await agent.start()

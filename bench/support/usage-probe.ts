@@ -2,7 +2,6 @@
 // line received; the line `collect` runs the garbage collector first.
 import net from 'node:net'
 import { GCProfiler, getHeapStatistics } from 'node:v8'
-import { collectGarbage } from '../../src/daemon/release-memory.js'
 
 let freed = 0
 let profiler = new GCProfiler()
@@ -21,7 +20,7 @@ function usage(): string {
 net
   .createServer(socket => {
     socket.unref().on('data', line => {
-      if (line.includes('collect')) collectGarbage()
+      if (line.includes('collect')) globalThis.gc?.()
       socket.write(`${usage()}\n`)
     })
   })

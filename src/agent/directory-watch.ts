@@ -1,15 +1,5 @@
-import { FSWatcher, type Throttler } from 'chokidar'
+import { FSWatcher } from 'chokidar'
 import { deferred } from '../common/deferred.js'
-
-/**
- * chokidar lists a directory, with a stat of each entry, before it says what an event was about: with 5,000 files some
- * 100 ms of work an event. The names of the native events are all that is needed here, and listing counts as throttled.
- */
-class NamesOnlyWatcher extends FSWatcher {
-  override _throttle(action: Parameters<FSWatcher['_throttle']>[0], path: string, timeout: number): Throttler | false {
-    return action === 'readdir' ? false : super._throttle(action, path, timeout)
-  }
-}
 
 /** A native watch on one directory; it ends when that very directory is deleted or moved away. */
 export interface DirectoryWatch {
@@ -28,7 +18,8 @@ export function watchDirectory(
   on: (name: string | undefined) => void,
   failed: (error: unknown) => void,
 ): DirectoryWatch {
-  const watcher = new NamesOnlyWatcher({ ignoreInitial: true, atomic: false })
+  // The names in the raw events are all that is needed, so chokidar tracks and watches none of the entries.
+  const watcher = new FSWatcher({ ignoreInitial: true, atomic: false, ignored: path => path !== directory })
   watcher.on('raw', (_event: unknown, name: unknown, details: unknown) => {
     if (isOf(details, directory)) on(typeof name === 'string' ? name : undefined)
   })

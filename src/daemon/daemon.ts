@@ -22,8 +22,6 @@ import { acceptSecondServer, noteMissingEtcd } from './move-to-etcd.js'
 import { PacedViews } from './paced-views.js'
 import { markFormat, removeRemains } from './data-dir.js'
 import { openIdentities } from './identity.js'
-import { releaseMemoryOnceStarted } from './release-memory.js'
-import { keepYoungGenerationSmall } from './young-generation.js'
 import { rememberRole } from './history.js'
 import { isAlone, type Settings } from '../config/index.js'
 import { openMetrics } from './open-metrics.js'
@@ -127,7 +125,6 @@ async function start(options: DaemonOptions, opened: Closers): Promise<Daemon> {
   calls.server.serveApi(servers.http.serve, servers.http.read)
   followSettings(agent, servers, parts, options)
   await startParts(context, agent, servers, opened)
-  releaseMemory(settings, clock, opened)
   opened.add('requests that agents hand on', () => calls.server.retire())
   return {
     agent,
@@ -171,19 +168,6 @@ function followSettings(
   })
   agent.onReload(({ cause }) => {
     declaredAccess.update(agent.declared.access, { isAsked: cause !== 'file' })
-  })
-}
-
-function releaseMemory(settings: Settings, clock: Clock, opened: Closers): void {
-  const release = releaseMemoryOnceStarted(clock)
-  opened.add('release of memory', () => {
-    release.cancel()
-  })
-  // The servers of a cluster are never without work: with 2,000 agents this would cost them a third of their CPU time.
-  if (settings.server && !isAlone(settings)) return
-  const young = keepYoungGenerationSmall(clock)
-  opened.add('size of the young generation', () => {
-    young.close()
   })
 }
 

@@ -1,4 +1,4 @@
-import type * as HttpPool from '../common/http-pool.js'
+import type * as HttpClient from '../common/http-client.js'
 import type { Dispatcher, Pool } from 'undici'
 import type { Clock, Timer } from '../common/clock.js'
 import { MusterError } from '../common/errors.js'
@@ -101,7 +101,7 @@ export class Pools {
   readonly #clock: Clock
   readonly #connect: Connect
   readonly #peers = new Map<string, Peer>()
-  #undici: Promise<typeof HttpPool> | undefined
+  #undici: Promise<typeof HttpClient> | undefined
   #timer: Timer | undefined
   #closed = false
 
@@ -186,7 +186,7 @@ export class Pools {
     for (const { retired } of this.#peers.values()) destroy(retired, why)
   }
 
-  #connections(pools: typeof HttpPool.Pool, peer: Peer, address: string, lane: Lane): Connections {
+  #connections(pools: typeof HttpClient.Pool, peer: Peer, address: string, lane: Lane): Connections {
     const known = peer.lanes.get(lane)
     if (known !== undefined) return known
     const opened = openPool(pools, address, lane, this.#connect)
@@ -198,8 +198,8 @@ export class Pools {
    * Loaded with the first call: an agent on its own never needs it. What could not be loaded, as without a free
    * descriptor, is tried again.
    */
-  #library(): Promise<typeof HttpPool> {
-    return (this.#undici ??= import('../common/http-pool.js').catch((error: unknown) => {
+  #library(): Promise<typeof HttpClient> {
+    return (this.#undici ??= import('../common/http-client.js').catch((error: unknown) => {
       this.#undici = undefined
       throw error
     }))
@@ -270,7 +270,7 @@ export class Pools {
 
 const ignore = (): void => undefined
 
-function openPool(Pool: typeof HttpPool.Pool, address: string, lane: Lane, connect: Connect): Connections {
+function openPool(Pool: typeof HttpClient.Pool, address: string, lane: Lane, connect: Connect): Connections {
   const pool = new Pool(`http://${address}`, {
     connections: max.connections[lane],
     pipelining: 1,

@@ -12,7 +12,6 @@ delete process.env.TEST_FILES
 // After this tap names the directory for the files of its tests, which runs beside this one must not share.
 process.argv[1] = path.resolve(`run-${process.pid}`)
 
-await import('../../build/test/support/optimize-http-parser-later.js')
 const { giveTestsTo, top } = await import('../../build/node_modules/tap/index.js')
 
 for (const [name, file] of files)

@@ -1,5 +1,6 @@
 import type { ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
+import type { Duplex } from 'node:stream'
 
 /** How many requests of one connection may be under way or wait: pipelining clients keep to far less. */
 const maxInFlight = 64
@@ -13,22 +14,28 @@ interface Line {
   readonly waiting: Waiting[]
 }
 
+const lines = new WeakMap<Duplex, Line>()
+
+/** The unfinished response of a connection, if it has one. */
+export function currentResponse(socket: Duplex): ServerResponse | undefined {
+  const response = lines.get(socket)?.current
+  return response?.writableFinished === false ? response : undefined
+}
+
 /**
  * Takes the requests of a connection one after the other, as HTTP/1.1 answers them anyway (RFC 9112, section 9.3.2):
  * work on the next begins once the answer before it has left for the client. Answers built ahead would pile up in
  * memory for a client that does not read.
  */
 export class AnswerOrder {
-  readonly #lines = new WeakMap<Socket, Line>()
-
   /**
    * Calls `begin` when it is the turn of the request that `response` belongs to; never when the connection ends first,
    * or holds too many.
    */
   take(socket: Socket, response: ServerResponse, begin: () => void): void {
-    const line = this.#lines.get(socket)
+    const line = lines.get(socket)
     if (line === undefined) {
-      this.#lines.set(socket, { current: response, waiting: [] })
+      lines.set(socket, { current: response, waiting: [] })
       begin()
     } else if (line.waiting.length === 0 && line.current.writableFinished) {
       line.current = response

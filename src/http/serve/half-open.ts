@@ -1,5 +1,6 @@
-import type { Server, ServerResponse } from 'node:http'
+import type { Server } from 'node:http'
 import type { Socket } from 'node:net'
+import { currentResponse } from './answer-order.js'
 
 /** Milliseconds that a client who has said all that it wants to say has for its answer. */
 const answerMs = 5000
@@ -18,10 +19,10 @@ export function answerHalfOpen(server: Server): void {
  * Ends a connection some time after its client's half. One that waits for a change has hardly closed only its half:
  * most have gone, and their connections count for them until they end.
  */
-function leaveWhenAnswered(socket: Socket & { _httpMessage?: ServerResponse | null }): void {
+function leaveWhenAnswered(socket: Socket): void {
   socket.once('end', () => {
-    const response = socket._httpMessage
-    if (response === undefined || response === null) return
+    const response = currentResponse(socket)
+    if (response === undefined) return
     if (response.headersSent || /[?&]index=/.test(response.req.url ?? '')) {
       socket.destroySoon()
       return

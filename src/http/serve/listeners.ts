@@ -7,8 +7,8 @@ import { MusterError, errorMessage } from '../../common/errors.js'
 import { listenRemedy } from '../../common/listen-remedy.js'
 import type { Settings } from '../../config/index.js'
 import { TlsDoor, type KeptCertificates } from '../../tls/index.js'
+import { currentResponse } from './answer-order.js'
 import { answerHalfOpen } from './half-open.js'
-import { announceIdleTime, closeWhenIdle } from './idle-connections.js'
 import { headersTooLarge, isRejected, rawResponse, rejectConnection } from '../../common/reject-connection.js'
 import { clearSocketFile, ownSocketFile } from './unix-socket.js'
 
@@ -41,7 +41,7 @@ export interface Listener {
 }
 
 /** A header must be here within this time, a whole request within the next. Milliseconds. */
-const timingMs = { headers: 10_000, request: 60_000, check: 2_000 }
+const timingMs = { headers: 10_000, request: 60_000, idle: 120_000, check: 2_000 }
 
 /** The API in the clear, or over TLS. */
 type Scheme = 'http' | 'https'
@@ -82,17 +82,13 @@ function createApiServer({ http: { maxHeaderBytes } }: Settings, answer: Request
     {
       headersTimeout: timingMs.headers,
       requestTimeout: timingMs.request,
-      keepAliveTimeout: 0,
+      keepAliveTimeout: timingMs.idle,
       connectionsCheckingInterval: timingMs.check,
       maxHeaderSize: maxHeaderBytes,
       noDelay: true,
     },
-    (request, response) => {
-      announceIdleTime(response)
-      answer(request, response)
-    },
+    answer,
   )
-  server.on('connection', closeWhenIdle)
   server.on('clientError', (error, socket) => {
     rejectMalformed(error, socket, maxHeaderBytes)
   })
@@ -178,13 +174,9 @@ function remedy(error: unknown, scheme: Scheme, address: string, path: string | 
 }
 
 /** Responds to bytes that Node.js cannot parse, or closes the connection if a response has already started. */
-function rejectMalformed(
-  error: NodeJS.ErrnoException,
-  socket: Duplex & { _httpMessage?: { headersSent?: boolean } | null },
-  maxHeaderBytes: number,
-): void {
+function rejectMalformed(error: NodeJS.ErrnoException, socket: Duplex, maxHeaderBytes: number): void {
   if (isRejected(socket)) return
-  if (error.code === 'ECONNRESET' || !socket.writable || socket._httpMessage?.headersSent === true) socket.destroy()
+  if (error.code === 'ECONNRESET' || !socket.writable || currentResponse(socket)?.headersSent === true) socket.destroy()
   else if (error.code === 'HPE_HEADER_OVERFLOW')
     rejectConnection(socket, headersTooLarge(maxHeaderBytes, 'http_config.max_header_bytes'))
   else if (error.code === 'ERR_HTTP_REQUEST_TIMEOUT') rejectConnection(socket, timedOut)
