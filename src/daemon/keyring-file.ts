@@ -55,7 +55,8 @@ function readKeys(file: string): Keys | undefined {
     if (first === undefined) throw new Error('it is empty')
     return [first, ...others]
   } catch (error) {
-    throw fault(errorMessage(error), error)
+    // The message of a syntax error quotes the file, which holds the keys.
+    throw error instanceof SyntaxError ? fault('it is not valid JSON') : fault(errorMessage(error), error)
   }
 }
 

@@ -44,4 +44,6 @@ t.test('the first key comes from the settings, and the file counts from then on'
     fs.writeFileSync(file, text)
     t.throws(() => open(one), { code: 'KEYRING_FILE', message: file }, text)
   }
+  fs.writeFileSync(file, `[${one}]`)
+  t.throws(() => open(one), { message: /cannot be used: it is not valid JSON$/ }, 'no key is quoted')
 })

@@ -468,6 +468,7 @@ void t.test('reload, plan and the state of the files', async t => {
 void t.test('the log as it is written', async t => {
   const { get, port, logs, server } = await serve(t)
   t.match(await get('/v1/agent/monitor?loglevel=loud'), { status: 400, body: 'Bad request: Unknown log level: loud' })
+  t.equal((await get('/v1/agent/monitor?loglevel=constructor')).status, 400)
   const follow = (
     query: string,
     headers: http.OutgoingHttpHeaders = {},

@@ -46,7 +46,8 @@ export const agentMonitorRoutes = (deps: Deps): readonly Route[] => [
 function monitor(deps: Deps, request: ApiRequest): Answer {
   const { query } = request
   const word = query.first('loglevel')
-  const level = levels[word === '' ? 'info' : word.toLowerCase()]
+  const name = word === '' ? 'info' : word.toLowerCase()
+  const level = Object.hasOwn(levels, name) ? levels[name] : undefined
   if (level === undefined)
     throw new MusterError('HTTP_PARAMETER', `Bad request: Unknown log level: ${word}`, { status: 400 })
   const asJson = query.has('logjson') && (parseBool(query.first('logjson')) ?? true)
