@@ -19,7 +19,7 @@ const lines = new WeakMap<Duplex, Line>()
 /** The unfinished response of a connection, if it has one. */
 export function currentResponse(socket: Duplex): ServerResponse | undefined {
   const response = lines.get(socket)?.current
-  return response?.writableFinished === false ? response : undefined
+  return response?.closed === false ? response : undefined
 }
 
 /**
