@@ -117,6 +117,7 @@ async function start(options: DaemonOptions, opened: Closers): Promise<Daemon> {
   const role = await openRole(parts, own && (await ownKind(parts, own)))
   // Only now is the directory locked, by the store or by etcd.
   if (settings.dataDir !== '') for (const step of [removeRemains, markFormat]) step(settings.dataDir, log)
+  config.persistLastGood()
   const membership = openMembership(role, parts, options)
   const context: Context = { options, nodeId, role, membership, metrics, tokens, certificates }
   const agent = (running = createAgent(context))

@@ -31,6 +31,8 @@ export interface StartConfig {
   knownServices(ids: () => Iterable<string>): void
   /** The configuration that a restart would load if the data directory had this history. Changes nothing. */
   preview(history: AgentHistory): ConfigLoad
+  /** Starts persisting the last good contents of files. Call it once the data directory is locked. */
+  persistLastGood(): void
 }
 
 /**
@@ -55,7 +57,7 @@ export function readStartConfig(flags: ParsedFlags, clock: Clock, log: Logger): 
       history,
       ...(format !== undefined && { format }),
     })
-  const late = new LateLastGood()
+  let late = new LateLastGood([])
   let source = open(late)
   let load = source.load()
   const dataDir = flagIsSet(flags, 'dev')
@@ -65,10 +67,9 @@ export function readStartConfig(flags: ParsedFlags, clock: Clock, log: Logger): 
   const registered = isClean(load) ? [] : persistence.restore().services.map(({ id }) => id)
   known = () => registered
   if (!isClean(load) && (persistence.lastGood.all().length > 0 || registered.length > 0)) {
-    source = open(persistence.lastGood)
+    late = new LateLastGood(persistence.lastGood.all())
+    source = open(late)
     load = source.load()
-  } else {
-    late.become(persistence.lastGood)
   }
   if (!load.mayStart || load.settings === undefined) {
     void persistence.discard()
@@ -84,7 +85,10 @@ export function readStartConfig(flags: ParsedFlags, clock: Clock, log: Logger): 
     knownServices: ids => {
       known = ids
     },
-    preview: history => open({ all: () => persistence.lastGood.all(), set: () => undefined }, () => history).load(),
+    preview: history => open(new LateLastGood(persistence.lastGood.all()), () => history).load(),
+    persistLastGood: () => {
+      late.become(persistence.lastGood)
+    },
   }
 }
 
@@ -110,13 +114,20 @@ function configFormat(text: string | undefined): ConfigFormat | undefined {
   throw new MusterError('USAGE', `-config-format: "${text}" is not known`, { hint: 'json and hcl are allowed' })
 }
 
-/** Gathers what is to be remembered until it is known where, so that a first start reads its files once only. */
+/** Buffers last good contents until the data directory is known and locked. */
 class LateLastGood implements LastGoodStore {
-  #gathered: Map<string, string | undefined> | undefined = new Map()
+  #gathered: Map<string, string | undefined> | undefined
   #store: LastGoodStore | undefined
 
-  all(): readonly { path: string; text: string }[] {
-    return []
+  constructor(persisted: ReturnType<LastGoodStore['all']>) {
+    this.#gathered = new Map(persisted.map(({ path, text }) => [path, text]))
+  }
+
+  all(): ReturnType<LastGoodStore['all']> {
+    return (
+      this.#store?.all()
+      ?? [...(this.#gathered ?? [])].flatMap(([path, text]) => (text === undefined ? [] : { path, text }))
+    )
   }
 
   set(path: string, text: string | undefined): void {

@@ -17,7 +17,9 @@ import { join } from 'node:path'
 import { flushFolderSync, removeTemporaries } from '../common/durable-files.js'
 import { errorCode, errorMessage } from '../common/errors.js'
 import { kindOf } from '../common/small-files.js'
-import { pageSize } from './lmdb-pages.js'
+
+/** Fixed instead of the system's, so that files and key limits are the same everywhere. */
+export const pageSize = 4096
 
 /** LMDB's file in a store's directory. */
 export const dataFile = (directory: string): string => join(directory, 'data.mdb')

@@ -54,7 +54,7 @@ export function hasFormerFormat(database: Database, directory: string): boolean 
 }
 
 /** What is said of a database without a format that this version knows; undefined when it knows it. */
-export function foreignFormat(directory: string, found: string | undefined): MusterError | undefined {
+function foreignFormat(directory: string, found: string | undefined): MusterError | undefined {
   return found === format || found === former
     ? undefined
     : unknownFormat(directory, found ?? 'of another program', format)

@@ -7,21 +7,19 @@ import { systemClock } from '../common/clock.js'
 import type { Duration } from '../common/duration.js'
 import type { MusterError } from '../common/errors.js'
 import { ensureFolder } from '../common/folder.js'
-import { nextTurn } from '../common/next-turn.js'
 import { hideFromChildren } from '../common/spawn.js'
 import { EmbeddedStore } from './embedded.js'
 import type { EmbeddedOptions, KeyFound, Opened } from './embedded.js'
-import { damageOf, newestTransaction, valueIn } from './lmdb-check.js'
 import { inheritableDescriptors } from './lmdb-descriptors.js'
 import { lmdbEngine } from './lmdb-engine.js'
 import { corrupt, openFailed } from './lmdb-errors.js'
 import {
   assertRoomForLocks,
   coverPages,
-  dataFile,
   dataFileIdentity,
   fileFault,
   hasDataFile,
+  pageSize,
   placeDataFile,
   removeUnfinished,
   unfinishedSuffix,
@@ -29,8 +27,6 @@ import {
 import {
   damagedRecord,
   dropFile,
-  foreignFormat,
-  formatKey,
   hasFormerFormat,
   initialise,
   ownerKey,
@@ -39,8 +35,8 @@ import {
   revisionOf,
   type Database,
 } from './lmdb-format.js'
-import { pageSize } from './lmdb-pages.js'
 import { decodeRecord, entryRange } from './lmdb-record.js'
+import { findDamage, markClosed } from './lmdb-scan.js'
 import { becomeOwner, isHeld, locked, parseOwner, release, systemProcesses } from './owner.js'
 import type { Owner } from './owner.js'
 import type { LeaseId, Store } from './store.js'
@@ -49,9 +45,6 @@ import type { LeaseId, Store } from './store.js'
  * Address space for the map to begin with, no memory and no disk: the map grows by itself, this only makes that rare.
  */
 const defaultMapSize = 256 * 1024 * 1024
-
-/** How often a file that seems damaged is checked again, because another process may be writing to it. */
-const looksAtOnce = 5
 
 export interface LmdbOptions extends EmbeddedOptions {
   /** Holds `data.mdb` and `lock.mdb`; made when it is missing. */
@@ -78,9 +71,7 @@ export async function openLmdbStore(options: LmdbOptions): Promise<Store> {
   let restoreInheritance: (() => void) | undefined
   try {
     ensureFolder(directory, 0o700)
-    await assertWhole(directory)
-    assertRoomForLocks(directory)
-    if (!hasDataFile(directory)) await create(directory)
+    await prepareFiles(directory)
     database = openDatabase(directory, options.mapSize ?? defaultMapSize)
     restoreInheritance = hideFromChildren(inheritableDescriptors(directory))
     const taken = takeOwnership(database, directory)
@@ -96,29 +87,14 @@ export async function openLmdbStore(options: LmdbOptions): Promise<Store> {
   }
 }
 
-/**
- * Looks at the files before LMDB does, which would follow what a damaged page says into memory that is not there.
- * @throws MusterError STORE_FAILED, or STORE_LOCKED when another process is at work on them
- */
-async function assertWhole(directory: string): Promise<void> {
+/** Creates the store if there is none. @throws MusterError STORE_FAILED if its files are damaged */
+async function prepareFiles(directory: string): Promise<void> {
   const fault = fileFault(directory)
   if (fault !== undefined) throw corrupt(directory, fault)
-  if (!hasDataFile(directory)) return
-  const file = dataFile(directory)
-  const holder = parseOwner(valueIn(file, ownerKey)?.toString() ?? '')
-  if (holder !== undefined && isHeld(holder, systemProcesses)) throw locked(directory, holder)
-  const found = valueIn(file, formatKey)?.toString()
-  const foreign = foreignFormat(directory, found)
-  if (found !== undefined && foreign !== undefined) throw foreign
-  for (let look = 1; ; look++) {
-    const before = newestTransaction(file)
-    const damage = damageOf(file)
-    if (damage === undefined) return
-    if (damage.foreign && foreign !== undefined) throw foreign
-    // A process in another container may write to the file while it is being checked.
-    if (look === looksAtOnce || newestTransaction(file) === before) throw corrupt(directory, damage.what)
-    await nextTurn()
-  }
+  assertRoomForLocks(directory)
+  if (!hasDataFile(directory)) return create(directory)
+  const damage = await findDamage(directory)
+  if (damage !== undefined) throw corrupt(directory, damage)
 }
 
 /**
@@ -157,13 +133,8 @@ function openDatabase(directory: string, mapSize: number): Database {
     // Also the smallest group may go to the disk at once. The package documents this option; its types leave it out.
     ...{ txnStartThreshold: 1 },
   })
-  coverPages(directory, (database as unknown as Geometry).env.info().lastPageNumber)
+  coverPages(directory, (database.getStats() as { lastPageNumber: number }).lastPageNumber)
   return database
-}
-
-/** The part of the database object that tells its geometry; the package's types leave it out. */
-interface Geometry {
-  readonly env: { info(): { readonly lastPageNumber: number } }
 }
 
 /**
@@ -210,7 +181,10 @@ function readAll(database: Database, options: LmdbOptions, owner: Owner, closed:
     directory,
     identity: dataFileIdentity(directory),
     owner,
-    closed,
+    closed: () => {
+      closed()
+      markClosed(directory)
+    },
     report,
     clock,
   })

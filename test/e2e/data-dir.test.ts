@@ -42,7 +42,7 @@ t.test(
         () => {
           fs.truncateSync(at('store/data.mdb'), 4096)
         },
-        /^==> the store in \S+ is damaged: page 1 is cut off/,
+        /^==> the store in \S+ is damaged: MDB_INVALID/,
       ],
       [
         () => {

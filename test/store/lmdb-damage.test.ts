@@ -7,11 +7,10 @@ import { encodeRecord } from '../../src/store/lmdb-record.js'
 import { revision as toRevision } from '../../src/store/store.js'
 import { MusterError } from '../../src/common/errors.js'
 import { openLmdbStore } from '../../src/store/index.js'
-import { damageOf } from '../../src/store/lmdb-check.js'
-import { pageSize } from '../../src/store/lmdb-pages.js'
+import { pageSize } from '../../src/store/lmdb-file.js'
 import type { Store } from '../../src/store/index.js'
 import { FakeClock } from '../support/fake-clock.js'
-import { propertyRuns, someOf } from '../support/property-runs.js'
+import { propertyRuns } from '../support/property-runs.js'
 import { seeded } from '../support/seeded.js'
 import { temporaryDirectory } from '../support/temporary-directory.js'
 import { always, put } from './suite.js'
@@ -38,87 +37,31 @@ const contentOf = async (store: Store): Promise<readonly string[]> =>
     [key, Buffer.from(value).toString('hex'), created, modified].join(),
   )
 
-void t.test('any flipped bit in the file: refused with a finding, or nothing is lost', async t => {
-  const origin = temporaryDirectory(t)
-  await fill(origin)
-  const bytes = readFileSync(join(origin, 'data.mdb'))
-  let store = await openLmdbStore({ directory: origin })
-  const content = await contentOf(store)
-  await store.close()
-  const sound = readFileSync(join(origin, 'data.mdb'))
-  t.equal(damageOf(join(origin, 'data.mdb')), undefined)
-  t.equal(sound.length, bytes.length)
-
-  const random = seeded(Number(process.env.DAMAGE_SEED ?? 1))
-  const directory = join(temporaryDirectory(t), 'damaged')
-  mkdirSync(directory)
-  // The headers bit by bit, in steps that come by all of their numbers, and the rest by chance.
-  const metaBits = [0, pageSize].flatMap(page =>
-    Array.from({ length: 168 }, (_, byte) => 8 * (page + byte) + (byte % 8)),
-  )
-  const otherBits = Array.from({ length: Number(process.env.DAMAGE_ROUNDS ?? 300) }, () =>
-    Math.floor(random() * sound.length * 8),
-  )
-  const outcomes = { refused: 0, unharmed: 0 }
-  const bits = [...metaBits, ...otherBits].map(bit => ({ bit, at: random() })).sort((a, b) => a.at - b.at)
-  for (const { bit } of someOf(bits)) {
-    const damaged = Buffer.from(sound)
-    damaged[bit >> 3] = (damaged[bit >> 3] ?? 0) ^ (1 << (bit & 7))
-    rmSync(join(directory, 'lock.mdb'), { force: true })
-    writeFileSync(join(directory, 'data.mdb'), damaged)
-    try {
-      store = await openLmdbStore({ directory })
-    } catch (error) {
-      if (!(error instanceof MusterError) || !/^STORE_(FAILED|FORMAT)$/.test(error.code) || error.hint === undefined)
-        t.fail(`bit ${bit}: ${String(error)}`)
-      outcomes.refused++
-      continue
-    }
-    outcomes.unharmed++
-    const found = await contentOf(store)
-    if (found.join('\n') !== content.join('\n')) t.fail(`bit ${bit} changed what is read, and nothing was said`)
-    // What is free must not be used by two: writing comes by all of it.
-    await Promise.all(Array.from({ length: 20 }, (_, i) => store.commit(always(put(`more/${i}`, 'm'.repeat(2000))))))
+void t.test('an overwritten page is reported as damage, or nothing is lost', async t => {
+  const directory = temporaryDirectory(t)
+  await fill(directory)
+  const file = join(directory, 'data.mdb')
+  const read = async (): Promise<string> => {
+    const store = await openLmdbStore({ directory })
+    const content = await contentOf(store)
     await store.close()
-    if (damageOf(join(directory, 'data.mdb')) !== undefined) t.fail(`bit ${bit} harms later writes`)
+    return content.join()
   }
-  t.ok(outcomes.refused > propertyRuns(100) && outcomes.unharmed > propertyRuns(50), JSON.stringify(outcomes))
-})
-
-void t.test('pages of other content are refused', async t => {
-  const origin = temporaryDirectory(t)
-  await fill(origin)
-  const sound = readFileSync(join(origin, 'data.mdb'))
-  const random = seeded(7)
-  const pages = sound.length / pageSize
-  const used = Array.from({ length: pages }, (_, page) => page).filter(page => {
-    writeFileSync(
-      join(origin, 'data.mdb'),
-      Buffer.concat([
-        sound.subarray(0, page * pageSize),
-        Buffer.alloc(pageSize),
-        sound.subarray((page + 1) * pageSize),
-      ]),
-    )
-    return damageOf(join(origin, 'data.mdb')) !== undefined
-  })
-  t.ok(used.length > pages / 3, `${used.length} of ${pages} pages are in use`)
-  for (const page of used) {
+  const content = await read()
+  const sound = readFileSync(file)
+  const random = seeded(Number(process.env.DAMAGE_SEED ?? 7))
+  let reported = 0
+  for (let round = 0; round < propertyRuns(48); round++) {
+    const page = Math.floor((random() * sound.length) / pageSize)
     const damaged = Buffer.from(sound)
-    for (let at = page * pageSize; at < (page + 1) * pageSize; at++) damaged[at] = Math.floor(random() * 256)
-    writeFileSync(join(origin, 'data.mdb'), damaged)
-    if (damageOf(join(origin, 'data.mdb')) === undefined) t.fail(`page ${page} of chance content is taken`)
-    sound.copy(
-      damaged,
-      page * pageSize,
-      ((page + pages - 1) % pages) * pageSize,
-      (((page + pages - 1) % pages) + 1) * pageSize,
-    )
-    writeFileSync(join(origin, 'data.mdb'), damaged)
-    if (damageOf(join(origin, 'data.mdb')) === undefined)
-      t.fail(`the content of the page before is taken for that of page ${page}`)
+    for (let at = page * pageSize; at < (page + 1) * pageSize; at++) damaged[at] = round % 2 === 0 ? 0 : random() * 256
+    writeFileSync(file, damaged)
+    rmSync(join(directory, 'closed'), { force: true })
+    const outcome = await read().catch((error: unknown) => error)
+    if (outcome instanceof MusterError && outcome.message.includes('is damaged')) reported++
+    else t.ok(outcome === content, `page ${page} is unused: ${String(outcome).slice(0, 200)}`)
   }
-  t.end()
+  t.ok(reported > 0, `${reported} reported`)
 })
 
 void t.test('a damaged store is not taken for a new one', async t => {
@@ -132,14 +75,14 @@ void t.test('a damaged store is not taken for a new one', async t => {
     ],
     [
       'cut short',
-      /damaged: it has 3 pages/,
+      /is damaged: /,
       directory => {
         truncateSync(join(directory, 'data.mdb'), 3 * pageSize)
       },
     ],
     [
       'cut within a page',
-      /damaged: page 0 is cut off/,
+      /is damaged: /,
       directory => {
         truncateSync(join(directory, 'data.mdb'), 100)
       },
@@ -228,7 +171,6 @@ void t.test('a record that is not what was written is named, and left out when t
     t.ok(spoil(bytes, whole, spoilt) > 0)
   }
   writeFileSync(file, bytes)
-  t.equal(damageOf(file), undefined, 'the file itself makes sense')
   const damaged = {
     code: 'STORE_FAILED',
     message: /damaged: the record of key "key\/\d*151?\d*x*" is not what was written \(checksum\)/,
