@@ -12,7 +12,7 @@ const sources: Readonly<Record<string, string>> = {
   'URL and headers of a forwarded request': 'rpc/server maxHeaderBytes',
   'Time to send the headers': 'http/serve/listeners timingMs.headers',
   'Time to send a request': 'http/serve/listeners timingMs.request',
-  'Idle connection': 'http/serve/idle-connections idleMs',
+  'Idle connection': 'http/serve/listeners timingMs.idle',
   'Pipelined requests on a connection': 'http/serve/answer-order maxInFlight',
   'Request body, unless listed below': 'http/route defaultBodyLimit',
   'Body of a session': 'http/routes/session creationLimit',

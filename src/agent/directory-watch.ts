@@ -1,7 +1,15 @@
+import fs from 'node:fs'
 import { FSWatcher } from 'chokidar'
 import { deferred } from '../common/deferred.js'
+import { fieldsOf } from '../common/plain-data.js'
 
-/** A native watch on one directory; it ends when that very directory is deleted or moved away. */
+/**
+ * After each event, chokidar lists the directory and stats every entry, which no option turns off. With 5,000 files
+ * that delays a change by about 100 ms, so a directory with more entries than this is passed on to `fs.watch`.
+ */
+const maxListedEntries = 100
+
+/** A watch on one directory. It ends when that directory is deleted or moved. */
 export interface DirectoryWatch {
   /** Resolves when the watch is in place, or closed. */
   readonly ready: Promise<void>
@@ -9,35 +17,53 @@ export interface DirectoryWatch {
 }
 
 /**
- * Calls `on` with the name of each entry that is added, changed, moved or removed in a directory (not below it),
- * undefined when the system did not give one. `failed` is called when the system cannot watch it, e.g. since it allows
- * no more watches.
+ * Calls `on` with the name of each entry that is added, changed, moved or removed directly in a directory, or with
+ * undefined if the system reports no name. Calls `failed` if the directory cannot be watched.
  */
 export function watchDirectory(
   directory: string,
   on: (name: string | undefined) => void,
   failed: (error: unknown) => void,
 ): DirectoryWatch {
-  // The names in the raw events are all that is needed, so chokidar tracks and watches none of the entries.
-  const watcher = new FSWatcher({ ignoreInitial: true, atomic: false, ignored: path => path !== directory })
-  watcher.on('raw', (_event: unknown, name: unknown, details: unknown) => {
-    if (isOf(details, directory)) on(typeof name === 'string' ? name : undefined)
-  })
-  watcher.on('error', failed)
   const ready = deferred()
-  watcher.once('ready', () => {
+  const entries = new Set<string>()
+  let isClosed = false
+  let native: fs.FSWatcher | undefined
+  const report = (_event: unknown, name: unknown): void => {
+    on(typeof name === 'string' ? name : undefined)
+  }
+  const useNativeWatch = (): void => {
+    if (isClosed) return
+    try {
+      native = fs.watch(directory, report).on('error', failed)
+    } catch (error) {
+      failed(error)
+    }
+    ready.resolve()
+    watcher.close().catch(failed)
+  }
+  // The names in the raw events are enough, so chokidar ignores the entries themselves.
+  const ignored = (path: string): boolean => {
+    if (path === directory) return false
+    if (entries.size < maxListedEntries && entries.add(path).size === maxListedEntries) useNativeWatch()
+    return true
+  }
+  const watcher = new FSWatcher({ ignoreInitial: true, atomic: false, ignored })
+  watcher.on('raw', (event, name, details) => {
+    if (fieldsOf(details).watchedPath === directory) report(event, name)
+  })
+  watcher.on('error', failed).once('ready', () => {
     ready.resolve()
   })
   watcher.add(directory)
   return {
     ready: ready.promise,
     close: () => {
-      // A watcher that is closed early never becomes ready, so wait for that first.
+      // A watcher that is closed early never becomes ready.
       ready.resolve()
+      isClosed = true
+      native?.close()
       return watcher.close()
     },
   }
 }
-
-const isOf = (details: unknown, directory: string): boolean =>
-  typeof details === 'object' && details !== null && 'watchedPath' in details && details.watchedPath === directory

@@ -22,9 +22,10 @@ t.test('an emptied file stands for what is remembered of it at a restart', async
     '-bind=127.0.0.1',
   ])
   const start = async (): Promise<number | undefined> => {
-    const { initial, persistence } = readStartConfig(flags, systemClock, new RecordingLog())
-    await persistence.close()
-    return initial.load.declared.services.get('web')?.definition.port
+    const config = readStartConfig(flags, systemClock, new RecordingLog())
+    config.persistLastGood()
+    await config.persistence.close()
+    return config.initial.load.declared.services.get('web')?.definition.port
   }
   t.equal(await start(), 80)
   for (const text of ['', '// later', '']) {
