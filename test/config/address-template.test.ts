@@ -1,5 +1,6 @@
 import net from 'node:net'
 import t from 'tap'
+import { idleInterfaces } from '../../src/config/resolve/idle-interfaces.js'
 import { defaultInterface, machineInterfaces } from '../../src/config/resolve/machine-interfaces.js'
 import { expandTemplates } from '../../src/config/resolve/address-template.js'
 import type { InterfaceAddress } from '../../src/config/resolve/interface-address.js'
@@ -117,10 +118,8 @@ const faults: readonly (readonly [template: string, fault: RegExp])[] = [
   ['{{ GetAllInterfaces | sort "colour" | attr "address" }}', /"colour" is nothing to sort by/],
   ['{{ GetAllInterfaces | limit "some" | attr "address" }}', /limit takes a whole number, found "some"/],
   ['{{ GetAllInterfaces | attr "constructor" }}', /"constructor" is no attribute; the attributes are address, /],
-  [
-    '{{ GetInterfaceIP "eth9" }}',
-    /finds no address on this machine; its interfaces are lo, docker0, eth0, eth1, tun0, off0/,
-  ],
+  ['{{ range $i, $a := GetAllInterfaces }}{{ end }}', /control structures.* are not supported.*found "range"/],
+  ['{{ attr "address" (GetAllInterfaces) }}', /parentheses are not supported/],
   ['{{ GetPrivateIP', /opened by/],
 ]
 
@@ -128,7 +127,7 @@ t.test('what is wrong with a template, also where the network is not asked', t =
   for (const [template, fault] of faults) {
     t.match(expand(template), fault, template)
     const judged = expandTemplates(template, undefined)
-    t.equal(judged.kind, template.includes('eth9') ? 'unknown' : 'error', template)
+    t.equal(judged.kind, 'error', template)
   }
   t.strictSame(expandTemplates('{{ GetPrivateIP }}', undefined), { kind: 'unknown' })
   t.end()
@@ -154,4 +153,32 @@ t.test('this machine has a loopback interface that is up', t => {
   t.equal((found?.flags ?? up) & up, up)
   t.ok(machineInterfaces().every(({ address }) => net.isIP(address) !== 0))
   t.end()
+})
+
+t.test('a template that finds nothing is empty, with a warning', async t => {
+  t.match(
+    expandTemplates('127.0.0.1 {{ GetInterfaceIP "eth9" }}', () => machine),
+    {
+      text: /^127\.0\.0\.1 $/,
+      warning: { message: /finds no address/, hint: /lo, docker0, eth0/ },
+    },
+  )
+})
+
+t.test('addresses of interfaces without carrier are read from /proc/net', async t => {
+  const files = {
+    route: 'eth0\t0002010A\t00000000\t0001\t0\t0\t0\t00FFFFFF\nbr0\t000012AC\t00000000\t0001\t0\t0\t0\t0000FFFF\n',
+    fib_trie: ['10.1.2.3\n /32 host LOCAL', '172.18.0.0\n /16 link UNICAST', '172.18.0.1\n /32 host LOCAL']
+      .map(leaf => `  |-- ${leaf}\n`)
+      .join(''),
+    if_inet6:
+      'fd000002000000000000000000000001 03 40 00 80      br0\nfd000001000000000000000000000003 02 40 00 80     eth0\n',
+  }
+  t.strictSame(
+    idleInterfaces(machine, file => files[file]),
+    [
+      { name: 'br0', address: '172.18.0.1', family: 4, prefix: 16, isIdle: true },
+      { name: 'br0', address: 'fd00:2::1', family: 6, prefix: 64, isIdle: true },
+    ],
+  )
 })

@@ -259,3 +259,11 @@ t.test('every key of the schemas that claims an effect is part of the settings',
   }
   t.end()
 })
+
+t.test('an interface without carrier serves templates, but is not advertised by default', async t => {
+  const idle = laptop.map(one => ({ ...one, isIdle: one.name === 'docker0' }))
+  const client_addr = '{{ GetInterfaceIP "docker0" }} {{ GetInterfaceIP "eth9" }}'
+  const { settings, messages } = attempt({ bind_addr: '0.0.0.0', client_addr }, idle)
+  t.strictSame([settings?.advertiseAddr, settings?.clientAddrs], ['192.168.1.5', ['172.17.0.1']])
+  t.match(messages, [/"client_addr": the template .* finds no address/])
+})

@@ -7,23 +7,33 @@ import { TemplateFault } from './template/steps.js'
 
 /** A text whose templates are replaced; `unknown` when that needs the network and it must not be asked. */
 export type Expanded =
-  | { readonly kind: 'text'; readonly text: string }
+  | { readonly kind: 'text'; readonly text: string; readonly warning?: Problem }
   | { readonly kind: 'unknown' }
-  | { readonly kind: 'error'; readonly message: string; readonly hint: string }
+  | ({ readonly kind: 'error' } & Problem)
+
+interface Problem {
+  readonly message: string
+  readonly hint: string
+}
 
 const template = /\{\{(?:-\s)?(.*?)(?:\s-)?\}\}/gs
 
 /**
  * Replaces go-sockaddr templates such as `{{ GetInterfaceIP "eth0" }}` by addresses of this machine. A plural form
- * gives all addresses, separated by spaces. `interfaces` undefined: only the form of the templates is judged.
+ * gives all addresses, separated by spaces, and one that finds nothing gives '' and a warning.
+ * `interfaces` undefined: only the form of the templates is judged.
  */
 export function expandTemplates(text: string, interfaces: (() => readonly InterfaceAddress[]) | undefined): Expanded {
   let expanded = ''
   let end = 0
+  let warning: Problem | undefined
   for (const match of text.matchAll(template)) {
     const result = evaluate((match[1] ?? '').trim(), interfaces)
     if (result.kind === 'error') return result
-    if (result.kind === 'text') expanded += text.slice(end, match.index) + result.text
+    if (result.kind === 'text') {
+      expanded += text.slice(end, match.index) + result.text
+      warning ??= result.warning
+    }
     end = match.index + match[0].length
   }
   const rest = text.slice(end)
@@ -33,7 +43,9 @@ export function expandTemplates(text: string, interfaces: (() => readonly Interf
       message: 'a template is opened by "{{" and closed by "}}"',
       hint: 'write e.g. {{ GetPrivateIP }}',
     }
-  return end > 0 && interfaces === undefined ? { kind: 'unknown' } : { kind: 'text', text: expanded + rest }
+  return end > 0 && interfaces === undefined
+    ? { kind: 'unknown' }
+    : { kind: 'text', text: expanded + rest, ...(warning !== undefined && { warning }) }
 }
 
 function evaluate(expression: string, interfaces: (() => readonly InterfaceAddress[]) | undefined): Expanded {
@@ -45,9 +57,12 @@ function evaluate(expression: string, interfaces: (() => readonly InterfaceAddre
   if (text !== '') return { kind: 'text', text }
   const names = [...new Set(all.map(address => address.name))].join(', ')
   return {
-    kind: 'error',
-    message: `the template {{ ${expression} }} finds no address on this machine`,
-    hint: `its interfaces are ${names}`,
+    kind: 'text',
+    text,
+    warning: {
+      message: `the template {{ ${expression} }} finds no address on this machine`,
+      hint: `its interfaces are ${names}`,
+    },
   }
 }
 

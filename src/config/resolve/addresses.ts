@@ -71,9 +71,10 @@ function resolveAdvertise(reader: Reader, bind: string, interfaces: Interfaces):
   }
   if (!wildcards.has(bind)) return bind
   if (interfaces === undefined) return loopback
+  const running = interfaces().filter(({ isIdle }) => isIdle !== true)
   return isIPv4(bind)
-    ? onlyOne(reader, privateAddresses(interfaces()), 'private IPv4', 'advertise')
-    : onlyOne(reader, publicIpv6Addresses(interfaces()), 'public IPv6', 'advertise')
+    ? onlyOne(reader, privateAddresses(running), 'private IPv4', 'advertise')
+    : onlyOne(reader, publicIpv6Addresses(running), 'public IPv6', 'advertise')
 }
 
 function onlyOne(reader: Reader, found: readonly string[], kind: string, key: string): string {
@@ -182,7 +183,14 @@ export function expandAddress(reader: Reader, key: string, text: string, interfa
   const expanded = expandTemplates(text, interfaces)
   if (expanded.kind === 'error')
     reader.report(key, { code: 'bad-template', message: `${quote(key)}: ${expanded.message}`, hint: expanded.hint })
-  return expanded.kind === 'text' ? expanded.text : ''
+  if (expanded.kind !== 'text') return ''
+  if (expanded.warning !== undefined) {
+    const { message, hint } = expanded.warning
+    // As in Consul, only bind_addr has no fallback: its default would listen on every interface.
+    const severity = key === 'bind_addr' && expanded.text.trim() === '' ? 'error' : 'warning'
+    reader.report(key, { severity, code: 'bad-template', message: `${quote(key)}: ${message}`, hint })
+  }
+  return expanded.text
 }
 
 /** `[::1]` without its brackets. */

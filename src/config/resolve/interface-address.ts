@@ -9,4 +9,6 @@ export interface InterfaceAddress {
   readonly flags?: number
   /** Whether what has no other way leaves through this interface. */
   readonly isDefault?: boolean
+  /** The interface has no carrier. Templates see it; it is never advertised by default. */
+  readonly isIdle?: boolean
 }

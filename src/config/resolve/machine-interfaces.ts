@@ -1,5 +1,6 @@
 import os from 'node:os'
 import { readableText } from '../../common/readable-text.js'
+import { idleInterfaces } from './idle-interfaces.js'
 import type { InterfaceAddress } from './interface-address.js'
 
 /**
@@ -7,17 +8,19 @@ import type { InterfaceAddress } from './interface-address.js'
  * Linux.
  */
 export function machineInterfaces(): readonly InterfaceAddress[] {
-  const leaving = defaultInterface(readableText('/proc/net/route') ?? '')
-  return Object.entries(os.networkInterfaces()).flatMap(([name, addresses]) => {
-    const flags = Number(readableText(`/sys/class/net/${name}/flags`)?.trim())
-    return (addresses ?? []).map(({ address, family, cidr }) => ({
+  const read = (file: string): string => readableText(`/proc/net/${file}`) ?? ''
+  const leaving = defaultInterface(read('route'))
+  const running = Object.entries(os.networkInterfaces()).flatMap(([name, addresses = []]) =>
+    addresses.map(({ address, family, cidr }): InterfaceAddress => ({
       name,
       address,
       family: family === 'IPv4' ? 4 : 6,
-      isDefault: name === leaving,
       ...(cidr === null ? {} : { prefix: Number(cidr.split('/')[1]) }),
-      ...(flags > 0 ? { flags } : {}),
-    }))
+    })),
+  )
+  return [...running, ...idleInterfaces(running, read)].map(one => {
+    const flags = Number(readableText(`/sys/class/net/${one.name}/flags`)?.trim())
+    return { ...one, isDefault: one.name === leaving, ...(flags > 0 ? { flags } : {}) }
   })
 }
 

@@ -21,6 +21,7 @@ const maxTemplateLength = 2000
  * others behind `|`, the last of which gives a text. @throws TemplateFault
  */
 export function compileTemplate(source: string): Template {
+  rejectControlStructures(source.slice(0, maxTemplateLength))
   const calls = read(source.slice(0, maxTemplateLength))
   const first = calls[0]
   if (first === undefined) throw new TemplateFault('the template {{ }} is empty', 'write e.g. {{ GetPrivateIP }}')
@@ -54,6 +55,16 @@ export function compileTemplate(source: string): Template {
     entries = all => filter(before(all))
   }
   throw new TemplateFault('the template gives interfaces and no text', 'add | attr "address", or | join "address" " "')
+}
+
+function rejectControlStructures(source: string): void {
+  const code = source.replace(/"(?:[^"\\]|\\.)*"|`[^`]*`/g, '""')
+  const [found] = /^(?:if|else|end|range|with|define|block|template)\b|\$\w*|\(/.exec(code) ?? []
+  if (found === undefined) return
+  throw new TemplateFault(
+    `control structures, variables and parentheses are not supported in address templates, found ${quote(found)}`,
+    'use a pipeline, e.g. {{ GetAllInterfaces | include "name" "eth0" | limit 1 | attr "address" }}',
+  )
 }
 
 const countOf = (arguments_: number): string =>
