@@ -64,7 +64,7 @@ export const denied = (
 ): AccessDenied => {
   const name = about === undefined ? undefined : toldName(caller, resource, about)
   const hint =
-    about !== undefined && name === undefined
+    about !== undefined && name === undefined && caller.unresolved !== true
       ? `${holder(caller)} lacks ${resource}:${access} on what was asked about, whose name it may not see`
       : remedy(caller, { resource, access, name, isPrefix })
   // Those who look after access control are told the name itself.
@@ -72,7 +72,7 @@ export const denied = (
   return new AccessDenied(message, { status, hint }, caller, lacked)
 }
 
-type Asking = Pick<Caller, 'token' | 'authorizer' | 'secret'>
+type Asking = Pick<Caller, 'token' | 'authorizer' | 'secret' | 'unresolved'>
 
 /** Whose token it is, for people; the secret is told to nobody. */
 const holder = ({ secret, token }: Pick<Asking, 'token' | 'secret'>): string =>
@@ -80,6 +80,8 @@ const holder = ({ secret, token }: Pick<Asking, 'token' | 'secret'>): string =>
 
 /** What a caller lacks, and what would give it. */
 function remedy(caller: Asking, right: LackedRight): string {
+  if (caller.unresolved === true)
+    return 'no server could be reached to resolve the token, so acl.down_policy applies; "muster ready" shows the cause'
   const { resource, access, name, isPrefix } = right
   const what = name === undefined ? '' : ` on ${isPrefix ? 'all that begins with ' : ''}${JSON.stringify(name)}`
   const lacks = `${holder(caller)} lacks ${resource}:${access}${what}`

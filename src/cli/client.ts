@@ -45,6 +45,12 @@ export class Client {
     return this.#settings.datacenter
   }
 
+  /** The agent's host; `localhost` for a Unix socket. */
+  get host(): string {
+    const { target } = this.#settings
+    return target.kind === 'tcp' ? target.host : 'localhost'
+  }
+
   /** GETs JSON. @throws MusterError CLI_ANSWER for any status but 200, CLI_UNREACHABLE without an answer. */
   async get<Body>(path: string, query: Query = {}, signal?: AbortSignal): Promise<Body> {
     return JSON.parse((await this.#expect('GET', path, query, undefined, signal)).body) as Body

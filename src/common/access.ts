@@ -30,6 +30,8 @@ export interface Caller {
   readonly authorizer: Decisions
   /** Access control is off: everything is allowed, and nobody need ask. */
   readonly unrestricted: boolean
+  /** No server could be reached to resolve the token, so `acl.down_policy` decides. */
+  readonly unresolved?: true
 }
 
 /** A right that is needed. `Asked`: what is known of a request or a call when the right is looked at. */

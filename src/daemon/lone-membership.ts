@@ -6,6 +6,7 @@ import {
   heartbeat,
   isRefusal,
   joinAddresses,
+  memberMethods,
   readHelloAnswer,
   serverMethods,
   ServerPool,
@@ -13,6 +14,7 @@ import {
   type Membership,
   type ServerInfo,
 } from '../cluster/index.js'
+import type { Timer } from '../common/clock.js'
 import { hostPort } from '../common/host-port.js'
 import { MusterError, errorMessage } from '../common/errors.js'
 import { becomeClient } from './history.js'
@@ -27,16 +29,39 @@ interface LoneParts extends RoleParts {
 /** How long the answer to `join` has to get out before the agent starts again, in ms. */
 const answerTime = 100
 
+const leaveTimeoutMs = 5000
+
+/** A join that waits for the restart as a client agent. */
+interface Joined {
+  readonly count: number
+  readonly pool: ServerPool
+  readonly restart: Timer
+}
+
 /**
  * The membership of an agent whose role is not configured: a lone server until it is told to join others. Then it
  * becomes a client agent of theirs, unless it keeps something that would be lost with its catalog.
  */
 export function loneMembership(inner: Membership, parts: LoneParts): Membership {
+  let joined: Joined | undefined
   return decorated(inner, {
     join: async (addresses, wan) => {
       const others = wan ? [] : addresses.filter(address => !isOwn(address, parts))
       if (others.length === 0) return inner.join(addresses, wan)
-      return becomeMember(addresses, parts)
+      joined = await becomeMember(addresses, parts)
+      return joined.count
+    },
+    leave: async () => {
+      // Between a join and the restart, the servers already count this agent as a member.
+      joined?.restart.cancel()
+      await joined?.pool
+        .call(memberMethods.leave, { id: parts.nodeId }, { timeout: leaveTimeoutMs, mayRepeat: true })
+        .catch((error: unknown) => {
+          parts.log.warn('no server was notified of the leave; this agent will count as failed', {
+            error: errorMessage(error),
+          })
+        })
+      await inner.leave()
     },
   })
 }
@@ -46,7 +71,7 @@ function isOwn(address: string, { settings, calls }: LoneParts): boolean {
   return [advertiseAddr, bindAddr].some(own => address === own || address === hostPort(own, calls.server.ports.lan))
 }
 
-async function becomeMember(addresses: readonly string[], parts: LoneParts): Promise<number> {
+async function becomeMember(addresses: readonly string[], parts: LoneParts): Promise<Joined> {
   const { settings, nodeId, calls, clock, log, catalog, startAnew } = parts
   refuseLoss(catalog, settings.nodeName)
   if (calls.server.ports.lan === 0) {
@@ -75,11 +100,12 @@ async function becomeMember(addresses: readonly string[], parts: LoneParts): Pro
       servers.push(...known, ...asServer(other))
     },
   })
-  await announce(self, servers, parts)
+  const others = servers.filter(({ id, datacenter }) => id !== self.id && datacenter === self.datacenter)
+  const pool = new ServerPool({ agentId: self.id, initial: others, rpc: calls.client, clock })
+  await announce(self, pool, parts)
   becomeClient(settings.dataDir, greeted)
   log.info('told to join others: this agent starts anew as a client agent of theirs', { addresses: greeted })
-  clock.after(answerTime, startAnew)
-  return joined
+  return { count: joined, pool, restart: clock.after(answerTime, startAnew) }
 }
 
 /**
@@ -87,18 +113,9 @@ async function becomeMember(addresses: readonly string[], parts: LoneParts): Pro
  * members next. A cluster that cannot admit members now (it has no leader) admits it when it has started again. Rejects
  * with the reason when a server refuses this agent, which then stays what it is.
  */
-async function announce(
-  self: AgentInfo,
-  servers: readonly ServerInfo[],
-  { calls, clock, log }: LoneParts,
-): Promise<void> {
-  const others = servers.filter(({ id, datacenter }) => id !== self.id && datacenter === self.datacenter)
+async function announce(self: AgentInfo, pool: ServerPool, { log }: LoneParts): Promise<void> {
   try {
-    await heartbeat(
-      new ServerPool({ agentId: self.id, initial: others, rpc: calls.client, clock }),
-      self,
-      clientTags(self),
-    )
+    await heartbeat(pool, self, clientTags(self))
   } catch (error) {
     if (error instanceof MusterError && isRefusal(error)) throw error
     log.warn('no server takes this agent as a member yet', { error: errorMessage(error) })

@@ -9,7 +9,7 @@ import {
   type OpenedFormation,
   type StandingSource,
 } from '../cluster/index.js'
-import { openEtcdProcess, type EtcdProcess } from '../etcd/index.js'
+import { openEtcdProcess, type EtcdProcess, lacksRoom } from '../etcd/index.js'
 import type { Store } from '../store/index.js'
 import { storeFolder } from './data-dir.js'
 import { followStore, openQuorum, standingFrom } from './follow-store.js'
@@ -133,6 +133,7 @@ function standingOf(
     silence: quorum.silence,
     loaded: catalog.loaded,
     full: full.is,
+    isDiskFull: () => lacksRoom(parts.settings.dataDir),
     now: parts.clock.now(),
     heard: formation
       .servers()

@@ -10,6 +10,7 @@ import { clientSubnetOption, headerFlag, headerSize, rcode } from './protocol.js
 import type { Query } from './query.js'
 import type { DnsRecord } from './records.js'
 import type { ExternalName } from './gathering.js'
+import { RecursorAddress } from './recursor-address.js'
 import { isTruncated, udpSizeOf } from './truncate.js'
 import { exchange, type Upstream } from './upstream.js'
 
@@ -23,7 +24,7 @@ const ownUdpSize = 1232
 /** Other servers that answer for names outside the zone. */
 export class Recursors {
   readonly #deps: { log: Logger; clock: Clock; random: () => number }
-  #upstreams: readonly Upstream[] = []
+  #upstreams: readonly RecursorAddress[] = []
   #timeout = 0
   #random = false
   #inFlight = 0
@@ -34,7 +35,7 @@ export class Recursors {
   }
 
   update(settings: Settings): void {
-    this.#upstreams = settings.recursors.map(readUpstream)
+    this.#upstreams = settings.recursors.map(text => new RecursorAddress(text, this.#deps.clock))
     this.#timeout = settings.dns.recursorTimeout
     this.#random = settings.dns.recursorStrategy === 'random'
     this.#reported.clear()
@@ -94,17 +95,21 @@ export class Recursors {
     if (this.#inFlight >= maxInFlight) return undefined
     this.#inFlight++
     try {
-      for (const upstream of this.#random ? shuffled(this.#upstreams, this.#deps.random) : this.#upstreams) {
+      for (const recursor of this.#random ? shuffled(this.#upstreams, this.#deps.random) : this.#upstreams) {
+        const upstream = await recursor.get()
         const id = randomInt(0x10000)
         request.writeUInt16BE(id, 0)
-        const outcome = await this.#exchange(upstream, transport, request, reply => isReplyTo(reply, id, question))
+        const outcome =
+          typeof upstream === 'string'
+            ? upstream
+            : await this.#exchange(upstream, transport, request, reply => isReplyTo(reply, id, question))
         if (typeof outcome === 'string') {
-          this.#report(upstream, outcome)
+          this.#report(recursor, outcome)
           continue
         }
         const code = (outcome[3] ?? 0) & 15
         if (code === rcode.NOERROR || code === rcode.NXDOMAIN) return outcome
-        this.#report(upstream, `answered with rcode ${code}`)
+        this.#report(recursor, `answered with rcode ${code}`)
       }
       return undefined
     } finally {
@@ -125,7 +130,7 @@ export class Recursors {
     return typeof whole === 'string' ? outcome : whole
   }
 
-  #report(upstream: Upstream, reason: string): void {
+  #report(upstream: RecursorAddress, reason: string): void {
     const now = this.#deps.clock.monotonic()
     if (now - (this.#reported.get(upstream.text) ?? Number.NEGATIVE_INFINITY) < reportEvery) return
     this.#reported.set(upstream.text, now)
@@ -209,10 +214,4 @@ function recordOf(answer: Answer): DnsRecord[] {
   return address === undefined
     ? []
     : [{ type: address.length === 4 ? 'A' : 'AAAA', name: answer.name, ttl: answer.ttl ?? 0, address }]
-}
-
-function readUpstream(text: string): Upstream {
-  const at = text.lastIndexOf(':')
-  const host = text.slice(0, at).replace(/^\[|\]$/g, '')
-  return { text, host, port: Number(text.slice(at + 1)), family: host.includes(':') ? 6 : 4 }
 }

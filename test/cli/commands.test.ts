@@ -175,6 +175,7 @@ t.test('the commands against an agent', async t => {
   t.equal(await ok('ready'), 'The agent is ready.\n')
   t.match(await ok('reload'), /^Configuration reload triggered: 0 added, 0 changed, 0 removed/)
   t.equal(await ok('leave'), 'Graceful leave complete\n')
+  t.match((await commandLine(['members'], { port })).err, /no agent answers/, 'its port is free')
   t.equal(await agent.stop(), 0, 'a left agent ends with 0')
 })
 

@@ -15,12 +15,12 @@ interface Finding {
 }
 
 t.test('a healthy agent, with names that nobody forwards', async t => {
-  const agent = await startAgent(t)
+  const first = await startAgent(t)
+  await first.stop()
+  // Now its DNS port is a configured one, which it reports.
+  const agent = await first.restart()
   const conf = path.join(agent.directory, 'conf')
-  fs.writeFileSync(
-    path.join(conf, 'agent.json'),
-    JSON.stringify({ ports: { dns: agent.dns }, data_dir: agent.dataDir, domain: 'consul' }),
-  )
+  fs.writeFileSync(path.join(conf, 'agent.json'), JSON.stringify({ data_dir: agent.dataDir, domain: 'consul' }))
   const { code, out, err } = await commandLine(['doctor', '-format=json', conf], { port: agent.http })
   t.equal(code, 0, out + err)
   const findings = JSON.parse(out) as readonly Finding[]

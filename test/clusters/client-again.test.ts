@@ -43,3 +43,15 @@ t.test(
     await until('it has been fetched', async () => (await statusOf(told.name)) === 1)
   },
 )
+
+t.test('a leave right after a join reaches the server', async t => {
+  const { cluster, server } = await lone(t)
+  const agent = await (await cluster.add({ name: 'brief', role: 'lone' })).start()
+  await agent.put(`/v1/agent/join/${server.address}`)
+  await agent.put('/v1/agent/leave')
+  const members = await server.get<{ Name: string; Status: number }[]>('/v1/agent/members')
+  t.match(
+    members.find(({ Name }) => Name === 'brief'),
+    { Status: 3 },
+  )
+})

@@ -96,7 +96,7 @@ t.test('templates and what they stand for on a machine', t => {
 
 const faults: readonly (readonly [template: string, fault: RegExp])[] = [
   ['{{ GetPrivateIPX }}', /"GetPrivateIPX" is no function of templates; did you mean GetPrivateIPs?\?/],
-  ['{{ range . }}', /does not make sense at "\."/],
+  ['{{ range . }}', /control structures/],
   ['{{ GetAllInterfaces | math "address" "+1" | attr "address" }}', /"math" is no function/],
   ['{{ }}', /is empty/],
   ['{{ GetAllInterfaces }}', /gives interfaces and no text; add \| attr "address"/],

@@ -82,6 +82,12 @@ const addresses = ({ name, type }: { name: string; type: string }): Answer[] =>
 /** Where one keeps silent: long enough for those beside it that answer, on a busy machine too. */
 const quick = { recursorTimeout: milliseconds(4000) }
 
+void t.test('a recursor may be a host name', async t => {
+  const recursor = await startRecursor(t, addresses)
+  const dns = await startDns(t, { settings: { recursors: [recursor.at.replace('127.0.0.1', 'localhost')] } })
+  t.match(await dns.ask('www.example.com'), { answers: ['www.example.com 300 A 198.51.100.7'] })
+})
+
 void t.test("names outside the zone are handed on, over the client's transport", async t => {
   const recursor = await startRecursor(t, addresses)
   const dns = await startDns(t, { settings: { recursors: [recursor.at] } })

@@ -298,7 +298,7 @@ void t.test('bodies: limits, faults and unknown keys', async t => {
 })
 
 void t.test('connections: the limit for one client, and what is no HTTP', async t => {
-  const { port, metrics } = await serve(t, { limits: { ...settingsWith().limits, httpMaxConnsPerClient: 3 } })
+  const { port, metrics, logs } = await serve(t, { limits: { ...settingsWith().limits, httpMaxConnsPerClient: 3 } })
   const open = (): Promise<net.Socket> =>
     new Promise(resolve => {
       const socket = net.connect(port, '127.0.0.1', () => {
@@ -317,6 +317,7 @@ void t.test('connections: the limit for one client, and what is no HTTP', async 
   t.match(answer, /Retry-After: 1/)
   t.notMatch(answer, /8300/, 'its request is not answered')
   t.equal(metrics.values.get('http.refused_connections'), 1)
+  t.match(JSON.stringify(logs.root.lines), /warn.*limits\.http_max_conns_per_client/i)
   for (const socket of sockets) socket.destroy()
   await until('there is room again', async () => (await ask(port, '/v1/status/leader')).status === 200)
 

@@ -1,18 +1,20 @@
-import { Resolver } from 'node:dns/promises'
+import { lookup, Resolver } from 'node:dns/promises'
 import { errorCode } from '../../common/errors.js'
-import { hostPort } from '../../common/host-port.js'
+import { hostPort, parseHostPort, type HostPort } from '../../common/host-port.js'
+import { machineInterfaces } from '../../config/index.js'
+import { agentListeners } from '../agent-listeners.js'
 import type { Finding, Patient } from './types.js'
 
 /** Milliseconds to wait for a name server, once. */
 const timeout = 3000
 
 /** Whether the agent answers over DNS, and whether this machine's programs get to it when they ask for a name. */
-export async function examineNames({ settings, answers }: Patient): Promise<readonly Finding[]> {
-  const { addresses, ports, domain } = settings
-  const [host] = addresses.dns
-  if (!answers || host === undefined || ports.dns <= 0) return []
+export async function examineNames(patient: Patient): Promise<readonly Finding[]> {
+  const listener = patient.answers ? await dnsListener(patient) : undefined
+  if (listener === undefined) return []
+  const { host, port, domain } = listener
   const name = `consul.service.${domain}`
-  const at = hostPort(host === '0.0.0.0' ? '127.0.0.1' : host === '::' ? '::1' : host, ports.dns)
+  const at = hostPort(host, port)
   const agent = new Resolver({ timeout, tries: 1 })
   agent.setServers([at])
   const direct = await ask(agent, name)
@@ -22,7 +24,7 @@ export async function examineNames({ settings, answers }: Patient): Promise<read
         topic: 'names',
         state: 'bad',
         found: `the agent does not answer for ${name} at ${at}: ${direct}`,
-        remedy: `ask it yourself: dig @${host} -p ${ports.dns} ${name}; the agent's log says what is wrong`,
+        remedy: `ask it yourself: dig @${host} -p ${port} ${name}; the agent's log says what is wrong`,
       },
     ]
   const forwarded = await ask(new Resolver({ timeout, tries: 1 }), name)
@@ -37,6 +39,24 @@ export async function examineNames({ settings, answers }: Patient): Promise<read
         },
   ]
 }
+
+/** Where this machine reaches the agent's DNS; undefined if that is off, or on the loopback of another machine. */
+async function dnsListener({ client, settings }: Patient): Promise<(HostPort & { domain: string }) | undefined> {
+  const { DNSAddrs: reported, DNSDomain: domain = settings.domain } = (await agentListeners(client)).DebugConfig ?? {}
+  // Without agent:read, use the files; where they name no other host, the one that the command was pointed at.
+  const written = settings.addresses.dns.find(one => one !== '127.0.0.1') ?? client.host
+  const [first = ''] = reported ?? [hostPort(written, settings.ports.dns)]
+  const listener = parseHostPort(first.replace(/^\w+:\/\//, ''), 0)
+  if (listener === undefined) return undefined
+  const { address } = await lookup(client.host)
+  const isLocal = isLoopback(address) || machineInterfaces().some(one => one.address === address)
+  if (isLoopback(listener.host) && !isLocal) return undefined
+  const isAtClient = ['0.0.0.0', '::', client.host].includes(listener.host)
+  const host = isAtClient ? (client.host === 'localhost' ? '127.0.0.1' : address) : listener.host
+  return { host, port: listener.port, domain: domain.replace(/\.$/, '') }
+}
+
+const isLoopback = (address: string): boolean => address === '::1' || address.startsWith('127.')
 
 /** `answered`, or the code of what went wrong. */
 async function ask(resolver: Resolver, name: string): Promise<string> {

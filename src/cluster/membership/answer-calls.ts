@@ -80,6 +80,8 @@ export function answerCalls(
   server.handle(memberMethods.leave, aboutMember, async (body, { who }) => {
     mustBePresent()
     const id = readId(body)
+    // The member may have joined through another server a moment ago.
+    if (nodeOf(id) === '') await catalog.barrier()
     checkMay(await who(), 'node', 'write', nodeOf(id))
     log.debug('a member leaves', { id })
     await leave(id)

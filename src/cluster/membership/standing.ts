@@ -19,6 +19,8 @@ export interface ServerFacts {
   readonly loaded: boolean
   /** Whether the etcd takes no writes because its space is used up. */
   readonly full: boolean
+  /** Whether the disk of this server's own etcd is full. Called only while there is no leader. */
+  readonly isDiskFull?: () => boolean
   /** The wall clock, in ms. */
   readonly now: number
   /** Ids of the agents that answered it directly within the last seconds. */
@@ -58,6 +60,12 @@ export function serverStanding(facts: ServerFacts): ClusterStanding {
       reason: 'this server has left the cluster',
       hint: 'start it with -rejoin to make it a member again',
     }
+  if (!seesQuorum(facts) && facts.isDiskFull?.() === true)
+    return {
+      ...at,
+      reason: 'there is no leader: the disk of the data directory is full, so etcd cannot run',
+      hint: 'free space on that disk; etcd restarts automatically',
+    }
   if (!seesQuorum(facts)) {
     const last =
       silence === undefined
@@ -70,7 +78,7 @@ export function serverStanding(facts: ServerFacts): ClusterStanding {
       hint:
         state === undefined
           ? 'see whether store.etcd.endpoints can be reached and have a leader'
-          : 'start the servers that are down, or mend the network between them: "muster operator raft list-peers -stale" lists them',
+          : 'start the servers that are down, or check their disks and the network between them: "muster operator raft list-peers -stale" lists them',
     }
   }
   if (!loaded) return { ...at, reason: 'the catalog is being loaded', hint: 'wait for it' }

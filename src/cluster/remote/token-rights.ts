@@ -194,7 +194,7 @@ export class RemoteRights {
       return callerOf(this.#keep(secret, known, retryMs))
     }
     const authorizer = this.#authorizers[isExtended ? defaultPolicy : downPolicy].get([])
-    const caller: Caller = { secret, token: undefined, authorizer, unrestricted: false }
+    const caller: Caller = { secret, token: undefined, authorizer, unrestricted: false, unresolved: true }
     return callerOf(this.#keep(secret, { caller, expires: Infinity }, retryMs))
   }
 }

@@ -224,7 +224,7 @@ class FaultFinder {
       }
     }
     if (found === ';') return { ...fault, hint: 'write "," between members, not ";"' }
-    if (found === '#') return { ...fault, hint: 'comments begin with //' }
+    if (found === '#') return { ...fault, hint: 'comments start with //' }
     if (found === ':' || found === '=')
       return { ...fault, hint: closer === ']' ? 'a list holds values; for keys write { }' : undefined }
     return { ...fault, hint: `a comma is missing after ${quoted(this.#last)}` }
@@ -236,7 +236,7 @@ class FaultFinder {
       at: this.#at,
       message: `expected ${state === 'root' ? this.#dialect.root : state === 'element' ? 'a value or "]"' : 'a value'}, found ${this.#found()}`,
     }
-    if (state === 'root') return { ...fault, hint: rootHint(found, value) }
+    if (state === 'root') return { ...fault, hint: rootHint(this.#text.slice(this.#at)) }
     if (value === '')
       return {
         ...fault,
@@ -244,7 +244,7 @@ class FaultFinder {
           found === ','
             ? 'there is a comma too many'
             : found === '#'
-              ? 'comments begin with //'
+              ? 'comments start with //'
               : `a value is missing after ${quoted(this.#last)}`,
       }
     const simple = value.toLowerCase()
@@ -284,11 +284,16 @@ class FaultFinder {
 function keyHint(found: string): string | undefined {
   if (found === ',') return 'there is a comma too many'
   if (found === ']') return 'an object closes with "}"'
-  if (found === '#') return 'comments begin with //'
+  if (found === '#') return 'comments start with //'
   return /\d/.test(found) ? 'put the key in quotes' : undefined
 }
 
-const rootHint = (found: string, value: string): string | undefined =>
-  found === '#' || /^[a-z_]\w*$/i.test(value)
+/** Guesses the language of a text that does not start with "{". */
+function rootHint(text: string): string {
+  const first = /^[ \t]*([^#\s].*)/m.exec(text)?.[1] ?? ''
+  if (text.startsWith('#') && /^(?:[{/]|$)/.test(first)) return 'comments start with //'
+  if (/^(?:---|- |[\w-]+:(?:\s|$))/.test(first)) return 'it looks like YAML, which is not supported: write JSON or HCL'
+  return /^[a-z_]/i.test(first)
     ? 'it looks like HCL: let the file name end in .hcl, or write JSON'
     : 'a file holds one object: begin it with "{"'
+}

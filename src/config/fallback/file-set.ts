@@ -181,9 +181,12 @@ export class FileSet {
    */
   #skippedNames(gone: ReadonlySet<string>): readonly Diagnostic[] {
     const named = this.#roots.flatMap(root => root.listing.skipped.map(name => path.join(root.given, name)))
+    const given = new Set(this.#roots.flatMap(root => [path.resolve(root.given), path.resolve(root.given, '..')]))
     const before = this.#skipped
     this.#skipped = new Map(
       [...named, ...gone].flatMap(file => {
+        // Another path of the command line reads it.
+        if (given.has(path.resolve(file))) return []
         const finding = before.get(file) ?? skippedAt(file, this.#format)
         return finding === undefined ? [] : [[file, finding] as const]
       }),

@@ -6,6 +6,7 @@ import { keyNotes } from './key-notes.js'
 import { declaringKeys, dotted, listKeys, partOf } from './keys.js'
 import type { Path } from './keys.js'
 import { listedEntries } from './listed-entries.js'
+import { misplacedRules } from './misplaced-rules.js'
 import { normalise } from './normalise.js'
 import { RecentDocuments } from './recent-documents.js'
 import { schemaFindings } from './schema-findings.js'
@@ -53,6 +54,8 @@ export function readContent(file: string, text: string, format: ConfigFormat): C
   const { value, findings: spelling, made, written: spelled } = normalise(document.value)
   const notes = keyNotes(value, made)
   const schema = schemaFindings(value)
+  const rules = schema.findings.length > 0 ? misplacedRules(file, text) : undefined
+  if (rules !== undefined) return unreadable(file, text, [rules])
   const { shown: findings, hidden } = firstOf([...schema.findings, ...spelling, ...notes.findings])
   const faulty = new Set([
     ...schema.faulty,

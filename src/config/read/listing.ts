@@ -90,8 +90,8 @@ function listFolder(given: string, forced: ConfigFormat | undefined): Listing {
     const plain = entry.isFile() || entry.isSymbolicLink()
     if (plain && hidden.test(name)) skipped.push(name)
     if (leftovers.test(name)) continue
-    // Subfolders are ignored silently, unless they are named like a configuration file.
-    if (!plain && formatOf(name, undefined) === undefined) continue
+    // Subfolders are ignored silently, unless they hold configuration files or are named like one.
+    if (!plain && formatOf(name, undefined) === undefined && !holdsConfigFiles(path.join(given, name))) continue
     if (!plain || formatOf(name, forced) === undefined) {
       skipped.push(name)
       continue
@@ -104,6 +104,16 @@ function listFolder(given: string, forced: ConfigFormat | undefined): Listing {
     format: formatOf(name, forced) ?? 'json',
   }))
   return { folder: true, files, skipped, linked: linkedFolders(links) }
+}
+
+/** A data directory, known by its `node-id`, does not count: its JSON files are the agent's own. */
+function holdsConfigFiles(folder: string): boolean {
+  try {
+    const names = fs.readdirSync(folder)
+    return names.some(isConfigFile) && !names.includes('node-id')
+  } catch {
+    return false
+  }
 }
 
 /**
@@ -188,6 +198,10 @@ export function skippedAt(file: string, forced: ConfigFormat | undefined): Diagn
     message: `${file} is not read: ${why}`,
     hint,
   })
+  if (found.isDirectory() && formatOf(file, undefined) === undefined)
+    return holdsConfigFiles(file)
+      ? finding('subdirectories are not searched', 'move its files up, or add a -config-dir for it')
+      : undefined
   if (hidden.test(path.basename(file)))
     return finding('it is hidden', 'rename it so that it does not begin with a dot, or remove it')
   if ((found.isFile() || found.isSymbolicLink()) && formatOf(file, forced) === undefined) {

@@ -36,7 +36,7 @@ export function resolveDns(reader: Reader): Settings['dns'] {
   }
 }
 
-/** Recursors as `ip:port`, each once, in the order written. */
+/** Recursors as `host:port`, each once, in the order written. */
 export function resolveRecursors(
   reader: Reader,
   interfaces: (() => readonly InterfaceAddress[]) | undefined,
@@ -58,19 +58,22 @@ function recursor(reader: Reader, key: string, text: string): string[] {
       message: 'DNS recursor address cannot be 0.0.0.0, :: or [::]',
       hint: 'name the address of a DNS server',
     })
-  } else if (isIP(host) === 0 || port === undefined) {
+  } else if ((isIP(host) === 0 && !isHostName(host)) || port === undefined) {
     reader.report(key, {
       code: 'bad-address',
-      message: `a recursor is an IP address with or without a port, found ${quote(text)}`,
+      message: `a recursor is an IP address or a host name, with or without a port, found ${quote(text)}`,
       hint: 'write "192.0.2.53" or "192.0.2.53:53"',
     })
   } else return [isIPv6(host) ? `[${host}]:${port}` : `${host}:${port}`]
   return []
 }
 
+/** The last label starts with a letter, so that a mistyped IP address is no host name. */
+const isHostName = (text: string): boolean => /^(?:[\w-]+\.)*[a-z][\w-]*\.?$/i.test(text)
+
 function hostAndPort(text: string): { host: string; port: number | undefined } {
   const bare = stripBrackets(text)
-  if (isIP(bare) !== 0) return { host: bare, port: 53 }
+  if (isIP(bare) !== 0 || isHostName(text)) return { host: bare, port: 53 }
   const match = /^(.*):(\d{1,5})$/.exec(text)
   const port = Number(match?.[2])
   return { host: stripBrackets(match?.[1] ?? text), port: port > 0 && port <= 65535 ? port : undefined }

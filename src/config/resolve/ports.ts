@@ -4,6 +4,14 @@ import type { Reader } from './reader.js'
 
 /** Ports of all listeners: negative ones are -1, off; 0 stays, any free port. gRPC is the mesh's, and not served. */
 export function resolvePorts(reader: Reader): Settings['ports'] {
+  for (const key of ['ports.dns', 'ports.http', 'ports.https'])
+    if (reader.written(key) === 0 && reader.placeOf(key) !== undefined)
+      reader.report(key, {
+        severity: 'warning',
+        code: 'any-port',
+        message: `"${key}" is 0, which opens any free port; in Consul it turns the listener off`,
+        hint: 'write -1 to turn it off',
+      })
   const port = (name: string): number => Math.max(reader.number(`ports.${name}`), -1)
   return {
     dns: port('dns'),

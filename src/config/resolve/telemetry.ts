@@ -11,6 +11,15 @@ export function resolveTelemetry(reader: Reader): Settings['telemetry'] {
   const address = (key: string): string => {
     const written = reader.text(key)
     if (written === '' || parseHostPort(written, statsdPort) !== undefined) return written
+    if (written.startsWith('unix')) {
+      reader.report(key, {
+        severity: 'warning',
+        code: 'no-effect',
+        message: `${quote(key)} has no effect: Node.js cannot send datagrams to a Unix socket`,
+        hint: 'use the UDP port of the same server, e.g. "127.0.0.1:8125"',
+      })
+      return ''
+    }
     reader.report(key, {
       code: 'bad-address',
       message: `the address of a StatsD server is host:port, found ${quote(written)}`,

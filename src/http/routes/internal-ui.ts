@@ -50,6 +50,17 @@ export const internalUiRoutes = (deps: Deps): readonly Route[] => [
     },
   },
   {
+    path: '/v1/internal/ui/counts',
+    reach: 'handed-on',
+    GET: {
+      summary: 'Count nodes and checks',
+      parameters: waiting,
+      needs: 'nothing',
+      shows: ['node', 'service'],
+      answer: request => counts(deps, request),
+    },
+  },
+  {
     path: '/v1/internal/ui/sessions',
     reach: 'handed-on',
     GET: {
@@ -74,6 +85,21 @@ export const internalUiRoutes = (deps: Deps): readonly Route[] => [
     },
   },
 ]
+
+function counts({ catalog, reads }: Deps, request: ApiRequest): Promise<Answer> {
+  return reads.answer(request, {
+    topic: catalog.topics.all(),
+    coarse: true,
+    shapedBy: [],
+    build: (_isWanted, sight) =>
+      builtJson(
+        JSON.stringify({
+          Nodes: sight.of(catalog.nodes.all(), ({ node }) => sight.sees('node', node)).length,
+          Checks: sight.of(catalog.checks.all(), check => sight.seesCheck(check)).length,
+        }),
+      ),
+  })
+}
 
 /** Sessions, each with the keys that it holds. */
 function sessions({ catalog, reads }: Deps, request: ApiRequest): Promise<Answer> {

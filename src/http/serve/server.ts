@@ -222,7 +222,12 @@ class AgentHttpServer implements HttpServer {
       admit: socket => {
         if (this.#connections.admit(socket)) return true
         refused.add()
-        log.debug('a connection was refused: the client has too many', { client: socket.remoteAddress })
+        const { remoteAddress: client = '' } = socket
+        refusals.tell('warn', 'connection rejected: the client has too many open connections', client, {
+          client,
+          limit: this.#prepared.settings.limits.httpMaxConnsPerClient,
+          hint: 'raise limits.http_max_conns_per_client',
+        })
         return false
       },
       refuse: socket => {

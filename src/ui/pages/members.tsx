@@ -78,6 +78,8 @@ interface RowProps {
 
 function Row({ member, own, isLeader, isWan, children }: RowProps) {
   const { dc = '', build = '' } = member.Tags
+  // The tag is "API version:muster version".
+  const version = build.split(':').findLast(part => part.includes('.'))
   const node = nodeOf(member, isWan)
   const isNear = dc === own?.Datacenter
   return (
@@ -97,7 +99,7 @@ function Row({ member, own, isLeader, isWan, children }: RowProps) {
       <td>
         <code>{member.Addr}</code>
       </td>
-      <td>{build.replace(/:.*$/, '')}</td>
+      <td>{version}</td>
       {children}
     </tr>
   )

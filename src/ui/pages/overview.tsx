@@ -20,6 +20,12 @@ interface ClusterHealth {
   readonly Servers: readonly ServerHealth[]
 }
 
+/** `/v1/internal/ui/counts` */
+interface Totals {
+  readonly Nodes: number
+  readonly Checks: number
+}
+
 /** What is wrong, what there is, and who answers for it. Of another datacenter, what its servers know. */
 export function Overview() {
   const inDatacenter = { dc: datacenter.value }
@@ -63,10 +69,7 @@ export function Overview() {
           <a href={linkTo(['services'], { status: 'critical' })}>{overview.more(checks.length - maxChecks)}</a>
         )}
       </section>
-      <Counts
-        members={members.state === 'ready' && !isElsewhere ? agents.length : undefined}
-        config={config.state === 'ready' ? config.data : undefined}
-      />
+      <Counts config={config.state === 'ready' ? config.data : undefined} />
       <section aria-labelledby="members">
         <h2 id="members">{overview.members}</h2>
         {health.state === 'ready' && <Raft health={health.data} />}
@@ -97,13 +100,8 @@ function Fine() {
   )
 }
 
-function Counts({
-  members,
-  config,
-}: {
-  readonly members: number | undefined
-  readonly config: Configuration | undefined
-}) {
+function Counts({ config }: { readonly config: Configuration | undefined }) {
+  const totals = useLive<Totals>(withQuery('/v1/internal/ui/counts', { dc: datacenter.value }))
   const services = useLive<readonly ServiceSummary[]>(withQuery('/v1/internal/ui/services', { dc: datacenter.value }))
   if (services.state !== 'ready') return null
   const all = services.data
@@ -111,8 +109,12 @@ function Counts({
   const counts = [
     [overview.services, all.length, linkTo(['services'])],
     [overview.instances, sum(one => one.InstanceCount), linkTo(['services'])],
-    [overview.checks, sum(one => one.ChecksPassing + one.ChecksWarning + one.ChecksCritical), linkTo(['services'])],
-    ...(members === undefined ? [] : [[overview.nodes, members, linkTo(['nodes'])] as const]),
+    ...(totals.state === 'ready'
+      ? ([
+          [overview.checks, totals.data.Checks, linkTo(['services'])],
+          [overview.nodes, totals.data.Nodes, linkTo(['nodes'])],
+        ] as const)
+      : []),
     ...(config === undefined ? [] : [[overview.files, config.Files.length, linkTo(['files'])] as const]),
   ] as const
   return (

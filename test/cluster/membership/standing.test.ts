@@ -42,6 +42,7 @@ t.test('how a server among others stands', async t => {
       /no leader: a majority of the servers was last heard 2026-01-02T03:04:04\.700Z/,
       true,
     ],
+    ['its disk is full', { led: false, isDiskFull: () => true }, /the disk of the data directory is full/, true],
     ['a leader that hears no majority', { silence: 4000 }, /last heard 2026-01-02T03:04:01\.000Z/, true],
     ['almost', { silence: 3999 }, undefined, false],
     [

@@ -1,4 +1,5 @@
 import t from 'tap'
+import { checkMay } from '../../../src/acl/index.js'
 import { RemoteRights } from '../../../src/cluster/index.js'
 import { MusterError } from '../../../src/common/errors.js'
 import { FakeClock } from '../../support/fake-clock.js'
@@ -109,4 +110,16 @@ void t.test('a refresh replaces the cached permissions, unless no server respond
   server.says = { ...reads, parts: [] }
   await rights.refresh('x')
   t.equal(await sees(), false)
+})
+
+void t.test('a denial says so when no server could resolve the token', async t => {
+  const { server, rights } = asked()
+  server.says = gone
+  const caller = await rights.of('x')
+  t.throws(
+    () => {
+      checkMay(caller, 'key', 'read', 'a')
+    },
+    { message: 'Permission denied', hint: /^no server could be reached/ },
+  )
 })

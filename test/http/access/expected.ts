@@ -235,6 +235,7 @@ const ofCatalog: Readonly<Record<string, readonly Expected[]>> = {
       gives: shows(/web/),
     },
   ],
+  'GET /v1/internal/ui/counts': [{ takes: { 'node:read box': without(/"Nodes":[1-9]/) }, gives: shows(/"Nodes":1/) }],
   'GET /v1/internal/ui/sessions': [
     { takes: { 'session:read box': left('[]'), 'key:read lock': without(/lock"/) }, gives: shows(/"lock"/) },
   ],

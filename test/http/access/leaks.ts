@@ -103,7 +103,8 @@ export async function lookForLeaks(t: Test, { get, secretOf, dns, ofOthers = [] 
   ])
   for (const tenant of tenants) for (const request of belongings(tenant)) await ask(tenant, request)
   for (const { path, isFiltered } of readable) {
-    if (!isFiltered || ofOthers.includes(path)) continue
+    // Counts hold no names to recognise.
+    if (!isFiltered || ofOthers.includes(path) || path.endsWith('/counts')) continue
     const shows = async (name: string): Promise<boolean> => {
       const request = { path: `${path.replace('*', name)}?recurse`, named: [name] }
       return (await ask(tenants[0], request)).isOwn || (await ask(tenants[1], request)).isOwn

@@ -56,7 +56,7 @@ const json: readonly Case[] = [
   { text: '{a-b: 1}', at: '1:3', message: /expected ":"/, hint: /put the key in quotes/ },
   { text: '{80: 1}', at: '1:2', message: /expected a key/, hint: /quotes/ },
   { text: '{a: 1; b: 2}', at: '1:6', message: /found ";"/, hint: /not ";"/ },
-  { text: '{a: 1, # note\n b: 2}', at: '1:8', message: /expected a key/, hint: /begin with \/\// },
+  { text: '{a: 1, # note\n b: 2}', at: '1:8', message: /expected a key/, hint: /start with \/\// },
   { text: '{a: "\\u12"}', at: '1:6', message: /no escape/ },
   { text: '{a: "\\x"}', at: '1:6', message: /no escape/ },
   { text: '{a: 1 /* note', at: '1:14', message: /never closed/, other: '1:7' },
