@@ -137,6 +137,19 @@ export class Gathering {
     return this.#catalog(datacenter) !== undefined
   }
 
+  /** Whether a datacenter, '' for the local one, is known, also to an agent that has no view of it yet. */
+  hasDatacenter(datacenter: string): boolean {
+    return this.isLocal(datacenter) || (this.#isThere(datacenter, 'service', 'consul') && this.isKnown(datacenter))
+  }
+
+  /** Whether the name of a visible node ends in this domain, as `web1.example.com` does in `com`. */
+  hasNodeBelow(datacenter: string, domain: string): boolean {
+    if (!this.#isThere(datacenter, 'node', domain)) return false
+    const { access } = this.#sources
+    const nodes = this.#catalog(datacenter)?.nodes.below(domain) ?? []
+    return nodes.some(({ node }) => access?.node(node) !== false)
+  }
+
   /** The instances of a service, healthy or not; undefined when the datacenter is not known. */
   instances(datacenter: string, service: string): readonly Instance[] | undefined {
     // The list of datacenters may have to be fetched first.

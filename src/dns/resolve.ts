@@ -1,4 +1,5 @@
 import { answerSet, failure, noSuchName, type Ask } from './answer-sets.js'
+import { withEmptyNames } from './empty-names.js'
 import type { Gathering } from './gathering.js'
 import { readName, type NamedQuestion } from './names.js'
 import { answerAddress, answerNode } from './node-records.js'
@@ -25,7 +26,8 @@ export function resolve(gathering: Gathering, query: Query): Resolution {
     edns: query.edns !== undefined,
     depth: deepest,
   }
-  const resolution = answer(gathering, ask, named)
+  const found = answer(gathering, ask, named)
+  const resolution = typeof found === 'string' ? found : withEmptyNames(gathering, ask, named, found)
   return gathering.unavailable && typeof resolution !== 'string' ? failure(gathering, rcode.SERVFAIL) : resolution
 }
 

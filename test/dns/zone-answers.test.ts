@@ -147,3 +147,14 @@ void t.test('a kept answer ages by the time that passes, whatever becomes of the
     for (let time = 0; time < 3; time++) t.equal(await serial('absent.service.consul'), wall / 1000)
   }
 })
+
+void t.test('a name that only has names below it exists (RFC 8020)', async t => {
+  const service = { id: 'web', name: 'web', tags: ['v1.2'] }
+  const dns = await startDns(t, { entries: [{ node: 'a.example.com', address: '10.0.0.1', service }] })
+  const empty =
+    'dc1 service node query addr service.dc1 node.DC1 _tcp _tcp.dc1 _tcp.service _web._tcp 2.web.service com.node example.com.node.dc1'
+  for (const name of ['consul', ...empty.split(' ').map(labels => `${labels}.consul`)])
+    t.match(await dns.ask(name), { rcode: 'NOERROR', aa: true, answers: EmptyArray, authorities: [/SOA/] }, name)
+  const absent = 'dc9 service.dc9 dc1.dc1 service.dc1.dc1 db.service _db._tcp _db._tcp.service v1.web.service org.node'
+  for (const labels of absent.split(' ')) t.match(await dns.ask(`${labels}.consul`), { rcode: 'NXDOMAIN' }, labels)
+})

@@ -29,6 +29,8 @@ export interface NodeReads {
   find(nameOrId: string): Node | undefined
   /** Nodes whose own address (`address` or one of the tagged ones) is this one, for PTR. */
   at(address: string): readonly Node[]
+  /** Nodes whose name ends in a dot and this domain. */
+  below(domain: string): readonly Node[]
   readonly topics: {
     all(): Topic
     /** One node with its services and checks. */
@@ -47,6 +49,7 @@ export class NodeTable implements Table<NodeReads>, NodeReads {
   readonly #rows = new RowStore<Node>(decodeNode, node => node.node.toLowerCase())
   readonly #byId = new Index<Node>()
   readonly #byAddress = new Index<Node>()
+  readonly #byDomain = new Index<Node>()
   /** Nodes whose topic was asked for by id since they last changed, by name in lower case, with their ids. */
   readonly #askedById = new Map<string, string>()
   /** Lengths of the ids and prefixes that readers have asked for in vain; usually none. */
@@ -69,6 +72,9 @@ export class NodeTable implements Table<NodeReads>, NodeReads {
   }
   at(address: string): readonly Node[] {
     return this.#byAddress.values(canonicalAddress(address))
+  }
+  below(domain: string): readonly Node[] {
+    return this.#byDomain.values(domain.toLowerCase())
   }
 
   find(nameOrId: string): Node | undefined {
@@ -115,12 +121,14 @@ export class NodeTable implements Table<NodeReads>, NodeReads {
     this.#ids = undefined
     this.#byId.remove(value.id.toLowerCase(), key)
     for (const address of addressesOf(value)) this.#byAddress.remove(address, key)
+    for (const domain of domainsOf(value)) this.#byDomain.remove(domain, key)
   }
 
   #learn(row: Row<Node>): void {
     this.#ids = undefined
     if (row.value.id !== '') this.#byId.put(row.value.id.toLowerCase(), row)
     for (const address of addressesOf(row.value)) this.#byAddress.put(address, row)
+    for (const domain of domainsOf(row.value)) this.#byDomain.put(domain, row)
   }
 
   #touch(before: Node | undefined, after: Node | undefined, touched: Touched): void {
@@ -146,6 +154,10 @@ export class NodeTable implements Table<NodeReads>, NodeReads {
     }
   }
 }
+
+/** `example.com` and `com` for `web1.example.com`; none for a name too long for DNS. */
+const domainsOf = ({ node }: Node): readonly string[] =>
+  node.length > 253 ? [] : [...node.matchAll(/\./g)].map(({ index }) => node.slice(index + 1).toLowerCase())
 
 const addressesOf = (node: Node): ReadonlySet<string> =>
   new Set(

@@ -36,7 +36,7 @@ export function rowsOf(
 ): EncodedRows {
   if (kind === 'names')
     return new Map(sight.of(catalog.services.names(), one => sight.sees('service', one.name)).map(namesRow))
-  const all = entriesOf(catalog, kind, name)
+  const all = entriesOf(catalog, kind, name, node => sight.sees('node', node.node))
   const nodes = sight.of(all.nodes, one => sight.sees('node', one.node))
   const services = sight.of(all.services, one => sight.seesInstance(one.node, one.name))
   const checks = sight.of(all.checks, one => sight.seesCheck(one))
@@ -48,7 +48,12 @@ export function rowsOf(
   return rows
 }
 
-function entriesOf(catalog: CatalogReads, kind: Exclude<ViewId['kind'], 'names'>, name: string): Entries {
+function entriesOf(
+  catalog: CatalogReads,
+  kind: Exclude<ViewId['kind'], 'names'>,
+  name: string,
+  isVisible: (node: Node) => boolean,
+): Entries {
   switch (kind) {
     case 'service':
     case 'instances':
@@ -58,7 +63,8 @@ function entriesOf(catalog: CatalogReads, kind: Exclude<ViewId['kind'], 'names'>
     case 'nodes':
       return { ...nothing, nodes: catalog.nodes.all() }
     case 'node': {
-      const node = catalog.nodes.find(name)
+      // One node below the name is enough for DNS to tell an empty non-terminal from a missing name.
+      const node = catalog.nodes.find(name) ?? catalog.nodes.below(name).find(isVisible)
       return node === undefined ? nothing : { ...nothing, nodes: [node] }
     }
     case 'node-entries': {
