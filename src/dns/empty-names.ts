@@ -20,8 +20,7 @@ function exists(gathering: Gathering, ask: Ask, named: NamedQuestion): boolean {
   if (named.kind === 'node') return gathering.hasNodeBelow(named.datacenter, named.node)
   if (named.kind === 'service') {
     // `_tcp.service` and `_tag.service` are the parents of RFC 2782 names.
-    if (named.tag === '' && named.service.startsWith('_'))
-      return gathering.hasDatacenter(named.datacenter)
+    if (named.tag === '' && named.service.startsWith('_')) return gathering.hasDatacenter(named.datacenter)
     return named.tag !== '' && tagsOf(gathering, named).some(tag => tag.toLowerCase().endsWith(`.${named.tag}`))
   }
   if (named.kind !== 'unknown') return false

@@ -49,17 +49,7 @@ export const internalUiRoutes = (deps: Deps): readonly Route[] => [
       answer: request => services(deps, request),
     },
   },
-  {
-    path: '/v1/internal/ui/counts',
-    reach: 'handed-on',
-    GET: {
-      summary: 'Count nodes and checks',
-      parameters: waiting,
-      needs: 'nothing',
-      shows: ['node', 'service'],
-      answer: request => counts(deps, request),
-    },
-  },
+  countsRoute(deps),
   {
     path: '/v1/internal/ui/sessions',
     reach: 'handed-on',
@@ -85,6 +75,18 @@ export const internalUiRoutes = (deps: Deps): readonly Route[] => [
     },
   },
 ]
+
+const countsRoute = (deps: Deps): Route => ({
+  path: '/v1/internal/ui/counts',
+  reach: 'handed-on',
+  GET: {
+    summary: 'Count nodes and checks',
+    parameters: waiting,
+    needs: 'nothing',
+    shows: ['node', 'service'],
+    answer: request => counts(deps, request),
+  },
+})
 
 function counts({ catalog, reads }: Deps, request: ApiRequest): Promise<Answer> {
   return reads.answer(request, {
