@@ -21,6 +21,7 @@ const sources: Readonly<Record<string, string>> = {
   'Body of a coordinate update': 'http/routes/coordinate bodyLimit',
   'Nesting of a JSON body': 'http/request/json-excess maxDepth',
   'Values in a JSON body': 'http/request/json-excess maxCommas',
+  'Series of `consul_sync_denied`': 'http/routes/agent-metrics maxDeniedSeries',
   'Duration of a profile': 'http/routes/profile maxSeconds*1000',
   'Large responses that clients have not read yet': 'http/answer/unread-answers defaultUnreadLimits.bytes',
   'Time in which a client reads nothing of a large response':
@@ -63,7 +64,7 @@ const sources: Readonly<Record<string, string>> = {
   'Characters of a policy name': 'acl/object-names maxNameLength.Policy',
   'Characters of a role name': 'acl/object-names maxNameLength.Role',
   'Characters of an auth method name': "acl/object-names maxNameLength['Auth Method']",
-  'Name of a service or node identity': 'acl/identity-names maxNameBytes',
+  'Name of a service or node identity': 'common/identity-names maxNameBytes',
   'Characters of a description': 'catalog/acl/names maxDescriptionLength',
   'Policies, roles or identities of a token or role, each': 'catalog/commands/acl/grants maxLinks',
   'Lifetime of a token that expires': 'acl/token-life maxTokenLife',

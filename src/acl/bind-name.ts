@@ -1,4 +1,4 @@
-import { isIdentityName } from './identity-names.js'
+import { isIdentityName } from '../common/identity-names.js'
 import { isAclName } from './object-names.js'
 
 /** What a binding rule gives: a kind of thing, and a name that may hold variables. */

@@ -1,5 +1,5 @@
 import { compareText } from '../common/text-order.js'
-import { isIdentityName } from './identity-names.js'
+import { isIdentityName } from '../common/identity-names.js'
 
 /** What a service needs to be registered and to find others; no `datacenters`: wherever it is. */
 export interface ServiceIdentity {

@@ -1,6 +1,6 @@
 import { compareText } from '../common/text-order.js'
 import { joinDatacenters, nodeRules, serviceRules } from './identities.js'
-import { isIdentityName } from './identity-names.js'
+import { isIdentityName } from '../common/identity-names.js'
 
 /** Rules that are made of a name, known to everybody. */
 export interface PolicyTemplate {

@@ -25,6 +25,7 @@ import type {
   ReloadSummary,
   ServiceRegistration,
   StatusChange,
+  SyncDenial,
 } from './api.js'
 import { ConfigWatcher, type WatchTarget } from './watcher.js'
 
@@ -78,6 +79,9 @@ export class Agent implements AgentApi {
 
   checkHistory(checkId: string): readonly StatusChange[] {
     return this.#parts.history.of(checkId)
+  }
+  syncDenials(): readonly SyncDenial[] {
+    return this.#parts.sync.denials(this.settings.datacenter)
   }
   settingOrigin(key: string): Origin | undefined {
     return this.#parts.reloader.load.settingOrigin(key)
@@ -179,8 +183,10 @@ export class Agent implements AgentApi {
     return this.#afterPush(this.#parts.registrations.setMaintenance(serviceId, enable, reason))
   }
 
-  reload(cause: 'signal' | 'api'): Promise<ReloadReport> {
-    return this.#parts.reloader.reload(cause)
+  async reload(cause: 'signal' | 'api'): Promise<ReloadReport> {
+    const report = await this.#parts.reloader.reload(cause)
+    await this.#parts.sync.retryDenied()
+    return report
   }
 
   plan(): Promise<PlanReport> {

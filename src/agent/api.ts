@@ -108,6 +108,21 @@ export interface PlanReport {
   readonly files: readonly LoadedFile[]
 }
 
+/** An entry of this node whose last change the servers denied, so the catalog lacks it or has an older state. */
+export interface SyncDenial {
+  readonly kind: 'node' | 'service' | 'check'
+  readonly id: string
+  /** The service's name; '' for the node, its checks, and removed entries. */
+  readonly service: string
+  /** Undefined for the node and for removed entries. */
+  readonly origin: EntryOrigin | undefined
+  /** What the sync requires, such as `service:write on "web"`. */
+  readonly permission: string
+  readonly reason: string
+  /** A shell command. */
+  readonly fix: string
+}
+
 /** Why the agent cannot answer yet, or that it can. */
 export type Readiness =
   | { readonly ready: true }
@@ -137,6 +152,7 @@ export interface AgentApi extends LocalReads {
   readonly reloads: readonly ReloadSummary[]
   readonly configPaths: readonly string[]
   readiness(): Readiness
+  syncDenials(): readonly SyncDenial[]
   /** The last changes of a check's status, the newest first; the first one is how it is now. */
   checkHistory(checkId: string): readonly StatusChange[]
   /** The place that sets a dotted key of the running settings; undefined for defaults and the command line. */
@@ -154,6 +170,7 @@ export interface AgentApi extends LocalReads {
   /** `serviceId` undefined: the whole node. False when there is no such service. */
   setMaintenance(serviceId: string | undefined, enable: boolean, reason: string): Promise<boolean>
 
+  /** Also retries entries whose sync was denied. */
   reload(cause: 'signal' | 'api'): Promise<ReloadReport>
   plan(): Promise<PlanReport>
   /**

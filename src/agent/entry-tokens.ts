@@ -50,19 +50,27 @@ export class EntryTokens {
     return check === undefined || check.serviceId === '' ? this.#tokens.agent : this.service(check.serviceId)
   }
 
-  /** Of an entry that is to go. */
-  removal(kind: 'service' | 'check', id: string): string {
+  /** The token that a removed entry was registered with: the fallback when the agent's token is denied. */
+  previous(kind: 'service' | 'check', id: string): string {
     return this.#gone.get(`${kind} ${id}`) ?? this.#tokens.agent
   }
 
   /** What became of changes that came with a token which was deleted or has expired. */
-  refused({ token, changes: { put, remove } }: Portion): readonly SyncRefusal[] {
+  refused({ token, changes: { node, put, remove } }: Portion): readonly SyncRefusal[] {
     const reason = `${this.#nameOf(token)} was deleted or has expired`
     const all = (kind: SyncRefusal['kind'], ids: readonly string[]) => ids.map(id => ({ kind, id, reason }))
     return [
+      ...all('node', token === this.agent ? [node.node] : []),
       ...all('service', [...put.services.map(({ id }) => id), ...remove.services]),
       ...all('check', [...put.checks.map(({ id }) => id), ...remove.checks]),
     ]
+  }
+
+  /** Whether an entry is synced with a token of its own instead of one of the agent's. */
+  hasOwn(kind: 'service' | 'check', id: string): boolean {
+    if (kind === 'service') return (this.#local.services().get(id)?.definition.token ?? '') !== ''
+    const check = this.#local.checks().get(id)
+    return check !== undefined && ((check.definition?.token ?? '') !== '' || this.hasOwn('service', check.serviceId))
   }
 
   /** Where a token comes from: its accessor is known to servers alone, and its secret is not to be told. */
@@ -71,7 +79,7 @@ export class EntryTokens {
     if (token === agent) return "the agent's own token (acl.tokens.agent, or else default)"
     if (token === configFileServiceRegistration)
       return 'the token of services in files (acl.tokens.config_file_service_registration, or else default)'
-    return token === other ? 'the default token (acl.tokens.default)' : 'the token that they were registered with'
+    return token === other ? 'the default token (acl.tokens.default)' : 'the token that it was registered with'
   }
 
   /** An entry is gone here; `token`: its own, '' for none. */

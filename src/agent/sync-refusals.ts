@@ -6,7 +6,13 @@ import type { Logger } from '../telemetry/index.js'
 const namedEntries = 20
 
 /** An entry as the log names it. */
-const nameOf = ({ kind, id }: Pick<SyncRefusal, 'kind' | 'id'>): string => `${kind} ${id}`
+export const entryName = ({ kind, id }: Pick<SyncRefusal, 'kind' | 'id'>): string => `${kind} ${id}`
+
+/** The services and checks of a request, named by {@link entryName}. */
+export const entryNames = ({ put, remove }: SyncRequest): readonly string[] => [
+  ...[...put.services.map(({ id }) => id), ...remove.services].map(id => entryName({ kind: 'service', id })),
+  ...[...put.checks.map(({ id }) => id), ...remove.checks].map(id => entryName({ kind: 'check', id })),
+]
 
 /**
  * Entries of this node that the catalog refuses for want of rights. They are tried again with each full comparison, and
@@ -14,7 +20,7 @@ const nameOf = ({ kind, id }: Pick<SyncRefusal, 'kind' | 'id'>): string => `${ki
  */
 export class SyncRefusals {
   readonly #log: Logger
-  readonly #standing = new Map<string, string>()
+  readonly #standing = new Map<string, SyncRefusal>()
 
   constructor(log: Logger) {
     this.#log = log
@@ -24,24 +30,29 @@ export class SyncRefusals {
     return this.#standing.size
   }
 
+  get all(): readonly SyncRefusal[] {
+    return [...this.#standing.values()]
+  }
+
   /** Whether an entry, `service web`, was refused when it was last tried. */
   has(entry: string): boolean {
     return this.#standing.has(entry)
   }
 
-  /** Takes what became of changes. */
-  settle({ node, put, remove }: SyncRequest, refused: readonly SyncRefusal[]): void {
+  /**
+   * Records the outcome of a write.
+   * @param tried `all` after a full comparison, which has tried every entry that still differs
+   */
+  settle(tried: SyncRequest | 'all', refused: readonly SyncRefusal[]): void {
     if (refused.length === 0 && this.#standing.size === 0) return
-    const news = refused.filter(one => this.#standing.get(nameOf(one)) !== one.reason)
-    const tried = [
-      `node ${node.node}`,
-      ...[...put.services.map(({ id }) => id), ...remove.services].map(id => `service ${id}`),
-      ...[...put.checks.map(({ id }) => id), ...remove.checks].map(id => `check ${id}`),
-    ]
-    const ended = tried.filter(entry => this.#standing.delete(entry))
-    for (const one of refused) this.#standing.set(nameOf(one), one.reason)
+    // The first reason for an entry is the cause: the node is denied to its own token before it is to any other.
+    const first = [...grouped(refused, entryName).values()].flatMap(same => same.slice(0, 1))
+    const news = first.filter(one => this.#standing.get(entryName(one))?.reason !== one.reason)
+    const names = tried === 'all' ? [...this.#standing.keys()] : entryNames(tried)
+    const ended = names.filter(entry => this.#standing.delete(entry))
+    for (const one of first) this.#standing.set(entryName(one), one)
     for (const [reason, entries] of grouped(news, one => one.reason))
-      this.#log.warn('the catalog refuses entries of this node', { ...named(entries.map(nameOf)), reason })
+      this.#log.warn('the catalog refuses entries of this node', { ...named(entries.map(entryName)), reason })
     const taken = ended.filter(entry => !this.#standing.has(entry))
     if (taken.length > 0) this.#log.info('the catalog takes entries of this node that it had refused', named(taken))
   }

@@ -4,15 +4,17 @@ import { deferred, type Deferred } from '../common/deferred.js'
 import { MusterError, errorMessage } from '../common/errors.js'
 import { serfHealthCheckId } from '../common/health.js'
 import { Repeats, type Counter, type Logger, type Metrics } from '../telemetry/index.js'
+import type { SyncDenial } from './api.js'
 import { checkData, serviceData } from './catalog-data.js'
 import { DeferredOutputs } from './deferred-outputs.js'
 import { EntryTokens, type AgentEntryTokens } from './entry-tokens.js'
 import type { LocalChange, LocalState } from './local-state.js'
 import { compare, isEmpty, sameNode, type Correction, type ServersService } from './sync-compare.js'
-import { portions } from './sync-portions.js'
+import { describeDenial } from './sync-denials.js'
 import { SyncLag } from './sync-lag.js'
 import { SyncRefusals } from './sync-refusals.js'
 import { isWorking, next, type SyncEvent, type SyncState } from './sync-state.js'
+import { isUnknownToken, writeChanges } from './sync-write.js'
 
 /** What a {@link Sync} works with. */
 export interface SyncDependencies {
@@ -53,8 +55,6 @@ const retryStagger = 15_000
  */
 const serverStagger = 3_000
 const largeCluster = 128
-/** Portions of different tokens that are on their way together: agents whose services have one each have thousands. */
-const portionsAtOnce = 64
 /** Corrections logged one by one in one comparison; a count stands for the rest. */
 const loggedCorrections = 50
 
@@ -147,6 +147,20 @@ export class Sync {
     if (this.#subscription !== undefined) this.#fire('full-due')
   }
 
+  /** The entries that the servers denied at the last attempt. */
+  denials(datacenter: string): readonly SyncDenial[] {
+    const context = { local: this.#deps.local, tokens: this.#tokens, node: this.#deps.node().node, datacenter }
+    return this.#refusals.all.map(refusal => describeDenial(refusal, context))
+  }
+
+  /** Retries denied entries, if there are any. Resolves when the attempt is over. */
+  retryDenied(): Promise<void> {
+    if (this.#refusals.count === 0 || this.#state === 'stopped') return Promise.resolve()
+    const { promise } = (this.#next ??= deferred())
+    this.#fire('full-due')
+    return promise
+  }
+
   /** Goes on after {@link stop} with a full comparison. */
   resume(): void {
     if (this.#state !== 'stopped') return
@@ -221,6 +235,7 @@ export class Sync {
   }
 
   async #attempt(full: boolean): Promise<'succeeded' | 'failed'> {
+    if (full) this.#queueDeniedRemovals()
     const services = this.#services
     const checks = this.#checks
     this.#services = new Set()
@@ -229,7 +244,7 @@ export class Sync {
       if (full) await this.#compareAll(services, checks)
       else {
         const changes = this.#changes(services, checks)
-        if (!isEmpty(changes)) await this.#write(changes, false)
+        if (!isEmpty(changes)) this.#refusals.settle(changes, await this.#write(changes, false))
       }
       this.#repeats.over()
       return 'succeeded'
@@ -244,6 +259,15 @@ export class Sync {
         { full, error: errorMessage(error) },
       )
       return 'failed'
+    }
+  }
+
+  /** The comparison would miss them where the agent's token cannot read the entry. */
+  #queueDeniedRemovals(): void {
+    const { local } = this.#deps
+    for (const { kind, id } of this.#refusals.all) {
+      if (kind === 'service' && !local.services().has(id)) this.#services.add(id)
+      if (kind === 'check' && !local.checks().has(id)) this.#checks.add(id)
     }
   }
 
@@ -262,7 +286,7 @@ export class Sync {
     // What was refused and is taken now was not changed by anybody.
     const isTaken = (entry: string): boolean => !this.#refusals.has(entry)
     const wrong = corrections.filter(({ entry }) => !isOwn(entry, services, checks) && isTaken(entry))
-    if (!isEmpty(all) || !isNodeRight) await this.#write(all, !isNodeRight)
+    this.#refusals.settle('all', !isEmpty(all) || !isNodeRight ? await this.#write(all, !isNodeRight) : [])
     this.#report(
       wrong.filter(
         ({ entry, reason }) =>
@@ -280,26 +304,11 @@ export class Sync {
     this.#announceFirst = undefined
   }
 
-  /** Brings changes to the catalog, each entry with its token. One that is refused holds up no other. */
-  async #write(changes: SyncRequest, withNode: boolean): Promise<void> {
-    const refused: SyncRefusal[] = []
-    for (const wave of portions(changes, this.#tokens, withNode)) {
-      for (let at = 0; at < wave.length; at += portionsAtOnce) {
-        const some = wave.slice(at, at + portionsAtOnce)
-        const outcomes = await Promise.allSettled(
-          some.map(({ token, changes: own }) => this.#deps.target.write(own, token)),
-        )
-        for (const [i, outcome] of outcomes.entries()) {
-          const portion = some[i]
-          if (outcome.status === 'fulfilled') refused.push(...outcome.value)
-          else if (portion !== undefined && isUnknownToken(outcome.reason))
-            refused.push(...this.#tokens.refused(portion))
-          else throw outcome.reason
-        }
-      }
-    }
-    this.#refusals.settle(changes, refused)
+  async #write(changes: SyncRequest, withNode: boolean): Promise<readonly SyncRefusal[]> {
+    const context = { target: this.#deps.target, tokens: this.#tokens, refusals: this.#refusals }
+    const refused = await writeChanges(context, changes, withNode)
     this.#tokens.removed(changes.remove)
+    return refused
   }
 
   /** Logs what was put back. What a starting agent adds is not a correction, but what it removes is worth a line. */
@@ -347,9 +356,6 @@ export class Sync {
       })
   }
 }
-
-/** Whether a token was deleted, or has expired. */
-const isUnknownToken = (error: unknown): boolean => error instanceof MusterError && error.code === 'ACL_NOT_FOUND'
 
 /** Without a token that counts nothing can be seen. Other errors go on. */
 function unseen(error: unknown): NodeContents {

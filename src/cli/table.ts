@@ -81,6 +81,7 @@ const statusStyles: ReadonlyMap<string, Style> = new Map([
   ['passing', 'green'],
   ['warning', 'yellow'],
   ['critical', 'red'],
+  ['denied', 'red'],
 ])
 
 /**

@@ -17,6 +17,8 @@ export interface PreparedQueries {
  */
 export interface DnsAccess {
   readonly epoch: number
+  /** Whether the token is known to be deleted or expired. */
+  readonly isTokenInvalid?: boolean
   node(name: string): boolean
   service(name: string): boolean
 }

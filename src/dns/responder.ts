@@ -146,7 +146,7 @@ export class Responder {
   /** Nothing is shown to the holder of a token that there is not, not even that a name is absent. */
   #withoutToken(query: Query): Buffer {
     this.#repeats.tell('warn', 'DNS answers nothing, since its token was deleted or has expired', '', {
-      hint: 'give it another: muster acl set-agent-token dns TOKEN',
+      hint: 'run "muster acl agent-tokens", or "muster acl set-agent-token dns TOKEN"',
     })
     return this.#plain(query, rcode.SERVFAIL, { authoritative: true })
   }
@@ -211,6 +211,8 @@ export class Responder {
 
   #finish(asked: Asked, resolution: Resolution): Buffer | Promise<Buffer> {
     if (typeof resolution === 'string') return this.#recurse(asked, resolution)
+    if (resolution.rcode === rcode.NXDOMAIN && this.#deps.sources.access?.isTokenInvalid === true)
+      return this.#withoutToken(asked.query)
     if (resolution.rcode === rcode.SERVFAIL) return this.#plain(asked.query, rcode.SERVFAIL)
     const packet =
       asked.key === undefined || !(resolution.maxAge > 0) || !this.#caches[asked.transport].isWorthKeeping(asked.key)

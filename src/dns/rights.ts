@@ -24,6 +24,7 @@ export class DnsRights implements DnsAccess {
   readonly #parts: DnsRightsParts
   #last: Holder['authorizer'] | undefined
   #epoch = 0
+  #isInvalid = false
 
   constructor(parts: DnsRightsParts) {
     this.#parts = parts
@@ -32,6 +33,11 @@ export class DnsRights implements DnsAccess {
   get epoch(): number {
     this.#now()
     return this.#epoch
+  }
+
+  get isTokenInvalid(): boolean {
+    this.#now()
+    return this.#isInvalid
   }
 
   node(name: string): boolean {
@@ -55,19 +61,22 @@ export class DnsRights implements DnsAccess {
   }
 
   #now(): Holder | undefined {
-    const found = this.#lookUp()
-    if (found?.authorizer !== this.#last) {
+    const result = this.#lookUp()
+    const found = result instanceof MusterError ? undefined : result
+    const isInvalid = result instanceof MusterError && result.code.startsWith('ACL_')
+    if (found?.authorizer !== this.#last || isInvalid !== this.#isInvalid) {
       this.#last = found?.authorizer
+      this.#isInvalid = isInvalid
       this.#epoch++
     }
     return found
   }
 
-  #lookUp(): Holder | undefined {
+  #lookUp(): Holder | MusterError {
     try {
       return this.#parts.rights.of(this.#parts.token())
     } catch (error) {
-      if (error instanceof MusterError) return undefined
+      if (error instanceof MusterError) return error
       throw error
     }
   }

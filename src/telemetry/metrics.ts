@@ -6,7 +6,7 @@ import { Histogram, secondsBounds } from './histogram.js'
 import { Collected, intervalMilliseconds, ofCounter, type Aggregate } from './metric-intervals.js'
 import { runtimeGauges } from './runtime-metrics.js'
 import type { GaugeFigure, IntervalFigures } from './statsd.js'
-import type { Counter, Distribution, Gauge, Labelled, Metrics } from './types.js'
+import type { Counter, Distribution, Gauge, InfoGauge, Labelled, Metrics } from './types.js'
 
 /** What a registry is built from. */
 export interface MetricsOptions {
@@ -161,14 +161,21 @@ class MetricsRegistry implements Metrics {
     return this.#once(name, Observed, () => new Observed(help, atOnce))
   }
 
-  async prometheus(): Promise<string> {
+  async prometheus(extra: readonly InfoGauge[] = []): Promise<string> {
     const histograms = [...this.#instruments].flatMap(([name, made]) =>
       made instanceof Observed ? [`\n${made.histogram.text(this.#promName(name), made.help)}`] : [],
     )
-    return (await this.#registry.metrics()) + histograms.join('')
+    const registry = new Registry()
+    for (const { name, help, series } of extra) {
+      if (series[0] === undefined) continue
+      const labelNames = Object.keys(series[0])
+      const gauge = new PromGauge({ name: this.#promName(name), help, labelNames, registers: [registry] })
+      for (const labels of series) gauge.set(labels, 1)
+    }
+    return (await Registry.merge([this.#registry, registry]).metrics()) + histograms.join('')
   }
 
-  json(): Promise<Readonly<Record<string, unknown>>> {
+  json(extra: readonly InfoGauge[] = []): Promise<Readonly<Record<string, unknown>>> {
     const { start, counters, samples } = this.#last ?? this.#figures()
     const list = (figures: Figures): unknown[] =>
       Object.entries(figures).map(([Name, figure]) => ({ Name, ...figure, Labels: {} }))
@@ -179,7 +186,10 @@ class MetricsRegistry implements Metrics {
         ? { name: `${this.#options.prefix}.${host}${name}`, value: made.value, labels: {} }
         : []
     })
-    const gauges = [...this.#gauges(host), ...totals].map(({ name, value, labels }) => ({
+    const infos = extra.flatMap(({ name, series }) =>
+      series.map(labels => ({ name: `${this.#options.prefix}.${host}${name}`, value: 1, labels })),
+    )
+    const gauges = [...this.#gauges(host), ...totals, ...infos].map(({ name, value, labels }) => ({
       Name: name,
       Value: value,
       Labels: labels,

@@ -69,7 +69,14 @@ export interface Metrics {
    */
   distribution(name: string, help: string, atOnce?: () => number): Distribution
   /** Text format 0.0.4. */
-  prometheus(): Promise<string>
+  prometheus(extra?: readonly InfoGauge[]): Promise<string>
   /** `{Timestamp,Gauges,Points,Counters,Samples}` as `/v1/agent/metrics` shows it. */
-  json(): Promise<Readonly<Record<string, unknown>>>
+  json(extra?: readonly InfoGauge[]): Promise<Readonly<Record<string, unknown>>>
+}
+
+/** A gauge for one response only. Each series has the value 1 and the same label names. */
+export interface InfoGauge {
+  readonly name: string
+  readonly help: string
+  readonly series: readonly Readonly<Record<string, string>>[]
 }

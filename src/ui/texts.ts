@@ -47,6 +47,12 @@ export const texts = {
   units: { second: 's', minute: 'min', hour: 'h', day: 'd' },
   status: { passing: 'passing', warning: 'warning', critical: 'critical' },
   count,
+  sync: {
+    denied: (kind: string, id: string, permission: string) =>
+      `The ${kind} ${id} is not synced to the catalog, which requires ${permission}`,
+    fix: 'To fix it, run',
+    more: (number: number) => `and ${number} more, which "muster doctor" lists`,
+  },
   overview: {
     title: 'Overview',
     problems: 'What needs attention',

@@ -147,3 +147,15 @@ export interface Self {
   }
   readonly DebugConfig: { readonly DNSDomain: string }
 }
+
+/** `/v1/agent/sync` */
+export interface SyncState {
+  readonly Denied: readonly {
+    readonly Kind: 'node' | 'service' | 'check'
+    readonly ID: string
+    readonly Service: string
+    readonly Permission: string
+    readonly Reason: string
+    readonly Fix: string
+  }[]
+}

@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto'
-import t from 'tap'
+import t, { type Test } from 'tap'
 import type { EntryOrigin } from '../../src/agent/api.js'
 import { deleteToken, pushNode, type Catalog } from '../../src/catalog/index.js'
 import { addPolicy, addToken, byName, run } from '../catalog/acl/requests.js'
@@ -66,12 +66,8 @@ for (const [where, remote] of [
       await sync.pushed()
       t.strictSame(
         sent(),
-        [
-          { token: web.secret, entries: '-web -web-up' },
-          { token: agent.secret, entries: '-filed -filed-up' },
-          { token: monitor.secret, entries: '-web-seen' },
-        ],
-        'what had a token goes with it, and the rest with that of the agent',
+        [{ token: agent.secret, entries: '-web -filed -web-up -web-seen -filed-up' }],
+        'removals use the token of the agent',
       )
       t.strictSame(refusals(tried), [])
       t.strictSame(catalog.services.ofNode('n1'), [])
@@ -119,7 +115,7 @@ for (const [where, remote] of [
       local.putService(service('web', { token: web.secret, port: 81 }), api, { replaceChecks: 'none' })
       await sync.pushed()
       t.match(refusals(tried), [
-        { entries: ['service web'], reason: 'the token that they were registered with was deleted or has expired' },
+        { entries: ['service web'], reason: 'the token that it was registered with was deleted or has expired' },
       ])
       t.notMatch(JSON.stringify(tried.log.lines), web.secret)
     },
@@ -134,7 +130,7 @@ for (const [where, remote] of [
       const web = await tokenWith(catalog, writes('web'))
       local.putService(service('web', { token: web.secret }), api, { replaceChecks: 'none' })
       await sync.start()
-      t.match(refusals(tried), [{ entries: ['node n1'] }, { entries: ['node n1', 'service web'] }])
+      t.match(refusals(tried), [{ entries: ['node n1'] }, { entries: ['service web'] }])
       t.equal(catalog.nodes.find('n1'), undefined)
 
       const theirs = { ...own, id: '11111111-2222-3333-4444-555555555555' }
@@ -167,30 +163,81 @@ void t.test('what stands for this server is put back without a right to it', asy
   t.strictSame(refusals(tried), [])
 })
 
-void t.test(
-  'what its own token may not remove any more goes with that of the agent at the next comparison',
-  async t => {
+for (const remote of [false, true]) {
+  const where = remote ? 'on a client agent' : 'on a server'
+
+  /** The service `web` with a passing check, registered with a token of its own. */
+  const withWeb = async (t: Test, agentRules: string) => {
     const tokens = { agent: '', configFileServiceRegistration: '', default: '' }
-    const tried = await syncing(t, { tokens })
-    const { catalog, clock, local, sync, sent } = tried
+    const tried = await syncing(t, { tokens, remote })
+    const { catalog, local, sync } = tried
     await present(catalog)
-    const agent = await tokenWith(catalog, ofAgent)
+    tokens.agent = (await tokenWith(catalog, agentRules)).secret
     const web = await tokenWith(catalog, writes('web'))
-    tokens.agent = agent.secret
-    local.putService(service('web', { token: web.secret }), api, { replaceChecks: 'none' })
+    const register = (port: number): void => {
+      local.putService(service('web', { token: web.secret, port, checks: [check('up')] }), api, {
+        replaceChecks: 'none',
+      })
+    }
+    register(80)
+    local.setStatus('up', 'passing', '')
     await sync.start()
-    sent()
-    await run(catalog, deleteToken(web.accessor, randomUUID()))
+    const report = async (status: 'passing' | 'critical'): Promise<string | undefined> => {
+      local.setStatus('up', status, '')
+      await sync.pushed()
+      return catalog.checks.get('n1', 'up')?.status
+    }
+    const revoke = () => run(catalog, deleteToken(web.accessor, randomUUID()))
+    return { ...tried, register, report, revoke }
+  }
+
+  void t.test(`${where}: health and removal reach the catalog after the service's token is deleted`, async t => {
+    const { catalog, local, sync, register, report, revoke } = await withWeb(t, ofAgent)
+    await revoke()
+    t.equal(await report('critical'), 'critical')
+    t.equal(await report('passing'), 'passing')
+    t.strictSame(sync.denials('dc1'), [])
+
+    register(81)
+    t.equal(await report('critical'), 'critical')
+    t.equal(await report('passing'), 'critical', 'the check does not vouch for the old port')
+    t.equal(catalog.services.get('n1', 'web')?.port, 80, 'the token of the agent cannot change the service')
+    t.strictSame(sync.denials('dc1')[0], {
+      kind: 'service',
+      id: 'web',
+      service: 'web',
+      origin: api,
+      permission: 'service:write on "web"',
+      reason: 'the token that it was registered with was deleted or has expired',
+      fix: 'muster acl token create -service-identity web  # then register again with it',
+    })
+
     local.removeService('web')
     await sync.pushed()
-    t.equal(catalog.services.ofNode('n1').length, 1)
-    t.match(refusals(tried), [{ entries: ['service web'], reason: 'was deleted or has expired' }])
-    await clock.advance(60_000)
-    await sync.pushed()
-    t.strictSame(sent(), [
-      { token: web.secret, entries: '-web' },
-      { token: agent.secret, entries: '-web' },
-    ])
     t.strictSame(catalog.services.ofNode('n1'), [])
-  },
-)
+    t.strictSame(sync.denials('dc1'), [])
+  })
+
+  void t.test(`${where}: without node:write, a removal falls back to the token of the service`, async t => {
+    const { catalog, local, sync } = await withWeb(t, '')
+    local.removeService('web')
+    await sync.pushed()
+    t.strictSame(catalog.services.ofNode('n1'), [])
+  })
+
+  void t.test(
+    `${where}: without node:write, health is denied, and the denial ends when it no longer differs`,
+    async t => {
+      const { sync, report, revoke } = await withWeb(
+        t,
+        'node "n1" { policy = "read" } service "web" { policy = "read" }',
+      )
+      await revoke()
+      t.equal(await report('critical'), 'passing')
+      t.match(sync.denials('dc1'), [{ kind: 'check', id: 'up', service: 'web' }])
+      await report('passing')
+      await sync.retryDenied()
+      t.strictSame(sync.denials('dc1'), [])
+    },
+  )
+}

@@ -13,6 +13,7 @@ export const ownEndpoints = [
   '/v1/agent/config/settings',
   '/v1/agent/stream',
   '/v1/agent/plan',
+  '/v1/agent/sync',
   '/v1/agent/check/history/*',
   '/metrics',
   '/v1/internal/ui/sessions',

@@ -1,4 +1,4 @@
-import { AccessDenied } from '../../acl/index.js'
+import { AccessDenied, toldName } from '../../acl/index.js'
 import type { Caller } from '../../common/access.js'
 import { MusterError } from '../../common/errors.js'
 import { checkDeregisters, checkRegisters } from '../acl/entry-rights.js'
@@ -12,7 +12,11 @@ export interface SyncRefusal {
   readonly id: string
   /** Whose token it is, what it lacks, and the rule that would grant it; never a secret. */
   readonly reason: string
-  /** The refusal itself, where the entries are judged; agents are sent the reason alone. */
+  /** The accessor of the token; '' for the anonymous token. Servers before 0.2.0 send none. */
+  readonly accessor?: string
+  /** The missing permission, such as `service:write on "web"`. Servers before 0.2.0 send none. */
+  readonly permission?: string
+  /** The error itself. It stays on the server. */
   readonly denied?: AccessDenied
 }
 
@@ -40,6 +44,7 @@ export class SyncPermits {
 
   /** @param service that comes with the check, if one does */
   check(node: string, check: CheckData, service: ServiceData | undefined): boolean {
+    if (this.#reportsHealth(node, check, service)) return true
     return this.#registers('check', check.id, () => ({
       node,
       skipNodeUpdate: true,
@@ -55,6 +60,29 @@ export class SyncPermits {
         ...(kind === 'service' ? { serviceId: id } : { checkId: id }),
       })
     })
+  }
+
+  /**
+   * Whether `node:write` suffices for a check of a registered service, so that its health stays current after the
+   * service's token is gone. That permission can already deregister the service and its checks. A passing status is
+   * accepted only for an existing check, and not together with a service definition, which may be denied.
+   */
+  #reportsHealth(node: string, { id, serviceId, status }: CheckData, service: ServiceData | undefined): boolean {
+    if (this.#caller.unrestricted || !this.#caller.authorizer.allows('node', 'write', node)) return false
+    if (this.#state.services.get(node, serviceId) === undefined) return false
+    const existing = this.#state.checks.get(node, id)
+    if (existing !== undefined && existing.serviceId !== serviceId) return false
+    return status !== 'passing' || (existing !== undefined && service === undefined)
+  }
+
+  #details(denied: AccessDenied, id: string): Pick<SyncRefusal, 'accessor' | 'permission' | 'denied'> {
+    const { resource, access, name = '' } = denied.lacked
+    const shown = resource === 'node' ? name : toldName(this.#caller, resource, { found: name, by: id })
+    return {
+      accessor: this.#caller.secret === '' ? '' : denied.accessor,
+      ...(shown !== undefined && { permission: `${resource}:${access} on ${JSON.stringify(shown)}` }),
+      denied,
+    }
   }
 
   /** @param request made only where there is something to judge */
@@ -75,7 +103,7 @@ export class SyncPermits {
         kind,
         id,
         reason: error.hint ?? error.message,
-        ...(error instanceof AccessDenied && { denied: error }),
+        ...(error instanceof AccessDenied && this.#details(error, id)),
       })
       return false
     }

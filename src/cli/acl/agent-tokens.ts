@@ -1,16 +1,18 @@
-import { isIdentityName } from '../../acl/index.js'
 import { errorMessage } from '../../common/errors.js'
-import type { Client } from '../client.js'
-import type { NodeIdentity, ServiceIdentity, TemplatedPolicy, Token } from './objects.js'
+import { unmarkedAgentTokens } from '../../compat/unmarked-agent-tokens.js'
+import { unexpected, type Client } from '../client.js'
+import type { Links, Token } from './objects.js'
 
 /** What is known of the agent that is asked. */
 interface Self {
   readonly Config: { readonly NodeName: string; readonly Datacenter: string }
 }
 
-interface AgentService {
-  readonly Service: string
-  readonly Origin?: string
+/** Shared by all agents, so that one edit restricts what files may register. */
+const filesPolicy = {
+  Name: 'config-file-services',
+  Description: 'Lets agents register the services in their configuration files',
+  Rules: 'service_prefix "" { policy = "write" }\n',
 }
 
 /** A token that an agent is to have for what it does itself. */
@@ -18,11 +20,7 @@ interface Wanted {
   /** What the agent's API calls it. */
   readonly kind: 'agent' | 'config_file_service_registration' | 'dns'
   readonly description: string
-  readonly rights: {
-    readonly NodeIdentities?: readonly NodeIdentity[]
-    readonly ServiceIdentities?: readonly ServiceIdentity[]
-    readonly TemplatedPolicies?: readonly TemplatedPolicy[]
-  }
+  readonly rights: Links
   /** What it may do, for people. */
   readonly may: string
 }
@@ -34,64 +32,65 @@ export interface GivenTokens {
 }
 
 /**
- * Makes the tokens that the agent needs to go on where everything is denied that no rule allows, and gives them to it.
- * @param client asks with a token that may do everything
+ * Creates the tokens that an agent needs under a default policy of deny, sets them on the agent, and deletes those
+ * that an earlier run created for it.
+ * @param client has a management token
  */
 export async function giveAgentTokens(client: Client): Promise<GivenTokens> {
   const { NodeName: node, Datacenter: datacenter } = (await client.get<Self>('/v1/agent/self')).Config
-  const services = await client.get<Readonly<Record<string, AgentService>>>('/v1/agent/services')
-  const declared = [
-    ...new Set(
-      Object.values(services)
-        .filter(isOfFile)
-        .map(one => one.Service),
-    ),
-  ].sort()
-  const wanted = wantedTokens(node, datacenter, declared.filter(isIdentityName))
+  const existing = await client.get<readonly Token[]>('/v1/acl/tokens')
+  const unmarked = await unmarkedAgentTokens(existing, node, () => client.get('/v1/catalog/datacenters'))
+  await createFilesPolicy(client)
   const lines = [`Tokens that the agent ${node} now uses itself, after a restart too:`]
   let isComplete = true
   const warnings = new Set<string>()
-  for (const one of wanted) {
+  const replaced: Token[] = []
+  for (const one of wantedTokens(node, datacenter)) {
     const { line, isGiven, warning } = await give(client, one)
     lines.push(line)
     isComplete &&= isGiven
     if (warning !== undefined) warnings.add(warning)
+    if (isGiven)
+      replaced.push(...existing.filter(token => token.Description === one.description), ...unmarked[one.kind])
   }
   for (const warning of warnings) lines.push(`   Warning: ${warning}`)
-  const unnamed = declared.filter(name => !isIdentityName(name))
-  if (unnamed.length > 0)
-    lines.push(`   Services whose names no identity can have need a policy of their own: ${unnamed.join(', ')}`)
-  lines.push(
-    '',
-    'To narrow one:  muster acl token update -id ACCESSOR ...    To refuse one:  muster acl token delete -id ACCESSOR',
-  )
+  for (const token of replaced) lines.push(await deleteReplaced(client, token))
+  lines.push('', `To restrict what files may register:  muster acl policy update -name ${filesPolicy.Name} -rules ...`)
   return { lines, isComplete }
 }
 
-/** Entries that were registered over the API bring their own token. */
-const isOfFile = ({ Origin: origin = 'api' }: AgentService): boolean => origin !== 'api'
+/** An existing policy keeps its rules. */
+async function createFilesPolicy(client: Client): Promise<void> {
+  const response = await client.request('PUT', '/v1/acl/policy', {}, Buffer.from(JSON.stringify(filesPolicy)))
+  if (response.status !== 200 && !response.body.includes('already exists')) throw unexpected(response)
+}
 
-function wantedTokens(node: string, datacenter: string, services: readonly string[]): readonly Wanted[] {
+async function deleteReplaced(client: Client, { AccessorID, Description }: Token): Promise<string> {
+  const response = await client.request('DELETE', `/v1/acl/token/${AccessorID}`)
+  return response.status === 200
+    ? `   Deleted the replaced token ${AccessorID} (${Description})`
+    : `   Warning: the replaced token ${AccessorID} is still valid: ${errorMessage(unexpected(response))}`
+}
+
+function wantedTokens(node: string, datacenter: string): readonly Wanted[] {
+  // A later run finds the tokens to delete by this description.
+  const describe = (purpose: string): string => `${purpose} ${node} in ${datacenter} (muster acl agent-tokens)`
   return [
     {
       kind: 'agent',
-      description: `agent ${node}`,
+      description: describe('agent'),
       rights: { NodeIdentities: [{ NodeName: node, Datacenter: datacenter }] },
       may: `registers the node ${node}, sees services`,
     },
-    ...(services.length === 0
-      ? []
-      : [
-          {
-            kind: 'config_file_service_registration' as const,
-            description: `services in the files of ${node}`,
-            rights: { ServiceIdentities: services.map(ServiceName => ({ ServiceName })) },
-            may: `registers ${services.join(', ')}`,
-          },
-        ]),
+    {
+      kind: 'config_file_service_registration',
+      description: describe('services in the files of'),
+      rights: { Policies: [{ Name: filesPolicy.Name }] },
+      may: `registers the services in its files, by the policy ${filesPolicy.Name}`,
+    },
     {
       kind: 'dns',
-      description: `DNS of ${node}`,
+      description: describe('DNS of'),
       rights: { TemplatedPolicies: [{ TemplateName: 'builtin/dns' }] },
       may: 'sees all services, nodes and prepared queries',
     },

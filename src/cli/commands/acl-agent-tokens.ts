@@ -8,7 +8,7 @@ import type { Command } from '../command.js'
 export const command: Command = {
   usage: 'acl agent-tokens [options]',
   description:
-    'Makes the tokens that the agent which is asked needs itself where everything is denied that no rule allows, and gives them to it: for its node, for the services of its files, and for DNS. It has them after a restart too. With services that have come into its files since, run it again; tokens that the agent had before stay valid until they are deleted.',
+    'Makes the tokens that the agent which is asked needs itself where everything is denied that no rule allows, and gives them to it: for its node, for the services of its files, and for DNS. It has them after a restart too. Services that are added to its files later are registered too, by the shared policy config-file-services. Running it again renews the tokens and deletes those of earlier runs.',
   examples: [
     ['muster acl agent-tokens -token-file root.token', 'for the agent of this machine'],
     ['muster acl agent-tokens -token-file root.token -http-addr=n2:8500', 'for another one'],

@@ -10,6 +10,7 @@ import { examineEtcd } from '../doctor/etcd.js'
 import { examineClock, examineDisk, examineFileLimits } from '../doctor/machine.js'
 import { examineNames } from '../doctor/names.js'
 import { examinePorts } from '../doctor/ports.js'
+import { examineSync } from '../doctor/sync.js'
 import type { Examination, Finding } from '../doctor/types.js'
 import { formatFlag, printJson, wantsJson } from '../format.js'
 import type { Io } from '../io.js'
@@ -20,6 +21,7 @@ const usualPath = '/etc/muster'
 
 const examinations: readonly Examination[] = [
   examineAgent,
+  examineSync,
   examinePorts,
   examineNames,
   examineEtcd,

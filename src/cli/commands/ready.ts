@@ -9,6 +9,7 @@ import { clientFlags } from '../client-settings.js'
 import type { Command } from '../command.js'
 import { consulVersion } from '../consul-agent.js'
 import { formatFlag, printJson, wantsJson } from '../format.js'
+import { denialWarnings, readDenials } from '../sync-denials.js'
 
 // Short enough that a start of a few hundred milliseconds is not rounded up, long enough to cost nothing.
 const pauseBetweenTries = 25
@@ -71,6 +72,9 @@ export const command: Command = {
     if (json) printJson(io, { Ready: isReady, Reason: isReady ? '' : answer })
     else if (!quiet && isReady) io.out(`The agent ${words.yes}.\n`)
     else if (!quiet) io.err(`The agent ${words.no}: ${answer}\n`)
+    // A denial concerns single entries and does not change readiness.
+    const denials = isReady && !quiet && level === 'writable' ? await readDenials(client).catch(() => []) : []
+    if (denials.length > 0) io.err(denialWarnings(denials))
     return isReady ? 0 : 1
   },
 }

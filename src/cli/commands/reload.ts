@@ -5,6 +5,7 @@ import { Client, unexpected } from '../client.js'
 import { clientFlags } from '../client-settings.js'
 import type { Command } from '../command.js'
 import { formatFlag, printJson, wantsJson } from '../format.js'
+import { denialWarnings, readDenials } from '../sync-denials.js'
 
 /** `muster reload`. */
 export const command: Command = {
@@ -13,7 +14,7 @@ export const command: Command = {
     'Makes the agent read its configuration files now, waits for the outcome and shows what changed; or what is wrong, and where. What is running never shrinks because of a broken file.',
   exits: [
     [0, 'everything was taken'],
-    [1, 'something was refused, or the agent could not be asked'],
+    [1, 'a file was rejected, the sync of a declared service or check was denied, or the request failed'],
   ],
   examples: [['muster reload', 'needed only with -auto-reload-config=false: otherwise a changed file is live at once']],
   flags: [formatFlag, ...clientFlags],
@@ -34,18 +35,25 @@ export const command: Command = {
       throw new MusterError(code, `Error reloading: ${message}`, hint === undefined ? {} : { hint })
     }
     const isApplied = status === 200 && report.Outcome === 'applied'
+    const denials = await readDenials(client)
+    const isSynced = denials.every(({ Origin }) => Origin === '' || Origin === 'api')
     if (json) {
-      printJson(io, report)
-      return isApplied ? 0 : 1
+      printJson(io, { ...report, ...(denials.length > 0 && { Denied: denials }) })
+      return isApplied && isSynced ? 0 : 1
     }
     for (const { Text } of report.Diagnostics) io.err(`${Text}\n`)
     io.out(changeLines(report, io.color))
+    if (denials.length > 0) io.err(denialWarnings(denials))
     if (!isApplied) {
       io.err(
         report.Outcome === 'partly'
           ? `Reloaded in part (${changeSummary(report)}): files with errors keep their last good content.\n`
           : 'Nothing was reloaded: the running configuration stays.\n',
       )
+      return 1
+    }
+    if (!isSynced) {
+      io.err(`Reloaded (${changeSummary(report)}), but the servers deny entries of the files.\n`)
       return 1
     }
     io.out(

@@ -5,6 +5,7 @@ import { Client } from '../client.js'
 import { clientFlags } from '../client-settings.js'
 import type { Command } from '../command.js'
 import { formatFlag, printJson, wantsJson } from '../format.js'
+import { denialWarnings, readDenials, type Denial } from '../sync-denials.js'
 import { statusLayout, table } from '../table.js'
 
 interface Service {
@@ -23,7 +24,7 @@ const statusColumn = 3
 export const command: Command = {
   usage: 'services list [options]',
   description:
-    'Lists the services of the agent: what they are, how their checks stand, and who declared them (a file at a line, or the API).',
+    'Lists the services of the agent: what they are, how their checks stand, and who declared them (a file at a line, or the API). The status is "denied" when the agent may not write the service to the catalog.',
   examples: [
     ['muster services list', 'a table'],
     ['muster services list -format=json', 'for scripts'],
@@ -36,13 +37,18 @@ export const command: Command = {
   async run(flags, io) {
     const json = wantsJson(flags)
     const client = await Client.connect(flags, io)
-    const [services, checks] = await Promise.all([
+    const [services, checks, denials] = await Promise.all([
       client.get<Record<string, Service>>('/v1/agent/services', { filter: flagValue(flags, 'filter') }),
       client.get<Record<string, ShownCheck>>('/v1/agent/checks'),
+      readDenials(client),
     ])
+    const denied = new Map(denials.flatMap(denial => serviceIdOf(denial, checks).map(id => [id, denial] as const)))
     const rows = Object.values(services)
       .sort((a, b) => (a.ID < b.ID ? -1 : 1))
-      .map(service => ({ ...service, ...standingOf(service.ID, Object.values(checks)) }))
+      .map(service => ({
+        ...service,
+        ...(deniedStatus(denied.get(service.ID)) ?? standingOf(service.ID, Object.values(checks))),
+      }))
     if (json) printJson(io, rows)
     else if (rows.length === 0) io.err('No services are registered with this agent.\n')
     else {
@@ -65,9 +71,18 @@ export const command: Command = {
         ),
       )
     }
+    if (denials.length > 0) io.err(denialWarnings(denials))
     return 0
   },
 }
+
+function serviceIdOf({ Kind, ID }: Denial, checks: Readonly<Record<string, ShownCheck>>): readonly string[] {
+  if (Kind === 'node') return []
+  return [Kind === 'service' ? ID : (checks[ID]?.ServiceID ?? '')]
+}
+
+const deniedStatus = (denial: Denial | undefined): { readonly Status: string; readonly Reason: string } | undefined =>
+  denial && { Status: 'denied', Reason: `requires ${denial.Permission}; fix: ${denial.Fix}` }
 
 /**
  * How a service stands, by its own checks and the node's: the worst of them, and the reason where that is not passing.

@@ -135,7 +135,7 @@ export function registerSyncHandlers(
     syncMethods.write,
     {
       from: 'agents',
-      needs: { decidedInside: 'each entry takes the right that it takes to register it over HTTP' },
+      needs: { decidedInside: 'the permission that registers each entry over HTTP; node:write also reports health' },
       shows: 'nothing secret',
       bodyLimit: writeLimit,
       anyServer: true,
@@ -143,7 +143,7 @@ export function registerSyncHandlers(
     async (body, { who }) => {
       const { writes, revision, refused } = await pushNode(catalog, readChanges(body), undefined, await who())
       for (const { denied } of refused) if (denied !== undefined) onRefused?.(denied)
-      return { writes, revision, refused: refused.map(({ kind, id, reason }) => ({ kind, id, reason })) }
+      return { writes, revision, refused: refused.map(({ denied: _denied, ...refusal }) => refusal) }
     },
   )
 }

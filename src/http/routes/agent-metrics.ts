@@ -1,4 +1,6 @@
+import type { InfoGauge } from '../../telemetry/index.js'
 import { agentRead } from '../access/agent-needs.js'
+import { visibleDenials } from '../access/sync-denials.js'
 import { json, text, type Answer } from '../answer/answer.js'
 import type { Deps } from '../deps.js'
 import type { ApiRequest, Route } from '../route.js'
@@ -30,16 +32,28 @@ export const agentMetricsRoutes = (deps: Deps): readonly Route[] => [
       summary: 'Show metrics to Prometheus',
       needs: agentRead(deps),
       shows: 'nothing secret',
-      answer: () => prometheus(deps),
+      answer: request => prometheus(deps, request),
     },
   },
 ]
 
-const metricsOf = async ({ metrics }: Deps, request: ApiRequest): Promise<Answer> =>
-  wantsPrometheus(request) ? prometheus({ metrics }) : json(await metrics.json())
+const metricsOf = async (deps: Deps, request: ApiRequest): Promise<Answer> =>
+  wantsPrometheus(request) ? prometheus(deps, request) : json(await deps.metrics.json([deniedGauge(deps, request)]))
 
-const prometheus = async ({ metrics }: Pick<Deps, 'metrics'>): Promise<Answer> =>
-  text(await metrics.prometheus(), 200, [], 'text/plain; version=0.0.4; charset=utf-8')
+const prometheus = async (deps: Deps, request: ApiRequest): Promise<Answer> =>
+  text(await deps.metrics.prometheus([deniedGauge(deps, request)]), 200, [], 'text/plain; version=0.0.4; charset=utf-8')
+
+/** Most series of `sync.denied`. `sync.refused` counts all denied entries. */
+const maxDeniedSeries = 100
+
+/** Built for each request, since its labels name services that the caller may not be allowed to read. */
+const deniedGauge = ({ agent }: Deps, { caller }: ApiRequest): InfoGauge => ({
+  name: 'sync.denied',
+  help: 'an entry of this node that the servers deny, with the required permission and the command that fixes it',
+  series: visibleDenials(agent, caller)
+    .slice(0, maxDeniedSeries)
+    .map(({ kind, id, service, permission, fix }) => ({ kind, id, service, permission, fix })),
+})
 
 function wantsPrometheus(request: ApiRequest): boolean {
   const format = request.query.first('format')

@@ -11,6 +11,7 @@ import { agentMonitorRoutes } from './agent-monitor.js'
 import { agentSelfRoutes } from './agent-self.js'
 import { agentServicesRoutes } from './agent-services.js'
 import { agentStreamRoutes } from './agent-stream.js'
+import { agentSyncRoutes } from './agent-sync.js'
 import { catalogRoutes } from './catalog.js'
 import { catalogWriteRoutes } from './catalog-writes.js'
 import { coordinateRoutes } from './coordinate.js'
@@ -36,6 +37,7 @@ const areas: readonly ((deps: Deps) => readonly Route[])[] = [
   agentServicesRoutes,
   agentCheckReportRoutes,
   agentCheckHistoryRoutes,
+  agentSyncRoutes,
   agentHealthRoutes,
   agentControlRoutes,
   agentConfigRoutes,

@@ -1,7 +1,7 @@
 import { MusterError } from '../../common/errors.js'
 import { version } from '../../common/version.js'
-import { keepAccess } from '../../catalog/index.js'
-import { consulEntries, restoreNotes } from '../../migration/index.js'
+import { keepAccess, type Token } from '../../catalog/index.js'
+import { consulEntries, leftOutLine, LeftOutList, restoreNotes } from '../../migration/index.js'
 import { checkArchive, readArchive, writeArchive, type ConsulRecord } from '../../snapshot/index.js'
 import { freshness } from '../parameters.js'
 import { aborted } from '../request/aborted.js'
@@ -130,7 +130,9 @@ class Restores {
     await callerNow()
     const { entries, notes } =
       saved.writer === 'muster' ? { entries: saved.records, notes: [] } : await this.#entriesOf(saved.records)
+    const tokens = [...catalog.tokens.all()]
     const revision = await catalog.restore(entries)
+    const lost = tokens.filter(({ secret }) => catalog.tokens.withSecret(secret) === undefined)
     // Other agents notice it with their next full sync, within about a minute.
     agent.serversChanged()
     log.warn('the catalog was restored from a snapshot', {
@@ -140,7 +142,7 @@ class Restores {
       revision,
     })
     for (const note of notes) log.warn('of the restored archive of Consul', { note })
-    return notes
+    return lost.length === 0 ? notes : [lostTokensNote(lost), ...notes]
   }
 
   /** A Consul without access control says nothing of it, so that of this datacenter stays. */
@@ -150,6 +152,13 @@ class Restores {
     const entries = read.hasAccess ? read.entries : keepAccess(read.entries, (await catalog.save()).entries)
     return { entries, notes: restoreNotes(read) }
   }
+}
+
+/** Agents may still use tokens that were created after the snapshot. */
+function lostTokensNote(lost: readonly Token[]): string {
+  const list = new LeftOutList()
+  for (const { description, accessor } of lost) list.add('token', 'deleted by the restore', description || accessor)
+  return `${list.all.map(leftOutLine).join('')}. An agent that uses such a token cannot sync or serve DNS until you renew its tokens: run "muster acl agent-tokens -http-addr=ADDRESS:8500" for each agent, with a management token of the snapshot`
 }
 
 /** Most characters of notes in a header: clients refuse headers that are too large. */

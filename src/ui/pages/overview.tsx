@@ -7,6 +7,7 @@ import { texts } from '../texts.js'
 import type { Check, Configuration, Member, ServiceSummary } from '../types.js'
 import { Members, type ServerHealth } from './members.js'
 import { Problems, problemsOf } from './problems.js'
+import { SyncDenials, useSyncDenials } from './sync-denials.js'
 
 const { overview } = texts
 
@@ -36,6 +37,7 @@ export function Overview() {
   const leader = useLive<string>(withQuery('/v1/status/leader', inDatacenter))
   const config = useLive<Configuration>(isElsewhere ? undefined : '/v1/agent/config')
   const health = useLive<ClusterHealth>(withQuery('/v1/operator/autopilot/health', inDatacenter))
+  const denials = useSyncDenials()
   const failing = [critical, warning].flatMap(live => (live.state === 'ready' ? live.data : []))
   // A member that has failed is told of as such.
   const agentChecks = failing.filter(({ CheckID }) => CheckID === 'serfHealth')
@@ -57,11 +59,12 @@ export function Overview() {
     <>
       <h1>{overview.title}</h1>
       <section aria-labelledby="problems">
-        {problems.length === 0 ? (
+        {problems.length + denials.length === 0 ? (
           <Answered of={awaited ?? critical}>{() => <Fine />}</Answered>
         ) : (
           <>
             <h2 id="problems">{overview.problems}</h2>
+            <SyncDenials denials={denials} />
             <Problems problems={problems} />
           </>
         )}

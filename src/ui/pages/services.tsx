@@ -8,6 +8,7 @@ import { matches, Search } from '../parts/search.js'
 import { HealthBar, StatusMark } from '../parts/status.js'
 import { texts } from '../texts.js'
 import type { ServiceSummary, Status } from '../types.js'
+import { SyncDenials, useSyncDenials } from './sync-denials.js'
 
 const { services: words } = texts
 
@@ -21,9 +22,11 @@ export function Services() {
   const live = useLive<readonly ServiceSummary[]>(
     withQuery('/v1/internal/ui/services', { dc: datacenter.value, filter: chosen('filter') }),
   )
+  const denials = useSyncDenials()
   return (
     <>
       <h1>{words.title}</h1>
+      <SyncDenials denials={denials} />
       <div class="filters">
         <Search label={words.search} />
         <Statuses />

@@ -15,14 +15,8 @@ const first = {
 const answers = {
   'PUT /v1/acl/bootstrap': { body: first },
   'GET /v1/agent/self': { body: { Config: { NodeName: 'n1', Datacenter: 'dc1' } } },
-  'GET /v1/agent/services': {
-    body: {
-      web1: { Service: 'web', Origin: 'conf/web.json:1' },
-      web2: { Service: 'web', Origin: 'conf/web.json:9' },
-      old: { Service: 'Old_Name', Origin: 'conf/old.json:1' },
-      job: { Service: 'job', Origin: 'api' },
-    },
-  },
+  'GET /v1/acl/tokens': { body: [] },
+  'PUT /v1/acl/policy': { body: {} },
   'PUT /v1/acl/token': { body: { ...first, AccessorID: 'a1', SecretID: 's1' } },
   'DELETE /v1/acl/token/a1': { body: 'true' },
   'PUT /v1/agent/token/agent': {},
@@ -39,12 +33,11 @@ t.test('the agent gets what it needs itself, and the output says how it goes on 
     shown,
     `Tokens that the agent n1 now uses itself, after a restart too:
    agent                             a1  registers the node n1, sees services
-   config_file_service_registration  a1  registers web
+   config_file_service_registration  a1  registers the services in its files, by the policy config-file-services
    dns                               not given, and taken back: Unexpected response code: 404 (Token "dns" is unknown)
    Warning: it forgets the token
-   Services whose names no identity can have need a policy of their own: Old_Name
 
-To narrow one:  muster acl token update -id ACCESSOR ...    To refuse one:  muster acl token delete -id ACCESSOR
+To restrict what files may register:  muster acl policy update -name config-file-services -rules ...
 
 The same for each other agent, on its machine (or from here with -http-addr=ADDRESS:8500):
    muster acl agent-tokens -token s0
@@ -53,9 +46,18 @@ The same for each other agent, on its machine (or from here with -http-addr=ADDR
   t.strictSame(
     stub.asked.filter(one => one.startsWith('PUT /v1/acl/token ')),
     [
-      { Description: 'agent n1', NodeIdentities: [{ NodeName: 'n1', Datacenter: 'dc1' }] },
-      { Description: 'services in the files of n1', ServiceIdentities: [{ ServiceName: 'web' }] },
-      { Description: 'DNS of n1', TemplatedPolicies: [{ TemplateName: 'builtin/dns' }] },
+      {
+        Description: 'agent n1 in dc1 (muster acl agent-tokens)',
+        NodeIdentities: [{ NodeName: 'n1', Datacenter: 'dc1' }],
+      },
+      {
+        Description: 'services in the files of n1 in dc1 (muster acl agent-tokens)',
+        Policies: [{ Name: 'config-file-services' }],
+      },
+      {
+        Description: 'DNS of n1 in dc1 (muster acl agent-tokens)',
+        TemplatedPolicies: [{ TemplateName: 'builtin/dns' }],
+      },
     ].map(body => `PUT /v1/acl/token ${JSON.stringify(body)}`),
   )
   t.ok(stub.asked.includes('PUT /v1/agent/token/agent?keep= {"Token":"s1"}'))
@@ -85,4 +87,31 @@ t.test('programs read the first token alone, and nothing else is made where nobo
     out: /^AccessorID: {7}a0/,
     err: /^The agent got no tokens of its own: Unexpected response code: 404/,
   })
+})
+
+t.test('renewal deletes the tokens of earlier runs for this agent, and no others', async t => {
+  const listed = (AccessorID: string, Description: string, CreateTime = first.CreateTime) => ({
+    AccessorID,
+    Description,
+    CreateTime,
+  })
+  const tokens = [
+    listed('own', 'agent n1 in dc1 (muster acl agent-tokens)'),
+    listed('other-dc', 'agent n1 in dc2 (muster acl agent-tokens)'),
+    listed('not-replaced', 'DNS of n1 in dc1 (muster acl agent-tokens)'),
+    listed('released', 'agent n1'),
+    listed('released-dns', 'DNS of n1'),
+    listed('hand-made', 'agent n1', '2026-11-01T00:00:00Z'),
+  ]
+  const deleted = async (datacenters: readonly string[]): Promise<readonly string[]> => {
+    const stub = await startApiStub(t, {
+      ...answers,
+      'GET /v1/acl/tokens': { body: tokens },
+      'GET /v1/catalog/datacenters': { body: datacenters },
+    })
+    await runCommand(stub, ['acl', 'agent-tokens'])
+    return stub.asked.flatMap(line => /^DELETE \/v1\/acl\/token\/(\S+)/.exec(line)?.[1] ?? [])
+  }
+  t.strictSame(await deleted(['dc1']), ['a1', 'own', 'released'])
+  t.strictSame(await deleted(['dc1', 'dc2']), ['a1', 'own'])
 })

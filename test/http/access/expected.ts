@@ -117,6 +117,7 @@ const ofAgent: Readonly<Record<string, readonly Expected[]>> = {
     { takes: { 'service:read api': without(/beat/) }, gives: shows(/beat/) },
     { takes: { 'node:read n1': without(/ssd/) }, gives: shows(/ssd/) },
   ],
+  'GET /v1/agent/sync': [{ takes: 'anybody' }],
   'PUT /v1/agent/check/register': [
     { body: { Name: 'new', ServiceID: 'api-1', TTL: '1s' }, takes: mayWrite('service:write api') },
     { body: { Name: 'new', TTL: '1s' }, takes: mayWrite('node:write n1') },

@@ -36,6 +36,10 @@ export class AgentTwin implements AgentApi {
   }
   readonly reloads = []
   readonly history = new Map<string, readonly StatusChange[]>()
+  syncDenials(): readonly never[] {
+    return []
+  }
+
   checkHistory(checkId: string): readonly StatusChange[] {
     return this.history.get(checkId) ?? []
   }
