@@ -6,6 +6,7 @@ import type { Io } from '../io.js'
 import { parseUserJson } from '../parse-json.js'
 import { saidAlready } from './failing.js'
 import { textFlag } from './flags.js'
+import type { AuthMethod } from './objects.js'
 
 /** Flags of what an auth method says. */
 export const authMethodFlags: readonly FlagSpec[] = [
@@ -20,9 +21,17 @@ export const authMethodFlags: readonly FlagSpec[] = [
   textFlag('kubernetes-service-account-jwt', 'JWT', 'type kubernetes: what the API server is asked with'),
 ]
 
-/** What flags say of an auth method; what they do not say is left out. */
-export async function givenAuthMethod(flags: ParsedFlags, io: Io): Promise<Readonly<Record<string, unknown>>> {
-  const config = { ...(await configOf(flags, io)), ...(await kubernetesOf(flags, io)) }
+/**
+ * The fields of an auth method that the flags set.
+ * @param current the configuration that the -kubernetes-... flags change when there is no -config
+ */
+export async function givenAuthMethod(
+  flags: ParsedFlags,
+  io: Io,
+  current?: AuthMethod['Config'],
+): Promise<Readonly<Record<string, unknown>>> {
+  const base = flags.values.has('config') ? await configOf(flags, io) : current
+  const config = { ...base, ...(await kubernetesOf(flags, io)) }
   const given = {
     DisplayName: flagValue(flags, 'display-name'),
     Description: flagValue(flags, 'description'),

@@ -5,18 +5,18 @@ import { textFlag } from './flags.js'
 export const bindingRuleFlags: readonly FlagSpec[] = [
   textFlag('description', 'TEXT', 'what it is for'),
   textFlag('selector', 'FILTER', 'whom it is about, e.g. value.team == ops (default: everybody)'),
-  textFlag('bind-type', 'service|node|role', 'what they get (default service)'),
+  textFlag('bind-type', 'service|node|role', 'what they get (of a new rule, by default service)'),
   textFlag('bind-name', 'NAME', 'its name, which may hold ${...}: web-${value.team}'),
 ]
 
-/** What flags say of a binding rule; what they do not say is left out, but for the type, which is `service` then. */
+/** What flags say of a binding rule; what they do not say is left out. */
 export function givenBindingRule(flags: ParsedFlags): Readonly<Record<string, string>> {
   const [description, selector] = [flagValue(flags, 'description'), flagValue(flags, 'selector')]
-  const name = flagValue(flags, 'bind-name')
+  const [type, name] = [flagValue(flags, 'bind-type'), flagValue(flags, 'bind-name')]
   return {
     ...(description !== undefined && { Description: description }),
     ...(selector !== undefined && { Selector: selector }),
-    BindType: flagValue(flags, 'bind-type') ?? 'service',
+    ...(type !== undefined && { BindType: type }),
     ...(name !== undefined && { BindName: name }),
   }
 }

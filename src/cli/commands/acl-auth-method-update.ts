@@ -1,6 +1,7 @@
 import { flagIsSet, flagValue } from '../../common/flags.js'
 import { putObject, readObject } from '../acl/api.js'
 import { authMethodFlags, givenAuthMethod } from '../acl/auth-method-flags.js'
+import { warnOfDropped } from '../acl/dropped.js'
 import { failingAs, saidAlready } from '../acl/failing.js'
 import { objectFlags, yesFlag } from '../acl/flags.js'
 import { printObjects } from '../acl/lines.js'
@@ -25,9 +26,16 @@ export const command: Command = {
       const path = `/v1/acl/auth-method/${encodeURIComponent(name)}`
       const missing = `Auth method not found with name ${JSON.stringify(name)}`
       const before = await readObject<AuthMethod>(client, path, missing)
-      const kept = flagIsSet(flags, 'no-merge') ? { Name: before.Name, Type: before.Type } : before
-      const body = { ...kept, ...(await givenAuthMethod(flags, io)) }
-      printObjects(io, flags, await putObject<AuthMethod>(client, path, body), authMethodLines)
+      const kept: Partial<AuthMethod> = flagIsSet(flags, 'no-merge') ? { Name: before.Name, Type: before.Type } : before
+      const body = { ...kept, ...(await givenAuthMethod(flags, io, kept.Config)) }
+      const method = await putObject<AuthMethod>(client, path, body)
+      printObjects(io, flags, method, authMethodLines)
+      warnOfDropped(
+        io,
+        before,
+        method,
+        '-config replaces the whole configuration, and -no-merge clears what is not given',
+      )
     })
   },
 }

@@ -28,7 +28,7 @@ export const command: Command = {
       if (method === '') throw saidAlready("Missing required '-method' flag")
       if ((flagValue(flags, 'bind-name') ?? '') === '') throw saidAlready("Missing required '-bind-name' flag")
       const client = await Client.connect(flags, io)
-      const body = { AuthMethod: method, ...givenBindingRule(flags) }
+      const body = { AuthMethod: method, BindType: 'service', ...givenBindingRule(flags) }
       printObjects(io, flags, await putObject<BindingRule>(client, '/v1/acl/binding-rule', body), bindingRuleLines)
     }),
 }

@@ -1,6 +1,7 @@
 import { flagIsSet, flagValue } from '../../common/flags.js'
 import { fullId, putObject, readObject } from '../acl/api.js'
 import { bindingRuleFlags, givenBindingRule } from '../acl/binding-rule-flags.js'
+import { warnOfDropped } from '../acl/dropped.js'
 import { failingAs, saidAlready } from '../acl/failing.js'
 import { idFlag, objectFlags, yesFlag } from '../acl/flags.js'
 import { printObjects } from '../acl/lines.js'
@@ -13,8 +14,7 @@ import { wantsJson } from '../format.js'
 /** `muster acl binding-rule update`. */
 export const command: Command = {
   usage: 'acl binding-rule update [options]',
-  description:
-    'Changes a binding rule: what is given takes the place of what there was, all else stays, but for the type: without -bind-type it becomes service.',
+  description: 'Changes a binding rule: what is given takes the place of what there was, all else stays.',
   examples: [['muster acl binding-rule update -id 9b01 -bind-type role -bind-name deploy', 'another role']],
   flags: [
     idFlag('binding rule'),
@@ -31,14 +31,13 @@ export const command: Command = {
       const id = await fullId(client, 'rule', beginning)
       const missing = `Binding rule not found with ID ${JSON.stringify(id)}`
       const before = await readObject<BindingRule>(client, `/v1/acl/binding-rule/${id}`, missing)
-      const kept = flagIsSet(flags, 'no-merge') ? { ID: id, AuthMethod: before.AuthMethod } : before
+      const kept = flagIsSet(flags, 'no-merge')
+        ? { ID: id, AuthMethod: before.AuthMethod, BindType: 'service' }
+        : before
       const body = { ...kept, ...givenBindingRule(flags) }
-      printObjects(
-        io,
-        flags,
-        await putObject<BindingRule>(client, `/v1/acl/binding-rule/${id}`, body),
-        bindingRuleLines,
-      )
+      const rule = await putObject<BindingRule>(client, `/v1/acl/binding-rule/${id}`, body)
+      printObjects(io, flags, rule, bindingRuleLines)
+      warnOfDropped(io, before, rule, 'without -no-merge, fields that are not given stay')
     })
   },
 }

@@ -1,5 +1,6 @@
 import { flagIsSet, flagValue } from '../../common/flags.js'
 import { fullId, namedId, putPolicy } from '../acl/api.js'
+import { warnOfDropped } from '../acl/dropped.js'
 import { failingAs, saidAlready } from '../acl/failing.js'
 import { idFlag, objectFlags, textFlag, yesFlag } from '../acl/flags.js'
 import type { Policy } from '../acl/objects.js'
@@ -43,9 +44,11 @@ export const command: Command = {
         ...(rules !== undefined && { Rules: await readDataText(rules, io) }),
         ...(flags.values.has('valid-datacenter') && { Datacenters: flags.values.get('valid-datacenter') }),
       }
-      const before = flagIsSet(flags, 'no-merge') ? {} : await client.get<Policy>(`/v1/acl/policy/${id}`)
-      const body = { ...before, ...given, ID: id }
-      printPolicy(io, flags, await putPolicy(client, io, `/v1/acl/policy/${id}`, body))
+      const before = await client.get<Policy>(`/v1/acl/policy/${id}`)
+      const body = { ...(!flagIsSet(flags, 'no-merge') && before), ...given, ID: id }
+      const policy = await putPolicy(client, io, `/v1/acl/policy/${id}`, body)
+      printPolicy(io, flags, policy)
+      warnOfDropped(io, before, policy, '-valid-datacenter replaces the list, and -no-merge clears what is not given')
     })
   },
 }

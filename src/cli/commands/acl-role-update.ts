@@ -1,5 +1,6 @@
 import { flagIsSet, flagValue } from '../../common/flags.js'
 import { fullId, putObject, readObject } from '../acl/api.js'
+import { warnOfDropped } from '../acl/dropped.js'
 import { failingAs, saidAlready } from '../acl/failing.js'
 import { idFlag, objectFlags, textFlag, yesFlag } from '../acl/flags.js'
 import { printObjects } from '../acl/lines.js'
@@ -47,6 +48,7 @@ export const command: Command = {
         ...links,
       })
       printObjects(io, flags, role, roleLines)
+      warnOfDropped(io, before, role, 'without -no-merge, fields that are not given stay')
     })
   },
 }

@@ -1,10 +1,11 @@
 import { flagIsSet, flagValue, type ParsedFlags } from '../../common/flags.js'
 import { errorMessage } from '../../common/errors.js'
 import { fullId, putObject } from '../acl/api.js'
+import { warnOfDropped } from '../acl/dropped.js'
 import { failingAs, saidAlready } from '../acl/failing.js'
 import { objectFlags, textFlag, tokenIdFlag, yesFlag } from '../acl/flags.js'
 import { printObjects } from '../acl/lines.js'
-import { givenLinks, grantFlags, roleFlags, type GivenLinks } from '../acl/link-flags.js'
+import { givenLinks, grantFlags, linkLists, roleFlags, saysNothing, type GivenLinks } from '../acl/link-flags.js'
 import { mergedLinks, type LinkList } from '../acl/merge.js'
 import type { Token } from '../acl/objects.js'
 import { tokenLines } from '../acl/shown.js'
@@ -28,7 +29,7 @@ const appendable = ['policy-id', 'policy-name', 'role-id', 'role-name', 'service
 export const command: Command = {
   usage: 'acl token update [options]',
   description:
-    'Changes what a token may do: the policies, roles and identities that are given take the place of all that there were, but for those that -merge-... keeps. -append-... adds to what there is.',
+    'Changes a token. -append-... adds policies, roles or identities and keeps all others. Without -append-..., the given links replace all existing ones, except the kinds that -merge-... keeps; a warning lists what was removed. If no links are given, they stay.',
   examples: [
     ['muster acl token update -id 4be3 -policy-name kv-read', 'this policy and nothing else'],
     ['muster acl token update -id 4be3 -append-policy-name kv-read', 'this policy too'],
@@ -39,6 +40,7 @@ export const command: Command = {
     ...Object.values(mergeFlags).map(name =>
       yesFlag(name, `keep ${name.slice(6).replaceAll('-', ' ')} that there are`),
     ),
+    yesFlag('no-merge', 'remove all policies, roles and identities that are not given'),
     yesFlag('upgrade-legacy', 'an old token with rules of its own becomes one of today, without them'),
     ...grantFlags,
     ...roleFlags,
@@ -65,6 +67,7 @@ export const command: Command = {
         ...(await linksAfter(client, before, flags, io)),
       })
       printObjects(io, flags, token, tokenLines)
+      warnOfDropped(io, before, token, '-append-policy-name and the other -append-... flags add without removing')
     })
   },
 }
@@ -79,7 +82,11 @@ async function current(client: Client, id: string): Promise<Token> {
 
 async function linksAfter(client: Client, before: Token, flags: ParsedFlags, io: Io): Promise<object> {
   const [given, appended] = [await givenLinks(client, flags, io), await givenLinks(client, flags, io, 'append-')]
-  const isKept = (list: LinkList): boolean => flagIsSet(flags, mergeFlags[list]) || appended[list].length > 0
+  const isMerged = (list: LinkList): boolean => flagIsSet(flags, mergeFlags[list]) || appended[list].length > 0
+  const isReplaced = (list: LinkList): boolean => given[list].length > 0 && !isMerged(list)
+  // As in Consul 1.10, replacing one kind of link drops the other kinds too.
+  const replacesAll = flagIsSet(flags, 'no-merge') || (saysNothing(appended) && linkLists.some(isReplaced))
+  const isKept = (list: LinkList): boolean => isMerged(list) || !(replacesAll || isReplaced(list))
   return mergedLinks(before, joined(given, appended), isKept)
 }
 

@@ -28,7 +28,7 @@ export function AclField({ label, form, value, onInput }: FieldProps) {
             onInput(event.currentTarget.value)
           }}
         >
-          {form.oneOf.map(word => (
+          {[...new Set([...form.oneOf, value])].map(word => (
             <option key={word}>{word}</option>
           ))}
         </select>

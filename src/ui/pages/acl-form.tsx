@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks'
-import { Refusal, request, withQuery } from '../api.js'
+import { read, Refusal, request, withQuery } from '../api.js'
 import { datacenter, goTo, linkTo } from '../address.js'
 import { Action, useWork } from '../parts/action.js'
 import { Answered, Empty } from '../parts/answered.js'
@@ -54,7 +54,9 @@ function Fields({ kind, before, id, onSecret }: FieldsProps) {
   const shown = Object.entries(kind.fields).filter(([name]) => id === '' || kind.onlyNew?.includes(name) !== true)
   const path = withQuery(id === '' ? kind.one : `${kind.one}/${encodeURIComponent(id)}`, { dc: datacenter.value })
   const save = async (): Promise<void> => {
-    const saved = (await (await request('PUT', path, changed(kind, before, written))).json()) as AclObject
+    // Fields that were not edited may have changed since the form was opened.
+    const current = id === '' ? before : await read<AclObject>(path)
+    const saved = (await (await request('PUT', path, changed(kind, current, written))).json()) as AclObject
     if (id === '' && kind.tab === 'tokens') onSecret(textIn(saved, 'SecretID'))
     else goTo(['access', kind.tab])
   }

@@ -1,4 +1,4 @@
-import { request, withQuery } from '../api.js'
+import { Refusal, request, withQuery } from '../api.js'
 import { datacenter } from '../address.js'
 import { pathOf } from './kv-path.js'
 
@@ -17,9 +17,23 @@ export const bytesOf = (value: string | null): number => atob(value ?? '').lengt
 
 /**
  * Writes a value if the key is still as it was at `index` (0: not there). False: it is not, and nothing was written.
+ * The key keeps its flags.
  * @throws Refusal
  */
 export async function writeKey(name: string, value: string, index: number): Promise<boolean> {
-  const path = withQuery(`/v1/kv/${pathOf(name)}`, { cas: String(index), dc: datacenter.value })
+  const flags = index === 0 ? '0' : await flagsOf(name)
+  if (flags === undefined) return false
+  const path = withQuery(`/v1/kv/${pathOf(name)}`, { cas: String(index), flags, dc: datacenter.value })
   return (await (await request('PUT', path, value)).text()).trim() === 'true'
+}
+
+/** Undefined when the key is gone. Read from the response text, since `JSON.parse` would round a 64-bit number. */
+async function flagsOf(name: string): Promise<string | undefined> {
+  try {
+    const response = await request('GET', withQuery(`/v1/kv/${pathOf(name)}`, { dc: datacenter.value }))
+    return /[{,]\s*"Flags":\s*(\d+)/.exec(await response.text())?.[1]
+  } catch (error) {
+    if (error instanceof Refusal && error.status === 404) return undefined
+    throw error
+  }
 }

@@ -1,5 +1,6 @@
 import { useRef } from 'preact/hooks'
 import { piecesOf, type Language } from './highlight.js'
+import { applyEdit, withLineFeeds } from './line-endings.js'
 
 interface EditorProps {
   readonly label: string
@@ -12,10 +13,11 @@ interface EditorProps {
 /** A field for longer texts, in colours: these are drawn behind the letters that one types, at the same places. */
 export function Editor({ label, value, language, rows = 14, onInput }: EditorProps) {
   const colours = useRef<HTMLPreElement>(null)
+  const shown = withLineFeeds(value)
   return (
     <div class="editor">
       <pre ref={colours} aria-hidden="true">
-        {piecesOf(value, language).map(({ kind, text }, at) => (
+        {piecesOf(shown, language).map(({ kind, text }, at) => (
           <span key={at} class={kind}>
             {text}
           </span>
@@ -27,9 +29,9 @@ export function Editor({ label, value, language, rows = 14, onInput }: EditorPro
         rows={rows}
         spellcheck={false}
         wrap="off"
-        value={value}
+        value={shown}
         onInput={event => {
-          onInput(event.currentTarget.value)
+          onInput(applyEdit(value, event.currentTarget.value))
         }}
         onScroll={event => {
           colours.current?.scrollTo(event.currentTarget.scrollLeft, event.currentTarget.scrollTop)

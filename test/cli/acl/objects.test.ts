@@ -220,15 +220,16 @@ t.test('what commands ask for', async t => {
     { TemplatedPolicies: [{ TemplateName: 'builtin/service', TemplateVariables: { Name: 'web' } }] },
   ])
   const update = `PUT /v1/acl/token/${accessor}`
-  t.strictSame(await asked('token update -id ad31 -description u'), [update, { ...kept, ...nothing, Description: 'u' }])
-  t.strictSame(await asked('token update -id ad31 -merge-policies -policy-name q'), [
-    update,
-    { ...kept, ...nothing, Policies: [...token.Policies, { Name: 'q' }] },
-  ])
-  t.strictSame(await asked('token update -id ad31 -append-service-identity api'), [
-    update,
-    { ...kept, ...nothing, ServiceIdentities: [...token.ServiceIdentities, { ServiceName: 'api' }] },
-  ])
+  const appended = { ServiceIdentities: [...token.ServiceIdentities, { ServiceName: 'api' }] }
+  for (const [flags, changed] of [
+    ['-description u', { Description: 'u' }],
+    ['-merge-policies -policy-name q', { Policies: [...token.Policies, { Name: 'q' }] }],
+    ['-append-service-identity api', appended],
+    ['-append-service-identity api -policy-name q', { ...appended, Policies: [{ Name: 'q' }] }],
+    ['-policy-name q', { ...nothing, Policies: [{ Name: 'q' }] }],
+    ['-no-merge', nothing],
+  ] as const)
+    t.strictSame(await asked(`token update -id ad31 ${flags}`), [update, { ...kept, Roles: [], ...changed }], flags)
   t.strictSame(await asked('policy update -name p1 -description e'), [
     `PUT /v1/acl/policy/${policyId}`,
     { ...policy, Name: 'p1', Description: 'e' },
@@ -243,7 +244,7 @@ t.test('what commands ask for', async t => {
   ])
   t.match(await asked('binding-rule update -id 9b01 -description u'), [
     `PUT /v1/acl/binding-rule/${rule.ID}`,
-    { BindType: 'service', BindName: 'web', Description: 'u' },
+    { BindType: 'role', BindName: 'web', Description: 'u' },
   ])
   t.strictSame(await asked('set-agent-token master x'), ['PUT /v1/agent/token/agent_master?keep=', { Token: 'x' }])
 })
@@ -284,4 +285,26 @@ t.test('explanations say which policy decides, and the exit code whether it allo
     out: /for requests without a token\n.*default_policy.*allow/,
   })
   t.match(await explain('service:web'), { code: 1, err: /a resource and an access must be given/ })
+})
+
+t.test('an update keeps what it was not told to change, and warns of what it removes', async t => {
+  const k8s = { ...method, Type: 'kubernetes', Config: { Host: 'https://old', ServiceAccountJWT: 'secret' } }
+  const stub = await startApiStub(t, {
+    [`GET /v1/acl/token/${accessor}`]: { body: { ...token, Policies: [{ Name: 'a' }], Roles: [{ Name: 'r' }] } },
+    [`PUT /v1/acl/token/${accessor}`]: { body: { ...token, Policies: [{ Name: 'b' }] } },
+    'GET /v1/acl/auth-method/ci': { body: k8s },
+    'PUT /v1/acl/auth-method/ci': { body: { ...k8s, Config: { Host: 'https://new' } } },
+    [`GET /v1/acl/binding-rule/${rule.ID}`]: { body: { ...rule, BindType: 'role' } },
+    [`PUT /v1/acl/binding-rule/${rule.ID}`]: { body: { ...rule, BindType: 'role' } },
+  })
+  const run = async (line: string): Promise<string> => (await runCommand(stub, ['acl', ...line.split(' ')])).err
+  t.match(await run(`token update -id ${accessor} -policy-name b`), 'the update removed Policies "a"; Roles "r"\n')
+  t.match(
+    await run('auth-method update -name ci -config {"Host":"https://new"}'),
+    'removed Config "ServiceAccountJWT"\n',
+  )
+  await run('auth-method update -name ci -kubernetes-host https://new')
+  t.match(stub.asked.at(-1), '"Config":{"Host":"https://new","ServiceAccountJWT":"secret"}')
+  t.equal(await run(`binding-rule update -id ${rule.ID} -description u`), '')
+  t.match(stub.asked.at(-1), '"BindType":"role"')
 })

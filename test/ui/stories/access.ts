@@ -16,10 +16,7 @@ export async function access(t: Test, browser: Browser): Promise<void> {
     conf: {
       'acl.json': { acl },
       'two.json': {
-        services: [
-          { name: 'web', token: secret },
-          { name: 'db', token: secret },
-        ],
+        services: [{ name: 'web', token: secret }, { name: 'db', token: secret }, { name: 'tokenless' }],
       },
     },
   })
@@ -67,6 +64,11 @@ export async function access(t: Test, browser: Browser): Promise<void> {
   await page.getByText('global-management').waitFor()
   t.strictSame(await barriers(page), [], 'oneself')
   await picture(page, 'access')
+  for (const hash of ['#/', '#/services']) {
+    await go(hash)
+    const notice = page.getByRole('alert').filter({ hasText: 'tokenless' })
+    t.match(await notice.textContent(), /service:write on "tokenless".*muster acl agent-tokens/, hash)
+  }
   await go('#/files')
   await page.getByText('two.json').first().click()
   await page.locator('.lines').getByText('"db"').waitFor()

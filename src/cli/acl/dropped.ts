@@ -1,0 +1,28 @@
+import { fieldsOf, isObject } from '../../common/plain-data.js'
+import type { Io } from '../io.js'
+
+/** Warns of the list items, configuration keys and fields that an update has removed from an ACL object. */
+export function warnOfDropped(io: Io, before: object, after: object, hint: string): void {
+  const now = fieldsOf(after)
+  const dropped = Object.entries(before).flatMap(([field, value]) => droppedOf(field, value, now[field]))
+  if (dropped.length > 0) io.err(`Warning: the update removed ${dropped.join('; ')}\n  ${hint}\n`)
+}
+
+function droppedOf(field: string, before: unknown, after: unknown): readonly string[] {
+  if (typeof before === 'string') return before !== '' && (after ?? '') === '' ? [field] : []
+  const kept = new Set(itemNames(after))
+  const names = itemNames(before).filter(name => !kept.has(name))
+  return names.length === 0 ? [] : [`${field} ${names.map(name => JSON.stringify(name)).join(', ')}`]
+}
+
+/** Only the keys of a configuration, since its values may be secrets. */
+const itemNames = (value: unknown): readonly string[] =>
+  Array.isArray(value) ? value.map(itemName) : Object.keys(fieldsOf(value))
+
+function itemName(item: unknown): string {
+  if (!isObject(item)) return String(item)
+  const { Name, ServiceName, NodeName, Datacenter, TemplateName, TemplateVariables } = item
+  return [Name, ServiceName, NodeName, Datacenter, TemplateName, fieldsOf(TemplateVariables).Name]
+    .filter(part => typeof part === 'string')
+    .join(':')
+}
