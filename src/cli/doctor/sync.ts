@@ -1,10 +1,19 @@
 import { denialText, distinctDenials, readDenials } from '../sync-denials.js'
 import type { Finding, Patient } from './types.js'
 
+const unchecked: Finding = {
+  topic: 'sync',
+  state: 'warning',
+  found: 'this token cannot see whether the servers deny services of the agent',
+  remedy: 'pass a token that may read the agent, its node and its services, with -token-file',
+}
+
 /** Reports the entries that the agent may not write to the catalog. */
 export async function examineSync({ client, answers }: Patient): Promise<readonly Finding[]> {
   if (!answers) return []
-  return distinctDenials(await readDenials(client)).map(denial => ({
+  const denials = distinctDenials(await readDenials(client))
+  if (denials.length === 0 && (await client.request('GET', '/v1/agent/self')).status === 403) return [unchecked]
+  return denials.map(denial => ({
     topic: 'sync',
     // The servers register a member's node themselves, so only its metadata is missing.
     state: denial.Kind === 'node' ? 'warning' : 'bad',
