@@ -3,7 +3,7 @@ import { WeakCache } from '../common/weak-cache.js'
 import { Authorizer, type DefaultPolicy } from './authorizer.js'
 import { CompiledPolicy } from './compiled-policy.js'
 import type { PolicyRules } from './merge.js'
-import { readRules } from './rules/read-rules.js'
+import { readStoredRules } from './rules/read-rules.js'
 
 /** A policy, or an identity or template that acts as one, as part of a token's rights. */
 export interface Part {
@@ -50,5 +50,5 @@ export class AuthorizerCache {
 /** The rules of a part. @throws MusterError ACL_RULES_INVALID */
 export const readPart = ({ policy, rules, language }: Part): PolicyRules => ({
   policy,
-  rules: readRules(rules, language),
+  rules: readStoredRules(rules, language),
 })

@@ -1,5 +1,6 @@
 import { randomUUID } from 'node:crypto'
 import { isUtf8 } from 'node:buffer'
+import { readStoredRules } from '../acl/index.js'
 import {
   copyObjects,
   createBindingRule,
@@ -47,6 +48,8 @@ export interface Carrier {
   readonly nameOf: (fields: Fields) => string
   /** What writes it; a text: why it is left out. */
   readonly carry: (fields: Fields, terms: CarryTerms) => Command<unknown> | string
+  /** The language of the object's `Rules`, if it has any. */
+  readonly rules?: 'current' | 'legacy'
 }
 
 const byName = ({ Name }: Fields): string => text(Name)
@@ -77,6 +80,7 @@ const keyName = (value: unknown): string => (Buffer.isBuffer(value) ? value.toSt
 
 const token: Carrier = {
   what: 'token',
+  rules: 'legacy',
   // Its accessor: the secret stays where it is.
   nameOf: ({ AccessorID }) => text(AccessorID),
   carry: (fields, { now, datacenter, source }) => {
@@ -118,6 +122,7 @@ export const carriers: ReadonlyMap<string, Carrier> = new Map<string, Carrier>([
     'ACLPolicy',
     {
       what: 'policy',
+      rules: 'current',
       nameOf: byName,
       carry: fields => copyObjects.policies({ wanted: [policyOf(fields)], surplus: [] }),
     },
@@ -149,6 +154,7 @@ export const carriers: ReadonlyMap<string, Carrier> = new Map<string, Carrier>([
           { id: text(fields.ID), name: text(fields.Name), type: text(fields.Type), rules: text(fields.Rules) },
           randomUUID(),
           now,
+          readStoredRules,
         ),
     },
   ],

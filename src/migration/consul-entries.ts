@@ -1,3 +1,4 @@
+import { readStoredRules } from '../acl/index.js'
 import { Catalog, closeBootstrap, foundAcl, type Command, type SavedEntry } from '../catalog/index.js'
 import { anonymousAccessor } from '../common/access.js'
 import type { Clock } from '../common/clock.js'
@@ -107,7 +108,19 @@ async function carryAll({ type, carrier, records, terms, catalog, leftOut }: Car
       leftOut.add(carrier.what, why, carrier.nameOf(fields))
       continue
     }
+    const error = carrier.rules && rulesError(text(fields.Rules), carrier.rules)
+    if (error !== undefined) leftOut.add(`${carrier.what} rule set`, error, carrier.nameOf(fields))
     for (const field of unknownFields(type, fields)) leftOut.add(`${carrier.what} field`, newer, field)
+  }
+}
+
+/** Such an object is still restored: without its deny rules, its tokens could gain permissions. */
+function rulesError(rules: string, language: 'current' | 'legacy'): string | undefined {
+  try {
+    readStoredRules(rules, language)
+    return undefined
+  } catch (error) {
+    return `${errorMessage(error)}; tokens that use these rules are rejected until you update them`
   }
 }
 

@@ -2,6 +2,7 @@ import http from 'node:http'
 import type { AddressInfo } from 'node:net'
 import t, { type Test } from 'tap'
 import { startAgent, type AgentProcess } from '../support/agent-process.js'
+import { startApiStub } from '../support/api-stub.js'
 import { startEtcd } from '../support/etcd.js'
 import { muster } from '../support/muster.js'
 
@@ -106,6 +107,26 @@ for (const engine of ['lmdb', 'etcd'] as const)
     t.match(await muster(back, asConsul), { code: 0, out: /keys: 1 added, 1 replaced/ })
     t.equal((await muster(['kv', 'get', 'app/config/db'], asConsul)).out, 'host=db2\n')
   })
+
+void t.test('both clusters have the same management secret, and a policy repeats an attribute', async t => {
+  const [target, Rules] = [await startAgent(t, { conf: withAccess(ownToken) }), 'operator = "write"\noperator = "read"']
+  const management = { AccessorID: consulToken, SecretID: ownToken, Policies: [{ Name: 'global-management' }] }
+  const empty = ['acl/roles', 'acl/auth-methods', 'acl/binding-rules', 'catalog/nodes', 'health/state/any', 'query', 'kv/']
+  const source = await startApiStub(t, {
+    ...Object.fromEntries(empty.map(path => [`GET /v1/${path}`, { body: [] }])),
+    'GET /v1/acl/policies': { body: [{ ID: 'p', Name: 'twice' }] },
+    'GET /v1/acl/policy/p': { body: { ID: 'p', Name: 'twice', Rules } },
+    'GET /v1/acl/tokens': { body: [management] },
+    [`GET /v1/acl/token/${consulToken}`]: { body: management },
+  })
+  const own = { agent: target, env: { CONSUL_HTTP_TOKEN: ownToken } }
+  t.match(await muster(['import', `-from=http://127.0.0.1:${source.port}`], own), {
+    code: 0,
+    out: /policies: 1 added[^]*tokens: 0 added, 0 replaced, 1 the same/,
+    err: /1 policy text \(twice\)/,
+  })
+  t.match((await muster(['acl', 'policy', 'read', '-name=twice'], own)).out, /Rules:\noperator = "read"\n/)
+})
 
 void t.test('wrong arguments', async t => {
   t.match(await muster(['import']), { code: 1, err: /Missing -from\n/ })

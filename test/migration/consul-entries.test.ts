@@ -1,6 +1,6 @@
 import fs from 'node:fs'
 import t, { type Test } from 'tap'
-import { Catalog, type SavedEntry } from '../../src/catalog/index.js'
+import { Catalog, TokenRights, updatePolicy, type SavedEntry } from '../../src/catalog/index.js'
 import { systemClock, type Clock } from '../../src/common/clock.js'
 import { consulEntries, restoreNotes } from '../../src/migration/index.js'
 import { readArchive, type ConsulRecord } from '../../src/snapshot/index.js'
@@ -165,4 +165,44 @@ void t.test('a record that is none ends it', async t => {
     code: 'SNAPSHOT_INVALID',
     message: 'failed to read snapshot state: a record of type KVS cannot be read: a record is no map',
   })
+})
+
+void t.test('rules that Consul stored work, and those that cannot be parsed are named', async t => {
+  const policy = (n: number, Name: string, Rules: string): ConsulRecord =>
+    record(19, { ID: `aaaaaaaa-0000-4000-8000-00000000000${n}`, Name, Rules })
+  const twice = 'operator = "write" operator = "read" key "a" { policy = "deny" policy = "read" }'
+  const read = await consulEntries(
+    [
+      policy(1, 'twice', twice),
+      policy(2, 'broken', 'key "a" { policy = "read",, }'),
+      record(17, {
+        AccessorID: 'bbbbbbbb-0000-4000-8000-000000000001',
+        SecretID: 'secret',
+        Policies: [{ ID: 'aaaaaaaa-0000-4000-8000-000000000001' }],
+      }),
+      record(4, { ID: 'legacy-secret', Name: 'legacy', Type: 'client', Rules: twice }),
+    ],
+    terms,
+  )
+  t.strictSame(
+    read.leftOut.map(({ what, names }) => [what, names]),
+    [['policy rule set', ['broken']]],
+  )
+  const catalog = await restored(t, read.entries)
+  const rights = new TokenRights({ state: catalog, datacenter: 'dc1', defaultPolicy: 'deny', now: Date.now })
+  for (const secret of ['secret', 'legacy-secret']) {
+    const { authorizer } = rights.of(secret)
+    t.strictSame(
+      [
+        authorizer.allows('operator', 'read'),
+        authorizer.allows('operator', 'write'),
+        authorizer.allows('key', 'read', 'a'),
+      ],
+      [true, false, true],
+      secret,
+    )
+  }
+  const stored = catalog.policies.named('twice')
+  if (stored !== undefined) await catalog.execute(updatePolicy({ ...stored, description: 'edited' }))
+  t.equal(catalog.policies.named('twice')?.description, 'edited', 'its other fields can be updated')
 })

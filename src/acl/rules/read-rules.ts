@@ -19,15 +19,32 @@ export function readRules(text: string, language: 'current' | 'legacy' = 'curren
   const size = Buffer.byteLength(text)
   if (size > maxRulesBytes)
     throw unreadable(`the rules are ${size} bytes long, at most ${maxRulesBytes} are allowed`, 'write several policies')
-  const reader = new RuleReader(new LineMap(text))
+  return read(text, language, 'reject')
+}
+
+/**
+ * Reads rules that are already stored, which Consul may have accepted: there is no size limit, and of a repeated
+ * attribute the last value counts.
+ * @throws MusterError ACL_RULES_INVALID
+ */
+export const readStoredRules = (text: string, language: 'current' | 'legacy' = 'current'): readonly Rule[] =>
+  read(text, language, 'last')
+
+/** What to do with an attribute that is written twice. */
+type Repeats = 'reject' | 'last'
+
+function read(text: string, language: 'current' | 'legacy', repeats: Repeats): readonly Rule[] {
+  const reader = new RuleReader(new LineMap(text), repeats)
   const items = reader.items(text)
   return (language === 'legacy' ? legacyWords : ruleWords).flatMap(word => reader.rules(items, word))
 }
 
 class RuleReader {
   readonly #lines: LineMap
+  readonly #repeats: Repeats
 
-  constructor(lines: LineMap) {
+  constructor(lines: LineMap, repeats: Repeats) {
+    this.#repeats = repeats
     this.#lines = lines
   }
 
@@ -73,6 +90,7 @@ class RuleReader {
   }
 
   #single(items: readonly HclItem[]): HclItem | undefined {
+    if (this.#repeats === 'last') return items.at(-1)
     const [first, second] = items
     if (first !== undefined && second !== undefined)
       this.#refuse({ at: second.key.at, problem: `${first.key.text} is written twice` })

@@ -1,7 +1,8 @@
+import { readRules, readStoredRules, ruleText } from '../../acl/index.js'
 import { anonymousAccessor } from '../../common/access.js'
 import { text } from '../../common/field-values.js'
 import { MusterError } from '../../common/errors.js'
-import { fieldsOf, isObject, type Fields } from '../../common/plain-data.js'
+import { fieldsOf, isObject, sameData, type Fields } from '../../common/plain-data.js'
 import type { Client } from '../client.js'
 import { contentOf, without } from './content.js'
 import type { Held, Kind, Reading } from './held.js'
@@ -26,14 +27,34 @@ const linked = (fields: Fields): Fields =>
 
 const withId = (id: string, { content }: Held): Fields => ({ ...content, ID: id })
 
+function parsed(parse: typeof readRules, rules: string): ReturnType<typeof readRules> | undefined {
+  try {
+    return parse(rules)
+  } catch {
+    return undefined
+  }
+}
+
+/** Equivalent rules for stored ones that muster rejects as new input. Undefined if none are needed or possible. */
+const rewrittenRules = (rules: string): string | undefined =>
+  parsed(readRules, rules) === undefined
+    ? parsed(readStoredRules, rules)
+        ?.map(rule => `${ruleText(rule)}\n`)
+        .join('')
+    : undefined
+
 const policies: Kind = {
   title: 'policies',
-  read: async ({ client }) => {
+  read: async ({ client, leftOut }) => {
     const listed = (await rows(client, '/v1/acl/policies')).filter(policy => !isBuiltin(policy))
     const held: Held[] = []
     for (const { ID } of listed) {
       const policy = await client.get<Fields>(`/v1/acl/policy/${text(ID)}`)
-      held.push({ name: text(policy.Name), id: text(ID), content: contentOf(without(policy, 'ID')) })
+      const Rules = rewrittenRules(text(policy.Rules))
+      if (Rules !== undefined)
+        leftOut.add('policy text', 'its effective rules are copied, without repeats and comments', text(policy.Name))
+      const content = contentOf({ ...without(policy, 'ID'), ...(Rules !== undefined && { Rules }) })
+      held.push({ name: text(policy.Name), id: text(ID), content })
     }
     return held
   },
@@ -128,9 +149,17 @@ const hiddenSecrets = (): MusterError =>
     hint: 'bring a token that may write access control (acl = "write")',
   })
 
+const isManagement = ({ Policies }: Fields): boolean => names(Policies).some(({ Name }) => Name === 'global-management')
+
 const tokens: Kind = {
   title: 'tokens',
   read: readTokens,
+  // Two clusters with the same initial management secret each chose an accessor for it.
+  isEquivalent: ({ content: wanted }, { content: present }) =>
+    wanted.SecretID !== undefined
+    && wanted.SecretID === present.SecretID
+    && ((isManagement(wanted) && isManagement(present))
+      || sameData(without(wanted, 'AccessorID', 'Description'), without(present, 'AccessorID', 'Description'))),
   write: async (client, { name, content }, standing) => {
     // It cannot be changed, not even by the digits that the other cluster leaves out; unsaid it stays.
     const isKept = standing?.content.ExpirationTime === content.ExpirationTime
@@ -147,5 +176,5 @@ export async function seesAll(client: Client): Promise<boolean> {
   const answer = await client.request('GET', '/v1/acl/token/self')
   // 401: there is no access control.
   if (answer.status !== 200) return answer.status === 401
-  return names(fieldsOf(JSON.parse(answer.body)).Policies).some(({ Name }) => Name === 'global-management')
+  return isManagement(fieldsOf(JSON.parse(answer.body)))
 }

@@ -26,6 +26,8 @@ export interface Kind {
   readonly title: string
   /** @throws MusterError CLI_ANSWER with the status of the refusal */
   readonly read: (reading: Reading) => Promise<readonly Held[]>
+  /** Whether an object with another name already serves as the wanted one. */
+  readonly isEquivalent?: (wanted: Held, present: Held) => boolean
   /** Writes one that is not there, or in the place of `standing`. @throws MusterError CLI_ANSWER */
   readonly write: (client: Client, wanted: Held, standing: Held | undefined) => Promise<void>
 }

@@ -100,7 +100,10 @@ async function read<Found>(where: string, { title }: Kind, run: () => Promise<Fo
 
 function compare(kind: Kind, wanted: readonly Held[], present: readonly Held[]): Step {
   const standing = new Map(present.map(held => [held.name, held]))
-  const added = wanted.filter(({ name }) => !standing.has(name))
+  const { isEquivalent } = kind
+  const added = wanted.filter(
+    held => !standing.has(held.name) && (isEquivalent === undefined || !present.some(one => isEquivalent(held, one))),
+  )
   const changed = wanted.flatMap(held => {
     const there = standing.get(held.name)
     return there === undefined || sameData(there.content, held.content) ? [] : [{ wanted: held, standing: there }]

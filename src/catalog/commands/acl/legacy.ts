@@ -24,9 +24,10 @@ export interface LegacyTokenRequest {
  * Writes a token of the first ACL system, or puts it in the place of the one with its id. The result is the id. Refused
  * with ACL_INVALID, in Consul's words.
  * @param accessor for a token that is new
+ * @param parse validates the rules
  */
 export const putLegacyToken =
-  (request: LegacyTokenRequest, accessor: string, now: number): Command<string> =>
+  (request: LegacyTokenRequest, accessor: string, now: number, parse = readRules): Command<string> =>
   state =>
     drafted(draft => {
       const { id, name, rules } = request
@@ -36,7 +37,7 @@ export const putLegacyToken =
       const standing = state.tokens.withSecret(id)
       if (standing !== undefined && !isLegacy(standing))
         throw invalidAcl('Cannot use legacy endpoint to modify a non-legacy token')
-      assertLegacyRules(rules)
+      assertLegacyRules(rules, parse)
       const data: TokenData = {
         accessor: standing?.accessor ?? accessor,
         secret: id,
@@ -74,9 +75,9 @@ const destroyToken =
       return true as const
     })(state)
 
-function assertLegacyRules(rules: string): void {
+function assertLegacyRules(rules: string, parse: typeof readRules): void {
   try {
-    readRules(rules, 'legacy')
+    parse(rules, 'legacy')
   } catch (error) {
     throw invalidAcl(`ACL rule compilation failed: ${errorMessage(error)}`)
   }

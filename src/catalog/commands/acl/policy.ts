@@ -48,7 +48,8 @@ export const replacePolicy =
       if (holder !== undefined && holder.id !== standing.id)
         throw invalidAcl(`Invalid Policy: A policy with name ${JSON.stringify(data.name)} already exists`)
       if (standing.id === managementPolicyId) assertStillManages(standing, data)
-      readRules(data.rules)
+      // Restored rules may be stored in a form that is rejected as new input.
+      if (data.rules !== standing.rules) readRules(data.rules)
       const after = { ...data, id: standing.id }
       if (!sameData(withoutRevisions(standing), after)) policyWrites.put(draft, after, standing)
       return standing.id
