@@ -166,9 +166,7 @@ class MetricsRegistry implements Metrics {
       made instanceof Observed ? [`\n${made.histogram.text(this.#promName(name), made.help)}`] : [],
     )
     const registry = new Registry()
-    for (const { name, help, series } of extra) {
-      if (series[0] === undefined) continue
-      const labelNames = Object.keys(series[0])
+    for (const { name, help, labelNames, series } of extra) {
       const gauge = new PromGauge({ name: this.#promName(name), help, labelNames, registers: [registry] })
       for (const labels of series) gauge.set(labels, 1)
     }

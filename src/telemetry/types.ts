@@ -74,9 +74,10 @@ export interface Metrics {
   json(extra?: readonly InfoGauge[]): Promise<Readonly<Record<string, unknown>>>
 }
 
-/** A gauge for one response only. Each series has the value 1 and the same label names. */
+/** A gauge for one response only. Each series has the value 1. */
 export interface InfoGauge {
   readonly name: string
   readonly help: string
+  readonly labelNames: readonly string[]
   readonly series: readonly Readonly<Record<string, string>>[]
 }

@@ -50,6 +50,7 @@ const maxDeniedSeries = 100
 const deniedGauge = ({ agent }: Deps, { caller }: ApiRequest): InfoGauge => ({
   name: 'sync.denied',
   help: 'an entry of this node that the servers deny, with the required permission and the command that fixes it',
+  labelNames: ['kind', 'id', 'service', 'permission', 'fix'],
   series: visibleDenials(agent, caller)
     .slice(0, maxDeniedSeries)
     .map(({ kind, id, service, permission, fix }) => ({ kind, id, service, permission, fix })),
