@@ -111,7 +111,15 @@ for (const engine of ['lmdb', 'etcd'] as const)
 void t.test('both clusters have the same management secret, and a policy repeats an attribute', async t => {
   const [target, Rules] = [await startAgent(t, { conf: withAccess(ownToken) }), 'operator = "write"\noperator = "read"']
   const management = { AccessorID: consulToken, SecretID: ownToken, Policies: [{ Name: 'global-management' }] }
-  const empty = ['acl/roles', 'acl/auth-methods', 'acl/binding-rules', 'catalog/nodes', 'health/state/any', 'query', 'kv/']
+  const empty = [
+    'acl/roles',
+    'acl/auth-methods',
+    'acl/binding-rules',
+    'catalog/nodes',
+    'health/state/any',
+    'query',
+    'kv/',
+  ]
   const source = await startApiStub(t, {
     ...Object.fromEntries(empty.map(path => [`GET /v1/${path}`, { body: [] }])),
     'GET /v1/acl/policies': { body: [{ ID: 'p', Name: 'twice' }] },

@@ -115,7 +115,8 @@ export const commandNotes = {
   'acl bootstrap':
     'with a secret of your own as Consul since 1.15; gives the agent tokens for its node, the services of its files and DNS, unless `-no-agent-tokens`',
   'acl token read': '`-expanded` as Consul since 1.12',
-  'acl token update': '`-append-...` as Consul since 1.15; links stay when none are given, and a warning lists removed ones',
+  'acl token update':
+    '`-append-...` as Consul since 1.15; links stay when none are given, and a warning lists removed ones',
   'acl binding-rule update': 'the type stays without `-bind-type`',
   'acl templated-policy list': 'as Consul since 1.17',
   'acl templated-policy read': 'as Consul since 1.17',
