@@ -61,7 +61,9 @@ export async function giveAgentTokens(client: Client): Promise<GivenTokens> {
 
 /** An existing policy keeps its rules. */
 async function createFilesPolicy(client: Client): Promise<void> {
+  if ((await client.request('GET', `/v1/acl/policy/name/${filesPolicy.Name}`)).status === 200) return
   const response = await client.request('PUT', '/v1/acl/policy', {}, Buffer.from(JSON.stringify(filesPolicy)))
+  // A concurrent run for another agent may have created it.
   if (response.status !== 200 && !response.body.includes('already exists')) throw unexpected(response)
 }
 
