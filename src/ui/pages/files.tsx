@@ -51,7 +51,11 @@ export function Files() {
 function FileList({ config: { Files: files, Paths: paths } }: { readonly config: Configuration }) {
   const broken = files.filter(({ Diagnostics }) => Diagnostics.length > 0)
   const sorted = [...broken, ...files.filter(({ Diagnostics }) => Diagnostics.length === 0)]
-  const selected = files.find(({ Path }) => Path === chosen('file')) ?? broken[0] ?? files[0]
+  const selected =
+    files.find(({ Path }) => Path === chosen('file'))
+    ?? broken.find(({ State }) => State !== 'applied')
+    ?? broken[0]
+    ?? files[0]
   if (selected === undefined) {
     return (
       <Empty title={words.none}>

@@ -1,6 +1,7 @@
 import path from 'node:path'
 import type { Browser } from 'playwright-core'
 import type { Test } from 'tap'
+import { version } from '../../../src/common/version.js'
 import { startAgent, writeConf, type AgentProcess } from '../../support/agent-process.js'
 import { testAuthority } from '../../support/authority.js'
 import { loopbackAddress } from '../../support/loopback-address.js'
@@ -43,6 +44,14 @@ export async function allPages(t: Test, browser: Browser): Promise<void> {
   const { page, faults, go } = await visit(browser, agent)
   await page.getByText(/the certificate in conf\/n1.pem expires at/).waitFor()
   await page.getByText(/cart on n1/).waitFor()
+  for (const [noun, path] of [
+    ['nodes', '/v1/catalog/nodes'],
+    ['checks', '/v1/health/state/any'],
+  ] as const) {
+    const { length } = (await (await agent.api(path)).json()) as readonly unknown[]
+    await page.getByRole('link', { name: `${length} ${noun}`, exact: true }).waitFor()
+  }
+  await page.getByRole('cell', { name: version, exact: true }).first().waitFor()
   await page.getByRole('link', { name: 'mail' }).waitFor()
   await picture(page, 'web-page', ['light'], 630)
   await client.stop('SIGKILL')
