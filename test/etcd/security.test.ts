@@ -66,9 +66,9 @@ void t.test('members with one key talk encrypted, and to nobody else', async t =
   t.ok(await asks([key]))
   t.notOk(await asks([newKey()]), 'another key')
   t.notOk(await asks([]), 'no key')
-  await until(
-    'its log says why',
-    () => first.log.lines.filter(({ message }) => message.startsWith('rejected connection')).length >= 2,
+  // Not every version logs a caller that hangs up during the handshake, as the one with another key does.
+  await until('its log says why', () =>
+    first.log.lines.some(({ message }) => message.startsWith('rejected connection')),
   )
 
   const impostor = http.createServer((_request, response) => response.end('[]')).listen(0, '127.0.0.1')

@@ -76,7 +76,7 @@ void t.test('etcd is started again on purpose, with the brake on: no write fails
   const release = await brake?.()
   const held = done
   await etcd.stop()
-  await etcd.restart()
+  await revived(etcd)
   t.equal(done, held, 'none was written meanwhile')
   release?.()
   await until('writes go through again', () => done > held + 100)
