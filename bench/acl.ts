@@ -9,7 +9,7 @@ import { cpuSeconds } from './support/memory.js'
 import { row } from './support/row.js'
 import { hasWrk, perSecond, puts, rate } from './support/wrk.js'
 
-/** How often both agents are asked in turns, of which the best counts: a noise only takes away. */
+/** Rounds per agent. The best round counts, because noise can only lower the rate. */
 const turns = 4
 const seconds = 2
 
@@ -22,7 +22,7 @@ const acl = {
   tokens: { initial_management: manager, dns: reader },
 }
 
-/** Twenty rules, of which those that are needed are neither the first nor the only ones. */
+/** Twenty rules, arranged so that the matching ones are neither first nor alone. */
 const rules = [
   ...Array.from({ length: 8 }, (_, at) => `key_prefix "team-${at}/" { policy = "write" }`),
   ...Array.from({ length: 7 }, (_, at) => `service "svc-${at}" { policy = "write" }`),
@@ -34,8 +34,8 @@ const rules = [
 ].join('\n')
 
 /**
- * What access control costs: an agent that denies by default, asked with a token of twenty rules, beside the same agent
- * without access control, in turns. Needs `wrk` and `dnsperf`.
+ * Measures ACL overhead: a default-deny agent queried with a 20-rule token, alternating with an agent that has ACLs
+ * disabled. Requires `wrk` and `dnsperf`.
  */
 export async function run(): Promise<void> {
   if (!hasWrk() || spawnSync('dnsperf', ['-h']).error !== undefined) {
@@ -63,7 +63,7 @@ export async function run(): Promise<void> {
   )
 }
 
-/** Answers a second, and microseconds of the agent's processor time for each, which other programs do not change. */
+/** Responses per second, and agent CPU time per response in microseconds, which other processes do not affect. */
 interface Figure {
   readonly rate: number
   readonly cost: number

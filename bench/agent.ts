@@ -4,8 +4,9 @@ import { row } from './support/row.js'
 import { hasWrk, perSecond, rate } from './support/wrk.js'
 
 /**
- * Registrations a second with one durable agent, 64 connections: a thousand services in turn, each with another port
- * every time, since an equal one is not written. The bare server beside it only keeps each body durably. Needs `wrk`.
+ * Measures registrations per second on one durable agent with 64 connections. Cycles through 1,000 services and changes
+ * the port each time, because an unchanged registration is not written. The baseline only persists each body. Requires
+ * `wrk`.
  */
 export async function run(): Promise<void> {
   if (!hasWrk()) {

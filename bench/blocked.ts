@@ -7,10 +7,7 @@ import { ms } from './support/wrk.js'
 const count = 10_000
 const rounds = 5
 
-/**
- * So many clients blocked on one key, all woken by one write, beside a bare node:http server that holds and answers as
- * many.
- */
+/** Measures how fast one write wakes many blocking queries on one key, against a bare node:http server. */
 export async function run(): Promise<void> {
   let ours: readonly number[] = []
   await withLoneAgent({ 'limits.json': { limits: { http_max_conns_per_client: 2 * count } } }, async agent => {
@@ -58,7 +55,7 @@ export async function run(): Promise<void> {
   }
 }
 
-/** The round whose last client was neither the quickest nor the slowest. */
+/** Returns the round with the median time for its last client. */
 async function median(
   clients: WaitingClients,
   ask: () => Promise<void>,
@@ -67,7 +64,7 @@ async function median(
   const all: (readonly number[])[] = []
   for (let round = 0; round < rounds; round++) {
     await ask()
-    // Nobody tells when a server has read all requests; the first round would show it if this were too short.
+    // There is no signal that the server has read all requests. Too short a wait would show in the first round.
     await new Promise(resolve => setTimeout(resolve, 1500))
     all.push(await clients.woken(() => wake(round)))
   }

@@ -10,17 +10,11 @@ import { row } from './support/row.js'
 import { timeUntil } from './support/until.js'
 
 const services = 5000
-/**
- * Services share ports to connect to, as many to each: with one port for all, the kernel would look long for a free
- * local one.
- */
+/** Checks are spread evenly over this many ports. With one port, the kernel would be slow to find a free local port. */
 const listeners = 100
 const seconds = 40
 
-/**
- * What an agent takes whose 5,000 services have a tcp check every 10 s each, beside a ttl check: memory and CPU time
- * once all have run.
- */
+/** Measures memory and CPU time of an agent with 5,000 services, each with a TTL check and a TCP check every 10 s. */
 export async function run(): Promise<void> {
   const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'muster-bench-'))
   const servers = await Promise.all(Array.from({ length: listeners }, listen))
@@ -74,7 +68,7 @@ const declaration = (i: number, port: number): string =>
 
 const percent = (share: number): string => `${(share * 100).toFixed(1)}%`
 
-/** Runs the agent until every check has passed, then watches it for four intervals. */
+/** Runs the agent until every check passes, then measures it for four intervals. */
 async function agentCpu(
   directory: string,
   conf: string,
@@ -94,7 +88,7 @@ async function agentCpu(
   }
 }
 
-/** The same number of connections made by a program that does nothing else. */
+/** Baseline: a process that only opens the same number of connections. */
 async function bareCpu(ports: readonly number[]): Promise<number> {
   const script = `const net = require('node:net'); const ports = ${JSON.stringify(ports)}; let i = 0
     setInterval(() => { for (let k = 0; k < 5; k++) { const socket = net.connect(ports[i++ % ports.length], '127.0.0.1', () => socket.destroy()) } }, ${(1000 * 50) / services})`
@@ -107,7 +101,7 @@ async function bareCpu(ports: readonly number[]): Promise<number> {
   }
 }
 
-/** Share of one core that a process takes. */
+/** Returns the CPU usage of a process as a fraction of one core. */
 async function cpuOver(pid: number, duration: number): Promise<number> {
   const before = cpuSeconds(pid)
   const begun = performance.now()

@@ -12,16 +12,16 @@ import { row } from './support/row.js'
 import { timeUntil } from './support/until.js'
 import { hasWrk, perSecond, puts, rate } from './support/wrk.js'
 
-/** Turns of each figure and its limits, one after the other, so that a slow moment of the machine hits all. */
+/** Rounds per case. Cases alternate with their baselines, so that a slowdown of the machine affects all of them. */
 const turns = 5
-/** Seconds of a turn. */
+/** Seconds per round. */
 const slice = 1
 const connections = [1, 32, 128] as const
 
-/** Gives requests a second, over so many connections. */
+/** Returns requests per second for a number of connections. */
 type Probe = (connections: number) => number
 
-/** What is measured: the work of an agent, and the parts of which its bare limit is the series. */
+/** A workload, and the steps that in series make up its baseline. */
 interface Case {
   readonly what: string
   readonly ours: Probe
@@ -29,10 +29,9 @@ interface Case {
 }
 
 /**
- * What programs see that talk to a client agent, or to a server that follows, at few and at many connections. Beside
- * each figure stands its bare limit from the same minutes: a chain of as many bare node:http processes with the same
- * bytes, and where a quorum has to be asked a minimal client of the same etcds, the one after the other; an answer that
- * takes the catalog stands beside that of a lone agent. Needs `wrk`.
+ * Measures throughput through a client agent and through a follower, with few and many connections. The baseline is a
+ * chain of as many bare node:http processes serving the same bytes, followed by a minimal etcd client where a quorum is
+ * needed. Catalog responses are also compared with a single server. Requires `wrk`.
  */
 export async function run(): Promise<void> {
   if (!hasWrk()) {
@@ -115,7 +114,7 @@ async function cases(
       parts: [['http', healthBare]],
     },
     {
-      // An index that everything has passed: what a program that blocks does after each change.
+      // An outdated index, as a client of blocking queries sends after each change.
       what: 'client agent: GET health ?index=',
       ours: load(client.url + withQuery(health, 'index=1')),
       parts: [['a lone agent, the same', load(lone.url + withQuery(health, 'index=1'))]],
@@ -134,7 +133,7 @@ async function cases(
   ]
 }
 
-/** DNS of a client agent, beside a process that sends each packet back. */
+/** DNS on a client agent, against a UDP echo server. */
 async function dnsCase(client: ClusterAgent, directory: string, children: PrintingChild[]): Promise<Case> {
   const file = path.join(directory, 'names')
   fs.writeFileSync(file, 'few.service.consul A\nfew.service.consul SRV\n')
@@ -153,7 +152,7 @@ async function dnsCase(client: ClusterAgent, directory: string, children: Printi
   }
 }
 
-/** Three instances of a service, and the keys that are read. */
+/** Registers three instances of a service and writes the keys to read. */
 async function fill(server: ClusterAgent, client: ClusterAgent): Promise<void> {
   for (let i = 1; i <= 3; i++)
     await server.put(
@@ -179,7 +178,7 @@ const etcd =
   count =>
     printed('bare-calls', [kind, socket, String(count), String(slice * 1000)])
 
-/** Runs a program of `support/` and gives the figure that it prints. */
+/** Runs a script in `support/` and returns the number that it prints. */
 function printed(program: string, args: readonly string[]): number {
   const script = builtProgram(`bench/support/${program}`)
   const { stdout, stderr } = spawnSync(process.execPath, [script, ...args], { encoding: 'utf8', timeout: 30_000 })
@@ -198,7 +197,7 @@ function measure({ what, ours, parts }: Case, count: number): void {
   }
   const middle = median(rates)
   const limits = partRates.map(median)
-  // What is done one after the other takes the sum of the times.
+  // Sequential steps take the sum of their times.
   const series = 1 / limits.reduce((sum, one) => sum + 1 / one, 0)
   const named = parts.map(([name], i) => `${name} ${rate(limits[i] ?? Number.NaN)}`)
   row(

@@ -11,8 +11,8 @@ const drops = 50
 const deaths = 5
 
 /**
- * Three servers and two clients on one machine: writes, reads, a leader's death, many services, a dropped file. Needs
- * `wrk` for the rates.
+ * Measures writes, reads, leader failover, bulk registration and a new file on three servers and two client agents.
+ * Throughput figures require `wrk`.
  */
 export async function run(): Promise<void> {
   const bare = await bareEtcd(64, 4000)
@@ -56,7 +56,7 @@ async function rates(cluster: Cluster, bare: { readonly single: number; readonly
   row('cluster', 'GET kv through a client agent', rate(perSecond({ url: `${client.url}/v1/kv/bench/7` })), '')
 }
 
-/** Files of a client agent, as other nodes see them. */
+/** Measures how fast a client agent's files become visible on other nodes. */
 async function files(cluster: Cluster): Promise<void> {
   const [client, other] = cluster.clients
   const [server] = cluster.servers
@@ -66,7 +66,7 @@ async function files(cluster: Cluster): Promise<void> {
     ['another client', other],
   ] as const) {
     const dns = await connect(8600, agent.address)
-    // The client asks for the name once, so that it follows it.
+    // Query the name once, so that the client agent creates a view for it.
     await dns.port('dropped.service.consul')
     const times: number[] = []
     for (let port = 1; port <= drops; port++) {
@@ -123,8 +123,8 @@ async function failover(cluster: Cluster): Promise<void> {
 }
 
 /**
- * Milliseconds from a death to the next acknowledged write that was begun after it; several writers, so that none waits
- * for an answer that will not come.
+ * Returns the milliseconds from the kill until a write started after it is acknowledged. Uses several writers, so that
+ * a hung request does not distort the result.
  */
 async function outage(agent: ClusterAgent, kill: () => Promise<void>): Promise<number> {
   const killed = kill()
@@ -140,7 +140,7 @@ async function outage(agent: ClusterAgent, kill: () => Promise<void>): Promise<n
       )
     }
   }
-  // One more every 50 ms; the first that is acknowledged ends it.
+  // Start a writer every 50 ms until one is acknowledged.
   const writers: Promise<void>[] = []
   while (!over) {
     if (writers.length < 100) writers.push(write(writers.length))

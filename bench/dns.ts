@@ -30,10 +30,7 @@ const cases: readonly Case[] = [
   },
 ]
 
-/**
- * Queries a second of muster's DNS server, each beside a bare UDP echo that was asked the same in the same run. Needs
- * `dnsperf`.
- */
+/** Measures DNS queries per second, against a UDP echo server in the same run. Requires `dnsperf`. */
 export async function run(): Promise<void> {
   if (!hasDnsperf()) {
     row('dns', 'skipped', '', 'dnsperf is not installed (Debian: apt install dnsperf)')
@@ -59,7 +56,7 @@ export async function run(): Promise<void> {
 
 const perSecond = (count: number): string => `${Math.round(count).toLocaleString('en')} q/s`
 
-/** Starts muster's server and the echo, asks them the questions of a file in turns, and stops them. */
+/** Starts the DNS server and the echo server, sends the queries in `file` to each in turn, and stops them. */
 async function besideEcho(file: string, flags: readonly string[]): Promise<ReturnType<typeof inTurns>> {
   const load = (name: string, port: string) => (seconds: number) => {
     const { rate, lost } = askDnsperf({ port }, file, { seconds, flags })

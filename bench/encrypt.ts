@@ -6,12 +6,12 @@ import { quantiles, row } from './support/row.js'
 import { timeUntil } from './support/until.js'
 import { hasWrk, perSecond, puts, rate } from './support/wrk.js'
 
-/** Turns of each figure, in the clear and encrypted one after the other, so that a slow moment hits both. */
+/** Rounds per case. Plaintext and encrypted rounds alternate, so that a slowdown affects both. */
 const turns = 8
-/** Seconds of a turn. */
+/** Seconds per round. */
 const slice = 1
 
-/** What a load of one second came to: requests, and CPU time of all agents and their etcds for each. */
+/** Result of one round: the requests, and the CPU time per request of all agents and their etcd processes. */
 interface Turn {
   readonly rate: number
   readonly microseconds: number
@@ -23,7 +23,7 @@ interface Side {
   readonly client: ClusterAgent
 }
 
-/** What is asked, and of whom. */
+/** A request and the agent that receives it. */
 interface Case {
   readonly what: string
   readonly asked: (side: Side) => ClusterAgent
@@ -43,8 +43,8 @@ const cases: readonly Case[] = [
 ]
 
 /**
- * What encryption costs: three servers and a client agent with a key beside as many without one, on one machine, asked
- * by 64 connections in turns. CPU time tells it on a machine that has other work as well. Needs `wrk`.
+ * Measures encryption overhead: two clusters of three servers and a client agent, with and without a key, loaded
+ * alternately over 64 connections. CPU time stays meaningful on a busy machine. Requires `wrk`.
  */
 export async function run(): Promise<void> {
   if (!hasWrk()) {
@@ -78,14 +78,14 @@ async function begin(cluster: Cluster, conf: Readonly<Record<string, unknown>>):
 function measure({ what, asked, target, lua }: Case, clear: Side, encrypted: Side): void {
   const turn = (side: Side): Turn => {
     const load = { url: asked(side).url + target, seconds: slice, warmUp: 0, ...(lua !== undefined && { lua }) }
-    // Servers have given up the lease under which they answer reads while the other cluster was asked.
+    // Warm up: the servers released the read lease while the other cluster was under load.
     perSecond(load)
     const before = used(side)
     const reached = perSecond(load)
     return { rate: reached, microseconds: ((used(side) - before) * 1e6) / (reached * slice) }
   }
   const seen = Array.from({ length: turns }, (_, at): readonly [Turn, Turn] => {
-    // Whoever comes second may find a machine that has slowed down.
+    // Alternate the order, because the machine may be slower for the second run.
     if (at % 2 === 0) return [turn(clear), turn(encrypted)]
     const second = turn(encrypted)
     return [turn(clear), second]
@@ -101,6 +101,6 @@ function measure({ what, asked, target, lua }: Case, clear: Side, encrypted: Sid
   )
 }
 
-/** CPU time of all agents and their etcds so far, in seconds. */
+/** Total CPU time of all agents and their etcd processes, in seconds. */
 const used = ({ cluster }: Side): number =>
   cluster.agents.flatMap(({ pid, etcd }) => [pid ?? 0, ...etcd]).reduce((sum, pid) => sum + cpuSeconds(pid), 0)

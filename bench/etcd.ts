@@ -9,19 +9,16 @@ import { EtcdChannel } from '../src/store/etcd/channel.js'
 import { methods } from '../src/store/etcd/methods.js'
 import { row } from './support/row.js'
 
-/** Milliseconds of each measurement: ours and the bare limit by turns, so that a slow moment of the disk hits both. */
+/** Milliseconds per round. The store and the baseline alternate, so that a slow disk affects both. */
 const slice = 1000
 const turns = 2
 
-/** Bytes of a value: about what a service's record takes. */
+/** About the size of a service record. */
 const value = Buffer.alloc(200, 'v')
 
 type Write = (caller: number, number: number) => Promise<unknown>
 
-/**
- * Conditional puts through the etcd store beside what bare gRPC calls reach on the same etcd, and the latency of a read
- * barrier.
- */
+/** Measures conditional puts through the etcd store against bare gRPC calls, and read barrier latency. */
 export async function run(): Promise<void> {
   const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'muster-bench-'))
   const [client, peer] = [await freePort(), await freePort()]
@@ -90,7 +87,7 @@ const bareRequest = (caller: number, number: number) => ({
   success: [{ requestPut: { key: Buffer.from(`bare/kv/${caller}/${number % 200}`), value } }],
 })
 
-/** The plainest group commit: whatever came while a transaction was on its way goes into the next one. */
+/** Minimal group commit: writes that arrive while a transaction is in flight go into the next one. */
 function gathering(channel: EtcdChannel): Write {
   const waiting: { request: ReturnType<typeof bareRequest>; done: () => void }[] = []
   let busy = false
@@ -144,10 +141,7 @@ const freePort = (): Promise<number> =>
     })
   })
 
-/**
- * How many writes end within a slice when each of so many callers makes the next one as soon as its last is
- * acknowledged.
- */
+/** Counts the writes that `callers` concurrent loops complete in one round. */
 async function perSlice(callers: number, write: Write): Promise<number> {
   const end = performance.now() + slice
   let count = 0

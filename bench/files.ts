@@ -9,10 +9,7 @@ import { quantiles, row } from './support/row.js'
 const count = 5000
 const edits = 200
 
-/**
- * 5,000 declared services with a check each: validate, start, one more file, an edit, memory; and how quickly a command
- * starts.
- */
+/** Measures validation, startup, adding and editing a file, and memory with 5,000 services; and CLI startup time. */
 export async function run(): Promise<void> {
   const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'muster-bench-'))
   const conf = path.join(directory, 'conf')
@@ -117,7 +114,7 @@ interface Edit {
   readonly port: number
 }
 
-/** Makes one edit after the other, each by rename, and times each until the DNS answer shows its port. */
+/** Edits files one at a time by rename, and times each edit until DNS returns the new port. */
 async function measureEdits(
   dns: Resolver,
   conf: string,
@@ -136,7 +133,7 @@ async function measureEdits(
   return quantiles(times)
 }
 
-/** Kilobytes, as the kernel counts them. */
+/** Resident memory in kilobytes, as reported by the kernel. */
 function resident(agent: ChildProcess): number {
   const status = fs.readFileSync(`/proc/${agent.pid ?? 0}/status`, 'utf8')
   return Number(/VmRSS:\s+(\d+)/.exec(status)?.[1] ?? Number.NaN)

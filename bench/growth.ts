@@ -10,7 +10,7 @@ import { clientQuestions, clientTargets, httpTargets, questions, skipped } from 
 const maxGrowth = 15
 /** Smaller costs are noise: ratios are computed as if they were this large. */
 const floor: Cost = { cpu: 2, memory: 0.5 }
-/** Each read is measured this often, and the cheapest counts. */
+/** Measurements per read; the lowest counts. */
 const turns = 4
 
 /** CPU in ms; memory in MB: retained by a load, allocated by a read. */
@@ -73,7 +73,7 @@ async function measure(server: ProbedAgent, client: ProbedAgent, size: number): 
   for (const question of questions) await record(titleOf(question), () => resolve(server.agent, question))
   for (const target of httpTargets(await generatedIds(server.agent), path.join(server.agent.conf, 'agent.json')))
     await record(`GET ${target}`, () => get(server.agent, target))
-  // Last, because from now on the server updates the client's copies after every change.
+  // Runs last, because afterwards the server updates the client agent's views on every change.
   const replicate = async (): Promise<void> => {
     await change()
     await sleep(300)
@@ -91,7 +91,7 @@ async function measure(server: ProbedAgent, client: ProbedAgent, size: number): 
   return costs
 }
 
-/** What the agents use together while `work` runs. */
+/** Returns the combined resource usage of the agents while `work` runs. */
 async function usageOf<Result>(
   agents: readonly ProbedAgent[],
   work: () => Promise<Result>,

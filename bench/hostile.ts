@@ -3,7 +3,7 @@ import { builtProgram } from '../test/support/built-program.js'
 import type { Stall } from './support/http-server.js'
 import { row } from './support/row.js'
 
-/** Hostile requests at once: more than a core could do in a second. */
+/** Concurrent expensive requests: more than one core can process in a second. */
 const atOnce = 9
 
 const cases = [
@@ -15,9 +15,7 @@ const cases = [
   },
 ] as const
 
-/**
- * How long the agent's event loop stands still while hostile filters are worked off, beside an agent that nobody asks.
- */
+/** Measures event loop stalls while the agent evaluates expensive filters, against an idle agent. */
 export async function run(): Promise<void> {
   const child = spawn(process.execPath, [builtProgram('bench/support/http-server'), 'texts'], {
     stdio: ['ignore', 'pipe', 'inherit', 'ipc'],
@@ -31,7 +29,7 @@ export async function run(): Promise<void> {
         resolve(line.toString().trim())
       })
     })
-    // What its start took is no matter here.
+    // Discard stalls from startup.
     await stall(child)
     await new Promise(resolve => {
       setTimeout(resolve, 1000)
@@ -39,7 +37,7 @@ export async function run(): Promise<void> {
     const idle = await stall(child)
     for (const { what, expression } of cases) {
       const begin = performance.now()
-      // Each is a question of its own: equal ones would share one answer.
+      // Each request is different, because identical ones would share a response.
       await Promise.all(
         Array.from({ length: atOnce }, (_, i) =>
           fetch(
@@ -62,7 +60,7 @@ export async function run(): Promise<void> {
   }
 }
 
-/** How long the server's event loop has stood still since it was asked last. */
+/** Returns the server's event loop stalls since the previous call. */
 const stall = (child: ChildProcess): Promise<Stall> =>
   new Promise(resolve => {
     child.once('message', found => {

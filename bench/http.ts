@@ -6,7 +6,7 @@ import { testAuthority, writePem } from '../test/support/authority.js'
 import { startChild } from './support/printing-child.js'
 import { row } from './support/row.js'
 
-/** Seconds that each case is asked for, after one to warm up. */
+/** Seconds per case, after a one-second warm-up. */
 const duration = 5
 
 const cases = [
@@ -15,8 +15,8 @@ const cases = [
 ] as const
 
 /**
- * Requests a second of muster's HTTP API, in the clear and over TLS, each beside a bare node:http or node:https server
- * that gives the same bytes in the same run. Needs `wrk`.
+ * Measures HTTP and HTTPS requests per second, against bare node:http and node:https servers that return the same
+ * bytes. Requires `wrk`.
  */
 export async function run(): Promise<void> {
   if (spawnSync('wrk', ['-v']).error !== undefined) {
@@ -54,8 +54,8 @@ const share = (ours: number, bare: number): string => `${Math.round((100 * ours)
 const perSecond = (count: number): string => `${Math.round(count).toLocaleString('en')} req/s`
 
 /**
- * Starts a server of `support/`, asks it for a while, and stops it. A target that begins with `https:` is asked over
- * TLS. The answer is written to `copy`, if one is named.
+ * Starts a server in `support/`, loads it and stops it. Uses TLS if the target starts with `https:`. Saves the response
+ * to `copy`, if given.
  */
 async function measure(server: string, args: readonly string[], target: string, copy?: string): Promise<number> {
   const child = await startChild(server, args)

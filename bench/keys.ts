@@ -7,7 +7,7 @@ import { ms } from './support/wrk.js'
 
 const count = 100_000
 
-/** So many keys: how long they take to write, a start with them, memory, and lists of prefixes. */
+/** Measures write time, startup time, memory and prefix listings with many keys. */
 export async function run(): Promise<void> {
   await withLoneAgent({}, async agent => {
     const before = residentMegabytes(agent.pid ?? 0)

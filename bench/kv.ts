@@ -4,8 +4,8 @@ import { row } from './support/row.js'
 import { hasWrk, puts } from './support/wrk.js'
 
 /**
- * Durable puts and gets of keys through the HTTP API of one server, 64 connections, each beside a bare node:http server
- * on a bare LMDB in the same run. Needs `wrk`.
+ * Measures durable KV puts and gets on one server with 64 connections, against a bare node:http server on LMDB.
+ * Requires `wrk`.
  */
 export async function run(): Promise<void> {
   if (!hasWrk()) {

@@ -5,11 +5,11 @@ import { quantiles, row } from './support/row.js'
 import { ms } from './support/wrk.js'
 
 const count = 5000
-/** Changes that are timed, and those after which the page's memory is looked at again. */
+/** Number of timed changes, and of changes before memory is measured again. */
 const timed = 50
 const further = 500
 
-/** In the browser: tells the tag of the service that changes, once it is painted. */
+/** Runs in the browser: reports the tag of the changing service after it is painted. */
 const tellTag = `
   let last
   new MutationObserver(() => {
@@ -19,7 +19,7 @@ const tellTag = `
     requestAnimationFrame(() => setTimeout(() => tell(tag)))
   }).observe(document.body, { subtree: true, childList: true, characterData: true })`
 
-/** 5,000 services listed in a browser: how soon a change of one can be seen, and what many changes leave in memory. */
+/** Measures how fast the web UI shows a change among 5,000 services, and its memory after many changes. */
 export async function run(): Promise<void> {
   const services = Array.from({ length: count }, (_, at) => ({ name: `service-${at}`, port: 80, tags: ['bench'] }))
   const browser = await launchBrowser()
@@ -73,7 +73,7 @@ async function measure(page: Page, change: () => Promise<number>): Promise<void>
   )
 }
 
-/** What the page holds once all that it no longer needs is gone. */
+/** Returns the page's heap size after garbage collection. */
 async function heapMegabytes(page: Page): Promise<number> {
   const session = await page.context().newCDPSession(page)
   await session.send('HeapProfiler.collectGarbage')

@@ -6,10 +6,7 @@ import { quantiles, row } from './support/row.js'
 const program = path.resolve('dist/muster.js')
 const rounds = 100
 
-/**
- * Starts an agent in memory a hundred times; each is to be ready, take a registration and answer for it. Rejects when
- * one does not.
- */
+/** Starts an in-memory agent 100 times. Rejects unless each becomes ready, accepts a registration and serves it. */
 export async function run(): Promise<void> {
   const times: number[] = []
   for (let round = 0; round < rounds; round++) {

@@ -1,9 +1,9 @@
-// npm run bench [-- NAME...]: every benchmark, or those named. Each prints our figure beside the bare limit of the same
-// run. `scale=600` runs the one named with that size.
+// npm run bench [-- NAME...] runs all benchmarks or the named ones. Each prints muster's result next to a baseline from
+// the same run. `scale=600` runs `scale` with a size of 600.
 import os from 'node:os'
 
 interface Bench {
-  /** @param size how large it is to be, where it has sizes; undefined: the usual one */
+  /** @param size overrides the default size, for benchmarks that have one */
   run(size?: number): Promise<void>
 }
 

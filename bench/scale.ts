@@ -8,22 +8,22 @@ import { timeUntil } from './support/until.js'
 import { ms } from './support/wrk.js'
 
 const processes = 4
-/** Share of the agents that are in one more process, which dies. */
+/** Fraction of the agents that run in a separate process, which is killed. */
 const dyingShare = 1 / 20
 const services = 10
 
-/** Three servers, and the processes of light agents around them. */
+/** Three servers and the processes of simulated agents. */
 interface Crowd {
   readonly cluster: Cluster
   readonly children: ChildProcess[]
-  /** `shared`: heartbeats and entries alone, over a few connections. `own`: as client agents do, events included. */
+  /** `shared`: only heartbeats and sync, over a few connections. `own`: like real client agents, with events. */
   readonly connections: 'own' | 'shared'
 }
 
 /**
- * Light agents with ten services each, two thousand unless another number is given, against three servers: time to
- * converge, what it costs at rest, and many deaths at once. The agents take their CPU time from the servers' machine,
- * and half of it goes into their connections, so they converge once without those as well.
+ * Runs simulated agents (2,000 by default) with ten services each against three servers. Measures time to converge,
+ * idle cost and mass failure. The agents compete with the servers for CPU and spend half of it on connections, so
+ * convergence is also measured with shared connections.
  */
 export async function run(agents = 2000): Promise<void> {
   const dying = Math.ceil(agents * dyingShare)
@@ -33,7 +33,7 @@ export async function run(agents = 2000): Promise<void> {
     await converge(crowd, agents, dying)
     await new Promise(resolve => setTimeout(resolve, 10_000))
     await rest(cluster, 'from 10 to 30 s later', 20)
-    // Everything that recurs does so within a minute.
+    // Every periodic task runs at least once a minute.
     await rest(cluster, 'in the minute after that', 60)
     const died = performance.now()
     children[0]?.kill('SIGKILL')
@@ -58,7 +58,7 @@ async function withCrowd(connections: Crowd['connections'], work: (crowd: Crowd)
   }
 }
 
-/** Starts all agents, those who are to die in the first process, and prints what it takes until all are seen. */
+/** Starts all agents, with those to be killed in the first process, and prints the cost until all are visible. */
 async function converge(crowd: Crowd, agents: number, dying: number): Promise<void> {
   const { cluster, children, connections } = crowd
   const begun = performance.now()
@@ -85,13 +85,13 @@ async function converge(crowd: Crowd, agents: number, dying: number): Promise<vo
   )
 }
 
-/** Of how many agents a server answers the first service. */
+/** Returns the number of agents whose first service a server reports as passing. */
 async function passing({ servers: [server] }: Cluster): Promise<number> {
   if (server === undefined) throw new Error('no server')
   return (await server.get<unknown[]>('/v1/health/service/light-0?passing')).length
 }
 
-/** What servers and their etcd use within so many seconds in which nothing changes. */
+/** Measures the resource usage of the servers and their etcd processes while idle. */
 async function rest(cluster: Cluster, when: string, seconds: number): Promise<void> {
   const pidsOf = (server: ClusterAgent): number[] => [server.pid ?? 0, ...server.etcd]
   const cpu = (): number[][] => cluster.servers.map(server => pidsOf(server).map(cpuSeconds))

@@ -5,20 +5,17 @@ import { open } from 'lmdb'
 import { openLmdbStore } from '../src/store/index.js'
 import { row } from './support/row.js'
 
-/** Milliseconds of each measurement: ours and the bare limit by turns, so that a slow moment of the disk hits both. */
+/** Milliseconds per round. The store and the baseline alternate, so that a slow disk affects both. */
 const slice = 600
 const turns = 3
 
 const inFlight = [1, 64, 1000]
-/** Bytes of a value: about what a service's record takes. */
+/** About the size of a service record, in bytes. */
 const valueSize = 200
 
 type Put = (caller: number, number: number) => Promise<unknown>
 
-/**
- * Durable single puts a second through Store.commit, beside puts on the bare lmdb package that wait for the disk in the
- * same way.
- */
+/** Measures durable single puts per second through Store.commit, against equally durable puts with the lmdb package. */
 export async function run(): Promise<void> {
   const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'muster-bench-'))
   const value = Buffer.alloc(valueSize, 'v')
@@ -56,9 +53,7 @@ export async function run(): Promise<void> {
   }
 }
 
-/**
- * How many puts end within a slice when each of so many callers makes the next one as soon as its last is acknowledged.
- */
+/** Counts the puts that `callers` concurrent loops complete in one round. */
 async function perSlice(callers: number, put: Put): Promise<number> {
   const end = performance.now() + slice
   let count = 0

@@ -5,11 +5,11 @@ import { residentMegabytes } from './support/memory.js'
 import { row } from './support/row.js'
 import { timeUntil } from './support/until.js'
 
-/** Values of half a megabyte below one prefix: 27 MB as a listing. */
+/** Number of 0.5 MB values under one prefix; the listing is 27 MB. */
 const values = 40
 const requests = 60
 
-/** What an agent's memory grows by when one client asks for 60 large listings on one connection and reads none. */
+/** Measures memory growth when a client pipelines 60 large listings on one connection and reads no response. */
 export async function run(): Promise<void> {
   await withLoneAgent({}, async agent => {
     for (let i = 0; i < values; i++)

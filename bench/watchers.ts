@@ -6,10 +6,7 @@ import { ms } from './support/wrk.js'
 const count = 2000
 const changes = 20
 
-/**
- * So many watchers of one service, spread over three servers, each asking again as soon as it was told. One change must
- * reach all of them.
- */
+/** Measures how fast one change reaches many watchers of a service, spread over three servers. */
 export async function run(): Promise<void> {
   const cluster = new Cluster()
   let clients: WatchingClients | undefined
@@ -33,7 +30,8 @@ export async function run(): Promise<void> {
     )
     const last: number[] = []
     for (let port = 2; port < 2 + changes; port++) {
-      // Nobody tells when a server has read all questions; a watcher that were not back yet would be counted late.
+      // There is no signal that the servers have read all requests. A watcher that is not yet blocking would count as
+      // late.
       await new Promise(resolve => setTimeout(resolve, 500))
       let missing = count
       const all = new Promise<void>(resolve => {

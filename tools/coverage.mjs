@@ -1,16 +1,16 @@
 #!/usr/bin/env node
-// Runs tests with V8's coverage and says which lines of src/ they reached, those of agents that they started included.
-// A report to look things up in, not a threshold: `npm test` runs without it.
-//   npm run coverage                             every test
-//   npm run coverage -- test/dns/names.test.ts   these files only
-// The table goes to the terminal, coverage/index.html shows the lines. The exit code is that of the tests.
+// Runs tests with V8 coverage and reports which lines of src/ they executed, including in agents that they started.
+// There is no threshold, and `npm test` does not collect coverage. Prints a table, writes coverage/index.html and exits
+// with the exit code of the tests.
+//   npm run coverage                             all tests
+//   npm run coverage -- test/dns/names.test.ts   only these files
 import { spawnSync } from 'node:child_process'
 import fs from 'node:fs'
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
 
 process.chdir(path.join(path.dirname(fileURLToPath(import.meta.url)), '..'))
-// Not below build/, which building empties.
+// Not under build/, which the build empties.
 const measured = fs.mkdtempSync('.coverage-')
 process.once('exit', () => {
   fs.rmSync(measured, { recursive: true, force: true })
@@ -28,7 +28,7 @@ const report = spawnSync(
     measured,
     '--reports-dir',
     'coverage',
-    // The tests run compiled files; what counts is the source that their maps lead to.
+    // The tests run compiled files, so apply the exclusions to the source-mapped paths.
     '--exclude-after-remap',
     '--include',
     'src/**',

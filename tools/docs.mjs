@@ -1,7 +1,7 @@
 #!/usr/bin/env node
-// Makes a site of the documents, in site/dist, and fails where a link of it leads nowhere.
-//   node tools/docs.mjs            what to publish; DOCS_BASE=/muster/ where it is not at the top of its host
-//   node tools/docs.mjs --serve    shows the documents at http://127.0.0.1:5173/ as they are edited
+// Builds the documentation site in site/dist, and fails on broken links.
+//   node tools/docs.mjs            builds the site; set DOCS_BASE=/muster/ to host it under a path
+//   node tools/docs.mjs --serve    serves a live preview at http://127.0.0.1:5173/
 import { spawnSync } from 'node:child_process'
 import fs from 'node:fs'
 import path from 'node:path'
@@ -12,7 +12,7 @@ process.chdir(path.join(path.dirname(fileURLToPath(import.meta.url)), '../site')
 const [option] = process.argv.slice(2)
 if (option !== undefined && option !== '--serve') end(`unknown option ${option}: there is --serve only`)
 
-// npm notes here what it has installed.
+// npm records the installed packages here.
 const [lock, installed] = ['package-lock.json', 'node_modules/.package-lock.json'].map(
   name => fs.statSync(name, { throwIfNoEntry: false })?.mtimeMs ?? 0,
 )
@@ -36,7 +36,7 @@ function end(message) {
   process.exit(1)
 }
 
-/** Each link of the pages in a folder to a page, a file or a heading that is not there, as a line. */
+/** Returns one line for each link to a missing page, file or heading. */
 function deadLinks(folder, base) {
   const pages = new Map(
     fs

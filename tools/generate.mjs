@@ -1,9 +1,8 @@
-// Derives src/generated from what a configuration file may hold: schemas/, of which check.schema.json is written by this
-// file too, from src/check-kinds, where each kind of check says which keys it has.
-//   validators.js, .d.ts   Ajv's checks, compiled ahead of time into one module without imports
-//   types.ts               what a file's content looks like to TypeScript, after aliases are replaced
+// Generates src/generated from schemas/ and from the check kinds in src/check-kinds, which define the check schema.
+//   validators.js, .d.ts   Ajv validators, precompiled into one module without imports
+//   types.ts               TypeScript types of a configuration file, after aliases are resolved
 //   keys.ts                every key with its kind, default, aliases, and whether a reload applies it
-//   node tools/generate.mjs   writes schemas/check.schema.json too, for editors; a test fails when it is out of date
+//   node tools/generate.mjs   also writes schemas/check.schema.json for editors; a test fails if it is out of date
 import Ajv from 'ajv/dist/2020.js'
 import standalone from 'ajv/dist/standalone/index.js'
 import { build } from 'esbuild'
@@ -17,7 +16,7 @@ const root = path.join(path.dirname(fileURLToPath(import.meta.url)), '..')
 const schemasFolder = path.join(root, 'schemas')
 const checkSchema = 'check.schema.json'
 const outFolder = path.join(root, 'src/generated')
-/** File name of each schema, and what its validator is called. The first one holds the others. */
+/** Maps each schema file to the name of its validator. The first schema references the others. */
 const parts = {
   'agent.schema.json': 'validateConfig',
   'service.schema.json': 'validateService',
@@ -51,7 +50,7 @@ export async function generate() {
   write('.stamp', stamp)
 }
 
-/** The schema of a check as the kinds of checks make it: a line for each key. */
+/** Returns the check schema built from the check kinds, with one line per key. */
 export async function checkSchemaText() {
   const bundled = await build({
     entryPoints: [path.join(root, 'src/check-kinds/schema.ts')],
@@ -76,14 +75,14 @@ export async function checkSchemaText() {
   return `{\n${lines.join(',\n')}\n}\n`
 }
 
-/** By rename, so that a build running beside this one never reads half a file. */
+/** Writes by rename, so that a concurrent build never reads a partial file. */
 function write(name, text) {
   const target = path.join(outFolder, name)
   fs.writeFileSync(`${target}.${process.pid}`, text)
   fs.renameSync(`${target}.${process.pid}`, target)
 }
 
-/** Every node of a schema, rebuilt by `change` from the inside out. */
+/** Applies `change` to every node of a schema, bottom-up. */
 function mapNodes(node, change) {
   if (Array.isArray(node)) return node.map(item => mapNodes(item, change))
   if (node === null || typeof node !== 'object') return node
@@ -94,7 +93,7 @@ function mapNodes(node, change) {
   )
 }
 
-/** Without what stands there for tools/reference.mjs and editors alone. */
+/** Removes the keywords that only tools/reference.mjs and editors use. */
 const withoutReference = schema =>
   mapNodes(schema, node =>
     Object.fromEntries(
@@ -111,7 +110,7 @@ function withoutLocalReferences(schema) {
   })
 }
 
-/** As it is after normalising: keys are replaced by what they are an alias of before anything is validated. */
+/** Removes alias keys, because normalization resolves them before validation. */
 function withoutAliases(schema) {
   return mapNodes(schema, node =>
     node.properties === undefined
@@ -151,9 +150,8 @@ async function validators(schemas) {
 }
 
 /**
- * Ajv copies all errors so far for each element of a list that has some, which takes minutes where thousands have. The
- * list that they are added to here is the one that the check of the first such element made, and that nobody reads
- * afterwards.
+ * Ajv copies the accumulated errors for each invalid list element, which takes minutes for thousands of elements.
+ * Appending in place is safe: the array comes from validating the first invalid element, and nothing else reads it.
  */
 function withoutCopies(code) {
   const joined = code.replaceAll(/vErrors\.concat\((validate\d+)\.errors\)/g, 'joinErrors(vErrors,$1.errors)')
@@ -162,7 +160,7 @@ function withoutCopies(code) {
   return `function joinErrors(all,more){for(const error of more)all.push(error);return all}\n${joined}`
 }
 
-/** Only what decides: what is meant for people would double the size of the compiled checks. */
+/** Removes annotations, which would double the size of the compiled validators. */
 const withoutNotes = schema =>
   mapNodes(schema, node =>
     Object.fromEntries(
@@ -174,14 +172,14 @@ const withoutNotes = schema =>
 
 function validatorTypes() {
   return `// Generated from schemas/ by tools/generate.mjs.
-/** One finding of a validator: what rule, where (a JSON pointer), and the rule's parameters. */
+/** A validation error: the keyword, its location (a JSON pointer) and its parameters. */
 export interface SchemaError {
   readonly keyword: string
   readonly instancePath: string
   readonly schemaPath: string
   readonly params: Readonly<Record<string, unknown>>
 }
-/** True when the value fits the schema. Otherwise \`errors\` holds all findings until the next call. */
+/** Returns true if the value is valid. Otherwise \`errors\` holds all errors until the next call. */
 export interface Validator {
   (value: unknown): boolean
   errors?: readonly SchemaError[] | null
@@ -194,7 +192,7 @@ ${Object.values(parts)
 
 async function types(schemas) {
   const [main, ...others] = Object.keys(parts)
-  // A reference stands alone here: with a description beside it, each use would become a type of its own.
+  // Drop the siblings of each $ref. With a description next to it, each use would become a separate type.
   const inOne = name => {
     const schema = { ...schemas[name] }
     delete schema.$id
@@ -209,9 +207,7 @@ async function types(schemas) {
   })
 }
 
-/**
- * The key tables as TypeScript: one constant for each schema, the smaller ones first so that the larger can name them.
- */
+/** Returns the key tables as TypeScript: one constant per schema, with referenced schemas first. */
 function keys(schemas) {
   const names = {
     'agent.schema.json': 'configKeys',
@@ -224,7 +220,7 @@ function keys(schemas) {
       `export const ${names[file]}: KeyNode = ${source(keyNode(schemas[file], schemas[file]['x-noun']), names)}\n`,
   )
   return `// Generated from schemas/ by tools/generate.mjs.
-/** What the schemas say about one key. */
+/** Schema information about one key. */
 export interface KeyNode {
   /**
    * \`object\` has \`keys\`; \`map\` has keys of the user's choice with \`item\` values; \`list\` has \`item\` values.
@@ -232,7 +228,7 @@ export interface KeyNode {
   readonly kind: 'scalar' | 'list' | 'object' | 'map'
   /** JSON types that are allowed. */
   readonly types: readonly string[]
-  /** How an object is called in messages: "a check". */
+  /** The name of the object in messages, such as "a check". */
   readonly noun: string
   readonly keys?: Readonly<Record<string, KeyNode>>
   readonly item?: KeyNode
@@ -240,17 +236,17 @@ export interface KeyNode {
   readonly values?: readonly string[]
   readonly limits?: Readonly<Record<string, number>>
   readonly default?: unknown
-  /** Dotted path of the key that this one is another spelling of: from the root of the file, or a sibling. */
+  /** Dotted path of the key that this one is an alias of, relative to the file's root or naming a sibling. */
   readonly aliasOf?: string
-  /** What an alias's text is put behind to make the list that its target takes. */
+  /** Items to prepend to the alias's string value to form the list that its target requires. */
   readonly aliasPrefix?: readonly string[]
-  /** Dotted path of a switch that an alias turns on where the file does not say otherwise. */
+  /** Dotted path of a boolean that the alias enables, unless the file sets it. */
   readonly aliasTurnsOn?: string
   /** What to use instead. */
   readonly deprecated?: string
-  /** Whether a new value applies at once. */
+  /** Whether a reload applies a new value. */
   readonly reload?: 'live' | 'restart'
-  /** Accepted, but without effect in this version; the text says why, where there is more to say. */
+  /** Set if the key is accepted but has no effect. Contains the reason, or an empty string. */
   readonly noEffect?: string
   /** Names a file that must exist. */
   readonly namesFile?: boolean
@@ -295,7 +291,7 @@ function kindOf(schema, allowed) {
   return allowed.includes('array') && allowed.length === 1 ? 'list' : 'scalar'
 }
 
-/** A value as source text; a reference to another schema becomes the name of its constant. */
+/** Converts a value to source code. A reference to another schema becomes the name of its constant. */
 function source(value, names) {
   if (Array.isArray(value)) return `[${value.map(item => source(item, names)).join(', ')}]`
   if (value === null || typeof value !== 'object') return JSON.stringify(value)

@@ -1,14 +1,13 @@
-// The licences of the packages that the bundle holds. Their files are not there where only dist/ is, so dist/ says
-// whose code it has and under which terms, as those terms demand.
+// Collects the licenses of bundled packages. dist/ ships without those packages' files, so it has to include their
+// license notices.
 import fs from 'node:fs'
 import path from 'node:path'
 
 const licenceFile = /^(licen[cs]e|copying|notice)/i
 
 /**
- * What to write down for a bundle whose esbuild metafile is `metafile`: for each package in it its name, version and
- * licence, and the texts that it ships. Throws an Error that names a package without a licence, and one that ships no
- * text where no other package ships that of the same licence.
+ * Returns the name, version, license and license texts of each package in an esbuild metafile.
+ * @throws Error if a package has no license, or has no license text and no other package provides it
  */
 export function licencesOf(metafile) {
   const packages = [...new Set(Object.keys(metafile.inputs).flatMap(packageFolder))].sort().map(readPackage)
@@ -21,7 +20,7 @@ export function licencesOf(metafile) {
   ].join('\n')
 }
 
-/** The folder of the package that a bundled file belongs to: the innermost, and none for a file of muster itself. */
+/** Returns the innermost package directory of a bundled file, or nothing for muster's own files. */
 function packageFolder(input) {
   return /^(?:.*\/)?node_modules\/(?:@[^/]+\/)?[^/]+(?=\/)/.exec(input)?.slice(0, 1) ?? []
 }
@@ -37,10 +36,10 @@ function readPackage(folder) {
   return { name, version, license, texts }
 }
 
-/** A package may name its licence without shipping the text, which is then the one that another package ships. */
+/** For a package that names a license but ships no text, returns the text from another package. */
 function textOf(license, name, packages) {
   const other = packages.find(each => each.license === license && each.texts.length > 0)
-  // The text of the MIT licence starts with whose it is, so that one package's text cannot stand for another's.
+  // The MIT license text names its copyright holder, so it cannot be borrowed from another package.
   if (other === undefined || license !== 'Apache-2.0')
     throw new Error(`${name} ships no text of its licence (${license}): it cannot be bundled`)
   return `The text of this licence stands with ${other.name}.\n`

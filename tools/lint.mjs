@@ -1,6 +1,6 @@
 #!/usr/bin/env node
-// Looks at everything that can be looked at without running it: generated files, layout, types, style, import arrows and
-// unused code. ESLint takes as long as all others together, so these run beside it.
+// Runs all static checks: generated files, formatting, types, style, import rules and unused code. ESLint takes as long
+// as the others combined, so they run in parallel with it.
 //   node tools/lint.mjs
 import { spawn, spawnSync } from 'node:child_process'
 import path from 'node:path'
@@ -9,15 +9,15 @@ import { fileURLToPath } from 'node:url'
 process.chdir(path.join(path.dirname(fileURLToPath(import.meta.url)), '..'))
 
 /**
- * The native compiler only checks types, in a fifth of the time; ESLint reads them through the API of the earlier one,
- * which it does not have.
+ * The native compiler checks types five times faster. ESLint needs the JavaScript compiler's API, which the native one
+ * lacks.
  */
 const nativeCompiler = path.join(
   path.dirname(fileURLToPath(import.meta.resolve('typescript-7/package.json'))),
   'bin/tsc',
 )
 
-// As npm run has it; so this file also runs by itself.
+// Extends PATH as `npm run` does, so that this script also runs directly.
 const env = { ...process.env, PATH: `${path.resolve('node_modules/.bin')}:${process.env.PATH}` }
 
 const generated = spawnSync(process.execPath, ['tools/build.mjs', '--generate'], { stdio: 'inherit' })
@@ -35,14 +35,14 @@ const results = await Promise.all([
 ])
 process.exitCode = results.flat().every(Boolean) ? 0 : 1
 
-/** Runs commands one after the other, also after one that found something; resolves with whether each was content. */
+/** Runs commands sequentially, continuing after failures. Resolves with whether they succeeded. */
 async function inTurn(commands) {
   const contents = []
   for (const command of commands) contents.push(await isContent(command))
   return contents
 }
 
-/** Shows what a command said in one piece, once it has ended: another one writes at the same time. */
+/** Prints a command's output after it exits, so that the output of parallel commands does not interleave. */
 function isContent([program, ...args]) {
   return new Promise((resolve, reject) => {
     const child = spawn(program, args, { stdio: ['ignore', 'pipe', 'pipe'], env })

@@ -1,10 +1,9 @@
 #!/usr/bin/env node
-// What `npm pack` and `npm publish` run before and after: the program is built, and the tested version of every
-// dependency goes with it, since whoever installs a package otherwise gets whatever is newest. Two things say so:
-// npm-shrinkwrap.json, which npm goes by when it installs from a registry, and exact versions in package.json, since
-// npm does not look for a shrinkwrap in a package that it is given as a file.
-//   node tools/pack.mjs           builds dist/ and writes both; on a fresh clone it installs what building needs
-//   node tools/pack.mjs --after   puts back what was there: in the repository package-lock.json says the same
+// Runs before and after `npm pack` and `npm publish`. Builds muster and pins every dependency to its tested version,
+// because users would otherwise get the newest one. Versions are pinned in npm-shrinkwrap.json, for installs from a
+// registry, and in package.json, because npm ignores the shrinkwrap when it installs from a file.
+//   node tools/pack.mjs           builds dist/ and writes both files; in a fresh clone, installs the build tools
+//   node tools/pack.mjs --after   restores the original files; the repository pins versions in package-lock.json
 import fs from 'node:fs'
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -23,7 +22,7 @@ if (process.argv.includes('--after')) {
   const lock = withoutDevelopment(JSON.parse(fs.readFileSync('package-lock.json', 'utf8')))
   fs.writeFileSync(shrinkwrap, text(lock))
   const manifest = fs.readFileSync('package.json', 'utf8')
-  // One that is there already is of a run that broke off.
+  // An existing backup is from an interrupted run.
   if (!fs.existsSync(original)) fs.writeFileSync(original, manifest)
   fs.writeFileSync('package.json', text(pinned(JSON.parse(manifest), lock)))
 }
@@ -33,9 +32,8 @@ function text(value) {
 }
 
 /**
- * The manifest with the exact version of every dependency, those of dependencies too. Of a package that is there in
- * several versions it can name one; what belongs to one platform is named, with its version, by the package that needs
- * it.
+ * Returns the manifest with exact versions of all direct and transitive dependencies. It can pin only one version per
+ * package. Platform-specific packages are pinned by the package that depends on them.
  */
 function pinned(manifest, lock) {
   const places = Object.entries(lock.packages).filter(
@@ -45,7 +43,7 @@ function pinned(manifest, lock) {
     Object.fromEntries(
       places
         .filter(([, { optional = false }]) => optional === wanted)
-        // The outermost counts, so it comes last.
+        // The outermost version wins, so it comes last.
         .sort(([a], [b]) => depth(b) - depth(a) || (a < b ? -1 : 1))
         .map(([place, { version }]) => [
           place.slice(place.lastIndexOf('node_modules/') + 'node_modules/'.length),
@@ -63,7 +61,7 @@ function depth(place) {
   return place.split('node_modules/').length
 }
 
-/** The lock of those who run the program and do not work on it. */
+/** Returns the lockfile without development dependencies. */
 function withoutDevelopment(lock) {
   const packages = Object.entries(lock.packages)
     .filter(([, { dev, devOptional }]) => dev !== true && devOptional !== true)

@@ -1,14 +1,15 @@
 #!/usr/bin/env node
-// Makes everything that people install, from what is built of this clone, and a list of checksums, in release/:
-//   muster-sd-X.Y.Z.tgz            for npm: the program without Node.js, and the tested version of every dependency
-//   muster-sd-client-X.Y.Z.tgz     for npm: what programs ask an agent with (client/)
-//   muster-X.Y.Z-PLATFORM.tar.gz   the program with its Node.js, for any Linux with glibc
-//   muster_X.Y.Z_ARCHITECTURE.deb  the same for Debian and Ubuntu, with a unit for systemd
-//   muster-X.Y.Z-PLATFORM-image.tar.gz   the same for containers; made on Debian or Ubuntu
-//   npm run package                                    for this machine, with the Node.js that runs the script
-//   npm run package -- --node PATH --node PATH         for the platforms of these builds of Node.js
-//   npm run package -- --platform=linux-x64 --kind=deb    these platforms and kinds only: archive, deb, image
-// The same commit and Node.js give the same bytes; in images, as long as Debian's packages are the same.
+// Builds all release artifacts and their checksums in release/:
+//   muster-sd-X.Y.Z.tgz                  npm package, without Node.js and with pinned dependencies
+//   muster-sd-client-X.Y.Z.tgz           npm package of the client library (client/)
+//   muster-X.Y.Z-PLATFORM.tar.gz         muster with Node.js, for any Linux with glibc
+//   muster_X.Y.Z_ARCHITECTURE.deb        Debian and Ubuntu package, with a systemd unit
+//   muster-X.Y.Z-PLATFORM-image.tar.gz   container image; must be built on Debian or Ubuntu
+// Usage:
+//   npm run package                                      for this machine, with the Node.js that runs the script
+//   npm run package -- --node PATH --node PATH           for the platforms of these Node.js builds
+//   npm run package -- --platform=linux-x64 --kind=deb   only these platforms and kinds (archive, deb, image)
+// Builds are reproducible for the same commit and Node.js. Images also depend on the versions of Debian's packages.
 import { spawnSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import fs from 'node:fs'
@@ -39,12 +40,12 @@ if (kinds.includes('image') && spawnSync('apt-get', ['--version']).status !== 0)
 const { version } = JSON.parse(fs.readFileSync('package.json', 'utf8'))
 const epoch = Number(process.env.SOURCE_DATE_EPOCH ?? timeOfCommit())
 
-// What is made here is for everybody to read, and npm packs the files of a clone as they are.
+// The artifacts must be world-readable, and npm packs files with their existing permissions.
 process.umask(0o022)
 openToAll(...trackedFiles())
 fs.rmSync(target, { recursive: true, force: true })
 fs.mkdirSync(target)
-// This builds the program, too.
+// This also builds muster.
 run('npm', ['pack', `--pack-destination=${target}`])
 run('npm', ['pack', './client', `--pack-destination=${target}`])
 const work = fs.mkdtempSync(path.join(os.tmpdir(), 'muster-package-'))
@@ -56,7 +57,7 @@ try {
     layOutTree(tree, node)
     if (kinds.includes('archive')) writeTarball(tree, { name: `muster-${version}-${platform}`, epoch, target })
     if (kinds.includes('image')) writeImage(tree, { version, platform, epoch, target })
-    // This one takes the tree with it.
+    // This moves the tree, so no later step can use it.
     if (kinds.includes('deb')) writeDebianPackage(tree, { version, platform, epoch, target })
   }
 } finally {
@@ -69,7 +70,7 @@ fs.writeFileSync(path.join(target, 'SHA256SUMS'), sums.join(''))
 for (const name of files)
   console.log(`${target}/${name}  ${(fs.statSync(path.join(target, name)).size / 1e6).toFixed(1)} MB`)
 
-/** What an option says, or all there is. Ends the program when that is not known. */
+/** Returns the values of an option, or all known values by default. Exits on an unknown value. */
 function chosen(option, known) {
   const wanted = values[option] ?? known
   const unknown = wanted.find(one => !known.includes(one))
@@ -93,13 +94,13 @@ function sha256(file) {
   return createHash('sha256').update(fs.readFileSync(file)).digest('hex')
 }
 
-/** The files of the repository; none outside of one. */
+/** Returns the files tracked by git, or none outside a repository. */
 function trackedFiles() {
   const { stdout } = spawnSync('git', ['ls-files', '-z'], { encoding: 'utf8' })
   return (stdout ?? '').split('\0').filter(name => name !== '' && fs.existsSync(name))
 }
 
-/** Seconds since 1970. Zero outside of a repository, where nothing says when this was written. */
+/** Returns the commit time in Unix seconds, or zero outside a repository. */
 function timeOfCommit() {
   const { status, stdout } = spawnSync('git', ['log', '-1', '--format=%ct'], { encoding: 'utf8' })
   return status === 0 ? stdout.trim() : 0

@@ -1,5 +1,5 @@
-// The web page: src/ui -> dist/ui, files whose names have a hash of their contents, each with its compressed form beside
-// it, so that an agent only hands them out.
+// Builds the web UI from src/ui into dist/ui. File names contain a content hash, and each file has a precompressed
+// copy, so that the agent only has to serve them.
 import { build } from 'esbuild'
 import fs from 'node:fs'
 import path from 'node:path'
@@ -8,7 +8,7 @@ import { gzipSync } from 'node:zlib'
 const source = 'src/ui'
 const target = 'dist/ui'
 
-/** Builds the page; resolves with esbuild's list of what went into it. */
+/** Builds the web UI and resolves with esbuild's list of inputs. */
 export async function buildPage() {
   const { metafile } = await build({
     entryPoints: { page: `${source}/main.tsx`, style: `${source}/style/all.css`, icon: `${source}/icon.svg` },
@@ -37,7 +37,7 @@ export async function buildPage() {
     .replace('SCRIPT', built('.js'))
   fs.writeFileSync(`${target}/index.html`, index)
   for (const name of fs.readdirSync(target)) {
-    // The agent says in this one how deep the page stands.
+    // Not precompressed, because the agent inserts the UI's path depth into this file.
     if (name === 'index.html') continue
     fs.writeFileSync(`${target}/${name}.gz`, gzipSync(fs.readFileSync(`${target}/${name}`), { level: 9 }))
   }

@@ -1,7 +1,6 @@
 #!/usr/bin/env node
-// Writes docs/reference: the command line as -h has it, the keys of configuration files as schemas/ has them, and the
-// endpoints of the HTTP API as src/http/routes has them; and docs/consul.md, which says what differs from Consul.
-// test/reference.test.ts fails while a page is not what this would write.
+// Generates docs/reference from the CLI help, schemas/ and src/http/routes, and docs/consul.md, which lists the
+// differences from Consul. test/reference.test.ts fails if a page is out of date.
 //   node tools/reference.mjs
 import fs from 'node:fs'
 import path from 'node:path'
@@ -16,7 +15,7 @@ const root = path.join(path.dirname(fileURLToPath(import.meta.url)), '..')
 
 const readJson = file => JSON.parse(fs.readFileSync(path.join(root, file), 'utf8'))
 
-/** Stands for anything that routes take from their dependencies while they are listed. */
+/** A stub for any dependency that routes access while they are listed. */
 const anything = new Proxy(() => undefined, {
   get: (_, name) => (name === Symbol.toPrimitive ? () => 0 : anything),
   apply: () => anything,
@@ -33,14 +32,14 @@ function finderOf(routes, { Router, endpointAt }) {
 
 const recordings = 'test/conformance/cases'
 
-/** Requests with their answers: those that were recorded to be shown, and all others. */
+/** Returns the recorded requests and responses: the documentation examples, and all others. */
 function recorded() {
   const stepsOf = file => readJson(path.join(recordings, file)).steps
   const others = fs.readdirSync(path.join(root, recordings)).filter(file => file !== 'examples.json')
   return { examples: stepsOf('examples.json'), recordings: others.flatMap(stepsOf) }
 }
 
-/** Every page by its name below docs, of what `loadSources` gives. */
+/** Returns all pages by their path under docs/, given the result of `loadSources`. */
 export async function referencePages(sources) {
   const { commands, sharedFlags, flagUsage, checkKinds, entryKeys, runKeys, allRoutes, parameters } = sources
   const loaded = await Promise.all(

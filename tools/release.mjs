@@ -1,9 +1,9 @@
 #!/usr/bin/env node
-// Makes a release of what is committed: version, changelog, commit, tag, packages and checksums. It sends nothing
-// anywhere: the commands that do so are printed at the end.
+// Creates a release from the current commit: version, changelog, commit, tag, packages and checksums. Publishes
+// nothing, but prints the commands to do so.
 //   npm run release -- X.Y.Z             runs the lint and all tests first
-//   npm run release -- X.Y.Z --tested    they passed on this very commit already, as in the gate
-//   npm run release -- X.Y.Z --dry-run   checks everything but the tests and says what would be done
+//   npm run release -- X.Y.Z --tested    skips them, if they already passed on this commit
+//   npm run release -- X.Y.Z --dry-run   checks everything except the tests and prints what it would do
 import { spawnSync } from 'node:child_process'
 import fs from 'node:fs'
 import path from 'node:path'
@@ -11,7 +11,7 @@ import { fileURLToPath } from 'node:url'
 
 process.chdir(path.join(path.dirname(fileURLToPath(import.meta.url)), '..'))
 
-/** The files that say which version this is; a release changes these and no others. */
+/** The files that contain the version. A release changes only these. */
 const versionedFiles = [
   'package.json',
   'package-lock.json',
@@ -31,7 +31,7 @@ const dryRun = options.includes('--dry-run')
 const tag = `v${version}`
 const now = new Date()
 const today = now.toISOString().slice(0, 10)
-/** The packages are dated as the commit is, so that whoever makes them of the tag gets the same. Seconds since 1970. */
+/** Packages use the commit time (Unix seconds), so that building from the tag reproduces them. */
 const epoch = Math.floor(now.getTime() / 1000)
 
 const { name, version: present } = readJson('package.json')
@@ -49,7 +49,7 @@ const steps = [
 if (dryRun) {
   console.log(`would\n${steps.map(step => `  ${step}`).join('\n')}`)
 } else {
-  // Until the commit is made, whatever fails leaves the files as they were.
+  // Any failure before the commit restores the files.
   try {
     if (!options.includes('--tested')) {
       run('npm', ['run', 'lint'])
@@ -65,7 +65,7 @@ if (dryRun) {
     fs.rmSync(folder, { recursive: true, force: true })
     stop(error.message)
   }
-  // A line that begins with # is text here, not a comment.
+  // Keep lines that start with #, which git would otherwise strip as comments.
   run('git', ['tag', '--annotate', '--cleanup=whitespace', '--file=-', tag], {
     input: `${name} ${version}\n\n${notes}\n`,
   })
@@ -78,7 +78,7 @@ The tag has .github/workflows/release.yml build the packages for all platforms a
   git tag --delete ${tag} && git reset --hard HEAD~1`)
 }
 
-/** Ends the program unless everything that a release needs is so. */
+/** Exits unless all preconditions for a release are met. */
 function check() {
   if (!/^\d+\.\d+\.\d+(-[0-9A-Za-z.-]+)?$/.test(version)) stop(`"${version}" is not a version: X.Y.Z`)
   if (isLower(version, present)) stop(`${version} is lower than ${present}, which package.json has`)
@@ -90,7 +90,7 @@ function check() {
   if (!/^- /m.test(notes)) stop('CHANGELOG.md has no entry under "## Unreleased"')
 }
 
-/** What stands under "Unreleased", without its headline. */
+/** Returns the body of the "Unreleased" section. */
 function unreleased(text) {
   const [, section] = /^## Unreleased\n([^]*?)(?=^## |$(?![^]))/m.exec(text) ?? []
   if (section === undefined) stop('CHANGELOG.md has no "## Unreleased"')
@@ -112,7 +112,7 @@ function writeVersion() {
   fs.writeFileSync('CHANGELOG.md', changelog.replace(/^## Unreleased$/m, `## Unreleased\n\n## ${version} (${today})`))
 }
 
-/** Whether one version comes before another; what follows a hyphen comes before the same without. */
+/** Whether one version precedes another. A prerelease precedes its release. */
 function isLower(one, other) {
   const [a, b] = [one, other].map(text => text.split('-')[0].split('.').map(Number))
   const at = a.findIndex((part, i) => part !== b[i])
@@ -133,7 +133,7 @@ function git(...args) {
   return stdout.trim()
 }
 
-/** Runs a program; its output is shown. @throws Error when it fails */
+/** Runs a command and shows its output. @throws Error if it fails */
 function run(program, args, { input = '', env = {} } = {}) {
   const options = { input, stdio: ['pipe', 'inherit', 'inherit'], env: { ...process.env, ...env } }
   const { status, error } = spawnSync(program, args, options)

@@ -1,6 +1,6 @@
 /**
- * The packages that stay files of their own. All others go into the bundle, because finding and reading their 400 files
- * took a third of an agent's start. lmdb holds a native module; grpc-js is loaded by few agents; typescript is what
- * cosmiconfig would load for settings files of a kind that muster does not read.
+ * Packages that are not bundled. All others are, because resolving and reading their 400 files would add a third of the
+ * agent's startup time. lmdb has a native module, few agents load grpc-js, and cosmiconfig loads typescript only for a
+ * file type that muster does not read.
  */
 export const unbundled = ['lmdb', '@grpc/grpc-js', 'typescript']

@@ -79,7 +79,7 @@ export function httpTargets(id: Generated, configFile: string): readonly string[
     })
 }
 
-/** Reads that a client agent serves from its own copy. */
+/** Reads that a client agent serves from a view. */
 export const clientTargets = ['/v1/health/service/big?cached', '/v1/catalog/services?stale'] as const
 
 const srv = (name: string): Question => ({ name, type: 'SRV', edns: 1232 })

@@ -4,7 +4,7 @@ import path from 'node:path'
 import * as packet from 'dns-packet'
 import { program } from '../../test/support/agent-process.js'
 
-/** Starts the built agent on the files of a directory, on free ports, with its data below `directory`. */
+/** Starts the built agent with a configuration directory, on free ports, with its data under `directory`. */
 export const startAgent = (directory: string, conf: string): ChildProcess =>
   spawn(
     process.execPath,
@@ -24,7 +24,7 @@ export const startAgent = (directory: string, conf: string): ChildProcess =>
     { stdio: ['ignore', 'pipe', 'inherit'] },
   )
 
-/** The ports that a starting agent's banner tells, once it is ready. Rejects when it ends instead. */
+/** Resolves with the ports in the agent's banner once it is ready. Rejects if the agent exits first. */
 export function bound(agent: ChildProcess): Promise<{ http: number; dns: number }> {
   return new Promise((resolve, reject) => {
     let output = ''
@@ -39,13 +39,13 @@ export function bound(agent: ChildProcess): Promise<{ http: number; dns: number 
   })
 }
 
-/** Asks one agent over UDP, one question after the other. `port` is that of the first SRV answer. */
+/** Sends sequential UDP queries to one agent. `port` returns the port of the first SRV answer. */
 export interface Resolver {
   port(name: string): Promise<number | undefined>
   close(): void
 }
 
-/** A resolver for the agent that answers on this port, of 127.0.0.1 unless given. */
+/** Creates a resolver for the agent at this port and address. */
 export async function connect(port: number, address = '127.0.0.1'): Promise<Resolver> {
   const socket = dgram.createSocket('udp4')
   await new Promise<void>(resolve => {

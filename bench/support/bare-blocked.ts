@@ -1,5 +1,5 @@
-// The least that a server of blocking queries in Node.js can do: it holds every GET until a PUT comes, then answers
-// them all with its body. Prints its port.
+// Baseline for blocking queries: holds every GET until a PUT arrives, then responds to all with its body. Prints its
+// port.
 import http, { type ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
 

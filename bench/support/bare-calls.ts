@@ -1,5 +1,5 @@
-// The least that a client of etcd in Node.js can do: linearizable gets or puts over one node:http2 session, so many
-// under way at a time. Prints how many were answered in a second.
+// Baseline etcd client: concurrent linearizable gets or puts over one node:http2 session. Prints the responses per
+// second.
 //   node bare-calls.js get|put SOCKET CALLERS MILLISECONDS
 import http2 from 'node:http2'
 import net from 'node:net'
@@ -10,7 +10,7 @@ const [kind = 'get', socket = '', callers = '1', milliseconds = '1000'] = proces
 const session = http2.connect('http://localhost', { createConnection: () => net.connect(socket) })
 const value = Buffer.alloc(200, 'v')
 
-/** A gRPC message: a byte that says it is not compressed, its length, and the message. */
+/** Frames a gRPC message: compression flag, length and payload. */
 function framed(message: Buffer): Buffer {
   const head = Buffer.alloc(5)
   head.writeUInt32BE(message.length, 1)

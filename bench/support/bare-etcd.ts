@@ -3,10 +3,7 @@ import { EtcdChannel } from '../../src/store/etcd/channel.js'
 import { methods } from '../../src/store/etcd/methods.js'
 import { startEtcdCluster } from '../../test/support/etcd.js'
 
-/**
- * Puts a second through bare gRPC calls to three etcd members of one machine, so many callers at a time: each alone,
- * and gathered into transactions.
- */
+/** Measures puts per second with bare gRPC calls to three local etcd members, both unbatched and batched. */
 export async function bareEtcd(
   callers: number,
   milliseconds: number,
@@ -33,7 +30,7 @@ export async function bareEtcd(
     const transact = (success: object[]): Promise<unknown> =>
       channel.call(methods.txn, { compare: [], success }, { timeout: 10_000 })
     const single = await during(callers, milliseconds, (caller, number) => transact([put(caller, number)]))
-    // The plainest gathering: all callers' puts go together, each in a transaction of its own.
+    // Minimal batching: one request with a nested transaction for each caller's put.
     const rounds = await during(1, milliseconds, (_, number) =>
       transact(
         Array.from({ length: callers }, (_, caller) => ({
@@ -47,7 +44,7 @@ export async function bareEtcd(
   }
 }
 
-/** Calls a second of so many callers, each of which goes on as soon as its last call is done. */
+/** Returns the calls per second that concurrent loops complete. */
 async function during(
   callers: number,
   milliseconds: number,

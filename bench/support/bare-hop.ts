@@ -1,5 +1,5 @@
-// The least that an agent between a client and a server can do: every request goes on to another HTTP server over kept
-// connections, and its answer comes back as it is. Prints its port when it listens.
+// Baseline proxy: forwards every request to another HTTP server over keep-alive connections and returns the response
+// unchanged. Prints its port when it listens.
 //   node bare-hop.js PORT
 import http from 'node:http'
 import type { AddressInfo } from 'node:net'

@@ -1,5 +1,5 @@
-// The least that an HTTP server in Node.js can do: every request gets the bytes of a file. With a folder as the second
-// argument it does the same over TLS, by cert.pem and key.pem there. Prints its port when it listens.
+// Baseline HTTP server: responds to every request with the contents of a file. If the second argument is a directory,
+// serves TLS with the cert.pem and key.pem in it. Prints its port when it listens.
 import fs from 'node:fs'
 import http, { type RequestListener } from 'node:http'
 import https from 'node:https'

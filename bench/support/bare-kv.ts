@@ -1,5 +1,5 @@
-// The least that a durable key-value server in Node.js can do: a PUT's body is given to LMDB and answered once it is on
-// the disk, a GET is answered with what LMDB has. Prints its port when it listens.
+// Baseline durable KV server: PUT writes the body to LMDB and responds once it is on disk; GET reads from LMDB. Prints
+// its port when it listens.
 import http from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { open } from 'lmdb'

@@ -5,7 +5,7 @@ import { inTurns } from './in-turns.js'
 import { startChild } from './printing-child.js'
 import { perSecond, rate } from './wrk.js'
 
-/** Runs a bare node:http server on a bare LMDB, and ends it afterwards. */
+/** Runs the baseline KV server for the duration of `work`. */
 export async function withBareKv(work: (url: string) => Promise<void>): Promise<void> {
   const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'muster-bench-'))
   const child = await startChild('bare-kv', [directory])
@@ -17,7 +17,7 @@ export async function withBareKv(work: (url: string) => Promise<void>): Promise<
   }
 }
 
-/** Puts the same load on an agent and on the bare server in turns, and gives the two texts of a row. */
+/** Applies the same load to an agent and the baseline server in turn, and returns the two cells of a result row. */
 export function besideBareKv(agentUrl: string, bareUrl: string, lua?: string): { ours: string; beside: string } {
   const load = (url: string) => (seconds: number) =>
     perSecond({ url, seconds, warmUp: 0, ...(lua !== undefined && { lua }) })

@@ -1,5 +1,5 @@
-// muster's DNS server on a catalog of its own, for a benchmark: `few` has 3 instances, `many` 100. Prints its port when
-// it listens.
+// Runs muster's DNS server on a test catalog: `few` has 3 instances and `many` has 100. Prints its port when it
+// listens.
 import { Catalog, register } from '../../src/catalog/index.js'
 import { systemClock } from '../../src/common/clock.js'
 import { createDnsServer } from '../../src/dns/index.js'

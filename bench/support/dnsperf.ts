@@ -3,17 +3,16 @@ import { spawnSync } from 'node:child_process'
 /** Whether the load generator is installed. */
 export const hasDnsperf = (): boolean => spawnSync('dnsperf', ['-h']).error === undefined
 
-/** How a DNS server is asked. */
 export interface DnsperfOptions {
   readonly seconds: number
-  /** The core that the load generator is kept on; any unless given. */
+  /** CPU core to pin the load generator to. Default: not pinned. */
   readonly core?: number
-  /** Questions that wait for an answer at most; 200 unless given. */
+  /** Maximum number of outstanding queries. Default: 200. */
   readonly underWay?: number
   readonly flags?: readonly string[]
 }
 
-/** Asks a DNS server the questions of a file for a while, as many at a time as it takes. */
+/** Runs dnsperf against a DNS server with the queries in a file. */
 export function askDnsperf(
   { address = '127.0.0.1', port }: { readonly address?: string; readonly port: number | string },
   file: string,

@@ -1,7 +1,7 @@
-// muster's HTTP API on a catalog of its own, for a benchmark: `few` has 3 instances, `many` 100, and with the argument
-// `texts` there is a service of that name with 2,000 instances that have a long text each. With `https FOLDER` it takes
-// TLS, by cert.pem and key.pem there. Prints its port when it listens; asked by a message, it tells how long its event
-// loop stood still.
+// Runs muster's HTTP API on a test catalog: `few` has 3 instances and `many` has 100. The argument `texts` adds a
+// service of that name with 2,000 instances that each contain a long string. `https FOLDER` serves TLS with the
+// cert.pem and key.pem in FOLDER. Prints its port when it listens, and replies to IPC messages with its event loop
+// delay.
 import path from 'node:path'
 import { monitorEventLoopDelay } from 'node:perf_hooks'
 import { Catalog, register } from '../../src/catalog/index.js'
@@ -14,7 +14,7 @@ import { MembershipTwin } from '../../test/http/support/membership-twin.js'
 import { settingsWith } from '../../test/http/support/settings.js'
 import { RecordingMetrics } from '../../test/support/recording-metrics.js'
 
-/** The longest time and the 99th percentile, in milliseconds, for which an event loop did not come round. */
+/** Maximum and 99th percentile event loop delay, in milliseconds. */
 export interface Stall {
   readonly max: number
   readonly p99: number

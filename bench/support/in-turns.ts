@@ -1,17 +1,17 @@
 import { quantiles } from './row.js'
 
-/** Turns are many and short: a shared machine changes its speed within seconds, so only neighbours compare. */
+/** Many short rounds: a shared machine's speed changes within seconds, so only adjacent rounds are comparable. */
 const turns = 25
 const seconds = 1
-/** Seconds before the first turn: V8 compiles anew for some seconds what is called often. */
+/** Warm-up in seconds, during which V8 optimizes hot code. */
 const warmUp = 4
 
-/** Puts a load on a server for so many seconds, and gives its answers a second. */
+/** Loads a server for a number of seconds and returns its responses per second. */
 type Load = (seconds: number) => number
 
 /**
- * Loads muster and a bare server in turns. Gives the median rates, and muster's share of the bare rate turn by turn, as
- * a text with its median and its spread.
+ * Loads muster and a baseline server alternately. Returns the median rates, and a string with the median and spread of
+ * their ratio per round.
  */
 export function inTurns(ours: Load, bare: Load): { ours: number; bare: number; share: string } {
   ours(warmUp)

@@ -1,7 +1,7 @@
-// Many agents in one process, as far as servers can tell: each has connections of its own, over which go heartbeats,
-// services and the wait for events. There are no conf, checks, HTTP and DNS.
-// light-agents CONNECTIONS FIRST COUNT SERVICES SERVER... ; prints `registered` once all are in the catalog, and ends
-// when its stdin does. CONNECTIONS is `own`, or `shared`: all use the same few, and none waits for events.
+// Simulates many client agents in one process. Each sends heartbeats, syncs services and watches events, but has no
+// configuration, checks, HTTP or DNS. Prints `registered` once all are in the catalog, and exits when stdin closes.
+// CONNECTIONS is `own` (per agent) or `shared` (a few for all agents, and no event watches).
+//   light-agents CONNECTIONS FIRST COUNT SERVICES SERVER...
 import { randomUUID } from 'node:crypto'
 import { createRpcClient, type RpcClient } from '../../src/rpc/index.js'
 import { systemClock } from '../../src/common/clock.js'
@@ -11,7 +11,7 @@ const servers = process.argv.slice(6)
 const shared = process.argv[2] === 'shared' ? createRpcClient({ clock: systemClock }) : undefined
 let failures = 0
 
-/** Waits for events, as every client agent always does. */
+/** Watches events, as every client agent does. */
 async function followEvents(rpc: RpcClient, server: string, node: string): Promise<void> {
   for (let since: number | undefined; ;) {
     try {
@@ -26,7 +26,7 @@ async function followEvents(rpc: RpcClient, server: string, node: string): Promi
 async function live(number: number): Promise<void> {
   const rpc = shared ?? createRpcClient({ clock: systemClock })
   const name = `light-${number}`
-  // Nobody answers there, as befits an agent that has ended.
+  // Nothing listens on this address, as with an agent that has exited.
   const address = `127.${200 + (number >> 16)}.${(number >> 8) & 255}.${number & 255}`
   const id = randomUUID()
   const server = servers[number % servers.length] ?? ''

@@ -2,7 +2,7 @@ import { Cluster } from '../../test/support/cluster.js'
 import type { ClusterAgent } from '../../test/support/cluster-agent.js'
 import { timeUntil } from './until.js'
 
-/** Runs a durable server of its own, with these files in its conf directory, and ends it afterwards. */
+/** Runs a durable single server with these configuration files, and stops it afterwards. */
 export async function withLoneAgent(
   conf: Readonly<Record<string, unknown>>,
   work: (agent: ClusterAgent) => Promise<void>,

@@ -1,5 +1,5 @@
-// Asks a DNS server for A and SRV of a name in turns, the next when the one before is answered. Prints how many were
-// answered in a second. dnsperf waits 20 ms between questions that are asked one at a time.
+// Sends sequential A and SRV queries for a name and prints the responses per second. dnsperf is unsuitable for this,
+// because it waits 20 ms between sequential queries.
 //   node one-by-one.js ADDRESS PORT NAME MILLISECONDS
 import dgram from 'node:dgram'
 import * as packet from 'dns-packet'

@@ -1,13 +1,13 @@
 import { spawn, type ChildProcess } from 'node:child_process'
 import { builtProgram } from '../../test/support/built-program.js'
 
-/** A process of `support/`, and the line that it printed when it was ready: its port. */
+/** A child process from `support/`, and the line (its port) that it printed when ready. */
 export interface PrintingChild {
   readonly line: string
   end(): Promise<void>
 }
 
-/** Starts `support/NAME` and waits for its first line. Rejects when it ends without one. */
+/** Starts `support/NAME` and waits for its first line of output. Rejects if it exits first. */
 export async function startChild(name: string, args: readonly string[]): Promise<PrintingChild> {
   const child = spawn(process.execPath, [builtProgram(`bench/support/${name}`), ...args], {
     stdio: ['ignore', 'pipe', 'inherit'],

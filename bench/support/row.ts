@@ -1,9 +1,9 @@
-/** Prints one figure: what was measured, ours, and the bare limit or the goal it is held against. */
+/** Prints one result row: the measurement, muster's value, and the baseline or target. */
 export function row(area: string, what: string, ours: string, beside: string): void {
   console.log(`${area.padEnd(6)} ${what.padEnd(46)} ${ours.padStart(16)}   ${beside}`)
 }
 
-/** Median and the value below which 99 of 100 lie. */
+/** Returns the median and the 99th percentile. */
 export function quantiles(values: readonly number[]): { readonly median: number; readonly p99: number } {
   const sorted = [...values].sort((a, b) => a - b)
   const at = (share: number): number =>

@@ -1,5 +1,4 @@
-// The least that a DNS server in Node.js can do: it sends each packet back with the response bit set. Prints its port
-// when it listens.
+// Baseline DNS server: echoes each packet with the response bit set. Prints its port when it listens.
 import dgram from 'node:dgram'
 
 const socket = dgram.createSocket({

@@ -1,7 +1,4 @@
-/**
- * Asks again and again, `every` ms apart, until the answer is true (an error counts as no), and resolves with the
- * milliseconds that took.
- */
+/** Polls `probe` at intervals of `every` ms until it returns true, ignoring errors. Resolves with the elapsed ms. */
 export async function timeUntil(probe: () => Promise<boolean>, every = 2): Promise<number> {
   const begun = performance.now()
   for (;;) {

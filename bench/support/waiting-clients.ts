@@ -1,11 +1,11 @@
 import net from 'node:net'
 
-/** Clients that each hold one request open over a connection of their own. */
+/** Clients that each hold one request open on their own connection. */
 export class WaitingClients {
   readonly #sockets: net.Socket[] = []
   #answered: (() => void) | undefined
 
-  /** Connects so many, a hundred at a time. */
+  /** Opens `count` connections, 100 at a time. */
   static async open(host: string, port: number, count: number): Promise<WaitingClients> {
     const clients = new WaitingClients()
     while (clients.#sockets.length < count) {
@@ -29,12 +29,12 @@ export class WaitingClients {
     return clients
   }
 
-  /** Every client asks for `target`. */
+  /** Sends a request for `target` from every client. */
   ask(target: string): void {
     for (const socket of this.#sockets) socket.write(`GET ${target} HTTP/1.1\r\nHost: bench\r\n\r\n`)
   }
 
-  /** Does `wake`, and resolves with the milliseconds until each client had its answer, as they came. */
+  /** Calls `wake` and resolves with each client's response time in milliseconds, in order of arrival. */
   async woken(wake: () => Promise<unknown>): Promise<readonly number[]> {
     const times: number[] = []
     const begun = performance.now()

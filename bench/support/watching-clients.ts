@@ -1,25 +1,22 @@
 import net from 'node:net'
 
-/** What a watcher was told. */
+/** A response that a watcher received. */
 export interface Told {
   readonly index: string
   readonly body: string
 }
 
 /**
- * Clients that each ask for one thing over and over on a connection of their own, the next time as soon as they were
- * answered. They read of an answer no more than they need, so that the time measured is the servers' and not theirs.
+ * Clients that each repeat a blocking query on their own connection. They parse as little of each response as possible,
+ * so that the measured time is the servers'.
  */
 export class WatchingClients {
   readonly #sockets: net.Socket[] = []
-  /** Answers that were no 200, and connections that broke. */
+  /** Number of non-200 responses and failed connections. */
   errors = 0
   #closed = false
 
-  /**
-   * Connects one after the other to the hosts in turn. `target` makes the path of each question; `told` hears of each
-   * answer.
-   */
+  /** Connects to the hosts round-robin. `target` builds each request path; `told` is called with each response. */
   static async open(
     hosts: readonly string[],
     count: number,
@@ -69,10 +66,7 @@ export class WatchingClients {
   }
 }
 
-/**
- * The answer that a text is, once all of it has come. Clients send one question at a time, so there is never more than
- * one.
- */
+/** Parses a response once it is complete. Clients do not pipeline, so the buffer never holds more than one. */
 function wholeAnswer(text: string): (Told & { readonly ok: boolean }) | undefined {
   const end = text.indexOf('\r\n\r\n')
   if (end < 0) return undefined

@@ -7,8 +7,8 @@ import path from 'node:path'
 export const hasWrk = (): boolean => spawnSync('wrk', ['-v']).error === undefined
 
 /**
- * What `wrk` is told: 64 connections and 5 s unless given, after `warmUp` seconds, 1 unless given; `lua` is its script,
- * which may set method, body and path. `token` goes with each request.
+ * Options for `wrk`. Defaults: 64 connections for 5 s, after a `warmUp` of 1 s. `lua` is a script that can set the
+ * method, body and path. `token` is sent with each request.
  */
 export interface Load {
   readonly url: string
@@ -17,11 +17,11 @@ export interface Load {
   readonly warmUp?: number
   readonly lua?: string
   readonly token?: string
-  /** The core that the load generator is kept on; any unless given. */
+  /** CPU core to pin the load generator to. Default: not pinned. */
   readonly core?: number
 }
 
-/** Requests a second that were answered with 2xx. @throws Error when others were among them */
+/** Returns requests per second. @throws Error if any response is not 2xx */
 export function perSecond({ url, connections = 64, seconds = 5, warmUp = 1, lua, token, core }: Load): number {
   const script = path.join(os.tmpdir(), `muster-bench-${process.pid}.lua`)
   if (lua !== undefined) fs.writeFileSync(script, lua)
@@ -47,8 +47,8 @@ export function perSecond({ url, connections = 64, seconds = 5, warmUp = 1, lua,
 }
 
 /**
- * A script that puts values of 200 bytes under a thousand keys, one after the other. No two are alike: a value that
- * stands already is not written.
+ * A wrk script that cycles through 1,000 keys with 200-byte values. All values differ, because an unchanged value is
+ * not written.
  */
 export const puts = `
 wrk.method = "PUT"
@@ -61,7 +61,7 @@ request = function()
 end
 `
 
-/** A figure with its unit, thousands apart: `13,000/s`. */
+/** Formats a rate with thousands separators: `13,000/s`. */
 export const rate = (count: number): string => `${Math.round(count).toLocaleString('en')}/s`
 /** `1.5 ms`, `120 ms`. */
 export const ms = (value: number): string => `${value < 10 ? value.toFixed(1) : value.toFixed(0)} ms`

@@ -1,20 +1,20 @@
-// A laid-out tree as the files that people install: the same bytes from the same commit, whoever makes them.
+// Builds reproducible archives and Debian packages from an installation tree.
 import fs from 'node:fs'
 import path from 'node:path'
 import { run } from './registry.mjs'
 
-/** gzip, since xz saves a third of the size and takes ten times as long. */
+/** xz would save a third of the size, but takes ten times as long. */
 const compress = 'gzip --no-name'
 
 /**
- * Lets everybody read files and folders with all that is in them, and run what their owner may. Whoever makes packages
- * may keep files for himself (umask), and would keep them from the users too.
+ * Recursively makes files world-readable, and world-executable if the owner can execute them. Otherwise a restrictive
+ * umask on the build machine would carry over into the packages.
  */
 export function openToAll(...places) {
   if (places.length > 0) run('chmod', ['--recursive', 'u=rwX,go=rX', ...places])
 }
 
-/** Has tar write the same bytes whenever it is run, and by whomever; `epoch` in seconds since 1970. */
+/** Returns tar options for reproducible output. `epoch` is in Unix seconds. */
 export const alikeTar = ({ epoch, owner = 0 }) => [
   '--sort=name',
   '--format=gnu',
@@ -24,7 +24,7 @@ export const alikeTar = ({ epoch, owner = 0 }) => [
   `--mtime=@${epoch}`,
 ]
 
-/** Packs a folder into `NAME.tar.gz`, all of it below NAME and dated `epoch` (seconds since 1970). */
+/** Packs a directory into `NAME.tar.gz`, under the top-level directory NAME and dated `epoch` (Unix seconds). */
 export function writeTarball(folder, { name, epoch, target }) {
   const file = path.join(target, `${name}.tar.gz`)
   run('tar', [
@@ -42,8 +42,8 @@ export function writeTarball(folder, { name, epoch, target }) {
 export const debianArchitectures = { 'linux-x64': 'amd64', 'linux-arm64': 'arm64' }
 
 /**
- * Makes a Debian package of the tree of a platform, which becomes its /usr, with a unit and settings. The tree is moved:
- * it is gone afterwards.
+ * Builds a Debian package with the tree as /usr, a systemd unit and default settings. Moves the tree, so it cannot be
+ * used afterwards.
  */
 export function writeDebianPackage(tree, { version, platform, epoch, target }) {
   const root = `${tree}-debian`
@@ -53,12 +53,12 @@ export function writeDebianPackage(tree, { version, platform, epoch, target }) {
   fs.cpSync('packaging/systemd/muster.service', path.join(root, 'lib/systemd/system/muster.service'))
   fs.cpSync('packaging/etc', path.join(root, 'etc/muster'), { recursive: true })
   const architecture = debianArchitectures[platform]
-  // A hyphen begins Debian's own part of a version, and a tilde comes before the end: 1.0.0~rc.1 before 1.0.0.
+  // In Debian versions, a hyphen starts the revision and a tilde sorts first: 1.0.0~rc.1 precedes 1.0.0.
   const debianVersion = version.replace('-', '~')
   writeControl(root, { version: debianVersion, architecture })
   openToAll(root)
   const file = path.join(target, `muster_${debianVersion}_${architecture}.deb`)
-  // Not at its level of 9, which takes three times as long and saves a hundredth.
+  // Level 9 would take three times as long and save 1%.
   run('dpkg-deb', ['--root-owner-group', '-Zgzip', '-z6', '--build', root, file], {
     env: { ...process.env, SOURCE_DATE_EPOCH: String(epoch) },
   })
@@ -75,12 +75,12 @@ function writeControl(root, values) {
   const template = fs.readFileSync(path.join(folder, 'control'), 'utf8')
   const control = template.replaceAll(/\$\{(\w+)\}/g, (_, name) => String({ ...values, size }[name]))
   fs.writeFileSync(path.join(folder, 'control'), control)
-  // What the machine's owner changes in these is kept.
+  // dpkg preserves local changes to these files.
   const settings = files.filter(file => file.startsWith('etc/'))
   fs.writeFileSync(path.join(folder, 'conffiles'), settings.map(file => `/${file}\n`).join(''))
 }
 
-/** Every file below a folder, sorted, as paths from there. */
+/** Returns the sorted relative paths of all files under a directory. */
 const filesBelow = folder =>
   fs
     .readdirSync(folder, { recursive: true, withFileTypes: true })

@@ -1,22 +1,22 @@
-// The container image: the program's tree on the few packages of Debian that it needs, and nothing else. It is written
-// without an engine for containers, which would put a random name into each.
+// Builds the container image: muster and the few Debian packages that it needs. No container engine is used, because an
+// engine would add a random name to each image.
 import { createHash } from 'node:crypto'
 import fs from 'node:fs'
 import path from 'node:path'
 import { alikeTar, debianArchitectures } from './archives.mjs'
 import { run } from './registry.mjs'
 
-/** What Node.js is linked against; etcd, for servers; and for checks a shell with the usual small programs. */
+/** The libraries that Node.js links against, etcd for servers, and a shell with common utilities for checks. */
 const packages = ['libc6', 'libgcc-s1', 'libstdc++6', 'etcd-server', 'ca-certificates', 'busybox-static']
 const suite = 'bookworm'
 
-/** Who the agent is in the image; not by name, so that Kubernetes sees that this is not root. */
+/** A numeric user ID, so that Kubernetes can verify that the container does not run as root. */
 const user = 990
 const data = '/var/lib/muster'
 
 const second = 1e9
 
-/** How an engine runs the image. */
+/** The image's default runtime configuration. */
 const defaults = {
   User: `${user}:${user}`,
   Env: ['PATH=/usr/bin:/bin'],
@@ -27,7 +27,7 @@ const defaults = {
   ExposedPorts: Object.fromEntries(
     ['8300/tcp', '8301/tcp', '8302/tcp', '8500/tcp', '8600/tcp', '8600/udp'].map(port => [port, {}]),
   ),
-  // An agent that waits for servers still answers what it knows, so this is not about them.
+  // Does not depend on the servers, because an agent without them still serves its local data.
   Healthcheck: {
     Test: ['CMD', 'muster', 'ready', '-level=serving', '-quiet'],
     Interval: 10 * second,
@@ -72,14 +72,14 @@ export function writeImage(tree, { version, platform, epoch, target }) {
   return `${file}.gz`
 }
 
-/** Adds files and folders below `folder` to an archive that tar makes or has made. */
+/** Adds files and directories under `folder` to a new or existing tar archive. */
 function pack(verb, file, options, folder, names) {
   run('tar', [verb, `--file=${file}`, ...alikeTar(options), `--directory=${folder}`, ...names.toSorted()])
 }
 
 const sha256 = content => createHash('sha256').update(content).digest('hex')
 
-/** Fetches the packages of another architecture too, with a package list of their own; nothing of this machine changes. */
+/** Downloads Debian packages for any architecture with a separate package index, without changing the host. */
 function unpackDebian(context, root, architecture) {
   const apt = path.join(context, 'apt')
   for (const folder of ['state/lists/partial', 'cache/archives/partial', 'packages'])
@@ -109,16 +109,16 @@ function unpackDebian(context, root, architecture) {
   fs.rmSync(apt, { recursive: true })
 }
 
-/** Folders that only people and service managers read. */
+/** Directories that only people and service managers use. */
 const needless = ['usr/share/man', 'usr/share/lintian', 'usr/share/bug', 'lib/systemd', 'etc/init.d', 'etc/default']
 
-/** The usual small programs that scripts of checks call: busybox is each of them when it is called so. */
+/** Common utilities for check scripts, all provided by busybox. */
 const smallPrograms = [
   ...['sh', 'env', 'readlink', 'cat', 'ls', 'test', 'sleep', 'kill', 'ps', 'df', 'free', 'date', 'id'],
   ...['awk', 'grep', 'sed', 'cut', 'head', 'tail', 'wc', 'sort', 'find', 'xargs', 'wget', 'nc', 'nslookup', 'ping'],
 ]
 
-/** What Debian does when it installs packages, as far as this image needs it. */
+/** Performs the parts of Debian's package installation that the image needs. */
 function completeRoot(root) {
   const at = place => path.join(root, place)
   for (const folder of needless) fs.rmSync(at(folder), { recursive: true, force: true })

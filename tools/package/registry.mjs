@@ -1,4 +1,4 @@
-// Packages as the registry has them, each held to the checksum that this repository names.
+// Downloads packages from the registry and verifies them against the checksums in this repository.
 import { spawnSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import fs from 'node:fs'
@@ -6,8 +6,8 @@ import os from 'node:os'
 import path from 'node:path'
 
 /**
- * Unpacks a package of any platform into a folder that is not there yet.
- * Nothing of it is run. Throws an Error when it is not what `integrity` says.
+ * Unpacks a package for any platform into a new directory, without running its scripts.
+ * @throws Error if the package does not match `integrity`
  */
 export function unpackPackage({ name, version, integrity }, folder) {
   const place = fs.mkdtempSync(path.join(os.tmpdir(), 'muster-package-'))
@@ -25,7 +25,7 @@ export function unpackPackage({ name, version, integrity }, folder) {
   }
 }
 
-/** Runs a program and returns what it prints. @throws Error with what it said when it fails */
+/** Runs a command and returns its output. @throws Error with the command's error output if it fails */
 export function run(program, args, options = {}) {
   const { status, stdout, stderr, error } = spawnSync(program, args, { encoding: 'utf8', ...options })
   if (status !== 0) throw new Error(`${program} ${args.join(' ')} failed: ${error?.message ?? stderr}`)

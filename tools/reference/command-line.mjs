@@ -1,30 +1,30 @@
-// The page of the command line: what -h says of each command, which the manual and the completion are made of as well.
+// Generates the CLI reference from the same help texts as -h, the man pages and shell completion.
 import { anchor, blocks, code, fenced, plain, table, toHeading } from './markdown.mjs'
 
 const introduction = `# Command line
 
-\`muster COMMAND -h\` shows what stands here, and \`man muster-COMMAND\` does where the package is installed. Options have one dash or two, take
-their value behind \`=\` or as the next word, and stand before the arguments. The exit code is 0 when a command did what it was told, 1 when it did
-not, and 127 when there is no such command; commands whose codes say more list them.
+The same text is available from \`muster COMMAND -h\` and, if you installed a package, from \`man muster-COMMAND\`. Options start with one or two dashes and must come
+before the arguments. Give an option's value after \`=\` or as the next argument. The exit code is 0 on success, 1 on failure and 127 for an unknown
+command. Commands with other exit codes list them.
 
-\`-format=json\` prints JSON for programs, spelt as all JSON of the [API](http-api.md) is: \`NodeName\`, \`ID\`. Settings stand under their keys in files, such as \`node_name\`.`
+\`-format=json\` prints machine-readable JSON with field names in the style of the [API](http-api.md), such as \`NodeName\` and \`ID\`. Settings use their configuration keys, such as \`node_name\`.`
 
 /**
- * @param commands each with its name and summary, and what its file says of it
- * @param shared options that many commands take: a heading, and the list of them
- * @param usageOf an option as help shows it
+ * @param commands each command's name, summary and definition
+ * @param shared groups of options that many commands accept, each with a heading
+ * @param usageOf formats an option as the help does
  */
 export function commandLinePage({ commands, shared, usageOf }) {
   const options = flags =>
     table(
-      ['option', 'what for'],
+      ['option', 'description'],
       flags.map(flag => [code(usageOf(flag)), plain(flag.help)]),
     )
   const groupOf = ({ name }) => name.split(' ')[0]
   return blocks(
     introduction,
     table(
-      ['command', 'what for'],
+      ['command', 'description'],
       commands.map(({ name, summary }) => [toHeading(code(name), name), plain(summary)]),
     ),
     shared.map(({ heading, flags }) => blocks(`## ${heading}`, options(flags))),
@@ -48,16 +48,16 @@ function section(level, { name, command }, shared, options) {
     command.examples.length > 0 && fenced('sh', exampleLines(command.examples)),
     own.length > 0 && options(own),
     others.length > 0
-      && `${own.length > 0 ? 'And' : 'Takes'} the ${others.map(({ heading }) => `[${heading.toLowerCase()}](${anchor(heading)})`).join(', ')}.`,
+      && `${own.length > 0 ? 'Also accepts' : 'Accepts'} the ${others.map(({ heading }) => `[${heading.toLowerCase()}](${anchor(heading)})`).join(', ')}.`,
     command.exits
       && table(
-        ['exit code', 'when'],
+        ['exit code', 'meaning'],
         command.exits.map(([number, when]) => [String(number), plain(when)]),
       ),
   )
 }
 
-/** Command lines with what they do behind them, all comments in one column where that is not far out. */
+/** Formats example commands with trailing comments, aligned unless a command is very long. */
 function exampleLines(examples) {
   const width = Math.max(...examples.map(([line]) => line.length).filter(length => length <= 70), 0)
   return examples.map(([line, meaning]) => `${line.padEnd(width)}   # ${meaning}`).join('\n')

@@ -1,25 +1,25 @@
-// The pages of configuration files: what schemas/ says of each key, and the kinds of checks by example.
+// Generates the configuration reference from schemas/ and the examples of the check kinds.
 import { blocks, code, fenced, table, toHeading } from './markdown.mjs'
 
-const durations = 'A duration is written like `300ms`, `5s`, `2m` or `1h30m`; there are no days.'
+const durations = 'Write durations as `300ms`, `5s`, `2m` or `1h30m`; days are not supported.'
 
 const agentIntroduction = `# Configuration keys
 
-Every setting of the agent, by what it is about. Files are JSON, JSON5 or HCL and hold any of these keys; [the guide](../configuration.md) says
-how files go together. ${durations}
+This page lists all agent settings by topic. A configuration file is JSON, JSON5 or HCL and can contain any of these keys. [The guide](../configuration.md) explains
+how files are merged. ${durations}
 
-*Live*: a changed file applies at once, as it does for services, checks and watches. *Restart*: the agent goes on with the former value, and says
-so, until it is started anew. Old spellings, and keys of Consul that have no effect here, stand on [a page of their own](../consul.md).`
+A *live* setting takes effect as soon as its file changes, like services, checks and watches. For a *restart* setting, the agent reports the change and uses the
+previous value until you restart it. Aliases, and Consul keys that have no effect in muster, are listed under [differences from Consul](../consul.md).`
 
 const declarationsIntroduction = `# Services, checks and watches
 
-What files declare beside the [settings of the agent](configuration.md): services and checks of this node, and programs to run when something
-changes. A changed file applies at once. ${durations} Over HTTP the keys are the same in CamelCase: \`EnableTagOverride\`.`
+In addition to [agent settings](configuration.md), configuration files define the node's services and checks, and watches that run a handler when data
+changes. Changes to a file take effect immediately. ${durations} The HTTP API uses the same keys in CamelCase, such as \`EnableTagOverride\`.`
 
-/** The settings of the agent. @throws Error for a key that belongs to no part of the page, or to two */
+/** Returns the page of agent settings. @throws Error unless each key is in exactly one section */
 export function configurationPage(schema) {
   const parts = Object.entries(schema['x-parts'])
-  judgeParts(schema, parts)
+  validateParts(schema, parts)
   return blocks(
     agentIntroduction,
     parts.map(([title, keys]) =>
@@ -31,19 +31,19 @@ export function configurationPage(schema) {
   )
 }
 
-function judgeParts({ properties }, parts) {
+function validateParts({ properties }, parts) {
   const listed = parts.flatMap(([, keys]) => keys)
   const known = Object.keys(properties).filter(key => hasEffect(properties[key]))
-  const faults = [
-    ...known.filter(key => !listed.includes(key)).map(key => `${key} is in none of them`),
-    ...listed.filter(key => !known.includes(key)).map(key => `${key} is no key with an effect`),
-    ...listed.filter((key, at) => listed.indexOf(key) !== at).map(key => `${key} stands there twice`),
+  const errors = [
+    ...known.filter(key => !listed.includes(key)).map(key => `${key} is not in any section`),
+    ...listed.filter(key => !known.includes(key)).map(key => `${key} is unknown or has no effect`),
+    ...listed.filter((key, at) => listed.indexOf(key) !== at).map(key => `${key} is listed twice`),
   ]
-  if (faults.length > 0)
-    throw new Error(`"x-parts" of schemas/agent.schema.json says where each key is shown: ${faults.join('; ')}`)
+  if (errors.length > 0)
+    throw new Error(`"x-parts" of schemas/agent.schema.json must assign each key to one section: ${errors.join('; ')}`)
 }
 
-/** Services, checks and watches, as files declare them. `entry`, `run`: the keys of all checks, and of several kinds. */
+/** Returns the page of services, checks and watches. `entryKeys` apply to all checks, `runKeys` to several kinds. */
 export function declarationsPage({ schemas, checkKinds, entryKeys, runKeys }) {
   const { properties } = schemas.check
   const tableOf = keys => keyTable(Object.fromEntries(Object.keys(keys).map(key => [key, properties[key]])))
@@ -53,22 +53,22 @@ export function declarationsPage({ schemas, checkKinds, entryKeys, runKeys }) {
     schemas.service.examples.map(example => fenced('json5', json5({ service: example }))),
     keyTable(schemas.service.properties),
     '## A check',
-    'A check stands in `check` or `checks` of a service, and belongs to it; or in those of the file, and belongs to the node unless `service_id` names a service. What it does is decided by one key, its kind:',
+    'A check defined in the `check` or `checks` key of a service belongs to that service. A check at the top level of a file belongs to the node, unless it sets `service_id`. One of these keys determines the kind of check:',
     table(
-      ['kind', 'key', 'meaning'],
+      ['kind', 'key', 'description'],
       checkKinds.flatMap(({ name, targets }) =>
         targets.map(key => [toHeading(name, headingOf(name)), code(key), properties[key].description]),
       ),
     ),
-    'All kinds have these:',
+    'All checks support these keys:',
     tableOf(entryKeys),
-    'And these, where they run by themselves:',
+    'Checks that the agent runs also support these keys:',
     tableOf(runKeys),
     checkKinds.map(({ name, example, keys, startsProgram }) =>
       blocks(
         `### ${headingOf(name)}`,
         fenced('json5', json5({ check: { name: `${headingOf(name)} example`, ...example } })),
-        startsProgram && 'The agent has to allow programs: `enable_local_script_checks`.',
+        startsProgram && 'Requires `enable_local_script_checks`.',
         tableOf(keys),
       ),
     ),
@@ -78,14 +78,14 @@ export function declarationsPage({ schemas, checkKinds, entryKeys, runKeys }) {
   )
 }
 
-/** Anchors of names with underscores are not the same everywhere. */
+/** Markdown renderers generate different anchors for headings with underscores. */
 const headingOf = name => name.replaceAll('_', ' ')
 
 const hasEffect = key => key['x-effect'] !== 'none' && key['x-alias-of'] === undefined
 
-/** A row for each key and those below it. `live`: with whether a changed file applies at once. */
+/** Returns a table of keys, including nested ones. `live` adds a column for whether a reload applies the key. */
 const keyTable = (properties, { live = false } = {}) =>
-  table(['key', 'value', 'default', live ? 'applies' : '', 'meaning'], keyRows(properties, ''))
+  table(['key', 'value', 'default', live ? 'applies' : '', 'description'], keyRows(properties, ''))
 
 const keyRows = (properties, prefix) =>
   Object.entries(properties)
@@ -95,7 +95,7 @@ const keyRows = (properties, prefix) =>
       const inner = key.items?.properties ?? key.additionalProperties?.properties
       const below = key.properties ?? inner
       const separator = key.properties ? '.' : key.items ? '[].' : '.NAME.'
-      const deprecated = key['x-deprecated'] === undefined ? '' : ` Better: ${key['x-deprecated']}.`
+      const deprecated = key['x-deprecated'] === undefined ? '' : ` Deprecated: ${key['x-deprecated']}.`
       const row = [
         code(full),
         valueOf(key),
@@ -117,7 +117,7 @@ const references = {
   'watch.schema.json': `[watch](declarations.md#a-watch)`,
 }
 
-/** What may stand behind a key. */
+/** Describes the values that a key accepts. */
 function valueOf(key) {
   if (key.$ref !== undefined) return references[key.$ref] ?? key.$ref
   const values = key.enum ?? key['x-values']
@@ -130,7 +130,7 @@ function valueOf(key) {
     if (type === 'array') return `list of ${plural(valueOf(key.items ?? {}))}`
     if (type === 'object')
       return typeof key.additionalProperties === 'object' ? `${valueOf(key.additionalProperties)} by name` : 'object'
-    return type === 'string' ? 'text' : type === 'integer' ? 'number' : type
+    return type === 'string' ? 'string' : type === 'integer' ? 'number' : type
   })
   return types.join(' or ')
 }
@@ -139,7 +139,7 @@ const plural = text => text.replace(/(ch|)(?=\]|$)/, (_, end) => (end === '' ? '
 
 const key = name => (/^[\w$]+$/.test(name) ? name : JSON.stringify(name))
 
-/** A value on one line. */
+/** Formats a value as JSON5 on one line. */
 function inlineJson5(value) {
   if (Array.isArray(value)) return `[${value.map(inlineJson5).join(', ')}]`
   if (value === null || typeof value !== 'object') return JSON.stringify(value)
@@ -148,7 +148,7 @@ function inlineJson5(value) {
     .join(', ')} }`
 }
 
-/** A value as people write it: what fits on a line stands on one. */
+/** Formats a value as JSON5, keeping short values on one line. */
 function json5(value, indent = '') {
   const inline = inlineJson5(value)
   if (value === null || typeof value !== 'object' || (indent !== '' && indent.length + inline.length <= 90))

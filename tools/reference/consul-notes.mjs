@@ -1,11 +1,12 @@
-// What no source file says in so many words: how endpoints, commands and keys of muster differ from those of Consul 1.10.
-// docs/consul.md is made of it.
+// Hand-written notes on how muster's endpoints, commands and keys differ from Consul 1.10. Used to generate
+// docs/consul.md.
 
-const aliasRights = 'an alias check takes the right to read what it mirrors, whose output it shows'
+const aliasRights =
+  'an alias check requires read permission on its target, because it exposes the output of that target'
 const keyring =
-  'nothing is changed where an agent could not follow and would be cut off; agents that do not answer are counted and have no key; client agents are given join keys; with `encrypt_verify_outgoing` false it is refused, since keys would travel in the clear'
+  'rejects a change that would disconnect an agent; unresponsive agents are counted as having no key; client agents receive join keys; rejected when `encrypt_verify_outgoing` is false, because keys would be sent in plaintext'
 
-/** Endpoints that Consul does not have. `*` at the end: and all that begin so. */
+/** Endpoints that Consul does not have. A trailing `*` matches all paths with that prefix. */
 export const ownEndpoints = [
   '/v1/agent/ready',
   '/v1/agent/config',
@@ -24,60 +25,63 @@ export const ownEndpoints = [
   '/v1/internal/acl/copies/*',
 ]
 
-/** Endpoints: what is not as in Consul 1.10. Those without a line here are as there. */
+/** Endpoints that differ from Consul 1.10. All others behave the same. */
 export const endpointNotes = {
   '/v1/agent/self':
-    "figures of gossip are absent; `Version` is `1.10.0`, by which clients judge what they may ask for, and muster's own stands in `MusterVersion`; a member's tag `build` has both, `1.10.0:0.1.0`; `DebugConfig` has what means something here; figures that move by themselves (`Stats`, `Coord`) may be a second old",
+    "has no gossip statistics; `Version` is `1.10.0`, which clients use for feature detection, and muster's version is in `MusterVersion`; a member's `build` tag contains both, as in `1.10.0:0.1.0`; `DebugConfig` contains only settings that apply to muster; `Stats` and `Coord` may be up to a second old",
   '/v1/agent/members':
-    'same fields; a member whose status cannot be known, because there is no leader, has `UnheardSince` too; statuses come from leases, see [failure detection times](production.md#failure-detection-times)',
-  '/v1/agent/services': 'each entry also says who declared it',
+    'adds `UnheardSince` to members whose status is unknown because there is no leader; statuses are based on leases, see [failure detection times](production.md#failure-detection-times)',
+  '/v1/agent/services': 'each entry also reports its source',
   '/v1/agent/service/*':
-    'also says who declared it, with the accessor of the token where that was a client; `?node=` asks the agent of that node',
+    "also reports the source of the service, with the token's accessor ID if it was registered through the API; `?node=` forwards the request to that node's agent",
   '/v1/agent/service/register': aliasRights,
   '/v1/agent/service/deregister/*':
-    '`X-Muster-Warning` when a file declares it, since a reload brings it back; `?node=` hands it to the agent of that node',
-  '/v1/agent/service/maintenance/*': '`?node=` hands it to the agent of that node',
-  '/v1/agent/checks': 'each entry also says who declared it, and since when it has its status (`StatusSince`)',
+    "sets `X-Muster-Warning` if a file defines the service, because a reload registers it again; `?node=` forwards the request to that node's agent",
+  '/v1/agent/service/maintenance/*': "`?node=` forwards the request to that node's agent",
+  '/v1/agent/checks': 'each entry also reports its source and the time of its last status change (`StatusSince`)',
   '/v1/agent/check/register': aliasRights,
-  '/v1/agent/check/deregister/*': '`?node=` hands it to the agent of that node',
-  '/v1/agent/join/*': 'a lone server that nobody told what it is becomes a client agent of those it joins',
-  '/v1/agent/reload': 'a broken file keeps its last good content, the rest applies; 500 says what is wrong and where',
+  '/v1/agent/check/deregister/*': "`?node=` forwards the request to that node's agent",
+  '/v1/agent/join/*': 'a single server with no configured role becomes a client agent of the cluster that it joins',
+  '/v1/agent/reload':
+    'an invalid file retains its last valid content and the other files are applied; the 500 response lists each error with its position',
   '/v1/agent/token/*':
-    'with `?keep` (muster only) the agent has the token after a restart too, unless `acl.enable_token_persistence` is false',
-  '/v1/agent/metrics': "Prometheus' format without a setting; names are muster's where there is no counterpart",
-  '/debug/pprof/profile': 'profile of V8 (`.cpuprofile`), not of Go; with `enable_debug`',
-  '/debug/pprof/heap': 'likewise (`.heapprofile`)',
-  '/debug/pprof/trace': 'likewise (trace events of V8 and Node.js)',
-  '/debug/pprof/goroutine': 'what Node.js waits for, counted by kind; with `enable_debug`',
+    '`?keep` (muster only) persists the token across restarts, unless `acl.enable_token_persistence` is false',
+  '/v1/agent/metrics':
+    'the Prometheus format is always enabled; metrics with no Consul equivalent have their own names',
+  '/debug/pprof/profile': 'returns a V8 CPU profile (`.cpuprofile`) instead of a Go profile; requires `enable_debug`',
+  '/debug/pprof/heap': 'returns a V8 heap profile (`.heapprofile`); requires `enable_debug`',
+  '/debug/pprof/trace': 'returns V8 and Node.js trace events; requires `enable_debug`',
+  '/debug/pprof/goroutine': 'returns the number of active Node.js resources by type; requires `enable_debug`',
   '/v1/catalog/register':
-    '`X-Muster-Warning` names the owner when the node has a live agent, which puts its own entries back; a node keeps its id when a registration names none; ids of services and checks that differ in letter case are different ones',
-  '/v1/catalog/deregister': 'likewise',
-  '/v1/catalog/nodes': 'a node that is mirrored from a Consul says so (`Origin`), here and wherever nodes are shown',
-  '/v1/catalog/service/*': 'a blocked query on a service that does not exist yet wakes for that service only',
-  '/v1/catalog/node/*': 'a blocked query wakes for that node only',
-  '/v1/catalog/node-services/*': 'likewise',
-  '/v1/health/node/*': 'a blocked query wakes for that node only',
+    'if the node has a running agent, which will restore its own entries, `X-Muster-Warning` names that agent; a node keeps its ID when a registration omits it; service and check IDs are case-sensitive',
+  '/v1/catalog/deregister': 'same as `/v1/catalog/register`',
+  '/v1/catalog/nodes':
+    'nodes mirrored from Consul have an `Origin` field, here and in all other responses that contain nodes',
+  '/v1/catalog/service/*': 'a blocking query on a service that does not exist yet wakes only for that service',
+  '/v1/catalog/node/*': 'a blocking query wakes only for changes to that node',
+  '/v1/catalog/node-services/*': 'a blocking query wakes only for changes to that node',
+  '/v1/health/node/*': 'a blocking query wakes only for changes to that node',
   '/v1/health/state/*':
-    'checks also say since when they have their status (`StatusSince`), where that is known; so in the other `health` answers',
-  '/v1/health/service/*': 'as `catalog/service`',
+    'checks include the time of their last status change (`StatusSince`) if it is known, here and in the other health endpoints',
+  '/v1/health/service/*': 'same as `/v1/catalog/service/*`',
   '/v1/kv/*':
-    'a key may begin with a slash, or have two in a row, when they are written as `%2F`; a key that is mirrored from a Consul is written there alone (409)',
-  '/v1/event/fire/*': 'name, payload and filters may have 512 bytes together, which in Consul is less by the encoding',
-  '/v1/event/list': 'events go through the servers: each agent gets each one at least once, instead of at most once',
+    'a key can start with a slash or contain consecutive slashes if they are encoded as `%2F`; writing a key that is mirrored from Consul returns 409',
+  '/v1/event/fire/*': "name, payload and filters can total 512 bytes; Consul's limit also counts the encoding overhead",
+  '/v1/event/list': 'servers distribute events, so each agent receives an event at least once instead of at most once',
   '/v1/query/*/execute': '`connect` has no effect',
-  '/v1/operator/raft/peer': 'refused where it would leave no majority',
-  '/v1/operator/raft/transfer-leader': 'as Consul since 1.11',
-  '/v1/operator/usage': 'as Consul since 1.14',
+  '/v1/operator/raft/peer': 'rejected if the cluster would lose quorum',
+  '/v1/operator/raft/transfer-leader': 'as in Consul 1.11 and later',
+  '/v1/operator/usage': 'as in Consul 1.15 and later',
   '/v1/operator/keyring': keyring,
   '/v1/snapshot':
-    'same outer form (gzip, tar, checksums); archives of Consul are restored, but Consul cannot restore those of muster',
-  '/v1/acl/templated-policies': 'as Consul since 1.17',
-  '/v1/acl/templated-policy/name/*': 'as Consul since 1.17',
-  '/v1/acl/templated-policy/preview/*': 'as Consul since 1.17',
+    "uses the same container format (gzip, tar, checksums); muster can restore Consul's snapshots, but Consul cannot restore muster's",
+  '/v1/acl/templated-policies': 'as in Consul 1.17 and later',
+  '/v1/acl/templated-policy/name/*': 'as in Consul 1.17 and later',
+  '/v1/acl/templated-policy/preview/*': 'as in Consul 1.17 and later',
 }
 
-/** Endpoints of Consul 1.10 that muster answers with 404, and why. Those of the mesh are left out. */
-export const absentEndpoints = { '/debug/pprof/*': 'the other profiles are those of Go' }
+/** Consul 1.10 endpoints for which muster returns 404, with the reason. Excludes the service mesh. */
+export const absentEndpoints = { '/debug/pprof/*': 'the other profiles are specific to Go' }
 
 /** Commands that Consul does not have. */
 export const ownCommands = [
@@ -95,57 +99,53 @@ export const ownCommands = [
   'man',
 ]
 
-/** Commands: what is not as in Consul 1.10. Those without a line here are as there. */
+/** Commands that differ from Consul 1.10. All others behave the same. */
 export const commandNotes = {
   'agent':
-    "Consul's flags, those without effect named as such by `-h`; needs no `-data-dir`; without a word about servers it is a server of its own",
+    "accepts Consul's flags, and `-h` marks those that have no effect; `-data-dir` is optional; runs as a single server unless a role is configured",
   'validate':
-    'every finding in one pass, with file, line and column; `-format` text, json, github, sarif, junit; `-strict`: warnings count, too; standard input',
-  'reload': 'waits for the outcome; exit code 1 and the places when something is broken',
+    'reports all diagnostics in one pass, with file, line and column; `-format` selects text, json, github, sarif or junit; `-strict` also fails on warnings; can read standard input',
+  'reload': 'waits for the result; if the configuration has errors, prints their positions and exits with 1',
   'kv delete':
-    '`-recurse` without a prefix is refused, since a variable of the script is more likely empty than every key unwanted: `""` means every key',
+    'rejects `-recurse` without a prefix, which is usually an unset shell variable; pass `""` to delete all keys',
   'keyring': keyring,
-  'debug': 'no KV values, tokens or passwords in the archive; `-output` names the same files',
-  'snapshot save': "muster's own archives, see `/v1/snapshot`",
-  'snapshot restore': 'archives of Consul too; what is left out of them is named',
-  'snapshot inspect': 'archives of Consul too, with what a restore leaves out',
-  'operator raft transfer-leader': 'as Consul since 1.11',
-  'operator usage instances': 'as Consul since 1.14, in one table',
-  'operator raft remove-peer': 'refused where it would leave no majority',
+  'debug': 'the archive contains no KV values, tokens or passwords; `-output` uses the same file names',
+  'snapshot save': "writes muster's own format, see `/v1/snapshot`",
+  'snapshot restore': "also restores Consul's snapshots, and reports the data that it skips",
+  'snapshot inspect': "also reads Consul's snapshots, and reports the data that a restore would skip",
+  'operator raft transfer-leader': 'as in Consul 1.11 and later',
+  'operator usage instances': 'as in Consul 1.15 and later, but prints a single table',
+  'operator raft remove-peer': 'rejected if the cluster would lose quorum',
   'acl bootstrap':
-    'with a secret of your own as Consul since 1.15; gives the agent tokens for its node, the services of its files and DNS, unless `-no-agent-tokens`',
-  'acl token read': '`-expanded` as Consul since 1.12',
-  'acl token update':
-    '`-append-...` as Consul since 1.15; links stay when none are given, and a warning lists removed ones',
-  'acl binding-rule update': 'the type stays without `-bind-type`',
-  'acl templated-policy list': 'as Consul since 1.17',
-  'acl templated-policy read': 'as Consul since 1.17',
-  'acl templated-policy preview': 'as Consul since 1.17',
+    'accepts a secret that you provide, as in Consul 1.15 and later; also sets agent tokens for the node, the services in its files and DNS, unless you pass `-no-agent-tokens`',
+  'acl token read': 'supports `-expanded`, as in Consul 1.12 and later',
+  'acl token update': 'supports `-append-...`, as in Consul 1.15 and later; keeps all links if none are given, and warns about removed ones',
+  'acl binding-rule update': 'keeps the type unless `-bind-type` is given',
+  'acl templated-policy list': 'as in Consul 1.17 and later',
+  'acl templated-policy read': 'as in Consul 1.17 and later',
+  'acl templated-policy preview': 'as in Consul 1.17 and later',
   'acl set-agent-token':
-    'the agent has the token after a restart too, unless `acl.enable_token_persistence` is false; also `recovery`, `config_file_service_registration` and `dns` of later versions',
-  'lock': 'takes `session:write` and `key:write`; `agent:read`, which Consul asks for too, only with `-datacenter`',
+    'persists the token across restarts, unless `acl.enable_token_persistence` is false; also supports the `recovery`, `config_file_service_registration` and `dns` tokens of later Consul versions',
+  'lock': 'requires `session:write` and `key:write`; unlike Consul, requires `agent:read` only with `-datacenter`',
   'exec':
-    'takes `session:write`, and `key:write` and `event:write` on `_rexec`; `agent:read`, which Consul asks for too, only with `-datacenter`',
-  'rtt': 'with `-wan`, between servers of datacenters',
+    'requires `session:write`, and `key:write` and `event:write` on `_rexec`; unlike Consul, requires `agent:read` only with `-datacenter`',
+  'rtt': 'with `-wan`, estimates the round-trip time between servers of different datacenters',
 }
 
-/**
- * Keys that some agents refuse to start with, since ignoring them would leave someone believing in a protection that is
- * not there.
- */
-const withKey = 'servers that run an etcd need `encrypt` beside it, which encrypts Raft'
+/** Keys that can prevent an agent from starting, because ignoring them would give a false sense of security. */
+const withKey = 'servers that run etcd also require `encrypt`, which encrypts Raft traffic'
 const cloud =
-  'the machines of a cloud are not looked up: name a DNS name whose addresses are those of the servers, or list the addresses; or let a script write them into a file of the configuration directory, as `{"retry_join": [...]}`'
+  'muster has no cloud auto-join. Use a DNS name that resolves to the servers, list their addresses, or have a script write `{"retry_join": [...]}` to a file in the configuration directory'
 
 export const refusedKeys = {
-  encrypt: 'also a join key (`muster keygen -join`), with which an agent can be no server',
+  encrypt: 'also accepts a join key (`muster keygen -join`), which does not allow the agent to act as a server',
   verify_incoming: withKey,
   verify_incoming_rpc: withKey,
   verify_outgoing: withKey,
   verify_server_hostname: withKey,
   auto_encrypt:
-    '`allow_tls` needs `encrypt` beside it, from which the certificates are made. The HTTPS API shows none of them',
+    '`allow_tls` also requires `encrypt`, from which the certificates are derived. The HTTPS API does not use these certificates',
   tls: `\`verify_*\` of \`defaults\` and \`internal_rpc\`: ${withKey}`,
-  retry_join: `\`provider=...\` is refused, since ${cloud}`,
-  retry_join_wan: 'likewise',
+  retry_join: `\`provider=...\` is rejected, because ${cloud}`,
+  retry_join_wan: 'same as `retry_join`',
 }

@@ -1,4 +1,4 @@
-// The page of what differs from Consul 1.10: notes, and what the schemas say of keys without effect and of old spellings.
+// Generates the page of differences from Consul 1.10, from the notes and the schemas' aliases and no-effect keys.
 import {
   absentEndpoints,
   commandNotes,
@@ -9,50 +9,49 @@ import {
 } from './consul-notes.mjs'
 import { anchor, blocks, code, plain, table } from './markdown.mjs'
 
-const introduction = `# muster and Consul 1.10, one by one
+const introduction = `# Differences from Consul 1.10
 
-muster has every endpoint, command and configuration key of Consul 1.10 that is not about the service mesh. They are described in the references of the
+muster supports every endpoint, command and configuration key of Consul 1.10 except those of the service mesh. See the references for the
 [HTTP API](reference/http-api.md), the [command line](reference/command-line.md), [configuration keys](reference/configuration.md) and
-[services, checks and watches](reference/declarations.md). This page has what is not as in Consul; what it does not name is.
+[services, checks and watches](reference/declarations.md). This page lists the differences. Anything not listed here behaves as in Consul.
 
-**Not there:** the service mesh (connect, intentions, proxies, gateways, config entries). Paid editions' keys (namespaces, partitions, segments, audit, read
-replicas) are accepted and have no effect; a request that names a namespace or a partition is refused.
+**Not supported:** the service mesh (Connect, intentions, proxies, gateways, config entries). Consul Enterprise keys (namespaces, partitions, segments, audit, read
+replicas) are accepted but have no effect. Requests that specify a namespace or a partition are rejected.
 
-**Programs that were written for Consul** need the agent's address and nothing else. The tests run, as their makers release them: Traefik (routes by tags and by
-keys), Vault (storage, its active node, tokens that it lends), Nomad (services, checks, deployments, templates), and the client packages of Python and Node.js. Prometheus finds its targets by \`consul_sd_configs\`.`
+**Software written for Consul** needs only the agent's address. muster is tested with unmodified releases of Traefik (routing by tags and by KV),
+Vault (storage, active node discovery, issuing tokens), Nomad (services, checks, deployments, templates), and the Python and Node.js client libraries. Prometheus discovers targets with \`consul_sd_configs\`.`
 
 /**
- * The page.
- * @param endpoints path, summary and place in the reference of every endpoint
- * @throws Error when a note is about an endpoint, a command or a key that does not exist
+ * @param endpoints the path, summary and reference link of every endpoint
+ * @throws Error if a note refers to an endpoint, command or key that does not exist
  */
 export function consulPage({ endpoints, commands, schemas }) {
   const keys = ['agent', 'service', 'check', 'watch'].flatMap(part =>
     allKeys(schemas[part], part === 'agent' ? '' : `${part}: `),
   )
-  judge('endpoint', Object.keys(endpointNotes), new Set(endpoints.map(({ path }) => path)))
-  judge('command', [...ownCommands, ...Object.keys(commandNotes)], new Set(commands.map(({ name }) => name)))
-  judge('key', Object.keys(refusedKeys), new Set(keys.map(({ name }) => name)))
+  assertKnown('endpoint', Object.keys(endpointNotes), new Set(endpoints.map(({ path }) => path)))
+  assertKnown('command', [...ownCommands, ...Object.keys(commandNotes)], new Set(commands.map(({ name }) => name)))
+  assertKnown('key', Object.keys(refusedKeys), new Set(keys.map(({ name }) => name)))
   return blocks(
     introduction,
     '## Endpoints',
     table(
-      ['path', 'what is different'],
+      ['path', 'difference'],
       [
         ...Object.entries(endpointNotes).map(([path, note]) => [code(path), note]),
-        ...Object.entries(absentEndpoints).map(([path, note]) => [code(path), `**not there**: ${note}`]),
+        ...Object.entries(absentEndpoints).map(([path, note]) => [code(path), `**not supported**: ${note}`]),
       ],
     ),
-    'Consul does not have these:',
-    table(['path', 'what for'], ownRows(endpoints)),
+    'Available only in muster:',
+    table(['path', 'description'], ownRows(endpoints)),
     '## Commands',
     table(
-      ['command', 'what is different'],
+      ['command', 'difference'],
       Object.entries(commandNotes).map(([name, note]) => [code(name), note]),
     ),
-    'Consul does not have these:',
+    'Available only in muster:',
     table(
-      ['command', 'what for'],
+      ['command', 'description'],
       ownCommands.map(own => {
         const { name, summary } = commands.find(({ name }) => name === own)
         return [`[${code(name)}](reference/command-line.md${anchor(name)})`, plain(summary)]
@@ -60,27 +59,27 @@ export function consulPage({ endpoints, commands, schemas }) {
     ),
     '## Configuration keys',
     table(
-      ['key', 'what is different'],
+      ['key', 'difference'],
       Object.entries(refusedKeys).map(([name, note]) => [code(name), note]),
     ),
-    '### Old spellings',
-    'These mean the key beside them.',
+    '### Aliases',
+    'Each key on the left is an alias of the key on the right. `initial_management` and `agent_recovery` are the current names in Consul; the others are older or alternative names.',
     table(
-      ['key', 'write'],
+      ['key', 'alias of'],
       keys
         .filter(({ key }) => key['x-alias-of'] !== undefined)
         .map(({ name, key }) => [code(name), code(key['x-alias-of'])]),
     ),
     '### Keys without effect',
-    'These are accepted with a warning that says why they do nothing.',
-    table(['why', 'keys'], withoutEffect(keys)),
+    'The agent accepts these keys and logs a warning that explains why they have no effect.',
+    table(['reason', 'keys'], withoutEffect(keys)),
   )
 }
 
-function judge(what, noted, known) {
+function assertKnown(what, noted, known) {
   const unknown = noted.find(name => !known.has(name))
   if (unknown !== undefined)
-    throw new Error(`tools/reference/consul-notes.mjs has a note on ${unknown}, which is no ${what}`)
+    throw new Error(`tools/reference/consul-notes.mjs has a note on ${unknown}, which is not a known ${what}`)
 }
 
 const ownRows = endpoints =>
@@ -88,11 +87,12 @@ const ownRows = endpoints =>
     const found = endpoints.filter(
       ({ path }) => path === own || (own.endsWith('*') && path.startsWith(own.slice(0, -1))),
     )
-    if (found.length === 0) throw new Error(`tools/reference/consul-notes.mjs names ${own}, which is no endpoint`)
+    if (found.length === 0)
+      throw new Error(`tools/reference/consul-notes.mjs names ${own}, which is not a known endpoint`)
     return found.map(({ path, summary, place }) => [code(path), `[${summary}](${place})`])
   })
 
-/** Every key with its full name; those below one without effect are not told apart. */
+/** Returns every key with its full name, without descending into keys that have no effect. */
 const allKeys = ({ properties = {} }, prefix) =>
   Object.entries(properties).flatMap(([name, key]) => [
     { name: `${prefix}${name}`, key },

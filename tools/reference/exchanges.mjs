@@ -1,10 +1,10 @@
-// Requests and answers that were recorded, by the operation that they belong to.
+// Groups recorded requests and responses by operation.
 
-/** Ids that stand for those of a run. */
+/** Replaces the IDs that vary between runs. */
 const id = '8f246b77-f3e1-ff88-5b48-8ec93abf3e05'
 const secretId = 'e7a3c1d2-0b5f-4c8e-9d61-2f4b7a905c13'
 
-/** What recordings have in the place of values that are other ones in each run, and a value that it may be. */
+/** The placeholders that recordings use for varying values, each with a sample value. */
 const standIns = [
   ['"<index>"', '41'],
   ['<index>', '41'],
@@ -19,18 +19,17 @@ const standIns = [
   ['<dir>/conf', '/etc/muster'],
 ]
 
-/** Characters of an answer that shows what it holds, and is read in a few lines. */
+/** Preferred length of an example response, in characters. */
 const goodLength = 300
 
-/** Longer texts, such as keys and signed tokens, show how they begin. */
+/** Longer strings, such as keys and signed tokens, are truncated. */
 const longestText = 160
 
 /**
- * An example of an operation, and its errors.
- * @param examples requests that were recorded to be shown, each with `http` and `expect`; the first of an operation is
- * @param recordings others, of which the best is shown where there is none of those
- * @param endpointAt the endpoint at a path; undefined where there is none
- * @returns a function of an endpoint and a method
+ * Returns a function that finds the example and the errors for an endpoint and method.
+ * @param examples recorded examples, each with `http` and `expect`; the first one for an operation is used
+ * @param recordings other recordings; the best one is used if an operation has no example
+ * @param endpointAt returns the endpoint at a path, or undefined
  */
 export function exchangesOf({ examples, recordings, endpointAt }) {
   const [shown, others] = [examples, recordings].map(steps => byEndpoint(steps, endpointAt))
@@ -53,7 +52,7 @@ function byEndpoint(steps, endpointAt) {
 
 const lengthOf = value => (value === undefined ? 0 : JSON.stringify(value).length)
 
-/** One that was recorded for another purpose, as short and simple as there is. */
+/** Picks the shortest and simplest of the recordings that were not made as examples. */
 function bestOf(all) {
   const cost = ({ http, expect, ignore }) =>
     (ignore === undefined ? 0 : 1000)
@@ -78,7 +77,7 @@ function requestText({ method = 'GET', path, body }) {
   return realistic(`${method} ${path}${sent}`)
 }
 
-/** The body as JSON, or as text where it is none; undefined where there is none. */
+/** Formats the body as JSON if possible, otherwise as text. Returns undefined if there is no body. */
 function answerText(body) {
   if (body === undefined || body === '') return undefined
   return typeof body === 'string'
@@ -86,7 +85,7 @@ function answerText(body) {
     : { language: 'json', text: realistic(laidOut(body)) }
 }
 
-/** Numbers, ids and times where recordings have placeholders. */
+/** Replaces placeholders with sample numbers, IDs and times. */
 function realistic(text) {
   let shown = text
   for (const [written, example] of standIns) shown = shown.replaceAll(written, example)
@@ -96,7 +95,7 @@ function realistic(text) {
     .replaceAll(/\$\{\w+\}|<[a-zA-Z]\w*>/g, id)
 }
 
-/** JSON in which what fits on a line stands on one. */
+/** Formats JSON, keeping short values on one line. */
 function laidOut(value, indent = '') {
   const inline = onOneLine(value)
   if (value === null || typeof value !== 'object' || indent.length + inline.length <= 100) return inline
@@ -118,11 +117,11 @@ function onOneLine(value) {
 
 const shortened = text => (text.length > longestText ? `${text.slice(0, longestText / 2)}...` : text)
 
-/** Errors that are told in the same words everywhere; the overview says when they come. */
+/** Errors that are common to all endpoints and documented in the overview. */
 const usual =
   /^(?:Permission denied|ACL not found$|ACL support disabled|method \w+ not allowed|No path to datacenter|Access is restricted)/
 
-/** What was refused, by status and in words; of those that differ in names and numbers alone the first. */
+/** Returns the errors as status and message. Of messages that differ only in names and numbers, keeps the first. */
 function errorsOf(all) {
   const told = all.flatMap(({ expect: { status, body } }) =>
     status >= 400 && typeof body === 'string' && body !== '' && !/<any>| elements>/.test(body) && !usual.test(body)

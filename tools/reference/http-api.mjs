@@ -1,17 +1,17 @@
-// The pages of the HTTP API: what the routes say of themselves, with recorded requests and answers.
+// Generates the HTTP API reference from the route definitions and recorded requests and responses.
 import { exchangesOf } from './exchanges.mjs'
 import { anchor, blocks, code, fenced, table } from './markdown.mjs'
 
-/** Pages by what the paths of their endpoints begin with; the first one that fits has an endpoint. */
+/** Pages and their path prefixes. An endpoint belongs to the first page that matches. */
 const areas = [
-  ['http/agent.md', 'This agent', ['/v1/agent/']],
+  ['http/agent.md', 'Agent', ['/v1/agent/']],
   ['http/catalog.md', 'Catalog', ['/v1/catalog/', '/v1/coordinate/']],
   ['http/health.md', 'Health', ['/v1/health/']],
-  ['http/keys.md', 'Keys, sessions and transactions', ['/v1/kv/', '/v1/session/', '/v1/txn']],
+  ['http/keys.md', 'KV store, sessions and transactions', ['/v1/kv/', '/v1/session/', '/v1/txn']],
   ['http/queries-and-events.md', 'Prepared queries and events', ['/v1/query', '/v1/event/']],
-  ['http/access-control.md', 'Access control', ['/v1/acl/', '/v1/internal/acl/']],
+  ['http/access-control.md', 'ACLs', ['/v1/acl/', '/v1/internal/acl/']],
   ['http/servers.md', 'Servers and snapshots', ['/v1/operator/', '/v1/status/', '/v1/snapshot']],
-  ['http/page.md', 'Web page, metrics and profiles', ['/']],
+  ['http/page.md', 'Web UI, metrics and profiles', ['/']],
 ]
 
 /** Pages with their endpoints. */
@@ -22,7 +22,7 @@ function pagesOf(routes) {
   return pages
 }
 
-/** Every endpoint with what it is for, and its place in the reference. */
+/** Returns every endpoint with its summary and its link in the reference. */
 export const endpointsOf = routes =>
   pagesOf(routes).flatMap(({ file, entries }) =>
     entries.map(({ path, operation: { summary } }) => ({
@@ -33,10 +33,10 @@ export const endpointsOf = routes =>
   )
 
 /**
- * The pages by name.
+ * Returns the pages by name.
  * @param routes all endpoints
- * @param parameters those that many endpoints take, by group
- * @param recorded what `exchangesOf` takes
+ * @param parameters shared parameters, by group
+ * @param recorded the arguments of `exchangesOf`
  */
 export function httpPages({ routes, parameters, ...recorded }) {
   const exchangeOf = exchangesOf(recorded)
@@ -47,7 +47,7 @@ export function httpPages({ routes, parameters, ...recorded }) {
   }
 }
 
-/** One for each thing that can be done at a path; methods that do the same are one. */
+/** Returns one entry per operation. Methods with the same summary share an entry. */
 const entriesOf = routes =>
   routes.flatMap(route =>
     [['', route], ...Object.entries(route.endings ?? {})].flatMap(([ending, endpoint]) => {
@@ -65,52 +65,52 @@ const overview = (pages, { common, waiting, freshness, cached }) =>
   blocks(
     `# HTTP API
 
-The API of Consul 1.10, with some endpoints more: [what differs](../consul.md). It is at port 8500 of every agent, and \`*\` in a path stands for a name, an id
-or a key. Bodies and answers are JSON unless it says otherwise, with keys spelt as \`NodeName\` and \`ID\` are. Each endpoint has an example; ids, times and indexes in them are other ones each time.`,
-    `## Every request
+muster implements the HTTP API of Consul 1.10 and adds some endpoints; see the [differences](../consul.md). Every agent serves the API, by default on port 8500. In a path, \`*\` is a name, an ID
+or a key. Request and response bodies are JSON unless noted, with field names such as \`NodeName\` and \`ID\`. The IDs, times and indexes in the examples will differ from yours.`,
+    `## Common parameters
 
-A token comes in the header \`X-Consul-Token\`, or as \`Authorization: Bearer\`. Rights are written as the command line does: \`service:read\` is the right to
-read services, by [rules](../access-control.md). Lists leave out what a token may not read, and have \`X-Consul-Results-Filtered-By-ACLs\` then.
+Send an ACL token in the \`X-Consul-Token\` header or as \`Authorization: Bearer\`. Permissions use the same notation as the CLI: \`service:read\` is the permission to
+read services, granted by [ACL rules](../access-control.md). List endpoints omit entries that the token cannot read, and then set \`X-Consul-Results-Filtered-By-ACLs\`.
 
-Endpoints that take \`dc\` are answered by the servers of that datacenter. Those that take \`node\` are about one agent, and are handed on to the agent of that node.
-Others are about the agent that is asked.`,
+Endpoints that accept \`dc\` are served by the servers of that datacenter. Endpoints that accept \`node\` apply to one agent and are forwarded to that node's agent.
+All other endpoints apply to the agent that receives the request.`,
     parameterTable(common),
     `## Errors
 
-The body of an error is a line of text, and the header \`X-Muster-Hint\` says what would help. These come from every endpoint:`,
+An error response has a one-line text body, and the \`X-Muster-Hint\` header suggests a fix. Any endpoint can return these statuses:`,
     table(
-      ['status', 'when'],
+      ['status', 'meaning'],
       [
-        ['400', 'a parameter or the body is none that the endpoint knows; `ns` and `partition` of a paid edition'],
-        ['401', '`ACL support disabled`: an endpoint about tokens, where access control is off'],
+        ['400', 'invalid parameter or body, including the Consul Enterprise parameters `ns` and `partition`'],
+        ['401', '`ACL support disabled`: an ACL endpoint was called while ACLs are disabled'],
         [
           '403',
-          '`Permission denied`: the token lacks a right; `ACL not found`: there is no such token; `Access is restricted`: `http_config.allow_write_http_from`',
+          '`Permission denied`: the token lacks a permission; `ACL not found`: the token does not exist; `Access is restricted`: blocked by `http_config.allow_write_http_from`',
         ],
-        ['404', 'there is no such endpoint, or nothing under that name'],
-        ['405', 'the endpoint has other methods, which `Allow` lists'],
+        ['404', 'the endpoint or the requested object does not exist'],
+        ['405', 'unsupported method; the `Allow` header lists the supported ones'],
         ['413', 'the body is too large'],
         [
           '500',
-          '`No path to datacenter`, `No cluster leader` and what else went wrong; also bad input where Consul answers so',
+          '`No path to datacenter`, `No cluster leader` and other failures; also invalid input for which Consul returns 500',
         ],
         ['503', 'the agent has not loaded its catalog yet'],
       ],
     ),
-    `## Reads that wait
+    `## Blocking queries
 
-An answer has \`X-Consul-Index\`. With that as \`index\` the next request is answered as soon as there is another answer, or after \`wait\`. A program that does so
-again and again follows what it asks for without polling. An index that went back means a restored state: begin anew without one.`,
+Responses include an \`X-Consul-Index\` header. Pass its value as \`index\` in the next request, which then blocks until the result changes or \`wait\` expires. Repeat this
+to watch for changes without polling. If the index decreases, the state was restored from a snapshot; start again without \`index\`.`,
     parameterTable(Object.fromEntries(Object.entries(waiting).filter(([name]) => freshness[name] === undefined))),
-    `## How new answers are
+    `## Consistency modes
 
-An answer has every write that was acknowledged before it was asked for. These allow or demand otherwise:`,
+By default, a response reflects every write that was acknowledged before the request. These parameters change that:`,
     parameterTable({ ...freshness, ...cached }),
     pages.map(({ file, title, entries }) =>
       blocks(
         `## ${title}`,
         table(
-          ['request', 'what for'],
+          ['request', 'description'],
           entries.map(entry => [
             request(entry),
             `[${entry.operation.summary}](${file}${anchor(entry.operation.summary)})`,
@@ -122,17 +122,17 @@ An answer has every write that was acknowledged before it was asked for. These a
 
 const parameterTable = parameters =>
   table(
-    ['parameter', 'what it does'],
+    ['parameter', 'description'],
     Object.entries(parameters).map(([name, meaning]) => [code(name), meaning]),
   )
 
 function areaPage({ title, entries }, parameters, exchangeOf) {
   const summaries = entries.map(({ operation }) => operation.summary)
   const twice = summaries.find((summary, at) => summaries.indexOf(summary) !== at)
-  if (twice !== undefined) throw new Error(`two endpoints of the page "${title}" are for the same: ${twice}`)
+  if (twice !== undefined) throw new Error(`two endpoints of the page "${title}" have the same summary: ${twice}`)
   return blocks(
     `# ${title}`,
-    '[What all endpoints have in common](../http-api.md): tokens, errors, reads that wait.',
+    'See the [API overview](../http-api.md) for authentication, errors and blocking queries.',
     entries.map(entry => section(entry, parameters, exchangeOf)),
   )
 }
@@ -143,17 +143,17 @@ function section({ methods, path, endpoint, operation }, { waiting, freshness, c
   const own = Object.fromEntries(Object.entries(parameters).filter(([name, text]) => shared[name] !== text))
   const { example, errors } = exchangeOf(endpoint, methods[0])
   if (parameters.index === waiting.index && example?.hasIndex === false)
-    throw new Error(`${path} is said to wait for a change, but its recorded answer has no X-Consul-Index`)
+    throw new Error(`${path} is documented as a blocking query, but its recorded response has no X-Consul-Index`)
   return blocks(
     `## ${summary}`,
     request({ methods, path }),
     details,
     [
-      `- Rights: ${rightsOf(operation)}.`,
-      ...sharedLine(parameters, waiting, 'Waits for a change', 'reads-that-wait', freshness),
-      ...sharedLine(parameters, { ...freshness, ...cached }, 'How new the answer is', 'how-new-answers-are', {}),
-      ...(endpoint.reach === 'handed-on' ? ['- Asks another datacenter: `dc`.'] : []),
-      ...(endpoint.reach === 'by-owner' ? ['- Asks another agent: `node`.'] : []),
+      `- Required ACLs: ${rightsOf(operation)}.`,
+      ...sharedLine(parameters, waiting, 'Blocking queries', 'blocking-queries', freshness),
+      ...sharedLine(parameters, { ...freshness, ...cached }, 'Consistency modes', 'consistency-modes', {}),
+      ...(endpoint.reach === 'handed-on' ? ['- Use `dc` to query another datacenter.'] : []),
+      ...(endpoint.reach === 'by-owner' ? ['- Use `node` to forward the request to another agent.'] : []),
       ...(body === undefined ? [] : [`- Body: ${body}`]),
     ].join('\n'),
     Object.keys(own).length > 0 && parameterTable(own),
@@ -161,13 +161,13 @@ function section({ methods, path, endpoint, operation }, { waiting, freshness, c
     example?.answer && fenced(example.answer.language, example.answer.text),
     errors.length > 0
       && table(
-        ['status', 'when'],
+        ['status', 'meaning'],
         errors.map(([status, text]) => [String(status), code(text)]),
       ),
   )
 }
 
-/** The parameters of a group that an endpoint takes, with where they are explained. */
+/** Lists the shared parameters that an endpoint accepts, with a link to their description. */
 function sharedLine(parameters, group, meaning, place, others) {
   const names = Object.keys(group).filter(name => others[name] === undefined && parameters[name] === group[name])
   return names.length === 0 ? [] : [`- [${meaning}](../http-api.md#${place}): ${names.map(code).join(', ')}.`]
@@ -177,5 +177,5 @@ function rightsOf({ needs, shows }) {
   const needed = needs === 'nothing' ? 'none' : (needs.decidedInside ?? code(`${needs.resource}:${needs.access}`))
   if (shows === 'nothing secret') return needed
   const seen = shows.filter(one => one !== 'secrets').map(one => code(`${one}:read`))
-  return `${needed}; the answer has what ${seen.join(' and ')} ${seen.length > 1 ? 'allow' : 'allows'}`
+  return `${needed}; results are filtered by ${seen.join(' and ')}`
 }

@@ -1,9 +1,9 @@
-// How generated pages are written: the same on GitHub and as pages of a site.
+// Markdown helpers whose output renders the same on GitHub and on the documentation site.
 
-/** Text as code. */
+/** Formats inline code. */
 export const code = text => `\`${text}\``
 
-/** A table; cells are Markdown. Columns in which no row says anything are left out. */
+/** Formats a table of Markdown cells, omitting empty columns. */
 export function table(head, rows) {
   const used = head.flatMap((_, at) => (rows.some(row => row[at] !== '') ? [at] : []))
   const pick = cells => used.map(at => cells[at] ?? '')
@@ -12,17 +12,17 @@ export function table(head, rows) {
     .join('\n')
 }
 
-/** A block of code in some language. */
+/** Formats a fenced code block. */
 export const fenced = (language, text) => `\`\`\`${language}\n${text.trimEnd()}\n\`\`\``
 
-/** Text that is no Markdown, such as the help of a command, so that it reads as it stands. */
+/** Escapes plain text, such as command help, for use in Markdown. */
 export const plain = text => text.replaceAll(/[<*[\]]/g, '\\$&').replaceAll('{{', '&#123;&#123;')
 
-/** The anchor of a heading that has nothing but words in it, wherever the page is shown. */
+/** Returns the anchor of a heading. Portable only for headings that contain nothing but words. */
 export const anchor = heading => `#${heading.toLowerCase().replaceAll(' ', '-')}`
 
 /** A link to a heading of the same page. */
 export const toHeading = (text, heading = text) => `[${text}](${anchor(heading)})`
 
-/** The parts of a page, apart from each other; those that are empty are left out. */
+/** Joins blocks with blank lines, omitting empty ones. */
 export const blocks = (...parts) => parts.flat().filter(Boolean).join('\n\n')

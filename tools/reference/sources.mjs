@@ -1,10 +1,10 @@
-// What the pages of docs/reference are made of, as the program itself has it.
+// Loads the tables in src/ from which docs/reference is generated.
 import { build } from 'esbuild'
 import fs from 'node:fs'
 import path from 'node:path'
 import { pathToFileURL } from 'node:url'
 
-/** The files that have it, with what is taken from each. A test hands the same things over as they are compiled for it. */
+/** The modules and exports to load. The reference test passes in the same exports from its own build. */
 const sources = `
 export { checkKinds, entryKeys, runKeys } from './src/check-kinds/index.js'
 export { commands } from './src/cli/commands.js'
@@ -16,7 +16,7 @@ export * as parameters from './src/http/parameters.js'
 export { flagUsage } from './src/cli/flag-usage.js'
 `
 
-/** Loads the program's own tables; packages are found in node_modules, so that the module has to lie in the repository. */
+/** Loads the tables. The temporary module must be inside the repository, so that it can resolve node_modules. */
 export async function loadSources(root) {
   const folder = fs.mkdtempSync(path.join(root, 'node_modules/.reference-'))
   try {
