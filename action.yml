@@ -1,18 +1,18 @@
 # `uses: OWNER/muster@v0` in a workflow: see "Validate in CI" in docs/configuration.md.
 name: Validate muster configuration
-description: Checks files that declare services, checks and settings, and marks what is wrong in pull requests.
+description: Validates muster configuration files and annotates errors in pull requests.
 branding: { icon: check-circle, color: green }
 inputs:
   paths:
-    description: Files and directories to check, one a line.
+    description: Files and directories to validate, one per line.
     required: true
   version:
-    description: The release of muster that checks them, such as 1.2.3. Without it, the one that the action is part of.
+    description: The muster release to use, such as 1.2.3. Defaults to the version of the action.
   format:
-    description: 'Has a report written, too: sarif, junit or json.'
+    description: 'Also write a report in this format: sarif, junit or json.'
 outputs:
   report:
-    description: The file that the report is in.
+    description: Path of the report file.
     value: ${{ steps.validate.outputs.report }}
 runs:
   using: composite
@@ -23,7 +23,7 @@ runs:
         PATHS: ${{ inputs.paths }}
         FORMAT: ${{ inputs.format }}
         MUSTER_VERSION: ${{ inputs.version }}
-        # The first is empty for `uses: ./`.
+        # action_repository is empty for `uses: ./`.
         MUSTER_REPOSITORY: ${{ github.server_url }}/${{ github.action_repository || github.repository }}
       run: |
         muster() { "$GITHUB_ACTION_PATH/packaging/ci/muster.sh" "$@"; }

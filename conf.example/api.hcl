@@ -1,5 +1,5 @@
-# A service with a check that fails until something answers on port 9090, so it is kept out of DNS.
-# To see it come up within seconds: python3 -m http.server 9090
+# A service whose check fails until something listens on port 9090. While the check fails, DNS omits the service.
+# To make the check pass, run: python3 -m http.server 9090
 service {
   name = "api"
   port = 9090

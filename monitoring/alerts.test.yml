@@ -1,4 +1,4 @@
-# What each alert needs to fire; run by promtool test rules.
+# Tests the conditions under which each alert fires. Run with: promtool test rules alerts.test.yml
 rule_files: [alerts.yml]
 evaluation_interval: 1m
 tests:
@@ -11,7 +11,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, job: muster, instance: a }
             exp_annotations:
-              summary: 'no metrics come from a'
+              summary: 'Prometheus cannot scrape a'
               runbook: docs/monitoring.md#musteragentdown
   - interval: 1m
     input_series:
@@ -22,7 +22,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, job: muster, instance: a }
             exp_annotations:
-              summary: 'a knows no leader: nothing can be registered or written'
+              summary: 'a has no cluster leader; registrations and writes fail'
               runbook: docs/monitoring.md#musternoleader
   - interval: 1m
     input_series:
@@ -33,7 +33,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, job: muster, instance: a }
             exp_annotations:
-              summary: 'the etcd of a takes no writes: its space quota is used up'
+              summary: 'the etcd of a rejects writes because it exceeded its storage quota'
               runbook: docs/monitoring.md#musterstorefull
   - interval: 1m
     input_series:
@@ -56,7 +56,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, job: muster }
             exp_annotations:
-              summary: '2 agents have failed and did not come back'
+              summary: '2 agents have failed and not recovered'
               runbook: docs/monitoring.md#mustermembersfailed
   - interval: 1m
     input_series:
@@ -67,7 +67,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, job: muster, instance: a }
             exp_annotations:
-              summary: 'a has run on old configuration for 30m 0s'
+              summary: 'a has had configuration errors for 30m 0s'
               runbook: docs/monitoring.md#musterconfigurationbroken
   - interval: 1m
     input_series:
@@ -78,7 +78,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, job: muster, instance: a }
             exp_annotations:
-              summary: 'entries of a have waited 30m 0s to get to the catalog'
+              summary: 'catalog sync on a is 30m 0s behind'
               runbook: docs/monitoring.md#mustersyncbehind
   - interval: 1m
     input_series:
@@ -89,7 +89,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, job: muster, instance: a }
             exp_annotations:
-              summary: '3 entries of a are refused: their token lacks the right'
+              summary: '3 entries of a cannot be synced because their ACL token lacks permission'
               runbook: docs/monitoring.md#mustersyncrefused
   - interval: 1m
     input_series:
@@ -111,7 +111,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, job: muster, instance: a }
             exp_annotations:
-              summary: 'requests to a wait 1s for their turn'
+              summary: 'the event loop of a lags by 1s'
               runbook: docs/monitoring.md#mustereventloopbusy
   - interval: 1m
     input_series:
@@ -125,7 +125,7 @@ tests:
             exp_annotations:
               summary: 'a fails 10% of its DNS queries'
               runbook: docs/monitoring.md#musterdnsfailing
-  # A healthy agent raises none.
+  # A healthy agent triggers no alerts.
   - interval: 1m
     input_series:
       - { series: 'up{job="muster", instance="a"}', values: '1x60' }

@@ -1,4 +1,4 @@
-# Alert rules for Prometheus. docs/monitoring.md says for each what it means and what to do.
+# Prometheus alerting rules. docs/monitoring.md explains each alert and how to respond.
 groups:
   - name: muster
     rules:
@@ -7,21 +7,21 @@ groups:
         for: 2m
         labels: { severity: critical }
         annotations:
-          summary: 'no metrics come from {{ $labels.instance }}'
+          summary: 'Prometheus cannot scrape {{ $labels.instance }}'
           runbook: docs/monitoring.md#musteragentdown
       - alert: MusterNoLeader
         expr: consul_cluster_has_leader == 0
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: '{{ $labels.instance }} knows no leader: nothing can be registered or written'
+          summary: '{{ $labels.instance }} has no cluster leader; registrations and writes fail'
           runbook: docs/monitoring.md#musternoleader
       - alert: MusterStoreFull
         expr: consul_store_full == 1
         for: 0m
         labels: { severity: critical }
         annotations:
-          summary: 'the etcd of {{ $labels.instance }} takes no writes: its space quota is used up'
+          summary: 'the etcd of {{ $labels.instance }} rejects writes because it exceeded its storage quota'
           runbook: docs/monitoring.md#musterstorefull
       - alert: MusterEtcdNearQuota
         expr: consul_etcd_size_bytes / consul_etcd_quota_bytes > 0.8
@@ -35,28 +35,28 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $value }} agents have failed and did not come back'
+          summary: '{{ $value }} agents have failed and not recovered'
           runbook: docs/monitoring.md#mustermembersfailed
       - alert: MusterConfigurationBroken
         expr: consul_reload_oldest_error_seconds > 900
         for: 0m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.instance }} has run on old configuration for {{ $value | humanizeDuration }}'
+          summary: '{{ $labels.instance }} has had configuration errors for {{ $value | humanizeDuration }}'
           runbook: docs/monitoring.md#musterconfigurationbroken
       - alert: MusterSyncBehind
         expr: consul_sync_lag_seconds > 60
         for: 2m
         labels: { severity: warning }
         annotations:
-          summary: 'entries of {{ $labels.instance }} have waited {{ $value | humanizeDuration }} to get to the catalog'
+          summary: 'catalog sync on {{ $labels.instance }} is {{ $value | humanizeDuration }} behind'
           runbook: docs/monitoring.md#mustersyncbehind
       - alert: MusterSyncRefused
         expr: consul_sync_refused > 0
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $value }} entries of {{ $labels.instance }} are refused: their token lacks the right'
+          summary: '{{ $value }} entries of {{ $labels.instance }} cannot be synced because their ACL token lacks permission'
           runbook: docs/monitoring.md#mustersyncrefused
       - alert: MusterCertificateExpires
         expr: consul_agent_tls_cert_expiry < 14 * 86400
@@ -70,7 +70,7 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: 'requests to {{ $labels.instance }} wait {{ $value | humanizeDuration }} for their turn'
+          summary: 'the event loop of {{ $labels.instance }} lags by {{ $value | humanizeDuration }}'
           runbook: docs/monitoring.md#mustereventloopbusy
       - alert: MusterDnsFailing
         expr: rate(consul_dns_failed[5m]) / rate(consul_dns_queries[5m]) > 0.05

@@ -1,8 +1,8 @@
 #!/bin/sh
-# Runs the muster of a release, which it fetches once and holds to its checksum. The GitHub Action and the hook for
-# pre-commit start this in a copy of the repository where nothing is installed.
-#   MUSTER_REPOSITORY   has the releases, such as https://github.com/OWNER/muster; without it, where this copy is from
-#   MUSTER_VERSION      which release; without it, the version of this copy
+# Downloads a muster release once, verifies its checksum and runs it. The GitHub Action and the pre-commit hook run
+# this script from a checkout that has no dependencies installed.
+#   MUSTER_REPOSITORY   repository with the releases, such as https://github.com/OWNER/muster; default: the origin
+#   MUSTER_VERSION      release to run; default: the version of this checkout
 set -eu
 
 root=$(cd "$(dirname "$0")/../.." && pwd)
@@ -13,18 +13,18 @@ case "$(uname -s)-$(uname -m)" in
   Linux-x86_64) platform=linux-x64 ;;
   Linux-aarch64) platform=linux-arm64 ;;
   *)
-    echo "muster is released for Linux on x64 and arm64, and this is $(uname -sm): install muster-sd by npm" >&2
+    echo "muster is released for Linux on x64 and arm64, and this is $(uname -sm); install muster-sd with npm instead" >&2
     exit 1
     ;;
 esac
 name=muster-$version-$platform
 
-# Asks no git, since one that runs a hook has it look at the repository of the commit.
+# Reads the config file directly, because inside a hook git is pointed at the repository being committed to.
 origin() {
   git config --file "$root/.git/config" remote.origin.url | sed 's#^git@\([^:]*\):#https://\1/#; s#\.git$##'
 }
 
-# In a subshell, so that what is half done goes with it.
+# Runs in a subshell, so that the trap removes a partial download.
 fetch() (
   address=${MUSTER_REPOSITORY:-$(origin)}/releases/download/v$version
   mkdir -p "$root/release"

@@ -1,22 +1,22 @@
-# Three servers, and an agent on every node that programs there ask at the node's address, ports 8500 and 8600.
-# Put the image into your registry and its name below, apply this, and make the key that agents know each other by, which
-# they wait for. That image has muster as well.
+# Runs three servers, and a client agent on every node. Pods reach their agent at the node's IP, ports 8500 and 8600.
+# Push the image to your registry and set its name below. Then apply this file and create the encryption key; the pods
+# wait until it exists. The image also contains the muster CLI.
 #   kubectl apply -f muster.yaml
 #   kubectl -n muster create secret generic muster-key --from-literal=key.json5="{ encrypt: '$(muster keygen)' }"
-# For a new version change the image of the servers first, and that of the agents once `kubectl -n muster rollout status
-# statefulset muster-server` has ended. Names in .consul for all pods: see dns/coredns.conf beside this folder.
+# To upgrade, update the servers' image first. Update the agents' image after `kubectl -n muster rollout status
+# statefulset muster-server` completes. To resolve .consul names from all pods, see ../dns/coredns.conf.
 apiVersion: v1
 kind: Namespace
 metadata:
   name: muster
-  # The agents share their node's network and keep their data on it.
+  # The agents use the host network and store their data on the node.
   labels: { pod-security.kubernetes.io/enforce: privileged }
 ---
 apiVersion: v1
 kind: ConfigMap
 metadata: { name: muster, namespace: muster }
 data:
-  # Declarations of services may stand here too: a changed file is live as soon as Kubernetes has brought it.
+  # You can add service definitions here. Changes take effect as soon as Kubernetes updates the mounted file.
   agent.json5: |
     {
       datacenter: "dc1",
@@ -24,7 +24,7 @@ data:
       retry_interval: "3s",
     }
 ---
-# Names every server, the ones that are not ready too: they have to find each other first.
+# Includes servers that are not ready, because they must discover each other before they can become ready.
 apiVersion: v1
 kind: Service
 metadata: { name: muster-servers, namespace: muster }
@@ -44,7 +44,7 @@ spec:
     - { name: dns, port: 53, targetPort: 8600, protocol: UDP }
     - { name: dns-tcp, port: 53, targetPort: 8600 }
 ---
-# One server at a time may be away for the machines' sake.
+# Node maintenance may evict only one server at a time.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata: { name: muster-servers, namespace: muster }
@@ -57,11 +57,11 @@ kind: StatefulSet
 metadata: { name: muster-server, namespace: muster }
 spec:
   serviceName: muster-servers
-  # Votes are counted among these: three go on without one, five without two.
+  # Three servers tolerate one failure; five tolerate two.
   replicas: 3
-  # The first is not ready before there are three.
+  # No server becomes ready until all three are running.
   podManagementPolicy: Parallel
-  # One that answers again still has to catch up before the next may go.
+  # Gives a restarted server time to catch up before the next one is restarted.
   minReadySeconds: 30
   selector: { matchLabels: { app: muster-server } }
   template:
@@ -78,7 +78,7 @@ spec:
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile: { type: RuntimeDefault }
       affinity:
-        # Two on one machine would fail with it, and take the majority along.
+        # With two servers on one node, a node failure would cost the cluster its quorum.
         podAntiAffinity:
           requiredDuringSchedulingIgnoredDuringExecution:
             - topologyKey: kubernetes.io/hostname
@@ -98,7 +98,7 @@ spec:
           env:
             - { name: NAME, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
             - { name: ADDRESS, valueFrom: { fieldRef: { fieldPath: status.podIP } } }
-          # Running is all that a restart could mend. Who waits for a leader still answers names and stale reads.
+          # Probe only that the agent runs: a restart does not restore a leader, and DNS and stale reads work without one.
           startupProbe:
             httpGet: &started { path: '/v1/agent/ready?level=started', port: 8500 }
             periodSeconds: 5
@@ -131,10 +131,10 @@ spec:
   template:
     metadata: { labels: { app: muster-agent } }
     spec:
-      # Programs find the agent at their node's address. Keep others away from 8500, or switch access control on.
+      # Pods reach the agent at their node's IP. Restrict access to port 8500, or enable ACLs.
       hostNetwork: true
       dnsPolicy: ClusterFirstWithHostNet
-      # On every node, those of the control plane too.
+      # Run on every node, including control plane nodes.
       tolerations: [{ operator: Exists, effect: NoSchedule }]
       automountServiceAccountToken: false
       enableServiceLinks: false
@@ -144,7 +144,7 @@ spec:
         runAsGroup: 990
         seccompProfile: { type: RuntimeDefault }
       initContainers:
-        # The node makes the folder, as root's.
+        # The kubelet creates the directory with root as its owner.
         - name: own-data
           image: muster:0.2.0
           command: [busybox, chown, '990:990', /var/lib/muster]
@@ -182,7 +182,7 @@ spec:
             - { name: data, mountPath: /var/lib/muster }
             - { name: settings, mountPath: /etc/muster }
       volumes:
-        # What programs of the node have registered outlasts the agent's pod.
+        # Preserves services registered through the API when the agent's pod is replaced.
         - { name: data, hostPath: { path: /var/lib/muster-agent, type: DirectoryOrCreate } }
         - name: settings
           projected: { sources: [{ configMap: { name: muster } }, { secret: { name: muster-key } }] }
