@@ -82,21 +82,21 @@ function headersWith(token: string | undefined): Headers {
     return new Headers(token === undefined ? {} : { 'X-Consul-Token': token })
   } catch {
     // What was thrown has the token in its message.
-    throw new TypeError('the token has characters that cannot be sent')
+    throw new TypeError('the token contains characters that are not valid in an HTTP header')
   }
 }
 
 /** Why a list is empty that others may see entries in; undefined: there are none. */
 const whyHidden = (headers: Headers): string | undefined =>
   headers.get('X-Muster-Hint')
-  ?? (headers.get('X-Consul-Results-Filtered-By-ACLs') === 'true' ? 'the token may not see what is there' : undefined)
+  ?? (headers.get('X-Consul-Results-Filtered-By-ACLs') === 'true' ? 'the results were filtered by ACLs' : undefined)
 
 /**
  * A name as one part of a path.
  * @throws TypeError for one that would lead to another path
  */
 export function pathPart(name: string): string {
-  if (['', '.', '..'].includes(name)) throw new TypeError(`"${name}" is not a name that an agent can be asked for`)
+  if (['', '.', '..'].includes(name)) throw new TypeError(`"${name}" is not a valid name`)
   return encodeURIComponent(name)
 }
 
@@ -108,7 +108,7 @@ class TimeLimit {
 
   constructor(seconds: number, outer: AbortSignal | undefined) {
     this.#timer = setTimeout(() => {
-      this.#controller.abort(new Error(`no answer in ${seconds.toFixed(1)} s`))
+      this.#controller.abort(new Error(`no response within ${seconds.toFixed(1)} s`))
     }, seconds * 1000)
     this.#outer = outer
     outer?.addEventListener('abort', this.#stop)

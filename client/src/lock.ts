@@ -66,7 +66,7 @@ export class Lock implements AsyncDisposable {
         this.#expireFrom(asked)
         failures = 0
         const holder = (await entry.next(signal))?.[0].Session
-        if (holder !== session) this.#lose('it was taken away')
+        if (holder !== session) this.#lose('the session no longer holds the key')
       } catch (error) {
         if (error instanceof AgentError && error.status === 404) this.#lose('its session has ended')
         else await pause(backOff(failures++), signal)
@@ -81,7 +81,7 @@ export class Lock implements AsyncDisposable {
     clearTimeout(this.#expiry)
     this.#expiry = setTimeout(
       () => {
-        this.#lose(`the agent has not answered for ${ttl} s`)
+        this.#lose(`the agent has not responded for ${ttl} s`)
       },
       renewed + ttl * 1000 - performance.now(),
     )

@@ -65,7 +65,7 @@ export const denied = (
   const name = about === undefined ? undefined : toldName(caller, resource, about)
   const hint =
     about !== undefined && name === undefined && caller.unresolved !== true
-      ? `${holder(caller)} lacks ${resource}:${access} on what was asked about, whose name it may not see`
+      ? `${holder(caller)} lacks ${resource}:${access} on the requested object, whose name it may not see`
       : remedy(caller, { resource, access, name, isPrefix })
   // Those who look after access control are told the name itself.
   const lacked: LackedRight = { resource, access, name: nameOf(about), isPrefix }
@@ -87,8 +87,8 @@ function remedy(caller: Asking, right: LackedRight): string {
   const lacks = `${holder(caller)} lacks ${resource}:${access}${what}`
   const rule = ruleFor(right)
   return caller.secret === ''
-    ? `${lacks}; it takes a token that has ${rule} in a policy`
-    : `${lacks}; ${rule} in a policy of it grants that`
+    ? `${lacks}; use a token that has ${rule} in a policy`
+    : `${lacks}; add ${rule} to one of its policies`
 }
 
 /**

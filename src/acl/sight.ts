@@ -50,7 +50,7 @@ export class Sight {
   /** Whether an entry may be seen; one that may not is taken to be left out. */
   sees(resource: NamedResource, name: string): boolean {
     if (this.#authorizer === undefined) return true
-    if (!this.#shows.includes(resource)) throw new Error(`what was asked does not say that it shows a ${resource}`)
+    if (!this.#shows.includes(resource)) throw new Error(`the endpoint does not declare ${resource} in "shows"`)
     const seen = this.#authorizer.allows(resource, 'read', name)
     if (!seen) this.#leftOut = true
     return seen

@@ -167,7 +167,7 @@ function registerGauges({ metrics, persistence }: AgentDependencies, local: Loca
   metrics.gauge('agent.checks', 'checks of this node', () => local.checks().size)
   metrics.gauge(
     'agent.unsaved_entries',
-    'registrations that could not be saved yet and would be lost at a restart',
+    'registrations that are not persisted yet and would be lost on restart',
     () => persistence.unsaved(),
   )
 }
@@ -194,7 +194,7 @@ function reapService(
       : {}),
   })
   registrations.removeService(serviceId).catch((error: unknown) => {
-    log.error('could not forget a deregistered service on disk', {
+    log.error('failed to remove a deregistered service from disk', {
       service: serviceId,
       error: errorMessage(error),
     })

@@ -136,7 +136,7 @@ export class Agent implements AgentApi {
       case 'starting':
         return { ready: false, reason: 'the agent is starting' }
       case 'syncing':
-        return { ready: false, reason: 'the entries of this node are not in the catalog yet', restored: true }
+        return { ready: false, reason: 'the local state has not been synced to the catalog yet', restored: true }
       case 'leaving':
         return { ready: false, reason: 'the agent is leaving', ending: true }
       case 'closed':

@@ -7,10 +7,10 @@ export function measureBrokenFiles(metrics: Metrics, clock: Clock, last: () => R
   const errors = () => last().diagnostics.filter(({ severity }) => severity === 'error')
   metrics.gauge(
     'reload.broken_files',
-    'Configuration files that hold an error',
+    'Configuration files that contain an error',
     () => new Set(errors().flatMap(({ at }) => at?.file ?? [])).size,
   )
-  metrics.gauge('reload.oldest_error_seconds', 'How long the oldest error of the configuration has stood', () => {
+  metrics.gauge('reload.oldest_error_seconds', 'Age of the oldest unresolved configuration error', () => {
     const now = clock.now()
     return Math.max(0, ...errors().map(({ since }) => (now - (since ?? now)) / 1000))
   })

@@ -56,7 +56,7 @@ export class EntryLog {
     this.#file = new JournalFile(path, slack)
     this.#groups = new GroupCommit(ids => this.#save(ids), logClosed)
     const { lines, damaged } = this.#file.unreadable
-    if (damaged) log.warn('skipped unreadable lines of what was registered', { path, lines, copy: `${path}.damaged` })
+    if (damaged) log.warn('skipped unreadable lines in the registration journal', { path, lines, copy: `${path}.damaged` })
   }
 
   /** All entries by id. */
@@ -110,7 +110,7 @@ export class EntryLog {
     // A failure was logged.
     if (this.#unsaved.size > 0 || this.#onceWritten !== undefined) await this.#write().catch(() => undefined)
     if (this.#unsaved.size > 0)
-      this.#log.error('what was registered could not be saved, and is not there at the next start', {
+      this.#log.error('failed to persist registrations; they will be lost on restart', {
         path: this.#file.path,
         entries: this.#unsaved.size,
       })
@@ -156,7 +156,7 @@ export class EntryLog {
       await this.#file.write(ids)
     } catch (error) {
       if (this.#unsaved.size === 0)
-        this.#log.error('could not save what was registered, trying again until it is', {
+        this.#log.error('failed to persist registrations; retrying', {
           path: this.#file.path,
           error: errorMessage(error),
         })
@@ -167,7 +167,7 @@ export class EntryLog {
     if (this.#unsaved.size > 0) {
       this.#unsaved.clear()
       this.#retries = 0
-      this.#log.info('all that was registered is saved again', { path: this.#file.path })
+      this.#log.info('all registrations are persisted again', { path: this.#file.path })
     }
     await this.#endAdoption()
   }
@@ -178,7 +178,7 @@ export class EntryLog {
     try {
       await written?.()
     } catch (error) {
-      this.#log.warn('could not remove the files of what is kept elsewhere now', { error: errorMessage(error) })
+      this.#log.warn('failed to remove migrated registration files', { error: errorMessage(error) })
     }
   }
 
@@ -194,11 +194,11 @@ export class EntryLog {
 }
 
 const logClosed = (): MusterError =>
-  new MusterError('AGENT_STOPPING', 'the agent is stopping', { status: 503, hint: 'register again once it runs' })
+  new MusterError('AGENT_STOPPING', 'the agent is stopping', { status: 503, hint: 'register again after it restarts' })
 
 const done = (): void => undefined
 
 const tooMany = (maxBytes: number): MusterError =>
-  new MusterError('AGENT_TOO_MANY_ENTRIES', `what is registered with this agent takes more than ${maxBytes} bytes`, {
-    hint: 'deregister what is not needed any more, or declare it in files',
+  new MusterError('AGENT_TOO_MANY_ENTRIES', `the registrations on this agent exceed ${maxBytes} bytes`, {
+    hint: 'deregister unused services and checks, or declare them in config files',
   })

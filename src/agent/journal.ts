@@ -84,12 +84,12 @@ export class Journal {
     const { path } = this.#file
     try {
       await this.#file.write(keys)
-      if (this.#failing) this.#log.info('a state file is written again', { path })
+      if (this.#failing) this.#log.info('a state file is writable again', { path })
       this.#failing = false
     } catch (error) {
       for (const key of keys) this.#dirty.add(key)
       if (!this.#failing)
-        this.#log.error('could not write a state file, trying again until it is written', {
+        this.#log.error('failed to write a state file; retrying', {
           path,
           error: errorMessage(error),
         })

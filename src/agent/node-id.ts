@@ -25,7 +25,7 @@ export function resolveNodeId(settings: {
   const kept = readSmallFile(path)?.trim().toLowerCase()
   if (kept !== undefined) {
     if (isUuid(kept)) return kept
-    const found = kept === '' ? 'is empty' : `holds ${JSON.stringify(kept.slice(0, 40))}, which is no UUID`
+    const found = kept === '' ? 'is empty' : `contains ${JSON.stringify(kept.slice(0, 40))}, which is not a UUID`
     throw new MusterError('AGENT_NODE_ID', `${path} ${found}`, {
       hint: 'restore it from a backup, or delete it to become a new node',
     })

@@ -115,7 +115,7 @@ function readable<Entry>(
   const ofKind = kept.filter(([key]) => key.startsWith(prefix))
   const entries = ofKind.flatMap(([, value]) => parse(value) ?? [])
   if (entries.length < ofKind.length)
-    log.warn('skipped persisted entries that are not of this version', { entries: ofKind.length - entries.length })
+    log.warn('skipped persisted entries in an unsupported format', { entries: ofKind.length - entries.length })
   return entries
 }
 

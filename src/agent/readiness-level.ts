@@ -38,7 +38,7 @@ export function readyAt(level: ReadinessLevel, { agent, alone, loaded, standing 
   if (!standing.writable && (level === 'writable' || !standing.serving)) return no(standing.reason, standing.hint)
   if (!loaded) return no('the catalog is being loaded', 'wait for it')
   if (!agent.ready && (alone || level === 'writable'))
-    return no(agent.reason, 'wait for it; the log says what holds it up')
+    return no(agent.reason, 'wait for it, or check the log for the cause')
   return { ready: true }
 }
 

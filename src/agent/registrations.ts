@@ -51,7 +51,7 @@ export class Registrations {
         entry.Source === 'maintenance' ? maintenanceCheckId(serviceId === '' ? undefined : serviceId) : entry.Check.id
       if (this.#overruled.has(id)) continue
       if (serviceId !== '' && !local.services().has(serviceId)) {
-        log.warn('dropped a check of a service that is not there any more', { check: id, service: serviceId })
+        log.warn('dropped a persisted check whose service no longer exists', { check: id, service: serviceId })
         this.#forget(this.#deps.persistence.deleteCheck(id))
       } else if (entry.Source === 'maintenance') {
         local.mark(serviceId === '' ? undefined : serviceId, entry.Reason, entry.Since)
@@ -185,17 +185,17 @@ export class Registrations {
     if (serviceId !== undefined && !local.services().has(serviceId)) return false
     if (!enable) {
       if (local.checks().has(id))
-        log.info('maintenance has ended', serviceId === undefined ? {} : { service: serviceId })
+        log.info('maintenance mode disabled', serviceId === undefined ? {} : { service: serviceId })
       await this.removeCheck(id)
       return true
     }
     if (!local.checks().has(id))
-      log.info('maintenance has begun', { ...(serviceId !== undefined && { service: serviceId }), reason })
+      log.info('maintenance mode enabled', { ...(serviceId !== undefined && { service: serviceId }), reason })
     local.mark(serviceId, reason)
     // What had this id already stays as it is: a mark with its reason, or an ordinary check.
     const mark = local.checks().get(id)
     if (mark?.type === maintenanceType)
-      await saved(`maintenance mark ${id}`, persistence.putMark(id, serviceId ?? '', mark.notes, mark.since))
+      await saved(`maintenance marker ${id}`, persistence.putMark(id, serviceId ?? '', mark.notes, mark.since))
     return true
   }
 
@@ -242,12 +242,12 @@ const explained =
 
 const saved = explained(
   'is registered, but would not survive a restart',
-  'it is saved as soon as that is possible again: make room, or make data_dir writable',
+  'the agent keeps retrying; free up disk space or make data_dir writable',
 )
 
 const erased = explained(
   'is removed, but would come back at a restart',
-  'it is removed from the disk as soon as that is possible again: make data_dir writable',
+  'the agent keeps retrying; make data_dir writable',
 )
 
 async function all(works: readonly Promise<void>[]): Promise<void> {

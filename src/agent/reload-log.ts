@@ -25,10 +25,10 @@ export class ReloadLog {
 
   constructor(log: Logger, metrics: Metrics) {
     this.#log = log
-    this.#failures = metrics.counter('reload.failures', 'reloads after which something of the files was not applied')
+    this.#failures = metrics.counter('reload.failures', 'reloads that could not apply all of the configuration')
     this.#older = metrics.gauge(
       'reload.older_config',
-      '1 while the agent runs on an older configuration than its files hold',
+      '1 while the running configuration is older than the config files',
     )
     this.#older.set(0)
   }
@@ -75,13 +75,13 @@ export class ReloadLog {
     const present = new Set(files.map(({ path }) => path))
     for (const file of filesWithErrors(before.values())) {
       if (!broken.has(file))
-        this.#log.info(present.has(file) ? 'configuration mended' : 'configuration error ended: the file is gone', {
+        this.#log.info(present.has(file) ? 'configuration error resolved' : 'configuration error resolved: the file was removed', {
           file,
         })
     }
     for (const [key, { severity, code, at, message }] of before) {
       if (severity === 'warning' && !this.#known.has(key))
-        this.#log.info('configuration warning ended', { at: placeOf(at), code, found: message })
+        this.#log.info('configuration warning resolved', { at: placeOf(at), code, found: message })
     }
   }
 
@@ -100,7 +100,7 @@ export class ReloadLog {
     }
     for (const file of removalsWait) {
       if (!before.has(file))
-        this.#log.info('what a changed HCL file no longer declares is taken away in 2 s, unless it is added again', {
+        this.#log.info('entries removed from an HCL file will be deregistered in 2 s unless they reappear', {
           file,
         })
     }

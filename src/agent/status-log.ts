@@ -26,7 +26,7 @@ export function logStatusChanges(local: LocalState, log: Logger): { close(): voi
     const { serviceId, serviceName, status, output } = check
     const service =
       serviceId === '' ? {} : { service: serviceId, ...(serviceName !== serviceId && { name: serviceName }) }
-    log[status === 'critical' ? 'warn' : 'info']('the status of a check has changed', {
+    log[status === 'critical' ? 'warn' : 'info']('check status changed', {
       check: id,
       ...service,
       old,

@@ -52,9 +52,9 @@ export class SyncRefusals {
     const ended = names.filter(entry => this.#standing.delete(entry))
     for (const one of first) this.#standing.set(entryName(one), one)
     for (const [reason, entries] of grouped(news, one => one.reason))
-      this.#log.warn('the catalog refuses entries of this node', { ...named(entries.map(entryName)), reason })
+      this.#log.warn('sync of local entries was denied by ACLs', { ...named(entries.map(entryName)), reason })
     const taken = ended.filter(entry => !this.#standing.has(entry))
-    if (taken.length > 0) this.#log.info('the catalog takes entries of this node that it had refused', named(taken))
+    if (taken.length > 0) this.#log.info('synced local entries that were previously denied', named(taken))
   }
 }
 

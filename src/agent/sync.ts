@@ -94,7 +94,7 @@ export class Sync {
     })
     this.#failures = deps.metrics.counter(
       'sync.failures',
-      'attempts to bring entries of this node to the catalog that failed',
+      'failed attempts to sync local state to the catalog',
     )
     this.#repeats = new Repeats(deps.log, deps.clock)
     this.#tokens = new EntryTokens(deps.local, deps.tokens)
@@ -102,17 +102,17 @@ export class Sync {
     this.#lag = new SyncLag(deps.clock)
     deps.metrics.gauge(
       'sync.lag_seconds',
-      'for how long an entry of this node has waited to get to the catalog',
+      'age of the oldest local change that is not synced to the catalog',
       () => this.#lag.seconds,
     )
     deps.metrics.gauge(
       'sync.refused',
-      'entries of this node that the catalog refuses, since their token lacks the right',
+      'local entries whose sync is denied by ACLs',
       () => this.#refusals.count,
     )
     this.#corrections = deps.metrics.counter(
       'sync.corrections',
-      'entries of this node that someone else had changed and that were put back',
+      'catalog entries of this node that were restored after an external change',
     )
   }
 
@@ -254,7 +254,7 @@ export class Sync {
       this.#failures.add()
       this.#repeats.tell(
         isWaiting(error) ? 'warn' : 'error',
-        'could not bring entries of this node to the catalog, trying again',
+        'failed to sync local state to the catalog; retrying',
         errorMessage(error),
         { full, error: errorMessage(error) },
       )

@@ -205,7 +205,7 @@ export class ConfigWatcher {
         this.#event(directory, name)
       },
       error => {
-        log.warn('cannot watch a directory, its changes are found by a sweep each second', {
+        log.warn('cannot watch a directory; falling back to polling', {
           directory,
           error: errorMessage(error),
         })

@@ -160,8 +160,8 @@ export class Catalog extends CatalogState implements CatalogWrites {
         place.leave()
       }
     }
-    throw new MusterError('CATALOG_CONFLICT', `the write met ${maxAttempts} other writes to the same entries`, {
-      hint: 'try again; when it stays, look for clients that fight over one entry',
+    throw new MusterError('CATALOG_CONFLICT', `the write conflicted with other writes ${maxAttempts} times`, {
+      hint: 'try again; if it keeps failing, look for clients that compete for the same entry',
     })
   }
 

@@ -36,7 +36,7 @@ export function parse(entry: Entry): Fields {
 export const unreadable = (key: string, what: string, cause: unknown): MusterError =>
   new MusterError('CATALOG_UNREADABLE', `the value of key ${key} in the store ${what}`, {
     cause,
-    hint: 'something else than muster wrote to its store; register the entry again or delete the key',
+    hint: "another program wrote to muster's store; register the entry again or delete the key",
   })
 
 /** When an entry was made and changed last. */

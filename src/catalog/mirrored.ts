@@ -13,7 +13,7 @@ export function assertKeyIsOwn({ mirror }: Pick<DraftReads, 'mirror'>, key: stri
   throw mirroredFrom(
     mirror.get()?.address ?? '',
     `key ${JSON.stringify(key)}`,
-    'or take its prefix out of mirror.kv_prefixes',
+    'or remove its prefix from mirror.kv_prefixes',
   )
 }
 
@@ -25,12 +25,12 @@ export function assertNodeIsOwn(state: DraftReads, node: string): void {
     throw mirroredFrom(
       origin,
       `node ${JSON.stringify(node)}`,
-      'or run an agent of muster there, which takes the node over',
+      'or run a muster agent on that node to take it over',
     )
 }
 
 const mirroredFrom = (address: string, what: string, otherwise: string): MusterError =>
-  new MusterError('CATALOG_MIRRORED', `${what} is written at ${address} alone, which is mirrored here`, {
+  new MusterError('CATALOG_MIRRORED', `${what} is mirrored from ${address} and is read-only here`, {
     status: 409,
-    hint: `write it there, ${otherwise}`,
+    hint: `write it at the source, ${otherwise}`,
   })

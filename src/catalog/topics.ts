@@ -256,7 +256,7 @@ export class Topics {
 
   /** See {@link CatalogReads.wait}. @throws TypeError for a topic of another catalog */
   wait(topic: Topic, after: Revision, ms: number, signal?: EndSignal): Promise<boolean> {
-    if (!(topic instanceof TopicCell)) throw new TypeError(`topic ${topic.name} is not of this catalog`)
+    if (!(topic instanceof TopicCell)) throw new TypeError(`topic ${topic.name} does not belong to this catalog`)
     if (topic.index > after) return Promise.resolve(true)
     if (ms <= 0 || signal?.aborted === true || this.#closed) return Promise.resolve(false)
     return new Promise(resolve => {

@@ -20,7 +20,7 @@ export const alias: KindOf<AliasOptions> = {
     alias_service: { value: 'text', description: 'Mirror the health of this service.', api: ['AliasService'] },
     alias_node: {
       value: 'text',
-      description: 'Mirror the health of this node, or of `alias_service` there.',
+      description: 'Mirror the health of the given node, or of `alias_service` on it.',
       api: ['AliasNode'],
     },
   },
@@ -30,7 +30,7 @@ export const alias: KindOf<AliasOptions> = {
     findings.warning(
       ['interval'],
       'no-effect',
-      'interval has no effect: an alias check follows what it mirrors at once',
+      'interval has no effect: an alias check updates as soon as its target changes',
     )
   },
   options: written => ({ type: 'alias', service: written.alias_service ?? '', node: written.alias_node ?? '' }),

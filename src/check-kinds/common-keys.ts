@@ -5,17 +5,17 @@ export const entryKeys: CheckKeys = {
   id: {
     value: 'text',
     description:
-      'Unique on this node. Default: `name`; in a service `service:<service id>`, numbered where there are several.',
+      'Unique on this node. Default: `name`, or `service:<service id>` for a service check, numbered if there are several.',
     default: '',
   },
-  name: { value: 'text', description: 'Shown to people. Required outside of a service.', default: '' },
+  name: { value: 'text', description: 'Display name. Required outside of a service.', default: '' },
   notes: { value: 'text', description: 'Free text.', default: '' },
   service_id: {
     value: 'text',
-    description: 'Service that this check belongs to. Empty: the node.',
+    description: 'Service that this check belongs to. Empty for a node check.',
     default: '',
   },
-  serviceid: { value: 'text', description: 'Another spelling of `service_id`.', aliasOf: 'service_id' },
+  serviceid: { value: 'text', description: 'Alias of `service_id`.', aliasOf: 'service_id' },
   token: {
     value: 'text',
     description: 'ACL token that this check is registered with.',
@@ -23,7 +23,7 @@ export const entryKeys: CheckKeys = {
   },
   status: {
     value: 'text',
-    description: 'Status before the first result: critical if not given.',
+    description: 'Status before the first result.',
     default: 'critical',
     schema: { enum: ['passing', 'warning', 'critical', ''] },
   },
@@ -33,12 +33,12 @@ export const entryKeys: CheckKeys = {
 export const runKeys: CheckKeys = {
   interval: {
     value: 'duration',
-    description: 'Pause between runs; at least 1s. Required except for `ttl` and `alias_*` checks.',
+    description: 'Time between runs; at least 1s. Required except for `ttl` and `alias_*` checks.',
     api: ['Interval'],
   },
   timeout: {
     value: 'duration',
-    description: 'How long a run may take. Default: 10s; scripts 30s.',
+    description: 'Timeout for each run. Default: 10s, or 30s for scripts.',
     api: ['Timeout'],
   },
   tls_server_name: {
@@ -53,16 +53,16 @@ export const runKeys: CheckKeys = {
     default: false,
     api: ['TLSSkipVerify', 'tls_skip_verify'],
   },
-  tlsskipverify: { value: 'flag', description: 'Another spelling of `tls_skip_verify`.', aliasOf: 'tls_skip_verify' },
+  tlsskipverify: { value: 'flag', description: 'Alias of `tls_skip_verify`.', aliasOf: 'tls_skip_verify' },
   output_max_size: {
     value: 'count',
-    description: 'Most bytes kept of the output; the lower one of this and `check_output_max_size` applies.',
+    description: 'Maximum bytes of output to store. The lower of this and `check_output_max_size` applies.',
     default: 4096,
     api: ['OutputMaxSize'],
   },
   success_before_passing: {
     value: 'count',
-    description: 'Results in a row before it passes again.',
+    description: 'Consecutive successes before the check passes.',
     default: 0,
     api: ['SuccessBeforePassing'],
     schema: { minimum: 0 },
@@ -70,7 +70,7 @@ export const runKeys: CheckKeys = {
   },
   failures_before_warning: {
     value: 'count',
-    description: 'Results in a row before it warns. Default: `failures_before_critical`.',
+    description: 'Consecutive failures before the check warns. Default: `failures_before_critical`.',
     default: 0,
     api: ['FailuresBeforeWarning'],
     schema: { minimum: 0 },
@@ -78,7 +78,7 @@ export const runKeys: CheckKeys = {
   },
   failures_before_critical: {
     value: 'count',
-    description: 'Results in a row before it is critical.',
+    description: 'Consecutive failures before the check is critical.',
     default: 0,
     api: ['FailuresBeforeCritical'],
     schema: { minimum: 0 },
@@ -86,19 +86,19 @@ export const runKeys: CheckKeys = {
   },
   deregister_critical_service_after: {
     value: 'duration',
-    description: 'Remove the service when this check has been critical for so long; at least 1m.',
+    description: 'Deregister the service after this check has been critical for this long; at least 1m.',
     api: ['DeregisterCriticalServiceAfter', 'deregister_critical_service_after'],
   },
   deregistercriticalserviceafter: {
     value: 'duration',
-    description: 'Another spelling of `deregister_critical_service_after`.',
+    description: 'Alias of `deregister_critical_service_after`.',
     aliasOf: 'deregister_critical_service_after',
   },
 }
 
 const ofPaidEdition = {
   'x-effect': 'none',
-  'x-effect-note': 'it belongs to a paid edition of Consul',
+  'x-effect-note': 'it is a Consul Enterprise feature',
 }
 
 /** Keys of Consul's paid edition, which only files take. */

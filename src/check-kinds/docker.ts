@@ -27,7 +27,7 @@ export const docker: KindOf<DockerOptions> = {
     },
     dockercontainerid: {
       value: 'text',
-      description: 'Another spelling of `docker_container_id`.',
+      description: 'Alias of `docker_container_id`.',
       aliasOf: 'docker_container_id',
     },
     shell: { value: 'text', description: 'Shell inside the container.', default: '', api: ['Shell'] },

@@ -32,7 +32,7 @@ export const http: KindOf<HttpOptions> = {
     body: { value: 'text', description: 'Body of the HTTP check.', default: '', api: ['Body'] },
     disable_redirects: {
       value: 'flag',
-      description: 'Take a redirect as the answer instead of following it.',
+      description: 'Use a redirect response as the result instead of following it.',
       default: false,
       api: ['DisableRedirects'],
     },

@@ -10,7 +10,7 @@ export function judgeAddress(key: string, address: string, findings: Findings): 
   const read = splitHostPort(address)
   if (read === undefined) {
     const hint = address.includes('://')
-      ? 'leave out what stands before ://'
+      ? 'remove the scheme and ://'
       : /:.*:/.test(address)
         ? 'write an IPv6 address in brackets: "[::1]:80"'
         : `write ${key}: "host:port"`
@@ -24,8 +24,8 @@ export function judgeAddress(key: string, address: string, findings: Findings): 
     findings.warning(
       [key],
       'named-port',
-      `"${address}" names its port: where the check runs, "${read.port}" has to stand in /etc/services`,
-      'write the number of the port',
+      `"${address}" uses a named port: "${read.port}" must be in /etc/services where the check runs`,
+      'use the port number',
     )
   }
 }

@@ -16,7 +16,7 @@ export const osService: KindOf<OsServiceOptions> = {
   keys: {
     os_service: {
       value: 'text',
-      description: 'Check of a service of the operating system (systemd): its name.',
+      description: 'OS service check: the name of a systemd service.',
       api: ['OSService'],
     },
   },

@@ -37,7 +37,7 @@ export function checkSchema(): JsonSchema {
     '$schema': 'https://json-schema.org/draft/2020-12/schema',
     '$id': 'check.schema.json',
     'title': 'WrittenCheck',
-    'description': 'A check as a file declares it: of the node, or of a service.',
+    'description': 'A node or service check in a config file.',
     'x-noun': 'a check',
     'type': 'object',
     'additionalProperties': false,

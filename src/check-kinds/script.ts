@@ -25,10 +25,10 @@ export const script: KindOf<ScriptOptions> = {
         'Script check: program and arguments, run without a shell. Exit 0 passes, 1 warns, others are critical. Needs `enable_local_script_checks`.',
       api: ['ScriptArgs', 'script_args', 'Args'],
     },
-    scriptargs: { value: 'texts', description: 'Another spelling of `args`.', aliasOf: 'args' },
+    scriptargs: { value: 'texts', description: 'Alias of `args`.', aliasOf: 'args' },
     script: {
       value: 'text',
-      description: 'Old spelling of `args`.',
+      description: 'Deprecated form of `args`.',
       aliasOf: 'args',
       schema: { 'deprecated': true, 'x-deprecated': 'use args', 'x-alias-prefix': ['/bin/sh', '-c'] },
     },

@@ -25,19 +25,19 @@ export const tls: KindOf<TlsCheckOptions> = {
     tls: {
       value: 'text',
       description:
-        'TLS certificate check: `host:port`. Warns, then is critical, when the certificate comes near its end; critical where it is not trusted.',
+        'TLS certificate check: `host:port`. Warns and then turns critical as the certificate nears expiry. Critical if it is not trusted.',
       api: ['TLS'],
     },
     tls_warning_days: {
       value: 'count',
-      description: 'The certificate check warns below this many days left; never below `tls_critical_days`.',
+      description: 'Warn if the certificate expires in fewer days than this. Must be at least `tls_critical_days`.',
       default: defaultWarningDays,
       api: ['TLSWarningDays', 'tls_warning_days'],
       schema: { minimum: 0 },
     },
     tls_critical_days: {
       value: 'count',
-      description: 'The certificate check is critical below this many days left. 0: once it has expired.',
+      description: 'Critical if the certificate expires in fewer days than this. With 0, only after it has expired.',
       default: defaultCriticalDays,
       api: ['TLSCriticalDays', 'tls_critical_days'],
       schema: { minimum: 0 },

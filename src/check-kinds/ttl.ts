@@ -31,7 +31,7 @@ export const ttl: KindOf<TtlOptions> = {
         ['interval'],
         'ttl-and-interval',
         'a ttl check has no interval: the application reports by itself',
-        'remove interval, or say what to test instead of ttl',
+        'remove interval, or replace ttl with another check type',
       )
     }
   },

@@ -14,7 +14,7 @@ export const udp: KindOf<UdpOptions> = {
   name: 'udp',
   targets: ['udp'],
   example: { udp: '127.0.0.1:27015', interval: '10s' },
-  keys: { udp: { value: 'text', description: 'UDP check: `host:port` must not refuse.', api: ['UDP'] } },
+  keys: { udp: { value: 'text', description: 'UDP check: `host:port` must not reject a datagram.', api: ['UDP'] } },
   polled: true,
   judge(written, findings) {
     judgeAddress('udp', written.udp ?? '', findings)

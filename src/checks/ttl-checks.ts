@@ -59,7 +59,7 @@ export class TtlChecks {
     const check = this.#checks.get(id)
     if (check === undefined) {
       throw new MusterError('CHECK_NOT_TTL', `CheckID "${id}" does not have associated TTL`, {
-        hint: 'only a check declared with "ttl" takes reports',
+        hint: 'only a check declared with "ttl" accepts status updates',
       })
     }
     check.lastOutput = firstBytes(output, check.definition.outputMaxSize)

@@ -39,26 +39,26 @@ export const clientFlags: readonly FlagSpec[] = [
     name: 'http-addr',
     type: 'string',
     placeholder: 'ADDRESS',
-    help: 'the agent: host:port, http(s)://host:port or unix:///path (default 127.0.0.1:8500; MUSTER_HTTP_ADDR, CONSUL_HTTP_ADDR)',
+    help: 'agent address: host:port, http(s)://host:port or unix:///path (default 127.0.0.1:8500; MUSTER_HTTP_ADDR, CONSUL_HTTP_ADDR)',
   },
   { name: 'token', type: 'string', placeholder: 'TOKEN', help: 'ACL token (MUSTER_HTTP_TOKEN, CONSUL_HTTP_TOKEN)' },
   {
     name: 'token-file',
     type: 'string',
     placeholder: 'FILE',
-    help: 'file that holds the ACL token (MUSTER_HTTP_TOKEN_FILE, CONSUL_HTTP_TOKEN_FILE); beats -token',
+    help: 'file that contains the ACL token (MUSTER_HTTP_TOKEN_FILE, CONSUL_HTTP_TOKEN_FILE); overrides -token',
   },
   { name: 'ca-file', type: 'string', placeholder: 'FILE', help: "PEM file with the CA of the agent's certificate" },
-  { name: 'ca-path', type: 'string', placeholder: 'DIR', help: 'directory of such PEM files' },
-  { name: 'client-cert', type: 'string', placeholder: 'FILE', help: 'PEM file with our certificate' },
-  { name: 'client-key', type: 'string', placeholder: 'FILE', help: 'PEM file with its key' },
+  { name: 'ca-path', type: 'string', placeholder: 'DIR', help: 'directory of PEM files with CA certificates' },
+  { name: 'client-cert', type: 'string', placeholder: 'FILE', help: 'PEM file with the client certificate' },
+  { name: 'client-key', type: 'string', placeholder: 'FILE', help: 'PEM file with the client key' },
   { name: 'tls-server-name', type: 'string', placeholder: 'NAME', help: "name to expect in the agent's certificate" },
 ]
 
 /** Flags of commands that read the catalog. */
 export const serverFlags: readonly FlagSpec[] = [
-  { name: 'datacenter', type: 'string', placeholder: 'NAME', help: "datacenter to ask (default: the agent's)" },
-  { name: 'stale', type: 'bool', help: 'take the answer of any server, also one without a leader' },
+  { name: 'datacenter', type: 'string', placeholder: 'NAME', help: "datacenter to query (default: the agent's)" },
+  { name: 'stale', type: 'bool', help: 'allow any server to respond, even without a leader' },
 ]
 
 /** Flags of commands about what a paid edition of Consul keeps apart. They are passed on for the agent to refuse. */
@@ -67,9 +67,9 @@ export const tenancyFlags: readonly FlagSpec[] = [
     name: 'namespace',
     type: 'string',
     placeholder: 'NAME',
-    help: 'of Consul Enterprise: any but none is refused (MUSTER_NAMESPACE, CONSUL_NAMESPACE)',
+    help: 'Consul Enterprise only; any value is rejected (MUSTER_NAMESPACE, CONSUL_NAMESPACE)',
   },
-  { name: 'partition', type: 'string', placeholder: 'NAME', help: 'of Consul Enterprise: any but none is refused' },
+  { name: 'partition', type: 'string', placeholder: 'NAME', help: 'Consul Enterprise only; any value is rejected' },
 ]
 
 /** The options that many commands take, each list with its heading in the reference. */
@@ -139,7 +139,7 @@ function parseAddress(address: string, ssl: boolean): ClientSettings['target'] {
   const text = address.includes('://') ? address : `${ssl ? 'https' : 'http'}://${address}`
   const url = /^https?:/.test(text) && URL.canParse(text) ? new URL(text) : undefined
   if (url === undefined) {
-    throw new MusterError('CLI_SETTINGS', `"${address}" is not an address of an agent`, {
+    throw new MusterError('CLI_SETTINGS', `"${address}" is not a valid agent address`, {
       hint: 'write host:port, http(s)://host:port or unix:///path',
     })
   }
@@ -169,7 +169,7 @@ function token(sources: readonly TokenSource[], cwd: string): string {
     return decodeText(fs.readFileSync(path.resolve(cwd, inFile)), 'the file').trim()
   } catch (error) {
     throw new MusterError('CLI_SETTINGS', `cannot read ${inFile}: ${errorMessage(error)}`, {
-      hint: 'it is named by -token-file, MUSTER_HTTP_TOKEN_FILE, CONSUL_HTTP_TOKEN_FILE or .musterrc',
+      hint: 'the file is set by -token-file, MUSTER_HTTP_TOKEN_FILE, CONSUL_HTTP_TOKEN_FILE or .musterrc',
     })
   }
 }
@@ -189,7 +189,7 @@ async function keyMaterial(
 ): Promise<KeyMaterial> {
   if ((named.certFile === undefined) !== (named.keyFile === undefined)) {
     throw new MusterError('CLI_SETTINGS', 'both client cert and client key must be provided', {
-      hint: 'they are named by -client-cert and -client-key (or CONSUL_CLIENT_CERT and CONSUL_CLIENT_KEY)',
+      hint: 'set both -client-cert and -client-key (or CONSUL_CLIENT_CERT and CONSUL_CLIENT_KEY)',
     })
   }
   if (Object.values(named).every(file => file === undefined)) return { ca: undefined, pair: undefined }
@@ -204,7 +204,7 @@ async function keyMaterial(
     const flag = fileFlags[cause.code as keyof typeof fileFaults]
     throw new MusterError('CLI_SETTINGS', cause.message, {
       cause,
-      hint: `${cause.hint === undefined ? '' : `${cause.hint}; `}it is named by ${flag}`,
+      hint: `${cause.hint === undefined ? '' : `${cause.hint}; `}the path is set by ${flag}`,
     })
   }
 }

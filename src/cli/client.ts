@@ -105,7 +105,7 @@ export class Client {
       for await (const chunk of response) on(chunk as string)
     } catch (error) {
       if (!signal.aborted)
-        throw new MusterError('CLI_UNREACHABLE', `the agent went away: ${errorMessage(error)}`, { cause: error })
+        throw new MusterError('CLI_UNREACHABLE', `lost the connection to the agent: ${errorMessage(error)}`, { cause: error })
     }
   }
 
@@ -190,8 +190,8 @@ export class Client {
       {
         cause: error,
         hint: hasUsualPort
-          ? 'an address without a port means 80, and 443 with https://; agents listen on 8500 unless told otherwise'
-          : 'start one with "muster agent -dev", or name another with -http-addr or MUSTER_HTTP_ADDR',
+          ? 'the default port is 80, or 443 with https://; agents listen on 8500 by default'
+          : 'start one with "muster agent -dev", or set the address with -http-addr or MUSTER_HTTP_ADDR',
       },
     )
   }
@@ -221,7 +221,7 @@ const clearTextAnswer = 'Client sent an HTTP request to an HTTPS server.'
 /** The error for an answer that no command knows what to do with, and what the agent says would help. */
 export function unexpected({ status, headers, body }: Answer): MusterError {
   const hint = body.startsWith(clearTextAnswer)
-    ? 'the port takes TLS: write https:// in front of the address, or set CONSUL_HTTP_SSL=true'
+    ? 'the port requires TLS: prefix the address with https://, or set CONSUL_HTTP_SSL=true'
     : headers['x-muster-hint']
   return new MusterError('CLI_ANSWER', `Unexpected response code: ${status} (${body.trim()})`, {
     status,

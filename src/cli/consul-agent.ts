@@ -29,7 +29,7 @@ export async function getOwn<Body>(client: Client, path: string, what: string): 
     if (version === undefined) throw error
     throw new MusterError('CLI_CONSUL', `the agent is Consul ${version}, which has no ${what}`, {
       cause: error,
-      hint: 'ask an agent of muster: -http-addr names another one',
+      hint: 'set -http-addr to the address of a muster agent',
     })
   }
 }

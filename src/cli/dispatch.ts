@@ -61,7 +61,7 @@ async function runCommand(entry: CommandEntry, argv: readonly string[], io: Io):
     if (!(error instanceof MusterError) && !/^E[A-Z0-9]+$/.test(errorCode(error) ?? '')) throw error
     io.err(errorLines('Error', error) + late)
     if (error instanceof MusterError && error.code === 'USAGE')
-      io.err(`  usage: muster ${command.usage}   (muster ${entry.name} -h tells more)\n`)
+      io.err(`  usage: muster ${command.usage}   (see muster ${entry.name} -h)\n`)
     return 1
   }
 }
@@ -88,7 +88,7 @@ function lateFlag({ flags: known, runsProgram }: Command, { positional }: Parsed
   const late = positional
     .slice(1)
     .find(word => known.some(({ name }) => word.startsWith('-') && word.replace(/^--?|=.*$/g, '') === name))
-  return late === undefined ? '' : `  options go before the arguments: ${late.replace(/=.*$/, '')} stands behind one\n`
+  return late === undefined ? '' : `  options go before the arguments: ${late.replace(/=.*$/, '')} follows an argument\n`
 }
 
 const helpFlag: FlagSpec = { name: 'h', aliases: ['help'], type: 'bool', help: '' }
@@ -125,7 +125,7 @@ function unknown(argv: readonly string[], io: Io): number {
     if (word === undefined) io.err(groupHelp(group))
     else
       io.err(
-        `muster ${group} has no command "${word}".${meant(word, `${group} `)}\n  muster ${group} -h lists those that it has\n`,
+        `muster ${group} has no command "${word}".${meant(word, `${group} `)}\n  muster ${group} -h lists its commands\n`,
       )
     return 1
   }

@@ -8,14 +8,14 @@ export const formatFlag: FlagSpec = {
   name: 'format',
   type: 'string',
   placeholder: 'pretty|json',
-  help: 'form of the output (default pretty)',
+  help: 'output format (default pretty)',
 }
 
 /** Whether JSON is wanted; `text` is another word for `pretty`. @throws MusterError USAGE for any other format */
 export function wantsJson(flags: ParsedFlags): boolean {
   const format = flagValue(flags, formatFlag.name) ?? 'pretty'
   if (format !== 'pretty' && format !== 'text' && format !== 'json')
-    throw new MusterError('USAGE', `"${format}" is no format`, { hint: 'pretty and json are allowed' })
+    throw new MusterError('USAGE', `"${format}" is not a valid format`, { hint: 'pretty and json are allowed' })
   return format === 'json'
 }
 

@@ -28,7 +28,7 @@ function overviewPage(commands: readonly CommandEntry[]): readonly string[] {
     ...section(
       'DESCRIPTION',
       escaped(
-        'Drop a declaration into a directory: an agent runs its checks, keeps it in its catalog and answers for it over DNS and HTTP. Commands ask the agent at MUSTER_HTTP_ADDR, else at 127.0.0.1:8500.',
+        'Drop a service definition into a directory: an agent runs its checks, registers it in the catalog and serves it over DNS and HTTP. Commands connect to the agent at MUSTER_HTTP_ADDR, or at 127.0.0.1:8500 by default.',
       ),
     ),
     ...section(

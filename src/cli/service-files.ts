@@ -21,7 +21,7 @@ export function servicesInFiles(paths: readonly string[], io: Io): Promise<reado
   if (declared.services.size === 0) {
     return Promise.reject(
       new MusterError('CLI_FILES', `no service is declared in ${paths.join(', ')}`, {
-        hint: 'a file holds { service: { name: ... } } or { services: [...] }',
+        hint: 'the file must contain { service: { name: ... } } or { services: [...] }',
       }),
     )
   }

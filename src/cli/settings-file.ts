@@ -65,7 +65,7 @@ export async function readSettingsFile(io: Io): Promise<FileSettings> {
   try {
     found = await findSettings(searchPlaces, { from: io.cwd, to: io.env.HOME ?? '/' })
   } catch (error) {
-    throw new MusterError('CLI_SETTINGS', `the settings file of muster cannot be read: ${errorMessage(error)}`)
+    throw new MusterError('CLI_SETTINGS', `cannot read the muster settings file: ${errorMessage(error)}`)
   }
   if (found === null || found.isEmpty === true) return {}
   const settings = found.config as unknown
@@ -78,7 +78,7 @@ export async function readSettingsFile(io: Io): Promise<FileSettings> {
         hint: near === undefined ? `known: ${fileKeys.join(', ')}` : `did you mean "${near}"?`,
       })
     }
-    if (typeof value !== 'string') throw new MusterError('CLI_SETTINGS', `${found.filepath}: "${key}" must be a text`)
+    if (typeof value !== 'string') throw new MusterError('CLI_SETTINGS', `${found.filepath}: "${key}" must be a string`)
   }
   return settings
 }

@@ -45,7 +45,7 @@ export async function verifySnapshot(bytes: Buffer): Promise<SnapshotMeta> {
   } catch (cause) {
     throw new MusterError('CLI_FILE', `Error verifying snapshot file: ${errorMessage(cause)}`, {
       cause,
-      hint: 'the answer was cut off or altered: save it again',
+      hint: 'the response was truncated or corrupted: save it again',
     })
   }
 }
@@ -57,7 +57,7 @@ export async function readSnapshot(bytes: Buffer): Promise<SavedState> {
   } catch (cause) {
     throw new MusterError('CLI_FILE', `Error reading snapshot: ${errorMessage(cause)}`, {
       cause,
-      hint: 'it is cut off, damaged or of another program: take one that "muster snapshot save" or "consul snapshot save" has written',
+      hint: 'the file is truncated, damaged or not a snapshot: take one that "muster snapshot save" or "consul snapshot save" has written',
     })
   }
 }

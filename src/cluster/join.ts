@@ -30,7 +30,7 @@ export async function joinAddresses(
   const attempts = await Promise.all(
     addresses.map(async address => {
       const place = parseHostPort(address, port)
-      if (place === undefined) return [{ address, error: new MusterError('CLUSTER_JOIN_FAILED', 'is no host[:port]') }]
+      if (place === undefined) return [{ address, error: new MusterError('CLUSTER_JOIN_FAILED', 'not a valid host[:port]') }]
       try {
         const ips = isIP(place.host) === 0 ? (await resolve(place.host)).slice(0, maxResolved) : [place.host]
         if (ips.length === 0) throw new MusterError('CLUSTER_JOIN_FAILED', 'the name has no addresses')
@@ -55,7 +55,7 @@ export async function joinAddresses(
       'CLUSTER_JOIN_FAILED',
       failures.map(({ address, error }) => `Failed to join ${address}: ${errorMessage(error)}`).join('; '),
       {
-        hint: hint ?? `is an agent running there, and is its port (${port} unless written otherwise) reachable?`,
+        hint: hint ?? `is an agent running there, and is its port (default ${port}) reachable?`,
       },
     )
   }
@@ -113,7 +113,7 @@ export async function retryJoin(
     } catch (error) {
       if (maxAttempts > 0 && attempt >= maxAttempts) {
         throw new MusterError('CLUSTER_JOIN_EXHAUSTED', 'agent: max join LAN retry exhausted, exiting', {
-          hint: `none of ${addresses.join(', ')} answered in ${attempt} attempts; the last failure: ${errorMessage(error)}`,
+          hint: `none of ${addresses.join(', ')} responded in ${attempt} attempts; last error: ${errorMessage(error)}`,
           cause: error,
         })
       }

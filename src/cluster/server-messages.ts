@@ -91,16 +91,16 @@ export function readAgent(value: unknown): AgentInfo {
   if (fault !== undefined)
     throw new MusterError('CLUSTER_MESSAGE', `an agent: ${fault}`, {
       status: 400,
-      hint: 'the other agent may be of another version',
+      hint: 'the other agent may be running a different version',
     })
   return info
 }
 
 /** What is wrong with an agent, by the rules that the configuration has for itself. */
 function agentFault({ name, datacenter, address, wanAddress, ports }: AgentInfo): string | undefined {
-  if (!/^[a-z0-9_-]+$/i.test(datacenter)) return `${JSON.stringify(datacenter)} is no name of a datacenter`
-  for (const one of [address, wanAddress]) if (isIP(one) === 0) return `${JSON.stringify(one)} is no address`
-  if (Object.values(ports).some(port => !Number.isInteger(port) || port < -1 || port > 65535)) return 'a port is none'
+  if (!/^[a-z0-9_-]+$/i.test(datacenter)) return `${JSON.stringify(datacenter)} is not a valid datacenter name`
+  for (const one of [address, wanAddress]) if (isIP(one) === 0) return `${JSON.stringify(one)} is not an IP address`
+  if (Object.values(ports).some(port => !Number.isInteger(port) || port < -1 || port > 65535)) return 'a port is invalid'
   return nodeNameFault(name)
 }
 
@@ -117,7 +117,7 @@ export function readHello(body: unknown): Hello {
 
 /** @throws MusterError CLUSTER_MESSAGE */
 export function readHelloAnswer(body: unknown): HelloAnswer {
-  const answer = new Shape(body, 'the answer to a hello')
+  const answer = new Shape(body, 'a handshake response')
   const cluster = answer.optionalText('cluster')
   return {
     self: readAgent((body as { readonly self: unknown }).self),
@@ -131,7 +131,7 @@ export function readHelloAnswer(body: unknown): HelloAnswer {
 
 /** @throws MusterError CLUSTER_MESSAGE */
 export function readEnterAnswer(body: unknown): EnterAnswer {
-  const answer = new Shape(body, 'the answer to a request to enter')
+  const answer = new Shape(body, 'a Raft join response')
   if (answer.has('wait')) return { wait: answer.text('wait') }
   const member = (item: unknown): { readonly name: string; readonly peerUrl: string } => {
     const one = new Shape(item, 'a member')
@@ -142,7 +142,7 @@ export function readEnterAnswer(body: unknown): EnterAnswer {
 
 /** @throws MusterError CLUSTER_MESSAGE */
 export function readStanding(body: unknown): ServerStanding {
-  const one = new Shape(body, 'the standing of a server')
+  const one = new Shape(body, 'a server status')
   return {
     id: one.text('id'),
     cluster: one.text('cluster'),

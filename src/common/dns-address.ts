@@ -21,10 +21,10 @@ export function addressFault(address: string): AddressFault | undefined {
     text: `${shown(address)} cannot be answered over DNS: ${why}`,
     hint,
   })
-  if (/\s/.test(address)) return fault('it holds blanks', 'write one IP address or one host name')
+  if (/\s/.test(address)) return fault('it contains whitespace', 'write one IP address or one host name')
   if (address.includes('://')) return fault('it is a URL', 'write the host alone, and its port into "port"')
   if (address.includes('%') && isIP(address) === 6)
-    return fault('the zone behind "%" means something on this machine only', 'write an address that others can reach')
+    return fault('the zone after "%" is only valid on this machine', 'write an address that others can reach')
   const bracketed = /^\[([^\]]*)\](?::(\d+))?$/.exec(address)
   if (bracketed !== null && isIPv6(bracketed[1] ?? '')) {
     const [, inside = '', port] = bracketed
@@ -39,16 +39,16 @@ function nameFault(address: string, fault: (why: string, hint: string) => Addres
   const name = address.replace(/\.$/, '')
   const hint = 'write an IP address or a host name'
   if (name.length > maxNameLength)
-    return fault(`a host name has ${maxNameLength} letters at most, this one has ${name.length}`, hint)
-  if (/^[\d.]+$/.test(name)) return fault('it is no IPv4 address', hint)
+    return fault(`a host name can have at most ${maxNameLength} characters, this one has ${name.length}`, hint)
+  if (/^[\d.]+$/.test(name)) return fault('it is not a valid IPv4 address', hint)
   const bad = name.split('.').find(part => !label.test(part))
   if (bad === undefined) return undefined
   return fault(
     bad === ''
-      ? 'a part between two dots is empty'
+      ? 'it has an empty label'
       : bad.length > 63
-        ? 'a part between two dots has more than 63 letters'
-        : `${shown(bad)} is no part of a host name`,
+        ? 'a label is longer than 63 characters'
+        : `${shown(bad)} is not a valid host name label`,
     hint,
   )
 }

@@ -128,7 +128,7 @@ export class GroupCommit<Request, Result> {
       const results = await this.#run(group.map(({ request }) => request))
       return () => {
         group.forEach(({ resolve, reject }, i) => {
-          const result = results[i] ?? new Error('a request of the group was left unanswered')
+          const result = results[i] ?? new Error('the batch returned no result for a request')
           if (result instanceof Error) reject(result)
           else resolve(result)
         })

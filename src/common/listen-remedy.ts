@@ -20,9 +20,9 @@ export function listenRemedy(error: unknown, { host, addressKeys, portKey }: Lis
     case 'EACCES':
       return `ports below 1024 need a privilege: set ${portKey} to a higher one, or grant CAP_NET_BIND_SERVICE`
     case 'EAFNOSUPPORT':
-      return `this machine has no addresses of that kind (IPv6 may be switched off): set ${addressKeys} to another one`
+      return `this machine does not support that address family (IPv6 may be disabled): set ${addressKeys} to another address`
     case 'EINVAL':
-      return `nothing can listen on ${host} as it stands (a link-local address needs its interface, as in fe80::1%eth0): set ${addressKeys} to another one`
+      return `cannot listen on ${host} (a link-local address needs its interface, as in fe80::1%eth0): set ${addressKeys} to another address`
     default:
       return `set ${addressKeys} and ${portKey} to what this machine can listen on`
   }

@@ -73,7 +73,7 @@ function fileReport(
         severity: 'warning',
         code: 'missing-file',
         message: `there is no file ${quote(named)}`,
-        hint: 'paths are seen from the working directory of the agent',
+        hint: 'paths are relative to the working directory of the agent',
       }),
     )
   const found = capped(path, once([...newest.diagnostics, ...entries.diagnostics, ...missing, ...others]))

@@ -20,9 +20,9 @@ export class AgentTokens {
     this.#set = new Map(this.#kept.all)
     for (const [kind, secret] of this.#set)
       if (this.#written[kind] !== '' && this.#written[kind] !== secret)
-        log.warn('a token that was set over the API counts, and not the one that is configured', {
+        log.warn('a token set through the API overrides the configured token', {
           setting: settingKey(`acl.tokens.${kind}`),
-          hint: 'muster acl set-agent-token sets another, or with "" none, and then the configured one counts after a restart',
+          hint: 'replace it with muster acl set-agent-token, or set it to "" and restart to use the configured token',
         })
   }
 

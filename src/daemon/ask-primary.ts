@@ -25,7 +25,7 @@ export const askPrimary = (
       if (answer?.status === 403) throw new MusterError(refusalCode(answer.body), answer.body.trim(), { status: 403 })
       const told: unknown = answer?.status === 200 ? JSON.parse(answer.body) : undefined
       if (isObject(told)) return { ...told, defaultPolicy }
-      throw new MusterError('CLUSTER_UNREACHABLE', `nobody in ${source} says what a token may do`)
+      throw new MusterError('CLUSTER_UNREACHABLE', `no server in ${source} could resolve the token`)
     } finally {
       release()
     }

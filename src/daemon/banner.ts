@@ -86,7 +86,7 @@ const bound = (port: number): string => (port === 0 ? 'off' : String(port))
 function storeOf({ engine, dataDir, bootstrapExpect, etcd, advertiseAddr, ports }: Settings): string {
   switch (engine) {
     case 'memory':
-      return 'memory (-dev: nothing is kept)'
+      return 'memory (-dev: nothing is persisted)'
     case 'lmdb':
       return `LMDB in ${dataDir}`
     case 'etcd':
@@ -94,7 +94,7 @@ function storeOf({ engine, dataDir, bootstrapExpect, etcd, advertiseAddr, ports 
     case 'external':
       return `etcd at ${etcd.endpoints.join(' ')}`
     case 'none':
-      return 'that of the servers (this is a client agent)'
+      return 'on the servers (this is a client agent)'
   }
 }
 

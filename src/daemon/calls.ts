@@ -68,7 +68,7 @@ export async function openCalls(settings: Settings, parts: CallsParts): Promise<
       || errorCode(error.cause) !== 'EADDRINUSE'
     )
       throw error
-    parts.log.warn('other agents cannot join this one: its cluster ports are taken', { reason: error.message })
+    parts.log.warn('other agents cannot join this agent: its cluster ports are in use', { reason: error.message })
     return { server: await listen(settings, parts, { access, really: false }), ...clients, access, key }
   }
 }

@@ -81,7 +81,7 @@ export class AgentCertificates {
     this.#lookLater()
     const found = [diagnostic(https, 'https', origin), diagnostic(internalRpc, 'internal_rpc', origin)]
     const faults = found.flatMap((one, i) => (one === undefined || one.message === found[i - 1]?.message ? [] : one))
-    const hint = 'write a renewed one over it: the next connection uses that'
+    const hint = 'replace the file with a renewed certificate; new connections use it immediately'
     const late = expiries.map(({ listener, message }): Diagnostic => {
       const place = placeOf('cert_file', listener, origin)
       return { severity: 'warning', code: 'certificate-expiry', message, hint, ...place }
@@ -102,7 +102,7 @@ export class AgentCertificates {
       const left = until - now
       if (left >= (until - from) * lateShare) return []
       const end = new Date(until).toISOString()
-      const message = left > 0 ? `expires at ${end}` : `expired at ${end}: nobody takes it any more`
+      const message = left > 0 ? `expires at ${end}` : `expired at ${end}: peers reject it`
       return [{ listener, message: `the certificate in ${certFile} ${message}` }]
     })
     return found.filter(({ message }, i) => found.findIndex(one => one.message === message) === i)
@@ -131,7 +131,7 @@ export class AgentCertificates {
     if (`${https.certFile}${internalRpc.certFile}` !== '')
       metrics.gauge(
         'agent.tls.cert.expiry',
-        "Seconds until the first of the agent's certificates from files expires",
+        "Seconds until the first of the agent's file-based certificates expires",
         () => this.#secondsLeft,
       )
     this.#due = clock.after(lookEvery, () => {
@@ -158,7 +158,7 @@ function diagnostic(
     severity: 'error',
     code: 'bad-certificate',
     message: fault.message,
-    hint: `${fault.hint === undefined ? '' : `${fault.hint}; `}until it is mended the agent goes on with what it had`,
+    hint: `${fault.hint === undefined ? '' : `${fault.hint}; `}until this is fixed, the agent keeps using the previous certificates`,
     ...placeOf(fileFaults[fault.code as keyof typeof fileFaults], listener, origin),
   }
 }

@@ -25,7 +25,7 @@ export class Closers {
       try {
         await close()
       } catch (error) {
-        this.#log.error('a part could not be stopped cleanly', { part: name, error: errorMessage(error) })
+        this.#log.error('failed to stop a component cleanly', { part: name, error: errorMessage(error) })
       }
     }
   }

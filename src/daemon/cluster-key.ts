@@ -20,7 +20,7 @@ export function openClusterKey({ server, dataDir, acl }: Settings, log: Logger):
     try {
       replaceFileSync(file, `${secret}\n`)
     } catch (error) {
-      log.warn('what servers know each other by cannot be kept', { file, error: errorMessage(error) })
+      log.warn('failed to persist the cluster key', { file, error: errorMessage(error) })
     }
   })
 }

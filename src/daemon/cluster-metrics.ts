@@ -5,14 +5,14 @@ import type { Metrics } from '../telemetry/index.js'
 
 /** What a server shows of the whole datacenter, and every agent of itself. All is counted when somebody asks. */
 export function measureCluster(metrics: Metrics, membership: Membership, catalog: Catalog): void {
-  metrics.gauges('build_info', '1, with the version of this agent', {
+  metrics.gauges('build_info', 'Always 1, labeled with the version of this agent', {
     label: 'version',
     read: () => ({ [version]: 1 }),
   })
-  metrics.gauge('cluster.has_leader', '1 while this agent knows a leader', () => Number(membership.leader() !== ''))
+  metrics.gauge('cluster.has_leader', '1 if this agent knows a leader, 0 otherwise', () => Number(membership.leader() !== ''))
   // Client agents know what they have looked up.
   if (membership.operator === undefined) return
-  metrics.gauges('cluster.members', 'Agents of this datacenter by status, as this server sees them', {
+  metrics.gauges('cluster.members', 'Agents in this datacenter by status, as seen by this server', {
     label: 'status',
     read: () => {
       const count = { alive: 0, leaving: 0, left: 0, failed: 0 }
@@ -20,11 +20,11 @@ export function measureCluster(metrics: Metrics, membership: Membership, catalog
       return count
     },
   })
-  metrics.gauges('catalog.checks', 'Checks of this datacenter by status, as this server sees them', {
+  metrics.gauges('catalog.checks', 'Checks in this datacenter by status, as seen by this server', {
     label: 'status',
     read: () =>
       Object.fromEntries(['passing', 'warning', 'critical'].map(status => [status, catalog.checks.count(status)])),
   })
-  metrics.gauge('state.nodes', 'Nodes of this datacenter', () => [...catalog.nodes.all()].length)
-  metrics.gauge('state.services', 'Services of this datacenter by name', () => [...catalog.services.names()].length)
+  metrics.gauge('state.nodes', 'Nodes in this datacenter', () => [...catalog.nodes.all()].length)
+  metrics.gauge('state.services', 'Distinct service names in this datacenter', () => [...catalog.services.names()].length)
 }

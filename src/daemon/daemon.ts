@@ -330,7 +330,7 @@ async function startAgent(agent: Agent, role: Role, log: Logger): Promise<void> 
     return
   }
   agent.start().catch((error: unknown) => {
-    log.error('the entries of this node could not be brought to the catalog', { error: errorMessage(error) })
+    log.error('failed to sync local state to the catalog', { error: errorMessage(error) })
   })
 }
 
@@ -342,7 +342,7 @@ function followWatches(agent: Agent, watches: Watches, log: Logger): void {
         try {
           return [watchPlan(declared)]
         } catch (error) {
-          log.error('a watch cannot run', { error: errorMessage(error) })
+          log.error('failed to start a watch', { error: errorMessage(error) })
           return []
         }
       }),

@@ -80,7 +80,7 @@ export function removeRemains(dataDir: string, log: Logger): void {
     ),
   )
   if (removed.length > 0)
-    log.info('removed what was being written when an agent was killed', { files: removed.length, first: removed[0] })
+    log.info('removed temporary files left by a killed agent', { files: removed.length, first: removed[0] })
 }
 
 function remedy(dataDir: string, error: unknown): string {
@@ -88,15 +88,15 @@ function remedy(dataDir: string, error: unknown): string {
   switch (errorCode(error)) {
     case 'EACCES':
     case 'EPERM':
-      return `make it and all in it writable for the user "${user()}", for example with chown -R, or name another one with -data-dir`
+      return `make the directory and its contents writable by the user "${user()}", for example with chown -R, or choose another with -data-dir`
     case 'ENOTDIR':
     case 'EEXIST':
-      return `${dataDir} must be a directory: name another one with -data-dir, or remove the file that is in its place`
+      return `${dataDir} must be a directory: choose another path with -data-dir, or remove the file at that path`
     case 'ENOSPC':
     case 'EDQUOT':
-      return 'free space on that disk, or name a directory on another one with -data-dir'
+      return 'free up space on that disk, or use -data-dir to choose a directory on another disk'
     default:
-      return 'name a directory that can be written to with -data-dir'
+      return 'choose a writable directory with -data-dir'
   }
 }
 

@@ -49,14 +49,14 @@ export function readSecretFile(file: string): string {
   const stats = statSync(file, { throwIfNoEntry: false })
   const text = stats === undefined ? undefined : readSmallFile(file)
   if (stats === undefined || text === undefined)
-    throw new MusterError('SECRET_FILE', `${file} is not there`, {
-      hint: `make a secret: (umask 077; cat /proc/sys/kernel/random/uuid > ${file})`,
+    throw new MusterError('SECRET_FILE', `${file} does not exist`, {
+      hint: `create a secret: (umask 077; cat /proc/sys/kernel/random/uuid > ${file})`,
     })
   if ((stats.mode & 0o077) !== 0)
-    throw new MusterError('SECRET_FILE', `${file} is open to others than its owner`, { hint: `chmod 600 ${file}` })
+    throw new MusterError('SECRET_FILE', `${file} is accessible to users other than its owner`, { hint: `chmod 600 ${file}` })
   const secret = text.trim()
   if (!isUuid(secret))
-    throw new MusterError('SECRET_FILE', `${file} holds no UUID`, {
+    throw new MusterError('SECRET_FILE', `${file} does not contain a UUID`, {
       hint: `write one: cat /proc/sys/kernel/random/uuid > ${file}`,
     })
   return secret

@@ -49,7 +49,7 @@ function readEtcdTls(files: TlsFiles): KeyMaterial {
       cause,
       hint:
         (cause instanceof MusterError ? cause.hint : undefined)
-        ?? 'store.etcd.ca_file, cert_file and key_file name PEM files that the agent may read',
+        ?? 'store.etcd.ca_file, cert_file and key_file must be PEM files that the agent can read',
     })
   }
 }

@@ -58,11 +58,11 @@ function follow(
       clock,
       onCopied: (kind, { written, removed }) => {
         repeats.over()
-        log.info(`${kind} were copied from the primary datacenter`, { primary: source, written, removed })
+        log.info(`replicated ${kind} from the primary datacenter`, { primary: source, written, removed })
       },
       onFault: (kind, error) => {
         const why = errorMessage(error)
-        repeats.tell('warn', 'access rules cannot be copied from the primary datacenter, trying again', why, {
+        repeats.tell('warn', 'failed to replicate ACLs from the primary datacenter; retrying', why, {
           primary: source,
           what: kind,
           error: why,
@@ -76,5 +76,5 @@ function follow(
 
 const noToken = (source: string): MusterError =>
   new MusterError('ACL_COPY_REFUSED', 'there is no replication token', {
-    hint: `make a token with acl = "write" in ${source}, and set it here: muster acl set-agent-token replication`,
+    hint: `create a token with acl = "write" in ${source}, and set it here: muster acl set-agent-token replication`,
   })

@@ -43,5 +43,5 @@ export function openQuorum({ clock, opened }: RoleParts, catalog: Catalog): Quor
 export const unreadable =
   (log: RoleParts['log']) =>
   (key: string, error: MusterError): void => {
-    log.error('an entry of the store cannot be read and counts as absent', { key, error: error.message })
+    log.error('cannot decode a store entry; treating it as absent', { key, error: error.message })
   }

@@ -56,11 +56,11 @@ export const startAccessDuty = (parts: AccessDutyParts): { close(): void } =>
         assertSelector,
         secretOf: ({ secretFile }) => readSecretFile(secretFile),
         onDone: (what, object, place) => {
-          parts.log.info(`an object of access control was ${what}, as the files say`, logFields(object, place))
+          parts.log.info(`an ACL object was ${what} to match the config files`, logFields(object, place))
         },
         onFault: (object, place, error) => {
           const [why, hint] = [errorMessage(error), error instanceof MusterError ? error.hint : undefined]
-          repeats.tell('error', 'an object of access control is not as its file says', `${place} ${why}`, {
+          repeats.tell('error', 'an ACL object does not match its config file', `${place} ${why}`, {
             ...logFields(object, place),
             error: why,
             ...(hint !== undefined && { hint }),
@@ -78,7 +78,7 @@ async function foundAtLast(parts: FoundingParts, closed: AbortSignal): Promise<v
       await foundAccess(parts)
       return
     } catch (error) {
-      parts.log.warn('what is builtin of access control could not be written', { error: errorMessage(error) })
+      parts.log.warn('failed to write the built-in ACL objects', { error: errorMessage(error) })
       await pause(parts.clock, retryAfter, closed)
     }
   }

@@ -76,9 +76,9 @@ function note(dataDir: string, told: Told): void {
   try {
     if (readSmallFile(file) !== text) replaceFileSync(file, text)
   } catch (cause) {
-    throw new MusterError('DATA_DIR', `cannot note in ${file} what this agent is: ${errorMessage(cause)}`, {
+    throw new MusterError('DATA_DIR', `cannot save the agent role to ${file}: ${errorMessage(cause)}`, {
       cause,
-      hint: 'data_dir has to be writable for the agent, and have room',
+      hint: 'data_dir must be writable by the agent and have free space',
     })
   }
 }

@@ -73,8 +73,8 @@ function identityByKey(
   const { encryption, server, lone } = settings
   const maySign = keyring.keys[0].servers.issuer !== undefined
   if (server && !lone && !maySign)
-    throw new MusterError('KEYRING_FILE', 'this agent is to be a server, and has only a join key', {
-      hint: 'remove serf/local.keyring from its data directory, and give it the whole key as "encrypt"',
+    throw new MusterError('KEYRING_FILE', 'this agent is configured as a server but has only a join key', {
+      hint: 'remove serf/local.keyring from its data directory, and set "encrypt" to the full key',
     })
   return new ClusterIdentity({
     keyring,

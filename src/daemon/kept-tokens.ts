@@ -58,8 +58,8 @@ export class KeptTokens {
     } catch (cause) {
       throw new MusterError(
         'AGENT_NOT_SAVED',
-        `the token is set, but after a restart it would be what it was: ${errorMessage(cause)}`,
-        { cause, hint: 'set it again once data_dir is writable and has room' },
+        `the token is set but could not be persisted, so a restart will revert it: ${errorMessage(cause)}`,
+        { cause, hint: 'set it again once data_dir is writable and has free space' },
       )
     }
     this.#tokens = next
@@ -71,18 +71,18 @@ function readTokens(file: string): ReadonlyMap<AgentToken, string> {
   const tokens = new Map<AgentToken, string>()
   try {
     const written: unknown = JSON.parse(readSmallFile(file) ?? '{}')
-    if (!isObject(written)) throw new Error('it holds no object')
+    if (!isObject(written)) throw new Error('expected a JSON object')
     for (const kind of Object.keys(names) as AgentToken[]) {
       const secret = names[kind].map(name => written[name] ?? '').find(one => one !== '')
       if (secret === undefined) continue
-      if (typeof secret !== 'string') throw new Error(`"${names[kind][0]}" is no text`)
+      if (typeof secret !== 'string') throw new Error(`"${names[kind][0]}" is not a string`)
       tokens.set(kind, secret)
     }
   } catch (error) {
     // The parser's own message quotes the text, which has secrets.
-    const reason = error instanceof SyntaxError ? 'it is no JSON' : errorMessage(error)
+    const reason = error instanceof SyntaxError ? 'invalid JSON' : errorMessage(error)
     throw new MusterError('AGENT_TOKENS_FILE', `the agent's tokens cannot be read from ${file}: ${reason}`, {
-      hint: 'mend the file, or move it away to start with the tokens of the configuration',
+      hint: 'fix the file, or move it away to start with the configured tokens',
     })
   }
   return tokens

@@ -24,14 +24,14 @@ export function openKeyring({ dataDir, encryption }: Settings, log: Logger): Key
   const kept = file === undefined ? undefined : readKeys(file)
   if (kept !== undefined) {
     if (encrypt === '')
-      log.info('agents are known by the keys in the data directory, though "encrypt" is not set', {
+      log.info('using the keyring in the data directory although "encrypt" is not set', {
         file,
-        remedy: 'to talk in the clear again, remove the file and restart',
+        remedy: 'to return to plaintext, remove the file and restart',
       })
     else if (kept.every(({ text }) => text !== encrypt))
-      log.warn('the keys in the data directory are used, and not the one of "encrypt"', {
+      log.warn('using the keyring in the data directory and ignoring "encrypt"', {
         file,
-        remedy: 'change keys with "muster keyring"; to begin with "encrypt" again, remove the file and restart',
+        remedy: 'change keys with "muster keyring"; to start over with "encrypt", remove the file and restart',
       })
     return new Keyring(kept, keep)
   }
@@ -44,13 +44,13 @@ function readKeys(file: string): Keys | undefined {
   const fault = (reason: string, cause?: unknown): MusterError =>
     new MusterError('KEYRING_FILE', `the keys in ${file} cannot be used: ${reason}`, {
       cause,
-      hint: 'bring the file back, or remove it to begin with the key of "encrypt" again',
+      hint: 'restore the file, or remove it to start over with the key in "encrypt"',
     })
   try {
     const text = readSmallFile(file)
     if (text === undefined) return undefined
     const texts: unknown = JSON.parse(text)
-    if (!Array.isArray(texts)) throw new Error('it is no list')
+    if (!Array.isArray(texts)) throw new Error('expected a JSON array')
     const [first, ...others] = texts.map(one => readEncryptionKey(String(one)))
     if (first === undefined) throw new Error('it is empty')
     return [first, ...others]

@@ -85,7 +85,7 @@ export class Lifecycle {
       this.end('gave up')
     })
     agent.leave().catch((error: unknown) => {
-      this.#log.error('could not leave', { error: errorMessage(error) })
+      this.#log.error('failed to leave the cluster', { error: errorMessage(error) })
       this.end('gave up')
     })
   }

@@ -75,7 +75,7 @@ async function becomeMember(addresses: readonly string[], parts: LoneParts): Pro
   const { settings, nodeId, calls, clock, log, catalog, startAnew } = parts
   refuseLoss(catalog, settings.nodeName)
   if (calls.server.ports.lan === 0) {
-    throw new MusterError('CLUSTER_JOIN_FAILED', 'this agent has no cluster port: another program has it', {
+    throw new MusterError('CLUSTER_JOIN_FAILED', 'this agent has no cluster port: another process is using it', {
       hint: 'start it with another -bind address, or another ports.serf_lan',
     })
   }
@@ -104,7 +104,7 @@ async function becomeMember(addresses: readonly string[], parts: LoneParts): Pro
   const pool = new ServerPool({ agentId: self.id, initial: others, rpc: calls.client, clock })
   await announce(self, pool, parts)
   becomeClient(settings.dataDir, greeted)
-  log.info('told to join others: this agent starts anew as a client agent of theirs', { addresses: greeted })
+  log.info('join requested; restarting as a client agent', { addresses: greeted })
   return { count: joined, pool, restart: clock.after(answerTime, startAnew) }
 }
 
@@ -118,7 +118,7 @@ async function announce(self: AgentInfo, pool: ServerPool, { log }: LoneParts): 
     await heartbeat(pool, self, clientTags(self))
   } catch (error) {
     if (error instanceof MusterError && isRefusal(error)) throw error
-    log.warn('no server takes this agent as a member yet', { error: errorMessage(error) })
+    log.warn('no server has accepted this agent as a member yet', { error: errorMessage(error) })
   }
 }
 
@@ -135,7 +135,7 @@ function refuseLoss(catalog: Catalog, node: string): void {
   if (kept.length === 0) return
   throw new MusterError(
     'CLUSTER_JOIN_FAILED',
-    `this agent has been a server of its own, and keeps ${kept.join(' and ')} that would be lost`,
+    `this agent has been running as a single server and holds ${kept.join(' and ')} that would be lost`,
     {
       hint: 'save them with "muster snapshot save", then start the agent with -server=false and another -data-dir, or make it one of several servers with -server -bootstrap-expect',
     },

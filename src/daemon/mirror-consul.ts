@@ -60,7 +60,7 @@ function mirror({ settings, catalog, clock, log }: MirroringParts, closed: Abort
       clock,
       onCopied: (part, { objects, left }) => {
         repeatsOf(part).over()
-        log.info('a part of a Consul is mirrored', { address, part, objects, ownHere: left })
+        log.info('mirrored data from Consul', { address, part, objects, ownHere: left })
       },
       onFault: (part, error) => {
         tellFault(repeatsOf(part), part, error)
@@ -71,18 +71,18 @@ function mirror({ settings, catalog, clock, log }: MirroringParts, closed: Abort
         else
           told.tell(
             'warn',
-            'the token of the mirror may not read all that was mirrored: those copies stay as they are',
+            'the mirror token cannot read all mirrored entries; leaving those entries unchanged',
             part,
             {
               part,
               count: names.length,
               names: names.slice(0, maxNamed),
-              hint: 'give mirror.token the right to read them, or take them out of the Consul',
+              hint: 'grant mirror.token read access to them, or remove them from Consul',
             },
           )
       },
       onLocked: keys => {
-        log.error('keys that are mirrored from now on are locked here: their locks may have a second holder there', {
+        log.error('newly mirrored keys are locked here; the same locks may have another holder in Consul', {
           keys: keys.slice(0, maxNamed),
           count: keys.length,
         })
@@ -94,7 +94,7 @@ function mirror({ settings, catalog, clock, log }: MirroringParts, closed: Abort
 
 function tellFault(repeats: Repeats, part: string, error: unknown): void {
   const why = errorMessage(error)
-  repeats.tell('warn', 'a Consul cannot be mirrored, trying again', why, {
+  repeats.tell('warn', 'failed to mirror Consul; retrying', why, {
     part,
     error: why,
     ...(error instanceof MusterError && error.hint !== undefined && { hint: error.hint }),

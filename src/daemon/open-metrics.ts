@@ -17,7 +17,7 @@ export function openMetrics(
   const sinks = targets(telemetry, hostname).map(
     target =>
       new StatsdSink(target, ({ message }) => {
-        faults.tell('warn', 'metrics could not be sent', message, {
+        faults.tell('warn', 'failed to send metrics', message, {
           to: target.host,
           port: target.port,
           error: message,

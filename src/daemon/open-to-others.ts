@@ -12,9 +12,9 @@ const ownMachine = networks(['127.0.0.0/8', '::1'])
 export function warnIfOpen({ acl }: Settings, { addresses }: Pick<HttpServer, 'addresses'>, log: Logger): void {
   const open = addresses.filter(({ kind, host }) => kind === 'tcp' && ownMachine?.has(host) === false)
   if (acl.enabled || open.length === 0) return
-  log.warn('access control is off, and other machines that reach the HTTP API may read and change everything', {
+  log.warn('ACLs are disabled: any machine that can reach the HTTP API can read and change everything', {
     addresses: open.map(({ url }) => url),
     remedy:
-      'write "acl": {"enabled": true, "default_policy": "deny"} into a configuration file, restart, and run "muster acl bootstrap"; or listen on 127.0.0.1 alone ("client_addr")',
+      'add "acl": {"enabled": true, "default_policy": "deny"} to a configuration file, restart, and run "muster acl bootstrap"; or listen on 127.0.0.1 only ("client_addr")',
   })
 }

@@ -38,22 +38,22 @@ export function openOwnStore(
   if (dev) return Promise.resolve(openMemoryStore())
   const directory = path.join(dataDir, storeFolder)
   if (isKnownNode(dataDir) && !fs.existsSync(directory)) {
-    log.warn('the data directory is of a node that was here before and has no store: the catalog starts empty', {
+    log.warn('the data directory was used before but has no store: the catalog starts empty', {
       directory,
       remedy:
-        'if there was one, stop the agent and put it back, or bring a snapshot back with "muster snapshot restore FILE"',
+        'if there was a store, stop the agent and put it back, or restore a snapshot with "muster snapshot restore FILE"',
     })
   }
   return openLmdbStore({
     directory,
     dropped: keys => {
-      log.warn('went on without the damaged records of the store, as drop-damaged says', {
+      log.warn('dropped the damaged records of the store, as requested by drop-damaged', {
         records: keys.length,
         keys: keys.slice(0, 20).join(', '),
       })
     },
     report: fault => {
-      if (fault === undefined) log.info('the store takes writes again')
+      if (fault === undefined) log.info('the store accepts writes again')
       else log.error(fault.message, fault.hint === undefined ? {} : { remedy: fault.hint })
     },
   })
@@ -67,8 +67,8 @@ const ownStanding = (store: Store): StandingSource => ({
       ({
         writable: false,
         serving: true,
-        reason: `the store takes no writes: ${reason}`,
-        hint: 'make room on its disk, or bring the data directory back; the log has the remedy',
+        reason: `the store is not writable: ${reason}`,
+        hint: 'free up space on its disk, or restore the data directory; see the log for details',
         heard: [],
       }) as const
     try {

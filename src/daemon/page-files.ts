@@ -45,7 +45,7 @@ function builtPage(folder: string, contentPath: string): Page {
   try {
     names = fs.readdirSync(folder)
   } catch (cause) {
-    throw missing(folder, 'build the program again, or set ui_config.enabled to false', cause)
+    throw missing(folder, 'rebuild muster, or set ui_config.enabled to false', cause)
   }
   const depth = `data-depth="${contentPath.split('/').length - 2}"`
   for (const name of names) {
@@ -68,13 +68,13 @@ function folderPage(folder: string): Page {
   try {
     root = fs.realpathSync(folder)
   } catch (cause) {
-    throw missing(folder, 'name the folder that holds index.html in ui_config.dir (-ui-dir)', cause)
+    throw missing(folder, 'set ui_config.dir (-ui-dir) to the directory that contains index.html', cause)
   }
   return { file: name => readBelow(root, name), isForeign: true }
 }
 
 const missing = (folder: string, hint: string, cause: unknown): MusterError =>
-  new MusterError('PAGE_MISSING', `the web page is not in ${JSON.stringify(folder)}`, { hint, cause })
+  new MusterError('PAGE_MISSING', `cannot find the web UI in ${JSON.stringify(folder)}`, { hint, cause })
 
 /** Links that lead out of the folder are not followed. */
 async function readBelow(root: string, name: string): Promise<PageFile | undefined> {

@@ -66,10 +66,10 @@ function startFailover(parts: RoleParts, formation: OpenedFormation, process: Et
 }
 
 function measureRaft({ metrics, settings }: RoleParts, formation: OpenedFormation): void {
-  metrics.gauge('raft.is_leader', '1 while this server leads', () => Number(formation.leader.self))
-  metrics.gauge('etcd.size_bytes', 'Bytes that the own etcd has taken of its quota', () => formation.size ?? Number.NaN)
+  metrics.gauge('raft.is_leader', '1 if this server is the Raft leader, 0 otherwise', () => Number(formation.leader.self))
+  metrics.gauge('etcd.size_bytes', 'Bytes of its quota that the local etcd uses', () => formation.size ?? Number.NaN)
   const { quotaBytes } = settings.etcd
-  metrics.gauge('etcd.quota_bytes', 'Bytes that the own etcd may take (store.etcd.quota)', () => quotaBytes)
+  metrics.gauge('etcd.quota_bytes', 'Quota of the local etcd in bytes (store.etcd.quota)', () => quotaBytes)
 }
 
 function openProcess({ settings, nodeId, identities, clock, log, metrics }: RoleParts): EtcdProcess {

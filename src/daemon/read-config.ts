@@ -96,7 +96,7 @@ export function readStartConfig(flags: ParsedFlags, clock: Clock, log: Logger): 
 export class ConfigRefused extends MusterError {
   constructor(readonly load: ConfigLoad) {
     super('CONFIG_REFUSED', 'the configuration has errors', {
-      hint: 'nothing was started; mend the places named above, "muster validate" checks them without an agent',
+      hint: 'nothing was started; fix the errors above ("muster validate" checks the files without an agent)',
     })
   }
 }

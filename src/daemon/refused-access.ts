@@ -30,7 +30,7 @@ export function openRefusals(clock: Clock, log: Logger): Refusals {
     () => clock.now(),
     (accessor, lacked, where) => {
       const { resource, access, name } = lacked
-      repeats.tell('warn', 'access was refused', `${accessor} ${resource}:${access}`, {
+      repeats.tell('warn', 'access denied by ACLs', `${accessor} ${resource}:${access}`, {
         accessor,
         needs: `${resource}:${access}`,
         ...(name !== undefined && { name }),

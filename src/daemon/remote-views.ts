@@ -48,7 +48,7 @@ function openOnce(
         store: Promise.resolve(views.store),
         clock,
         onLoadFailure: error => {
-          failures.tell('error', 'another datacenter cannot be shown', errorMessage(error), {
+          failures.tell('error', 'failed to load the catalog of another datacenter', errorMessage(error), {
             datacenter,
             error: errorMessage(error),
           })

@@ -151,7 +151,7 @@ function warnOfOpenScripts(settings: Settings, logs: LogHub): void {
   logs.root
     .child('agent')
     .warn(
-      'whoever reaches the HTTP port can run programs on this machine: enable_script_checks is on and allow_write_http_from is not set',
+      'anyone who can reach the HTTP port can run commands on this machine: enable_script_checks is on and allow_write_http_from is not set',
       {
         remedy: 'use enable_local_script_checks, which allows scripts in files only',
       },
@@ -196,6 +196,6 @@ async function untilStopped(daemon: Daemon, logs: LogHub, lifecycle: Lifecycle):
 /** Keeps answering for a while without this node in the answers, so that clients which still ask it get an answer. */
 async function drain(ms: number, log: Logger, forced: AbortSignal): Promise<void> {
   if (ms <= 0 || forced.aborted) return
-  log.info('left; answering on for those who still ask', { seconds: ms / 1000 })
+  log.info('left the cluster; draining requests', { seconds: ms / 1000 })
   await pause(commandClock, ms, forced)
 }

@@ -317,7 +317,7 @@ function startOnceLoaded(catalog: Catalog, membership: Membership, { log, server
         && (error.code === 'CATALOG_CLOSED' || error.code === 'CLUSTER_CLOSED' || error.code === 'STORE_CLOSED')
       )
         return
-      log.error('this server could not take its place in the cluster', { error: errorMessage(error) })
+      log.error('this server failed to join the cluster', { error: errorMessage(error) })
     })
 }
 

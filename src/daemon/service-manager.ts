@@ -65,7 +65,7 @@ export class ServiceManager {
     const limits = { signal: this.#closed, timeout: messageTimeout, outputMaxSize: 1000, env: this.#env }
     const { how, output } = await runProcess(['systemd-notify', message], limits)
     if (this.#closed.aborted || (how.type === 'exit' && how.code === 0)) return
-    this.#log?.warn('the service manager could not be told how the agent is', {
+    this.#log?.warn('failed to notify the service manager', {
       message,
       reason: output.text().trim() || reasonOf(how),
       remedy: 'systemd-notify has to be installed where Type=notify is used; it comes with systemd',

@@ -18,7 +18,7 @@ export function openSharedStore(
   isLeaving: () => boolean = () => false,
 ): Store {
   const storeLog = log.child('store')
-  const gauge = metrics.gauge('store.full', '1 while etcd takes no writes because its space quota is used up')
+  const gauge = metrics.gauge('store.full', '1 while etcd rejects writes because its space quota is exhausted')
   return openEtcdStore({
     connection,
     prefix: settings.etcd.prefix,

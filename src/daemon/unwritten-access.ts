@@ -31,10 +31,10 @@ export const tellUnwrittenAccess = ({ catalog, declared, clock, log }: Unwritten
       await pause(clock, graceMs, closed)
       const places = unwrittenAccess(catalog, entries).map(({ place }) => place)
       if (places.length > 0 && !closed.aborted)
-        log.warn('objects of access control that files declare here are not written', {
+        log.warn('ACL objects declared in the files of this server have not been applied', {
           at: places.slice(0, maxNamed).join(', '),
           count: places.length,
-          hint: 'the server that looks after the cluster writes them by its own files: give all servers the same ones',
+          hint: 'the leader applies only its own files: give all servers the same ACL files',
         })
       await Promise.race([changed, untilEnded(closed)])
     }

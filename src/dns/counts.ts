@@ -2,13 +2,13 @@ import type { Clock } from '../common/clock.js'
 import type { Counter, Distribution, Metrics } from '../telemetry/index.js'
 
 const helps = {
-  queries: 'Packets that were DNS queries, over UDP and TCP',
-  cacheHits: 'Queries answered from an answer that was ready',
+  queries: 'DNS queries received over UDP and TCP',
+  cacheHits: 'Queries answered from the cache',
   refused: 'Queries refused: outside the zone, or of an unknown class',
-  malformed: 'Packets with a header of a query and nothing usable behind it',
-  truncated: 'Answers that left something out',
+  malformed: 'Packets with a query header and a malformed body',
+  truncated: 'Truncated answers',
   failed: 'Queries answered SERVFAIL',
-  recursed: 'Queries handed to recursors',
+  recursed: 'Queries forwarded to recursors',
 } as const
 
 type Name = keyof typeof helps
@@ -45,7 +45,7 @@ export class Counts {
     this.#clock = clock
     this.#took = metrics.distribution?.(
       'dns.answer_seconds',
-      'Seconds that DNS answers of this process took, from the question to the packet',
+      'Seconds that this process took to answer a DNS query',
       () => this.#cacheHitsBefore + this.cacheHits,
     )
     this.#counters = Object.fromEntries(

@@ -83,7 +83,7 @@ export class Recursors {
     try {
       return (packet.decode(answer).answers ?? []).flatMap(recordOf)
     } catch (thrown) {
-      this.#deps.log.debug('a recursor sent an answer that cannot be read', {
+      this.#deps.log.debug('a recursor sent a malformed answer', {
         name: name.name,
         reason: errorMessage(thrown),
       })

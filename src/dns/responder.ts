@@ -145,7 +145,7 @@ export class Responder {
 
   /** Nothing is shown to the holder of a token that there is not, not even that a name is absent. */
   #withoutToken(query: Query): Buffer {
-    this.#repeats.tell('warn', 'DNS answers nothing, since its token was deleted or has expired', '', {
+    this.#repeats.tell('warn', 'DNS queries are failing: the DNS token was deleted or has expired', '', {
       hint: 'run "muster acl agent-tokens", or "muster acl set-agent-token dns TOKEN"',
     })
     return this.#plain(query, rcode.SERVFAIL, { authoritative: true })
@@ -194,7 +194,7 @@ export class Responder {
       async ([name, outcome]): Promise<[string, ResolvedQuery | undefined]> => [
         name,
         await outcome.catch((thrown: unknown) => {
-          this.#deps.log.debug('a prepared query could not be run', { query: name, reason: errorMessage(thrown) })
+          this.#deps.log.debug('failed to execute a prepared query', { query: name, reason: errorMessage(thrown) })
           failed = true
           return undefined
         }),

@@ -55,7 +55,7 @@ function growReceiveBuffer(socket: Socket, log: Logger): void {
   try {
     socket.setRecvBufferSize(receiveBuffer)
   } catch (thrown) {
-    log.debug('the receive buffer of the DNS socket stays as it is', { reason: errorMessage(thrown) })
+    log.debug('failed to increase the receive buffer of the DNS socket', { reason: errorMessage(thrown) })
   }
 }
 

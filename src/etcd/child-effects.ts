@@ -47,9 +47,9 @@ export class EtcdChildEffects implements ChildEffects {
     this.#reports = new ChildReports(log, clock)
     this.#restarts = metrics.counter(
       'etcd.restarts',
-      'How often the own etcd was started again after it had ended by itself.',
+      'Restarts of the local etcd after it exited on its own.',
     )
-    this.#up = metrics.gauge('etcd.up', '1 while the own etcd serves clients.')
+    this.#up = metrics.gauge('etcd.up', '1 while the local etcd serves clients.')
     this.#up.set(0)
   }
 
@@ -87,7 +87,7 @@ export class EtcdChildEffects implements ChildEffects {
     )
       return false
     credentials.adopt(found.args)
-    options.log.info('goes on with the etcd that an agent before has started', { pid: found.pid })
+    options.log.info('adopted the etcd process started by a previous agent', { pid: found.pid })
     held.heard?.resume()
     return true
   }

@@ -20,22 +20,22 @@ export class ChildReports {
   report(report: Report): void {
     switch (report.what) {
       case 'replaced':
-        this.#log.info('ends the etcd that an agent before has started, as it runs otherwise than it should', {
+        this.#log.info('stopping the etcd process started by a previous agent because it does not match the current configuration', {
           pid: report.pid,
         })
         return
       case 'removed':
         // It may have been meant so: the agent warns where it was not.
-        this.#log.info('etcd has ended: its cluster has removed it')
+        this.#log.info('etcd exited because it was removed from its cluster')
         return
       case 'given-up': {
         const { reason, hint } = report.cause
-        this.#log.error('etcd has ended and is not started again', { reason, hint, lines: lastTexts(report.lines) })
+        this.#log.error('etcd exited and will not be restarted', { reason, hint, lines: lastTexts(report.lines) })
         return
       }
       case 'crashed': {
         const { cause, delayMs } = report
-        this.#failures.tell('error', 'etcd has ended and is started again', `${cause.reason} ${delayMs}`, {
+        this.#failures.tell('error', 'etcd exited; restarting', `${cause.reason} ${delayMs}`, {
           reason: cause.reason,
           ...(cause.hint !== undefined && { hint: cause.hint }),
           after: delayMs / 1000,
@@ -57,10 +57,10 @@ export function startError(failure: StartFailure, directory: string): unknown {
     case 'error':
       return failure.error
     case 'stopped':
-      return new MusterError('ETCD_FAILED', 'etcd does not start: it was stopped')
+      return new MusterError('ETCD_FAILED', 'etcd failed to start: it was stopped')
     case 'exited': {
       const { kind, reason, hint } = failure.cause
-      return new MusterError(kind === 'removed' ? 'ETCD_REMOVED' : 'ETCD_FAILED', `etcd does not start: ${reason}`, {
+      return new MusterError(kind === 'removed' ? 'ETCD_REMOVED' : 'ETCD_FAILED', `etcd failed to start: ${reason}`, {
         hint: hint ?? `see its log in ${directory}/etcd.log`,
       })
     }

@@ -64,7 +64,7 @@ export class EtcdQuestions {
       if (own.peerUrls.length === 1 && own.peerUrls[0] === peerUrl) return !renumbering.isNeeded
       await admin.update(member, [peerUrl])
     } catch (error) {
-      options.log.trace('etcd does not answer', { reason: errorMessage(error) })
+      options.log.trace('etcd did not respond', { reason: errorMessage(error) })
     }
     return false
   }
@@ -94,7 +94,7 @@ export class EtcdQuestions {
       if (leader !== '') await admin.update(member, [peerUrl])
       await this.readMembers(() => true)
     } catch (error) {
-      options.log.debug('the new address cannot be noted before the start', { reason: errorMessage(error) })
+      options.log.debug('failed to record the new peer address before starting etcd', { reason: errorMessage(error) })
     }
   }
 

@@ -17,8 +17,8 @@ export interface ExitCause {
  */
 export const displacedCause: ExitCause = {
   kind: 'hopeless',
-  reason: 'its directory was removed, moved away or replaced while it ran, so what it was told would be lost',
-  hint: 'put the directory back as it was and restart the agent; where it is lost, restart the agent: the server then enters its cluster afresh',
+  reason: 'its directory was removed, moved away or replaced while it was running, so further writes would be lost',
+  hint: 'put the directory back and restart the agent; if the directory is lost, restart the agent and the server rejoins its cluster as a new member',
 }
 
 interface Pattern {
@@ -43,7 +43,7 @@ const full: Pattern = {
   words: /no space left on device|disk quota exceeded/i,
   kind: 'crash',
   reason: 'the disk is full',
-  hint: 'free space on the disk of the data directory; etcd is started again by itself',
+  hint: 'free up space on the disk of the data directory; etcd restarts automatically',
 }
 
 /** The first that fits counts: a full disk is the cause also where a damaged file is the effect. */
@@ -58,19 +58,19 @@ const patterns: readonly Pattern[] = [
   {
     words: /bind: cannot assign requested address/,
     kind: 'crash',
-    reason: 'the machine does not have the address to listen on',
+    reason: 'its listen address does not belong to this machine',
     hint: 'set bind_addr to an address of this machine',
   },
   {
     words: /permission denied|operation not permitted|read-only file system/i,
     kind: 'hopeless',
-    reason: 'it may not use its files',
-    hint: 'make the data directory and all in it writable for the user of the agent, for example with chown -R',
+    reason: 'it has no permission to use its files',
+    hint: 'make the data directory and its contents writable by the user that runs the agent, for example with chown -R',
   },
   {
     words: /flag provided but not defined|unknown flag|invalid value .* for flag/,
     kind: 'hopeless',
-    reason: 'this etcd does not take the flags that it is given',
+    reason: 'this etcd version does not support the required flags',
     hint: 'use etcd 3.4 or 3.5: apt-get install etcd-server',
   },
   {
@@ -84,20 +84,20 @@ const patterns: readonly Pattern[] = [
       /crc mismatch|cannot use none as id|failed to read WAL|failed to (?:recover|find|load).*snapshot|snapshot.*(?:corrupt|missing)|invalid database|page .* already freed|freelist|unexpected EOF|walpb:|wal: |snap: |tocommit\(\d+\) is out of range/i,
     kind: 'damaged',
     reason: 'its data is damaged',
-    hint: 'where the other servers have a leader, this one moves its data aside and enters afresh by itself. Where they have none, move the folder "etcd" of its data directory aside, start the servers again and restore the newest snapshot with "muster snapshot restore"; or go on with the servers whose data is whole, as raft/peers.json names them',
+    hint: 'if the other servers have a leader, this one moves its data aside and rejoins automatically. Otherwise, move the "etcd" folder out of its data directory, restart the servers and restore the latest snapshot with "muster snapshot restore"; or continue with the servers whose data is intact by listing them in raft/peers.json',
   },
   {
     words:
       /member count is unequal|error validating peerURLs|mismatched cluster ID|unmatched member while checking PeerURLs/,
     kind: 'hopeless',
     reason: 'the cluster does not expect it at this address',
-    hint: 'it has to ask for a place again',
+    hint: 'it must join the cluster again',
   },
   {
     words: /cannot fetch cluster info from peer urls/,
     kind: 'crash',
-    reason: "none of the cluster's members answers",
-    hint: 'see that port 8300 (ports.server) is open between the servers',
+    reason: 'no member of the cluster responds',
+    hint: 'check that port 8300 (ports.server) is open between the servers',
   },
 ]
 
@@ -118,7 +118,7 @@ export function explainExit(
   if (texts.some(text => removal.test(text)))
     return { kind: 'removed', reason: 'its cluster has removed it', hint: undefined }
   const end =
-    signal !== undefined ? `it was ended by ${signal}` : code !== undefined ? `it ended with code ${code}` : 'it ended'
+    signal !== undefined ? `it was terminated by ${signal}` : code !== undefined ? `it exited with code ${code}` : 'it exited'
   const last = lines.findLast(({ level }) => level === 'error')
   // The Go runtime prints the error before its long list of goroutines.
   const saying = lines.find(({ message }) => /^(panic|fatal error):/.test(message)) ?? last

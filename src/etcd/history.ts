@@ -31,7 +31,7 @@ export class History {
     this.#state = beginHistory(parts.quota)
     this.#compactions = parts.metrics.counter(
       'etcd.compactions',
-      'How often the history of the own etcd was compacted because of its size.',
+      'Size-triggered compactions of the local etcd.',
     )
   }
 
@@ -58,19 +58,19 @@ export class History {
         case 'compact':
           await admin.compact(step.revision)
           this.#compactions.add()
-          log.debug("etcd's history is compacted, as it takes much room", { revision: step.revision })
+          log.debug('compacted etcd history because of its size', { revision: step.revision })
           break
         case 'defragment':
-          log.warn('the database of etcd is rewritten, as it has reached its quota with room in it')
+          log.warn('defragmenting etcd: the database has reached its quota but has reclaimable space')
           await admin.defragment()
           break
         case 'disarm':
           await admin.disarm()
-          log.warn('etcd takes writes again: there is room in its database')
+          log.warn('etcd accepts writes again: its database has free space')
       }
     } catch (error) {
       // The next look decides on it again.
-      log.debug("etcd's database could not be looked after", { step: step.do, reason: errorMessage(error) })
+      log.debug('etcd database maintenance failed', { step: step.do, reason: errorMessage(error) })
     }
   }
 }

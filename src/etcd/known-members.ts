@@ -48,7 +48,7 @@ export class KnownMembers {
       this.#isUnsaved = false
     } catch (error) {
       if (!this.#isUnsaved)
-        log.warn('cannot keep the list of members, trying again until it is kept', { reason: errorMessage(error) })
+        log.warn('failed to persist the list of members; retrying', { reason: errorMessage(error) })
       this.#isUnsaved = true
     }
   }

@@ -29,8 +29,8 @@ export async function launchEtcd(
   const { program, directory, log } = options
   if (start.how === 'found' || start.how === 'enter') renumbering.know([])
   else if (!hasEtcdData(directory))
-    throw new MusterError('ETCD_FAILED', `there is no data of a member in ${directory}`, {
-      hint: 'move the directory aside: the server then enters its cluster afresh',
+    throw new MusterError('ETCD_FAILED', `there is no etcd member data in ${directory}`, {
+      hint: 'move the directory aside; the server then rejoins its cluster as a new member',
     })
   const { formerUrls, proxyPort } = await renumbering.prepare()
   removeSocket(directory)

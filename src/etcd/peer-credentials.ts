@@ -147,7 +147,7 @@ export class PeerCredentials {
       this.#prove(signer)
     } catch (error) {
       this.#failedAt = clock.monotonic()
-      log.warn('the certificate of etcd cannot be renewed, trying again', {
+      log.warn('failed to renew the etcd certificate; retrying', {
         expires: new Date(until).toISOString(),
         reason: errorMessage(error),
       })

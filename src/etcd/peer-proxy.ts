@@ -114,7 +114,7 @@ export class PeerProxy {
     })
     onward.setNoDelay(true)
     const late = setTimeout(() => {
-      onward.destroy(new Error('no connection in time'))
+      onward.destroy(new Error('connection timed out'))
     }, dialTimeoutMs)
     onward.once('socket', socket => {
       if (socket.connecting)

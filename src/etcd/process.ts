@@ -142,7 +142,7 @@ class EtcdChild implements EtcdProcess {
 
   async start(start: EtcdStart): Promise<void> {
     if (!mayStart(this.#runner.phase))
-      throw new MusterError('ETCD_FAILED', 'etcd runs already', { hint: 'stop it before it is started in another way' })
+      throw new MusterError('ETCD_FAILED', 'etcd is already running', { hint: 'stop it before starting it in another mode' })
     await this.#runner.start(start)
   }
 
@@ -185,7 +185,7 @@ class EtcdChild implements EtcdProcess {
 
   discard(): void {
     if (findEtcds(this.#directory).length > 0 || !mayStart(this.#runner.phase)) {
-      throw new MusterError('ETCD_FAILED', 'the data of an etcd that runs cannot be moved aside', {
+      throw new MusterError('ETCD_FAILED', 'cannot move the data aside while etcd is running', {
         hint: 'stop it first',
       })
     }
@@ -229,8 +229,8 @@ function makeDirectory(directory: string): void {
   try {
     ensureFolder(directory, 0o700)
   } catch (cause) {
-    throw new MusterError('ETCD_FAILED', `cannot make the directory ${directory}: ${errorMessage(cause)}`, {
-      hint: 'name a data directory that can be written to with -data-dir',
+    throw new MusterError('ETCD_FAILED', `cannot create the directory ${directory}: ${errorMessage(cause)}`, {
+      hint: 'choose a writable data directory with -data-dir',
       cause,
     })
   }

@@ -74,7 +74,7 @@ export class Renumbering {
     this.#proxy = await PeerProxy.open(0)
     this.#route()
     this.#log.info(
-      'addresses of servers have changed: they meet through their former ones until the cluster knows the new ones',
+      'addresses of servers have changed; using the previous ones until the cluster has stored the new ones',
       { former: own.join(','), listening: formerUrls.join(',') },
     )
     return { formerUrls, proxyPort: this.#proxy.port }

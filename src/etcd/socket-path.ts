@@ -23,7 +23,7 @@ export function socketPath(directory: string): SocketPath {
   if (!existsSync('/proc/self/fd')) {
     throw new MusterError(
       'ETCD_FAILED',
-      `the path of etcd's socket is ${Buffer.byteLength(path)} bytes long, and ${maxPathBytes} is the most: ${path}`,
+      `the etcd socket path is ${Buffer.byteLength(path)} bytes long, but the limit is ${maxPathBytes}: ${path}`,
       { hint: 'give the agent a shorter -data-dir' },
     )
   }

@@ -31,7 +31,7 @@ export async function etcdVersion(program: string): Promise<string> {
   if (found === null) {
     throw new MusterError(
       'ETCD_FAILED',
-      `the program "${program}" is no etcd: asked for its version it said ${JSON.stringify(output.text().trim().slice(0, 200))}`,
+      `the program "${program}" is not etcd: --version printed ${JSON.stringify(output.text().trim().slice(0, 200))}`,
       { hint },
     )
   }

@@ -35,11 +35,11 @@ export async function keepWholeLog(directory: string, version: string, log: Logg
   try {
     const entries = await commitWholeLog(directory)
     if (entries > 0)
-      log.info('keeps what was written last, though this member was not told any more that it is committed', {
+      log.info('recovered the last WAL entries, which this member did not know to be committed', {
         entries,
       })
   } catch (cause) {
-    throw new MusterError('ETCD_FAILED', `the end of etcd's log cannot be looked after: ${errorMessage(cause)}`, {
+    throw new MusterError('ETCD_FAILED', `cannot repair the etcd WAL: ${errorMessage(cause)}`, {
       hint: `make ${directory} readable and writable for the agent, with room for a copy of one WAL segment (64 MB)`,
       cause,
     })

@@ -70,7 +70,7 @@ export class JobReports {
   /** A piece of output; an empty one says that the program still runs. */
   output(piece: Buffer): Promise<void> {
     const number = this.#pieces++
-    if (number >= maxPieces) return Promise.reject(over('it has written too much, or for too long'))
+    if (number >= maxPieces) return Promise.reject(over('it produced too much output or ran for too long'))
     return this.#write(`out/${String(number).padStart(5, '0')}`, piece)
   }
 
@@ -82,7 +82,7 @@ export class JobReports {
     const path = `${this.#path(`${encodeURIComponent(this.#node)}/${what}`)}?acquire=${this.#place.session}`
     const { status, body } = await this.#withRetries(() => this.#api.put(path, value, this.#signal))
     if (status !== 200 || body.trim() !== 'true')
-      throw over(status === 200 ? 'its keys were taken by another session' : body.trim())
+      throw over(status === 200 ? 'its keys were acquired by another session' : body.trim())
   }
 
   #path(key: string): string {
@@ -103,7 +103,7 @@ export class JobReports {
         this.#signal.throwIfAborted()
         trouble = errorMessage(error)
       }
-      if (this.#clock.monotonic() >= until) throw over(`the servers could not be asked: ${trouble}`)
+      if (this.#clock.monotonic() >= until) throw over(`the servers are unavailable: ${trouble}`)
       await new Promise<void>(resolve => {
         this.#clock.after(timingMs.retry, resolve)
       })

@@ -42,12 +42,12 @@ export class RemoteExec {
     const place = readJobPlace(event.payload)
     const { log } = this.#parts
     if (place === undefined) {
-      log.warn('an event asks for a job and does not say where it is', { event: event.id })
+      log.warn('remote exec event does not specify a valid job location', { event: event.id })
       return
     }
     if (this.#known.has(place.session)) return
     if (this.#running.size >= maxJobs) {
-      log.warn('a job of another agent is not run: too many run already', {
+      log.warn('skipping remote exec job: too many jobs are running', {
         session: place.session,
         running: this.#running.size,
       })
@@ -77,21 +77,21 @@ export class RemoteExec {
       const value = await reports.job()
       const job = value && readJob(value)
       if (job === undefined) {
-        log.warn('there is no job where an event says', { session: place.session })
+        log.warn('remote exec job not found at the location in the event', { session: place.session })
         return
       }
       await reports.acknowledge()
-      log.info('a job of another agent is run', { session: place.session, kind: job.work.type })
+      log.info('running remote exec job', { session: place.session, kind: job.work.type })
       const begun = clock.monotonic()
       const code = await this.#follow(await startJob(job.work, clock), reports, job.wait)
-      log.info('a job of another agent has ended', {
+      log.info('remote exec job finished', {
         session: place.session,
         code,
         seconds: (clock.monotonic() - begun) / 1000,
       })
     } catch (error) {
       if (signal.aborted) return
-      log.warn('a job of another agent was given up', { session: place.session, error: errorMessage(error) })
+      log.warn('remote exec job aborted', { session: place.session, error: errorMessage(error) })
     }
   }
 

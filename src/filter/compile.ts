@@ -152,19 +152,19 @@ function unknownSelector(path: readonly string[], known: readonly string[]): Err
     near === undefined
       ? known.length === 0
         ? 'it has no fields'
-        : `there are ${known.join(', ')}`
+        : `valid fields: ${known.join(', ')}`
       : `did you mean ${near}?`
   return filterInvalid(`Selector "${path.join('.')}" is not valid`, hint)
 }
 
 function operatorHint(field: Field): string {
-  if (field === 'string') return 'a text can be compared with ==, !=, in, contains and matches'
+  if (field === 'string') return 'a string can be compared with ==, !=, in, contains and matches'
   if (field === 'number' || field === 'boolean') return `a ${field} can be compared with == and !=`
   if (field === 'strings') return 'a list can be tested with in, contains and is empty'
-  if ('map' in field) return 'a map can be tested with in, contains and is empty, or name a key of it'
+  if ('map' in field) return 'a map can be tested with in, contains and is empty, or select one of its keys'
   return 'structs' in field
-    ? 'a list of objects can be tested with is empty, or name a field of them'
-    : 'name a field of the object'
+    ? 'a list of objects can be tested with is empty, or select one of their fields'
+    : 'select a field of the object'
 }
 
 const isEmpty: Predicate = value =>

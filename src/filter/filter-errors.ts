@@ -11,5 +11,5 @@ export const filterInvalid = (reason: string, hint?: string): MusterError =>
 export const filterTooCostly = (): MusterError =>
   new MusterError('FILTER_TOO_COSTLY', 'the filter takes too much work', {
     status: 500,
-    hint: 'ask for less at once (one service, one node), write fewer alternatives and repetitions, or compare with == and contains',
+    hint: 'request less data (one service, one node), use fewer alternatives and repetitions, or compare with == and contains',
   })

@@ -136,7 +136,7 @@ class Parser {
     const number = this.#take(/-?(?:0|[1-9][0-9]*)(?:\.[0-9]+)?/y)
     if (number !== undefined) {
       if (!/^(?:[\s)]|$)/.test(this.#text.slice(this.#at, this.#at + 1)))
-        throw filterInvalid(`at character ${at + 1}: invalid number; put it in quotes if it is a text`)
+        throw filterInvalid(`at character ${at + 1}: invalid number; put it in quotes if it is a string`)
       return { at, raw: number, selector: undefined }
     }
     const selector = this.#selector()
@@ -154,7 +154,7 @@ class Parser {
         path.push(name.slice(1))
       } else if (this.#take(/\[\s*/y) !== undefined) {
         const index = this.#string()
-        if (index === undefined) throw this.#expected('a text in quotes')
+        if (index === undefined) throw this.#expected('a quoted string')
         if (this.#take(/\s*\]/y) === undefined) throw this.#expected('"]"')
         path.push(index)
       } else {
@@ -230,8 +230,8 @@ function unquote(body: string, at: number): string {
             : undefined
       if (char === undefined) {
         throw filterInvalid(
-          `at character ${at + 1}: invalid escape ${whole} in a text`,
-          'write \\\\ for a backslash, or the text between backticks',
+          `at character ${at + 1}: invalid escape ${whole} in a string`,
+          'write \\\\ for a backslash, or put the string in backticks',
         )
       }
       return char

@@ -69,7 +69,7 @@ async function readText(body: AsyncIterable<Buffer>): Promise<string> {
   let size = 0
   for await (const chunk of body) {
     size += chunk.length
-    if (size > maxReplyBytes) throw noAnswer(`the answer is larger than ${maxReplyBytes} bytes`)
+    if (size > maxReplyBytes) throw noAnswer(`the response is larger than ${maxReplyBytes} bytes`)
     chunks.push(chunk)
   }
   return Buffer.concat(chunks).toString('utf8')

@@ -74,7 +74,7 @@ async function answerOf(ask: Ask, question: Question, what: string, closing: Abo
   }
   const fields = readFields(reply.text)
   if (reply.status >= 200 && reply.status < 300) {
-    if (fields === undefined) throw loginFailed(`${what}: the answer is no JSON object`)
+    if (fields === undefined) throw loginFailed(`${what}: the response is not a JSON object`)
     return fields
   }
   const said = typeof fields?.message === 'string' ? fields.message.slice(0, maxShown) : undefined

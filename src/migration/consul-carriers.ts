@@ -69,7 +69,7 @@ const key: Carrier = {
   what: 'key',
   nameOf: ({ Key }) => keyName(Key),
   carry: ({ Key, Value, Flags, Session, LockIndex }) => {
-    if (!Buffer.isBuffer(Key) || !isUtf8(Key)) return 'not a name in UTF-8'
+    if (!Buffer.isBuffer(Key) || !isUtf8(Key)) return 'name is not valid UTF-8'
     const flags = typeof Flags === 'bigint' ? Flags : BigInt(number(Flags, 0))
     const value = Buffer.isBuffer(Value) ? Value : Buffer.alloc(0)
     return kvCopy({ key: Key.toString(), flags, value }, { session: text(Session), lockIndex: number(LockIndex, 0) })
@@ -87,7 +87,7 @@ const token: Carrier = {
     const read = tokenOf(fields)
     const copy = { ...read, accessor: read.accessor === '' ? randomUUID() : read.accessor }
     if (copy.secret === '') return 'without a secret'
-    if (text(fields.AuthMethod) !== '') return 'of a login: whoever has one logs in again'
+    if (text(fields.AuthMethod) !== '') return 'created by a login; the holder must log in again'
     if (copy.expirationTime !== undefined && copy.expirationTime <= now) return 'expired'
     if (
       copy.local
@@ -169,9 +169,9 @@ export const leftOutTypes: ReadonlyMap<string, string> = new Map([
     type => [type, ofMesh] as const,
   ),
   ...['PeeringWrite', 'PeeringTrustBundleWrite', 'PeeringSecretsWrite'].map(type => [type, ofMesh] as const),
-  ['Area', 'of a paid edition of Consul'],
-  ['CoordinateBatchUpdate', 'measured anew by the agents'],
+  ['Area', 'a Consul Enterprise feature'],
+  ['CoordinateBatchUpdate', 'measured again by the agents'],
   ...['Tombstone', 'Index', 'ChunkingState', 'SystemMetadata', 'ACLBootstrap'].map(
-    type => [type, 'bookkeeping of Consul'] as const,
+    type => [type, 'internal Consul bookkeeping'] as const,
   ),
 ])

@@ -59,11 +59,11 @@ export async function consulEntries(
 
 /** What somebody should know who restores such a state, a line each. */
 export const restoreNotes = ({ leftOut, agentNodes, hasAccess }: ConsulEntries): readonly string[] => [
-  ...(hasAccess ? ["the tokens of this datacenter are now those of Consul's archive"] : []),
+  ...(hasAccess ? ['the tokens of this datacenter were replaced with those in the Consul snapshot'] : []),
   ...(agentNodes.length === 0
     ? []
     : [
-        `${agentNodes.length} ${agentNodes.length === 1 ? 'node' : 'nodes'} of agents of Consul (${shortList(agentNodes)}): they stay where an agent of muster has their name, and go within about a minute where there is none`,
+        `${agentNodes.length} ${agentNodes.length === 1 ? 'node' : 'nodes'} of Consul agents (${shortList(agentNodes)}): each is removed within about a minute unless a muster agent has the same name`,
       ]),
   ...leftOut.map(one => `left out: ${leftOutLine(one)}`),
 ]
@@ -82,7 +82,7 @@ function readRecord(record: ConsulRecord): Fields {
     throw new MusterError(
       'SNAPSHOT_INVALID',
       `failed to read snapshot state: a record of type ${consulType(record.type)} cannot be read: ${errorMessage(cause)}`,
-      { cause, hint: 'save it again, or move over from the living Consul with "muster import"' },
+      { cause, hint: 'save the snapshot again, or migrate from the running Consul with "muster import"' },
     )
   }
 }
@@ -139,7 +139,7 @@ async function refusalOf(catalog: Catalog, command: Command<unknown> | string): 
     return undefined
   } catch (error) {
     if (!(error instanceof MusterError)) throw error
-    return error.code === 'CATALOG_MISSING_SERVICE' ? 'of a service that is left out' : error.message
+    return error.code === 'CATALOG_MISSING_SERVICE' ? 'its service was left out' : error.message
   }
 }
 

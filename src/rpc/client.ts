@@ -78,7 +78,7 @@ class Calls implements RpcClient {
       timeout,
       signal,
     })
-    checkProtocol(answer.header(headers.protocol), `what answers at ${address}`)
+    checkProtocol(answer.header(headers.protocol), `the agent at ${address}`)
     if (answer.status >= 300) throw decodeError(answer.status, answer.body)
     return answer.body === '' ? undefined : (JSON.parse(answer.body) as unknown)
   }
@@ -118,7 +118,7 @@ class Calls implements RpcClient {
       timeout: 0,
       signal,
     })
-    checkProtocol(answer.header(headers.protocol), `what answers at ${address}`)
+    checkProtocol(answer.header(headers.protocol), `the agent at ${address}`)
     if (answer.header(headers.elsewhere) !== undefined)
       throw unreachable(address, false, new Error('it is stopping or has lost its etcd'))
     const hint = answer.header('x-muster-hint')
@@ -184,7 +184,7 @@ class Calls implements RpcClient {
         underWay?.cut()
       }
       const leave = (): void => {
-        stop(new MusterError('CLUSTER_ABORTED', 'the call was given up'))
+        stop(new MusterError('CLUSTER_ABORTED', 'the RPC was canceled'))
       }
       const timer =
         timeout === 0
@@ -259,7 +259,7 @@ class Collect implements Exchange {
   data(chunk: Buffer): void {
     this.#size += chunk.length
     if (this.#size <= maxAnswerSize) this.#chunks.push(chunk)
-    else this.#failed(new MusterError('CLUSTER_TOO_LARGE', `the answer is larger than ${maxAnswerSize} bytes`), true)
+    else this.#failed(new MusterError('CLUSTER_TOO_LARGE', `the response is larger than ${maxAnswerSize} bytes`), true)
   }
 
   end(): void {

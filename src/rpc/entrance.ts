@@ -127,7 +127,7 @@ export class Entrance {
       return
     }
     const hint =
-      'if it is an agent of this cluster, give it the same "encrypt" as this one has, or certificates and "verify_outgoing"'
+      'if it is an agent of this cluster, configure it with the same "encrypt" key, or with certificates and "verify_outgoing"'
     refused(new MusterError('PEER_CLEAR_TEXT', 'it does not encrypt', { hint }), socket.remoteAddress ?? '')
     socket.destroy()
   }

@@ -27,7 +27,7 @@ const max = { line: 1024 * 1024, answer: 1024 * 1024 }
 const malformed = (what: string): MusterError =>
   new MusterError('CLUSTER_MESSAGE', `${what} cannot be read`, {
     status: 400,
-    hint: 'the other agent may be of another version',
+    hint: 'the other agent may be running a different version',
   })
 
 const areTexts = (value: unknown): value is readonly string[] =>
@@ -95,7 +95,7 @@ export class PartReader {
   #part(bytes: Buffer): number {
     const end = bytes.indexOf(lineBreak)
     if (end < 0) {
-      if (bytes.length > max.line) throw malformed('the answer to several reads')
+      if (bytes.length > max.line) throw malformed('the batch response')
       this.#needed = bytes.length + 1
       return 0
     }
@@ -117,13 +117,13 @@ const isLength = (value: unknown): value is number =>
 
 function headsIn(line: string): readonly Head[] {
   const heads = JSON.parse(line) as unknown
-  if (!Array.isArray(heads)) throw malformed('the answer to several reads')
+  if (!Array.isArray(heads)) throw malformed('the batch response')
   return heads.map((head: unknown) => {
     const { at, status, headers, length } = fieldsOf(head)
-    if (typeof at !== 'number') throw malformed('the answer to one of several reads')
+    if (typeof at !== 'number') throw malformed('an entry in the batch response')
     if (status === undefined) return { at, given: undefined, length: 0 }
     if (typeof status !== 'number' || !areTexts(headers) || !isLength(length))
-      throw malformed('the answer to one of several reads')
+      throw malformed('an entry in the batch response')
     return { at, given: { status, headers }, length }
   })
 }

@@ -156,7 +156,7 @@ class Journey implements Exchange {
 
   #take(at: number, answer: WholeAnswer | undefined): void {
     const read = this.#reads[at]
-    if (read === undefined) throw new MusterError('CLUSTER_MESSAGE', 'an answer belongs to no read')
+    if (read === undefined) throw new MusterError('CLUSTER_MESSAGE', 'the batch response has an entry that matches no read')
     this.#reads[at] = undefined
     this.#settle(read, answer !== undefined && write(read, answer) ? 'answered' : 'alone')
   }

@@ -131,7 +131,7 @@ export class Pools {
       const peer = this.#peer(address)
       if (this.#closed) throw new MusterError('CLUSTER_CLOSED', 'the agent is closing')
       if (peer.underWay >= max.underWay)
-        throw new MusterError('CLUSTER_BUSY', `${peer.underWay} requests are under way to ${address}`)
+        throw new MusterError('CLUSTER_BUSY', `${peer.underWay} requests to ${address} are already in flight`)
       peer.used = this.#clock.monotonic()
       const waits = errand === 'long' || errand === 'waiting'
       if (waits) peer.waitingSince = peer.used
@@ -159,7 +159,7 @@ export class Pools {
     const peer = this.#peers.get(address)
     if (peer === undefined) return
     this.#peers.delete(address)
-    destroy(poolsOf(peer), new MusterError('CLUSTER_GONE', `${address} does not answer any more`))
+    destroy(poolsOf(peer), new MusterError('CLUSTER_GONE', `${address} stopped responding`))
   }
 
   close(): void {

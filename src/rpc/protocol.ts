@@ -57,7 +57,7 @@ export function checkProtocol(range: string | undefined, who: string): void {
     `${who} speaks versions ${lowest} to ${highest} of the protocol between agents, this one ${supported.lowest} to ${supported.highest} (muster ${version})`,
     {
       status: 400,
-      hint: 'bring both agents to releases that have a version in common: upgrade the older one',
+      hint: 'upgrade the older agent so that both support a common protocol version',
     },
   )
 }

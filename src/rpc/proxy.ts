@@ -178,7 +178,7 @@ class Relay implements Exchange {
 }
 
 function lost(response: ServerResponse, address: string): void {
-  const text = `the server ${address} went away before it answered\nwhether the request was done is not known: look before trying again`
+  const text = `lost the connection to server ${address} before it responded\nthe request may or may not have been applied; check before retrying`
   response.writeHead(500, { 'Content-Type': 'text/plain; charset=utf-8', 'Content-Length': Buffer.byteLength(text) })
   response.end(text)
 }

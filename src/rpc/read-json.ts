@@ -16,7 +16,7 @@ export async function readJson(request: IncomingMessage, limit: number): Promise
   try {
     return JSON.parse(body.toString()) as unknown
   } catch (error) {
-    throw new MusterError('CLUSTER_BAD_CALL', "the call's body is no JSON", { status: 400, cause: error })
+    throw new MusterError('CLUSTER_BAD_CALL', 'the RPC body is not valid JSON', { status: 400, cause: error })
   }
 }
 
@@ -27,12 +27,12 @@ async function readPieces(request: IncomingMessage, limit: number): Promise<Buff
     for await (const chunk of request as AsyncIterable<Buffer>) {
       size += chunk.length
       if (size > limit)
-        throw new MusterError('CLUSTER_TOO_LARGE', `the call's body is larger than ${limit} bytes`, { status: 413 })
+        throw new MusterError('CLUSTER_TOO_LARGE', `the RPC body is larger than ${limit} bytes`, { status: 413 })
       chunks.push(chunk)
     }
   } catch (error) {
     if (error instanceof MusterError) throw error
-    throw new MusterError('CLUSTER_ABORTED', 'the caller went away before its call was complete', {
+    throw new MusterError('CLUSTER_ABORTED', 'the caller disconnected before sending the whole RPC', {
       status: 400,
       cause: error,
     })

@@ -26,7 +26,7 @@ export function readLines(
       else reject(error)
     }
     const leave = (): void => {
-      finish(new MusterError('CLUSTER_ABORTED', 'the call was given up'))
+      finish(new MusterError('CLUSTER_ABORTED', 'the RPC was canceled'))
     }
     if (signal.aborted) {
       leave()
@@ -84,7 +84,7 @@ class Lines implements Exchange {
     if (this.#status >= 300) return
     if (this.#rest.length > maxLineLength) {
       this.#finish(
-        new MusterError('CLUSTER_TOO_LARGE', `a line of the answer is longer than ${maxLineLength} characters`),
+        new MusterError('CLUSTER_TOO_LARGE', `a response line is longer than ${maxLineLength} characters`),
       )
       return
     }
@@ -101,7 +101,7 @@ class Lines implements Exchange {
 
   end(): void {
     if (this.#status >= 300) this.#finish(decodeError(this.#status, this.#rest))
-    else if (this.#rest !== '') this.#finish(unreachable(this.#address, true, new Error('the answer broke off')))
+    else if (this.#rest !== '') this.#finish(unreachable(this.#address, true, new Error('the response was truncated')))
     else this.#finish(this.#fault)
   }
 

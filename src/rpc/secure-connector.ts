@@ -107,9 +107,9 @@ const noTls = (cause: Error, { callsFor }: AgentIdentity): MusterError =>
   callsFor === undefined
     ? new MusterError('PEER_CLEAR_TEXT', 'it ended the handshake: it may have no encryption key', {
         cause,
-        hint: 'give it the same "encrypt" as this agent has; until all agents have it, set encrypt_verify_incoming and encrypt_verify_outgoing to false',
+        hint: 'configure it with the same "encrypt" key as this agent; until all agents have the key, set encrypt_verify_incoming and encrypt_verify_outgoing to false',
       })
     : new MusterError('PEER_CLEAR_TEXT', 'it ended the handshake: it may have no certificate', {
         cause,
-        hint: 'give it "cert_file" and "key_file"; until all agents have them, leave "verify_outgoing" out',
+        hint: 'configure it with "cert_file" and "key_file"; until all agents have them, do not set "verify_outgoing"',
       })

@@ -109,7 +109,7 @@ class ClusterPort implements RpcServer {
     this.#options = options
     this.#perClient = options.connectionsPerClient
     this.#refusals = new Repeats(options.log, options.clock)
-    options.metrics.counter('cluster.calls', 'Calls that other agents made', () => this.#calls)
+    options.metrics.counter('cluster.calls', 'RPCs received from other agents', () => this.#calls)
   }
 
   /**
@@ -223,7 +223,7 @@ class ClusterPort implements RpcServer {
         resolve()
       })
     })
-    this.#options.log.info(which === 'lan' ? 'agents are served' : 'agents of other datacenters are served', {
+    this.#options.log.info(which === 'lan' ? 'listening for cluster RPCs' : 'listening for WAN RPCs', {
       address: bind,
       port: portOf(server),
     })
@@ -247,7 +247,7 @@ class ClusterPort implements RpcServer {
 
   #refused(which: RpcPort, { code, message, hint }: MusterError, caller: string): void {
     const fields = { port: which, caller, reason: message, ...(hint !== undefined && { remedy: hint }) }
-    this.#refusals.tell('warn', 'the connection of an agent was refused', code, fields)
+    this.#refusals.tell('warn', 'rejected agent connection', code, fields)
   }
 
   /** Refuses to an agent without a certificate all but what anyone may ask for. */
@@ -286,7 +286,7 @@ class ClusterPort implements RpcServer {
     if (Number(request.headers[headers.hops] ?? 0) > maxHops) {
       throw new MusterError('CLUSTER_LOOP', `the request came through more than ${maxHops} agents`, {
         status: 508,
-        hint: 'two agents take each other for a server',
+        hint: 'two agents each treat the other as a server',
       })
     }
     const isWrite = request.method !== 'GET' && request.url !== gatheredPath
@@ -350,7 +350,7 @@ class ClusterPort implements RpcServer {
       else answer(response, 200, JSON.stringify(result))
     } catch (error) {
       if (!(error instanceof MusterError))
-        this.#options.log.error('a call failed unexpectedly', {
+        this.#options.log.error('an RPC failed unexpectedly', {
           method: name,
           error: errorMessage(error),
           stack: error instanceof Error ? error.stack : undefined,

@@ -11,7 +11,7 @@ export class Shape {
 
   /** @throws MusterError CLUSTER_MESSAGE when `value` is no object */
   constructor(value: unknown, what: string) {
-    if (!isObject(value)) throw malformed(what, 'is no object')
+    if (!isObject(value)) throw malformed(what, 'is not an object')
     this.#fields = value
     this.#what = what
   }
@@ -19,7 +19,7 @@ export class Shape {
   /** A text of at most 512 characters and without control characters: it is shown, logged and compared as it came. */
   text(name: string): string {
     const value = this.#fields[name]
-    if (typeof value !== 'string' || value.length > 512) throw malformed(this.#what, `has no text '${name}'`)
+    if (typeof value !== 'string' || value.length > 512) throw malformed(this.#what, `has no string '${name}'`)
     if (!isPrintable(value))
       throw malformed(
         this.#what,
@@ -49,7 +49,7 @@ export class Shape {
 
   flag(name: string): boolean {
     const value = this.#fields[name]
-    if (typeof value !== 'boolean') throw malformed(this.#what, `has no flag '${name}'`)
+    if (typeof value !== 'boolean') throw malformed(this.#what, `has no boolean '${name}'`)
     return value
   }
 
@@ -73,5 +73,5 @@ export class Shape {
 const malformed = (what: string, how: string): MusterError =>
   new MusterError('CLUSTER_MESSAGE', `${what} ${how}`, {
     status: 400,
-    hint: 'the other agent may be of another version',
+    hint: 'the other agent may be running a different version',
   })

@@ -10,14 +10,14 @@ export function isTakenFrom(peer: Peer | undefined, { from }: CallTerms): boolea
 
 /** A call that only servers may make, from somebody else. */
 export const onlyServers = (method: string): MusterError =>
-  new MusterError('CLUSTER_SERVERS_ONLY', `only servers may call ${method}, and the caller has not proved to be one`, {
+  new MusterError('CLUSTER_SERVERS_ONLY', `only servers may call ${method}, and the caller did not authenticate as one`, {
     status: 403,
-    hint: 'a server needs the whole key as "encrypt", and no join key; keys are changed over encrypted connections alone',
+    hint: 'a server needs the full key as "encrypt", not a join key; key changes require an encrypted connection',
   })
 
 /** Anything but the question for a certificate, from an agent that has none. */
 export const noCertificate = (): MusterError =>
   new MusterError('PEER_NO_CERTIFICATE', 'it showed no certificate', {
     status: 403,
-    hint: 'give it "cert_file" and "key_file", or "auto_encrypt"',
+    hint: 'configure it with "cert_file" and "key_file", or with "auto_encrypt"',
   })

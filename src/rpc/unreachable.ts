@@ -15,10 +15,10 @@ export function unreachable(address: string, sent: boolean, reason: unknown): Mu
       hint:
         known?.hint
         ?? (hungUp
-          ? 'whether it was done there is not known; if this comes again, that agent refuses this one: its log says why, and both need the same "encrypt"'
+          ? 'the outcome is unknown; if this recurs, that agent is rejecting this one: check its log, and note that both need the same "encrypt"'
           : sent
-            ? 'whether it was done there is not known'
-            : 'is an agent running there, and may this one reach its cluster port?'),
+            ? 'the outcome is unknown'
+            : 'check that an agent is running there and that its cluster port is reachable'),
       cause: new MusterError(sent ? 'CLUSTER_NO_ANSWER' : 'CLUSTER_NOT_SENT', errorMessage(reason), { cause: reason }),
     },
   )

@@ -147,7 +147,7 @@ async function smallFile(bytes: ByteReader, name: string): Promise<Buffer> {
 function checkedMeta(bytes: Buffer): SnapshotMeta {
   const meta = JSON.parse(bytes.toString()) as Partial<SnapshotMeta>
   if (meta.Version !== formatVersion)
-    throw new Error(`its form has the number ${String(meta.Version)}, and this version reads ${formatVersion}`)
+    throw new Error(`unsupported format version ${String(meta.Version)}; expected ${formatVersion}`)
   const { ID = '', Index = 0, Term = 0, Size = 0, Build = '', Datacenter = '' } = meta
   return { Version: formatVersion, ID, Index, Term, Size, Build, Datacenter }
 }
@@ -166,5 +166,5 @@ const sumLine = (name: string, data: Buffer): string => `${createHash('sha256').
 
 const invalid = (message: string): MusterError =>
   new MusterError('SNAPSHOT_INVALID', message, {
-    hint: 'take an archive that "muster snapshot save" or "consul snapshot save" has written',
+    hint: 'use an archive written by "muster snapshot save" or "consul snapshot save"',
   })

@@ -25,7 +25,7 @@ export async function readConsulState(
   let missing = left
   const more = async (): Promise<void> => {
     if (missing === 0) throw new Error('unexpected EOF')
-    if (held.length > maxRecordBytes) throw new Error('a record is too large to be one of a catalog')
+    if (held.length > maxRecordBytes) throw new Error('a record is too large')
     const count = Math.min(missing, Math.max(pieceBytes, held.length))
     held = Buffer.concat([held, await bytes.take(count)])
     missing -= count
@@ -71,7 +71,7 @@ const binary: ReadonlySet<string> = new Set(['Key', 'Value', 'Hash', 'CreateTime
  */
 export function readConsulRecord({ value }: ConsulRecord): Fields {
   const fields = readValue(value, binary)
-  if (!isObject(fields)) throw new Error('a record is no map')
+  if (!isObject(fields)) throw new Error('a record is not a map')
   return fields
 }
 

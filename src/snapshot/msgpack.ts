@@ -61,7 +61,7 @@ function headAt(bytes: Buffer, at: number): Head | undefined {
   if (code < 0xa0) return { kind: 'list', size: code & 0x0f, start }
   if (code < 0xc0) return { kind: 'raw', size: code & 0x1f, start }
   const layout = layouts[code - 0xc0]
-  if (layout === undefined) throw new Error('a value is of no known form')
+  if (layout === undefined) throw new Error('a value has an unknown type')
   const [kind, count] = layout
   if (kind === 'scalar') return { kind, size: count, start }
   if (start + count > bytes.length) return undefined

@@ -38,13 +38,13 @@ export function writeFailed(directory: string, cause: unknown): MusterError {
     return new MusterError('STORE_FULL', `no room to write to the store in ${directory}: ${errorMessage(cause)}`, {
       status: 503,
       cause,
-      hint: `free space on the disk of ${directory}; nothing was lost and writes resume by themselves`,
+      hint: `free space on the disk of ${directory}; no data was lost, and writes resume automatically`,
     })
   }
   return new MusterError('STORE_FAILED', `writing to the store in ${directory} failed: ${errorMessage(cause)}`, {
     status: 503,
     cause,
-    hint: 'check the disk (kernel log); what was acknowledged before is kept',
+    hint: 'check the disk and the kernel log; acknowledged writes are safe',
   })
 }
 
@@ -64,7 +64,7 @@ export function openFailed(directory: string, cause: unknown): MusterError {
 export const corrupt = (directory: string, what: string, cause?: unknown, more = ''): MusterError =>
   new MusterError('STORE_FAILED', `the store in ${directory} is damaged: ${what}`, {
     cause,
-    hint: `put a backup of ${directory} in its place; or move it away, start the agent, which then begins empty, and bring the newest snapshot back with "muster snapshot restore FILE"${more}`,
+    hint: `replace ${directory} with a backup; or move it away, start the agent with an empty store, and restore the latest snapshot with "muster snapshot restore FILE"${more}`,
   })
 
 /**
@@ -75,14 +75,14 @@ export const displacedCode = 'STORE_DISPLACED'
 export const displaced = (directory: string, what: string): MusterError =>
   new MusterError(
     displacedCode,
-    `the store in ${directory} takes no writes: ${what}, so what is written would be lost`,
+    `the store in ${directory} is rejecting writes: ${what}, so writes would be lost`,
     {
-      hint: `put the directory back in its place as it was, or restart the agent to go on with what is in ${directory} now`,
+      hint: `put the directory back, or restart the agent to continue with the current contents of ${directory}`,
     },
   )
 
 /** The database was written by something else, or by a later version. */
 export const unknownFormat = (directory: string, found: string, wanted: string): MusterError =>
   new MusterError('STORE_FORMAT', `the store in ${directory} has format ${found}, this version reads ${wanted}`, {
-    hint: 'run the version of muster that wrote it, or name another data-dir',
+    hint: 'run the version of muster that wrote it, or use another data-dir',
   })

@@ -42,7 +42,7 @@ export function fileFault(directory: string): string | undefined {
     if (file !== undefined && !file.isFile()) return `${name} is ${kindOf(file)} and not a file`
   }
   if (data === undefined)
-    return lock === undefined ? undefined : 'data.mdb is missing, and lock.mdb beside it says that there was one'
+    return lock === undefined ? undefined : 'data.mdb is missing, and lock.mdb shows that it existed'
   return data.size === 0 ? 'data.mdb is empty (0 bytes)' : undefined
 }
 

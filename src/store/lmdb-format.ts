@@ -63,7 +63,7 @@ function foreignFormat(directory: string, found: string | undefined): MusterErro
 /** @throws MusterError STORE_FAILED */
 export function revisionOf(database: Database, directory: string): Revision {
   const present = decodeRevision(database.get(revisionKey))
-  if (present === undefined) throw corrupt(directory, 'its revision is missing or not what was written (checksum)')
+  if (present === undefined) throw corrupt(directory, 'its revision is missing or has a bad checksum')
   return present
 }
 
@@ -74,9 +74,9 @@ export const dropFile = (directory: string): string => join(directory, 'drop-dam
 export const damagedRecord = (directory: string, databaseKey: Buffer): MusterError =>
   corrupt(
     directory,
-    `the record of key ${recordName(databaseKey)} is not what was written (checksum)`,
+    `the record of key ${recordName(databaseKey)} has a bad checksum`,
     undefined,
-    `; or make the empty file ${dropFile(directory)} and start again to go on without the damaged records`,
+    `; or create the empty file ${dropFile(directory)} and restart to continue without the damaged records`,
   )
 
 /**

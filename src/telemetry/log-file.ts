@@ -48,7 +48,7 @@ export class LogFile {
       this.#open()
     } catch (error) {
       throw new MusterError('LOG_FILE', `cannot write the log file ${options.path}: ${errorMessage(error)}`, {
-        hint: 'give log_file a path that this user may write to',
+        hint: 'set log_file to a path that this user can write to',
         cause: error,
       })
     }

@@ -253,7 +253,7 @@ class MetricsRegistry implements Metrics {
     const known = this.#instruments.get(name)
     if (known instanceof kind) return known
     if (known !== undefined)
-      throw new MusterError('METRIC_NAME', `the metric ${name} exists already and is of another kind`)
+      throw new MusterError('METRIC_NAME', `metric ${name} is already registered with a different type`)
     const made = make()
     this.#instruments.set(name, made)
     return made

@@ -27,9 +27,9 @@ const running = new Set<ProfileKind>()
  */
 export async function takeProfile(kind: ProfileKind, until: () => Promise<void>): Promise<unknown> {
   if (running.has(kind))
-    throw new MusterError('PROFILE_BUSY', `a ${kind} profile is being taken already`, {
+    throw new MusterError('PROFILE_BUSY', `a ${kind} profile is already running`, {
       status: 409,
-      hint: 'ask again when it has ended',
+      hint: 'try again when it has finished',
     })
   running.add(kind)
   try {

@@ -11,10 +11,10 @@ export function runtimeGauges(metrics: Metrics): () => void {
   delay.enable()
   let before = performance.eventLoopUtilization()
   metrics.gauge('runtime.alloc_bytes', 'Bytes of the JavaScript heap in use', () => process.memoryUsage().heapUsed)
-  metrics.gauge('runtime.sys_bytes', 'Bytes of memory that the process holds', () => process.memoryUsage.rss())
+  metrics.gauge('runtime.sys_bytes', 'Resident memory of the process in bytes', () => process.memoryUsage.rss())
   metrics.gauge(
     'runtime.event_loop_lag_seconds',
-    'Longest time that something had to wait for its turn since this was last read',
+    'Maximum event loop delay since the last read',
     () => {
       const lag = Math.max(0, delay.max - 50e6) / 1e9
       delay.reset()
@@ -23,7 +23,7 @@ export function runtimeGauges(metrics: Metrics): () => void {
   )
   metrics.gauge(
     'runtime.event_loop_utilization',
-    'Share of the time since this was last read that the process was busy, 0 to 1',
+    'Fraction of time that the event loop was busy since the last read, 0 to 1',
     () => {
       const now = performance.eventLoopUtilization()
       const { utilization } = performance.eventLoopUtilization(now, before)

@@ -100,7 +100,7 @@ function algorithmOf(key: KeyObject): (typeof algorithms)[keyof typeof algorithm
   const kind = key.asymmetricKeyType
   if (kind === 'ed25519' || kind === 'rsa' || (kind === 'ec' && key.asymmetricKeyDetails?.namedCurve === 'prime256v1'))
     return algorithms[kind]
-  throw new TypeError('certificates are signed with keys of the kinds EC P-256, Ed25519 and RSA')
+  throw new TypeError('the signing key must be EC P-256, Ed25519 or RSA')
 }
 
 const publicInfo = (key: KeyObject): Buffer =>

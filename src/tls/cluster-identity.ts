@@ -127,7 +127,7 @@ export class ClusterIdentity {
     if (socket.authorized && signer !== undefined) return { kind: signer.kind, key: signer.key, proven: true }
     throw this.#refusal(
       certificate,
-      String(socket.authorizationError ?? 'it is not signed by an authority of this cluster itself'),
+      String(socket.authorizationError ?? 'it is not signed directly by a CA of this cluster'),
     )
   }
 
@@ -135,7 +135,7 @@ export class ClusterIdentity {
     const { keyring, kind, names, now } = this.#parts
     const [{ servers, members }] = keyring.keys
     const issuer = kind === 'server' ? servers.issuer : members.issuer
-    if (issuer === undefined) throw new MusterError('ENCRYPT_KEY', 'a join key makes no server')
+    if (issuer === undefined) throw new MusterError('ENCRYPT_KEY', 'a server cannot use a join key')
     this.#own = createAgentCertificate(issuer, names, now())
     this.#options.clear()
     this.#contexts.clear()
@@ -144,25 +144,25 @@ export class ClusterIdentity {
   #refusal(certificate: X509Certificate | undefined, fault: string): MusterError {
     const ids = this.keys.map(({ id }) => id)
     if (certificate === undefined)
-      return refusal('NO_CERTIFICATE', 'it showed no certificate', 'give it the same "encrypt" as this agent has')
+      return refusal('NO_CERTIFICATE', 'it showed no certificate', 'configure it with the same "encrypt" key as this agent')
     const { validFrom, validTo, issuer } = certificate
     const [, whose, id] = /^CN=muster (servers|members) ([0-9a-f]{8})$/.exec(issuer) ?? []
     if (id === undefined) {
       const who = printable(issuer.slice(0, 100))
-      return refusal('STRANGER', `its certificate is that of a stranger: ${who}`, 'is it an agent of this cluster?')
+      return refusal('STRANGER', `its certificate has an unknown issuer: ${who}`, 'is it an agent of this cluster?')
     }
     if (!ids.includes(id))
       return refusal(
         'OTHER_KEY',
         `it has another encryption key (${id}, this agent has ${ids.join(', ')})`,
-        'give both agents the same "encrypt"; where one was away while keys were changed, remove serf/local.keyring from its data directory as well',
+        'configure both agents with the same "encrypt" key; if one was offline during a key rotation, also remove serf/local.keyring from its data directory',
       )
-    const clocks = 'agents renew theirs every day: is the clock of one of the two machines wrong?'
+    const clocks = 'agents renew their certificates daily; check the clocks of both machines'
     if (fault === 'CERT_HAS_EXPIRED') return refusal('EXPIRED', `its certificate expired at ${validTo}`, clocks)
     if (fault === 'CERT_NOT_YET_VALID')
       return refusal('NOT_YET_VALID', `its certificate is not valid before ${validFrom}`, clocks)
     if (whose === 'members')
-      return refusal('CLIENT', 'it is a client agent, where only servers are taken', 'name a server instead')
+      return refusal('CLIENT', 'it is a client agent, but only servers are accepted here', 'specify a server instead')
     return refusal('STRANGER', `its certificate cannot be verified: ${fault}`, 'is it an agent of this cluster?')
   }
 }

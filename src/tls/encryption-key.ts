@@ -118,11 +118,11 @@ const idOf = (servers: KeyObject, members: KeyObject): string =>
 const invalid = (reason: string, code = 'ENCRYPT_KEY'): MusterError =>
   new MusterError(code, reason, {
     status: 400,
-    hint: 'make a key with "muster keygen", and give all agents the same',
+    hint: 'generate a key with "muster keygen" and configure all agents with it',
   })
 
 const damaged = (): MusterError =>
   new MusterError('ENCRYPT_KEY', 'the join key is damaged', {
     status: 400,
-    hint: 'copy all of what "muster keygen -join KEY" printed',
+    hint: 'copy the complete output of "muster keygen -join KEY"',
   })

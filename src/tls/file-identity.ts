@@ -90,7 +90,7 @@ export class FileIdentity implements AgentIdentity {
       if (!this.verifyIncoming) return undefined
       if (autoEncrypt.allowTls && end === 'caller' && trusted === 'agents')
         return { kind: 'applicant', key: '', proven: true }
-      throw refusal('NO_CERTIFICATE', 'it showed no certificate', 'give it "cert_file" and "key_file"')
+      throw refusal('NO_CERTIFICATE', 'it showed no certificate', 'configure it with "cert_file" and "key_file"')
     }
     if (byKey !== undefined && isOfKey(certificate))
       return this.#peerByKey(trusted, end, () => byKey.judge(socket, certificate))
@@ -102,7 +102,7 @@ export class FileIdentity implements AgentIdentity {
     throw refusal(
       'CLIENT',
       `its certificate is not for ${this.#serverName(trusted)}, as that of a server has to be: ${namesOf(certificate)}`,
-      'name a server instead, or give it a certificate of "muster tls cert create -server"',
+      'specify a server instead, or configure it with a certificate from "muster tls cert create -server"',
     )
   }
 
@@ -199,24 +199,24 @@ function untrusted(certificate: X509Certificate, fault: string): MusterError {
   if (isOfKey(certificate)) return keyAlone()
   const { validFrom, validTo, issuer } = certificate
   if (fault === 'CERT_HAS_EXPIRED' && Date.parse(validTo) < Date.now())
-    return refusal('EXPIRED', `its certificate expired at ${validTo}`, 'write a renewed one over its "cert_file"')
+    return refusal('EXPIRED', `its certificate expired at ${validTo}`, 'replace its "cert_file" with a renewed certificate')
   if (fault === 'CERT_NOT_YET_VALID')
     return refusal(
       'NOT_YET_VALID',
       `its certificate is not valid before ${validFrom}`,
-      'is the clock of one of the two machines wrong?',
+      'check the clocks of both machines',
     )
   const why = trustFault(fault) ?? fault
   return refusal(
     'STRANGER',
-    `its certificate, which ${printable(issuer.slice(0, 100))} has signed, is not trusted: ${why}`,
-    'name its authority in "ca_file"',
+    `its certificate, signed by ${printable(issuer.slice(0, 100))}, is not trusted: ${why}`,
+    'add its CA to "ca_file"',
   )
 }
 
 const keyAlone = (): MusterError =>
   refusal(
     'KEY_ALONE',
-    'it proves itself by an encryption key alone, where a certificate of "ca_file" is needed',
-    'give it "cert_file", "key_file" and "verify_outgoing"; for client agents "auto_encrypt" does as well, on both sides',
+    'it authenticated by an encryption key alone, but a certificate signed by "ca_file" is required',
+    'configure it with "cert_file", "key_file" and "verify_outgoing"; for client agents, "auto_encrypt" on both sides also works',
   )

@@ -70,7 +70,7 @@ export class HandedIdentity implements KeyIdentity {
   judge(...[socket, certificate]: Parameters<KeyIdentity['judge']>): Peer {
     const signer = certificate && this.#authorities.find(({ publicKey }) => certificate.verify(publicKey))
     if (socket.authorized && signer !== undefined) return { kind: signer.kind, key: '', proven: true }
-    throw refusal('STRANGER', 'its certificate is not of the key that the servers have', 'is it of this cluster?')
+    throw refusal('STRANGER', 'its certificate does not derive from the encryption key of the servers', 'is it an agent of this cluster?')
   }
 
   async #renew(address: string): Promise<void> {
@@ -86,7 +86,7 @@ export class HandedIdentity implements KeyIdentity {
     } catch (error) {
       // The one that it has is good for longer, and another server may hand out the next.
       if (this.#options.cert !== undefined) return
-      throw new MusterError('PEER_NO_CERTIFICATE', `it handed out no certificate: ${errorMessage(error)}`, {
+      throw new MusterError('PEER_NO_CERTIFICATE', `it did not issue a certificate: ${errorMessage(error)}`, {
         cause: error,
         hint: 'it has to be a server with "auto_encrypt.allow_tls", and the agent\'s token needs node:write',
       })

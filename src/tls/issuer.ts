@@ -13,11 +13,11 @@ const subjectPlace = 5
 export function readIssuer(certificate: string, privateKey: string): Issuer {
   const cert = readAs('certificate', () => new X509Certificate(certificate))
   const key = readAs('key', () => createPrivateKey(privateKey))
-  if (!cert.ca) throw new MusterError('TLS_AUTHORITY', 'the certificate is not that of an authority')
-  if (!cert.checkPrivateKey(key)) throw new MusterError('TLS_AUTHORITY', 'the key is not that of the certificate')
+  if (!cert.ca) throw new MusterError('TLS_AUTHORITY', 'the certificate is not a CA certificate')
+  if (!cert.checkPrivateKey(key)) throw new MusterError('TLS_AUTHORITY', 'the key does not match the certificate')
   const body = valuesIn(valuesIn(valuesIn(cert.raw)[0]?.content ?? cert.raw)[0]?.content ?? cert.raw)
   const name = body[subjectPlace]?.whole
-  if (name === undefined) throw new MusterError('TLS_AUTHORITY', 'the certificate names no subject')
+  if (name === undefined) throw new MusterError('TLS_AUTHORITY', 'the certificate has no subject')
   return { name, key, keyId: subjectKeyId(body.at(-1)?.content) ?? keyIdOf(key) }
 }
 
@@ -25,7 +25,7 @@ function readAs<Read>(what: string, read: () => Read): Read {
   try {
     return read()
   } catch (cause) {
-    throw new MusterError('TLS_AUTHORITY', `there is no ${what} in PEM that can be read`, { cause })
+    throw new MusterError('TLS_AUTHORITY', `no valid PEM ${what} found`, { cause })
   }
 }
 

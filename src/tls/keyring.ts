@@ -44,7 +44,7 @@ export class Keyring {
     if (this.#has(key.id)) return
     if (this.#keys.length >= maxKeys)
       throw new MusterError('KEYRING_FULL', `there are ${maxKeys} keys already`, {
-        hint: 'remove those that are not in use any more: muster keyring -remove KEY',
+        hint: 'remove unused keys: muster keyring -remove KEY',
       })
     this.#set([...this.#keys, key], 'install')
   }

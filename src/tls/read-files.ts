@@ -62,7 +62,7 @@ function readFolder(folder: string): readonly string[] {
   } catch (error) {
     throw fault(opening(folder, error), { cause: error })
   }
-  if (files.length === 0) throw fault('no CAs found', { hint: `put certificates of authorities into ${folder}` })
+  if (files.length === 0) throw fault('no CAs found', { hint: `put CA certificates in ${folder}` })
   return files.map(file => readAuthorities(file, 'TLS_CA_PATH'))
 }
 

@@ -82,7 +82,7 @@ const refused: readonly (readonly [text: string, message: string | RegExp])[] = 
   ['key "a" "b" { policy = "read" }', /^Failed to parse ACL rules: At 1:9: key takes one name$/],
   ['key = "read"', /^Failed to parse ACL rules: At 1:7: key takes a name and a block$/],
   ['key { policy = "read" }', /^Failed to parse ACL rules: .* takes a block$/],
-  ['key "a" { policy = true }', /^Failed to parse ACL rules: .*is not a text$/],
+  ['key "a" { policy = true }', /^Failed to parse ACL rules: .*is not a string$/],
   ['acl = "read" acl = "write"', /^Failed to parse ACL rules: At 1:14: acl is written twice$/],
   ['key "a" { policy = "read" policy = "write" }', /policy is written twice$/],
   [`${'a {'.repeat(70)}${'}'.repeat(70)}`, /nest deeper than 64 levels$/],
@@ -140,12 +140,12 @@ void t.test('words that no rule begins with are told, with what was probably mea
   const told: Readonly<Record<string, readonly string[]>> = {
     'key "a" { policy = "read" } ACL = "read"': [],
     'acl = "read"\nkye "a" { policy = "read" }': [
-      '2:1: "kye" is no word of rules and has no effect; did you mean "key"?',
+      '2:1: "kye" is not a rule keyword and has no effect; did you mean "key"?',
     ],
     '{"service_prefx": {"": {"policy": "read"}}}': [
-      '1:2: "service_prefx" is no word of rules and has no effect; did you mean "service_prefix"?',
+      '1:2: "service_prefx" is not a rule keyword and has no effect; did you mean "service_prefix"?',
     ],
-    'namespace "x" { policy = "read" }': ['1:1: "namespace" is no word of rules and has no effect'],
+    'namespace "x" { policy = "read" }': ['1:1: "namespace" is not a rule keyword and has no effect'],
   }
   for (const [text, warnings] of Object.entries(told)) assert.deepEqual(unknownRuleWords(text), warnings, text)
 })

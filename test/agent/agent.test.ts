@@ -171,7 +171,7 @@ t.test('a registration that cannot be written is refused, and written when it co
   fs.renameSync(services, `${services}.away`)
   await t.rejects(agent.setMaintenance('web', true, 'move'), {
     code: 'AGENT_NOT_SAVED',
-    message: /maintenance mark .* would not survive a restart/,
+    message: /maintenance marker .* would not survive a restart/,
   })
   fs.renameSync(`${services}.away`, services)
   t.equal(await agent.setMaintenance('web', true, 'move'), true)

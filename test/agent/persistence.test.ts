@@ -153,8 +153,8 @@ t.test('lines that cannot be read are skipped, and kept aside where they were wh
     ['good'],
   )
   t.strictSame(log.messages('warn'), [
-    'skipped unreadable lines of what was registered',
-    'skipped persisted entries that are not of this version',
+    'skipped unreadable lines in the registration journal',
+    'skipped persisted entries in an unsupported format',
   ])
   await second.putService(service('more'))
   await second.close()
@@ -253,11 +253,11 @@ t.test('a journal that cannot be written says so and catches up', async t => {
   journal.set('a', 2)
   await clock.advance(15_000)
   await journal.flush()
-  t.strictSame(log.messages('error'), ['could not write a state file, trying again until it is written'], 'said once')
+  t.strictSame(log.messages('error'), ['failed to write a state file; retrying'], 'said once')
   fs.mkdirSync(directory)
   await clock.advance(5000)
   await journal.flush()
-  t.strictSame(log.messages('info'), ['a state file is written again'])
+  t.strictSame(log.messages('info'), ['a state file is writable again'])
   await journal.close()
   const again = new Journal(path.join(directory, 'journal'), clock, log)
   t.strictSame(again.entries(), [['a', 2]])
@@ -282,7 +282,7 @@ t.test('the id of the node', async t => {
   )
   const file = path.join(dataDir, 'node-id')
   for (const [content, message] of [
-    ['garbage', `${file} holds "garbage", which is no UUID`],
+    ['garbage', `${file} contains "garbage", which is not a UUID`],
     ['', `${file} is empty`],
     [' \n', `${file} is empty`],
   ] as const) {
@@ -322,7 +322,7 @@ t.test(
     await t.rejects(persistence.putService(service('api')), { code: 'ENOENT' })
     await t.rejects(persistence.deleteService('gone'), { code: 'ENOENT' })
     t.equal(persistence.unsaved(), 3)
-    t.strictSame(log.messages('error'), ['could not save what was registered, trying again until it is'])
+    t.strictSame(log.messages('error'), ['failed to persist registrations; retrying'])
 
     for (let attempt = 1; attempt < 8; attempt++) {
       await clock.advance(clock.delays.at(-1) ?? 0)
@@ -333,7 +333,7 @@ t.test(
     fs.renameSync(away, services)
     await clock.advance(60_000)
     await until('all is written', () => persistence.unsaved() === 0)
-    t.strictSame(log.messages('info'), ['all that was registered is saved again'])
+    t.strictSame(log.messages('info'), ['all registrations are persisted again'])
     const again = open(directory)
     t.strictSame(
       again
@@ -362,7 +362,7 @@ t.test('unsaved entries are written once more at the end, or else logged', async
     if (isBack) fs.mkdirSync(services)
     await persistence.close()
     t.equal(fs.existsSync(services) && fs.readdirSync(services).length, isBack && 1)
-    t.equal(log.messages('error').at(-1)?.includes('is not there at the next start'), !isBack)
+    t.equal(log.messages('error').at(-1)?.includes('will be lost on restart'), !isBack)
   }
 })
 

@@ -45,7 +45,7 @@ t.test('an HCL file written in two parts, and one that says less for good', asyn
   await until('it is seen that something is missing', () => agent.lastReload.removalsWait.length === 1)
   t.strictSame(agent.lastReload.removalsWait, [file])
   t.strictSame([...agent.services().keys()].sort(), ['a', 'b'])
-  t.match(log.lines.find(line => line.message.startsWith('what a changed HCL file no longer declares'))?.fields, {
+  t.match(log.lines.find(line => line.message.startsWith('entries removed from an HCL file'))?.fields, {
     file,
   })
   t.match((await agent.plan()).changes, [{ op: 'remove', id: 'b' }])

@@ -63,7 +63,7 @@ t.test('a warning is told when it appears and when it ends, whoever asks for the
   t.strictSame(tell('file', [finding('warning', 'a', 3, 'odd'), finding('warning', 'b', 1, 'odd')]), [
     'warn configuration warning b:1:1',
   ])
-  t.strictSame(tell('signal', [finding('warning', 'b', 1, 'odd')]), ['info configuration warning ended a:3:1'])
+  t.strictSame(tell('signal', [finding('warning', 'b', 1, 'odd')]), ['info configuration warning resolved a:3:1'])
   t.strictSame(tell('file', [finding('warning', 'b', 1, 'odd'), finding('warning', 'a', 3, 'odd')]), [
     'warn configuration warning a:3:1',
   ])
@@ -76,9 +76,9 @@ t.test('an error is told once, again to who asks for a reload, and its file is m
   t.strictSame(tell('start', [first, second]), ['error configuration error a:1:1', 'error configuration error a:2:1'])
   t.strictSame(tell('file', [first, second]), [])
   t.strictSame(tell('api', [first]), ['error configuration error a:1:1'])
-  t.strictSame(tell('file', []), ['info configuration mended a'])
+  t.strictSame(tell('file', []), ['info configuration error resolved a'])
   t.strictSame(tell('api', []), [])
   t.strictSame(tell('file', [first]), ['error configuration error a:1:1'])
-  t.strictSame(tell('file', [], ['b']), ['info configuration error ended: the file is gone a'])
+  t.strictSame(tell('file', [], ['b']), ['info configuration error resolved: the file was removed a'])
   t.end()
 })

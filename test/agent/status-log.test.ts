@@ -73,7 +73,7 @@ t.test('each change of a status is one line, a new output is none', async t => {
     const lines = log.lines.splice(0).map(({ level, message, fields }) => ({ level, message, fields }))
     t.strictSame(
       lines,
-      line === undefined ? [] : [{ ...line, message: 'the status of a check has changed' }],
+      line === undefined ? [] : [{ ...line, message: 'check status changed' }],
       `${status}: ${output}`,
     )
   }
@@ -86,7 +86,7 @@ t.test(
     const at = place(t)
     const lines = ({ log }: { readonly log: RecordingLog }) =>
       log.lines
-        .filter(({ message }) => message === 'the status of a check has changed')
+        .filter(({ message }) => message === 'check status changed')
         .map(({ fields }) => [fields.check, fields.old, fields.new].join(' '))
     const first = await startNode(t, at)
     await first.agent.registerService({
@@ -98,7 +98,7 @@ t.test(
     await first.agent.setMaintenance('web', true, 'move')
     t.strictSame(lines(first), ['long critical passing', 'short critical passing'])
     t.match(
-      first.log.lines.filter(({ message }) => message === 'maintenance has begun'),
+      first.log.lines.filter(({ message }) => message === 'maintenance mode enabled'),
       [{ level: 'info', fields: { service: 'web', reason: 'move' } }],
     )
     const since = (node: typeof first) =>
@@ -113,6 +113,6 @@ t.test(
     t.strictSame(since(second), began)
     t.ok(Number(second.agent.checks().get('short')?.since) < end, 'it is critical since it ran out')
     await second.agent.setMaintenance('web', false, '')
-    t.equal(second.log.lines.filter(({ message }) => message === 'maintenance has ended').length, 1)
+    t.equal(second.log.lines.filter(({ message }) => message === 'maintenance mode disabled').length, 1)
   },
 )

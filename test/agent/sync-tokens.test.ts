@@ -27,7 +27,7 @@ const present = (catalog: Catalog) =>
 const refusals = ({ log }: Awaited<ReturnType<typeof syncing>>) =>
   log.lines
     .splice(0)
-    .filter(({ message }) => message === 'the catalog refuses entries of this node')
+    .filter(({ message }) => message === 'sync of local entries was denied by ACLs')
     .map(({ fields }) => fields)
 
 for (const [where, remote] of [
@@ -88,13 +88,13 @@ for (const [where, remote] of [
       await sync.start()
       const names = () => [...catalog.services.ofNode('n1')].map(({ id }) => id).sort()
       t.strictSame(names(), ['web'], 'the one with the right is there')
-      const lacks = (name: string) => `lacks service:write on "${name}"; ${writes(name)} in a policy of it grants that`
+      const lacks = (name: string) => `lacks service:write on "${name}"; add ${writes(name)} to one of its policies`
       t.strictSame(refusals(tried), [
         { entries: ['service db'], reason: `token ${web.accessor} ${lacks('db')}` },
         { entries: ['service cache'], reason: `token ${web.accessor} ${lacks('cache')}` },
         {
           entries: ['service filed'],
-          reason: `a request without a token lacks service:write on "filed"; it takes a token that has ${writes('filed')} in a policy`,
+          reason: `a request without a token lacks service:write on "filed"; use a token that has ${writes('filed')} in a policy`,
         },
       ])
       t.equal(metrics.now('sync.refused'), 3)
@@ -107,7 +107,7 @@ for (const [where, remote] of [
       sync.compareNow()
       await sync.pushed()
       t.strictSame(names(), ['filed', 'web'], 'another token of the agent counts at once')
-      t.strictSame(tried.log.messages('info'), ['the catalog takes entries of this node that it had refused'])
+      t.strictSame(tried.log.messages('info'), ['synced local entries that were previously denied'])
       t.strictSame(tried.log.messages('warn'), [], 'which is no correction')
       t.equal(metrics.now('sync.refused'), 2)
 

@@ -278,7 +278,7 @@ t.test('what could not be pushed is tried with the next change, and by a compari
   fault.on = true
   local.putService(service('web'), api, { replaceChecks: 'none' })
   await sync.pushed()
-  t.strictSame(log.messages('error'), ['could not bring entries of this node to the catalog, trying again'])
+  t.strictSame(log.messages('error'), ['failed to sync local state to the catalog; retrying'])
   t.equal(catalog.services.get('n1', 'web'), undefined)
   fault.on = false
   await clock.advance(14_000)

@@ -52,7 +52,7 @@ const step = fc.record({
 })
 type Step = typeof step extends fc.Arbitrary<infer Value> ? Value : never
 
-const refusals = /reserved by node|Missing|critical state|met 10 other writes|invalid session|no such/
+const refusals = /reserved by node|Missing|critical state|conflicted with other writes 10 times|invalid session|no such/
 
 /** A store that several servers use, each hearing of changes in its own time. */
 async function servers(inner: Store, clock: FakeClock, lag: () => number) {

@@ -27,11 +27,11 @@ t.test('each key is said to carry over, to do nothing, or to be written otherwis
   )
   const about = (heading: string, key: string): readonly string[] | undefined =>
     sections.get(heading)?.find(([name]) => name === key)
-  const kept = 'Carries over as it is:'
+  const kept = 'Works unchanged:'
   t.match(about(kept, 'data_dir'), ['data_dir', 'consul.d/consul.hcl:1:1', /choose another folder/])
   t.strictSame(about(kept, 'service.check.tcp'), ['service.check.tcp', 'consul.d/a.json:1:37'])
   t.strictSame(about(kept, 'services.name'), ['services.name', 'consul.d/b.json:1:16 and 1 more'])
-  t.match(about('Carries over, and is written otherwise today:', 'acl_token'), [
+  t.match(about('Works, but has a newer spelling:', 'acl_token'), [
     'acl_token',
     'consul.d/consul.hcl:2:1',
     /acl\.tokens\.default/,
@@ -51,11 +51,11 @@ t.test('what keeps an agent from its start is told first, and by the exit code',
   })
   t.match(await muster(['check-config', 'cloud.hcl'], { cwd }), {
     code: 1,
-    out: /^To be mended before an agent starts with it:\n {2}retry_join +cloud\.hcl:2:1 .*Name a DNS name[^]* server +cloud\.hcl:1:1\n/,
+    out: /^Must be fixed before an agent can start:\n {2}retry_join +cloud\.hcl:2:1 .*Name a DNS name[^]* server +cloud\.hcl:1:1\n/,
   })
   t.match(await muster(['check-config', 'half.json'], { cwd }), {
     code: 1,
-    out: /^Beside single keys:\n {2}half\.json:1:12 error syntax/,
+    out: /^Other diagnostics:\n {2}half\.json:1:12 error syntax/,
   })
   const { Keys } = JSON.parse((await muster(['check-config', '-format=json', 'cloud.hcl'], { cwd })).out) as {
     readonly Keys: readonly { readonly Key: string; readonly Fate: string }[]

@@ -193,7 +193,7 @@ t.test('keys', async t => {
   t.match(key, /^[A-Za-z0-9+/]{43}=\n$/)
   const { out: joinKey } = await muster(['keygen', '-join', key.trim()])
   t.match(joinKey, /^join1_[\w-]{171}\n$/)
-  t.match(await muster(['keygen', '-join', joinKey.trim()]), { code: 1, err: 'this is a join key already' })
+  t.match(await muster(['keygen', '-join', joinKey.trim()]), { code: 1, err: 'this is already a join key' })
   t.match(await muster(['keygen', '-join', 'AAAA']), { code: 1, err: 'key size must be 16, 24 or 32 bytes' })
   const stub = await startApiStub(t, {
     'GET /v1/operator/keyring': {

@@ -31,7 +31,7 @@ t.test('without an agent: what was tried and what to do', async t => {
   t.match(members.err, /no agent answers at 127\.0\.0\.1:1/)
   t.match(members.err, /muster agent -dev/)
   t.equal((await muster(['ready', '-http-addr=127.0.0.1:1'])).code, 1)
-  t.match((await muster(['info', '-http-addr=ftp://x:y:z'])).err, /is not an address/)
+  t.match((await muster(['info', '-http-addr=ftp://x:y:z'])).err, /is not a valid agent address/)
 })
 
 t.test('https to an agent that speaks http', async t => {
@@ -110,12 +110,12 @@ t.test('the commands against an agent', async t => {
   t.strictSame(await commandLine(['services', 'lst'], { port }), {
     code: 1,
     out: '',
-    err: 'muster services has no command "lst". Did you mean "muster services list"?\n  muster services -h lists those that it has\n',
+    err: 'muster services has no command "lst". Did you mean "muster services list"?\n  muster services -h lists its commands\n',
   })
   t.strictSame(await commandLine(['kv', 'gte']), {
     code: 1,
     out: '',
-    err: 'muster kv has no command "gte". Did you mean "muster kv get"?\n  muster kv -h lists those that it has\n',
+    err: 'muster kv has no command "gte". Did you mean "muster kv get"?\n  muster kv -h lists its commands\n',
   })
   t.strictSame(await commandLine(['membres']), {
     code: 127,
@@ -131,7 +131,7 @@ t.test('the commands against an agent', async t => {
   t.match(JSON.parse(await ok('operator', 'usage', 'instances', '-format=json')), { dc1: { Nodes: 1 } })
   t.match(await commandLine(['members', '-format=yaml'], { port }), {
     code: 1,
-    err: /"yaml" is no format\n {2}pretty and json are allowed/,
+    err: /"yaml" is not a valid format\n {2}pretty and json are allowed/,
   })
   t.match(await ok('services', 'list'), /^db +db +:5432 +passing/m)
   t.equal(await ok('services', 'deregister', file), 'Deregistered service: db\n')
@@ -164,7 +164,7 @@ t.test('the commands against an agent', async t => {
     out: '',
     err: 'No check is warning.\n',
   })
-  t.match(await commandLine(['checks', '-state=bad'], { port }), { code: 1, err: /"bad" is no status of a check/ })
+  t.match(await commandLine(['checks', '-state=bad'], { port }), { code: 1, err: /"bad" is not a valid check status/ })
   t.equal(await ok('maint', '-disable'), 'Node maintenance is now disabled\n')
   t.match(
     (await commandLine(['maint', '-enable', '-service=nope'], { port })).err,

@@ -70,5 +70,5 @@ for (const [shell, asked] of Object.entries(shells))
 
 t.test('a shell that there is no script for', async t => {
   t.match(await commandLine(['completion', 'csh']), { code: 1, err: /no script for csh.*\n.*bash, zsh, fish/ })
-  t.match(await commandLine(['completion']), { code: 1, err: /no shell is named/ })
+  t.match(await commandLine(['completion']), { code: 1, err: /no shell specified/ })
 })

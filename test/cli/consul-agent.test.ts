@@ -47,7 +47,7 @@ t.test('commands that need more than Consul has say so, or do without', async t 
   t.matchStrict(await muster(['plan'], { env }), {
     code: 1,
     out: '',
-    err: /^Error: the agent is Consul 1\.10\.0, which has no plan of a reload\n.*-http-addr/,
+    err: /^Error: the agent is Consul 1\.10\.0, which has no reload plan\n.*-http-addr/,
   })
   t.matchStrict(await muster(['ready'], { env }), { code: 0, out: 'The agent is ready.\n', err: '' })
   t.match(await muster(['services', 'list'], { env }), { code: 0, out: /^web +web +:80 +passing +- +-$/m })
@@ -66,7 +66,7 @@ t.test('an agent of Consul without a leader has started, and is not ready', asyn
   t.matchStrict(await muster(['ready'], { env }), {
     code: 1,
     out: '',
-    err: 'The agent is not ready: it is an agent of Consul, and it knows of no leader\n',
+    err: 'The agent is not ready: it is a Consul agent without a known leader\n',
   })
   t.match(await muster(['ready', '-level=started'], { env }), { code: 0, out: 'The agent has started.\n' })
 })

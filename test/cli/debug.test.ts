@@ -38,7 +38,7 @@ t.test('a bundle as an archive, ended early by an interrupt', async t => {
   })
   t.match(JSON.parse(files.get('bundle/agent.json') ?? ''), { Meta: { rack: 'r1' } })
   t.notMatch([...files.values()].join('\n'), /opensesame|b3BlbnNlc2FtZQ/)
-  t.match(await muster(['debug', `-output=${output}`], { agent }), { code: 1, err: 'exists already' })
+  t.match(await muster(['debug', `-output=${output}`], { agent }), { code: 1, err: 'already exists' })
 })
 
 t.test('profiles, where the agent takes them', async t => {
@@ -64,7 +64,7 @@ t.test('profiles, where the agent takes them', async t => {
   const refused = await muster(['debug', '-archive=false', '-capture=pprof', '-duration=10s', `-output=${output}2`], {
     agent,
   })
-  t.match(refused, { code: 0, err: 'pprof: left out' })
+  t.match(refused, { code: 0, err: 'pprof: skipped' })
   t.strictSame(fs.readdirSync(`${output}2`), ['index.json'])
 })
 
@@ -81,7 +81,7 @@ t.test('a directory, and what is asked for only', async t => {
   for (const args of [['-duration=1s'], ['-interval=1s'], ['-capture=everything'], ['extra']])
     t.equal((await muster(['debug', ...args], { agent })).code, 1, args.join())
   const nowhere = await muster(['debug', `-output=${path.join(output, 'absent', 'x')}`], { agent })
-  t.match(nowhere, { code: 1, err: /x\.tar\.gz cannot be written: ENOENT[^]*name one with -output/ })
+  t.match(nowhere, { code: 1, err: /x\.tar\.gz cannot be written: ENOENT[^]*set -output to a path/ })
   t.notMatch(nowhere.out, 'capture interval', 'it does not gather for minutes first')
   t.match(await muster(['debug', '-http-addr=127.0.0.1:1', `-output=${path.join(output, 'none')}`]), {
     code: 1,

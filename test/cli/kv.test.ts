@@ -53,7 +53,7 @@ t.test('kv: put, get, delete, export, import', async t => {
     [
       ['import', '[{"key":"x","flags":-1}]'],
       1,
-      'Error: Cannot unmarshal data: flags of "x" are no whole number of 64 bits\n',
+      'Error: Cannot unmarshal data: flags of "x" must be an unsigned 64-bit integer\n',
     ],
     [['import', '@/no/such/file'], 1, /ENOENT/],
     [['import', ''], 1, 'Error! Empty DATA argument\n'],

@@ -17,7 +17,7 @@ t.test('an option behind an argument is named when the command fails', async t =
     const { code, err } = await commandLine(args)
     t.equal(code, 1, args.join(' '))
     if (late === undefined) t.notMatch(err, 'options go before')
-    else t.match(err, `options go before the arguments: ${late} stands behind one\n`)
+    else t.match(err, `options go before the arguments: ${late} follows an argument\n`)
     t.notMatch(err, 'secret')
   }
 })
@@ -35,7 +35,7 @@ t.test('arguments that a command does not take are refused, or ignored aloud whe
       { code: 1, out: '', err: 'Error: Too many arguments (expected 0, got 1)\n' },
       name,
     )
-  t.match(await commandLine(['agent', './conf']), { code: 1, err: 'directories are named with -config-dir' })
+  t.match(await commandLine(['agent', './conf']), { code: 1, err: 'specify directories with -config-dir' })
   t.match(await commandLine(['members', 'true'], { port }), {
     code: 0,
     out: '10.0.0.1:8301',
@@ -87,7 +87,7 @@ t.test('a token that is written counts before files that the environment names',
   fs.rmSync(env.MUSTER_HTTP_TOKEN_FILE)
   t.match(
     (await commandLine(['members'], { port, env, cwd })).err,
-    /a\.token.*\n {2}it is named by -token-file, MUSTER_/,
+    /a\.token.*\n {2}the file is set by -token-file, MUSTER_/,
   )
 })
 
@@ -99,7 +99,7 @@ t.test('an address without a port is not the one that agents listen on', async t
 })
 
 t.test('what the agent warns of in the rules of a policy is told', async t => {
-  const warning = '1:1: "kye" is no word of rules and has no effect; did you mean "key"?'
+  const warning = '1:1: "kye" is not a rule keyword and has no effect; did you mean "key"?'
   const policy = { ID: 'p1', Name: 'colors', Description: '', Rules: 'kye "color" { policy = "write" }' }
   const { port } = await startApiStub(t, {
     'PUT /v1/acl/policy': { body: policy, headers: { 'X-Muster-Warning': warning } },

@@ -52,7 +52,7 @@ void t.test('rtt: between two nodes, to the agent, and between servers of two da
   })
   t.match(await rtt('s.1.dc.2', '-wan'), { code: 0, out: /s\.1\.dc\.2 <-> n1\.dc1 rtt: 21\.000 ms/ })
   t.match(await rtt('-wan', 'n1.dc9'), { code: 1, err: /Could not find a coordinate for node "n1.dc9"/ })
-  t.match(await rtt('-wan', 'n1'), { code: 1, err: /"n1" is no name of a server/ })
+  t.match(await rtt('-wan', 'n1'), { code: 1, err: /"n1" is not a valid server name/ })
   t.match(await rtt(), { code: 1, err: /one or two node names are needed/ })
   t.match(await rtt('a', 'b', 'c'), { code: 1, err: /too many arguments: c/ })
 })

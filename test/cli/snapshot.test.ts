@@ -13,7 +13,7 @@ t.test('wrong arguments and files end with what to do', async t => {
   const file = (name: string): string => path.join(folder, name)
   for (const [args, message, advice] of [
     [['save'], 'Missing FILE argument', /usage: muster snapshot save/],
-    [['save', 'a', 'b'], 'Too many arguments \\(expected 1, got 2\\)', /-h tells more/],
+    [['save', 'a', 'b'], 'Too many arguments \\(expected 1, got 2\\)', /see muster snapshot save -h/],
     [['restore'], 'Missing FILE argument', /usage: muster snapshot restore/],
     [['restore', file('absent.snap')], 'Error opening snapshot file: ENOENT', /name a file/],
     [
@@ -27,8 +27,8 @@ t.test('wrong arguments and files end with what to do', async t => {
       'Error reading snapshot: failed to decompress snapshot: unexpected EOF',
       /take one/,
     ],
-    [['inspect', '-format=yaml', file('junk.snap')], '"yaml" is no format', /pretty and json are allowed/],
-    [['inspect', '-kvdepth=0', file('junk.snap')], '-kvdepth: "0" is no whole number above 0', /usage/],
+    [['inspect', '-format=yaml', file('junk.snap')], '"yaml" is not a valid format', /pretty and json are allowed/],
+    [['inspect', '-kvdepth=0', file('junk.snap')], '-kvdepth: "0" is not a positive integer', /usage/],
   ] as const)
     t.matchStrict(
       await muster(['snapshot', ...args]),
@@ -97,7 +97,7 @@ t.test('commands against an agent that answers as Consul does', async t => {
   t.match(await muster(['snapshot', 'save', file], { env }), {
     code: 0,
     out: 'Saved and verified snapshot to index 41\n',
-    err: "  note: the archive is Consul's: Consul restores it, and muster does too\n",
+    err: "  note: this is a Consul archive; both Consul and muster can restore it\n",
   })
   t.ok(fs.readFileSync(file).equals(archive))
   kept.snapshot = damaged

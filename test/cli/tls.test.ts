@@ -105,7 +105,7 @@ void t.test('what is asked for wrongly', async t => {
     ['tls cert create -server -cli', 'Please provide either -server, -client, or -cli'],
     ['tls cert create -client -node n', '-node requires -server'],
     ['tls cert create -client', 'Error reading CA: open consul-agent-ca.pem: no such file or directory'],
-    ['tls cert create -client -days 0', '-days must be 1 at least'],
+    ['tls cert create -client -days 0', '-days must be at least 1'],
     [
       'tls cert create -client -additional-ipaddress a.test',
       '-additional-ipaddress must be an IP address, found "a.test"',
@@ -154,7 +154,7 @@ void t.test('what is wrong with which certificate, and which flag helps', async 
   const [asking, askingOld] = [await serve(strict), await serve({ ...strict, maxVersion: 'TLSv1.2' })]
   const plain = await listening(t, createPlain())
   const cases: readonly (readonly [address: string, flags: string, said: RegExp])[] = [
-    [good, '-ca-file other.pem', /is not trusted: .*\n.*-ca-file or -ca-path names did not sign it/],
+    [good, '-ca-file other.pem', /is not trusted: .*\n.*-ca-file or -ca-path did not sign it/],
     [good, '', /is not trusted: .*\n.*with -ca-file \(MUSTER_CACERT, CONSUL_CACERT\)/],
     [
       good,
@@ -162,12 +162,12 @@ void t.test('what is wrong with which certificate, and which flag helps', async 
       /is for other names: agent\.test, .*\n.*-tls-server-name=agent\.test/,
     ],
     [expired, '-ca-file ca.pem', /is not trusted: a certificate of its chain has expired\n.*"cert_file" of the agent/],
-    [asking, '-ca-file ca.pem', /wants to see a certificate, and we show none\n.*-client-cert and -client-key/],
-    [askingOld, '-ca-file ca.pem', /wants to see a certificate, and we show none/],
+    [asking, '-ca-file ca.pem', /requires a client certificate\n.*-client-cert and -client-key/],
+    [askingOld, '-ca-file ca.pem', /requires a client certificate/],
     [
       asking,
       '-ca-file ca.pem -client-cert foreign.pem -client-key foreign-key.pem',
-      /once it had seen our certificate\n/,
+      /after receiving the client certificate\n/,
     ],
     [good, '-ca-file ca.pem -client-cert own.pem', /both client cert and client key must be provided\n/],
     [

@@ -129,7 +129,7 @@ t.test('what was known of a service stays when the token loses the right to see 
   const instances = web[Symbol.asyncIterator]()
   await instances.next()
   t.strictSame((await instances.next()).value, [], 'once the agent says that there are none')
-  t.strictSame(told, [`1 GET http://127.0.0.1:${stub.port}/v1/health/service/web: the token may not see what is there`])
+  t.strictSame(told, [`1 GET http://127.0.0.1:${stub.port}/v1/health/service/web: the results were filtered by ACLs`])
 })
 
 t.test('values are written when nobody was quicker', async t => {
@@ -178,7 +178,7 @@ t.test('a lock has one holder, and is lost with its agent', async t => {
   t.equal(second.signal.aborted, false, 'it is renewed: it has been held for longer than its time to live')
   await agent.stop('SIGKILL')
   await lost
-  t.match(second.signal.reason, { message: 'the lock on job is lost: the agent has not answered for 5 s' })
+  t.match(second.signal.reason, { message: 'the lock on job is lost: the agent has not responded for 5 s' })
   await second.release()
 })
 

@@ -149,7 +149,7 @@ void t.test('three servers and a client agent where everything is denied that no
   const [known] = (await greet({})).servers
   const evil = { ...known, id: 'deadbeef-0000-4000-8000-000000000001', name: 'evil', address: '192.0.2.66' }
   await greet({ from: evil, known: [evil] })
-  await until('what it names is ignored', () => c1.output.includes('servers that another agent named are ignored'))
+  await until('what it names is ignored', () => c1.output.includes('ignoring servers named by another agent'))
   t.strictSame((await greet({})).servers.map(({ name }) => name).sort(), ['s1', 's2', 's3'])
 
   // The leader fails, and its place is taken again.

@@ -101,7 +101,7 @@ t.test('with a key, who listens to the network learns nothing, and nobody else g
   for (const reason of [
     /it does not encrypt/,
     /it has another encryption key \(09633f1e/,
-    /its certificate is that of a stranger: CN=Strange CA/,
+    /its certificate has an unknown issuer: CN=Strange CA/,
     /rejected connection.*certificate signed by unknown authority/,
   ])
     await until(`the server says whom it refused: ${reason}`, () => reason.test(server.output))

@@ -88,7 +88,7 @@ t.test('what people bring from Consul: an encryption key, and certificates of fi
   const clear = await cluster.add({ name: 'clear', ...join })
   await Promise.all([stranger, clear].map(agent => agent.start()))
   await until('the server says whom it refused', () =>
-    [/CN=Other CA has signed, is not trusted/, /it does not encrypt/].every(line => line.test(one.output)),
+    [/signed by CN=Other CA, is not trusted/, /it does not encrypt/].every(line => line.test(one.output)),
   )
   t.match(await stranger.cli('join', one.address), { code: 1 })
   t.equal((await one.get<unknown[]>('/v1/agent/members')).length, Object.keys(members).length)

@@ -69,7 +69,7 @@ void t.test('access rules are copied on when the server fails that copied them',
   }
   const before = await reaches(others)
 
-  const copies = (server: ClusterAgent): boolean => server.output.includes('looks after the cluster from now on')
+  const copies = (server: ClusterAgent): boolean => server.output.includes('cluster leadership acquired')
   const copying = others.filter(copies)
   t.equal(copying.length, 1)
   const [failed = first] = copying

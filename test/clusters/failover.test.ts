@@ -105,7 +105,7 @@ t.test('servers fail, stand still and are cut off', async t => {
         t.equal((await rest.cli('ready', '-level=serving')).out, 'The agent is serving.\n')
         t.equal((await rest.dig('web.service.consul')).answer.length > 0, true)
         await until('the members are not vouched for', async () =>
-          new RegExp(`^${names}, c1: not heard of since 20\\S+Z \\(no leader\\)$`, 'm').test(
+          new RegExp(`^${names}, c1: not heard from since 20\\S+Z \\(no leader\\)$`, 'm').test(
             (await rest.cli('members')).out,
           ),
         )
@@ -121,11 +121,11 @@ t.test('servers fail, stand still and are cut off', async t => {
         )
         t.match(await levels(client), { statuses: /^200 ... 503$/ }, 'a client agent says the same')
         await until('and of the members', async () =>
-          /^s1, s2, s3: not heard of since 20\S+Z/m.test((await client.cli('members')).out),
+          /^s1, s2, s3: not heard from since 20\S+Z/m.test((await client.cli('members')).out),
         )
         for (const other of others) await (how === 'pause' ? other.resume() : other.start())
         for (const agent of cluster.agents) await come(agent, '200 200 200')
-        t.notMatch((await rest.cli('members')).out, 'not heard of')
+        t.notMatch((await rest.cli('members')).out, 'not heard from')
       }
     },
   )

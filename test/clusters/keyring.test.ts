@@ -54,7 +54,7 @@ t.test('keys are replaced on all agents while these go on, and who has only the 
   await server.stop('SIGTERM')
   await server.start()
   await until('they find each other again', async () => (await joined.api('/v1/kv/a?raw')).status === 200)
-  t.match(server.output, /the keys in the data directory are used, and not the one of "encrypt"/)
+  t.match(server.output, /using the keyring in the data directory and ignoring "encrypt"/)
   await away.start()
   await until('it says why it is alone, and what to do', () =>
     /it has another encryption key \(09633f1e.*serf\/local\.keyring/.test(away.output),

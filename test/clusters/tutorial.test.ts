@@ -79,7 +79,7 @@ t.test('the leader leaves, the other keeps quorum; started again, the one that l
   await until('it is gone', () => !leader.running)
   t.equal(await leader.stop(), 0)
   t.equal(leader.etcd.length, 0, 'its etcd too')
-  t.notMatch(leader.output, /changes of the store cannot be followed/, 'what is meant is no reason to warn')
+  t.notMatch(leader.output, /lost the watch on the store/, 'what is meant is no reason to warn')
   t.equal(await cluster.leader([other]), other)
   await cluster.membersAre({ [other.name]: 'alive', [leader.name]: 'left' }, [other])
   t.equal((await other.dig('web3.service.consul')).answer.length, 1)

@@ -13,8 +13,8 @@ for (const [code, says] of [
     'EACCES',
     /^ports below 1024 need a privilege: set ports\.dns \(-dns-port\) to a higher one, or grant CAP_NET_BIND_SERVICE$/,
   ],
-  ['EAFNOSUPPORT', /no addresses of that kind .*set client_addr/],
-  ['EINVAL', /^nothing can listen on 192\.0\.2\.77 as it stands .*set client_addr/],
+  ['EAFNOSUPPORT', /does not support that address family .*set client_addr/],
+  ['EINVAL', /^cannot listen on 192\.0\.2\.77 .*set client_addr/],
   ['EMFILE', /^set client_addr \(-client\) and ports\.dns \(-dns-port\)/],
 ] as const) {
   void t.test(`${code} names the settings and the way out`, t => {

@@ -102,7 +102,7 @@ t.test('one mistake is one error', t => {
 
 t.test('alias checks in a circle, in one file and over files', t => {
   const alias = (name: string, of: string): object => ({ name, check: { alias_service: of } })
-  const message = 'the alias checks mirror each other in a circle: "a" -> "b" -> "a"'
+  const message = 'the alias checks form a cycle: "a" -> "b" -> "a"'
   t.match(
     validateText('web.json', JSON.stringify({ services: [alias('a', 'b'), alias('b', 'a')] }), 'json').diagnostics,
     [{ severity: 'warning', code: 'alias-circle', message, at: { line: 1, column: 14 } }],

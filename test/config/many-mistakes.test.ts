@@ -168,7 +168,7 @@ t.test('a file that is too large is not read at all', t => {
   t.match(validatePaths([file]).diagnostics, [
     {
       code: 'too-large',
-      message: `${file} has 16777217 bytes, and 16777216 are read at most`,
+      message: `${file} has 16777217 bytes, more than the 16777216 allowed`,
       hint: 'split it into several files',
     },
   ])

@@ -141,7 +141,7 @@ for (const [name, value, given, expected] of modes) {
 const refused: readonly [string, Record<string, unknown>, Given, RegExp][] = [
   ['-dev beside others', { server: true, bootstrap_expect: 3 }, { dev: true }, /can only be 1/],
   ['-dev that joins', { server: true, retry_join: ['a'] }, { dev: true }, /joins no others/],
-  ['-dev as a client', { server: false }, { dev: true }, /-dev makes a server/],
+  ['-dev as a client', { server: false }, { dev: true }, /-dev runs a single server/],
   [
     '-dev on etcd',
     { server: true, store: { etcd: { endpoints: ['http://e:1'] } } },
@@ -162,7 +162,7 @@ const refused: readonly [string, Record<string, unknown>, Given, RegExp][] = [
   ],
   ['no cluster port', { server: true, bootstrap_expect: 3, ports: { serf_lan: -1 } }, {}, /"ports.serf_lan" is off/],
   ['no Raft port', { server: true, bootstrap_expect: 3, ports: { server: -1 } }, {}, /"ports.server" is off/],
-  ['a network that is none', { serf_wan_allowed_cidrs: ['10.0.0.1'] }, {}, /^a network is written/],
+  ['a network that is none', { serf_wan_allowed_cidrs: ['10.0.0.1'] }, {}, /^a network must be in CIDR notation/],
   ['attempts without a pause', { retry_interval: '0s' }, {}, /"retry_interval" must be at least/],
   ['a negative quorum', { autopilot: { min_quorum: -1 } }, {}, /at least 0/],
   [
@@ -195,7 +195,7 @@ const refused: readonly [string, Record<string, unknown>, Given, RegExp][] = [
     'certificates without a key for Raft',
     { server: true, bootstrap_expect: 3, ca_file: 'ca', verify_server_hostname: true },
     {},
-    /^"verify_server_hostname" asks for encryption, and what servers tell each other over Raft/,
+    /^"verify_server_hostname" asks for encryption, but Raft traffic between servers/,
   ],
   [
     'a server that wants a certificate of servers',

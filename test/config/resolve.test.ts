@@ -191,7 +191,7 @@ t.test('validation never asks the network', t => {
   ]) {
     t.strictSame(attempt(value).messages, [], JSON.stringify(value))
   }
-  t.match(attempt({ bind_addr: '{{ GetNothing }}' }).messages, [/is no function of templates/])
+  t.match(attempt({ bind_addr: '{{ GetNothing }}' }).messages, [/is not a template function/])
   t.end()
 })
 

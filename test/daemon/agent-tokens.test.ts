@@ -128,7 +128,7 @@ void t.test(
         start(later, 'all')
         t.fail(`taken: ${content}`)
       } catch (error) {
-        t.match(error, { code: 'AGENT_TOKENS_FILE', message: fileIn(later), hint: 'mend the file' })
+        t.match(error, { code: 'AGENT_TOKENS_FILE', message: fileIn(later), hint: 'fix the file' })
         t.notMatch(String(error), 'opensesame')
       }
     t.equal(start(later, 'none').tokens.agent, '', 'where none are kept the file is not read')

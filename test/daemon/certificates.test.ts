@@ -48,7 +48,7 @@ void t.test('files that stay broken are told once, and once more when they are m
         code: 'bad-certificate',
         key: 'tls.defaults.key_file',
         message: `Failed to load cert/key pair: open ${files.key}: no such file or directory`,
-        hint: 'until it is mended the agent goes on with what it had',
+        hint: 'until this is fixed, the agent keeps using the previous certificates',
         at,
       },
     ],
@@ -103,7 +103,7 @@ void t.test('a certificate that nobody renews is warned of before its end and af
   await timers.advance(5000)
   t.strictSame(told, [
     ['warning cert_file: the certificate in FILE expires at THEN'],
-    ['warning cert_file: the certificate in FILE expired at THEN: nobody takes it any more'],
+    ['warning cert_file: the certificate in FILE expired at THEN: peers reject it'],
     [],
   ])
 })

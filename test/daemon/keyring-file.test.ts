@@ -36,7 +36,7 @@ t.test('the first key comes from the settings, and the file counts from then on'
   t.strictSame(kept(), [other])
   t.strictSame(log.messages('warn'), [])
   t.equal(open(one)?.keys[0].text, other)
-  t.match(log.messages('warn'), ['the keys in the data directory are used, and not the one of "encrypt"'])
+  t.match(log.messages('warn'), ['using the keyring in the data directory and ignoring "encrypt"'])
   t.equal(open('')?.keys[0].text, other)
   t.match(log.messages('info'), [/though "encrypt" is not set/])
 

@@ -34,7 +34,7 @@ void t.test('a log file that cannot be written', async t => {
     `-log-file=${path.join(t.testdir({ file: '' }), 'file', 'agent.log')}`,
   ])
   t.equal(code, 1)
-  t.match(err, /^==> cannot write the log file .*\n {4}give log_file a path/)
+  t.match(err, /^==> cannot write the log file .*\n {4}set log_file to a path/)
 })
 
 void t.test('a second agent on a data directory changes nothing in it', async t => {

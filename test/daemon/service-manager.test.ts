@@ -37,7 +37,7 @@ t.test('an agent that cannot tell its service manager runs on and says so', asyn
   fs.symlinkSync('/usr/bin/env', path.join(folder, 'env'))
   const agent = await startAgent(t, { env: { PATH: folder, NOTIFY_SOCKET: '/run/manager' } })
   await until('the log says so', () =>
-    agent.output().includes('the service manager could not be told how the agent is'),
+    agent.output().includes('failed to notify the service manager'),
   )
   t.match(agent.output(), /systemd-notify has to be installed/)
 })

@@ -7,7 +7,7 @@ const patient = { leave_on_terminate: true, performance: { leave_drain_time: '10
 void t.test('a second signal ends the drain time', async t => {
   const agent = await startAgent(t, { conf: { 'agent.json': patient } })
   agent.child.kill('SIGTERM')
-  await until('it has left', () => agent.output().includes('left; answering on'))
+  await until('it has left', () => agent.output().includes('left the cluster; draining'))
   t.equal((await agent.api('/v1/status/leader')).status, 200)
   t.equal(await agent.stop('SIGTERM'), 1)
 })

@@ -171,7 +171,7 @@ void t.test('without its token DNS shows nothing, and says so once', async t => 
   for (let i = 0; i < 3; i++)
     t.match(await dns.ask('web.service.consul'), { rcode: 'SERVFAIL', aa: true, answers: EmptyArray })
   t.strictSame(dns.log.messages('error'), [])
-  t.equal(dns.log.messages('warn').filter(message => message.startsWith('DNS answers nothing')).length, 1)
+  t.equal(dns.log.messages('warn').filter(message => message.startsWith('DNS queries are failing')).length, 1)
 })
 
 void t.test('no bytes disturb the server', async t => {

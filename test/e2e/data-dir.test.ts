@@ -30,7 +30,7 @@ t.test(
         () => {
           fs.truncateSync(at('store/data.mdb'), 0)
         },
-        /^==> the store in \S+ is damaged: data\.mdb is empty \(0 bytes\)\n {4}put a backup .* in its place; or move it away/,
+        /^==> the store in \S+ is damaged: data\.mdb is empty \(0 bytes\)\n {4}replace .* with a backup; or move it away/,
       ],
       [
         () => {
@@ -118,17 +118,17 @@ t.test('a data directory that is removed while the agent runs: nothing is acknow
   t.equal(refused.status, 500)
   t.match(
     await refused.text(),
-    /takes no writes: its data\.mdb was removed or moved away, so what is written would be lost/,
+    /is rejecting writes: its data\.mdb was removed or moved away, so writes would be lost/,
   )
   t.equal((await put(agent, '/v1/agent/service/register', { Name: 'web' })).status, 500)
   t.equal((await agent.api('/v1/kv/before')).status, 200, 'it is read as before')
-  await until('it is said', () => /\[ERROR\].*takes no writes/.test(agent.output()))
+  await until('it is said', () => /\[ERROR\].*is rejecting writes/.test(agent.output()))
   fs.renameSync(`${agent.dataDir}.away`, agent.dataDir)
   t.equal((await put(agent, '/v1/kv/after', 'x')).status, 200)
   await until('what was registered is saved after all', () =>
     fs.readFileSync(path.join(agent.dataDir, 'registered/journal'), 'utf8').includes('service web'),
   )
-  await until('that is said, too', () => agent.output().includes('the store takes writes again'))
+  await until('that is said, too', () => agent.output().includes('the store accepts writes again'))
 })
 
 t.test(
@@ -146,14 +146,14 @@ t.test(
     const refused = await put(again, '/v1/agent/service/register', { Name: 'web', Port: 80 })
     t.equal(refused.status, 500)
     t.match(await refused.text(), /service web is registered, but would not survive a restart: .*no space left/)
-    t.match(refused.headers.get('x-muster-hint'), /it is saved as soon as that is possible again/)
+    t.match(refused.headers.get('x-muster-hint'), /the agent keeps retrying; free up disk space/)
     t.match(await (await again.api('/v1/agent/metrics?format=prometheus')).text(), /_agent_unsaved_entries 1\b/)
     t.ok(
       ((await (await again.api('/v1/agent/services')).json()) as Record<string, unknown>).web,
       'it is registered meanwhile',
     )
     fs.rmSync(path.join(services, 'filling.tmp'))
-    await until('it is saved', () => again.output().includes('all that was registered is saved again'))
+    await until('it is saved', () => again.output().includes('all registrations are persisted again'))
     await again.stop('SIGKILL')
     const last = await again.restart()
     t.ok(((await (await last.api('/v1/agent/services')).json()) as Record<string, unknown>).web)

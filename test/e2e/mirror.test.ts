@@ -37,7 +37,7 @@ for (const engine of ['lmdb', 'etcd'] as const)
     await until('DNS has both services', async () => (await found('web')) === 1 && (await found('db')) === 1)
     t.match(await muster(['catalog', 'nodes', '-detailed'], own), { out: /old-1 .* http:\/\/127\.0\.0\.1:\d+\n/ })
     const locked = await muster(['lock', '-try=5s', 'app', 'true'], own)
-    t.match(locked, { code: 1, err: /is written at http:\/\/127\.0\.0\.1:\d+ alone, which is mirrored here/ })
+    t.match(locked, { code: 1, err: /is mirrored from http:\/\/127\.0\.0\.1:\d+ and is read-only here/ })
     t.notMatch(agent.output(), new RegExp(there))
 
     // The last client has moved: without the mirror all is here that has no agent there.

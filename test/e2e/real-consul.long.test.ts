@@ -133,7 +133,7 @@ void t.test('a Consul is mirrored while it changes, dies, comes back, and hides 
   await until('changes follow', async () => (await keys()).includes('new') && !(await services()).includes('web'))
 
   await consul.kill()
-  await until('the loss is told', () => agent.output().includes('cannot be mirrored, trying again'))
+  await until('the loss is told', () => agent.output().includes('failed to mirror Consul; retrying'))
   t.match(await keys(), /new/)
   await consul.start()
   await api('PUT', '/v1/kv/newer', 'x')
@@ -142,7 +142,7 @@ void t.test('a Consul is mirrored while it changes, dies, comes back, and hides 
   await policy(rules('node'), ID)
   await api('DELETE', '/v1/kv/new')
   await api('PUT', '/v1/catalog/register', { Node: 'next', Address: '192.0.2.8' })
-  const hidden = /may not read all that was mirrored.*/g
+  const hidden = /cannot read all mirrored entries.*/g
   await until(
     'both are told',
     () =>
@@ -224,7 +224,7 @@ until consul catalog nodes -http-addr=http://192.0.2.10:8500 -service=web | grep
 void t.test('every step of docs/migrate-from-consul.md, and the way back', { skip }, async t => {
   const page = fs.readFileSync('docs/migrate-from-consul.md', 'utf8')
   // What an archive has that is left out differs from one version of Consul to the next.
-  const own = page.replace(/( \| tail) -3\n[^]*?(?=```)/, '$1 -1\n   ... records ...: bookkeeping of Consul\n')
+  const own = page.replace(/( \| tail) -3\n[^]*?(?=```)/, '$1 -1\n   ... records ...: internal Consul bookkeeping\n')
   const file = `${temporaryDirectory(t)}/page.md`
   fs.writeFileSync(file, own)
   await runDocument(t, file, asThePageSays)

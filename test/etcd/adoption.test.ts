@@ -43,7 +43,7 @@ void t.test('an agent is killed: its etcd lives, and the next agent goes on with
     const living = livingPid(directory)
     return living !== undefined && living !== pid && next.process.state === 'running'
   })
-  t.match(next.log.messages('error'), ['etcd has ended and is started again'])
+  t.match(next.log.messages('error'), ['etcd exited; restarting'])
   await next.process.stop()
   t.equal(livingPid(directory), undefined)
   t.equal(next.log.lines.filter(({ message }) => message === 'closed etcd server').length, 1, 'heard to its last line')

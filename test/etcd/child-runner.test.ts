@@ -183,7 +183,7 @@ t.test('a start that is stopped on its way rejects, and leaves nothing', async t
   t.strictSame(late.etcds.signals, ['SIGTERM'])
   late.etcds.crash(late.etcds.ours[0] ?? 0, { signal: 'SIGTERM' })
   await late.clock.advance(0)
-  t.match(launched.value, { why: 'exited', cause: { reason: 'it was ended by SIGTERM' } })
+  t.match(launched.value, { why: 'exited', cause: { reason: 'it was terminated by SIGTERM' } })
   t.equal(stop.value, 'done')
   t.strictSame(late.etcds.states, ['starting', 'stopped'])
 })

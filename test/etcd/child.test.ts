@@ -46,7 +46,7 @@ void t.test(
     etcd.process.discard()
     t.equal(etcd.process.hasData, false)
     t.strictSame(etcd.process.lastMembers, [])
-    t.match(await caught(etcd.process.start({ how: 'again' })), { code: 'ETCD_FAILED', message: /no data/ })
+    t.match(await caught(etcd.process.start({ how: 'again' })), { code: 'ETCD_FAILED', message: /no etcd member data/ })
     await etcd.process.start({ how: 'found' })
     t.not(
       (
@@ -127,7 +127,7 @@ void t.test('the list of members is written as soon as it can be', async t => {
   fs.mkdirSync(inTheWay)
   await etcd.process.start({ how: 'found' })
   await until('that it failed is told', () =>
-    etcd.log.messages('warn').includes('cannot keep the list of members, trying again until it is kept'),
+    etcd.log.messages('warn').includes('failed to persist the list of members; retrying'),
   )
   fs.rmdirSync(inTheWay)
   t.match(
@@ -242,13 +242,13 @@ void t.test('a crash: started again, reported with what it said last', async t =
     t.equal((await etcd.process.admin.status()).cluster, cluster)
     t.equal(metrics.values.get('etcd.restarts'), round)
   }
-  const reports = etcd.log.lines.filter(({ message }) => message === 'etcd has ended and is started again')
+  const reports = etcd.log.lines.filter(({ message }) => message === 'etcd exited; restarting')
   t.strictSame(
     reports.map(({ fields }) => fields.after),
     [0.1, 0.2],
     'the wait doubles',
   )
-  t.match(reports[0]?.fields, { reason: 'it was ended by SIGKILL' })
+  t.match(reports[0]?.fields, { reason: 'it was terminated by SIGKILL' })
   t.ok((reports[0]?.fields.lines as readonly string[]).length > 0)
 })
 

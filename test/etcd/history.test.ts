@@ -140,8 +140,8 @@ t.test(
     await fill(() => 'same')
     await until('it takes writes again', () => put('same'))
     const said = [
-      'the database of etcd is rewritten, as it has reached its quota with room in it',
-      'etcd takes writes again: there is room in its database',
+      'defragmenting etcd: the database has reached its quota but has reclaimable space',
+      'etcd accepts writes again: its database has free space',
     ]
     // An etcd that is slow to forget what was compacted is rewritten once more.
     t.strictSame([...new Set(etcd.log.messages('warn').filter(message => said.includes(message)))], said)

@@ -197,15 +197,15 @@ void t.test('why it ended', async t => {
       '{"level":"fatal","msg":"discovery failed","error":"walpb: crc mismatch"}',
       /damaged/,
       'damaged',
-      /enters afresh by itself/,
+      /rejoins automatically/,
     ],
-    ['a lost head', 'panic: cannot use none as id', /damaged/, 'damaged', /enters afresh by itself/],
+    ['a lost head', 'panic: cannot use none as id', /damaged/, 'damaged', /rejoins automatically/],
     [
       'a damaged database',
       '{"level":"panic","msg":"failed to open database","error":"invalid database"}',
       /damaged/,
       'damaged',
-      /enters afresh by itself/,
+      /rejoins automatically/,
     ],
     [
       'a taken port',

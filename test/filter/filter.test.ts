@@ -171,7 +171,7 @@ void t.test('refusals and their texts', t => {
     ['Node.Node == "x', /at character 14: unterminated string literal/],
     ['Node.Node == `x', /at character 14: unterminated string literal/],
     ['Node.Node == "\\d"', /at character 14: invalid escape \\d/],
-    ['Node.Meta[x] == 1', /at character 11: expected a text in quotes, found "x\] == 1"/],
+    ['Node.Meta[x] == 1', /at character 11: expected a quoted string, found "x\] == 1"/],
     ['Node.Meta["x" == 1', /expected "\]"/],
     ['Node. == 1', /found "\. == 1"/],
     ['Node.Node==x and', /at character 17: expected a selector or a value/],

@@ -81,8 +81,8 @@ export async function tellOneStory(
   t.comment(
     `${known} operations with an answer, ${recording.operations.length - known} without, ${recording.stale.length} reads that may be old, on ${keys.length} keys; faults:\n${harmed.join('\n')}`,
   )
-  const taken = cluster.servers.map(({ output }) => output.split('answers reads under the read lease').length - 1)
-  const broken = cluster.servers.map(({ output }) => output.split('took the read lease away').length - 1)
+  const taken = cluster.servers.map(({ output }) => output.split('acquired the read lease').length - 1)
+  const broken = cluster.servers.map(({ output }) => output.split('revoked the read lease').length - 1)
   t.comment(`the read lease was taken ${taken.join(', ')} times and broken ${broken.join(', ')} times`)
   t.ok(
     taken.some(times => times > 0),

@@ -130,7 +130,7 @@ void t.test('what files are warned about is said of what clients register, too',
   t.equal(await warningOf(check, { Name: 'x', ServiceID: 'fine', AliasService: 'web' }), '')
   t.equal(
     await warningOf(check, { Name: 'y', ServiceID: 'web', AliasService: 'fine' }),
-    'the alias checks mirror each other in a circle: "web" -> "fine" -> "web"',
+    'the alias checks form a cycle: "web" -> "fine" -> "web"',
   )
   t.match(await warningOf(service, { Name: 'fine', Check: { AliasService: 'web' } }), '"fine" -> "web" -> "fine"')
   t.equal(

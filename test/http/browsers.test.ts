@@ -17,7 +17,7 @@ const plainPage = {
 }
 const ok = 200
 const foreignOrigin = /page of another origin/
-const foreignHost = /may not ask this agent as/
+const foreignHost = /may not access this agent as/
 
 void t.test('what web pages may do', async t => {
   const { get, put } = await serve(t, {

@@ -105,7 +105,7 @@ void t.test('the cluster ports take what agents hand on and nothing else', async
     }
     t.match(
       await speak(port, 'GET', '/v1/nothing'),
-      { status: 403, body: 'no agent hands this request on to others' },
+      { status: 403, body: 'this request cannot be forwarded between agents' },
       'nor what there is not',
     )
     t.match(await speak(port, 'PUT', '/v1/%61gent/leave'), { status: 403 }, 'whatever way it is written')

@@ -300,7 +300,7 @@ void t.test('what another agent owns is taken out there', async t => {
   t.equal(gone.status, (await owner.put('/v1/agent/service/deregister/web1')).status, 'answered as its owner answers')
   t.match(await other.put('/v1/agent/service/deregister/web1?node=n9'), {
     status: 404,
-    body: /no living agent of node "n9" is known/,
+    body: /no live agent found for node "n9"/,
   })
   const own = await other.put('/v1/agent/service/register', { Name: 'api' })
   t.equal(own.status, 200)

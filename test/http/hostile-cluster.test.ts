@@ -144,8 +144,8 @@ const refused: readonly (readonly [
   ['PUT', '/v1/agent/force-leave/', undefined, 400, 'Missing node name'],
   // Consul's answer to a name that nobody has.
   ['PUT', '/v1/agent/force-leave/nobody', undefined, 500, /No node found with name 'nobody'/],
-  ['PUT', '/v1/agent/service/deregister/web?node=nobody', undefined, 404, /no living agent of node "nobody"/],
-  ['PUT', '/v1/agent/service/deregister/web?node=__proto__', undefined, 404, /no living agent/],
+  ['PUT', '/v1/agent/service/deregister/web?node=nobody', undefined, 404, /no live agent found for node "nobody"/],
+  ['PUT', '/v1/agent/service/deregister/web?node=__proto__', undefined, 404, /no live agent/],
 ]
 
 void t.test('what cannot be done is refused, with a reason and without a trace', async t => {

@@ -73,7 +73,7 @@ void t.test('clients must show a certificate of a known authority', async t => {
   t.strictSame(await curl(...pair('good', authority.sign('someone'))), { code: 0, out: '"127.0.0.1:8300"' })
   let logged = 0
   for (const [name, args, reason] of [
-    ['none', [], 'it showed no certificate'],
+    ['none', [], 'it presented no certificate'],
     [
       'of another authority of the same name',
       pair('foreign', testAuthority().sign('someone')),
@@ -84,7 +84,7 @@ void t.test('clients must show a certificate of a known authority', async t => {
     const { code, out } = await curl(...args)
     t.ok(code !== 0 && out === '', name)
     const last = await until('it is logged', () => logs.root.lines.filter(({ level }) => level === 'warn')[logged++])
-    t.match(last, { message: 'a client of the HTTPS API was refused', fields: { reason } })
+    t.match(last, { message: 'rejected HTTPS client', fields: { reason } })
   }
 })
 

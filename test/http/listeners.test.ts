@@ -33,13 +33,13 @@ void t.test('several addresses, a unix socket among them with its mode', async t
 
   await t.rejects(serve(t, { addresses: addresses([`unix://${socket}`]) }), {
     code: 'HTTP_SOCKET_TAKEN',
-    message: /another process listens/,
+    message: /another process is listening/,
   })
   const file = path.join(directory, 'file')
   fs.writeFileSync(file, 'precious')
   await t.rejects(serve(t, { addresses: addresses([`unix://${file}`]) }), {
     code: 'HTTP_SOCKET_TAKEN',
-    message: /no socket/,
+    message: /not a socket/,
   })
   t.equal(fs.readFileSync(file, 'utf8'), 'precious')
   await server.close()
@@ -61,7 +61,7 @@ void t.test('a unix socket belongs to the group of the settings, by name or numb
   }
   await t.rejects(
     serve(t, { addresses: addresses([`unix://${file}`]), unixSockets: { user: '', group: 'no-such-group', mode: '' } }),
-    { message: /unix_sockets names "no-such-group", which \/etc\/group does not know/ },
+    { message: /unix_sockets: "no-such-group" not found in \/etc\/group/ },
   )
   t.notOk(fs.existsSync(file), 'nothing listens then')
 })

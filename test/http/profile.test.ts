@@ -8,7 +8,7 @@ void t.test('profiles are taken one of a kind at a time, for as long as is asked
     ['profile', 'profile', 'heap'].map(name => served.get(`/debug/pprof/${name}?seconds=1`)),
   )
   t.match(cpu?.json(), { nodes: Array, samples: Array })
-  t.match(again, { status: 409, body: /a cpu profile is being taken already/ })
+  t.match(again, { status: 409, body: /a cpu profile is already running/ })
   t.match(heap?.json(), { head: { callFrame: Object }, samples: Array })
   t.match(cpu?.headers['content-disposition'], /muster\.cpuprofile/)
   for (const seconds of ['0', '-1', '1.5', 'x', '301'])

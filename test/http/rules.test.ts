@@ -250,7 +250,7 @@ void t.test('bodies: limits, faults and unknown keys', async t => {
       '/v1/catalog/register',
       '['.repeat(500_000),
       400,
-      /^Request decode failed: the body is too much to be read: it is nested more than 100 deep$/,
+      /^Request decode failed: the body is too complex: it is nested more than 100 deep$/,
     ],
     [
       '/v1/agent/service/register',
@@ -262,7 +262,7 @@ void t.test('bodies: limits, faults and unknown keys', async t => {
       '/v1/agent/service/register',
       `{"Name":"w","Tags":["x"${',"x"'.repeat(20_000)}]}`,
       400,
-      /^Request decode failed: the body is too much to be read: it holds more than 16384 values$/,
+      /^Request decode failed: the body is too complex: it holds more than 16384 values$/,
     ],
     ['/v1/agent/check/update/x', '{"Status":"fine"}', 400, /^Invalid check status: 'fine'$/],
   ]

@@ -85,5 +85,5 @@ void t.test('what cannot be followed is refused', async t => {
   }
   const { events } = follow(t, await serve(t), ['/v1/agent/monitor'])
   await until('it is answered', () => events.length === 1)
-  t.match(events, [{ status: 400, body: 'this answer has no end: ask for it by itself' }])
+  t.match(events, [{ status: 400, body: 'this endpoint streams its response; request it separately' }])
 })

@@ -208,7 +208,7 @@ void t.test('answers that are too large, of strangers, or no key set fail', asyn
   const config = (caCert: string) => method({ JWKSURL: `${provider.url}/keys`, JWKSCACert: caCert })
   const { logins } = loginsWith(stopping(t), config(provider.caCert))
   provider.reply = () => ({ text: `{"keys":[],"padding":"${'x'.repeat(2 << 20)}"}` })
-  await t.rejects(logins.assertAnswers(config(provider.caCert)), /the answer is larger than 1048576 bytes/)
+  await t.rejects(logins.assertAnswers(config(provider.caCert)), /the response is larger than 1048576 bytes/)
   provider.reply = () => ({ text: 'hello' })
   await t.rejects(logins.assertAnswers(config(provider.caCert)), /failed to decode keys: it is not JSON: hello/)
   await t.rejects(logins.assertAnswers(config(stranger.caCert)), /certificate/)

@@ -58,7 +58,7 @@ void t.test('a cluster says whose token it is, and what its services are called'
   cluster.reply = () => ({ status: 403, text: '{"message":"no rights"}' })
   await t.rejects(login(), { message: 'no rights', hint: /needs create on tokenreviews/ })
   cluster.reply = () => ({ text: 'not JSON' })
-  await t.rejects(login(), /the answer is no JSON object/)
+  await t.rejects(login(), /the response is not a JSON object/)
   cluster.reply = () => {
     closing.abort()
     return 'nothing'

@@ -97,7 +97,7 @@ void t.test('what is expired, of a login, or of another datacenter stays behind'
     leftOut.map(({ names: [name], why }) => [name, why]),
     [
       ['expired', 'expired'],
-      ['login', /logs in again/],
+      ['login', /log in again/],
       ['local', 'valid in datacenter dc1 only'],
     ],
   )
@@ -119,7 +119,7 @@ void t.test('keys keep flags, bytes and locks', async t => {
   t.match(catalog.kv.get('held'), { flags: 2n ** 64n - 1n, value: Buffer.from([0xff, 0]), lockIndex: 3, session })
   t.matchStrict(catalog.kv.get('orphan'), { flags: 7n, value: Buffer.alloc(0), lockIndex: 2, session: '' })
   t.match(catalog.sessions.get(session), { behavior: 'delete', lockDelay: 15_000 })
-  t.match(leftOut, [{ what: 'key', why: 'not a name in UTF-8', count: 1 }])
+  t.match(leftOut, [{ what: 'key', why: 'name is not valid UTF-8', count: 1 }])
 })
 
 void t.test('what other versions add is counted and named, and holds up nothing', async t => {
@@ -150,7 +150,7 @@ void t.test('what other versions add is counted and named, and holds up nothing'
     /4 records \(PeeringDelete, Unknown\(99\)\): unknown to this version/,
     /2 registration fields \(Locality, Service\.Ports\): unknown/,
     /1 registration \(n\/p\): of the service mesh/,
-    /1 registration \(n\/c\): of a service that is left out/,
+    /1 registration \(n\/c\): its service was left out/,
     /1 registration \(far\): of a peer/,
     /1 key \(a\): of a namespace/,
     /1 auth method \(aws\): .*Type should be one of/,
@@ -163,7 +163,7 @@ void t.test('what other versions add is counted and named, and holds up nothing'
 void t.test('a record that is none ends it', async t => {
   await t.rejects(consulEntries([{ type: 2, value: packMessage('text') }], terms), {
     code: 'SNAPSHOT_INVALID',
-    message: 'failed to read snapshot state: a record of type KVS cannot be read: a record is no map',
+    message: 'failed to read snapshot state: a record of type KVS cannot be read: a record is not a map',
   })
 })
 

@@ -90,7 +90,7 @@ void t.test('what is mirrored is read only, and no lock of it has two holders', 
   const { told } = mirror(t, source, target, ['app/'])
   await until('all is copied', () => told.filter(line => line.startsWith('copied')).length === 2)
   t.ok(told.includes('locked app/held'), 'locks that were taken before are told of')
-  const there = `is written at http://127.0.0.1:${source.port} alone, which is mirrored here`
+  const there = `is mirrored from http://127.0.0.1:${source.port} and is read-only here`
   const kv = (verb: string, Key: string) => ({ KV: { Verb: verb, Key, Value: 'eA==', Session: session } })
   for (const [what, answer] of [
     ['a write', target.put('/v1/kv/app/a', 'x')],

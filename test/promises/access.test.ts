@@ -84,7 +84,7 @@ t.test('watches and jobs of other agents are under access rules with the tokens 
   t.match(await muster(['exec', `-token=${management}`, 'echo', 'done'], { agent }), { code: 0, out: 'done' })
 
   writeConf(path.join(agent.conf, 'web.json'), web)
-  await until('it is refused', () => agent.output().includes('the catalog refuses entries of this node'))
+  await until('it is refused', () => agent.output().includes('sync of local entries was denied by ACLs'))
   const { SecretID: ofFiles } = await put('/v1/acl/token', { ServiceIdentities: [{ ServiceName: 'web' }] })
   writeConf(path.join(agent.conf, 'tokens.json'), { acl: { tokens: { config_file_service_registration: ofFiles } } })
   await until('a token in a file counts as soon as it is read', async () => {

@@ -120,8 +120,8 @@ void t.test('who is called has to be a server, where names are checked', async t
 void t.test('others are refused, and the log says why', async t => {
   const { lan, log } = await listen(t, agent(t, server))
   const cases: readonly (readonly [AgentIdentity | undefined, RegExp])[] = [
-    [agent(t), /it showed no certificate/],
-    [agent(t, { ...server, from: stranger }), /CN=Other CA has signed, is not trusted/],
+    [agent(t), /it presented no certificate/],
+    [agent(t, { ...server, from: stranger }), /signed by CN=Other CA, is not trusted/],
     [agent(t, { ...server, days: 0.5 }), /its certificate expired at /],
     [testIdentity(), /by an encryption key alone/],
     [undefined, /it does not encrypt/],
@@ -130,7 +130,7 @@ void t.test('others are refused, and the log says why', async t => {
     t.match(await ask(identity, lan, 'agents'), /./)
     await until(String(logged), () => log.lines.some(({ fields }) => logged.test(String(fields.reason))))
   }
-  t.match(await ask(agent(t, { ...server, trusts: stranger }), lan), /CN=Test CA has signed, is not trusted/)
+  t.match(await ask(agent(t, { ...server, trusts: stranger }), lan), /signed by CN=Test CA, is not trusted/)
 })
 
 void t.test('a renewed certificate is shown to the next caller', async t => {
@@ -173,7 +173,7 @@ void t.test(
   async t => {
     const { lan, wan, log } = await listen(t, agent(t, { ...server, key: testKeys.one, auto: { allowTls: true } }))
     await t.rejects(ask(agent(t), lan), { code: 'PEER_NO_CERTIFICATE' })
-    t.match(log.lines.at(-1), { level: 'warn', fields: { reason: 'it showed no certificate' } })
+    t.match(log.lines.at(-1), { level: 'warn', fields: { reason: 'it presented no certificate' } })
     t.match(await ask(agent(t), wan, 'remote-servers'), /./, 'servers of other datacenters have one')
   },
 )

@@ -352,7 +352,7 @@ void t.test(
     t.equal((await ask(second, '/v1/kv/a')).status, 502, 'a GET changes nothing and may be asked again')
     const lost = await ask(second, '/v1/kv/a', { method: 'PUT', body: 'value' })
     t.equal(lost.status, 500)
-    t.match(lost.body, /went away before it answered/)
+    t.match(lost.body, /before it responded/)
     await t.rejects(ask(second, '/v1/half', { method: 'PUT', body: 'value' }), 'a broken answer is seen to be broken')
   },
 )
@@ -440,5 +440,5 @@ void t.test('a machine that fell silent does not keep its callers waiting', asyn
   const address = `127.0.0.1:${(mute.address() as AddressInfo).port}`
   const error = await failure(calls(t).call(address, 'test/echo', 1, { timeout: 60_000 }))
   t.ok(isUnreachable(error))
-  t.match(error.message, /does not answer any more|CLUSTER_GONE/)
+  t.match(error.message, /stopped responding|CLUSTER_GONE/)
 })

@@ -79,7 +79,7 @@ void t.test('a client agent that poses as a server gets no call that is meant fo
   const { lan } = await open(t, testIdentity({ keys: [joinKey], kind: 'client' }))
   const identity = testIdentity({ keys: [joinKey], kind: 'client' })
   const refused = await failure(calls(t, identity).call(lan, 'test/echo', 'a token'))
-  t.match(refused, { message: /it is a client agent, where only servers are taken/ })
+  t.match(refused, { message: /it is a client agent, but only servers are accepted here/ })
   t.ok(wasNotSent(refused))
   t.equal(await calls(t, identity, 'agents').call(lan, 'test/echo', 'a ping'), 'a ping')
 })
@@ -106,7 +106,7 @@ void t.test('no certificate that a holder of a join key can sign is that of a se
     socket.on('error', () => undefined).resume()
     await once(socket, 'close')
   }
-  t.match(log.messages('warn'), ['the connection of an agent was refused'])
+  t.match(log.messages('warn'), ['rejected agent connection'])
 
   const poser = tls.createServer({ cert: cert + between, key }, socket => socket.on('error', () => undefined))
   poser.listen(0, '127.0.0.1')
@@ -163,7 +163,7 @@ void t.test('strangers get a closed connection, and no time', async t => {
   socket.on('error', () => undefined)
   await once(socket, 'close')
   const reasons = (): readonly string[] => log.lines.map(({ fields }) => String(fields.reason))
-  t.ok(reasons().includes('its certificate is that of a stranger: CN=Test CA'))
+  t.ok(reasons().includes('its certificate has an unknown issuer: CN=Test CA'))
   const before = reasons().length
   for (let i = 0; i < 20; i++) await ended('GET / HTTP/1.1\r\n\r\n')
   t.equal(reasons().length, before, 'nobody can fill the log')

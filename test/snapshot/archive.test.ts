@@ -90,7 +90,7 @@ void t.test('each refusal says why', async t => {
     [
       'a later form',
       repacked((name, data) => (name === 'meta.json' ? Buffer.from('{"Version":2}') : data)),
-      /its form has the number 2, and this version reads 1/,
+      /unsupported format version 2; expected 1/,
     ],
     [
       'a state of another program',
@@ -147,7 +147,7 @@ void t.test('no more is decompressed than shows that it is no archive', async t 
     [
       'something after the end',
       gzipSync(Buffer.concat([gunzipSync(await writeArchive({ meta, records: [] }, at)), Buffer.alloc(huge)])),
-      /something follows after its files/,
+      /unexpected data after the last file/,
     ],
   ]
   for (const [name, bytes, message] of cases) {

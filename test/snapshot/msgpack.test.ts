@@ -67,7 +67,7 @@ void t.test('every form that a value may have', t => {
     { _: Buffer.from([0xff]) },
     'bytes stay bytes',
   )
-  t.throws(() => valueEnd(Buffer.from([0xc1]), 0), { message: 'a value is of no known form' })
+  t.throws(() => valueEnd(Buffer.from([0xc1]), 0), { message: 'a value has an unknown type' })
   t.end()
 })
 
@@ -85,7 +85,7 @@ void t.test('nothing makes more of itself than it is', t => {
         try {
           read()
         } catch (error) {
-          t.match(error, { message: /^(unexpected EOF|a value (is of no known form|has too many parts))$/ })
+          t.match(error, { message: /^(unexpected EOF|a value (has an unknown type|has too many parts))$/ })
         }
       }
     }),

@@ -173,8 +173,8 @@ void t.test('a record that is not what was written is named, and left out when t
   writeFileSync(file, bytes)
   const damaged = {
     code: 'STORE_FAILED',
-    message: /damaged: the record of key "key\/\d*151?\d*x*" is not what was written \(checksum\)/,
-    hint: /make the empty file \S+drop-damaged and start again/,
+    message: /damaged: the record of key "key\/\d*151?\d*x*" has a bad checksum/,
+    hint: /create the empty file \S+drop-damaged and restart/,
   }
   await t.rejects(openLmdbStore({ directory }), damaged)
   await t.rejects(openLmdbStore({ directory }), damaged, 'trying again changes nothing')
@@ -277,7 +277,7 @@ void t.test('a store of the format before gets its checksums, and nothing else c
   writeFileSync(join(directory, 'data.mdb'), spoilt)
   await t.rejects(openLmdbStore({ directory }), {
     code: 'STORE_FAILED',
-    message: /the record of key "old\/77\d*" is not what was written \(checksum\)/,
+    message: /the record of key "old\/77\d*" has a bad checksum/,
   })
 })
 
@@ -302,7 +302,7 @@ void t.test(
     await clock.advance(5_001)
     t.match(
       reports,
-      [/takes no writes: its data\.mdb was removed or moved away, so what is written would be lost/],
+      [/is rejecting writes: its data\.mdb was removed or moved away, so writes would be lost/],
       'found without a write',
     )
     await t.rejects(store.commit(always(put('b'))), {

@@ -13,7 +13,7 @@ interface Server {
   readonly events: string[]
 }
 
-const held = 'this server answers reads under the read lease'
+const held = 'this server acquired the read lease'
 
 async function server(
   t: Test,
@@ -134,7 +134,7 @@ void t.test('a server that cannot keep up with the others loses the lease, and t
   const committed = other.store.commit({ when: [], then: [put('k', '1')] })
   const reading = until('it is told', async () => {
     await slow.store.barrier()
-    return slow.events.some(message => message.includes('took the read lease away'))
+    return slow.events.some(message => message.includes('revoked the read lease'))
   })
   t.ok((await committed).ok)
   await reading
@@ -179,7 +179,7 @@ void t.test('a lease is given up when few reads come, and by a server that close
   const peers = new MemoryPeers(seeded(4))
   const [one, other] = [await server(t, etcd.socket, peers, 'a'), await server(t, etcd.socket, peers, 'b')]
   await takes(one)
-  await until('it is given up', () => one.events.some(message => message.includes('gives the read lease up')))
+  await until('it is given up', () => one.events.some(message => message.includes('released the read lease')))
   await takes(one)
   await one.store.close()
   const begun = performance.now()

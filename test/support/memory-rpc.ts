@@ -154,7 +154,7 @@ export class MemoryNetwork {
     on: (value: unknown) => void,
     signal: AbortSignal,
   ): Promise<void> {
-    if (signal.aborted) throw new MusterError('CLUSTER_ABORTED', 'the call was given up')
+    if (signal.aborted) throw new MusterError('CLUSTER_ABORTED', 'the RPC was canceled')
     const over = new AbortController()
     await new Promise<void>((resolve, reject) => {
       const fail = (error: Error): void => {
@@ -217,7 +217,7 @@ const link = (one: string, other: string): string => [one, other].sort().join(' 
 const host = (address: string): string => address.slice(0, address.lastIndexOf(':'))
 const copy = (value: unknown): unknown =>
   value === undefined ? undefined : (JSON.parse(JSON.stringify(value)) as unknown)
-const givenUp = (): MusterError => new MusterError('CLUSTER_ABORTED', 'the call was given up')
+const givenUp = (): MusterError => new MusterError('CLUSTER_ABORTED', 'the RPC was canceled')
 
 const unknownMethod = (method: string): MusterError =>
   new MusterError('CLUSTER_UNKNOWN_METHOD', `there is no method "${method}"`, { status: 404 })

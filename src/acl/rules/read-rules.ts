@@ -18,7 +18,7 @@ const maxRulesBytes = 512 * 1024
 export function readRules(text: string, language: 'current' | 'legacy' = 'current'): readonly Rule[] {
   const size = Buffer.byteLength(text)
   if (size > maxRulesBytes)
-    throw unreadable(`the rules are ${size} bytes long, at most ${maxRulesBytes} are allowed`, 'write several policies')
+    throw unreadable(`the rules are ${size} bytes long, at most ${maxRulesBytes} are allowed`, 'split the rules into several policies')
   return read(text, language, 'reject')
 }
 
@@ -101,7 +101,7 @@ class RuleReader {
   #level(value: HclValue, what: string, mayList: boolean, where = ''): Level | undefined {
     if (value.type === 'null') return undefined
     if (value.type !== 'string' && value.type !== 'number')
-      return this.#refuse({ at: value.at, problem: `the policy${where} is not a text` })
+      return this.#refuse({ at: value.at, problem: `the policy${where} is not a string` })
     const word = String(value.value).toLowerCase()
     if (word === '') return undefined
     if (word === 'deny' || word === 'read' || word === 'write' || (mayList && word === 'list')) return word

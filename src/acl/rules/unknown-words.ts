@@ -18,6 +18,6 @@ export function unknownRuleWords(text: string): readonly string[] {
   return unknown.slice(0, maxTold).map(({ key }) => {
     const near = nearest(key.text, known)
     const meant = near === undefined ? '' : `; did you mean ${JSON.stringify(near)}?`
-    return `${lines.label(key.at)}: ${JSON.stringify(key.text)} is no word of rules and has no effect${meant}`
+    return `${lines.label(key.at)}: ${JSON.stringify(key.text)} is not a rule keyword and has no effect${meant}`
   })
 }

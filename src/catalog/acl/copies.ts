@@ -130,8 +130,8 @@ function readList(body: string): readonly unknown[] {
 }
 
 const unreadable = (): MusterError =>
-  new MusterError('ACL_COPY_UNREADABLE', 'what the primary datacenter answers is no list of access rules', {
-    hint: 'run versions of muster in both datacenters that are no more than one apart',
+  new MusterError('ACL_COPY_UNREADABLE', 'the primary datacenter did not return a valid list of ACL objects', {
+    hint: 'run muster versions that are at most one apart in the two datacenters',
   })
 
 /** Whether there is anything to copy yet: what is builtin is written a moment after a datacenter has begun. */

@@ -159,8 +159,8 @@ const maxNamed = 3
 const taken = (source: string, kind: CopiedKind, ids: readonly string[]): MusterError =>
   new MusterError(
     'ACL_COPY_TAKEN',
-    `${ids.length} of the ${kind} of ${source} cannot be copied, since a token that is valid here only has one of their ids: ${ids.slice(0, maxNamed).join(', ')}${ids.length > maxNamed ? ', ...' : ''}`,
-    { hint: 'delete the local token, or leave it and make another in the primary datacenter' },
+    `${ids.length} of the ${kind} of ${source} cannot be replicated because a local token has the same ID: ${ids.slice(0, maxNamed).join(', ')}${ids.length > maxNamed ? ', ...' : ''}`,
+    { hint: 'delete the local token, or create a different token in the primary datacenter' },
   )
 
 /** Why another datacenter gives nothing, in words that say what to do. */
@@ -168,17 +168,17 @@ function refusalOf(source: string, kind: CopiedKind, answer: PrimaryAnswer | und
   const refused = (message: string, hint: string): MusterError => new MusterError('ACL_COPY_REFUSED', message, { hint })
   const right = kind === 'tokens' ? 'acl:write' : 'acl:read'
   if (answer === undefined)
-    return refused(`no server of ${source} can be reached`, 'until one can, everything here stays as it is')
+    return refused(`no server of ${source} can be reached`, 'the local ACLs stay unchanged until one is reachable')
   const said = answer.body.trim().slice(0, 200)
   if (answer.status === 403 && said.startsWith('ACL not found'))
     return refused(`${source} does not know the replication token`, 'set one: muster acl set-agent-token replication')
   if (answer.status === 403)
     return refused(
-      `the replication token may not copy ${kind} from ${source}: ${right} is needed there`,
+      `the replication token needs ${right} in ${source} to replicate ${kind}`,
       'give it a policy with acl = "write" in the primary datacenter, or turn acl.enable_token_replication off',
     )
-  if (answer.status === 401) return refused(`access control is off in ${source}`, 'set acl.enabled there')
-  return refused(`${source} answered ${answer.status}: ${said}`, 'its log says more')
+  if (answer.status === 401) return refused(`ACLs are disabled in ${source}`, 'set acl.enabled there')
+  return refused(`${source} answered ${answer.status}: ${said}`, 'see the server logs in that datacenter')
 }
 
 function* inParts(ids: readonly string[]): Iterable<readonly string[]> {

@@ -69,7 +69,7 @@ class TokenReaper {
       return true
     } catch (error) {
       if (!this.#ended())
-        log?.warn('tokens that have expired could not be deleted, trying again', { error: errorMessage(error) })
+        log?.warn('failed to delete expired tokens; retrying', { error: errorMessage(error) })
       return false
     }
   }

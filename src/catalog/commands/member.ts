@@ -240,5 +240,5 @@ const nameTaken = (wanted: AgentInfo, { info }: MemberRecord, ttl: Duration | un
 const idTaken = (wanted: AgentInfo, { info }: MemberRecord): MusterError =>
   new MusterError('CLUSTER_ID_TAKEN', `Node id ${wanted.id} is that of server ${info.name} (${info.address})`, {
     status: 409,
-    hint: 'each agent needs a node id of its own: was a data-dir copied? Delete the file node-id in it',
+    hint: 'each agent needs a unique node ID; if the data directory was copied, delete its node-id file',
   })

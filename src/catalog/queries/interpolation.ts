@@ -73,7 +73,7 @@ class Reader {
     }
     const start = this.#at
     const word = this.#take(name)
-    if (word === undefined) throw this.#unexpected('a variable, match(N), a number or a text in quotes')
+    if (word === undefined) throw this.#unexpected('a variable, match(N), a number or a quoted string')
     if (word === 'match') return this.#match()
     const variable = variables.find(known => known === word)
     if (variable === undefined) {
@@ -123,7 +123,7 @@ class Reader {
   #unexpected(wanted: string): Error {
     const found = String.fromCodePoint(this.#source.codePointAt(this.#at) ?? 0)
     return this.#fault(
-      `expected ${wanted}, ${this.#at >= this.#source.length ? 'but the text ends' : `found ${JSON.stringify(found)}`}`,
+      `expected ${wanted}, ${this.#at >= this.#source.length ? 'found end of string' : `found ${JSON.stringify(found)}`}`,
     )
   }
 

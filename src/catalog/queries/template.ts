@@ -74,7 +74,7 @@ function interpolation(text: string, path: string): Interpolation {
   } catch (error) {
     throw bad(
       `Bad format '${text}' in Service${path}: ${errorMessage(error)}`,
-      'in ${...} stand name.full, name.prefix, name.suffix, agent.segment or match(N)',
+      '${...} may contain name.full, name.prefix, name.suffix, agent.segment or match(N)',
     )
   }
 }
@@ -91,7 +91,7 @@ function expression(text: string): Regex {
   if (regexp.cost(maxIdBytes) > maxWork)
     throw bad(
       'Bad Regexp: error parsing regexp: expression is too large',
-      'names are looked up while others wait: write fewer repetitions',
+      'the regular expression is too expensive; use fewer repetitions',
     )
   return regexp
 }

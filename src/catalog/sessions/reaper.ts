@@ -99,7 +99,7 @@ class SessionReaper {
       if (this.#due.get(id) === due) due.timer = this.#arm(id, Math.max(due.at - this.#parts.clock.monotonic(), 0))
     } catch (error) {
       if (this.#due.get(id) !== due) return
-      this.#parts.log?.warn('a session whose TTL has passed could not be ended, trying again', {
+      this.#parts.log?.warn('failed to invalidate an expired session; retrying', {
         session: id,
         error: errorMessage(error),
       })

@@ -28,7 +28,7 @@ function decodeCoordinate(entry: Entry): NodeCoordinate {
     height: number(fields.height, Number.NaN),
   }
   const fault = coordinateFault(coordinate)
-  if (fault !== undefined) throw unreadable(entry.key, `is no coordinate: ${fault}`, undefined)
+  if (fault !== undefined) throw unreadable(entry.key, `is not a valid coordinate: ${fault}`, undefined)
   return { node: text(fields.node), coordinate, created: entry.created, modified: entry.modified }
 }
 

@@ -33,7 +33,7 @@ const tooLarge = (maxBytes: number): MusterError =>
     `Transaction response too large, max size: ${maxBytes} bytes (limits.txn_max_response_bytes).`,
     {
       status: 413,
-      hint: 'nothing was applied: read less in one transaction, or raise the limit',
+      hint: 'nothing was applied; read less in one transaction, or raise the limit',
     },
   )
 
@@ -107,7 +107,7 @@ export function readTransaction(
   permits: Permits = everything,
   limit = unlimited,
 ): TxnOutcome {
-  if (ops.some(isWriteOp)) throw new TypeError('a transaction that writes is to be run')
+  if (ops.some(isWriteOp)) throw new TypeError('a transaction with writes must use runTransaction')
   const plan = transaction(ops, permits, limit)(state)
   if ('refusal' in plan) throw plan.refusal
   return plan.result

@@ -126,6 +126,6 @@ async function give(client: Client, { kind, description, rights, may }: Wanted):
   } catch (error) {
     // Nobody would know its secret.
     await client.request('DELETE', `/v1/acl/token/${token.AccessorID}`)
-    return { line: `   ${kind.padEnd(33)} not given, and taken back: ${errorMessage(error)}`, isGiven: false }
+    return { line: `   ${kind.padEnd(33)} not set, token deleted: ${errorMessage(error)}`, isGiven: false }
   }
 }

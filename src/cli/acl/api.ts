@@ -18,7 +18,7 @@ const kinds = {
 type Kind = keyof typeof kinds
 
 const listed = (kind: Kind): string =>
-  `"muster acl ${kind === 'rule' ? 'binding-rule' : kind} list" shows what there is`
+  `run "muster acl ${kind === 'rule' ? 'binding-rule' : kind} list" to list them`
 
 /**
  * The full id that a beginning stands for; a full one is taken as it is.
@@ -38,7 +38,7 @@ export async function fullId(client: Client, kind: Kind, beginning: string): Pro
   const [found, another] = ids
   if (found === undefined) throw saidAlready(`${words}: No such ${called} ID with prefix: ${beginning}`, listed(kind))
   if (another !== undefined)
-    throw saidAlready(`${words}: ${ids.length} ${called} IDs begin with ${beginning}`, 'give more of it')
+    throw saidAlready(`${words}: ${ids.length} ${called} IDs begin with ${beginning}`, 'use a longer prefix')
   return found
 }
 
@@ -72,7 +72,7 @@ export async function readObject<Found>(
   query: Query = {},
 ): Promise<Found> {
   const answer = await client.request('GET', path, query)
-  if (answer.status === 404) throw saidAlready(missing, 'the list command shows what there is')
+  if (answer.status === 404) throw saidAlready(missing, 'use the list command to see what exists')
   if (answer.status !== 200) throw unexpected(answer)
   return JSON.parse(answer.body) as Found
 }

@@ -10,15 +10,15 @@ import type { AuthMethod } from './objects.js'
 
 /** Flags of what an auth method says. */
 export const authMethodFlags: readonly FlagSpec[] = [
-  textFlag('name', 'NAME', 'its name (required)'),
-  textFlag('display-name', 'TEXT', 'what people call it'),
-  textFlag('description', 'TEXT', 'what it is for'),
-  textFlag('max-token-ttl', 'DURATION', 'how long tokens of its logins live, 1m to 24h (default: for ever)'),
-  textFlag('token-locality', 'local|global', 'where they are valid (default local)'),
-  textFlag('config', 'JSON', 'its configuration; @FILE reads a file, - the standard input'),
+  textFlag('name', 'NAME', 'name of the auth method (required)'),
+  textFlag('display-name', 'TEXT', 'display name of the auth method'),
+  textFlag('description', 'TEXT', 'description of the auth method'),
+  textFlag('max-token-ttl', 'DURATION', 'lifetime of tokens created by login, 1m to 24h (default: no expiration)'),
+  textFlag('token-locality', 'local|global', 'locality of tokens created by login (default local)'),
+  textFlag('config', 'JSON', 'auth method configuration; @FILE reads a file, - reads stdin'),
   textFlag('kubernetes-host', 'URL', 'type kubernetes: address of the API server'),
   textFlag('kubernetes-ca-cert', 'PEM', "type kubernetes: CA of the API server's certificate; @FILE reads a file"),
-  textFlag('kubernetes-service-account-jwt', 'JWT', 'type kubernetes: what the API server is asked with'),
+  textFlag('kubernetes-service-account-jwt', 'JWT', 'type kubernetes: JWT for authenticating to the API server'),
 ]
 
 /**

@@ -3,10 +3,10 @@ import { textFlag } from './flags.js'
 
 /** Flags of what a binding rule says. */
 export const bindingRuleFlags: readonly FlagSpec[] = [
-  textFlag('description', 'TEXT', 'what it is for'),
-  textFlag('selector', 'FILTER', 'whom it is about, e.g. value.team == ops (default: everybody)'),
+  textFlag('description', 'TEXT', 'description of the binding rule'),
+  textFlag('selector', 'FILTER', 'identities that the rule matches, e.g. value.team == ops (default: all)'),
   textFlag('bind-type', 'service|node|role', 'what they get (of a new rule, by default service)'),
-  textFlag('bind-name', 'NAME', 'its name, which may hold ${...}: web-${value.team}'),
+  textFlag('bind-name', 'NAME', 'name to bind; may contain ${...}: web-${value.team}'),
 ]
 
 /** What flags say of a binding rule; what they do not say is left out. */

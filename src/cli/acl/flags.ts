@@ -23,7 +23,7 @@ export const tokenIdFlag: FlagSpec = {
   aliases: ['accessor-id'],
   type: 'string',
   placeholder: 'ID',
-  help: 'accessor id of the token, or the beginning of that',
+  help: 'accessor ID of the token, or a unique prefix',
 }
 
 /** A flag that says yes. */
@@ -31,7 +31,7 @@ export const yesFlag = (name: string, help: string): FlagSpec => ({ name, type: 
 
 /** The id of an object, or the beginning of it. */
 export const idFlag = (what: string): FlagSpec =>
-  textFlag('id', 'ID', `the ${what} by its id, or the beginning of that`)
+  textFlag('id', 'ID', `ID of the ${what}, or a unique prefix`)
 
 /** The name of an object. */
-export const nameFlag = (what: string): FlagSpec => textFlag('name', 'NAME', `the ${what} by its name`)
+export const nameFlag = (what: string): FlagSpec => textFlag('name', 'NAME', `name of the ${what}`)

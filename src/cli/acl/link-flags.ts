@@ -40,29 +40,29 @@ const many = (name: string, placeholder: string, help: string): FlagSpec => ({
 
 /** Flags for policies and identities, of tokens and of roles. */
 export const grantFlags: readonly FlagSpec[] = [
-  many('policy-id', 'ID', 'a policy by its id, or the beginning of that'),
-  many('policy-name', 'NAME', 'a policy by its name'),
-  many('service-identity', 'NAME[:DC,DC]', 'what a service needs, everywhere or in some datacenters'),
-  many('node-identity', 'NAME:DC', 'what the agent of a node needs'),
+  many('policy-id', 'ID', 'ID of a policy, or a unique prefix'),
+  many('policy-name', 'NAME', 'name of a policy'),
+  many('service-identity', 'NAME[:DC,DC]', 'service identity, optionally limited to some datacenters'),
+  many('node-identity', 'NAME:DC', 'node identity, for the agent on that node'),
   {
     name: 'templated-policy',
     type: 'string',
     placeholder: 'NAME',
-    help: 'a policy template, e.g. builtin/dns; what it needs is given by -var',
+    help: 'name of a policy template, e.g. builtin/dns; set its variables with -var',
   },
-  many('var', 'NAME:VALUE', 'with -templated-policy: a variable of it, e.g. name:web'),
+  many('var', 'NAME:VALUE', 'variable for -templated-policy, e.g. name:web'),
   {
     name: 'templated-policy-file',
     type: 'string',
     placeholder: 'FILE',
-    help: 'uses of policy templates, e.g. TemplatedPolicy "builtin/service" { Name = "web" }',
+    help: 'file with templated policies, e.g. TemplatedPolicy "builtin/service" { Name = "web" }',
   },
 ]
 
 /** Flags for roles, of tokens. */
 export const roleFlags: readonly FlagSpec[] = [
-  many('role-id', 'ID', 'a role by its id, or the beginning of that'),
-  many('role-name', 'NAME', 'a role by its name'),
+  many('role-id', 'ID', 'ID of a role, or a unique prefix'),
+  many('role-name', 'NAME', 'name of a role'),
 ]
 
 /** Reads the flags. Those of `prefix` are read in place of the plain ones: `append-policy-id`. */
@@ -136,7 +136,7 @@ function fromFile(text: string, file: string): readonly TemplatedPolicy[] {
   return items.map(({ key, labels, value }) => {
     const [label] = labels
     if (key.text !== 'TemplatedPolicy' || label === undefined || value.type !== 'object')
-      throw saidAlready(`${file}: "${key.text}" is no use of a policy template`, form)
+      throw saidAlready(`${file}: "${key.text}" is not a valid TemplatedPolicy block`, form)
     const field = (name: string): HclValue | undefined => value.items.find(item => item.key.text === name)?.value
     const [name, datacenters] = [field('Name'), field('Datacenters')]
     return {

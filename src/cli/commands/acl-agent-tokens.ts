@@ -10,15 +10,15 @@ export const command: Command = {
   description:
     'Makes the tokens that the agent which is asked needs itself where everything is denied that no rule allows, and gives them to it: for its node, for the services of its files, and for DNS. It has them after a restart too. Services that are added to its files later are registered too, by the shared policy config-file-services. Running it again renews the tokens and deletes those of earlier runs.',
   examples: [
-    ['muster acl agent-tokens -token-file root.token', 'for the agent of this machine'],
-    ['muster acl agent-tokens -token-file root.token -http-addr=n2:8500', 'for another one'],
+    ['muster acl agent-tokens -token-file root.token', 'for the local agent'],
+    ['muster acl agent-tokens -token-file root.token -http-addr=n2:8500', 'for a remote agent'],
   ],
   flags: agentFlags,
   refusesArguments: true,
   run: async (flags, io) =>
-    failingAs(io, 'Failed to give the agent its tokens', async () => {
+    failingAs(io, 'Failed to set the agent tokens', async () => {
       const { lines, isComplete } = await giveAgentTokens(await Client.connect(flags, io))
       io.out(`${lines.join('\n')}\n`)
-      if (!isComplete) throw saidAlready('The agent lacks a token', 'the lines above say why')
+      if (!isComplete) throw saidAlready('The agent lacks a token', 'see the output above for the reason')
     }),
 }

@@ -13,8 +13,8 @@ import { wantsJson } from '../format.js'
 /** `muster acl auth-method create`. */
 export const command: Command = {
   usage: 'acl auth-method create [options]',
-  description: 'Creates an auth method: whose word is taken for who somebody is who logs in.',
-  examples: [['muster acl auth-method create -name ci -type jwt -config @ci.json -max-token-ttl 1h', 'signed tokens']],
+  description: 'Creates an auth method, which verifies the identity of clients that log in.',
+  examples: [['muster acl auth-method create -name ci -type jwt -config @ci.json -max-token-ttl 1h', 'accept signed JWTs']],
   flags: [
     textFlag('type', 'jwt|kubernetes', 'how identities are verified (required)'),
     ...authMethodFlags,

@@ -8,8 +8,8 @@ import type { Command } from '../command.js'
 /** `muster acl auth-method delete`. */
 export const command: Command = {
   usage: 'acl auth-method delete [options]',
-  description: 'Deletes an auth method with its binding rules and the tokens of its logins.',
-  examples: [['muster acl auth-method delete -name ci', 'by its name']],
+  description: 'Deletes an auth method, its binding rules and the tokens created by logging in with it.',
+  examples: [['muster acl auth-method delete -name ci', 'by name']],
   flags: [nameFlag('auth method'), ...agentFlags],
   run: async (flags, io) => {
     const name = flagValue(flags, 'name') ?? ''

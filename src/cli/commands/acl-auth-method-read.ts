@@ -13,7 +13,7 @@ import { wantsJson } from '../format.js'
 export const command: Command = {
   usage: 'acl auth-method read [options]',
   description: 'Shows an auth method with its configuration.',
-  examples: [['muster acl auth-method read -name ci', 'by its name']],
+  examples: [['muster acl auth-method read -name ci', 'by name']],
   flags: [nameFlag('auth method'), ...objectFlags],
   run: async (flags, io) => {
     const name = flagValue(flags, 'name') ?? ''

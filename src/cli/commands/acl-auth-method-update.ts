@@ -14,9 +14,9 @@ import { wantsJson } from '../format.js'
 /** `muster acl auth-method update`. */
 export const command: Command = {
   usage: 'acl auth-method update [options]',
-  description: 'Changes an auth method: what is given takes the place of what there was, all else stays.',
-  examples: [['muster acl auth-method update -name ci -max-token-ttl 30m', 'shorter lives']],
-  flags: [yesFlag('no-merge', 'what is not given becomes empty'), ...authMethodFlags, ...objectFlags],
+  description: 'Updates an auth method. Fields that you do not specify are unchanged.',
+  examples: [['muster acl auth-method update -name ci -max-token-ttl 30m', 'shorten the token lifetime']],
+  flags: [yesFlag('no-merge', 'clear the fields that are not specified'), ...authMethodFlags, ...objectFlags],
   run: async (flags, io) => {
     const name = flagValue(flags, 'name') ?? ''
     return failingAs(io, `Error updating auth method ${JSON.stringify(name)}`, async () => {

@@ -13,11 +13,11 @@ import { wantsJson } from '../format.js'
 /** `muster acl binding-rule create`. */
 export const command: Command = {
   usage: 'acl binding-rule create [options]',
-  description: 'Creates a binding rule: what those get who log in with an auth method.',
+  description: 'Creates a binding rule, which grants a role or identity to clients that log in with an auth method.',
   examples: [
     [
       'muster acl binding-rule create -method ci -bind-type role -bind-name deploy -selector "value.team == ops"',
-      'a role for some',
+      'grant a role to matching identities',
     ],
   ],
   flags: [textFlag('method', 'NAME', 'the auth method (required)'), ...bindingRuleFlags, ...objectFlags],

@@ -8,8 +8,8 @@ import type { Command } from '../command.js'
 /** `muster acl binding-rule delete`. */
 export const command: Command = {
   usage: 'acl binding-rule delete [options]',
-  description: 'Deletes a binding rule. Tokens that it gave something to keep it.',
-  examples: [['muster acl binding-rule delete -id 9b01', 'by the beginning of its id']],
+  description: 'Deletes a binding rule. Existing tokens keep what the rule granted them.',
+  examples: [['muster acl binding-rule delete -id 9b01', 'by ID prefix']],
   flags: [idFlag('binding rule'), ...agentFlags],
   run: async (flags, io) => {
     const beginning = flagValue(flags, 'id') ?? ''

@@ -12,8 +12,8 @@ import { wantsJson } from '../format.js'
 export const command: Command = {
   usage: 'acl binding-rule list [options]',
   description: 'Lists binding rules.',
-  examples: [['muster acl binding-rule list -method ci', 'those of an auth method']],
-  flags: [textFlag('method', 'NAME', 'only those of this auth method'), ...objectFlags],
+  examples: [['muster acl binding-rule list -method ci', 'the rules of one auth method']],
+  flags: [textFlag('method', 'NAME', 'list only the rules of this auth method'), ...objectFlags],
   run: async (flags, io) =>
     failingAs(io, 'Failed to retrieve the binding rule list', async () => {
       wantsJson(flags)

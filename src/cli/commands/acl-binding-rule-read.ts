@@ -13,7 +13,7 @@ import { wantsJson } from '../format.js'
 export const command: Command = {
   usage: 'acl binding-rule read [options]',
   description: 'Shows a binding rule.',
-  examples: [['muster acl binding-rule read -id 9b01', 'by the beginning of its id']],
+  examples: [['muster acl binding-rule read -id 9b01', 'by ID prefix']],
   flags: [idFlag('binding rule'), ...objectFlags],
   run: async (flags, io) => {
     const beginning = flagValue(flags, 'id') ?? ''

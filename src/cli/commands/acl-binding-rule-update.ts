@@ -15,10 +15,10 @@ import { wantsJson } from '../format.js'
 export const command: Command = {
   usage: 'acl binding-rule update [options]',
   description: 'Changes a binding rule: what is given takes the place of what there was, all else stays.',
-  examples: [['muster acl binding-rule update -id 9b01 -bind-type role -bind-name deploy', 'another role']],
+  examples: [['muster acl binding-rule update -id 9b01 -bind-type role -bind-name deploy', 'bind a different role']],
   flags: [
     idFlag('binding rule'),
-    yesFlag('no-merge', 'what is not given becomes empty'),
+    yesFlag('no-merge', 'clear the fields that are not specified'),
     ...bindingRuleFlags,
     ...objectFlags,
   ],

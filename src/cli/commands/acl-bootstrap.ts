@@ -17,13 +17,13 @@ import type { Io } from '../io.js'
 export const command: Command = {
   usage: 'acl bootstrap [options] [FILE]',
   description:
-    'Creates the first token, which may do everything, and shows its secret this once; then gives the agent that is asked what it needs to go on where everything is denied that no rule allows: tokens for its node, for the services of its files, and for DNS. FILE, or - for the standard input, holds the secret that the first token is to have.',
+    'Creates the initial management token and prints its secret once. Then creates and sets the tokens that the target agent needs under a default-deny policy: for its node, for the services in its configuration files, and for DNS. FILE, or - for stdin, contains the secret to use for the management token.',
   examples: [
     ['muster acl bootstrap', 'with a random secret'],
-    ['muster acl bootstrap -no-agent-tokens', 'the first token and no other'],
-    ['muster acl bootstrap secret.txt', 'with a secret that is there already'],
+    ['muster acl bootstrap -no-agent-tokens', 'create only the management token'],
+    ['muster acl bootstrap secret.txt', 'with an existing secret'],
   ],
-  flags: [yesFlag('no-agent-tokens', 'leave the agent as it is'), ...objectFlags],
+  flags: [yesFlag('no-agent-tokens', 'do not create tokens for the agent'), ...objectFlags],
   run: async (flags, io) =>
     failingAs(io, 'Failed ACL bootstrapping', async () => {
       wantsJson(flags)
@@ -49,7 +49,7 @@ async function showAgentTokens(client: Client, credential: string, flags: Parsed
     if (wantsJson(flags)) io.err(said)
     else io.out(said)
   } catch (error) {
-    io.err(`The agent got no tokens of its own: ${errorMessage(error)}\n`)
+    io.err(`Failed to create the agent tokens: ${errorMessage(error)}\n`)
   }
 }
 

@@ -25,19 +25,19 @@ interface Explained {
 export const command: Command = {
   usage: 'acl explain [options] RESOURCE[:NAME] read|list|write',
   description:
-    'Says whether the token in use may do something, which policy decides that, and what would have to be written to allow it.',
+    'Reports whether the current token has a permission, which policy decides it, and which rule would allow it.',
   exits: [
-    [0, 'it is allowed'],
-    [1, 'nobody knows, since the agent could not be asked'],
-    [2, 'it is denied'],
+    [0, 'allowed'],
+    [1, 'unknown, because the request to the agent failed'],
+    [2, 'denied'],
   ],
   examples: [
-    ['muster acl explain -token 4be3... service:web write', 'may its holder register the service web?'],
-    ['muster acl explain -accessor 9b01 key:app/color read', 'may the holder of that token read the key?'],
-    ['muster acl explain operator read', 'of a resource without names'],
+    ['muster acl explain -token 4be3... service:web write', 'can this token register the service web?'],
+    ['muster acl explain -accessor 9b01 key:app/color read', 'can the token with this accessor ID read the key?'],
+    ['muster acl explain operator read', 'for a resource that has no names'],
   ],
   flags: [
-    textFlag('accessor', 'ID', 'ask about the token with this accessor id, or the beginning of one'),
+    textFlag('accessor', 'ID', 'check the token with this accessor ID or ID prefix'),
     formatFlag,
     ...agentFlags,
   ],
@@ -45,12 +45,12 @@ export const command: Command = {
   async run(flags, io) {
     const [what = '', access = '', ...more] = flags.positional
     if (what === '' || access === '' || more.length > 0)
-      throw new MusterError('USAGE', 'a resource and an access must be given', { hint: 'e.g. service:web write' })
+      throw new MusterError('USAGE', 'a resource and an access level are required', { hint: 'e.g. service:web write' })
     const colon = what.indexOf(':')
     const [resource, segment] = colon < 0 ? [what, ''] : [what.slice(0, colon), what.slice(colon + 1)]
     const isJson = wantsJson(flags)
     let isAllowed = true
-    const code = await failingAs(io, 'Error asking about rights', async () => {
+    const code = await failingAs(io, 'Error checking permissions', async () => {
       const client = await Client.connect(flags, io)
       const beginning = flagValue(flags, 'accessor')
       const accessor = beginning === undefined ? undefined : await fullId(client, 'token', beginning)
@@ -75,7 +75,7 @@ function explanation(said: Explained): readonly string[] {
     `${said.Allow ? 'allowed' : 'denied'}: ${said.Resource}:${said.Access}${name}`,
     said.AccessorID === '' ? '  for requests without a token' : `  for token ${said.AccessorID}${description}`,
     said.Rule === undefined
-      ? `  no rule is about it, so acl.default_policy decides: ${said.DefaultPolicy ?? ''}`
+      ? `  no rule matches, so acl.default_policy applies: ${said.DefaultPolicy ?? ''}`
       : `  policy ${JSON.stringify(said.Policy)} says: ${said.Rule}`,
     ...(said.Allow ? [] : [`  this rule would allow it: ${said.GrantedBy}`]),
   ]

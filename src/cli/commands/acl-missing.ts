@@ -34,22 +34,22 @@ interface Found {
 export const command: Command = {
   usage: 'acl missing [options]',
   description:
-    'Lists what was refused in the last hour and still would be, for each token, as rules that would grant it: ready to be pasted into a policy. What is not a rule is a comment. All agents of the datacenter are heard.',
+    'Lists the permissions that were denied in the last hour and are still missing, by token, as rules that you can paste into a policy. All other output is comments. Covers all agents in the datacenter.',
   examples: [
     ['muster acl missing', 'all tokens'],
     [
       'muster acl missing -accessor 9b01 | muster acl policy create -name web -rules -',
-      'a policy of what one token lacked',
+      'create a policy from the missing permissions of one token',
     ],
   ],
   flags: [
-    textFlag('accessor', 'ID', 'the token with this accessor id, or the beginning of one'),
+    textFlag('accessor', 'ID', 'only the token with this accessor ID or ID prefix'),
     formatFlag,
     ...agentFlags,
   ],
   refusesArguments: true,
   run: async (flags, io) =>
-    failingAs(io, 'Error asking what was refused', async () => {
+    failingAs(io, 'Error listing denials', async () => {
       const isJson = wantsJson(flags)
       const client = await Client.connect(flags, io)
       const beginning = flagValue(flags, 'accessor')
@@ -62,11 +62,11 @@ export const command: Command = {
 
 function textOf({ Tokens: tokens, Unanswered: unanswered }: Found): string {
   const sections =
-    tokens.length === 0 ? ['# Nothing that was refused in the last hour is missing.'] : tokens.map(section)
+    tokens.length === 0 ? ['# No permission that was denied in the last hour is still missing.'] : tokens.map(section)
   return [
     ...(unanswered.length === 0
       ? []
-      : [`# Without what was refused by ${unanswered.join(', ')}: no answer from there.`]),
+      : [`# Denials from ${unanswered.join(', ')} are not included: no response.`]),
     ...sections,
   ].join('\n\n')
 }
@@ -84,11 +84,11 @@ function section({ AccessorID: accessor, Description, Refused, Rules, Denied }: 
   return [
     `# ${whose}: refused ${times === 1 ? 'once' : `${times} times`}, last at ${shownTime(last)}`,
     ...(accessor === anonymousAccessor && Rules !== ''
-      ? ['# These would hold for everybody: better give a token with them to the program or agent that asked.']
+      ? ['# These rules would apply to all anonymous requests. Prefer giving the client or agent its own token.']
       : []),
     ...Denied.map(
       ({ Resource, Segment = '', Access, Policy, Rule }) =>
-        `# ${Resource}:${Access} on ${JSON.stringify(Segment)} is denied by policy ${JSON.stringify(Policy)}, which no rule undoes: ${Rule}`,
+        `# ${Resource}:${Access} on ${JSON.stringify(Segment)} is denied by policy ${JSON.stringify(Policy)}, which no rule can override: ${Rule}`,
     ),
     ...(Rules === '' ? [] : [Rules]),
   ].join('\n')

@@ -13,21 +13,21 @@ import type { Io } from '../io.js'
 /** `muster acl policy create`. */
 export const command: Command = {
   usage: 'acl policy create [options]',
-  description: 'Creates a policy: rules under a name, which tokens and roles link to.',
+  description: 'Creates a policy: a named set of rules that tokens and roles can link to.',
   examples: [
-    [`muster acl policy create -name kv-read -rules 'key_prefix "" { policy = "read" }'`, 'rules as they are'],
+    [`muster acl policy create -name kv-read -rules 'key_prefix "" { policy = "read" }'`, 'inline rules'],
     ['muster acl policy create -name kv-read -rules @rules.hcl', 'rules from a file'],
   ],
   flags: [
-    textFlag('name', 'NAME', 'its name (required)'),
-    textFlag('description', 'TEXT', 'what it is for'),
-    textFlag('rules', 'RULES', 'its rules; @FILE reads a file, - the standard input'),
+    textFlag('name', 'NAME', 'name of the policy (required)'),
+    textFlag('description', 'TEXT', 'description of the policy'),
+    textFlag('rules', 'RULES', 'policy rules; @FILE reads a file, - reads stdin'),
     {
-      ...textFlag('valid-datacenter', 'NAME', 'holds in this datacenter only; may be given more than once'),
+      ...textFlag('valid-datacenter', 'NAME', 'limit the policy to this datacenter; may be given more than once'),
       repeatable: true,
     },
-    textFlag('from-token', 'ID', 'take the rules of an old token, in the words of today'),
-    yesFlag('token-secret', 'with -from-token: the id is the secret of the token'),
+    textFlag('from-token', 'ID', 'use the rules of a legacy token, translated to the current syntax'),
+    yesFlag('token-secret', 'with -from-token: the ID is the secret ID of the token'),
     ...objectFlags,
   ],
   run: async (flags, io) =>

@@ -8,8 +8,8 @@ import type { Command } from '../command.js'
 /** `muster acl policy delete`. */
 export const command: Command = {
   usage: 'acl policy delete [options]',
-  description: 'Deletes a policy. Tokens and roles that link to it lose its rights.',
-  examples: [['muster acl policy delete -name kv-read', 'by its name']],
+  description: 'Deletes a policy. Tokens and roles that link to it lose its permissions.',
+  examples: [['muster acl policy delete -name kv-read', 'by name']],
   flags: [idFlag('policy'), nameFlag('policy'), ...agentFlags],
   run: async (flags, io) => {
     const shown = JSON.stringify(flagValue(flags, 'id') ?? flagValue(flags, 'name') ?? '')

@@ -12,7 +12,7 @@ import { wantsJson } from '../format.js'
 export const command: Command = {
   usage: 'acl policy read [options]',
   description: 'Shows a policy with its rules.',
-  examples: [['muster acl policy read -name global-management', 'by its name']],
+  examples: [['muster acl policy read -name global-management', 'by name']],
   flags: [idFlag('policy'), nameFlag('policy'), ...objectFlags],
   run: async (flags, io) => {
     const shown = JSON.stringify(flagValue(flags, 'id') ?? flagValue(flags, 'name') ?? '')

@@ -13,21 +13,21 @@ import { wantsJson } from '../format.js'
 /** `muster acl policy update`. */
 export const command: Command = {
   usage: 'acl policy update [options]',
-  description: 'Changes a policy: what is given takes the place of what there was, all else stays.',
+  description: 'Updates a policy. Fields that you do not specify are unchanged.',
   examples: [
-    ['muster acl policy update -name kv-read -rules @rules.hcl', 'other rules'],
-    ['muster acl policy update -id 5a17 -name kv-readers', 'another name'],
+    ['muster acl policy update -name kv-read -rules @rules.hcl', 'replace the rules'],
+    ['muster acl policy update -id 5a17 -name kv-readers', 'rename the policy'],
   ],
   flags: [
     idFlag('policy'),
-    textFlag('name', 'NAME', 'the policy by its name; with -id its new name'),
-    textFlag('description', 'TEXT', 'what it is for'),
-    textFlag('rules', 'RULES', 'its rules; @FILE reads a file, - the standard input'),
+    textFlag('name', 'NAME', 'name of the policy; with -id, its new name'),
+    textFlag('description', 'TEXT', 'description of the policy'),
+    textFlag('rules', 'RULES', 'policy rules; @FILE reads a file, - reads stdin'),
     {
-      ...textFlag('valid-datacenter', 'NAME', 'holds in this datacenter only; may be given more than once'),
+      ...textFlag('valid-datacenter', 'NAME', 'limit the policy to this datacenter; may be given more than once'),
       repeatable: true,
     },
-    yesFlag('no-merge', 'what is not given becomes empty'),
+    yesFlag('no-merge', 'clear the fields that are not specified'),
     ...objectFlags,
   ],
   run: async (flags, io) => {

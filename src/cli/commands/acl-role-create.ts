@@ -13,11 +13,11 @@ import { wantsJson } from '../format.js'
 /** `muster acl role create`. */
 export const command: Command = {
   usage: 'acl role create [options]',
-  description: 'Creates a role: policies and identities under a name, which tokens link to.',
-  examples: [['muster acl role create -name web -service-identity web -policy-name kv-read', 'what web may do']],
+  description: 'Creates a role: a named set of policies and identities that tokens can link to.',
+  examples: [['muster acl role create -name web -service-identity web -policy-name kv-read', 'a role for the service web']],
   flags: [
-    textFlag('name', 'NAME', 'its name (required)'),
-    textFlag('description', 'TEXT', 'what it is for'),
+    textFlag('name', 'NAME', 'name of the role (required)'),
+    textFlag('description', 'TEXT', 'description of the role'),
     ...grantFlags,
     ...objectFlags,
   ],

@@ -8,8 +8,8 @@ import type { Command } from '../command.js'
 /** `muster acl role delete`. */
 export const command: Command = {
   usage: 'acl role delete [options]',
-  description: 'Deletes a role. Tokens that link to it lose its rights.',
-  examples: [['muster acl role delete -name web', 'by its name']],
+  description: 'Deletes a role. Tokens that link to it lose its permissions.',
+  examples: [['muster acl role delete -name web', 'by name']],
   flags: [idFlag('role'), nameFlag('role'), ...agentFlags],
   run: async (flags, io) => {
     const shown = JSON.stringify(flagValue(flags, 'id') ?? flagValue(flags, 'name') ?? '')

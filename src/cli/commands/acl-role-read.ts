@@ -13,7 +13,7 @@ import { wantsJson } from '../format.js'
 export const command: Command = {
   usage: 'acl role read [options]',
   description: 'Shows a role.',
-  examples: [['muster acl role read -name web', 'by its name']],
+  examples: [['muster acl role read -name web', 'by name']],
   flags: [idFlag('role'), nameFlag('role'), ...objectFlags],
   run: async (flags, io) => {
     const [beginning = '', name = ''] = [flagValue(flags, 'id'), flagValue(flags, 'name')]

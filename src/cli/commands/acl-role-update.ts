@@ -16,16 +16,16 @@ import { wantsJson } from '../format.js'
 export const command: Command = {
   usage: 'acl role update [options]',
   description:
-    'Changes a role: policies and identities that are given are added to those that there are. With -no-merge they take their place.',
+    'Updates a role. The specified policies and identities are added to the existing ones, or replace them with -no-merge.',
   examples: [
-    ['muster acl role update -id 7c22 -policy-name kv-read', 'this policy too'],
-    ['muster acl role update -id 7c22 -name shop', 'another name'],
+    ['muster acl role update -id 7c22 -policy-name kv-read', 'add a policy'],
+    ['muster acl role update -id 7c22 -name shop', 'rename the role'],
   ],
   flags: [
     idFlag('role'),
-    textFlag('name', 'NAME', 'its new name'),
-    textFlag('description', 'TEXT', 'what it is for'),
-    yesFlag('no-merge', 'what is not given becomes empty'),
+    textFlag('name', 'NAME', 'new name of the role'),
+    textFlag('description', 'TEXT', 'description of the role'),
+    yesFlag('no-merge', 'clear the fields that are not specified'),
     ...grantFlags,
     ...objectFlags,
   ],

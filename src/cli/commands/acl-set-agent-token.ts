@@ -19,20 +19,20 @@ const kinds: ReadonlyMap<string, string> = new Map([
 /** `muster acl set-agent-token`. */
 export const command: Command = {
   usage: 'acl set-agent-token [options] TYPE TOKEN',
-  description: `Gives the agent a token for what it does itself, which it has after a restart too unless its settings forbid that. TYPE is one of ${[...kinds.keys()].join(', ')}; "" for TOKEN takes it away.`,
+  description: `Sets a token that the agent uses for its own requests. The token persists across restarts unless the agent has token persistence disabled. TYPE is one of ${[...kinds.keys()].join(', ')}. An empty TOKEN ("") clears it.`,
   examples: [
     ['muster acl set-agent-token agent 4be3...', 'for registering its node'],
-    ['muster acl set-agent-token config_file_service_registration 4be3...', 'for the services in its files'],
+    ['muster acl set-agent-token config_file_service_registration 4be3...', 'for the services in its configuration files'],
   ],
   flags: [...clientFlags, ...serverFlags],
   run: async (flags, io) => {
     const [type, token, ...more] = flags.positional
     if (type === undefined || token === undefined || more.length > 0)
-      throw new MusterError('USAGE', 'a type and a token must be given')
+      throw new MusterError('USAGE', 'TYPE and TOKEN are required')
     return failingAs(io, `Failed to set ACL token ${JSON.stringify(type)}`, async () => {
       const kind = kinds.get(type)
       if (kind === undefined)
-        throw saidAlready(`Unknown token type ${JSON.stringify(type)}`, `it is one of ${[...kinds.keys()].join(', ')}`)
+        throw saidAlready(`Unknown token type ${JSON.stringify(type)}`, `use one of ${[...kinds.keys()].join(', ')}`)
       const client = await Client.connect(flags, io)
       const warning = await setAgentToken(client, kind, token)
       io.out(`ACL token "${type}" set successfully\n`)

@@ -8,8 +8,8 @@ import { formatFlag, printJson, wantsJson } from '../format.js'
 /** `muster acl templated-policy list`. */
 export const command: Command = {
   usage: 'acl templated-policy list [options]',
-  description: 'Lists the policy templates, which every agent knows.',
-  examples: [['muster acl templated-policy list', 'their names']],
+  description: 'Lists the built-in policy templates.',
+  examples: [['muster acl templated-policy list', 'list their names']],
   flags: [formatFlag, ...agentFlags],
   run: async (flags, io) =>
     failingAs(io, 'Failed to retrieve the templated policies list', async () => {

@@ -11,7 +11,7 @@ import { wantsJson } from '../format.js'
 /** `muster acl templated-policy preview`. */
 export const command: Command = {
   usage: 'acl templated-policy preview [options]',
-  description: 'Shows the policy that the use of a policy template comes to.',
+  description: 'Shows the policy that a policy template generates.',
   examples: [['muster acl templated-policy preview -name builtin/service -var name:web', 'for the service web']],
   flags: [
     {
@@ -19,15 +19,15 @@ export const command: Command = {
       aliases: ['name'],
       type: 'string',
       placeholder: 'NAME',
-      help: 'the template by its name',
+      help: 'name of the template',
     },
-    { ...textFlag('var', 'NAME:VALUE', 'a variable of it, e.g. name:web'), repeatable: true },
+    { ...textFlag('var', 'NAME:VALUE', 'template variable, e.g. name:web'), repeatable: true },
     {
       name: 'templated-policy-file',
       aliases: ['file'],
       type: 'string',
       placeholder: 'FILE',
-      help: 'the use of a template, e.g. TemplatedPolicy "builtin/service" { Name = "web" }',
+      help: 'file with a templated policy, e.g. TemplatedPolicy "builtin/service" { Name = "web" }',
     },
     ...objectFlags,
   ],

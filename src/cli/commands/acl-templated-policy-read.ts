@@ -12,8 +12,8 @@ import { formatFlag, wantsJson } from '../format.js'
 /** `muster acl templated-policy read`. */
 export const command: Command = {
   usage: 'acl templated-policy read [options]',
-  description: 'Shows a policy template: what it needs, and its rules.',
-  examples: [['muster acl templated-policy read -name builtin/service', 'by its name']],
+  description: 'Shows a policy template with its variables and rules.',
+  examples: [['muster acl templated-policy read -name builtin/service', 'by name']],
   flags: [nameFlag('template'), formatFlag, ...agentFlags],
   run: async (flags, io) => {
     const name = flagValue(flags, 'name') ?? ''

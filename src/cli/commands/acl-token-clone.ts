@@ -12,11 +12,11 @@ import { wantsJson } from '../format.js'
 /** `muster acl token clone`. */
 export const command: Command = {
   usage: 'acl token clone [options]',
-  description: 'Creates a token with the rights of another one, and shows it with its secret.',
-  examples: [['muster acl token clone -id 4be3 -description "second build server"', 'by the beginning of an id']],
+  description: 'Creates a token with the same permissions as an existing one, and shows it with its secret.',
+  examples: [['muster acl token clone -id 4be3 -description "second build server"', 'by ID prefix']],
   flags: [
     idFlag('token'),
-    textFlag('description', 'TEXT', "what the new one is for (default: the other's)"),
+    textFlag('description', 'TEXT', 'description of the new token (default: that of the original)'),
     ...objectFlags,
   ],
   run: async (flags, io) =>

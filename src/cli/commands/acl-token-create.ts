@@ -13,17 +13,17 @@ import { wantsJson } from '../format.js'
 /** `muster acl token create`. */
 export const command: Command = {
   usage: 'acl token create [options]',
-  description: 'Creates a token with the rights of policies, roles and identities, and shows it with its secret.',
+  description: 'Creates a token with the specified policies, roles and identities, and shows it with its secret.',
   examples: [
-    ['muster acl token create -service-identity web', 'what the service web needs'],
-    ['muster acl token create -policy-name kv-read -expires-ttl 1h', 'for an hour'],
+    ['muster acl token create -service-identity web', 'a token for the service web'],
+    ['muster acl token create -policy-name kv-read -expires-ttl 1h', 'expires after an hour'],
   ],
   flags: [
-    textFlag('description', 'TEXT', 'what the token is for'),
-    textFlag('accessor', 'UUID', 'its accessor id (default: a random one)'),
-    textFlag('secret', 'UUID', 'its secret id (default: a random one)'),
+    textFlag('description', 'TEXT', 'description of the token'),
+    textFlag('accessor', 'UUID', 'accessor ID of the token (default: random)'),
+    textFlag('secret', 'UUID', 'secret ID of the token (default: random)'),
     yesFlag('local', 'valid in this datacenter only'),
-    textFlag('expires-ttl', 'DURATION', 'how long it lives, 1m to 24h (default: for ever)'),
+    textFlag('expires-ttl', 'DURATION', 'lifetime of the token, 1m to 24h (default: no expiration)'),
     ...grantFlags,
     ...roleFlags,
     ...objectFlags,

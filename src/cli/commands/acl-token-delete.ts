@@ -8,8 +8,8 @@ import type { Command } from '../command.js'
 /** `muster acl token delete`. */
 export const command: Command = {
   usage: 'acl token delete [options]',
-  description: 'Deletes a token. Whoever uses it is refused from then on.',
-  examples: [['muster acl token delete -id 4be3', 'by the beginning of its accessor id']],
+  description: 'Deletes a token. Further requests that use it are denied.',
+  examples: [['muster acl token delete -id 4be3', 'by accessor ID prefix']],
   flags: [idFlag('token'), ...agentFlags],
   run: async (flags, io) => {
     const beginning = flagValue(flags, 'id') ?? ''

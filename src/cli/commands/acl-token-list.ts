@@ -10,7 +10,7 @@ import { wantsJson } from '../format.js'
 /** `muster acl token list`. */
 export const command: Command = {
   usage: 'acl token list [options]',
-  description: 'Lists all tokens. Secrets are shown to those who may change access control.',
+  description: 'Lists all tokens. Secrets are shown only with acl:write permission.',
   examples: [['muster acl token list', 'all tokens']],
   flags: objectFlags,
   run: async (flags, io) =>

@@ -12,16 +12,16 @@ import { wantsJson } from '../format.js'
 /** `muster acl token read`. */
 export const command: Command = {
   usage: 'acl token read [options]',
-  description: 'Shows a token: one by its accessor, or the one that is used to ask.',
+  description: 'Shows a token, either by accessor ID or the one used for this request.',
   examples: [
-    ['muster acl token read -id 4be3', 'by the beginning of its accessor id'],
-    ['muster acl token read -self', 'the one in use'],
+    ['muster acl token read -id 4be3', 'by accessor ID prefix'],
+    ['muster acl token read -self', 'the current token'],
     ['muster acl token read -id 4be3 -expanded', 'with the rules of all its policies'],
   ],
   flags: [
     tokenIdFlag,
-    yesFlag('self', 'the token that is used to ask'),
-    yesFlag('expanded', 'show policies and roles in full, and what the agent decides by besides'),
+    yesFlag('self', 'show the token used for this request'),
+    yesFlag('expanded', 'show the full policies and roles, and the ACL defaults of the agent'),
     ...objectFlags,
   ],
   run: async (flags, io) => {

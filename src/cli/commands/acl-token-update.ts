@@ -31,22 +31,22 @@ export const command: Command = {
   description:
     'Changes a token. -append-... adds policies, roles or identities and keeps all others. Without -append-..., the given links replace all existing ones, except the kinds that -merge-... keeps; a warning lists what was removed. If no links are given, they stay.',
   examples: [
-    ['muster acl token update -id 4be3 -policy-name kv-read', 'this policy and nothing else'],
-    ['muster acl token update -id 4be3 -append-policy-name kv-read', 'this policy too'],
+    ['muster acl token update -id 4be3 -policy-name kv-read', 'replace everything with this policy'],
+    ['muster acl token update -id 4be3 -append-policy-name kv-read', 'add a policy'],
   ],
   flags: [
     tokenIdFlag,
-    textFlag('description', 'TEXT', 'what the token is for'),
+    textFlag('description', 'TEXT', 'description of the token'),
     ...Object.values(mergeFlags).map(name =>
-      yesFlag(name, `keep ${name.slice(6).replaceAll('-', ' ')} that there are`),
+      yesFlag(name, `keep the existing ${name.slice(6).replaceAll('-', ' ')}`),
     ),
     yesFlag('no-merge', 'remove all policies, roles and identities that are not given'),
-    yesFlag('upgrade-legacy', 'an old token with rules of its own becomes one of today, without them'),
+    yesFlag('upgrade-legacy', 'convert a legacy token to a current one, dropping its embedded rules'),
     ...grantFlags,
     ...roleFlags,
     ...[...grantFlags, ...roleFlags]
       .filter(({ name }) => appendable.includes(name))
-      .map(flag => ({ ...flag, name: `append-${flag.name}`, help: `${flag.help}; added to what there is` })),
+      .map(flag => ({ ...flag, name: `append-${flag.name}`, help: `${flag.help}; added to the existing ones` })),
     ...objectFlags,
   ],
   run: async (flags, io) => {

@@ -12,14 +12,14 @@ import { readDataText } from '../data-argument.js'
 export const command: Command = {
   usage: 'acl translate-rules [options] RULES',
   description:
-    'Writes rules of old tokens in the words of today. RULES is @FILE, - for the standard input, or the rules themselves. No agent is asked unless a token is named.',
+    'Translates legacy ACL rules to the current syntax. RULES is @FILE, - for stdin, or the rules themselves. Contacts an agent only if you specify a token.',
   examples: [
-    ['muster acl translate-rules @rules.hcl', 'of a file'],
-    ['muster acl translate-rules -token-accessor 4be3', 'of an old token'],
+    ['muster acl translate-rules @rules.hcl', 'from a file'],
+    ['muster acl translate-rules -token-accessor 4be3', 'from a legacy token'],
   ],
   flags: [
-    textFlag('token-accessor', 'ID', 'the rules of the token with this accessor'),
-    textFlag('token-secret', 'ID', 'the rules of the token with this secret'),
+    textFlag('token-accessor', 'ID', 'translate the rules of the token with this accessor ID'),
+    textFlag('token-secret', 'ID', 'translate the rules of the token with this secret ID'),
     ...agentFlags,
   ],
   run: async (flags, io) => {
@@ -27,7 +27,7 @@ export const command: Command = {
     return failingAs(io, 'Error translating rules', async () => {
       if (accessor === undefined && secret === undefined) {
         const [rules, ...more] = flags.positional
-        if (rules === undefined || more.length > 0) throw new MusterError('USAGE', 'rules must be given, once')
+        if (rules === undefined || more.length > 0) throw new MusterError('USAGE', 'exactly one RULES argument is required')
         io.out(`${translateLegacyRules(await readDataText(rules, io))}\n`)
         return
       }

@@ -7,7 +7,7 @@ import { table } from '../table.js'
 /** `muster catalog datacenters`. */
 export const command: Command = {
   usage: 'catalog datacenters [options]',
-  description: 'Lists the datacenters that the agent knows, one a line, the nearest first.',
+  description: 'Lists the known datacenters, one per line, nearest first.',
   examples: [['muster catalog datacenters', '']],
   flags: [formatFlag, ...clientFlags, ...serverFlags],
   async run(flags, io) {

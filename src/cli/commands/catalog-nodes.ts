@@ -25,20 +25,20 @@ interface Instance extends Node {
 /** `muster catalog nodes`. */
 export const command: Command = {
   usage: 'catalog nodes [options]',
-  description: 'Lists the nodes of the catalog.',
+  description: 'Lists the nodes in the catalog.',
   examples: [
     ['muster catalog nodes', 'all nodes'],
     ['muster catalog nodes -service=web', 'nodes that run a service'],
-    ['muster catalog nodes -node-meta=rack=r1 -detailed', 'by metadata, with everything known'],
+    ['muster catalog nodes -node-meta=rack=r1 -detailed', 'filter by metadata and show all details'],
   ],
   flags: [
-    { name: 'detailed', type: 'bool', help: 'show the full id, tagged addresses and metadata' },
-    { name: 'filter', type: 'string', placeholder: 'EXPRESSION', help: 'only nodes for which the expression holds' },
+    { name: 'detailed', type: 'bool', help: 'show the full ID, tagged addresses and metadata' },
+    { name: 'filter', type: 'string', placeholder: 'EXPRESSION', help: 'only nodes that match the filter expression' },
     {
       name: 'near',
       type: 'string',
       placeholder: 'NODE',
-      help: "order by round trip from this node (_agent: the agent's)",
+      help: 'sort by round-trip time from this node (_agent: the node of the agent)',
     },
     {
       name: 'node-meta',

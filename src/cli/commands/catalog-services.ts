@@ -12,16 +12,16 @@ export const command: Command = {
   description: 'Lists the names of all services in the catalog.',
   examples: [
     ['muster catalog services -tags', 'with their tags'],
-    ['muster catalog services -node=n1', 'those of one node'],
+    ['muster catalog services -node=n1', 'the services on one node'],
   ],
   flags: [
-    { name: 'node', type: 'string', placeholder: 'NAME', help: 'only services of this node (name or id)' },
+    { name: 'node', type: 'string', placeholder: 'NAME', help: 'only services on this node (name or ID)' },
     {
       name: 'node-meta',
       type: 'string',
       repeatable: true,
       placeholder: 'KEY=VALUE',
-      help: 'only services of nodes with this metadata; repeatable',
+      help: 'only services on nodes with this metadata; repeatable',
     },
     { name: 'tags', type: 'bool', help: 'show the tags too' },
     formatFlag,

@@ -16,14 +16,14 @@ import { table } from '../table.js'
 export const command: Command = {
   usage: 'check-config [options] PATH...',
   description:
-    "Says of each key of Consul's configuration files what becomes of it here: what has to be written otherwise, what has no effect and why, and what carries over as it is. "
+    'Reports how muster handles each key in Consul configuration files: which keys must change, which have no effect and why, and which work unchanged. '
     + 'Needs no agent and changes nothing.',
   exits: [
-    [0, 'an agent starts with these files'],
-    [1, 'it would not'],
+    [0, 'an agent would start with these files'],
+    [1, 'an agent would not start with these files'],
   ],
   examples: [
-    ['muster check-config /etc/consul.d', 'before an agent of muster takes the files over'],
+    ['muster check-config /etc/consul.d', 'before migrating the files to muster'],
     ['muster check-config -format=json /etc/consul.d', 'for scripts'],
   ],
   interspersed: true,
@@ -51,7 +51,7 @@ export const command: Command = {
           ),
         )
       if (others.length > 0)
-        io.out(`Beside single keys:\n${others.map(one => `  ${diagnosticLine(one)}\n`).join('')}\n`)
+        io.out(`Other diagnostics:\n${others.map(one => `  ${diagnosticLine(one)}\n`).join('')}\n`)
       io.out(`${count(keys.length, 'key')} in ${count(files.length, 'file')}\n`)
     }
     const isRefused = keys.some(({ fate }) => fate === 'refused') || others.some(({ severity }) => severity === 'error')
@@ -63,15 +63,15 @@ export const command: Command = {
 const fates = ['refused', 'respelled', 'idle', 'kept'] as const
 
 const headings: Readonly<Record<KeyFate, string>> = {
-  refused: 'To be mended before an agent starts with it:',
-  respelled: 'Carries over, and is written otherwise today:',
+  refused: 'Must be fixed before an agent can start:',
+  respelled: 'Works, but has a newer spelling:',
   idle: 'Has no effect:',
-  kept: 'Carries over as it is:',
+  kept: 'Works unchanged:',
 }
 
 /** What is to be known of keys that mean the same here. */
 const advice: Readonly<Record<string, string>> = {
-  data_dir: "choose another folder: muster does not read Consul's, and Consul needs it for the way back",
+  data_dir: "choose another folder: muster does not read Consul's data, and Consul needs it for a rollback",
 }
 
 /** The keys of a section, each with what is said of it once, however many files write it. */

@@ -16,22 +16,22 @@ const statusColumn = 3
 export const command: Command = {
   usage: 'checks [options]',
   description:
-    'Lists the checks of the catalog, the worst first: node, service, status, since when it has it, and the first line of what it says.',
+    'Lists the checks in the catalog, worst first: node, service, status, time since the last status change, and the first line of output.',
   examples: [
-    ['muster checks', 'all of them'],
-    ['muster checks -state=critical', 'what is wrong now'],
-    ['muster checks -detailed', 'with all that each says'],
-    ['muster checks -format=json', 'for programs, as /v1/health/state gives them'],
+    ['muster checks', 'all checks'],
+    ['muster checks -state=critical', 'only critical checks'],
+    ['muster checks -detailed', 'with the full output'],
+    ['muster checks -format=json', 'for scripts, in the format of /v1/health/state'],
   ],
   flags: [
     {
       name: 'state',
       type: 'string',
       placeholder: 'any|passing|warning|critical',
-      help: 'only checks of this status (default any)',
+      help: 'only checks with this status (default any)',
     },
-    { name: 'detailed', type: 'bool', help: 'show the whole output of each' },
-    { name: 'filter', type: 'string', placeholder: 'EXPRESSION', help: 'only checks for which the expression holds' },
+    { name: 'detailed', type: 'bool', help: 'show the full output of each check' },
+    { name: 'filter', type: 'string', placeholder: 'EXPRESSION', help: 'only checks that match the filter expression' },
     formatFlag,
     ...clientFlags,
   ],
@@ -40,7 +40,7 @@ export const command: Command = {
     const json = wantsJson(flags)
     const state = flagValue(flags, 'state') ?? 'any'
     if (state !== 'any' && !isCheckStatus(state))
-      throw new MusterError('USAGE', `-state: "${state}" is no status of a check`, {
+      throw new MusterError('USAGE', `-state: "${state}" is not a valid check status`, {
         hint: 'write any, passing, warning or critical',
       })
     const client = await Client.connect(flags, io)

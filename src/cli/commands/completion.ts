@@ -15,7 +15,7 @@ const scripts = new Map([
 export const completionOf = (commands: readonly CommandEntry[]): Command => ({
   usage: 'completion bash|zsh|fish',
   description:
-    'Prints the script that has a shell complete commands, options and their values. The Debian package brings these scripts.',
+    'Prints a shell script that completes commands, options and their values. The Debian package includes these scripts.',
   examples: [
     ['source <(muster completion bash)', 'in ~/.bashrc; zsh likewise, in ~/.zshrc after compinit'],
     ['muster completion fish | source', 'in ~/.config/fish/config.fish'],
@@ -24,7 +24,7 @@ export const completionOf = (commands: readonly CommandEntry[]): Command => ({
   async run({ positional: [shell = '', ...more] }, io) {
     const script = scripts.get(shell)
     if (script === undefined || more.length > 0)
-      throw new MusterError('USAGE', shell === '' ? 'no shell is named' : `there is no script for ${shell}`, {
+      throw new MusterError('USAGE', shell === '' ? 'no shell specified' : `there is no script for ${shell}`, {
         hint: `write one of ${[...scripts.keys()].join(', ')}`,
       })
     io.out(script(await placesOf(commands)))

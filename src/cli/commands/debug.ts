@@ -15,10 +15,10 @@ import { capture, targets, type Target } from '../debug/capture.js'
 export const command: Command = {
   usage: 'debug [options]',
   description:
-    'Gathers facts about a running agent for someone who is to find out what is wrong: its state, members, figures, and its log meanwhile. Secrets are not among them: no KV values, no tokens, no passwords.',
+    'Captures the state, members, metrics and logs of a running agent for troubleshooting. The capture contains no KV values, tokens or passwords.',
   examples: [
     ['muster debug', 'two minutes, into a .tar.gz in this directory'],
-    ['muster debug -duration=30s -interval=5s -capture=metrics -capture=logs', 'figures and log only'],
+    ['muster debug -duration=30s -interval=5s -capture=metrics -capture=logs', 'metrics and logs only'],
   ],
   flags: [
     {
@@ -28,12 +28,12 @@ export const command: Command = {
       placeholder: 'PART',
       help: `${targets.join(', ')}; repeatable (default: all)`,
     },
-    { name: 'duration', type: 'string', placeholder: 'DURATION', help: 'how long, 10s at least (default 2m)' },
+    { name: 'duration', type: 'string', placeholder: 'DURATION', help: 'how long to capture, at least 10s (default 2m)' },
     {
       name: 'interval',
       type: 'string',
       placeholder: 'DURATION',
-      help: 'how often figures are taken, 5s at least (default 30s)',
+      help: 'interval between metrics captures, at least 5s (default 30s)',
     },
     {
       name: 'output',
@@ -44,7 +44,7 @@ export const command: Command = {
     { name: 'archive', type: 'bool', help: 'one .tar.gz instead of a directory (default true)' },
     ...clientFlags,
   ],
-  refusesArguments: 'what is written is named with -output',
+  refusesArguments: 'specify the output name with -output',
   async run(flags, io) {
     const plan = {
       targets: chosen(flags),
@@ -127,10 +127,10 @@ async function reserve(output: string, archive: boolean): Promise<void> {
     else await fs.mkdir(output, { mode: 0o700 })
   } catch (cause) {
     if (errorCode(cause) === 'EEXIST')
-      throw new MusterError('CLI_DEBUG', `${output} exists already`, { cause, hint: 'name another one with -output' })
+      throw new MusterError('CLI_DEBUG', `${output} already exists`, { cause, hint: 'choose another name with -output' })
     throw new MusterError('CLI_DEBUG', `${output} cannot be written: ${errorMessage(cause)}`, {
       cause,
-      hint: 'name one with -output in a folder that you may write to',
+      hint: 'set -output to a path in a writable directory',
     })
   }
 }

@@ -35,14 +35,14 @@ const examinations: readonly Examination[] = [
 export const command: Command = {
   usage: 'doctor [options] [PATH...]',
   description:
-    'Looks at what goes wrong most: configuration files, the agent, its ports, name servers that should ask it, etcd, certificates, disk, limits and the clock. Says what to do about each, and changes nothing. Files are looked for in /etc/muster unless others are named.',
+    'Checks for common problems with the configuration files, the agent, its ports, DNS forwarding, etcd, certificates, disk, limits and the clock. Suggests a fix for each and changes nothing. Reads the files in /etc/muster unless you specify other paths.',
   exits: [
-    [0, 'nothing is bad; there may be warnings'],
-    [1, 'something is bad'],
+    [0, 'no problems found, except possibly warnings'],
+    [1, 'a problem was found'],
   ],
   examples: [
-    ['muster doctor', 'on the machine that something is wrong with'],
-    ['muster doctor ./conf', 'an agent that is started by hand'],
+    ['muster doctor', 'on the affected machine'],
+    ['muster doctor ./conf', 'for an agent that was started manually'],
   ],
   interspersed: true,
   flags: [formatFlag, ...clientFlags],

@@ -9,7 +9,7 @@ import { formatFlag, printJson, wantsJson } from '../format.js'
 export const command: Command = {
   usage: 'event [options] [PAYLOAD]',
   description:
-    'Fires an event, which goes to all agents of the datacenter, or to those that the filters let through. "muster watch -type=event" and watches in files react to it.',
+    'Fires an event to all agents in the datacenter, or to those that match the filters. "muster watch -type=event" and configured watches receive it.',
   examples: [
     ['muster event -name=deploy 1.4.2', 'with a payload, to all agents'],
     ['muster event -name=restart -service=web -tag=blue', 'to agents that run the service with that tag'],
@@ -34,7 +34,7 @@ export const command: Command = {
     if (name === '') throw new MusterError('USAGE', 'the event needs a name: -name=NAME')
     if (more.length > 0)
       throw new MusterError('USAGE', `too many arguments: ${more.join(' ')}`, {
-        hint: 'a payload with spaces is put in quotes',
+        hint: 'quote a payload that contains spaces',
       })
     const filters = {
       node: flagValue(flags, 'node'),

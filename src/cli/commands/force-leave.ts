@@ -8,12 +8,12 @@ import type { Command } from '../command.js'
 export const command: Command = {
   usage: 'force-leave [options] NODE',
   description:
-    'Takes a failed member out of the cluster: its node and services leave the catalog at once. A member that lives comes back by itself.',
+    'Removes a failed member from the cluster. Its node and services are removed from the catalog immediately. A member that is still alive rejoins automatically.',
   examples: [
-    ['muster force-leave n3', 'it is listed as left from then on'],
-    ['muster force-leave -prune n3', 'and is not listed any more'],
+    ['muster force-leave n3', 'mark the member as left'],
+    ['muster force-leave -prune n3', 'also remove it from the member list'],
   ],
-  flags: [{ name: 'prune', type: 'bool', help: 'do not list it any more' }, ...clientFlags],
+  flags: [{ name: 'prune', type: 'bool', help: 'remove the member from the member list' }, ...clientFlags],
   async run(flags, io) {
     const [node, ...others] = flags.positional
     if (node === undefined || others.length > 0)

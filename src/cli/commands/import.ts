@@ -12,23 +12,23 @@ import type { Io } from '../io.js'
 export const command: Command = {
   usage: 'import -from=ADDRESS [options]',
   description:
-    'Copies to this cluster what another one has, a Consul or a muster: keys with their flags, nodes that no agent looks after with their services and checks, prepared '
-    + 'queries, policies, roles, tokens, auth methods and binding rules. What is missing is added, what differs is replaced, nothing is deleted, so it may be run again until the last '
-    + 'client has moved. It works in the other direction, too.',
+    'Copies data from a Consul or muster cluster to this one: keys with their flags, external nodes with their services and checks, prepared '
+    + 'queries, policies, roles, tokens, auth methods and binding rules. Adds missing entries, replaces those that differ and deletes nothing, so you can repeat it until the last '
+    + 'client has migrated. It also works from muster to Consul.',
   examples: [
-    ['muster import -from=http://consul:8500 -plan', 'first see what would be written'],
-    ['muster import -from=http://consul:8500 -from-token=TOKEN', 'from a Consul with access control'],
-    ['muster import -from=http://muster:8500 -http-addr=http://consul:8500', 'the way back'],
+    ['muster import -from=http://consul:8500 -plan', 'preview the changes'],
+    ['muster import -from=http://consul:8500 -from-token=TOKEN', 'from a Consul cluster with ACLs'],
+    ['muster import -from=http://muster:8500 -http-addr=http://consul:8500', 'copy back to Consul'],
   ],
   flags: [
-    { name: 'from', type: 'string', placeholder: 'ADDRESS', help: 'the cluster to copy from: any agent of it' },
+    { name: 'from', type: 'string', placeholder: 'ADDRESS', help: 'address of any agent in the source cluster' },
     {
       name: 'from-token',
       type: 'string',
       placeholder: 'TOKEN',
-      help: 'ACL token for that one (default: that of -token)',
+      help: 'ACL token for the source cluster (default: the value of -token)',
     },
-    { name: 'plan', type: 'bool', help: 'write nothing, and show what would be written' },
+    { name: 'plan', type: 'bool', help: 'show what would be written without writing it' },
     formatFlag,
     ...clientFlags,
   ],
@@ -78,7 +78,7 @@ const forPrograms = ({ outcomes, leftOut, faults, mayMiss }: Report): object => 
 
 function tellRest({ leftOut, faults, mayMiss }: Report, io: Io): void {
   if (mayMiss)
-    io.err('  note: the token for -from has not the policy global-management: what it may not see is not copied\n')
+    io.err('  note: the token for -from lacks the global-management policy; entries that it cannot read are not copied\n')
   for (const one of leftOut.all) io.err(`  left out: ${leftOutLine(one)}\n`)
   for (const { title, name, message } of faults) io.err(`Error: ${title}: ${name}: ${message}\n`)
 }

@@ -7,7 +7,7 @@ import { formatFlag, printJson, wantsJson } from '../format.js'
 /** `muster info`. */
 export const command: Command = {
   usage: 'info [options]',
-  description: 'Shows figures and state of the agent, section by section.',
+  description: 'Shows the status and statistics of the agent, by section.',
   examples: [['muster info', 'all sections']],
   flags: [formatFlag, ...clientFlags],
   async run(flags, io) {

@@ -9,10 +9,10 @@ import { errorLines } from '../error-lines.js'
 export const command: Command = {
   usage: 'join [options] ADDRESS...',
   description:
-    'Tells the agent to join the cluster of the agents at these addresses (host or host:port). It is enough that one of them answers.',
+    'Joins the agent to the cluster of the agents at these addresses (host or host:port). Succeeds if at least one of them responds.',
   examples: [
     ['muster join 10.0.0.1', 'through the agent on that machine'],
-    ['muster join -wan 192.0.2.1', 'a server to the servers of another datacenter'],
+    ['muster join -wan 192.0.2.1', 'join this server to the servers of another datacenter'],
   ],
   flags: [{ name: 'wan', type: 'bool', help: 'join servers of another datacenter, at their WAN port' }, ...clientFlags],
   async run(flags, io) {

@@ -9,17 +9,17 @@ import { readDataText } from '../data-argument.js'
 export const command: Command = {
   usage: 'keygen [-join KEY]',
   description:
-    'Prints a new random key of 32 bytes in base64, for "encrypt": agents that have the same key encrypt what they tell each other, and refuse everybody else. With -join it prints the join key of a key: client agents that have it as "encrypt" can be nothing but client agents.',
+    'Prints a new random 32-byte key in base64 for the "encrypt" setting. Agents with the same key encrypt their traffic and reject all other peers. With -join, prints the join key derived from a key: an agent that has it as "encrypt" can only be a client agent.',
   examples: [
     ['muster keygen', 'a new key each time'],
-    ['muster keygen -join - < key', 'the join key of the key in a file, which no list of processes shows'],
+    ['muster keygen -join - < key', 'read the key from a file so that it does not appear in the process list'],
   ],
   flags: [
     {
       name: 'join',
       type: 'string',
       placeholder: 'KEY',
-      help: 'print what client agents can be given instead of this key; - reads it from stdin, @FILE from a file',
+      help: 'print the join key that client agents can use instead of this key; - reads it from stdin, @FILE from a file',
     },
   ],
   async run(flags, io) {
@@ -29,7 +29,7 @@ export const command: Command = {
       return 0
     }
     const { joinKey, servers } = readEncryptionKey((await readDataText(source, io)).trim())
-    if (servers.issuer === undefined) throw new MusterError('USAGE', 'this is a join key already')
+    if (servers.issuer === undefined) throw new MusterError('USAGE', 'this is already a join key')
     io.out(`${joinKey}\n`)
     return 0
   },

@@ -24,20 +24,20 @@ const changes = [
 export const command: Command = {
   usage: 'keyring [options]',
   description:
-    'Shows and changes the keys that all agents prove themselves to each other with, and encrypt by. To replace one, install another, use that, and remove the first. Not a stolen one: whoever has it would be told the next.',
+    'Shows and changes the keys that agents use to authenticate to each other and encrypt traffic. To rotate a key, install a new one, use it, and remove the old one. Do not replace a stolen key this way: anyone who has it would receive the new key.',
   examples: [
     ['muster keyring -list', 'all keys, and how many agents have each'],
-    ['muster keyring -install="$KEY"', 'a key that "muster keygen" made is taken by all agents'],
-    ['muster keyring -use="$KEY"', 'agents prove themselves with it'],
+    ['muster keyring -install="$KEY"', 'install a key from "muster keygen" on all agents'],
+    ['muster keyring -use="$KEY"', 'make it the primary key'],
   ],
   flags: [
     { name: 'list', type: 'bool', help: 'list all keys' },
-    { name: 'list-primary', type: 'bool', help: 'list the keys in use' },
+    { name: 'list-primary', type: 'bool', help: 'list the primary keys' },
     { name: 'install', type: 'string', placeholder: 'KEY', help: 'add a key' },
     { name: 'use', type: 'string', placeholder: 'KEY', help: 'encrypt with this key from now on' },
     { name: 'remove', type: 'string', placeholder: 'KEY', help: 'remove a key that is not in use' },
-    { name: 'relay-factor', type: 'int', help: 'for the API of Consul: how often answers are relayed, 0 to 5' },
-    { name: 'local-only', type: 'bool', help: 'with -list: ask this datacenter only' },
+    { name: 'relay-factor', type: 'int', help: 'for Consul API compatibility: number of nodes that relay each response, 0 to 5' },
+    { name: 'local-only', type: 'bool', help: 'with -list: query only this datacenter' },
     formatFlag,
     ...clientFlags,
   ],

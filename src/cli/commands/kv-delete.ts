@@ -8,15 +8,15 @@ import { keyArgument, kvWrite } from '../kv.js'
 export const command: Command = {
   usage: 'kv delete [options] KEY_OR_PREFIX',
   description:
-    'Deletes a key, or with -recurse all keys that begin with a prefix. What is not there counts as deleted.',
+    'Deletes a key, or with -recurse all keys with a prefix. Succeeds even if the key does not exist.',
   examples: [
     ['muster kv delete app/color', 'one key'],
-    ['muster kv delete -recurse app/', 'all below a prefix, at once'],
-    ['muster kv delete -cas -modify-index=42 app/color', 'only if nobody wrote it since'],
+    ['muster kv delete -recurse app/', 'all keys with a prefix'],
+    ['muster kv delete -cas -modify-index=42 app/color', 'only if the key has not changed'],
   ],
   flags: [
     { name: 'cas', type: 'bool', help: "delete only if the key's ModifyIndex is -modify-index" },
-    { name: 'modify-index', type: 'string', placeholder: 'N', help: 'with -cas' },
+    { name: 'modify-index', type: 'string', placeholder: 'N', help: 'expected ModifyIndex, for -cas' },
     { name: 'recurse', type: 'bool', help: 'delete all keys that begin with the prefix; "" means every key' },
     ...clientFlags,
     ...serverFlags,

@@ -7,10 +7,10 @@ import { keyArgument, kvPairs } from '../kv.js'
 export const command: Command = {
   usage: 'kv export [options] [PREFIX]',
   description:
-    'Prints keys with their flags and values (in base64) as JSON, for "muster kv import". Locks are left out.',
+    'Prints keys with their flags and base64-encoded values as JSON, for "muster kv import". Locks are not exported.',
   examples: [
     ['muster kv export > backup.json', 'every key'],
-    ['muster kv export app/', 'those below a prefix'],
+    ['muster kv export app/', 'keys with a prefix'],
   ],
   flags: [...clientFlags, ...serverFlags, ...tenancyFlags],
   async run(flags, io) {

@@ -9,19 +9,19 @@ import { keyArgument, kvPairs, kvPath, type KvPair } from '../kv.js'
 /** `muster kv get`. */
 export const command: Command = {
   usage: 'kv get [options] KEY_OR_PREFIX',
-  description: 'Shows the value of a key, byte for byte and with a newline after it; or all keys below a prefix.',
+  description: 'Prints the raw value of a key followed by a newline, or all keys with a prefix.',
   examples: [
     ['muster kv get app/color', 'the value'],
-    ['muster kv get -detailed app/color', 'with indexes, flags and who holds it'],
-    ['muster kv get -recurse app/', 'all below a prefix, as key:value'],
+    ['muster kv get -detailed app/color', 'with indexes, flags and the lock session'],
+    ['muster kv get -recurse app/', 'all keys with a prefix, as key:value'],
     ['muster kv get -keys app/', 'names only, up to the next slash'],
   ],
   flags: [
     { name: 'base64', type: 'bool', help: 'show values in base64' },
-    { name: 'detailed', type: 'bool', help: 'show all that is known of each key' },
+    { name: 'detailed', type: 'bool', help: 'show the metadata of each key' },
     { name: 'keys', type: 'bool', help: 'show names only' },
     { name: 'recurse', type: 'bool', help: 'show all keys that begin with the prefix' },
-    { name: 'separator', type: 'string', placeholder: 'TEXT', help: 'with -keys: where names are cut (default "/")' },
+    { name: 'separator', type: 'string', placeholder: 'TEXT', help: 'with -keys: list names only up to this separator (default "/")' },
     formatFlag,
     ...clientFlags,
     ...serverFlags,

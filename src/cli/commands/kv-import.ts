@@ -21,13 +21,13 @@ interface Exported {
 export const command: Command = {
   usage: 'kv import [options] DATA',
   description:
-    'Writes the keys that "muster kv export" has printed. DATA is @FILE, - for standard input, or the JSON itself. All of it is read before the first key is written.',
+    'Imports the output of "muster kv export". DATA is @FILE, - for stdin, or the JSON itself. All input is parsed before the first key is written.',
   examples: [
     ['muster kv import @backup.json', 'from a file'],
-    ['muster kv export app/ | muster kv import -prefix=copy -', 'below another prefix'],
+    ['muster kv export app/ | muster kv import -prefix=copy -', 'copy under another prefix'],
   ],
   flags: [
-    { name: 'prefix', type: 'string', placeholder: 'PREFIX', help: 'write below this prefix' },
+    { name: 'prefix', type: 'string', placeholder: 'PREFIX', help: 'write the keys under this prefix' },
     ...clientFlags,
     ...serverFlags,
     ...tenancyFlags,
@@ -90,7 +90,7 @@ function readEntries(source: string, io: Io): readonly Exported[] {
       if (value === undefined) throw refused(`"${key}" has the unknown field "${name}" and no "value"`)
       ignored.add(name)
     }
-    if (number === undefined) throw refused(`flags of "${key}" are no whole number of 64 bits`)
+    if (number === undefined) throw refused(`flags of "${key}" must be an unsigned 64-bit integer`)
     const bytes =
       typeof value === 'string'
         ? unwrapBase64(value)

@@ -9,26 +9,26 @@ import { keyArgument, kvWrite } from '../kv.js'
 export const command: Command = {
   usage: 'kv put [options] KEY [DATA]',
   description:
-    'Writes a key. DATA is the value itself, @FILE the bytes of a file, - those of standard input; without it the value is empty.',
+    'Writes a key. DATA is the value itself, @FILE to read a file, or - to read stdin. Without DATA the value is empty.',
   examples: [
     ['muster kv put app/color blue', 'a value'],
     ['muster kv put app/logo @logo.png', 'a file'],
-    ['muster kv put -cas -modify-index=42 app/color red', 'only if nobody wrote it since'],
-    ['muster kv put -acquire -session=ID app/leader n1', 'take a lock'],
+    ['muster kv put -cas -modify-index=42 app/color red', 'only if the key has not changed'],
+    ['muster kv put -acquire -session=ID app/leader n1', 'acquire a lock'],
   ],
   flags: [
-    { name: 'acquire', type: 'bool', help: 'take the lock on the key, for -session' },
+    { name: 'acquire', type: 'bool', help: 'acquire the lock on the key; requires -session' },
     { name: 'base64', type: 'bool', help: 'DATA is in base64' },
     { name: 'cas', type: 'bool', help: "write only if the key's ModifyIndex is -modify-index" },
-    { name: 'flags', type: 'string', placeholder: 'N', help: 'a number to keep with the value, of up to 64 bits' },
+    { name: 'flags', type: 'string', placeholder: 'N', help: 'unsigned 64-bit integer to store with the value' },
     {
       name: 'modify-index',
       type: 'string',
       placeholder: 'N',
       help: 'with -cas; 0 means that the key must not exist (default 0)',
     },
-    { name: 'release', type: 'bool', help: 'give the lock on the key back, for -session' },
-    { name: 'session', type: 'string', placeholder: 'ID', help: 'the session that takes or gives back' },
+    { name: 'release', type: 'bool', help: 'release the lock on the key; requires -session' },
+    { name: 'session', type: 'string', placeholder: 'ID', help: 'session that acquires or releases the lock' },
     ...clientFlags,
     ...serverFlags,
     ...tenancyFlags,

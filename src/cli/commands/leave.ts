@@ -16,7 +16,7 @@ export const command: Command = {
   usage: 'leave [options]',
   description:
     'Takes the agent with its services and checks out of the catalog, then stops it and waits until it has closed its ports. Its files and API registrations stay: started again, it brings them back.',
-  examples: [['muster leave', 'before a machine is taken away']],
+  examples: [['muster leave', 'before decommissioning a machine']],
   flags: clientFlags,
   refusesArguments: true,
   async run(flags, io) {

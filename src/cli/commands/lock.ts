@@ -32,41 +32,41 @@ const oneTry = 1000
 export const command: Command = {
   usage: 'lock [options] PREFIX PROGRAM...',
   description:
-    "Runs a program while holding a lock in the KV store, at PREFIX/.lock: on any number of machines, one of them runs it at a time (or -n of them). When the lock is lost the program gets SIGTERM; signals that the command gets are passed to it. A program that has not ended 5 s after SIGTERM, SIGINT or SIGQUIT gets SIGKILL, with all that it has started, and the lock is given back. Locks of Consul's own tools are the same locks.",
+    'Runs a program while holding a lock at PREFIX/.lock in the KV store, so that only one machine (or -n machines) runs it at a time. If the lock is lost, the program receives SIGTERM. Signals sent to the command are forwarded to the program. If it has not exited 5 s after SIGTERM, SIGINT or SIGQUIT, it and its child processes receive SIGKILL and the lock is released. The locks are compatible with those of the Consul tools.',
   examples: [
     ['muster lock jobs/nightly ./backup.sh', 'one backup at a time'],
     ['muster lock -n=3 -timeout=10s jobs/report ./report.sh', 'up to three; give up after 10 s'],
     ['muster lock -child-exit-code -shell=false app/leader /usr/bin/app -serve', 'exit with 2 when the program fails'],
   ],
   exits: [
-    [0, 'the program ran and has ended'],
-    [1, 'there was no lock to be had, or it was lost'],
-    [2, 'the program failed by itself, with -child-exit-code'],
+    [0, 'the program ran and exited'],
+    [1, 'the lock could not be acquired or was lost'],
+    [2, 'the program failed, with -child-exit-code'],
   ],
   flags: [
-    { name: 'n', type: 'int', help: 'how many may hold the lock (default 1)' },
+    { name: 'n', type: 'int', help: 'maximum number of lock holders (default 1)' },
     {
       name: 'name',
       type: 'string',
       placeholder: 'NAME',
-      help: 'name of the session (default: what is run, and where)',
+      help: 'name of the session (default: derived from the command and prefix)',
     },
     {
       name: 'timeout',
       aliases: ['try'],
       type: 'string',
       placeholder: 'DURATION',
-      help: 'how long to wait for the lock, at least a second (default 0: without end)',
+      help: 'how long to wait for the lock, at least a second (default 0: no timeout)',
     },
     {
       name: 'monitor-retry',
       type: 'int',
-      help: 'how often to ask again for a lock that cannot be asked about (default 3)',
+      help: 'number of retries when monitoring the lock fails (default 3)',
     },
     { name: 'pass-stdin', type: 'bool', help: 'let the program read standard input' },
     { name: 'child-exit-code', type: 'bool', help: 'exit with 2 when the program fails' },
-    { name: 'shell', type: 'bool', help: 'run the program by a shell (default true)' },
-    { name: 'verbose', type: 'bool', help: 'say what is done' },
+    { name: 'shell', type: 'bool', help: 'run the program in a shell (default true)' },
+    { name: 'verbose', type: 'bool', help: 'print progress messages' },
     ...clientFlags,
     ...serverFlags,
   ],
@@ -97,7 +97,7 @@ export const command: Command = {
       return notHeld(io)
     } finally {
       await session?.close().catch((error: unknown) => {
-        io.err(`the session ends by itself: ${errorMessage(error)}\n`)
+        io.err(`failed to destroy the session, which will expire: ${errorMessage(error)}\n`)
       })
       waiting.release()
     }
@@ -124,7 +124,7 @@ function waitSignal(flags: ParsedFlags): Waiting {
     throw new MusterError('USAGE', `-timeout: "${text}" is not a duration`, { hint: 'write e.g. 10s' })
   if (timeout !== undefined && timeout < 0)
     throw new MusterError('USAGE', `Timeout must be positive, found ${text}`, {
-      hint: 'write e.g. 10s, or 0 to wait without end',
+      hint: 'write e.g. 10s, or 0 for no timeout',
     })
   const stopped = new AbortController()
   const stop = (): void => {

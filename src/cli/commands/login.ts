@@ -16,14 +16,14 @@ import { pairs } from '../pairs.js'
 export const command: Command = {
   usage: 'login [options]',
   description:
-    'Exchanges what an auth method can verify, e.g. a signed token of a build server, for a token, and writes the secret of that to a file that only its owner can read.',
+    'Exchanges a bearer token that an auth method can verify, such as a JWT from a build server, for an ACL token. Writes the secret to a file that only its owner can read.',
   examples: [['muster login -method ci -bearer-token-file jwt.txt -token-sink-file muster.token', 'in a build']],
   flags: [
     textFlag('method', 'NAME', 'the auth method (required)'),
-    textFlag('type', 'TYPE', 'the type of the auth method; what the agent knows of it counts'),
-    textFlag('bearer-token-file', 'FILE', 'file with what the auth method verifies (required)'),
+    textFlag('type', 'TYPE', 'type of the auth method; ignored, since the agent knows it'),
+    textFlag('bearer-token-file', 'FILE', 'file that contains the bearer token (required)'),
     textFlag('token-sink-file', 'FILE', 'file to write the secret to (required)'),
-    { ...textFlag('meta', 'KEY=VALUE', 'to be said of the token; may be given more than once'), repeatable: true },
+    { ...textFlag('meta', 'KEY=VALUE', 'metadata to set on the token; may be given more than once'), repeatable: true },
     ...agentFlags,
   ],
   refusesArguments: true,

@@ -6,7 +6,7 @@ import type { Command } from '../command.js'
 /** `muster logout`. */
 export const command: Command = {
   usage: 'logout [options]',
-  description: 'Deletes the token in use, which has to come from a login.',
+  description: 'Deletes the current token, which must have been created by login.',
   examples: [['muster logout -token-file muster.token', 'at the end of a build']],
   flags: agentFlags,
   refusesArguments: true,

@@ -18,16 +18,16 @@ interface Check {
 export const command: Command = {
   usage: 'maint [options]',
   description:
-    'Puts the node, or one of its services, into maintenance: it stays registered but leaves all answers. Without -enable or -disable lists what is in maintenance.',
+    'Puts the node or one of its services into maintenance mode: it stays registered but is excluded from service discovery. Without -enable or -disable, lists what is in maintenance.',
   examples: [
-    ['muster maint -enable -reason="kernel update"', 'take the whole node out of answers'],
-    ['muster maint -disable', 'and back'],
+    ['muster maint -enable -reason="kernel update"', 'put the whole node into maintenance'],
+    ['muster maint -disable', 'end the maintenance'],
     ['muster maint -enable -service=web1', 'one service only'],
   ],
   flags: [
     { name: 'enable', type: 'bool', help: 'put into maintenance' },
     { name: 'disable', type: 'bool', help: 'end the maintenance' },
-    { name: 'reason', type: 'string', placeholder: 'TEXT', help: 'why, for those who look; with -enable' },
+    { name: 'reason', type: 'string', placeholder: 'TEXT', help: 'reason for the maintenance; with -enable' },
     { name: 'service', type: 'string', placeholder: 'ID', help: 'a service of the agent instead of the whole node' },
     formatFlag,
     ...clientFlags,

@@ -8,17 +8,17 @@ import { manPages } from '../man-page.js'
 export const manOf = (commands: readonly CommandEntry[]): Command => ({
   usage: 'man FOLDER',
   description:
-    'Writes the manual into a folder: muster.1 and a page for each command, with what -h says of it. The Debian package brings these pages.',
+    'Writes man pages to a directory: muster.1 and one page for each command, with the same content as -h. The Debian package includes these pages.',
   examples: [['muster man ~/.local/share/man/man1', 'then "man muster" and "man muster-kv-get" show them']],
   flags: [],
   async run({ positional: [folder, ...more] }, io) {
     if (folder === undefined || more.length > 0)
-      throw new MusterError('USAGE', 'one folder has to be named', { hint: 'it is made when it is not there' })
+      throw new MusterError('USAGE', 'exactly one FOLDER argument is required', { hint: 'the folder is created if it does not exist' })
     const place = path.resolve(io.cwd, folder)
     fs.mkdirSync(place, { recursive: true })
     const pages = await manPages(commands)
     for (const { file, text } of pages) fs.writeFileSync(path.join(place, file), text)
-    io.out(`${pages.length} pages are in ${place}.\n`)
+    io.out(`Wrote ${pages.length} pages to ${place}.\n`)
     return 0
   },
 })

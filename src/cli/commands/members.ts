@@ -27,20 +27,20 @@ export const command: Command = {
   description: 'Lists the members of the cluster that the agent belongs to.',
   exits: [
     [0, 'members are listed'],
-    [1, 'the agent could not be asked'],
+    [1, 'the request to the agent failed'],
     [2, 'no member matches'],
   ],
   examples: [
-    ['muster members', 'all of them'],
-    ['muster members -status=failed', 'those that do not answer any more'],
+    ['muster members', 'all members'],
+    ['muster members -status=failed', 'members that stopped responding'],
     ['muster members -wan', 'the servers of all datacenters'],
-    ['muster members -format=json', 'for programs, as /v1/agent/members gives them'],
+    ['muster members -format=json', 'for scripts, in the format of /v1/agent/members'],
   ],
   flags: [
     { name: 'detailed', type: 'bool', help: 'show every tag' },
     { name: 'status', type: 'string', placeholder: 'REGEXP', help: 'only members whose status matches (default .*)' },
-    { name: 'wan', type: 'bool', help: 'the members of the WAN list' },
-    { name: 'segment', type: 'string', placeholder: 'NAME', help: 'ask for one network segment (default: all)' },
+    { name: 'wan', type: 'bool', help: 'list the members of the WAN pool' },
+    { name: 'segment', type: 'string', placeholder: 'NAME', help: 'only members of this network segment (default: all)' },
     formatFlag,
     ...clientFlags,
   ],
@@ -70,7 +70,7 @@ export function unheard(members: readonly Pick<Member, 'Name' | 'UnheardSince'>[
   return [...bySince]
     .map(
       ([since, names]) =>
-        `${names.join(', ')}: not heard of since ${since === '' ? 'this agent started' : since} (no leader)\n`,
+        `${names.join(', ')}: not heard from since ${since === '' ? 'this agent started' : since} (no leader)\n`,
     )
     .join('')
 }

@@ -7,15 +7,15 @@ import type { Command } from '../command.js'
 export const command: Command = {
   usage: 'monitor [options]',
   description:
-    'Follows the log of the agent, at any level, whatever level the agent itself writes. Ends with 0 on Ctrl-C, with 1 when the agent goes away.',
+    'Streams the logs of the agent at any level, regardless of the level that the agent is configured with. Exits with 0 on Ctrl-C and with 1 if the connection to the agent closes.',
   examples: [
-    ['muster monitor', 'from INFO up'],
-    ['muster monitor -log-level=debug', 'each request of the API as well'],
-    ['muster monitor -log-level=trace -log-json', 'everything, for a program to read'],
+    ['muster monitor', 'INFO and above'],
+    ['muster monitor -log-level=debug', 'include each API request'],
+    ['muster monitor -log-level=trace -log-json', 'everything, as JSON'],
   ],
   flags: [
     { name: 'log-level', type: 'string', placeholder: 'LEVEL', help: 'trace, debug, info, warn or err (default info)' },
-    { name: 'log-json', type: 'bool', help: 'one JSON object a line' },
+    { name: 'log-json', type: 'bool', help: 'print one JSON object per line' },
     ...clientFlags,
   ],
   async run(flags, io) {

@@ -8,8 +8,8 @@ import { formatFlag, printJson, wantsJson } from '../format.js'
 export const command: Command = {
   usage: 'operator autopilot get-config [options]',
   description:
-    'Shows by which rules servers are looked after: when one counts as healthy, and whether dead ones are removed.',
-  examples: [['muster operator autopilot get-config', 'all rules']],
+    'Shows the autopilot configuration: when a server counts as healthy, and whether dead servers are removed.',
+  examples: [['muster operator autopilot get-config', 'all settings']],
   flags: [formatFlag, ...clientFlags, ...serverFlags],
   async run(flags, io) {
     const json = wantsJson(flags)

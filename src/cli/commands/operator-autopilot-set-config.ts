@@ -10,22 +10,22 @@ const rules: readonly (FlagSpec & { readonly key: keyof AutopilotConfiguration }
     name: 'cleanup-dead-servers',
     key: 'CleanupDeadServers',
     type: 'bool',
-    help: 'remove servers that failed when a new one comes',
+    help: 'remove failed servers when a new one joins',
   },
   {
     name: 'last-contact-threshold',
     key: 'LastContactThreshold',
     type: 'string',
     placeholder: 'DURATION',
-    help: 'longest silence of a healthy server',
+    help: 'maximum time without contact before a server is unhealthy',
   },
   {
     name: 'max-trailing-logs',
     key: 'MaxTrailingLogs',
     type: 'int',
-    help: 'how many entries a healthy server may be behind',
+    help: 'maximum number of log entries that a healthy server may lag behind',
   },
-  { name: 'min-quorum', key: 'MinQuorum', type: 'int', help: 'servers to keep at least' },
+  { name: 'min-quorum', key: 'MinQuorum', type: 'int', help: 'minimum number of servers to keep' },
   {
     name: 'server-stabilization-time',
     key: 'ServerStabilizationTime',
@@ -38,26 +38,26 @@ const rules: readonly (FlagSpec & { readonly key: keyof AutopilotConfiguration }
     key: 'RedundancyZoneTag',
     type: 'string',
     placeholder: 'KEY',
-    help: 'kept, without effect',
+    help: 'stored, but has no effect',
   },
-  { name: 'disable-upgrade-migration', key: 'DisableUpgradeMigration', type: 'bool', help: 'kept, without effect' },
+  { name: 'disable-upgrade-migration', key: 'DisableUpgradeMigration', type: 'bool', help: 'stored, but has no effect' },
   {
     name: 'upgrade-version-tag',
     key: 'UpgradeVersionTag',
     type: 'string',
     placeholder: 'KEY',
-    help: 'kept, without effect',
+    help: 'stored, but has no effect',
   },
 ]
 
 /** `muster operator autopilot set-config`. */
 export const command: Command = {
   usage: 'operator autopilot set-config [options]',
-  description: 'Changes the rules by which servers are looked after. Those that are not named stay.',
+  description: 'Changes the autopilot configuration. Settings that you do not specify are unchanged.',
   examples: [
     [
       'muster operator autopilot set-config -cleanup-dead-servers=false',
-      'keep dead servers until someone removes them',
+      'keep dead servers until an operator removes them',
     ],
   ],
   flags: [...rules, ...clientFlags, ...serverFlags],

@@ -28,10 +28,10 @@ interface State {
 /** `muster operator autopilot state`. */
 export const command: Command = {
   usage: 'operator autopilot state [options]',
-  description: 'Shows how the servers are, and how many more may fail before there is no leader.',
+  description: 'Shows the health of the servers and how many more can fail before the cluster loses its leader.',
   examples: [
-    ['muster operator autopilot state', 'for people'],
-    ['muster operator autopilot state -format=json', 'for programs'],
+    ['muster operator autopilot state', 'as text'],
+    ['muster operator autopilot state -format=json', 'for scripts'],
   ],
   flags: [formatFlag, ...clientFlags, ...serverFlags],
   async run(flags, io) {

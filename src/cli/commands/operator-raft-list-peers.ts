@@ -18,10 +18,10 @@ interface Configuration {
 /** `muster operator raft list-peers`. */
 export const command: Command = {
   usage: 'operator raft list-peers [options]',
-  description: 'Lists the servers that keep the catalog together: who leads, and who votes.',
+  description: 'Lists the servers in the Raft configuration, showing the leader and the voters.',
   examples: [
-    ['muster operator raft list-peers', 'all of them'],
-    ['muster operator raft list-peers -stale', 'also while there is no leader'],
+    ['muster operator raft list-peers', 'all peers'],
+    ['muster operator raft list-peers -stale', 'works even without a leader'],
   ],
   flags: [formatFlag, ...clientFlags, ...serverFlags],
   async run(flags, io) {

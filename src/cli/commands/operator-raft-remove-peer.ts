@@ -8,13 +8,13 @@ import { errorLines } from '../error-lines.js'
 export const command: Command = {
   usage: 'operator raft remove-peer [options]',
   description:
-    'Takes a server that will not come back out of those that vote. One that is alive is stopped with "muster leave" instead.',
+    'Removes a permanently failed server from the Raft configuration. To remove a running server, use "muster leave" instead.',
   examples: [
-    ['muster operator raft remove-peer -id=9e39f184-5cc1-4d2b-9a1e-0b7f7c2d7a11', 'by its node id'],
-    ['muster operator raft remove-peer -address=10.0.0.3:8300', 'by its Raft address'],
+    ['muster operator raft remove-peer -id=9e39f184-5cc1-4d2b-9a1e-0b7f7c2d7a11', 'by node ID'],
+    ['muster operator raft remove-peer -address=10.0.0.3:8300', 'by Raft address'],
   ],
   flags: [
-    { name: 'id', type: 'string', placeholder: 'ID', help: 'node id of the server' },
+    { name: 'id', type: 'string', placeholder: 'ID', help: 'node ID of the server' },
     { name: 'address', type: 'string', placeholder: 'IP:PORT', help: 'Raft address of the server' },
     ...clientFlags,
     ...serverFlags,

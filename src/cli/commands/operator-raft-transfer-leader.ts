@@ -7,13 +7,13 @@ import { errorLines } from '../error-lines.js'
 /** `muster operator raft transfer-leader`. */
 export const command: Command = {
   usage: 'operator raft transfer-leader [options]',
-  description: 'Hands the lead to another server, as before maintenance of the one that leads.',
+  description: 'Transfers Raft leadership to another server, for example before maintenance on the leader.',
   examples: [
-    ['muster operator raft transfer-leader', 'to the best of the others'],
-    ['muster operator raft transfer-leader -id=9e39f184-5cc1-4d2b-9a1e-0b7f7c2d7a11', 'to a certain one'],
+    ['muster operator raft transfer-leader', 'to the most suitable server'],
+    ['muster operator raft transfer-leader -id=9e39f184-5cc1-4d2b-9a1e-0b7f7c2d7a11', 'to a specific server'],
   ],
   flags: [
-    { name: 'id', type: 'string', placeholder: 'ID', help: 'node id of the server that shall lead' },
+    { name: 'id', type: 'string', placeholder: 'ID', help: 'node ID of the new leader' },
     ...clientFlags,
     ...serverFlags,
   ],

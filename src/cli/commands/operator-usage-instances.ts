@@ -15,8 +15,8 @@ export const command: Command = {
   usage: 'operator usage instances [options]',
   description: 'Counts the nodes, the services and their instances in the catalog.',
   examples: [
-    ['muster operator usage instances', 'of this datacenter'],
-    ['muster operator usage instances -datacenter=dc2', 'of another one'],
+    ['muster operator usage instances', 'in this datacenter'],
+    ['muster operator usage instances -datacenter=dc2', 'in another datacenter'],
   ],
   flags: [formatFlag, ...clientFlags, ...serverFlags],
   async run(flags, io) {

@@ -10,21 +10,21 @@ import { formatFlag, printJson, wantsJson } from '../format.js'
 export const command: Command = {
   usage: 'plan [options]',
   description:
-    'Shows what a reload would change, without changing anything: + added, ~ changed, - removed, with the place that declares it.',
+    'Shows what a reload would change, without applying it: + added, ~ changed, - removed, each with the file and line that declares it.',
   exits: [
-    [0, 'there is nothing to do'],
-    [1, 'files are broken, or the agent could not be asked'],
+    [0, 'no changes'],
+    [1, 'the files have errors, or the request to the agent failed'],
     [2, 'a reload would change something'],
   ],
   examples: [
-    ['muster plan', 'with an agent that runs -auto-reload-config=false: look before you reload'],
+    ['muster plan', 'preview a reload on an agent that runs with -auto-reload-config=false'],
     ['muster plan -format=json', 'for scripts'],
   ],
   flags: [formatFlag, ...clientFlags],
   async run(flags, io) {
     const json = wantsJson(flags)
     const client = await Client.connect(flags, io)
-    const report = fromAnyRelease(await getOwn<ChangeReport>(client, '/v1/agent/plan', 'plan of a reload'))
+    const report = fromAnyRelease(await getOwn<ChangeReport>(client, '/v1/agent/plan', 'reload plan'))
     if (json) printJson(io, report)
     else {
       for (const { Text } of report.Diagnostics) io.err(`${Text}\n`)

@@ -25,26 +25,26 @@ const levels: ReadonlyMap<string, { readonly yes: string; readonly no: string }>
 export const command: Command = {
   usage: 'ready [options]',
   description:
-    'Asks the agent whether it is ready: whether a registration made now would be answered. Says why and what to do when it is not.',
+    'Checks whether the agent is ready, meaning that a registration made now would be served. If it is not, prints the reason and what to do.',
   exits: [
     [0, 'the agent is ready'],
-    [1, 'it is not, or not within the time to wait'],
+    [1, 'the agent was not ready within the wait time'],
   ],
   examples: [
     ['muster ready', 'is it ready now?'],
-    ['muster agent -dev & muster ready -wait=10s', 'start one and go on when it answers'],
-    ['muster ready -level=started', 'does it run, with or without the other servers? For service managers'],
-    ['muster ready -level=serving', 'do DNS and stale reads answer?'],
+    ['muster agent -dev & muster ready -wait=10s', 'start an agent and wait until it is ready'],
+    ['muster ready -level=started', 'is it running, with or without the other servers? For service managers'],
+    ['muster ready -level=serving', 'does it serve DNS and stale reads?'],
   ],
   flags: [
-    { name: 'wait', type: 'string', placeholder: 'DURATION', help: 'how long to wait for it (default 0s: ask once)' },
+    { name: 'wait', type: 'string', placeholder: 'DURATION', help: 'how long to wait (default 0s: check once)' },
     {
       name: 'level',
       type: 'string',
       placeholder: 'started|serving|writable',
-      help: 'how far it has to have come (default writable)',
+      help: 'required readiness level (default writable)',
     },
-    { name: 'quiet', type: 'bool', help: 'say nothing, only exit' },
+    { name: 'quiet', type: 'bool', help: 'print nothing; only set the exit code' },
     formatFlag,
     ...clientFlags,
   ],
@@ -56,7 +56,7 @@ export const command: Command = {
     const level = flagValue(flags, 'level') ?? 'writable'
     const words = levels.get(level)
     if (words === undefined)
-      throw new MusterError('USAGE', `-level: "${level}" is no level of readiness`, {
+      throw new MusterError('USAGE', `-level: "${level}" is not a valid readiness level`, {
         hint: `write ${[...levels.keys()].join(', ')}`,
       })
     const json = wantsJson(flags)
@@ -85,7 +85,7 @@ async function ask(client: Client, level: string): Promise<string> {
     const { status, body } = await client.request('GET', '/v1/agent/ready', { level })
     if (status === 200) return 'ready'
     if (status === 404 && (await consulVersion(client)) !== undefined) return await askConsul(client, level)
-    return reasonIn(body) ?? (body.trim() === '' ? `it answered ${status}` : body.trim())
+    return reasonIn(body) ?? (body.trim() === '' ? `it responded with status ${status}` : body.trim())
   } catch (error) {
     return errorMessage(error)
   }
@@ -97,7 +97,7 @@ async function ask(client: Client, level: string): Promise<string> {
  */
 async function askConsul(client: Client, level: string): Promise<string> {
   if (level !== 'writable' || (await client.get<string>('/v1/status/leader')) !== '') return 'ready'
-  return 'it is an agent of Consul, and it knows of no leader'
+  return 'it is a Consul agent without a known leader'
 }
 
 function reasonIn(body: string): string | undefined {

@@ -11,12 +11,12 @@ import { denialWarnings, readDenials } from '../sync-denials.js'
 export const command: Command = {
   usage: 'reload [options]',
   description:
-    'Makes the agent read its configuration files now, waits for the outcome and shows what changed; or what is wrong, and where. What is running never shrinks because of a broken file.',
+    'Reloads the configuration files of the agent, waits for the result and shows the changes, or the errors with their positions. A file with errors never removes anything from the running configuration.',
   exits: [
-    [0, 'everything was taken'],
+    [0, 'all changes were applied'],
     [1, 'a file was rejected, the sync of a declared service or check was denied, or the request failed'],
   ],
-  examples: [['muster reload', 'needed only with -auto-reload-config=false: otherwise a changed file is live at once']],
+  examples: [['muster reload', 'needed only with -auto-reload-config=false; otherwise file changes take effect immediately']],
   flags: [formatFlag, ...clientFlags],
   async run(flags, io) {
     const json = wantsJson(flags)
@@ -48,7 +48,7 @@ export const command: Command = {
       io.err(
         report.Outcome === 'partly'
           ? `Reloaded in part (${changeSummary(report)}): files with errors keep their last good content.\n`
-          : 'Nothing was reloaded: the running configuration stays.\n',
+          : 'Nothing was reloaded: the running configuration is unchanged.\n',
       )
       return 1
     }

@@ -25,14 +25,14 @@ interface Self {
 export const command: Command = {
   usage: 'rtt [options] NODE1 [NODE2]',
   description:
-    'Estimates the round trip between two nodes from their network coordinates. Without NODE2 it is the one from NODE1 to the agent. With -wan the names are those of servers, NODE.DATACENTER.',
+    'Estimates the round-trip time between two nodes from their network coordinates. NODE2 defaults to the node of the agent. With -wan, specify servers as NODE.DATACENTER.',
   examples: [
     ['muster rtt n2', 'from n2 to the agent'],
     ['muster rtt n2 n3', 'from n2 to n3'],
     ['muster rtt -wan s1.dc1 s1.dc2', 'between servers of two datacenters'],
   ],
   flags: [
-    { name: 'wan', type: 'bool', help: 'names are those of servers, NODE.DATACENTER, and so are the coordinates' },
+    { name: 'wan', type: 'bool', help: 'use WAN coordinates; specify servers as NODE.DATACENTER' },
     formatFlag,
     ...clientFlags,
     ...serverFlags,
@@ -77,7 +77,7 @@ async function nodeCoordinates(client: Client): Promise<Find> {
 async function serverCoordinates(client: Client, names: readonly string[]): Promise<Find> {
   for (const name of names) {
     if (!/^.+\..+$/.test(name))
-      throw new MusterError('USAGE', `-wan: "${name}" is no name of a server`, {
+      throw new MusterError('USAGE', `-wan: "${name}" is not a valid server name`, {
         hint: 'write NODE.DATACENTER, as "muster members -wan" shows it',
       })
   }
@@ -97,7 +97,7 @@ function found(find: Find, name: string): Coordinate {
   const coordinate = find(name)
   if (coordinate === undefined) {
     throw new MusterError('CLI_NO_COORDINATE', `Could not find a coordinate for node "${name}"`, {
-      hint: 'an agent that has just started is measured within half a minute; with disable_coordinates it never is',
+      hint: 'a newly started agent gets a coordinate within 30 seconds, unless disable_coordinates is set',
     })
   }
   return coordinate

@@ -12,19 +12,19 @@ import { serviceOwners, type ServiceOwner } from '../service-owners.js'
 export const command: Command = {
   usage: 'services deregister [options] [FILE...]',
   description:
-    'Deregisters services, by id or as files declare them: those of the agent, else those of the one other node that has them. A service that a file of its agent declares comes back with the next reload: remove the file instead.',
+    'Deregisters services by ID or from definition files. Looks on the agent first, then on the only other node that has the service. A service declared in a configuration file of its agent returns on the next reload; remove the file instead.',
   examples: [
-    ['muster services deregister -id=web1', 'by id'],
-    ['muster services deregister -id=web1 -node=n2', 'where several nodes have one of that id'],
-    ['muster services deregister web.json', 'all that a file declares'],
+    ['muster services deregister -id=web1', 'by ID'],
+    ['muster services deregister -id=web1 -node=n2', 'if several nodes have a service with that ID'],
+    ['muster services deregister web.json', 'all services that a file declares'],
   ],
   flags: [
-    { name: 'id', type: 'string', placeholder: 'ID', help: 'id of the service' },
+    { name: 'id', type: 'string', placeholder: 'ID', help: 'ID of the service' },
     {
       name: 'node',
       type: 'string',
       placeholder: 'NODE',
-      help: "the node that it belongs to (default: the agent's, else the only one that has it)",
+      help: "node that has the service (default: the agent's, or else the only node that has it)",
     },
     ...clientFlags,
     ...serverFlags,

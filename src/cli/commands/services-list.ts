@@ -31,7 +31,7 @@ export const command: Command = {
   ],
   flags: [
     formatFlag,
-    { name: 'filter', type: 'string', placeholder: 'EXPRESSION', help: 'only services for which the expression holds' },
+    { name: 'filter', type: 'string', placeholder: 'EXPRESSION', help: 'only services that match the filter expression' },
     ...clientFlags,
   ],
   async run(flags, io) {

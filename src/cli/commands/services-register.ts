@@ -10,14 +10,14 @@ import { servicesInFiles, toApi } from '../service-files.js'
 export const command: Command = {
   usage: 'services register [options] [FILE...]',
   description:
-    'Registers services with the agent through its API, from files or from flags. They are kept over restarts of the agent until they are deregistered.',
+    'Registers services with the agent through its API, from files or from flags. They persist across agent restarts until they are deregistered.',
   examples: [
     ['muster services register -name=web -port=80 -tag=v1', 'from flags'],
     ['muster services register web.json', 'from a file; the file itself is not watched'],
   ],
   flags: [
     { name: 'name', type: 'string', placeholder: 'NAME', help: 'name of the service' },
-    { name: 'id', type: 'string', placeholder: 'ID', help: 'id (default: the name)' },
+    { name: 'id', type: 'string', placeholder: 'ID', help: 'ID of the service (default: the name)' },
     { name: 'address', type: 'string', placeholder: 'ADDRESS', help: "address (default: the node's)" },
     { name: 'port', type: 'int', placeholder: 'PORT', help: 'port' },
     { name: 'tag', type: 'string', repeatable: true, placeholder: 'TAG', help: 'a tag; repeatable' },

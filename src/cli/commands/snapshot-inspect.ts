@@ -11,24 +11,24 @@ import { table } from '../table.js'
 export const command: Command = {
   usage: 'snapshot inspect [options] FILE',
   description:
-    'Shows when and of what a snapshot was made, after checking that it is whole; of one that Consul has saved also what muster does not restore. Needs no agent.',
+    'Verifies a snapshot file and shows its metadata and contents. For a Consul snapshot, also shows what muster does not restore. Needs no agent.',
   examples: [
-    ['muster snapshot inspect backup.snap', 'sums by type'],
-    ['muster snapshot inspect -kvdetails -kvdepth=1 backup.snap', 'and by the first part of the keys'],
+    ['muster snapshot inspect backup.snap', 'totals by type'],
+    ['muster snapshot inspect -kvdetails -kvdepth=1 backup.snap', 'also totals by the first key segment'],
     ['muster snapshot inspect -format=json backup.snap', 'for scripts'],
   ],
   flags: [
     formatFlag,
-    { name: 'kvdetails', type: 'bool', help: 'sum the keys of the KV store by their prefixes' },
-    { name: 'kvdepth', type: 'string', placeholder: 'NUMBER', help: 'parts of a key that make its prefix (default 2)' },
-    { name: 'kvfilter', type: 'string', placeholder: 'PREFIX', help: 'only keys that begin so' },
+    { name: 'kvdetails', type: 'bool', help: 'show KV totals by key prefix' },
+    { name: 'kvdepth', type: 'string', placeholder: 'NUMBER', help: 'number of key segments in a prefix (default 2)' },
+    { name: 'kvfilter', type: 'string', placeholder: 'PREFIX', help: 'only keys with this prefix' },
   ],
   async run(flags, io) {
     const file = fileArgument(flags, io)
     const json = wantsJson(flags)
     const depth = Number(flagValue(flags, 'kvdepth') ?? '2')
     if (!Number.isInteger(depth) || depth < 1)
-      throw new MusterError('USAGE', `-kvdepth: "${flagValue(flags, 'kvdepth') ?? ''}" is no whole number above 0`)
+      throw new MusterError('USAGE', `-kvdepth: "${flagValue(flags, 'kvdepth') ?? ''}" is not a positive integer`)
     const saved = await readSnapshot(await readFile(file))
     const keys = flagIsSet(flags, 'kvdetails') ? countKv(saved, depth, flagValue(flags, 'kvfilter') ?? '') : undefined
     const notRestored = saved.writer === 'consul' ? await leftOutOf(saved.records) : undefined

@@ -7,12 +7,12 @@ import { fileArgument, readFile, readSnapshot } from '../snapshot-file.js'
 export const command: Command = {
   usage: 'snapshot restore [options] FILE',
   description:
-    'Makes the catalog, keys, sessions and prepared queries what FILE holds. What was written since it was saved is lost. A file that is not whole is '
-    + 'refused before anything is changed. Agents put the services they run back into the catalog by themselves. An archive that Consul has saved is '
-    + 'restored as well: what it holds that muster does not have is left out and named.',
+    'Replaces the catalog, keys, sessions and prepared queries with the contents of FILE. Writes made since the snapshot are lost. A damaged file is '
+    + 'rejected before anything changes. Agents re-register their services automatically. Consul snapshots can be '
+    + 'restored too: data that muster does not support is skipped and reported.',
   examples: [
     ['muster snapshot restore backup.snap', 'in this datacenter'],
-    ['muster snapshot inspect consul.snap', 'first see what is left out of an archive of Consul'],
+    ['muster snapshot inspect consul.snap', 'preview what would be skipped in a Consul snapshot'],
   ],
   flags: [...clientFlags, ...serverFlags],
   async run(flags, io) {

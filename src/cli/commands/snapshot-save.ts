@@ -11,10 +11,10 @@ import { fileArgument, verifySnapshot } from '../snapshot-file.js'
 export const command: Command = {
   usage: 'snapshot save [options] FILE',
   description:
-    'Saves the catalog, keys, sessions and prepared queries to FILE, as of one moment. The file gets its name only once it has been written '
-    + 'to the disk, read again and found whole. It holds every key, so only its owner may read it.',
+    'Saves a point-in-time snapshot of the catalog, keys, sessions and prepared queries to FILE. The file appears under its name only after it is written '
+    + 'to disk, read back and verified. It contains every key, so only its owner can read it.',
   examples: [
-    ['muster snapshot save backup.snap', 'of this datacenter'],
+    ['muster snapshot save backup.snap', 'from this datacenter'],
     ['muster snapshot save -stale backup.snap', 'from any server, even without a leader'],
   ],
   flags: [...clientFlags, ...serverFlags],
@@ -24,7 +24,7 @@ export const command: Command = {
     const { Index: index, Build: build } = await saveVerified(file, bytes)
     io.out(`Saved and verified snapshot to index ${index}\n`)
     // Consul's archives do not name their writer.
-    if (build === '') io.err("  note: the archive is Consul's: Consul restores it, and muster does too\n")
+    if (build === '') io.err('  note: this is a Consul archive; both Consul and muster can restore it\n')
     return 0
   },
 }
@@ -37,7 +37,7 @@ async function saveVerified(file: string, bytes: Buffer): Promise<SnapshotMeta> 
     if (cause instanceof MusterError) throw cause
     throw new MusterError('CLI_FILE', `Error creating snapshot file: ${errorMessage(cause)}`, {
       cause,
-      hint: 'name a file in a folder that you may write to',
+      hint: 'specify a file in a writable directory',
     })
   }
 }

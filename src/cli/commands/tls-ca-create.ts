@@ -10,10 +10,10 @@ const usualDays = 1825
 export const command: Command = {
   usage: 'tls ca create [options]',
   description:
-    'Makes an authority of your own: its certificate, which everybody may have, and its key, which signs the certificates of agents and people. Both go into the current folder.',
+    'Creates a certificate authority (CA): a public certificate, and a private key that signs certificates for agents and users. Writes both to the current directory.',
   examples: [
     ['muster tls ca create', 'consul-agent-ca.pem and consul-agent-ca-key.pem'],
-    ['muster tls ca create -name-constraint', 'one that can speak for names below the domain alone'],
+    ['muster tls ca create -name-constraint', 'a CA that can sign only for names in the domain'],
   ],
   flags: [
     daysFlag(usualDays),
@@ -22,16 +22,16 @@ export const command: Command = {
       name: 'common-name',
       type: 'string',
       placeholder: 'NAME',
-      help: 'its name (default: one with its serial number)',
+      help: 'common name of the CA (default: derived from its serial number)',
     },
     { name: 'cluster-id', type: 'string', placeholder: 'ID', help: 'add the name spiffe://ID.DOMAIN' },
-    { name: 'name-constraint', type: 'bool', help: 'it may speak for names in the domain and localhost alone' },
+    { name: 'name-constraint', type: 'bool', help: 'restrict the CA to names in the domain and localhost' },
     {
       name: 'additional-name-constraint',
       type: 'string',
       placeholder: 'DOMAIN',
       repeatable: true,
-      help: 'with -name-constraint: another domain that it may speak for. Repeatable',
+      help: 'with -name-constraint: another permitted domain. Repeatable',
     },
   ],
   run(flags, io) {

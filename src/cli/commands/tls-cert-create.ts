@@ -14,38 +14,38 @@ type Kind = (typeof kinds)[number]
 export const command: Command = {
   usage: 'tls cert create (-server | -client | -cli) [options]',
   description:
-    'Makes a certificate and its key, signed by the authority of "muster tls ca create": for an agent that is a server, for a client agent, or for people at the command line. Both go into the current folder.',
+    'Creates a certificate and key for a server, a client agent or the CLI, signed by the CA from "muster tls ca create". Writes both to the current directory.',
   examples: [
     ['muster tls cert create -server', 'dc1-server-consul-0.pem and dc1-server-consul-0-key.pem'],
     [
       'muster tls cert create -client -additional-ipaddress 10.0.0.7',
-      'for a client agent that is asked by its address',
+      'for a client agent that is reached by IP address',
     ],
     ['muster tls cert create -cli', 'for -client-cert and -client-key'],
   ],
   flags: [
     { name: 'server', type: 'bool', help: 'for a server' },
     { name: 'client', type: 'bool', help: 'for a client agent' },
-    { name: 'cli', type: 'bool', help: 'for the command line and other programs that ask agents' },
+    { name: 'cli', type: 'bool', help: 'for the CLI and other API clients' },
     { name: 'dc', type: 'string', placeholder: 'NAME', help: 'the datacenter (default dc1)' },
     domainFlag,
-    { name: 'node', type: 'string', placeholder: 'NAME', help: 'with -server: also for the name of this node' },
+    { name: 'node', type: 'string', placeholder: 'NAME', help: 'with -server: include the name of this node' },
     daysFlag(usualDays),
-    { name: 'ca', type: 'string', placeholder: 'FILE', help: 'the authority (default DOMAIN-agent-ca.pem)' },
-    { name: 'key', type: 'string', placeholder: 'FILE', help: 'its key (default DOMAIN-agent-ca-key.pem)' },
+    { name: 'ca', type: 'string', placeholder: 'FILE', help: 'CA certificate (default DOMAIN-agent-ca.pem)' },
+    { name: 'key', type: 'string', placeholder: 'FILE', help: 'CA key (default DOMAIN-agent-ca-key.pem)' },
     {
       name: 'additional-dnsname',
       type: 'string',
       placeholder: 'NAME',
       repeatable: true,
-      help: 'another name that it is for. Repeatable',
+      help: 'additional DNS name for the certificate. Repeatable',
     },
     {
       name: 'additional-ipaddress',
       type: 'string',
       placeholder: 'ADDRESS',
       repeatable: true,
-      help: 'another address that it is for. Repeatable',
+      help: 'additional IP address for the certificate. Repeatable',
     },
   ],
   run(flags, io) {
@@ -63,9 +63,7 @@ export const command: Command = {
   },
 }
 
-const serverWarning = `==> WARNING: whoever has a server's certificate can pass for a server, to which agents show
-    everything, tokens and keys too. Keep it on that server, and as safe as the authority's key.
-`
+const serverWarning = `==> WARNING: anyone with a server certificate can impersonate a server and receive all data,\n    including tokens and keys. Keep it on that server and protect it like the CA key.\n`
 
 function kindOf(flags: ParsedFlags): Kind {
   const [kind, second] = kinds.filter(name => flagIsSet(flags, name))

@@ -21,10 +21,10 @@ const stdinLimit = 16 * 1024 * 1024
 export const command: Command = {
   usage: 'validate [options] PATH...',
   description:
-    'Checks configuration files, or all of a directory, as an agent would at its start: every finding in one pass, each with its file, line and column. Needs no agent, no network and no data directory.',
+    'Validates configuration files or directories as an agent does at startup. Reports all diagnostics in one pass, each with its file, line and column. Needs no agent, network or data directory.',
   exits: [
-    [0, 'there is no error; warnings are fine, unless -strict is given'],
-    [1, 'there is one'],
+    [0, 'no errors; warnings are allowed unless -strict is set'],
+    [1, 'at least one error'],
   ],
   examples: [
     ['muster validate ./conf', 'a directory'],
@@ -37,17 +37,17 @@ export const command: Command = {
       name: 'config-format',
       type: 'string',
       placeholder: 'json|hcl',
-      help: 'read every file as this, whatever its name ends in',
+      help: 'parse every file in this format, regardless of its extension',
     },
     {
       name: 'format',
       type: 'string',
       placeholder: Object.keys(reporters).join('|'),
-      help: 'form of the findings (default text)',
+      help: 'output format for diagnostics (default text)',
     },
-    { name: 'quiet', type: 'bool', help: 'say nothing when everything is valid' },
+    { name: 'quiet', type: 'bool', help: 'print nothing if everything is valid' },
     { name: 'strict', type: 'bool', help: 'exit with 1 on warnings, too' },
-    { name: 'stdin', type: 'bool', help: 'read standard input, as the argument - does' },
+    { name: 'stdin', type: 'bool', help: 'read standard input; same as the argument -' },
   ],
   async run(flags, io) {
     const form = flagValue(flags, 'format') ?? 'text'

@@ -5,8 +5,8 @@ import { formatFlag, printJson, wantsJson } from '../format.js'
 /** `muster version`. */
 export const command: Command = {
   usage: 'version [options]',
-  description: 'Shows the version of this program and of the Consul API that it speaks.',
-  examples: [['muster version -format=json', 'the same for scripts']],
+  description: 'Shows the muster version and the Consul API version that it supports.',
+  examples: [['muster version -format=json', 'for scripts']],
   flags: [formatFlag],
   run(flags, io) {
     if (wantsJson(flags)) printJson(io, { Version: version, Consul: consulCompatibility, Node: process.version })

@@ -28,10 +28,10 @@ const texts = ['type', 'key', 'prefix', 'service', 'state', 'name'] as const
 export const command: Command = {
   usage: 'watch [options] [PROGRAM...]',
   description:
-    'Shows what the watch looks at as JSON and ends; with a program, runs it each time that it changes, with the JSON as one line on its standard input and CONSUL_INDEX in its environment.',
+    'Prints the watched data as JSON and exits. With a program, runs it on every change, with the JSON as one line on stdin and CONSUL_INDEX in its environment.',
   exits: [
-    [0, 'the answer was shown'],
-    [1, 'the program failed, or the agent could not be asked'],
+    [0, 'the data was printed'],
+    [1, 'the program or the request to the agent failed'],
   ],
   examples: [
     ['muster watch -type=service -service=web', 'the instances of a service'],
@@ -45,13 +45,13 @@ export const command: Command = {
       placeholder: 'TYPE',
       help: 'key, keyprefix, services, nodes, service, checks, event or agent_service',
     },
-    { name: 'key', type: 'string', placeholder: 'KEY', help: 'with key: the key' },
-    { name: 'prefix', type: 'string', placeholder: 'PREFIX', help: 'with keyprefix: what the keys begin with' },
+    { name: 'key', type: 'string', placeholder: 'KEY', help: 'with key: the key to watch' },
+    { name: 'prefix', type: 'string', placeholder: 'PREFIX', help: 'with keyprefix: the prefix to watch' },
     {
       name: 'service',
       type: 'string',
       placeholder: 'NAME',
-      help: 'with service and checks: the service; with agent_service: the id of one that runs on the agent',
+      help: 'with service and checks: the service name; with agent_service: the ID of a service on the agent',
     },
     {
       name: 'tag',
@@ -60,7 +60,7 @@ export const command: Command = {
       placeholder: 'TAG',
       help: 'with service: only instances with this tag; repeatable',
     },
-    { name: 'passingonly', type: 'string', placeholder: 'true|false', help: 'with service: only instances that pass' },
+    { name: 'passingonly', type: 'string', placeholder: 'true|false', help: 'with service: only passing instances' },
     { name: 'state', type: 'string', placeholder: 'STATE', help: 'with checks: any, passing, warning or critical' },
     {
       name: 'name',
@@ -68,7 +68,7 @@ export const command: Command = {
       placeholder: 'NAME',
       help: 'with event: the name; with agent_service: the same as -service',
     },
-    { name: 'shell', type: 'bool', help: 'run the program by a shell (default true)' },
+    { name: 'shell', type: 'bool', help: 'run the program in a shell (default true)' },
     ...clientFlags,
     ...serverFlags,
   ],

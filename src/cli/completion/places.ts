@@ -36,7 +36,7 @@ export async function placesOf(commands: readonly CommandEntry[]): Promise<reado
       const { words } = at(parts.slice(0, i).map(withSpace).join(''))
       const isWhole = i === parts.length - 1
       if (isWhole || !words.some(known => known.word === word))
-        words.push({ word, help: isWhole ? summary : `Commands about ${word}` })
+        words.push({ word, help: isWhole ? summary : `Subcommands of ${word}` })
     }
     const options = (await entry.load()).command.flags.map(optionOf)
     at(withSpace(name)).options = options

@@ -37,6 +37,6 @@ export async function profiles(
       return []
     }),
   )
-  if (none) warn('pprof: left out, the agent takes profiles only with "enable_debug": true')
+  if (none) warn('pprof: skipped; profiling requires "enable_debug": true on the agent')
   return none ? undefined : taken.flat()
 }

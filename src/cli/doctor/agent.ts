@@ -10,7 +10,7 @@ export async function askAgent(client: Client): Promise<{ readonly answers: bool
     await client.request('GET', '/v1/agent/ready', { level: 'started' })
     return { answers: true }
   } catch (error) {
-    const remedy = '"systemctl start muster" starts an installed one, "journalctl -u muster" says why it does not run'
+    const remedy = '"systemctl start muster" starts an installed agent; "journalctl -u muster" shows why it is not running'
     return { answers: false, finding: { topic: 'agent', state: 'bad', found: errorMessage(error), remedy } }
   }
 }
@@ -22,7 +22,7 @@ export async function examineAgent({ client, answers }: Patient): Promise<readon
   const { Reason: reason } = parsed(ready.body)
   const findings: Finding[] = [
     ready.status === 200
-      ? { topic: 'agent', state: 'good', found: 'it is ready: a registration would be answered' }
+      ? { topic: 'agent', state: 'good', found: 'it is ready to accept registrations' }
       : { topic: 'agent', state: 'bad', found: typeof reason === 'string' ? reason : ready.body.trim() },
   ]
   const self = await client.request('GET', '/v1/agent/self')
@@ -31,8 +31,8 @@ export async function examineAgent({ client, answers }: Patient): Promise<readon
     findings.push({
       topic: 'agent',
       state: 'warning',
-      found: `it runs version ${running}, and ${version} is installed`,
-      remedy: '"systemctl restart muster" starts the installed one',
+      found: `it runs version ${running}, but ${version} is installed`,
+      remedy: '"systemctl restart muster" starts the installed version',
     })
   return findings
 }

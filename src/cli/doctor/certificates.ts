@@ -21,9 +21,9 @@ function examine(files: TlsFiles): Finding {
     const { pair } = readTlsFiles(files)
     if (pair === undefined) return { topic, state: 'bad', found: `there is no key_file for ${files.certFile}` }
     const days = Math.floor((Date.parse(new X509Certificate(pair.cert).validTo) - Date.now()) / day)
-    if (days >= fewDays) return { topic, state: 'good', found: `${files.certFile} is good for ${days} days` }
-    const found = days < 0 ? `${files.certFile} has expired` : `${files.certFile} is good for ${days} days only`
-    const remedy = 'put a new one in its place: it is used by the next connection'
+    if (days >= fewDays) return { topic, state: 'good', found: `${files.certFile} is valid for ${days} days` }
+    const found = days < 0 ? `${files.certFile} has expired` : `${files.certFile} expires in ${days} days`
+    const remedy = 'replace the file; the next connection uses the new certificate'
     return { topic, state: days < 0 ? 'bad' : 'warning', found, remedy }
   } catch (error) {
     const remedy = error instanceof MusterError ? error.hint : undefined

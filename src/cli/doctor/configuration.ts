@@ -17,12 +17,12 @@ export function examineConfiguration(paths: readonly string[]): {
   const errors = diagnostics.filter(({ severity }) => severity === 'error').length
   const warnings = diagnostics.length - errors
   const where =
-    paths.length === 0 ? 'no files: the agent has its defaults' : `${files.length} files in ${paths.join(' ')}`
+    paths.length === 0 ? 'no files: the agent uses its defaults' : `${files.length} files in ${paths.join(' ')}`
   const finding: Finding = {
     topic: 'configuration',
     state: errors > 0 ? 'bad' : warnings > 0 ? 'warning' : 'good',
     found: diagnostics.length === 0 ? where : `${errors} errors and ${warnings} warnings in ${where}`,
-    ...(diagnostics.length > 0 && { remedy: `"muster validate ${paths.join(' ')}" shows each with its place` }),
+    ...(diagnostics.length > 0 && { remedy: `"muster validate ${paths.join(' ')}" shows each with its position` }),
   }
   return { settings, finding }
 }

@@ -17,14 +17,14 @@ export async function examineClock(): Promise<readonly Finding[]> {
   const { output } = await runProcess(['timedatectl', 'show', '--property=NTPSynchronized', '--value'], limits)
   switch (output.text().trim()) {
     case 'yes':
-      return [{ topic: 'clock', state: 'good', found: 'it is kept right by time servers' }]
+      return [{ topic: 'clock', state: 'good', found: 'synchronized with time servers' }]
     case 'no':
       return [
         {
           topic: 'clock',
           state: 'warning',
-          found: 'no time server keeps it right; certificates and expiring tokens go by it',
-          remedy: 'install and start one of systemd-timesyncd, chrony and ntpsec',
+          found: 'not synchronized with a time server; certificates and token expiry depend on it',
+          remedy: 'install and start systemd-timesyncd, chrony or ntpsec',
         },
       ]
     default:
@@ -46,11 +46,11 @@ export function examineDisk({ settings: { dataDir } }: Patient): readonly Findin
             topic: 'disk',
             state: 'warning',
             found,
-            remedy: 'make room, or move data_dir: on a full disk registrations and writes fail',
+            remedy: 'free up space or move data_dir: registrations and writes fail on a full disk',
           },
     ]
   } catch (error) {
-    return [{ topic: 'disk', state: 'bad', found: `data_dir cannot be looked at: ${errorMessage(error)}` }]
+    return [{ topic: 'disk', state: 'bad', found: `cannot inspect data_dir: ${errorMessage(error)}` }]
   }
 }
 
@@ -65,12 +65,12 @@ export function examineFileLimits(): readonly Finding[] {
   })
   if (agents.length === 0) return []
   const few = agents.filter(({ limit, open }) => limit < fewFiles || open > limit * 0.8)
-  if (few.length === 0) return [{ topic: 'files', state: 'good', found: 'agents here may open as many as they need' }]
+  if (few.length === 0) return [{ topic: 'files', state: 'good', found: 'the open file limit is sufficient for the agents on this machine' }]
   return few.map(({ pid, limit, open }) => ({
     topic: 'files',
     state: 'warning',
-    found: `the agent with process id ${pid} may open ${limit}, and has ${open} open`,
-    remedy: 'raise LimitNOFILE with "systemctl edit muster", or "ulimit -n" where it is started by hand',
+    found: `the agent with process id ${pid} may open ${limit} files and has ${open} open`,
+    remedy: 'raise LimitNOFILE with "systemctl edit muster", or use "ulimit -n" if the agent is started manually',
   }))
 }
 

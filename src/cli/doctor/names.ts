@@ -30,12 +30,12 @@ export async function examineNames(patient: Patient): Promise<readonly Finding[]
   const forwarded = await ask(new Resolver({ timeout, tries: 1 }), name)
   return [
     forwarded === 'answered'
-      ? { topic: 'names', state: 'good', found: `programs on this machine find names in .${domain}` }
+      ? { topic: 'names', state: 'good', found: `programs on this machine can resolve names in .${domain}` }
       : {
           topic: 'names',
           state: 'warning',
-          found: `programs on this machine do not find ${name}: ${forwarded}`,
-          remedy: `have the name server in /etc/resolv.conf ask ${at} for .${domain}: docs/dns.md has the lines for each`,
+          found: `programs on this machine cannot resolve ${name}: ${forwarded}`,
+          remedy: `configure the name server in /etc/resolv.conf to forward .${domain} to ${at}; see docs/dns.md`,
         },
   ]
 }

@@ -29,7 +29,7 @@ export async function examinePorts({ settings, answers }: Patient): Promise<read
           remedy: listenRemedy(error, { host, addressKeys, portKey: key }),
         })
     }
-  return findings.length > 0 ? findings : [{ topic: 'ports', state: 'good', found: 'the ports of an agent are free' }]
+  return findings.length > 0 ? findings : [{ topic: 'ports', state: 'good', found: 'the configured ports are free' }]
 }
 
 function portsOf({ addresses, ports, cluster, bindAddr, engine }: Settings): readonly Port[] {

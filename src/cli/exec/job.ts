@@ -35,7 +35,7 @@ export async function writeJob(client: Client, { prefix, session }: JobPlace, jo
   if (
     !(await kvWrite(client, 'PUT', `${prefix}/${session}/job`, { acquire: session }, Buffer.from(JSON.stringify(job))))
   ) {
-    throw new MusterError('CLI_EXEC', `the key ${prefix}/${session}/job could not be taken for the session`)
+    throw new MusterError('CLI_EXEC', `the session could not acquire the key ${prefix}/${session}/job`)
   }
 }
 

@@ -112,10 +112,10 @@ const bindingRules: Kind = {
 
 /** Why a token is of no use elsewhere; undefined where it is. */
 function whyLeft({ AuthMethod, ExpirationTime, Rules, Legacy }: Fields, now: number): string | undefined {
-  if (text(AuthMethod) !== '') return 'of a login: whoever has one logs in again'
+  if (text(AuthMethod) !== '') return 'created by login: its holder logs in again'
   if (text(ExpirationTime) !== '' && Date.parse(text(ExpirationTime)) <= now) return 'expired'
   if (Legacy === true || text(Rules) !== '')
-    return 'legacy, with rules of its own: "snapshot restore" brings it, or give it a policy'
+    return 'legacy token with embedded rules: use "snapshot restore", or give it a policy'
   return undefined
 }
 
@@ -146,7 +146,7 @@ async function readTokens({ client, leftOut, now }: Reading): Promise<readonly H
 const hiddenSecrets = (): MusterError =>
   new MusterError('CLI_ANSWER', 'the secrets of tokens are hidden', {
     status: 403,
-    hint: 'bring a token that may write access control (acl = "write")',
+    hint: 'use a token with acl = "write"',
   })
 
 const isManagement = ({ Policies }: Fields): boolean => names(Policies).some(({ Name }) => Name === 'global-management')

@@ -24,7 +24,7 @@ async function readNodes({ client, leftOut }: Reading): Promise<readonly Held[]>
     const name = text(Node)
     const own = checks.get(name) ?? []
     if (own.some(({ CheckID }) => CheckID === serfHealthCheckId)) {
-      leftOut.add('node', 'of an agent, which registers it and its services: run muster there', name)
+      leftOut.add('node', 'managed by an agent, which registers it and its services: run muster there', name)
       continue
     }
     const found = fieldsOf(await client.get(`/v1/catalog/node/${encodeURIComponent(name)}`))
@@ -59,7 +59,7 @@ function heldNode({ node, services, checks }: Registered): Held {
 
 async function writeNode(client: Client, { name, content }: Held, standing: Held | undefined): Promise<void> {
   if (standing === undefined && (await hasAgent(client, name)))
-    throw new MusterError('CLI_ANSWER', 'an agent of this name runs here, which looks after its node itself')
+    throw new MusterError('CLI_ANSWER', 'an agent with this name runs in the destination cluster and manages the node itself')
   const { Meta: meta, ...node } = fieldsOf(content.node)
   const about = { ...node, NodeMeta: meta }
   await client.put('/v1/catalog/register', {}, about)
@@ -88,7 +88,7 @@ export const queries: Kind = {
         return []
       }
       const content = contentOf(without(query, 'ID'))
-      if (query.Token === '<hidden>') leftOut.add('token of a prepared query', 'hidden from the token of -from', name)
+      if (query.Token === '<hidden>') leftOut.add('token of a prepared query', 'not visible to the -from token', name)
       return name === '' && !isTemplate
         ? []
         : [{ name, id: text(query.ID), content: query.Token === '<hidden>' ? without(content, 'Token') : content }]
@@ -115,7 +115,7 @@ export async function reportMesh({ client, leftOut }: Reading): Promise<void> {
   const why = 'of the service mesh, which muster does not have'
   const read = async (path: string): Promise<readonly Fields[]> => {
     const { status, body } = await client.request('GET', path)
-    if (status === 403) leftOut.add('list of the service mesh', 'the token of -from may not read it', path)
+    if (status === 403) leftOut.add('list of the service mesh', 'the -from token cannot read it', path)
     return status === 200 && body.startsWith('[') ? (JSON.parse(body) as readonly Fields[]) : []
   }
   for (const { SourceName, DestinationName, Action } of await read('/v1/connect/intentions'))

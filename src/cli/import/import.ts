@@ -81,7 +81,7 @@ async function sharedAccess({ from, to }: Sides, leftOut: LeftOutList): Promise<
   if (!(await isOff(to))) return accessKinds
   leftOut.add(
     'list of policies, roles, tokens and auth methods',
-    'access control is off here: set acl.enabled, and import again',
+    'ACLs are disabled in the destination: set acl.enabled and import again',
   )
   return []
 }
@@ -93,7 +93,7 @@ async function read<Found>(where: string, { title }: Kind, run: () => Promise<Fo
     if (!(cause instanceof MusterError) || cause.code !== 'CLI_ANSWER') throw cause
     throw new MusterError('CLI_ANSWER', `${title} of ${where} cannot be read, nothing was written: ${cause.message}`, {
       cause,
-      hint: cause.hint ?? `${where === 'here' ? '-token' : '-from-token'} names a token that may do everything`,
+      hint: cause.hint ?? `set ${where === 'here' ? '-token' : '-from-token'} to a management token`,
     })
   }
 }
@@ -141,7 +141,7 @@ async function importKeys(
   for await (const found of compareKeys(from, to)) {
     const wanted = [...found.added, ...found.changed]
     for (const { key, session } of wanted)
-      if (session !== '') leftOut.add('lock', 'held by a session there: the key is copied, and free here', key)
+      if (session !== '') leftOut.add('lock', 'held by a session in the source: the key is copied without the lock', key)
     if (!isTrial)
       await writeKeys(to, wanted, (name, error) => {
         if (error instanceof MusterError && error.code === 'CLI_UNREACHABLE') throw error

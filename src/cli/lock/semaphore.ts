@@ -131,12 +131,12 @@ export class Semaphore implements Lock {
     if (pair.value.length === 0) return { Limit: this.#limit, Holders: {} }
     const places = placesIn(pair.value)
     if (places === undefined)
-      throw new MusterError('LOCK_FOREIGN', `${this.key} does not hold what a semaphore keeps there`, {
+      throw new MusterError('LOCK_FOREIGN', `${this.key} does not contain valid semaphore data`, {
         hint: 'choose another prefix, or delete that key',
       })
     if (places.Limit !== this.#limit) {
       throw new MusterError('LOCK_LIMIT', `Semaphore limit conflict (lock: ${places.Limit}, local: ${this.#limit})`, {
-        hint: `give -n=${places.Limit}, or choose another prefix`,
+        hint: `use -n=${places.Limit}, or choose another prefix`,
       })
     }
     return places

@@ -21,33 +21,33 @@ const alerts: readonly (readonly [words: RegExp, explain: (at: string, shown: Sh
     /alert certificate required|alert handshake failure/,
     (at, { certificate }) =>
       certificate
-        ? { message: `the agent at ${at} does not accept our certificate`, hint: accepted }
+        ? { message: `the agent at ${at} rejected the client certificate`, hint: accepted }
         : {
-            message: `the agent at ${at} wants to see a certificate, and we show none`,
-            hint: 'name one with -client-cert and -client-key; "muster tls cert create -cli" makes them',
+            message: `the agent at ${at} requires a client certificate`,
+            hint: 'specify one with -client-cert and -client-key; "muster tls cert create -cli" creates them',
           },
   ],
   [
     /alert (bad certificate|unknown ca|certificate (unknown|expired)|unsupported certificate)/,
-    at => ({ message: `the agent at ${at} does not accept our certificate`, hint: accepted }),
+    at => ({ message: `the agent at ${at} rejected the client certificate`, hint: accepted }),
   ],
   [
     /alert protocol version|unsupported protocol/,
     at => ({
-      message: `the agent at ${at} takes other versions of TLS than we do`,
-      hint: 'see its setting "tls_min_version"',
+      message: `the agent at ${at} supports no TLS version in common with this client`,
+      hint: 'check its "tls_min_version" setting',
     }),
   ],
   [
     /wrong version number|packet length too long|http request/,
     at => ({
-      message: `what answers at ${at} does not speak TLS`,
-      hint: 'write http:// instead of https://, and leave CONSUL_HTTP_SSL out',
+      message: `the server at ${at} does not speak TLS`,
+      hint: 'write http:// instead of https://, and unset CONSUL_HTTP_SSL',
     }),
   ],
 ]
 
-const accepted = 'name a valid one, of an authority in the "ca_file" of the agent, with -client-cert and -client-key'
+const accepted = 'use -client-cert and -client-key with a valid certificate signed by a CA in the "ca_file" of the agent'
 
 /** Why a TLS connection failed; undefined where TLS is not the reason. */
 export function explainTls(error: Error, at: string, shown: Shown): Explained | undefined {
@@ -58,17 +58,17 @@ export function explainTls(error: Error, at: string, shown: Shown): Explained | 
     return {
       message: `the certificate of the agent at ${at} is not trusted: ${fault}`,
       hint: /EXPIRED|NOT_YET_VALID/.test(code)
-        ? 'renew the "cert_file" of the agent, or set the clocks right'
+        ? 'renew the "cert_file" of the agent, or correct the clocks'
         : shown.authority
-          ? 'the authority that -ca-file or -ca-path names did not sign it: name the one that did'
-          : 'name the authority that signed it with -ca-file (MUSTER_CACERT, CONSUL_CACERT)',
+          ? 'the CA in -ca-file or -ca-path did not sign it: specify the CA that did'
+          : 'specify the CA that signed it with -ca-file (MUSTER_CACERT, CONSUL_CACERT)',
     }
   }
   const refused = alerts.find(([words]) => words.test(error.message))
   if (refused !== undefined) return refused[1](at, shown)
   // Node.js closes the connection to a client whose certificate it does not trust, without a word.
   if (code === 'ECONNRESET' && shown.certificate)
-    return { message: `the agent at ${at} ended the connection once it had seen our certificate`, hint: accepted }
+    return { message: `the agent at ${at} closed the connection after receiving the client certificate`, hint: accepted }
   return undefined
 }
 
@@ -77,7 +77,7 @@ function wrongName(error: Error, at: string): Explained {
   const [first = 'NAME'] = names
   return {
     message: `the certificate of the agent at ${at} is for other names: ${names.join(', ')}`,
-    hint: `ask the agent by one of them, or say which one to expect: -tls-server-name=${first}`,
+    hint: `connect using one of them, or set the expected name: -tls-server-name=${first}`,
   }
 }
 

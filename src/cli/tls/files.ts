@@ -14,13 +14,13 @@ const day = 86_400_000
 export const daysFlag = (usual: number): FlagSpec => ({
   name: 'days',
   type: 'int',
-  help: `days for which it is valid (default ${usual})`,
+  help: `validity period in days (default ${usual})`,
 })
 
 /** From now on for the days that were given. @throws MusterError USAGE for less than one */
 export function validity(flags: ParsedFlags, usual: number): { readonly notBefore: number; readonly notAfter: number } {
   const days = Number(flagValue(flags, 'days') ?? usual)
-  if (days < 1) throw new MusterError('USAGE', `-days must be 1 at least, found ${days}`)
+  if (days < 1) throw new MusterError('USAGE', `-days must be at least 1, found ${days}`)
   const notBefore = Date.now()
   return { notBefore, notAfter: notBefore + days * day }
 }
@@ -91,7 +91,7 @@ export function readText(file: string, what: string, io: Io): string {
     const reason = errorCode(cause) === 'ENOENT' ? `open ${file}: no such file or directory` : errorMessage(cause)
     throw new MusterError('CLI_FILE', `${what}: ${reason}`, {
       cause,
-      hint: 'make an authority with "muster tls ca create", or name its files with -ca and -key',
+      hint: 'create a CA with "muster tls ca create", or specify its files with -ca and -key',
     })
   }
 }

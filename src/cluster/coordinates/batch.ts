@@ -43,13 +43,13 @@ export function createCoordinateBatch({ catalog, server, clock, log }: Coordinat
   const write = async (): Promise<void> => {
     const updates = [...waiting.values()]
     waiting = new Map()
-    if (dropped > 0) log.warn('more coordinates were reported than are written', { dropped })
+    if (dropped > 0) log.warn('too many coordinate updates; dropped some', { dropped })
     dropped = 0
     try {
       for (let from = 0; from < updates.length && !closed; from += perWrite)
         await catalog.execute(updateCoordinates(updates.slice(from, from + perWrite)))
     } catch (error) {
-      log.debug('coordinates could not be written', { error: errorMessage(error) })
+      log.debug('failed to write coordinates', { error: errorMessage(error) })
     }
   }
   const schedule = (): void => {
@@ -99,8 +99,8 @@ function readUpdate(body: unknown): CoordinateUpdate {
   const { node, coordinate } = fieldsOf(body)
   const read = readCoordinate(coordinate)
   if (typeof node !== 'string' || node === '' || Buffer.byteLength(node) > maxNodeBytes)
-    throw new MusterError('COORDINATE_INVALID', 'a coordinate came without the name of a node', { status: 400 })
+    throw new MusterError('COORDINATE_INVALID', 'the coordinate update has no valid node name', { status: 400 })
   if (read === undefined)
-    throw new MusterError('COORDINATE_INVALID', `the coordinate of ${node} is none`, { status: 400 })
+    throw new MusterError('COORDINATE_INVALID', `the coordinate of ${node} is invalid`, { status: 400 })
   return { node, coordinate: read }
 }

@@ -133,7 +133,7 @@ class Measuring implements Coordinates {
       this.#measures++
       this.#place.measured(peer.id, took / 1000, other)
     } catch (error) {
-      log.debug('a round trip could not be measured', { peer: peer.name, error: errorMessage(error) })
+      log.debug('failed to measure round-trip time', { peer: peer.name, error: errorMessage(error) })
     }
   }
 
@@ -162,7 +162,7 @@ class Measuring implements Coordinates {
       await send({ node, coordinate })
       this.#sent = { coordinate, at: now }
     } catch (error) {
-      log.debug('the coordinate could not be sent to a server', { error: errorMessage(error) })
+      log.debug('failed to send the coordinate to a server', { error: errorMessage(error) })
     }
   }
 }

@@ -130,7 +130,7 @@ async function followServer(
       const options = { timeout: timingMs.poll + 10_000, signal: closed, isStanding: true } as const
       const answer = await call(sinceMethod, { since, node }, options)
       const { revision: at, events } = fieldsOf(answer)
-      if (typeof at !== 'number') throw new Error('the server gave no answer to the question for events')
+      if (typeof at !== 'number') throw new Error('the server returned an invalid response to the event poll')
       failures = 0
       if (since === at) await pause(clock, 10, closed)
       since = at
@@ -144,7 +144,7 @@ async function followServer(
     } catch (error) {
       if (isAborted(closed)) return
       failures++
-      log.debug('no server tells of events', { failures, error: errorMessage(error) })
+      log.debug('failed to poll servers for events', { failures, error: errorMessage(error) })
       await pause(clock, Math.min(timingMs.retry * failures, timingMs.maxRetry), closed)
     }
   }

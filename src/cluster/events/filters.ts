@@ -29,7 +29,7 @@ export function newEvent({ name, payload, nodeFilter, serviceFilter, tagFilter }
   if (size > maxEventBytes)
     throw invalid(
       `user event exceeds configured limit of ${maxEventBytes} bytes before encoding`,
-      `it has ${size} with its filters`,
+      `the event has ${size} bytes including its filters`,
     )
   for (const [what, expression] of [
     ['node', nodeFilter],

@@ -45,7 +45,7 @@ export class Admission {
     try {
       return await this.#isEntering(known, token)
     } catch (error) {
-      this.#options.log.debug('a server that asks to enter cannot be asked back', {
+      this.#options.log.debug('failed to call back a joining server', {
         server: server.name,
         error: errorMessage(error),
       })
@@ -72,7 +72,7 @@ export class Admission {
     if (other !== undefined)
       return { wait: `server ${this.#options.contacts.get(other.name)?.name ?? other.peerUrls.join(', ')} is entering` }
     const added = await admin.addLearner([peerUrl])
-    log.info('a server enters the cluster', { server: server.name, id: server.id, raft: peerUrl })
+    log.info('a server is joining Raft', { server: server.name, id: server.id, raft: peerUrl })
     return { cluster, members: named(added.members, added.member, server.id) }
   }
 
@@ -83,20 +83,20 @@ export class Admission {
   async #clear(former: EtcdMember, { server, token }: Entrant): Promise<string> {
     const { admin, contacts, log } = this.#options
     if (former.name !== server.id && contacts.isReachable(former.name))
-      return `its Raft address is still that of server ${former.name}`
+      return `its Raft address is still in use by server ${former.name}`
     // The request may be outdated because the server has entered in the meantime, so ask it for its present state.
-    if (!(await this.#isEntering(server, token))) return 'it does not ask any more'
+    if (!(await this.#isEntering(server, token))) return 'it is no longer trying to join'
     await admin.remove(former.id)
-    log.warn('a server comes back without its data: its former place in Raft is taken away', {
+    log.warn('a server returned without its data; removed its previous Raft membership', {
       server: server.name,
       member: former.id,
     })
-    return 'its former place in Raft is taken away first'
+    return 'its previous Raft membership is being removed first'
   }
 
   async #isEntering(server: ServerInfo, token: string): Promise<boolean> {
     const answer = await this.#options.rpc.call(lanAddress(server), methods.entering, { token }, { timeout: 2000 })
-    return new Shape(answer, 'the answer').flag('entering')
+    return new Shape(answer, 'the response').flag('entering')
   }
 }
 

@@ -34,10 +34,10 @@ export async function announceAddress({
           { timeout: timingMs.call, signal },
         )
         record.set({ peerUrl: process.peerUrl })
-        log.info('the cluster knows the new address', { raft: process.peerUrl, through: info.name })
+        log.info('announced the new address to the cluster', { raft: process.peerUrl, through: info.name })
         return true
       } catch (error) {
-        log.debug('a server could not note the new address', { server: info.name, reason: errorMessage(error) })
+        log.debug('failed to announce the new address to a server', { server: info.name, reason: errorMessage(error) })
       }
     }
     await pause(clock, timingMs.retry, signal)

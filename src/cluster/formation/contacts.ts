@@ -198,7 +198,7 @@ export class Contacts {
       try {
         const { self } = await this.hello(lanAddress(candidate), signal)
         if (self.id === id) return
-        this.#options.log.debug('another server answers at the address of a known one', {
+        this.#options.log.debug('a different server responded at the address of a known server', {
           known: contact.info.name,
           answers: self.name,
           address: lanAddress(candidate),
@@ -220,7 +220,7 @@ export class Contacts {
   }
 
   #differs(contact: Contact, error: MusterError): void {
-    this.#options.log.warn('a known server is part of another cluster and is forgotten', {
+    this.#options.log.warn('a known server belongs to another cluster; forgetting it', {
       server: contact.info.name,
       reason: error.message,
     })
@@ -235,7 +235,7 @@ export class Contacts {
         'CLUSTER_WRONG_DATACENTER',
         `Member '${other.name}' part of wrong datacenter '${other.datacenter}'`,
         {
-          hint: `this agent is of datacenter '${self.datacenter}'; servers of other datacenters are joined with -wan`,
+          hint: `this agent is in datacenter '${self.datacenter}'; use -wan to join servers in other datacenters`,
         },
       )
     }
@@ -244,7 +244,7 @@ export class Contacts {
         'CLUSTER_ID_CONFLICT',
         `Member '${other.name}' has conflicting node ID '${other.id}' with this agent's ID`,
         {
-          hint: 'each agent needs a node id of its own: delete the file node-id in the data directory that was copied',
+          hint: 'each agent needs a unique node ID: delete the node-id file in the copied data directory',
         },
       )
     }
@@ -254,7 +254,7 @@ export class Contacts {
         'CLUSTER_DIFFERENT',
         `Member '${other.name}' is part of cluster ${cluster}, '${self.name}' of cluster ${own}: two clusters cannot become one`,
         {
-          hint: 'one of them has to leave its cluster first (`muster leave`), which gives up its data',
+          hint: 'one of them must leave its cluster first (`muster leave`), which discards its data',
         },
       )
     }

@@ -31,11 +31,11 @@ export async function enterCluster(life: MemberLife, through: ServerInfo, token:
       ),
     )
     if ('wait' in answer) {
-      log.debug('waiting for a place among the servers', { reason: answer.wait })
+      log.debug('waiting to be admitted to Raft', { reason: answer.wait })
       await pause(clock, timingMs.retry, signal)
       continue
     }
-    log.info('entering the cluster', { cluster: answer.cluster, through: through.name })
+    log.info('joining Raft', { cluster: answer.cluster, through: through.name })
     record.set({ entering: true, peerUrl: process.peerUrl })
     try {
       await process.start({ how: 'enter', members: answer.members })
@@ -58,9 +58,9 @@ export async function becomeVoter(life: MemberLife): Promise<string | undefined>
   if (!voting() || over()) return undefined
   const cluster = member.status?.cluster ?? ''
   record.set({ cluster, entering: undefined, removed: undefined, founding: {} })
-  log.info('entered the cluster', { cluster })
+  log.info('joined Raft as a voter', { cluster })
   if (life.importFrom !== undefined)
-    log.warn('the catalog that this server kept alone is not taken over: the cluster has one already', {
+    log.warn('the single-server catalog is not imported: the cluster already has a catalog', {
       hint: 'it stays in the data directory',
     })
   return cluster
@@ -76,7 +76,7 @@ export async function othersHaveLeader(
       await rpc.call(lanAddress(other.info), methods.members, {}, { timeout: 2000, signal })
       return true
     } catch (error) {
-      log.debug('a server does not tell the members of the cluster', {
+      log.debug('failed to get the cluster members from a server', {
         server: other.info.name,
         reason: errorMessage(error),
       })
@@ -100,7 +100,7 @@ export async function wasRemoved(
       if (isListOfOthers(answer, own)) return true
     } catch (error) {
       if (!(error instanceof MusterError)) throw error
-      log.debug('a server does not tell the members of the cluster', { server: info.name, reason: errorMessage(error) })
+      log.debug('failed to get the cluster members from a server', { server: info.name, reason: errorMessage(error) })
     }
   }
   return false

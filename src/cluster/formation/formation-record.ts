@@ -84,7 +84,7 @@ export class FormationRecord {
 
 function readFacts(value: unknown): FormationFacts {
   const read = new Shape(value, 'it')
-  if (read.number('version') !== 1) throw new MusterError('CLUSTER_RECORD', 'it is of a later version')
+  if (read.number('version') !== 1) throw new MusterError('CLUSTER_RECORD', 'it was written by a newer version')
   const cluster = read.optionalText('cluster')
   const peerUrl = read.optionalText('peerUrl')
   const founding = read.object('founding')
@@ -105,6 +105,6 @@ function readFacts(value: unknown): FormationFacts {
 
 const unreadable = (path: string, cause: unknown): MusterError =>
   new MusterError('CLUSTER_RECORD', `cannot read ${path}: ${errorMessage(cause)}`, {
-    hint: 'it holds the servers that this one knows and what it promised them; where it is lost, delete it and join again',
+    hint: 'the file holds the known servers and the bootstrap vote of this server; if it cannot be recovered, delete it and join again',
     cause,
   })

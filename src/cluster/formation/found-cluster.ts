@@ -12,7 +12,7 @@ export async function foundCluster(life: MemberLife): Promise<string> {
   if (process.hasData) {
     // An etcd of a killed agent may still run. Take it over first, since only then can it be stopped.
     await process.start({ how: 'again' }).catch((error: unknown) => {
-      log.debug('what was begun does not even start', { reason: errorMessage(error) })
+      log.debug('etcd failed to start from the interrupted bootstrap', { reason: errorMessage(error) })
     })
     await startOver(life)
   }
@@ -25,7 +25,7 @@ export async function foundCluster(life: MemberLife): Promise<string> {
   if (snapshot !== undefined) {
     const store = await life.openStore()
     try {
-      log.info('the catalog that this server kept alone goes into the cluster', {
+      log.info('imported the single-server catalog into the cluster', {
         entries: await importSnapshot(snapshot, store),
       })
     } finally {
@@ -33,7 +33,7 @@ export async function foundCluster(life: MemberLife): Promise<string> {
     }
   }
   record.set({ cluster, peerUrl: process.peerUrl, entering: undefined, removed: undefined })
-  log.info('founded the cluster', { cluster })
+  log.info('bootstrapped the cluster', { cluster })
   await importDone?.()
   return cluster
 }

@@ -62,7 +62,7 @@ export class Group {
   handle(method: string, terms: CallTerms, answer: RpcHandler): void {
     this.#options.server.handle(method, terms, (body, caller) => {
       if (this.signal.aborted)
-        throw new MusterError('CLUSTER_CLOSED', 'the server is stopping', { status: 503, hint: 'ask another server' })
+        throw new MusterError('CLUSTER_CLOSED', 'the server is stopping', { status: 503, hint: 'try another server' })
       return answer(body, caller)
     })
   }
@@ -85,7 +85,7 @@ export class Group {
         clock,
         signal: this.signal,
         failed: (error, attempt) => {
-          failures.tell('warn', 'join failed, it is tried again', errorMessage(error), {
+          failures.tell('warn', 'join failed; retrying', errorMessage(error), {
             error: errorMessage(error),
             attempt,
             interval: retry.interval / 1000,
@@ -122,7 +122,7 @@ export class Group {
     try {
       this.record.set({ known: this.contacts.others() })
     } catch (error) {
-      this.#options.log.error('cannot remember the known servers', { error: errorMessage(error) })
+      this.#options.log.error('failed to persist the known servers', { error: errorMessage(error) })
     }
   }
 }

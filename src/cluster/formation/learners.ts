@@ -52,21 +52,21 @@ export class Learners {
   async #promote({ id, name }: EtcdMember): Promise<void> {
     try {
       await this.#options.admin.promote(id)
-      this.#options.log.info('a server has caught up and votes now', { id: name })
+      this.#options.log.info('promoted a server to voter', { id: name })
     } catch (error) {
-      this.#options.log.debug('a server does not vote yet', { id: name, reason: errorMessage(error) })
+      this.#options.log.debug('cannot promote a server to voter yet', { id: name, reason: errorMessage(error) })
     }
   }
 
   async #remove({ id, name, peerUrls }: EtcdMember): Promise<void> {
     try {
       await this.#options.admin.remove(id)
-      this.#options.log.warn('a server that began to enter and never finished is taken out of Raft again', {
+      this.#options.log.warn('removed a server from Raft that never finished joining', {
         id: name,
         raft: peerUrls.join(','),
       })
     } catch (error) {
-      this.#options.log.debug('a half-entered server could not be taken out', { id: name, reason: errorMessage(error) })
+      this.#options.log.debug('failed to remove a server that never finished joining', { id: name, reason: errorMessage(error) })
     }
   }
 }

@@ -18,7 +18,7 @@ export async function leaveCluster(
   const own = member.members.find(({ id }) => id === member.status?.member)
   const voters = member.members.filter(({ learner }) => !learner)
   if (own === undefined || (voters.length === 1 && voters[0]?.id === own.id)) {
-    log.info('the last server of the cluster leaves')
+    log.info('the last server of the cluster is leaving')
     return
   }
   if (member.leader.self) await raft.transferLeader(undefined)
@@ -26,13 +26,13 @@ export async function leaveCluster(
   const leader = contacts.get(member.leaderNode)
   if (leader === undefined || leader.id === self.id)
     throw new MusterError('STORE_NO_LEADER', 'No cluster leader', {
-      hint: 'leave when the servers have a leader again, or stop this one',
+      hint: 'leave once the cluster has a leader again, or stop this server',
     })
   try {
     await rpc.call(lanAddress(leader), methods.remove, { id: self.id }, { timeout: 10_000 })
   } catch (error) {
     if (!(error instanceof MusterError)) throw error
-    log.debug('the leader could not be asked to remove this server', {
+    log.debug('failed to ask the leader to remove this server', {
       leader: leader.name,
       reason: errorMessage(error),
     })
@@ -58,10 +58,10 @@ export async function giveBackPlace({
     } catch (error) {
       if (!(error instanceof MusterError)) throw error
       if (error.code === 'CLUSTER_UNKNOWN_PEER') return
-      log.debug('a server could not be asked to remove this one', { server: info.name, reason: errorMessage(error) })
+      log.debug('failed to ask a server to remove this one', { server: info.name, reason: errorMessage(error) })
     }
   }
-  log.warn('no server could be told that this one does not enter any more', {
-    hint: 'muster operator raft remove-peer on one of them takes it out',
+  log.warn('failed to notify any server that this one has stopped joining', {
+    hint: 'remove it by running muster operator raft remove-peer on one of them',
   })
 }

@@ -45,7 +45,7 @@ export function answerServers(group: Group, calls: MemberCalls): void {
 function answerFounders(group: Group, calls: MemberCalls): void {
   const { life, founding, keep, mayPromise, reportConflict, cluster, position } = calls
   group.handle(methods.promise, openToServers, async body => {
-    const asked = new Shape(body, 'a request for a promise')
+    const asked = new Shape(body, 'a bootstrap vote request')
     const version = await life.process.programVersion()
     const formed = cluster()
     if (formed !== undefined) return { cluster: formed }
@@ -68,13 +68,13 @@ function answerFounders(group: Group, calls: MemberCalls): void {
     return answer
   })
   group.handle(methods.meant, openToServers, body =>
-    Promise.resolve({ meant: isPromiseValid(founding(), new Shape(body, 'a question about a promise').text('token')) }),
+    Promise.resolve({ meant: isPromiseValid(founding(), new Shape(body, 'a bootstrap vote query').text('token')) }),
   )
   group.handle(methods.recovery, openToServers, () => {
     const own = position()
     return own === undefined
       ? Promise.reject(
-          new MusterError('CLUSTER_NOT_RECOVERING', 'this server follows no raft/peers.json', { status: 409 }),
+          new MusterError('CLUSTER_NOT_RECOVERING', 'this server is not recovering from raft/peers.json', { status: 409 }),
         )
       : Promise.resolve(own)
   })
@@ -82,7 +82,7 @@ function answerFounders(group: Group, calls: MemberCalls): void {
 
 function answerEntrants(group: Group, { life, admission, cluster, entering }: MemberCalls): void {
   group.handle(methods.enter, entry, async (body, caller) => {
-    const asked = new Shape(body, 'a request to enter')
+    const asked = new Shape(body, 'a join request')
     const formed = cluster()
     if (formed === undefined) return { wait: `server ${life.self.name} is not part of the cluster yet` }
     const server = readServer((body as { readonly server: unknown }).server)
@@ -99,7 +99,7 @@ function answerEntrants(group: Group, { life, admission, cluster, entering }: Me
     return admission.enter({ server, peerUrl: asked.text('peerUrl'), token }, formed)
   })
   group.handle(methods.entering, openToServers, body =>
-    Promise.resolve({ entering: entering() === new Shape(body, 'a question about entering').text('token') }),
+    Promise.resolve({ entering: entering() === new Shape(body, 'a join status query').text('token') }),
   )
   group.handle(methods.readdress, amongServers, async body => {
     const asked = new Shape(body, 'a change of address')
@@ -132,7 +132,7 @@ export function checkDatacenter({ name, datacenter }: ServerInfo, self: ServerIn
 /** @throws MusterError ACL_DENIED */
 export const checkMayEnter = (caller: Caller, { name }: ServerInfo): void => {
   checkMay(caller, 'acl', 'write', undefined, {
-    message: `Permission denied: server '${name}' is new here, and would get all that the catalog holds: give it a token with acl:write as acl.tokens.agent until it has entered`,
+    message: `Permission denied: server '${name}' is new to this cluster and would receive the entire catalog: set its acl.tokens.agent to a token with acl:write until it has joined`,
   })
 }
 
@@ -145,7 +145,7 @@ function answerMembers(group: Group, { life, operator, cluster }: MemberCalls): 
   })
   group.handle(methods.remove, amongServers, async body => {
     if (!(await operator.remove(new Shape(body, 'a removal').text('id'))))
-      throw new MusterError('CLUSTER_UNKNOWN_PEER', 'it is no member of Raft')
+      throw new MusterError('CLUSTER_UNKNOWN_PEER', 'the server is not a Raft member')
     await life.member.look()
     return {}
   })

@@ -28,7 +28,7 @@ export class MemberStore {
       },
       (error: unknown) => {
         this.#opened = false
-        this.#log.error('cannot open the store on the own etcd', { error: errorMessage(error) })
+        this.#log.error('cannot open the store on the local etcd', { error: errorMessage(error) })
         this.#store.reject(error)
       },
     )

@@ -16,7 +16,7 @@ export async function tend(life: MemberLife, since: number): Promise<Outcome> {
   if (await isReplaceable(life)) return { type: 'unusable', reason: 'its data is damaged' }
   if (process.state === 'removed') return { type: 'unusable', reason: 'the cluster has removed it' }
   if (status !== undefined && member.leader.address === '' && (await wasRemoved(life, status)))
-    return { type: 'unusable', reason: 'it is no member of the cluster any more' }
+    return { type: 'unusable', reason: 'it is no longer a member of the cluster' }
   if (member.leader.address !== '' && clock.monotonic() - since >= strangerTimeoutMs) forgetStrangers(life)
   return { type: 'tended', at: clock.monotonic() }
 }

@@ -69,9 +69,9 @@ export class RaftOperator implements ClusterOperator {
     if (target === undefined || id === '') return false
     const voters = member.members.filter(({ learner }) => !learner)
     if (!target.learner && voters.length === 1) {
-      throw new MusterError('CLUSTER_LAST_SERVER', 'the only server cannot be taken out of Raft', {
+      throw new MusterError('CLUSTER_LAST_SERVER', 'cannot remove the only server from Raft', {
         status: 409,
-        hint: 'it holds all data; let another server enter first',
+        hint: 'it holds all data; add another server first',
       })
     }
     if (!target.learner)
@@ -149,10 +149,10 @@ export class RaftOperator implements ClusterOperator {
     if (answering.length >= quorum(left.length)) return
     throw new MusterError(
       'CLUSTER_UNSAFE',
-      `only ${answering.length} of the ${left.length} servers that would be left answer: the cluster would have no leader`,
+      `only ${answering.length} of the ${left.length} remaining servers respond: the cluster would have no leader`,
       {
         status: 409,
-        hint: 'remove the servers that are dead first, or bring them back',
+        hint: 'remove or restart the dead servers first',
       },
     )
   }
@@ -170,7 +170,7 @@ export class RaftOperator implements ClusterOperator {
     if (target === undefined)
       throw new MusterError('CLUSTER_LAST_SERVER', 'there is no other server to lead', {
         status: 409,
-        hint: 'let another server enter first',
+        hint: 'add another server first',
       })
     return target.name
   }

@@ -37,7 +37,7 @@ export async function survivors({
     throw new MusterError(
       'CLUSTER_RECOVERY_FILE',
       `${file} does not list this server: ${raftAddress(self)}, id ${self.id}`,
-      { hint: 'list every server that is left, or delete the file' },
+      { hint: 'list every surviving server, or delete the file' },
     )
   }
   return listed
@@ -70,7 +70,7 @@ export async function recover(
   member.start()
   if (!(await watchUntil(life, () => member.leader.self)))
     throw new MusterError('CLUSTER_CLOSED', 'the server is stopping')
-  log.warn('went on as the only server, as raft/peers.json says; others enter again', {
+  log.warn('recovered from raft/peers.json as the only server; the others will rejoin', {
     cluster: member.status?.cluster,
   })
   return 'alone'
@@ -104,7 +104,7 @@ async function agree(
     const positions = await Promise.all(others.map(other => askPosition(life, other)))
     if (positions.every(one => one !== undefined) && positions.every(one => isFurther(own, one))) return 'alone'
     if (round % 50 === 25)
-      log.warn('waiting for the other servers that raft/peers.json lists', {
+      log.warn('waiting for the other servers listed in raft/peers.json', {
         missing: others
           .filter((_, i) => positions[i] === undefined)
           .map(({ address }) => address)

@@ -20,7 +20,7 @@ export async function readSurvivors(file: string, text: string): Promise<readonl
   const { parse, evaluate } = await import('@humanwhocodes/momoa')
   const refuse = ({ line, column }: { readonly line: number; readonly column: number }, what: string): MusterError =>
     new MusterError('CLUSTER_RECOVERY_FILE', `${file}:${line}:${column}: ${what}`, {
-      hint: 'write the Raft addresses of the servers that are left, ["10.0.1.8:8300"], or delete the file',
+      hint: 'list the Raft addresses of the surviving servers, e.g. ["10.0.1.8:8300"], or delete the file',
     })
   let body
   try {
@@ -29,7 +29,7 @@ export async function readSurvivors(file: string, text: string): Promise<readonl
     const place = error as { readonly line?: number; readonly column?: number; readonly message: string }
     throw refuse({ line: place.line ?? 1, column: place.column ?? 1 }, place.message.replace(/ \(\d+:\d+\)$/, ''))
   }
-  if (body.type !== 'Array' || body.elements.length === 0) throw refuse(body.loc.start, 'is no list of servers')
+  if (body.type !== 'Array' || body.elements.length === 0) throw refuse(body.loc.start, 'expected a non-empty list of servers')
   return body.elements.map(({ value }) => {
     const survivor = readSurvivor(evaluate(value))
     if (typeof survivor === 'string') throw refuse(value.loc.start, survivor)
@@ -42,6 +42,6 @@ function readSurvivor(item: unknown): SurvivingServer | string {
   if (typeof address !== 'string' || typeof id !== 'string')
     return 'a server is written as "ip:port" or as {"id": "...", "address": "ip:port"}'
   const place = parseHostPort(address, 0)
-  if (place === undefined || isIP(place.host) === 0) return `'${address.slice(0, 100)}' is no ip:port`
+  if (place === undefined || isIP(place.host) === 0) return `'${address.slice(0, 100)}' is not a valid ip:port`
   return { id, address }
 }

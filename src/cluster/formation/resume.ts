@@ -28,7 +28,7 @@ export async function awaitVote(life: MemberLife): Promise<Outcome> {
   if (cluster !== undefined) return { type: 'entered', cluster, at: clock.monotonic() }
   const { status } = member
   if (!signal.aborted && (status === undefined || (await wasRemoved(life, status))))
-    return { type: 'unusable', reason: 'its place was taken away before it voted' }
+    return { type: 'unusable', reason: 'it was removed before it became a voter' }
   return { type: 'not-entered' }
 }
 

@@ -102,22 +102,22 @@ export class Search {
       const etcd = await process.programVersion()
       const answer = new Shape(
         await this.#ask(id, methods.promise, { from: self.id, carries: importFrom !== undefined, token, etcd }),
-        'the answer to a request for a promise',
+        'the response to a bootstrap vote request',
       )
       if (!answer.has('cluster') && answer.flag('promised'))
         this.keep(promiseGranted(this.#founding, id, token, { ...this.#around(), token: newToken() }))
     } catch (error) {
       if (error instanceof MusterError && error.code === 'ETCD_VERSION') this.reportConflict(error)
-      else log.debug('a server does not answer a request for its promise', { id, reason: errorMessage(error) })
+      else log.debug('bootstrap vote request failed', { id, reason: errorMessage(error) })
     }
   }
 
   async #verify(id: string, token: string): Promise<void> {
     try {
-      const answer = new Shape(await this.#ask(id, methods.meant, { token }), 'the answer about a promise')
+      const answer = new Shape(await this.#ask(id, methods.meant, { token }), 'the response to a bootstrap vote query')
       if (!answer.flag('meant')) this.keep(withoutPromise(this.#founding, id, token))
     } catch (error) {
-      this.#life.log.debug('the founder does not answer', { id, reason: errorMessage(error) })
+      this.#life.log.debug('the bootstrap server does not respond', { id, reason: errorMessage(error) })
     }
   }
 
@@ -139,15 +139,15 @@ export class Search {
         .join(', '),
     }
     if (promise !== undefined && promise.to !== self.id) {
-      log.warn('promised to a founder that does not go on', {
+      log.warn('voted for a bootstrap server that is not making progress', {
         ...fields,
         founder: contacts.get(promise.to)?.name ?? promise.to,
-        hint: 'if it is lost for good, stop this server, delete servers.json in its data directory and start it again',
+        hint: 'if it is permanently lost, stop this server, delete servers.json in its data directory and start it again',
       })
     } else if (record.facts.removed === true) {
-      log.warn('was part of a cluster before and found no server of it', {
+      log.warn('this server previously belonged to a cluster but cannot find any of its servers', {
         ...fields,
-        hint: 'join one of its servers; if it is gone, delete servers.json in the data directory',
+        hint: 'join one of its servers; if the cluster no longer exists, delete servers.json in the data directory',
       })
     } else {
       log.info('waiting for other servers', fields)

@@ -41,7 +41,7 @@ export class SecureServers {
       const step = nextSecurityStep(await this.#servers())
       if (step?.do === 'hand-over') await moveLeader(step.to)
       if (step?.do === 'secure') {
-        life.log.info('a server changes how it talks to the others, each in its turn', {
+        life.log.info('updating the peer security of a server (rolling change)', {
           server: life.contacts.get(step.server)?.name ?? life.self.name,
           encrypted: step.next.encrypted,
           keys: step.next.trusts.join(','),
@@ -51,7 +51,7 @@ export class SecureServers {
         else await this.#call(step.server, methods.secure, step.next)
       }
     } catch (error) {
-      life.log.debug('a server could not change yet how it talks to the others', { reason: errorMessage(error) })
+      life.log.debug('failed to update the peer security of a server; will retry', { reason: errorMessage(error) })
     }
   }
 

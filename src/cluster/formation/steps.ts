@@ -29,7 +29,7 @@ function logSteps({ log, clock }: MemberLife): LogSteps {
     'log-failure': ({ phase, error }) => {
       failures.tell(
         'warn',
-        'becoming or staying part of the cluster of servers failed, it is tried again',
+        'failed to join or maintain Raft membership; retrying',
         errorMessage(error),
         { phase, error: errorMessage(error), hint: error instanceof MusterError ? error.hint : undefined },
       )
@@ -59,7 +59,7 @@ function recordSteps({ life, search, tellAddresses }: EffectParts): RecordSteps 
     'finish-import': () => {
       if (record.facts.founding.decided !== true) return
       void importDone?.().catch((error: unknown) => {
-        log.error('the former store could not be moved aside', { error: errorMessage(error) })
+        log.error('failed to move the single-server store aside', { error: errorMessage(error) })
       })
     },
   }

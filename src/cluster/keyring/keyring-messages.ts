@@ -42,11 +42,11 @@ const max = { keys: 64, agents: 100_000 }
 
 /** @throws MusterError CLUSTER_MESSAGE */
 export function readChange(body: unknown): KeyChange {
-  const shape = new Shape(body, 'a change of keys')
+  const shape = new Shape(body, 'a keyring change')
   const change = shape.text('change')
   if (change === 'install') return { change, key: shape.text('key') }
   if (change === 'use' || change === 'remove') return { change, id: shape.text('id') }
-  throw new MusterError('CLUSTER_MESSAGE', `a change of keys: ${JSON.stringify(change)} is none`, { status: 400 })
+  throw new MusterError('CLUSTER_MESSAGE', `a keyring change: unknown operation ${JSON.stringify(change)}`, { status: 400 })
 }
 
 /** @throws MusterError CLUSTER_MESSAGE */

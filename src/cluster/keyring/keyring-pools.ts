@@ -88,7 +88,7 @@ export const keyringFailed = (faults: readonly string[]): MusterError =>
   new MusterError(
     'KEYRING_FAILED',
     `${faults.length} error${faults.length === 1 ? '' : 's'} occurred:\n${faults.map(fault => `\t* ${fault}\n`).join('')}\n`,
-    { hint: 'muster keyring -list shows how many agents have which key; the same change may be made again' },
+    { hint: 'muster keyring -list shows how many agents have each key; it is safe to repeat the change' },
   )
 
 const heldBy = (agent: AgentAnswer): HeldKeys => ('keys' in agent ? agent.keys : [])

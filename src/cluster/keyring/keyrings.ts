@@ -87,7 +87,7 @@ export class Keyrings {
       const key = readEncryptionKey(text)
       if (change !== 'install') return { change, id: key.id }
       if (key.servers.issuer !== undefined) return { change, key: text }
-      throw new MusterError('ENCRYPT_KEY', 'a join key makes no servers: install the key that it was made from')
+      throw new MusterError('ENCRYPT_KEY', 'a join key cannot authenticate servers: install the key that it was derived from')
     } catch (error) {
       const { datacenter } = this.#parts.self()
       throw keyringFailed([`WAN error: ${errorMessage(error)}`, `${datacenter} (LAN) error: ${errorMessage(error)}`])
@@ -97,7 +97,7 @@ export class Keyrings {
   /** Keys are secrets. */
   #assertEncrypted(): void {
     if (this.#parts.verifyOutgoing) return
-    throw new MusterError('KEYRING_CLEAR', 'keys would travel in the clear: encrypt_verify_outgoing is false', {
+    throw new MusterError('KEYRING_CLEAR', 'keys would be sent in plaintext: encrypt_verify_outgoing is false', {
       hint: 'set it to true on all agents first',
     })
   }
@@ -109,7 +109,7 @@ export class Keyrings {
 
   async #otherDatacenter(datacenter: string, change: KeyChange | undefined): Promise<DatacenterAnswer> {
     const { remote, wan } = this.#parts
-    let last: unknown = new MusterError('CLUSTER_NO_SERVERS', 'no server of it is known')
+    let last: unknown = new MusterError('CLUSTER_NO_SERVERS', 'no known servers in this datacenter')
     for (const server of wan.servers(datacenter)) {
       try {
         const options = { timeout: max.datacenter }

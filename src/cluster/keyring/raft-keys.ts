@@ -28,7 +28,7 @@ export async function raftIsWithout(id: string, parts: RaftKeysParts): Promise<v
   const begun = clock.monotonic()
   while (!(await isWithout(id, parts))) {
     if (clock.monotonic() - begun > timingMs.change)
-      throw new MusterError('KEYRING_RAFT', 'its servers have not gone over to the key in use yet')
+      throw new MusterError('KEYRING_RAFT', 'its servers have not switched to the primary key yet')
     await pause(clock, timingMs.look)
   }
 }

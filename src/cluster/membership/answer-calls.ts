@@ -83,7 +83,7 @@ export function answerCalls(
     // The member may have joined through another server a moment ago.
     if (nodeOf(id) === '') await catalog.barrier()
     checkMay(await who(), 'node', 'write', nodeOf(id))
-    log.debug('a member leaves', { id })
+    log.debug('a member is leaving', { id })
     await leave(id)
     return {}
   })

@@ -65,18 +65,18 @@ function reasonOf(old: MemberChange['old'], now: MemberChange['new']): string {
   switch (now) {
     case 'alive':
       if (old === 'unknown') return 'it has joined'
-      if (old === 'leaving') return 'it lives, and has refuted that it leaves'
-      return old === 'left' ? 'it is back after it had left' : 'it is heard again'
+      if (old === 'leaving') return 'it is alive and refuted the leave'
+      return old === 'left' ? 'it is back after it had left' : 'it is responding again'
     case 'failed':
-      return 'it has not been heard for too long: its agent is not live or cannot be reached'
+      return 'no heartbeat for too long: its agent is not live or cannot be reached'
     case 'leaving':
-      return 'it leaves, or was told to by force-leave'
+      return 'it leaves voluntarily or because of force-leave'
     case 'left':
-      return old === 'failed' ? 'it was taken out by force-leave' : 'it has left'
+      return old === 'failed' ? 'it was removed by force-leave' : 'it has left'
     case 'forgotten':
       return old === 'left'
         ? 'it left long ago, or was pruned'
-        : 'it has been away for longer than reconnect_timeout, or another agent has its place'
+        : 'it was absent for longer than reconnect_timeout, or another agent replaced it'
   }
 }
 
@@ -88,7 +88,7 @@ export function leaderChange(old: string, now: string, members: readonly Member[
     ?? ''
   const reason =
     now === ''
-      ? 'no leader is known: the servers elect one, or too few of them can be reached'
+      ? 'no leader is known: an election is in progress, or too few servers are reachable'
       : old === ''
         ? 'it was elected'
         : 'another server was elected'

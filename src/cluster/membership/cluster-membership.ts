@@ -181,7 +181,7 @@ export class ClusterMembership implements Membership {
     const record = foremost(this.#catalog.members.named(bareName(name, self().datacenter)))
     if (record === undefined) {
       throw new MusterError('CLUSTER_UNKNOWN_MEMBER', `agent: No node found with name '${name}'`, {
-        hint: 'the names of all members are listed by `muster members`',
+        hint: '`muster members` lists the names of all members',
       })
     }
     const { info, state } = record
@@ -257,15 +257,15 @@ export class ClusterMembership implements Membership {
       self: { ...self(), address: wanAddress, ports: { ...ports, lan: ports.wan } },
       client: undefined,
       isMember: () => false,
-      refusal: new MusterError('CLUSTER_JOIN_FAILED', 'this agent takes part in no WAN', {
-        hint: 'the WAN port (ports.serf_wan) is off',
+      refusal: new MusterError('CLUSTER_JOIN_FAILED', 'this agent is not part of a WAN pool', {
+        hint: 'the WAN port (ports.serf_wan) is disabled',
       }),
     })
   }
 
   async #leaveOther(id: string): Promise<void> {
     if (id === this.#options.self().id)
-      throw new MusterError('CLUSTER_UNKNOWN_MEMBER', 'a server leaves by itself', { status: 400 })
+      throw new MusterError('CLUSTER_UNKNOWN_MEMBER', 'a server cannot be made to leave by another agent', { status: 400 })
     await this.#catalog.execute(memberLeft(id, forgetAfter))
   }
 
@@ -333,7 +333,7 @@ export class ClusterMembership implements Membership {
     const { self, log } = this.#options
     const { id: now } = self()
     const warn = (node: string, former: string): void => {
-      log.warn('the node id has changed: what the catalog knew of this server under its former id is removed', {
+      log.warn('the node ID has changed; removing the catalog entries of this server under its previous ID', {
         node,
         former,
         now,
@@ -360,7 +360,7 @@ export class ClusterMembership implements Membership {
 function electionOf({ store, self, formation, catalog, clock, log }: MembershipOptions): Election {
   if (store === 'own') return ownElection(self)
   if (store === 'shared') return new LeaseElection({ self, catalog, clock, log })
-  if (formation === undefined) throw new TypeError('servers with a Raft of their own need their formation')
+  if (formation === undefined) throw new TypeError('the raft store requires a formation')
   return raftElection(formation, catalog, self)
 }
 

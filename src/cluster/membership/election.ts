@@ -127,7 +127,7 @@ export class LeaseElection implements Election {
     try {
       await this.#parts.catalog.revoke(this.#lease, term)
     } catch (error) {
-      this.#parts.log.debug('the lease of the leading server could not be ended', { error: errorMessage(error) })
+      this.#parts.log.debug('failed to revoke the leader lease', { error: errorMessage(error) })
     }
   }
 
@@ -152,7 +152,7 @@ export class LeaseElection implements Election {
       try {
         await (this.#lease === undefined ? this.#stand() : this.#hold(this.#lease))
       } catch (error) {
-        log.debug('the election of a leading server could not be taken part in', { error: errorMessage(error) })
+        log.debug('failed to take part in the leader election', { error: errorMessage(error) })
         await pause(clock, term / 6, signal)
       }
       // The leader renews its lease in time. Others wait until there is no leader.

@@ -176,7 +176,7 @@ export class Heartbeats {
     try {
       await this.#parts.catalog.revoke(lease, ttl)
     } catch (error) {
-      this.#parts.log.debug('a lease that is not used any more could not be ended', { error: errorMessage(error) })
+      this.#parts.log.debug('failed to revoke an unused lease', { error: errorMessage(error) })
     }
   }
 

@@ -50,12 +50,12 @@ export function joinMembers(
 
 /** A server on a store of its own has the only catalog there is. */
 export const storeIsOwn = (): MusterError =>
-  new MusterError('CLUSTER_JOIN_FAILED', 'it has a catalog of its own, or belongs to another cluster', {
+  new MusterError('CLUSTER_JOIN_FAILED', 'it has its own catalog or belongs to another cluster', {
     hint: 'only one server may be started with -bootstrap; start the others with -server -retry-join on an empty data directory, and run `muster join` on an unconfigured agent itself',
   })
 
 /** Servers on one etcd are members of one cluster by that alone. */
 export const storeIsShared = (): MusterError =>
-  new MusterError('CLUSTER_JOIN_FAILED', 'it is no member of this cluster', {
-    hint: 'servers of a cluster use the same etcd and prefix (store.etcd); client agents join a server, not the other way round',
+  new MusterError('CLUSTER_JOIN_FAILED', 'it is not a member of this cluster', {
+    hint: 'servers in a cluster must use the same etcd and prefix (store.etcd); client agents join a server, not the reverse',
   })

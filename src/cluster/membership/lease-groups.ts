@@ -186,7 +186,7 @@ class LeaseGroup {
         next = Math.max(gather, Math.min(next, oldest + this.#ttl - this.#listened()))
       }
     } catch (error) {
-      this.#parts.log.debug('the lease of the agents that speak up here could not be seen to, trying again', {
+      this.#parts.log.debug('failed to maintain the shared lease of client agents; retrying', {
         error: errorMessage(error),
       })
     }

@@ -80,14 +80,14 @@ async function tend(parts: LivenessParts, failures: Repeats, signal: AbortSignal
     for (const { info, state } of over) {
       if (signal.aborted) return
       if ((await catalog.execute(reapMember(info.id))).result)
-        log.debug('a member is not listed any more', { node: info.name, id: info.id, since: state })
+        log.debug('reaped a member', { node: info.name, id: info.id, since: state })
     }
     failures.over()
   } catch (error) {
     if (signal.aborted) return
     failures.tell(
       'warn',
-      'what follows from the end of members could not be written, trying again',
+      'failed to update failed or departed members; retrying',
       errorMessage(error),
       { error: errorMessage(error) },
     )

@@ -48,7 +48,7 @@ export class LoneOperator implements ClusterOperator {
     const what = 'id' in by ? `id "${by.id}"` : `address "${by.address}"`
     return Promise.reject(
       known
-        ? new MusterError('CLUSTER_NO_RAFT', `${what} cannot be removed: this server runs no Raft`, {
+        ? new MusterError('CLUSTER_NO_RAFT', `${what} cannot be removed: this server does not run Raft`, {
             status: 409,
             hint: 'let the server leave instead',
           })
@@ -58,9 +58,9 @@ export class LoneOperator implements ClusterOperator {
 
   transferLeader(): Promise<void> {
     return Promise.reject(
-      new MusterError('CLUSTER_NO_RAFT', 'there is no server that leadership could be handed to', {
+      new MusterError('CLUSTER_NO_RAFT', 'there is no server to transfer leadership to', {
         status: 409,
-        hint: 'this server runs no Raft: "muster operator raft list-peers" shows the servers there are',
+        hint: 'this server does not run Raft; "muster operator raft list-peers" lists the servers',
       }),
     )
   }

@@ -17,7 +17,7 @@ export function readHeartbeat(body: unknown, datacenter: string): Heartbeat {
   const shape = new Shape(body, 'a heartbeat')
   const { info, tags } = body as { readonly info: unknown; readonly tags: unknown }
   const agent = readAgent(info)
-  if (!isUuid(agent.id)) throw refused(`a heartbeat: ${JSON.stringify(agent.id)} is no node id`)
+  if (!isUuid(agent.id)) throw refused(`a heartbeat: ${JSON.stringify(agent.id)} is not a valid node ID`)
   if (agent.server) throw refused('a heartbeat: servers write their own')
   if (agent.datacenter !== datacenter) {
     throw new MusterError(
@@ -25,7 +25,7 @@ export function readHeartbeat(body: unknown, datacenter: string): Heartbeat {
       `Member '${agent.name}' part of wrong datacenter '${agent.datacenter}'`,
       {
         status: 400,
-        hint: `this one is ${datacenter}; other datacenters are joined with -wan`,
+        hint: `this datacenter is ${datacenter}; use -wan to join other datacenters`,
       },
     )
   }
@@ -35,7 +35,7 @@ export function readHeartbeat(body: unknown, datacenter: string): Heartbeat {
 /** A message that names one member by id. @throws MusterError CLUSTER_MESSAGE */
 export function readId(body: unknown): string {
   const id = new Shape(body, 'a message about a member').text('id')
-  if (!isUuid(id)) throw refused(`${JSON.stringify(id)} is no id`)
+  if (!isUuid(id)) throw refused(`${JSON.stringify(id)} is not a valid ID`)
   return id
 }
 
@@ -47,13 +47,13 @@ export function readForceLeave(body: unknown): { readonly name: string; readonly
 
 function readTags(value: unknown): Readonly<Record<string, string>> {
   if (typeof value !== 'object' || value === null || Array.isArray(value))
-    throw refused('a heartbeat: tags are no object')
+    throw refused('a heartbeat: tags must be an object')
   const tags = Object.entries(value)
   if (tags.length > maxTags) throw refused(`a heartbeat: ${tags.length} tags, at most ${maxTags} are allowed`)
   return Object.fromEntries(
     tags.map(([name, text]: [string, unknown]) => {
       if (typeof text !== 'string' || name.length + text.length > maxTagLength)
-        throw refused(`a heartbeat: tag ${JSON.stringify(name.slice(0, 40))} is no short text`)
+        throw refused(`a heartbeat: tag ${JSON.stringify(name.slice(0, 40))} is too long or not a string`)
       if (!isPrintable(name + text))
         throw refused(`a heartbeat: tag ${printable(JSON.stringify(name.slice(0, 40)))} has control characters`)
       return [name, text]
@@ -62,4 +62,4 @@ function readTags(value: unknown): Readonly<Record<string, string>> {
 }
 
 const refused = (what: string): MusterError =>
-  new MusterError('CLUSTER_MESSAGE', what, { status: 400, hint: 'the other agent may be of another version' })
+  new MusterError('CLUSTER_MESSAGE', what, { status: 400, hint: 'the other agent may be running a different version' })

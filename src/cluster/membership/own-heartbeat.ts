@@ -67,7 +67,7 @@ export class OwnHeartbeat {
     const hint = error instanceof MusterError && error.hint !== undefined ? { hint: error.hint } : {}
     const expected = error instanceof MusterError && error.code.startsWith('STORE_')
     this.#parts.log[expected ? 'debug' : 'error'](
-      'this server could not enter itself among the members, trying again',
+      'failed to register this server as a member; retrying',
       { error: fault, ...hint },
     )
   }

@@ -58,7 +58,7 @@ async function run(parts: ReconcileParts, signal: AbortSignal): Promise<void> {
       if (!signal.aborted)
         failures.tell(
           'warn',
-          'members and catalog could not be compared, trying again in a minute',
+          'failed to reconcile members with the catalog; retrying in a minute',
           errorMessage(error),
           { error: errorMessage(error) },
         )
@@ -80,7 +80,7 @@ export async function reconcile(parts: ReconcileParts, signal: AbortSignal): Pro
       await bringInLine(member, parts)
     } catch (error) {
       if (!signal.aborted)
-        log.warn('a member could not be brought in line with the catalog', {
+        log.warn('failed to reconcile a member with the catalog', {
           node: member.info.name,
           error: errorMessage(error),
         })
@@ -102,7 +102,7 @@ export async function reconcile(parts: ReconcileParts, signal: AbortSignal): Pro
   for (const { node, id } of strangers) {
     if (signal.aborted) return
     if (catalog.members.named(node).some(({ state }) => state !== 'left')) continue
-    log.warn('a node with a liveness check is no member, and is removed', { node })
+    log.warn('removing a node that has a liveness check but is not a member', { node })
     await catalog.execute(removeNode(node, id))
   }
 }

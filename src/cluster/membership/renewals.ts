@@ -48,7 +48,7 @@ export async function renewAtSteward(
     if (clock.monotonic() >= end)
       throw new MusterError('STORE_NO_LEADER', 'No cluster leader', {
         cause,
-        hint: 'the session was not renewed: the server that ends sessions cannot be reached',
+        hint: 'the session was not renewed: the leader cannot be reached',
       })
     await pause(clock, pace.between)
   }
@@ -56,4 +56,4 @@ export async function renewAtSteward(
 
 /** The answer of a server that is not the steward. */
 export const notSteward = (): MusterError =>
-  new MusterError('CLUSTER_NOT_STEWARD', 'another server looks after sessions by now')
+  new MusterError('CLUSTER_NOT_STEWARD', 'this server is not the leader')

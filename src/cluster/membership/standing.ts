@@ -45,14 +45,14 @@ export function serverStanding(facts: ServerFacts): ClusterStanding {
     return {
       ...at,
       reason: `the cluster has not formed: ${state.known.length} of the ${state.expect} servers that bootstrap_expect waits for are known`,
-      hint: 'start the other servers, and name one of them to each with -retry-join or "muster join"',
+      hint: 'start the other servers and point each at one of them with -retry-join or "muster join"',
     }
   }
   if (state?.phase === 'forming' || state?.phase === 'entering')
     return {
       ...at,
       reason: 'this server is becoming part of the cluster',
-      hint: 'wait for it; its log says what holds it up',
+      hint: 'wait for it to finish; check its log for the cause of a delay',
     }
   if (state?.phase === 'left')
     return {
@@ -77,7 +77,7 @@ export function serverStanding(facts: ServerFacts): ClusterStanding {
       reason: `there is no leader: ${majority} ${last}`,
       hint:
         state === undefined
-          ? 'see whether store.etcd.endpoints can be reached and have a leader'
+          ? 'check that store.etcd.endpoints are reachable and have a leader'
           : 'start the servers that are down, or check their disks and the network between them: "muster operator raft list-peers -stale" lists them',
     }
   }
@@ -85,8 +85,8 @@ export function serverStanding(facts: ServerFacts): ClusterStanding {
   if (full)
     return {
       ...at,
-      reason: 'etcd takes no writes because its space quota is used up',
-      hint: 'delete keys, or raise store.etcd.quota; the log has what the agent does about it',
+      reason: 'etcd rejects writes because its space quota is exhausted',
+      hint: 'delete keys or raise store.etcd.quota; the log shows what the agent is doing about it',
     }
   return { writable: true }
 }
@@ -104,7 +104,7 @@ const timeOf = (ms: number): string => new Date(ms).toISOString()
 
 /** Reads a server's answer to `member/standing`. @throws MusterError CLUSTER_MESSAGE */
 export function readStanding(body: unknown): ClusterStanding {
-  const read = new Shape(body, 'the standing of a server')
+  const read = new Shape(body, 'the readiness of a server')
   if (read.flag('writable')) return { writable: true }
   return {
     writable: false,

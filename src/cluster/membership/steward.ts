@@ -47,10 +47,10 @@ export class Steward {
 
   #look(): void {
     if (this.#election.self && this.#active === undefined && this.#ready()) {
-      this.#log.info('this server looks after the cluster from now on')
+      this.#log.info('cluster leadership acquired')
       this.#active = this.#duties.map(begin => begin())
     } else if (!this.#election.self && this.#active !== undefined) {
-      this.#log.info('another server looks after the cluster')
+      this.#log.info('cluster leadership lost')
       this.#end()
     }
     if (this.#active !== undefined && this.#election.settled) return

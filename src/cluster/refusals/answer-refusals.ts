@@ -7,7 +7,7 @@ import { readRefusals, refusalMethods, sentRefusals } from './refusal-messages.j
 /** Whoever has a token can be refused something with it here as well, so its word counts for that token alone. */
 const byHolder: CallTerms = {
   from: 'agents',
-  needs: { decidedInside: 'what was refused to the token of the call is taken, and nothing else' },
+  needs: { decidedInside: 'only denials of the calling token are accepted' },
   shows: 'nothing secret',
 }
 const byReaders: CallTerms = { from: 'servers', needs: { resource: 'acl', access: 'read' }, shows: 'nothing secret' }

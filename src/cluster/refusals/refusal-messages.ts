@@ -26,13 +26,13 @@ export const sentRefusals = (refused: readonly Refusal[], now: number): readonly
 
 /** What was refused to one holder, as another agent says. @throws MusterError CLUSTER_MESSAGE */
 export const readRefusals = (body: unknown, now: number): readonly Refusal[] =>
-  new Shape(body, 'what was refused').list('refused', maxRights, item => readRefusal(item, now))
+  new Shape(body, 'a denial report').list('refused', maxRights, item => readRefusal(item, now))
 
 /** What a server answers to {@link refusalMethods.list}. @throws MusterError CLUSTER_MESSAGE */
 export const readHolders = (body: unknown, now: number): RefusalsByHolder =>
   new Map(
-    new Shape(body, 'what a server has refused').list('holders', maxHolders, item => [
-      new Shape(item, 'the holder of a token').text('accessor'),
+    new Shape(body, 'the denials of a server').list('holders', maxHolders, item => [
+      new Shape(item, 'a token holder').text('accessor'),
       readRefusals(item, now),
     ]),
   )
@@ -57,9 +57,9 @@ const accesses: Readonly<Record<Access, true>> = { read: true, list: true, write
 function readRefusal(value: unknown, now: number): Refusal {
   const shape = new Shape(value, 'a refusal')
   const { resource, access, name } = fieldsOf(value)
-  if (!isOneOf(resources, resource) || !isOneOf(accesses, access)) throw malformed('is about a right that there is not')
+  if (!isOneOf(resources, resource) || !isOneOf(accesses, access)) throw malformed('has an unknown resource or access level')
   if (name !== undefined && (typeof name !== 'string' || name.length > maxNameLength))
-    throw malformed('is about no name')
+    throw malformed('has an invalid name')
   return {
     lacked: { resource, access, name, isPrefix: shape.flag('isPrefix') },
     count: Math.min(maxCount, Math.max(1, Math.floor(shape.number('count')))),
@@ -73,5 +73,5 @@ const isOneOf = <Word extends string>(words: Readonly<Record<Word, true>>, value
 const malformed = (how: string): MusterError =>
   new MusterError('CLUSTER_MESSAGE', `a refusal ${how}`, {
     status: 400,
-    hint: 'the other agent may be of another version',
+    hint: 'the other agent may be running a different version',
   })

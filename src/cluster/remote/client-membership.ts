@@ -62,7 +62,7 @@ const lost = 4
 const standingWithin = 2000
 const byAnybody: CallTerms = {
   from: 'agents',
-  needs: { decidedInside: 'whoever reaches the port may greet; what it says of servers is trusted by its rights' },
+  needs: { decidedInside: 'anyone who can reach the port may send a handshake; the servers it names are accepted only with permission' },
   shows: 'nothing secret',
 }
 /** How long leaving may take before the agent goes all the same, in ms; servers count it as failed then. */
@@ -149,8 +149,8 @@ export class ClientMembership implements Membership, StandingSource {
         serving: false,
         heard: [self().id],
         ...(since !== undefined && { since }),
-        reason: `no server answers: ${errorMessage(error)}`,
-        hint: 'see that a server runs and can be reached, or join one with "muster join ADDRESS"',
+        reason: `no server is responding: ${errorMessage(error)}`,
+        hint: 'check that a server is running and reachable, or join one with "muster join ADDRESS"',
       }
     }
   }
@@ -177,7 +177,7 @@ export class ClientMembership implements Membership, StandingSource {
 
   async join(addresses: readonly string[], wan: boolean): Promise<number> {
     if (wan)
-      throw new MusterError('CLUSTER_JOIN_FAILED', 'a client agent has no part in the WAN', {
+      throw new MusterError('CLUSTER_JOIN_FAILED', 'a client agent cannot join the WAN', {
         status: 500,
         hint: 'join -wan on a server',
       })
@@ -210,7 +210,7 @@ export class ClientMembership implements Membership, StandingSource {
     try {
       await pool.call(memberMethods.leave, { id: self().id }, { timeout: leaveWithin, mayRepeat: true })
     } catch (error) {
-      log.warn('no server was told that this agent leaves: it will count as failed', { error: errorMessage(error) })
+      log.warn('failed to notify a server of the leave; this agent will be marked as failed', { error: errorMessage(error) })
     }
   }
 
@@ -262,10 +262,10 @@ export class ClientMembership implements Membership, StandingSource {
     }
     const ignore = (error: unknown): void => {
       const [why, addresses] = [errorMessage(error), servers.slice(0, 3).map(lanAddress).join(', ')]
-      this.#ignored.tell('warn', 'servers that another agent named are ignored', why, {
+      this.#ignored.tell('warn', 'ignoring servers named by another agent', why, {
         servers: addresses,
         error: why,
-        hint: 'if they are yours, have this agent join them: muster join ADDRESS',
+        hint: 'if they belong to this cluster, run on this agent: muster join ADDRESS',
       })
     }
     const judge = (caller: Caller): void => {
@@ -297,7 +297,7 @@ export class ClientMembership implements Membership, StandingSource {
           clock,
           signal: this.#closing.signal,
           failed: (error, attempt) => {
-            failures.tell('warn', 'retry_join failed, it is tried again', errorMessage(error), {
+            failures.tell('warn', 'retry_join failed; retrying', errorMessage(error), {
               attempt,
               error: errorMessage(error),
             })
@@ -330,7 +330,7 @@ export class ClientMembership implements Membership, StandingSource {
       const addresses = [...new Set([...startJoin, ...configured, ...others])]
       if (addresses.length > 0) await this.join(addresses, false)
     } catch (error) {
-      log.debug('nobody knows a server', { error: errorMessage(error) })
+      log.debug('no agent knows of a server', { error: errorMessage(error) })
     } finally {
       this.#searching = false
     }

@@ -132,7 +132,7 @@ export class Heartbeats {
     const text = errorMessage(error)
     // Who refuses it for want of rights says which rule the agent's token lacks.
     const hint = error instanceof MusterError ? error.hint : undefined
-    this.#failures.tell('warn', "no server takes this agent's heartbeat", text, {
+    this.#failures.tell('warn', 'no server accepted the heartbeat of this agent', text, {
       error: text,
       ...(hint !== undefined && { hint }),
     })
@@ -180,7 +180,7 @@ export const isRefusal = ({ status, code }: MusterError): boolean =>
 
 /** @throws MusterError CLUSTER_MESSAGE */
 function readAnswer(body: unknown): HeartbeatAnswer {
-  const answer = new Shape(body, 'the answer to a heartbeat')
+  const answer = new Shape(body, 'a heartbeat response')
   return {
     ttl: answer.number('ttl'),
     every: answer.number('every'),

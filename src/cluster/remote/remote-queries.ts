@@ -17,7 +17,7 @@ type Client = Parameters<LocalQueries['resolve']>[1]
 
 const terms: CallTerms = {
   from: 'agents',
-  needs: { decidedInside: 'it finds what the caller may see, or the holder of the token of the query' },
+  needs: { decidedInside: 'results are filtered by the token of the caller or of the query' },
   shows: ['node', 'service'],
   anyServer: true,
 }
@@ -31,7 +31,7 @@ export function registerQueryHandler(
   queriesOf: (nodeName: string, caller: Caller) => LocalQueries,
 ): void {
   server.handle(method, terms, async (body, { who }) => {
-    const request = new Shape(body, 'a question for a prepared query')
+    const request = new Shape(body, 'a prepared query request')
     const client = request.object('client')
     const found = await queriesOf(request.text('agent'), await who()).resolve(request.text('name'), {
       address: client.text('address'),
@@ -62,7 +62,7 @@ export function remoteQueries(
     resolve: async (name, client) => {
       const answer = new Shape(
         await pool.call(method, { name, agent: nodeName, client }, { timeout: 2000, mayRepeat: true, token: token() }),
-        'the outcome of a prepared query',
+        'a prepared query result',
       )
       if (!answer.flag('found')) return undefined
       const datacenter = answer.optionalText('datacenter')
@@ -83,6 +83,6 @@ export function remoteQueries(
 function readInstance(value: unknown): Instance {
   const { node, service, checks } = value as Partial<Instance>
   if (typeof node !== 'object' || typeof service !== 'object' || !Array.isArray(checks))
-    throw new MusterError('CLUSTER_MESSAGE', 'an instance lacks its parts')
+    throw new MusterError('CLUSTER_MESSAGE', 'an instance is missing its node, service or checks')
   return value as Instance
 }

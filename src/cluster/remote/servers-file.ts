@@ -36,7 +36,7 @@ export function serversFile(directory: string, clock: Clock, log: Logger): Serve
       isFailing = false
     } catch (error) {
       if (!isFailing)
-        log.warn('the known servers could not be remembered, trying again until they are', {
+        log.warn('failed to persist the known servers; retrying', {
           file,
           error: errorMessage(error),
         })
@@ -69,7 +69,7 @@ function readServers(file: string, log: Logger): readonly ServerInfo[] {
     const list: unknown = JSON.parse(readSmallFile(file) ?? '[]')
     return Array.isArray(list) ? list.map(readServer) : []
   } catch (error) {
-    log.warn('the remembered servers cannot be read', { file, error: errorMessage(error) })
+    log.warn('failed to read the known servers file', { file, error: errorMessage(error) })
     return []
   }
 }

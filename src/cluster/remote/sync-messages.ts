@@ -55,14 +55,14 @@ export function readRemoteNode(body: unknown): NodeContents {
 
 /** What of `sync/write` was refused, as a server says. @throws MusterError CLUSTER_MESSAGE */
 export const readRefusals = (body: unknown): readonly SyncRefusal[] =>
-  new Shape(body, 'the outcome of a sync').list('refused', maxEntries, item => item as SyncRefusal)
+  new Shape(body, 'a sync result').list('refused', maxEntries, item => item as SyncRefusal)
 
 function readNode(value: unknown): NodeData {
   const shape = new Shape(value, 'a node')
   const { taggedAddresses, meta } = value as NodeData
   assertMaps({ taggedAddresses, meta })
   const [name, address] = [shape.text('node'), shape.text('address')]
-  const fault = isIP(address) === 0 ? `${JSON.stringify(address)} is no address` : nodeNameFault(name)
+  const fault = isIP(address) === 0 ? `${JSON.stringify(address)} is not an IP address` : nodeNameFault(name)
   if (fault !== undefined) throw new MusterError('CLUSTER_MESSAGE', `a node: ${fault}`, { status: 400 })
   return { node: name, id: shape.text('id'), address, taggedAddresses, meta }
 }
@@ -123,5 +123,5 @@ function assertMaps(maps: Readonly<Record<string, unknown>>): void {
 /** A text of any length: the body's limit bounds it. @throws MusterError CLUSTER_MESSAGE */
 function text(value: unknown): string {
   if (typeof value === 'string') return value
-  throw new MusterError('CLUSTER_MESSAGE', 'a text is missing', { status: 400 })
+  throw new MusterError('CLUSTER_MESSAGE', 'expected a string', { status: 400 })
 }

@@ -114,7 +114,7 @@ function* together({
 
 const readTerms: CallTerms = {
   from: 'agents',
-  needs: { decidedInside: 'it shows what the caller may read' },
+  needs: { decidedInside: 'results are filtered by the permissions of the caller' },
   shows: ['node', 'service'],
   anyServer: true,
 }
@@ -126,7 +126,7 @@ export function registerSyncHandlers(
   onRefused?: (denied: NonNullable<SyncRefusal['denied']>) => void,
 ): void {
   server.handle(syncMethods.read, readTerms, async (body, { who }) => {
-    const node = new Shape(body, 'a question for a node').text('node')
+    const node = new Shape(body, 'a node request').text('node')
     await catalog.barrier()
     const { node: found = null, ...contents } = nodeContents(catalog, node, await who())
     return { ...contents, node: found }

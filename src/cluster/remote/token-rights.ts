@@ -20,7 +20,7 @@ export interface DescribedToken {
 const method = 'acl/token'
 const terms: CallTerms = {
   from: 'agents',
-  needs: { decidedInside: 'whoever has a token may ask what it may do' },
+  needs: { decidedInside: 'any token may query its own permissions' },
   shows: 'nothing secret',
   anyServer: true,
 }
@@ -111,7 +111,7 @@ export class RemoteRights {
    */
   known(secret: string): Caller {
     const known = this.#known.get(secret)
-    if (known === undefined) throw new MusterError('NOT_READY', 'what the token may do is not known yet')
+    if (known === undefined) throw new MusterError('NOT_READY', 'the token has not been resolved yet')
     return callerOf(known)
   }
 
@@ -210,7 +210,7 @@ const isAnswer = ({ code }: MusterError): boolean => code.startsWith('ACL_')
 
 /** @throws MusterError CLUSTER_MESSAGE */
 function readDescribed(body: unknown): DescribedToken {
-  const answer = new Shape(body, 'what a token may do')
+  const answer = new Shape(body, 'a token description')
   return {
     accessor: answer.optionalText('accessor'),
     ...(answer.has('expires') && { expires: answer.number('expires') }),
@@ -222,6 +222,6 @@ function readDescribed(body: unknown): DescribedToken {
 function readPart(value: unknown): Part {
   const { id, policy, rules, language } = fieldsOf(value)
   if (typeof id !== 'string' || typeof policy !== 'string' || typeof rules !== 'string')
-    throw new MusterError('CLUSTER_MESSAGE', 'a part of the rights of a token lacks its rules', { status: 400 })
+    throw new MusterError('CLUSTER_MESSAGE', 'a policy of a token is missing its rules', { status: 400 })
   return { id, policy, rules, language: language === 'legacy' ? 'legacy' : 'current' }
 }

@@ -32,7 +32,7 @@ export function upstreams(rpc: RpcClient, candidates: Candidates): RequestRoute 
           return await rpc.ask(address, request, signal)
         } catch (error) {
           if (!isUnreachable(error)) throw error
-          if (signal.aborted) throw new MusterError('CLUSTER_ABORTED', 'the request was given up', { cause: error })
+          if (signal.aborted) throw new MusterError('CLUSTER_ABORTED', 'the request was aborted', { cause: error })
           candidates.failed?.(address)
         }
       }

@@ -125,7 +125,7 @@ export class DirectorySync {
         if (this.#waiting.get(id) === write) this.#waiting.delete(id)
       }
     } catch (error) {
-      log.debug('what is known of other datacenters could not be kept', { error: errorMessage(error) })
+      log.debug('failed to persist the servers of other datacenters', { error: errorMessage(error) })
     } finally {
       this.#writing = false
     }

@@ -75,7 +75,7 @@ export class Joining {
         this.#giveUp(error, attempt)
         return
       }
-      this.#failures.tell('warn', 'other datacenters could not be joined', errorMessage(error), {
+      this.#failures.tell('warn', 'failed to join other datacenters', errorMessage(error), {
         attempt,
         again: retryInterval / 1000,
         error: errorMessage(error),
@@ -91,7 +91,7 @@ export class Joining {
       log,
       options: { gaveUp, retryJoin },
     } = this.#parts
-    log.error('retry_join_wan is given up: no address answered', { attempts, error: errorMessage(cause) })
+    log.error('giving up on retry_join_wan: no address responded', { attempts, error: errorMessage(cause) })
     gaveUp?.(
       new MusterError('CLUSTER_JOIN_EXHAUSTED', 'agent: max join WAN retry exhausted, exiting', {
         hint: `none of ${retryJoin.join(', ')} answered in ${attempts} attempts; the last failure: ${errorMessage(cause)}`,

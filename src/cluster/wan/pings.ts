@@ -90,7 +90,7 @@ export class Pings {
       const now = clock.monotonic()
       const { self: who, coordinate } = readPong(answer)
       heard(who)
-      if (who.id !== info.id) throw new Error(`${wanName(who)} answers there by now`)
+      if (who.id !== info.id) throw new Error(`the address now belongs to ${wanName(who)}`)
       server.coordinate = coordinate ?? server.coordinate
       if (warm && coordinate !== undefined) place.measured(info.id, (now - before) / 1000, coordinate)
       Object.assign(server, { misses: 0, heard: now, due: now + this.#interval(pace.usual) })
@@ -101,7 +101,7 @@ export class Pings {
       server.due = clock.monotonic() + (failed ? this.#interval(pace.failed) : pace.retry)
       if (!failed || server.status !== 'alive') return
       known.mark(server, 'failed', clock.monotonic())
-      log.warn('a server of the WAN does not answer', {
+      log.warn('WAN server is not responding', {
         server: wanName(info),
         address: wanAddress(info),
         error: errorMessage(error),

@@ -43,7 +43,7 @@ export function remoteQueries({
     methods.query,
     {
       from: 'servers',
-      needs: { decidedInside: 'it finds what the caller may see' },
+      needs: { decidedInside: 'results are filtered by the permissions of the caller' },
       shows: shownByQueries,
       wan: true,
       bodyLimit: queryLimit,
@@ -68,7 +68,7 @@ export function remoteQueries({
         }))
         return answer === undefined ? undefined : readInstances(answer.found)
       } catch (error) {
-        log.warn('a prepared query could not be asked in another datacenter', {
+        log.warn('failed to run a prepared query in another datacenter', {
           datacenter,
           error: errorMessage(error),
         })

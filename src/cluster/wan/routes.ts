@@ -73,7 +73,7 @@ export class Routes {
         return await ask(wanAddress(server.info))
       } catch (error) {
         if (!isUnreachable(error)) throw error
-        log.debug('a server of another datacenter did not answer', {
+        log.debug('a server in another datacenter did not respond', {
           server: wanName(server.info),
           error: errorMessage(error),
         })

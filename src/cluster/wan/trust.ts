@@ -12,7 +12,7 @@ import { wanAddress, wanName } from './known-servers.js'
  */
 export const terms = {
   from: 'servers',
-  needs: { decidedInside: 'what a caller says of servers counts only when it may change access rules' },
+  needs: { decidedInside: 'server information is accepted only from callers with acl or operator write permission' },
   shows: 'nothing secret',
   wan: true,
   bodyLimit: 16 * 1024,
@@ -45,7 +45,7 @@ export class StrangerLog {
   }
 
   tell(info: ServerInfo): void {
-    this.#repeats.tell('warn', 'a server of another datacenter is not taken in', wanName(info), {
+    this.#repeats.tell('warn', 'ignoring an untrusted server from another datacenter', wanName(info), {
       server: wanName(info),
       address: wanAddress(info),
       hint: 'its replication or agent token needs acl = "write" here; or join it from here: muster join -wan',

@@ -35,7 +35,7 @@ export interface WanPong {
 
 /** @throws MusterError CLUSTER_MESSAGE */
 export function readWanHello(value: unknown): WanHello {
-  const hello = new Shape(value, 'a hello over the WAN')
+  const hello = new Shape(value, 'a WAN handshake')
   return { self: readSelf(value), servers: hello.list('servers', maxServers, readServer) }
 }
 

@@ -198,7 +198,7 @@ class WanNode implements Wan {
               { timeout: pace.leave, token: this.#token },
             )
           } catch (error) {
-            log.debug('a server of the WAN was not told of the leave', {
+            log.debug('failed to notify a WAN server of the leave', {
               server: wanName(info),
               error: errorMessage(error),
             })
@@ -284,7 +284,7 @@ class WanNode implements Wan {
     try {
       await this.#greet(wanAddress(one.info))
     } catch (error) {
-      this.#options.log.debug('nothing could be compared with a server of another datacenter', {
+      this.#options.log.debug('failed to exchange server lists with another datacenter', {
         server: wanName(one.info),
         error: errorMessage(error),
       })
@@ -334,7 +334,7 @@ class WanNode implements Wan {
     if (known === undefined || known.status === 'left' || !isTrusted(caller)) return
     this.#known.mark(known, 'left', this.#options.clock.monotonic())
     this.#directory.drop(known.info)
-    this.#options.log.info('a server of the WAN left', { server: wanName(known.info) })
+    this.#options.log.info('WAN server left', { server: wanName(known.info) })
   }
 
   #assertListening(): void {
@@ -346,7 +346,7 @@ class WanNode implements Wan {
     if (this.#isForeign(other) || this.#isOwn(other.id)) return
     throw new MusterError(
       'CLUSTER_WRONG_DATACENTER',
-      `server '${other.name}' is of a datacenter that is called '${other.datacenter}' as well, but is no member of this one`,
+      `server '${other.name}' belongs to a different datacenter that is also named '${other.datacenter}'`,
       {
         status: 400,
         hint: 'servers of one datacenter join each other without -wan; two datacenters need two names',
@@ -364,9 +364,9 @@ class WanNode implements Wan {
     if (info.id === self().id || this.#leaving || info.ports.wan <= 0) return
     if (!this.#isForeign(info) && !this.#isOwn(info.id)) return
     const news = this.#known.learn(info, 'self', clock.monotonic())
-    if (news === 'refused') log.warn('a server of the WAN is left out: there are too many', { server: wanName(info) })
+    if (news === 'refused') log.warn('ignoring a WAN server: too many servers', { server: wanName(info) })
     if (news === 'new' || news === 'changed') {
-      log.info(news === 'new' ? 'a server of the WAN joined' : 'a server of the WAN is back or has moved', {
+      log.info(news === 'new' ? 'WAN server joined' : 'WAN server recovered or moved', {
         server: wanName(info),
         address: wanAddress(info),
       })

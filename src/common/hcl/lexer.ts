@@ -125,11 +125,11 @@ export class HclLexer {
     const found = String.fromCodePoint(this.#text.codePointAt(at) ?? 0)
     const hint =
       first === "'" || /[“”„‘’]/.test(found)
-        ? 'text stands in straight double quotes: "…"'
+        ? 'strings need straight double quotes: "…"'
         : first === ';'
           ? 'attributes are separated by line breaks, not ";"'
           : undefined
-    return new FaultError({ at, message: `found ${quoted(found)}, which begins nothing that HCL knows`, hint })
+    return new FaultError({ at, message: `found ${quoted(found)}, which is not valid HCL here`, hint })
   }
 
   #match(pattern: RegExp): string {

@@ -242,5 +242,5 @@ const listHint = (token: Token, open: string): string =>
 
 function wordHint(word: string): string {
   const simple = word.toLowerCase()
-  return simple === 'true' || simple === 'false' ? `write ${simple}, in small letters` : `text needs quotes: "${word}"`
+  return simple === 'true' || simple === 'false' ? `write ${simple} in lowercase` : `text needs quotes: "${word}"`
 }

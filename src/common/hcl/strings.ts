@@ -31,12 +31,12 @@ export function readHclString(text: string, at: number, lines: LineMap): Read {
     const found = text[i]
     if (found === '"') return { value: value + text.slice(plain, i), end: i + 1 }
     if (found === '\n') {
-      const message = `the text that opens at ${lines.label(at)} is not closed on its line`
+      const message = `the string that opens at ${lines.label(at)} is not closed on its line`
       throw new FaultError({
         at: i,
         other: at,
         message,
-        hint: 'a closing " is missing; for text of several lines write <<EOF',
+        hint: 'a closing " is missing; for a multi-line string use <<EOF',
       })
     }
     if (found === '\\') {
@@ -47,7 +47,7 @@ export function readHclString(text: string, at: number, lines: LineMap): Read {
       i = behindInterpolation(text, i, lines)
     } else i++
   }
-  const message = `the text that opens at ${lines.label(at)} is never closed: the file ends here`
+  const message = `the string that opens at ${lines.label(at)} is never closed: the file ends here`
   throw new FaultError({ at: endOf(text), other: at, message, hint: 'a closing " is missing' })
 }
 
@@ -63,7 +63,7 @@ function readEscape(text: string, at: number): Read {
   }
   throw new FaultError({
     at,
-    message: `${quoted(text.slice(at, at + 2))} begins no escape that HCL knows`,
+    message: `HCL has no escape sequence ${quoted(text.slice(at, at + 2))}`,
     hint: 'write \\\\ for a backslash',
   })
 }
@@ -108,12 +108,12 @@ export function readHeredoc(text: string, at: number, lines: LineMap): Read {
     body.push(line)
     from = end + 1
   }
-  const message = `the text that opens at ${lines.label(at)} is never closed: the file ends here`
+  const message = `the heredoc that opens at ${lines.label(at)} is never closed: the file ends here`
   throw new FaultError({
     at: endOf(text),
     other: at,
     message,
-    hint: `write ${mark ?? ''} on a line of its own behind the text`,
+    hint: `write ${mark ?? ''} on a line of its own after the text`,
   })
 }
 

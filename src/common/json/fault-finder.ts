@@ -152,9 +152,9 @@ class FaultFinder {
         }
         at += (escape.length || 2) - 1
       } else if (!this.#dialect.hasControls && this.#text.charCodeAt(at) < 0x20)
-        return { at, message: 'control characters must be escaped in a text' }
+        return { at, message: 'control characters must be escaped in a string' }
     }
-    return this.#unclosed('the text', start, `a closing ${quote ?? ''} is missing`)
+    return this.#unclosed('the string', start, `a closing ${quote ?? ''} is missing`)
   }
 
   #close(): State {
@@ -249,7 +249,7 @@ class FaultFinder {
       }
     const simple = value.toLowerCase()
     if (simple === 'true' || simple === 'false' || simple === 'null')
-      return { ...fault, hint: `write ${simple}, in small letters` }
+      return { ...fault, hint: `write ${simple} in lowercase` }
     if (/^0\d+$/.test(value)) return { ...fault, hint: 'a number does not begin with 0' }
     return { ...fault, hint: `text needs quotes: "${value.replace(/[“”„]/g, '')}"` }
   }

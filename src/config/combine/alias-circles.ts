@@ -30,4 +30,4 @@ const circleWarning = (circle: readonly string[], at: Origin | undefined): Diagn
 
 /** What is to be said about a circle, in files and over the API. */
 export const circleMessage = (circle: readonly string[]): string =>
-  `the alias checks mirror each other in a circle: ${circleText(circle)}`
+  `the alias checks form a cycle: ${circleText(circle)}`

@@ -99,7 +99,7 @@ function noteId(
     problems.error(
       ['id'],
       'duplicate-id',
-      `the check id "${id}" stands twice in this service: at ${first} and at ${place}`,
+      `the check id "${id}" appears twice in this service: at ${first} and at ${place}`,
       'give one of them another id',
     )
 }

@@ -49,14 +49,14 @@ function judgeName(name: string, problems: Problems): void {
     problems.warning(
       ['name'],
       'dns-name',
-      `the name "${name}" may not be found over DNS: letters, digits and dashes are safe there`,
+      `the name "${name}" may not be discoverable over DNS: only letters, digits and dashes are safe`,
       'rename it if it is looked up over DNS',
     )
   } else if (name.length > labelLimit) {
     problems.warning(
       ['name'],
       'dns-name',
-      `the name "${name}" cannot be found over DNS: it has ${name.length} letters, ${labelLimit} fit`,
+      `the name "${name}" is not discoverable over DNS: it has ${name.length} characters, the limit is ${labelLimit}`,
       'shorten it if it is looked up over DNS',
     )
   }
@@ -97,4 +97,4 @@ function judgeWeights({ weights }: WrittenService, problems: Problems): void {
 }
 
 const wildcard = (address: string): string =>
-  `"${address}" is where a program listens, not an address that others can reach`
+  `"${address}" is a wildcard bind address, not an address that others can reach`

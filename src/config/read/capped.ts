@@ -38,7 +38,7 @@ export function hiddenFindings(file: string, { errors, warnings }: Hidden): read
       at: { file, line: 1, column: 1 },
       more: { errors, warnings },
       message: `… and ${counts} more in this file`,
-      hint: 'mend those above first: many of a kind often have one cause',
+      hint: 'fix the ones above first: many similar problems often have one cause',
     },
   ]
 }

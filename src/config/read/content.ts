@@ -95,8 +95,8 @@ const emptyAt = (file: string, text: string): Diagnostic => ({
   severity: 'warning',
   code: 'empty-file',
   at: { file, line: 1, column: 1 },
-  message: `the file ${text === '' ? 'is empty' : 'holds nothing but blanks and comments'}: it declares nothing, and what it declared before stays`,
-  hint: 'write {} into a JSON file, or remove the file, to take away what it declared',
+  message: `the file ${text === '' ? 'is empty' : 'contains only whitespace and comments'}: it declares nothing, and what it declared before stays`,
+  hint: 'to remove its declarations, delete the file, or write {} if it is JSON',
 })
 
 type Places = Pick<Content, 'place' | 'name'>

@@ -1,6 +1,6 @@
 /** What to do where Consul would ask a cloud for its machines: in a diagnostic, and in docs/consul.md. */
 export const insteadOfCloudJoin =
-  'name a DNS name whose addresses are those of the servers, or list the addresses; or let a script write them into a file of this directory, '
+  'use a DNS name that resolves to the servers, list their addresses, or have a script write them to a file in this directory, '
   + 'as {"retry_join": [...]}'
 
 /** A key that is refused although some version of Consul knows it: what it was, and what to write now. */
@@ -9,7 +9,7 @@ export interface GoneKey {
   readonly hint: string
 }
 
-const cloud: GoneKey = { why: 'the machines of a cloud are not looked up', hint: insteadOfCloudJoin }
+const cloud: GoneKey = { why: 'cloud auto-join is not supported', hint: insteadOfCloudJoin }
 
 /**
  * Keys of a file that only Consul before 1.0 took. Those that are plain other spellings are aliases of the schemas
@@ -22,7 +22,7 @@ const ofFiles: ReadonlyMap<string, GoneKey> = new Map([
   [
     'advertise_addrs',
     {
-      why: 'Consul 1.0 took it out',
+      why: 'Consul 1.0 removed it',
       hint: 'write the address into "advertise_addr" or "advertise_addr_wan", and ports into "ports"',
     },
   ],
@@ -35,7 +35,7 @@ const ofServices: ReadonlyMap<string, GoneKey> = new Map([
   [
     'ports',
     {
-      why: 'several named ports are of Consul 1.22',
+      why: 'multiple named ports are a Consul 1.22 feature',
       hint: 'write the default one as "port", and declare a service for each of the others',
     },
   ],

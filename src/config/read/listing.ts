@@ -75,8 +75,8 @@ function listFile(given: string, forced: ConfigFormat | undefined): Listing {
       severity: 'error',
       code: 'unknown-format',
       at: { file: given, line: 1, column: 1 },
-      message: `the name of ${given} does not say what it is written in`,
-      hint: 'name it .json, .json5 or .hcl, or give -config-format',
+      message: `cannot determine the format of ${given} from its name`,
+      hint: 'use the extension .json, .json5 or .hcl, or pass -config-format',
     },
   }
 }
@@ -174,7 +174,7 @@ export const unreadableAt = (file: string, error: unknown): Diagnostic => ({
   message: `cannot read ${file}: ${errorMessage(error)}`,
   hint:
     errorCode(error) === 'ELOOP'
-      ? 'remove the symbolic link that leads to itself'
+      ? 'remove the symbolic link loop'
       : 'make it readable for the user that the agent runs as',
 })
 
@@ -183,7 +183,7 @@ export const tooLargeAt = (file: string, size: number, limit: number): Diagnosti
   severity: 'error',
   code: 'too-large',
   at: { file, line: 1, column: 1 },
-  message: `${file} has ${size} bytes, and ${limit} are read at most`,
+  message: `${file} has ${size} bytes, more than the ${limit} allowed`,
   hint: 'split it into several files',
 })
 
@@ -207,12 +207,12 @@ export function skippedAt(file: string, forced: ConfigFormat | undefined): Diagn
   if ((found.isFile() || found.isSymbolicLink()) && formatOf(file, forced) === undefined) {
     return finding(
       'its name does not end in .json, .json5 or .hcl',
-      'rename it, or give -config-format to read every file',
+      'rename it, or pass -config-format to read every file',
     )
   }
-  if (!found.isSymbolicLink()) return finding(`it is ${kindOf(found)}`, 'remove it, or put a file in its place')
+  if (!found.isSymbolicLink()) return finding(`it is ${kindOf(found)}`, 'remove it, or replace it with a file')
   const target = fs.statSync(file, { throwIfNoEntry: false })
-  return target && finding(`it is a symbolic link to ${kindOf(target)}`, 'let it lead to a file')
+  return target && finding(`it is a symbolic link to ${kindOf(target)}`, 'point it at a file')
 }
 
 /**
@@ -231,7 +231,7 @@ export function danglingAt(file: string): Diagnostic | undefined {
       target === undefined
         ? `${file} is a symbolic link to ${where}, which is not there`
         : `${file} is a symbolic link to ${where}, which is ${kindOf(target)}`,
-    hint: 'make what the link leads to, or remove the link to take away what it declared',
+    hint: 'create the link target, or remove the link to drop its declarations',
   }
 }
 
@@ -262,8 +262,8 @@ export const emptyFolderAt = (folder: string): Diagnostic => ({
   severity: 'warning',
   code: 'empty-directory',
   at: { file: folder, line: 1, column: 1 },
-  message: `no file in ${folder} is read: it declares nothing`,
-  hint: 'put .json, .json5 or .hcl files into it, or give another directory',
+  message: `${folder} contains no config files: it declares nothing`,
+  hint: 'add .json, .json5 or .hcl files to it, or specify another directory',
 })
 
 /**
@@ -274,8 +274,8 @@ export const replacedAt = (folder: string): Diagnostic => ({
   severity: 'error',
   code: 'directory-replaced',
   at: { file: folder, line: 1, column: 1 },
-  message: `${folder} is another directory than before and holds no file: what the former one declared stays`,
-  hint: 'put the files into it, or reload ("muster reload") to take away what is declared',
+  message: `${folder} was replaced by an empty directory: keeping its previous declarations`,
+  hint: 'restore the files, or run "muster reload" to drop the declarations',
 })
 
 /** The finding for a file or folder that the command line names and that does not exist. */
@@ -284,5 +284,5 @@ export const missingAt = (file: string): Diagnostic => ({
   code: 'missing',
   at: { file, line: 1, column: 1 },
   message: `there is no file or folder ${file}`,
-  hint: 'name an existing one',
+  hint: 'specify an existing path',
 })

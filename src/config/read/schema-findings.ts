@@ -149,7 +149,7 @@ function unknownKey(path: Path, node: KeyNode | undefined, key: string): Finding
       what: 'key',
       severity: 'error',
       code: 'gone-key',
-      message: `${quote(key)} is not taken: ${gone.why}`,
+      message: `${quote(key)} is not accepted: ${gone.why}`,
       hint: gone.hint,
     }
   }

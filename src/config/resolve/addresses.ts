@@ -50,7 +50,7 @@ function resolveBind(reader: Reader, alone: boolean, interfaces: Interfaces): st
     reader.report('bind_addr', {
       code: 'bad-address',
       message: 'bind_addr cannot be empty',
-      hint: 'name an IP address, or leave it out',
+      hint: 'specify an IP address, or leave it out',
     })
   return (
     singleAddress(reader, 'bind_addr', interfaces)
@@ -65,7 +65,7 @@ function resolveAdvertise(reader: Reader, bind: string, interfaces: Interfaces):
     reader.report('advertise_addr', {
       code: 'bad-address',
       message: 'advertise_addr cannot be 0.0.0.0, :: or [::]',
-      hint: 'name the address that others reach',
+      hint: 'specify an address that other agents can reach',
     })
     return loopback
   }
@@ -154,8 +154,8 @@ function listenerAddresses(reader: Reader, key: string, interfaces: Interfaces, 
         const what = key.endsWith('.dns') ? 'DNS address' : quote(key)
         reader.report(key, {
           code: 'bad-address',
-          message: sockets ? `${text} names no path` : `${what} cannot be a unix socket`,
-          hint: sockets ? 'write unix:///path' : 'name an IP address',
+          message: sockets ? `${text} has no path` : `${what} cannot be a unix socket`,
+          hint: sockets ? 'write unix:///path' : 'specify an IP address',
         })
         return []
       }

@@ -9,7 +9,7 @@ export function networks(reader: Reader, key: string): readonly string[] {
     if (isCidr(network)) return
     reader.report(`${key}[${i}]`, {
       code: 'bad-cidr',
-      message: `a network is written as an address and the length of its prefix, found ${quote(network)}`,
+      message: `a network must be in CIDR notation, found ${quote(network)}`,
       hint: isIP(network) === 0 ? 'write e.g. "192.0.2.0/24"' : `write "${network}/${isIPv6(network) ? 128 : 32}"`,
     })
   })

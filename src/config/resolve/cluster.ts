@@ -22,8 +22,8 @@ export function resolveCluster(reader: Reader, bindAddr: string, interfaces: Int
     reader.report('disable_remote_exec', {
       severity: 'warning',
       code: 'remote-exec',
-      message: '"disable_remote_exec": false lets whoever may fire events and write keys run programs on this machine',
-      hint: "let only those reach the HTTP ports of the datacenter's agents who may do that",
+      message: '"disable_remote_exec": false lets anyone who can fire events and write keys run programs on this machine',
+      hint: 'restrict access to the HTTP ports of all agents in the datacenter to trusted clients',
     })
   }
   const reach = (key: string): readonly string[] => joinAddresses(reader, key, interfaces)
@@ -108,7 +108,7 @@ function joinAddresses(reader: Reader, key: string, interfaces: Interfaces): rea
     if (/\bprovider\s*=/.test(text)) {
       reader.report(place, {
         code: 'no-discovery',
-        message: `${quote(text)}: the machines of a cloud are not looked up`,
+        message: `${quote(text)}: cloud auto-join is not supported`,
         hint: insteadOfCloudJoin,
       })
       return []
@@ -120,7 +120,7 @@ function joinAddresses(reader: Reader, key: string, interfaces: Interfaces): rea
         if (isHostPort(part)) return [part]
         reader.report(place, {
           code: 'bad-address',
-          message: `an agent to join is named by a host with or without a port, found ${quote(part)}`,
+          message: `a join address must be a host with an optional port, found ${quote(part)}`,
           hint: 'write e.g. "10.0.0.1" or "10.0.0.1:8301"',
         })
         return []

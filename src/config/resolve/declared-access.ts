@@ -49,7 +49,7 @@ export function resolveDeclaredAccess(
   const { server, acl } = settings
   const found = reader.written(base)
   if (found === undefined) return nothing
-  const why = acl.enabled ? (server ? undefined : 'servers alone keep such objects') : 'access control is off'
+  const why = acl.enabled ? (server ? undefined : 'only servers store ACL objects') : 'ACLs are disabled'
   if (why !== undefined && !reader.isPartial)
     reader.report(base, {
       severity: 'warning',
@@ -186,7 +186,7 @@ class AccessResolver {
         severity: 'warning',
         code: 'no-effect',
         message: `the ${definition.kind} ${quote(definition.name)} has no effect here: such objects come from the primary datacenter, ${quote(this.#primary)}`,
-        hint: 'declare it in the files of the servers there',
+        hint: 'declare it in the config files of the servers in the primary datacenter',
       })
       return
     }
@@ -267,7 +267,7 @@ class AccessResolver {
       message: `no ${what} ${quote(name)} is declared`,
       hint:
         near === undefined
-          ? `what files declare refers to what files declare: add it to "${base}"`
+          ? `declared objects can only refer to other declared objects: add it to "${base}"`
           : `did you mean ${quote(near)}?`,
     })
   }

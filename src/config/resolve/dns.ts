@@ -56,7 +56,7 @@ function recursor(reader: Reader, key: string, text: string): string[] {
     reader.report(key, {
       code: 'bad-address',
       message: 'DNS recursor address cannot be 0.0.0.0, :: or [::]',
-      hint: 'name the address of a DNS server',
+      hint: 'specify the address of a DNS server',
     })
   } else if ((isIP(host) === 0 && !isHostName(host)) || port === undefined) {
     reader.report(key, {

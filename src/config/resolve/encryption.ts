@@ -21,8 +21,8 @@ function checkKey(reader: Reader, text: string, { server, lone }: Parameters<typ
     if (server && !lone && servers.issuer === undefined) {
       reader.report('encrypt', {
         code: 'bad-value',
-        message: '"encrypt" is a join key, which makes client agents alone, and this is a server',
-        hint: 'give servers the key that the join key was made from',
+        message: '"encrypt" is a join key, which is only for client agents, but this is a server',
+        hint: 'give servers the key that the join key was derived from',
       })
     }
   } catch (error) {

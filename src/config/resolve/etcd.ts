@@ -24,7 +24,7 @@ export function resolveEtcd(reader: Reader): Settings['etcd'] {
     const message =
       endpoints.length > 0
         ? `${quote(key(name))} is ignored: with "store.etcd.endpoints" the agent runs no etcd of its own`
-        : `${quote(key(name))} is ignored: it is about the etcd at "store.etcd.endpoints", and none is named`
+        : `${quote(key(name))} is ignored: it applies to an external etcd, and "store.etcd.endpoints" is not set`
     reader.report(key(name), { severity: 'warning', code: 'ignored-key', message })
   }
   if (text('program') === '')
@@ -51,13 +51,13 @@ function checkEndpoint(reader: Reader, place: string, endpoint: string): void {
   if (rest.includes('@')) {
     reader.report(place, {
       code: 'bad-address',
-      message: 'an endpoint of etcd carries no user or password',
+      message: 'an etcd endpoint must not contain a user or password',
       hint: 'write them into "store.etcd.user" and "store.etcd.password"',
     })
   } else if (scheme === undefined || !/:\d+$/.test(rest) || !isHostPort(rest)) {
     reader.report(place, {
       code: 'bad-address',
-      message: `an endpoint of etcd is http(s)://host:port, found ${quote(endpoint)}`,
+      message: `an etcd endpoint must be http(s)://host:port, found ${quote(endpoint)}`,
       hint: 'write e.g. "http://10.0.0.5:2379"',
     })
   }
@@ -73,7 +73,7 @@ function checkPairs(reader: Reader, endpoints: readonly string[]): void {
     if (reader.text(key(one)) === '' || reader.text(key(other)) !== '') continue
     reader.report(key(one), {
       code: 'missing-key',
-      message: `"store.etcd.${one}" needs "store.etcd.${other}" beside it`,
+      message: `"store.etcd.${one}" needs "store.etcd.${other}" as well`,
       hint: `add "${other}"`,
     })
   }
@@ -81,8 +81,8 @@ function checkPairs(reader: Reader, endpoints: readonly string[]): void {
     reader.report(key('password'), {
       severity: 'warning',
       code: 'plain-password',
-      message: 'the password of etcd travels without encryption',
-      hint: 'use an endpoint of https://',
+      message: 'the etcd password is sent in plaintext',
+      hint: 'use an https:// endpoint',
     })
   }
 }

@@ -12,7 +12,7 @@ export function resolveHttp(reader: Reader): Settings['http'] {
     if (!path.startsWith('/')) {
       reader.report(`http_config.block_endpoints[${i}]`, {
         code: 'bad-value',
-        message: `an endpoint to block begins with "/", found ${quote(path)}`,
+        message: `a blocked endpoint must start with "/", found ${quote(path)}`,
         hint: `write "/${path}"`,
       })
     }
@@ -41,8 +41,8 @@ function resolveHosts(reader: Reader): readonly string[] {
     if (!/^\.?[a-z0-9_-]+(\.[a-z0-9_-]+)*$/.test(name)) {
       reader.report(`http_config.allowed_hosts[${i}]`, {
         code: 'bad-value',
-        message: `a host to allow is a name such as "consul.example.com", found ${quote(host)}`,
-        hint: 'leave out scheme, port and path; ".example.com" stands for all names below example.com',
+        message: `an allowed host must be a name such as "consul.example.com", found ${quote(host)}`,
+        hint: 'leave out scheme, port and path; ".example.com" matches all subdomains of example.com',
       })
     }
     return name
@@ -59,7 +59,7 @@ export function resolveUi(reader: Reader, settings: Pick<Settings, 'engine' | 'a
   if (!/^(?:\/[A-Za-z0-9_-]+)+\/$/.test(contentPath) || contentPath.startsWith('/v1/')) {
     reader.report('ui_config.content_path', {
       code: 'bad-value',
-      message: `"content_path" is a path of letters, digits, "-" and "_" beside that of the API, found ${quote(path)}`,
+      message: `"content_path" must be a path of letters, digits, "-" and "_" outside /v1/, found ${quote(path)}`,
       hint: 'write e.g. "/ui/"',
     })
   }

@@ -53,7 +53,7 @@ function nodeName(reader: Reader, hostname: string): string {
     reader.report('node_name', {
       severity: 'warning',
       code: 'not-a-dns-name',
-      message: `the node name ${quote(name)} cannot be asked for over DNS`,
+      message: `the node name ${quote(name)} is not discoverable over DNS`,
       hint: 'use letters, digits and "-", at most 63 of them',
     })
   }
@@ -66,7 +66,7 @@ function nodeId(reader: Reader): string {
     reader.report('node_id', {
       code: 'bad-value',
       message: `"node_id" must be a UUID, found ${quote(id)}`,
-      hint: 'leave it out: one is made and kept in the data folder',
+      hint: 'leave it out to generate one and persist it in the data directory',
     })
   }
   return id

@@ -142,8 +142,8 @@ function resolveChecks(
     reader.report('enable_script_checks', {
       severity: 'warning',
       code: 'remote-scripts',
-      message: '"enable_script_checks" lets whoever reaches the HTTP API run programs on this machine',
-      hint: 'use "enable_local_script_checks", or name who may write in "http_config.allow_write_http_from"',
+      message: '"enable_script_checks" lets anyone who can reach the HTTP API run programs on this machine',
+      hint: 'use "enable_local_script_checks", or restrict writes with "http_config.allow_write_http_from"',
     })
   }
   return {
@@ -189,7 +189,7 @@ function resolveDataDir(reader: Reader, { dev, kindOf }: Environment): string {
     reader.report('data_dir', {
       code: 'bad-value',
       message: `data_dir ${JSON.stringify(folder)} is not a folder`,
-      hint: 'name a folder',
+      hint: 'specify a directory',
     })
   return folder
 }

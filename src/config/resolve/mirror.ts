@@ -8,20 +8,20 @@ export function resolveMirror(reader: Reader, { server }: Pick<Settings, 'server
   if (address !== '' && !isApiAddress(address))
     reader.report('mirror.address', {
       code: 'bad-address',
-      message: `the address of a Consul is http(s)://host:port, found ${quote(address)}`,
+      message: `the Consul address must be http(s)://host:port, found ${quote(address)}`,
       hint: 'e.g. "http://consul.example:8500"',
     })
   if (address !== '' && !server)
     reader.report('mirror.address', {
       severity: 'warning',
       code: 'ignored-key',
-      message: '"mirror" is ignored: this is a client agent, and servers mirror a Consul',
+      message: '"mirror" is ignored: this is a client agent, and only servers mirror Consul',
     })
   if (address === '' && reader.written('mirror.token') !== undefined)
     reader.report('mirror.token', {
       severity: 'warning',
       code: 'ignored-key',
-      message: '"mirror.token" is ignored: no "mirror.address" is named',
+      message: '"mirror.token" is ignored: "mirror.address" is not set',
     })
   return {
     address: address.replace(/\/$/, ''),

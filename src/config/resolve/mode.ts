@@ -71,7 +71,7 @@ function checkBootstrap(reader: Reader): void {
     reader.report('bootstrap', {
       severity: 'warning',
       code: 'bootstrap',
-      message: '"bootstrap" and "bootstrap_expect": 1 say the same',
+      message: '"bootstrap" and "bootstrap_expect": 1 are equivalent',
       hint: 'keep "bootstrap_expect"',
     })
   }
@@ -94,24 +94,24 @@ function checkBootstrap(reader: Reader): void {
 /** A -dev server keeps everything in its own memory, so it cannot be a part of anything on the LAN. */
 function checkDev(reader: Reader): void {
   const join = lanJoin(reader)
-  const hint = 'leave out -dev, and name a folder with -data-dir'
+  const hint = 'leave out -dev, and specify a directory with -data-dir'
   if (reader.written('server') === false)
     reader.report('server', {
       code: 'dev-mode',
-      message: '-dev makes a server of its own, and "server" is false',
+      message: '-dev runs a single server, but "server" is false',
       hint,
     })
   if (reader.number('bootstrap_expect') > 1) {
     reader.report('bootstrap_expect', {
       code: 'dev-mode',
-      message: '-dev makes a server of its own, which waits for no others: "bootstrap_expect" can only be 1',
+      message: '-dev runs a single server: "bootstrap_expect" can only be 1',
       hint,
     })
   }
   if (join !== undefined)
     reader.report(join, {
       code: 'dev-mode',
-      message: `-dev makes a server of its own, which joins no others: ${quote(join)} cannot be used with it`,
+      message: `-dev runs a single server, which joins no others: ${quote(join)} cannot be used with it`,
       hint,
     })
   if (reader.list('store.etcd.endpoints').length > 0) {
@@ -136,7 +136,7 @@ function checkExternal(reader: Reader): void {
     reader.report(key, {
       severity: 'warning',
       code: 'ignored-key',
-      message: `${quote(key)} is ignored: the etcd at "store.etcd.endpoints" is there already`,
+      message: `${quote(key)} is ignored: the external etcd at "store.etcd.endpoints" needs no bootstrap`,
       hint: 'remove it',
     })
   }

@@ -60,12 +60,12 @@ export function checkPortsOf(reader: Reader, { engine, ports }: Pick<Settings, '
   const refuse = (key: string, who: string): void => {
     reader.report(key, {
       code: 'port-off',
-      message: `"${key}" is off, and ${who} could not be reached by others`,
+      message: `"${key}" is disabled, so other agents cannot reach ${who}`,
       hint: 'leave it out',
     })
   }
   if (engine !== 'memory' && engine !== 'lmdb' && ports.serfLan < 0) refuse('ports.serf_lan', 'this agent')
-  if (engine === 'etcd' && ports.server < 0) refuse('ports.server', 'a server among several')
+  if (engine === 'etcd' && ports.server < 0) refuse('ports.server', 'this clustered server')
 }
 
 const wildcards = new Set(['0.0.0.0', '::'])

@@ -14,8 +14,8 @@ export function checkSecurity(reader: Reader, facts: Facts): void {
     if (key !== undefined)
       reader.misses(key, {
         code: 'not-encrypted',
-        message: `${quote(key)} asks for encryption, and what servers tell each other over Raft is encrypted by "encrypt" alone`,
-        hint: 'add "encrypt", the same on all servers: "muster keygen" makes it',
+        message: `${quote(key)} asks for encryption, but Raft traffic between servers is encrypted only by "encrypt"`,
+        hint: 'set the same "encrypt" on all servers; generate it with "muster keygen"',
       })
   }
   if (engine === 'none' && tls.internalRpc.verifyServerHostname && isWholeKey(encryption.encrypt))
@@ -23,8 +23,8 @@ export function checkSecurity(reader: Reader, facts: Facts): void {
       severity: 'warning',
       code: 'whole-key',
       message:
-        '"verify_server_hostname" keeps client agents from posing as servers, but whoever has this "encrypt" can take part in Raft',
-      hint: 'give client agents a join key in its place, which "muster keygen -join" makes from it',
+        '"verify_server_hostname" keeps client agents from posing as servers, but anyone with this "encrypt" key can take part in Raft',
+      hint: 'give client agents a join key instead; derive it with "muster keygen -join"',
     })
 }
 
@@ -48,12 +48,12 @@ function checkAutoEncrypt(reader: Reader, { server, lone, autoEncrypt, encryptio
       'servers need "cert_file" and "key_file"',
     )
   if (autoEncrypt.allowTls && !server)
-    refuse('auto_encrypt.allow_tls', 'auto_encrypt.allow_tls can only be used on a server.', 'write "tls" in its place')
+    refuse('auto_encrypt.allow_tls', 'auto_encrypt.allow_tls can only be used on a server.', 'use "tls" instead')
   if (autoEncrypt.allowTls && encryption.encrypt === '')
     reader.misses('auto_encrypt.allow_tls', {
       code: 'no-certificate',
-      message: '"auto_encrypt.allow_tls" needs "encrypt": the certificates that servers hand out are made from it',
-      hint: 'add "encrypt", the same on all servers: "muster keygen" makes it',
+      message: '"auto_encrypt.allow_tls" needs "encrypt": the certificates that servers issue are derived from it',
+      hint: 'set the same "encrypt" on all servers; generate it with "muster keygen"',
     })
 }
 

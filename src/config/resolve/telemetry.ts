@@ -22,7 +22,7 @@ export function resolveTelemetry(reader: Reader): Settings['telemetry'] {
     }
     reader.report(key, {
       code: 'bad-address',
-      message: `the address of a StatsD server is host:port, found ${quote(written)}`,
+      message: `a StatsD address must be host:port, found ${quote(written)}`,
       hint: 'e.g. "127.0.0.1:8125"',
     })
     return ''

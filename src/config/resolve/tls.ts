@@ -25,7 +25,7 @@ export function resolveTls(reader: Reader, nodeName: string): Settings['tls'] {
       severity: 'warning',
       code: 'no-certificate',
       message: '"ports.https" is on, but the agent has no certificate, and every handshake will fail',
-      hint: 'name one in "cert_file" and "key_file"; "muster tls cert create -server" makes them',
+      hint: 'set "cert_file" and "key_file"; "muster tls cert create -server" creates them',
     })
   }
   return settings
@@ -86,7 +86,7 @@ function resolveSuites(reader: Reader, key: string): readonly string[] {
     reader.report(key, {
       code: 'bad-value',
       message: `tls_cipher_suites: invalid tls cipher suites: unsupported cipher ${quote(name)}`,
-      hint: `there are ${Object.keys(cipherSuites).join(', ')}; those of TLS 1.3 are not chosen`,
+      hint: `supported suites are ${Object.keys(cipherSuites).join(', ')}; TLS 1.3 suites are not configurable`,
     })
   }
   return names.flatMap(name => cipherSuites[name] ?? [])
@@ -106,7 +106,7 @@ function checkVerification(
     refused.add(key)
     reader.refuseStart(key, { code: 'no-certificate', message, hint })
   }
-  const authority = (whose: string): string => `name the authority of ${whose} in "ca_file"`
+  const authority = (whose: string): string => `set "ca_file" to the CA of ${whose}`
   for (const [listener, { verifyIncoming, caFile, caPath, certFile, keyFile }] of [
     ['https', https],
     ['internal_rpc', internalRpc],
@@ -118,7 +118,7 @@ function checkVerification(
     } else if ((certFile === '' || keyFile === '') && !reader.flag('auto_encrypt.tls')) {
       const message =
         'VerifyIncoming requires either a Cert and Key pair in the configuration file, or auto_encrypt/auto_config be enabled'
-      const hint = 'name the agent\'s own in "cert_file" and "key_file"; "muster tls cert create -server" makes them'
+      const hint = 'set "cert_file" and "key_file"; "muster tls cert create -server" creates them'
       refuse(listener, ['verify_incoming'], message, hint)
     }
   }

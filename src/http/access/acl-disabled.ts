@@ -4,5 +4,5 @@ import { MusterError } from '../../common/errors.js'
 export const aclDisabled = (): MusterError =>
   new MusterError('ACL_DISABLED', 'ACL support disabled', {
     status: 401,
-    hint: 'access control is off on this agent: write "acl": {"enabled": true} into a configuration file, and restart it',
+    hint: 'ACLs are disabled on this agent: add "acl": {"enabled": true} to a configuration file and restart it',
   })

@@ -69,7 +69,7 @@ export class ItemFilter {
         return at >= items.length
       },
       advance: limit => {
-        if (at > 0 && !isWanted()) throw aborted('nobody waits for the answer any more')
+        if (at > 0 && !isWanted()) throw aborted('no client is waiting for the response')
         let used = 0
         let begun = now()
         const before = processorTime()

@@ -33,7 +33,7 @@ const refused = (words: string, detail: string, hint: string | undefined): Muste
  */
 export function parseJson(body: Buffer): unknown {
   const excess = jsonExcess(body)
-  if (excess !== undefined) throw decodeFailed(`the body is too much to be read: ${excess}`)
+  if (excess !== undefined) throw decodeFailed(`the body is too complex: ${excess}`)
   const source = body.toString('utf8')
   try {
     return JSON.parse(source)

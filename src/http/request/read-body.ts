@@ -72,7 +72,7 @@ export async function* readPieces(request: IncomingMessage, limit: number): Asyn
   }
 }
 
-const incomplete = (): MusterError => aborted('the client went away before its request was complete')
+const incomplete = (): MusterError => aborted('the client disconnected before its request was complete')
 
 const tooLarge = (size: number, limit: number): MusterError =>
   new MusterError('HTTP_TOO_LARGE', `Request body(${size} bytes) too large, max size: ${limit} bytes.`, {

@@ -60,8 +60,8 @@ const ofMethods = (deps: Deps): readonly Route[] => [
       ...aclEndpoint(deps, 'acl:read', ({ request }) => showMethod(deps, request), 'logins'),
     },
     PUT: {
-      summary: 'Change an auth method',
-      body: 'The whole auth method, as it is read.',
+      summary: 'Update an auth method',
+      body: 'The complete auth method, as returned by a read.',
       ...aclEndpoint(deps, 'acl:write', call => setMethod(deps, call, namedInPath(call.request)), 'logins'),
     },
     DELETE: {
@@ -77,7 +77,7 @@ const ofBindingRules = (deps: Deps): readonly Route[] => [
     reach: 'handed-on',
     GET: {
       summary: 'List binding rules',
-      parameters: { ...waiting, authmethod: 'Only those of this auth method.' },
+      parameters: { ...waiting, authmethod: 'Only the rules of this auth method.' },
       ...aclEndpoint(deps, 'acl:read', ({ request }) => listRules(deps, request), 'logins'),
     },
   },
@@ -99,8 +99,8 @@ const ofBindingRules = (deps: Deps): readonly Route[] => [
       ...aclEndpoint(deps, 'acl:read', ({ request }) => showRule(deps, request), 'logins'),
     },
     PUT: {
-      summary: 'Change a binding rule',
-      body: 'The whole rule, as it is read.',
+      summary: 'Update a binding rule',
+      body: 'The complete rule, as returned by a read.',
       ...aclEndpoint(deps, 'acl:write', ({ request }) => updateRule(deps, request), 'logins'),
     },
     DELETE: {
@@ -201,4 +201,4 @@ function shownRule(catalog: Deps['catalog'], id: string): Answer {
 }
 
 const goneAlready = (what: string): MusterError =>
-  new MusterError('ACL_GONE', `the ${what} was deleted as soon as it was written`)
+  new MusterError('ACL_GONE', `the ${what} was deleted immediately after it was written`)

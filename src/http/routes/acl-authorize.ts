@@ -15,7 +15,7 @@ export const aclAuthorizeRoutes = (deps: Deps): readonly Route[] => [
     path: '/v1/internal/acl/authorize',
     reach: 'handed-on',
     POST: {
-      summary: 'Ask about many rights at once',
+      summary: 'Check several permissions at once',
       body: 'A list of `Resource`, `Segment` and `Access`.',
       ...aclEndpoint(deps, 'anybody', authorize),
     },
@@ -25,7 +25,7 @@ export const aclAuthorizeRoutes = (deps: Deps): readonly Route[] => [
 function authorize({ request, caller }: AclCall): Answer {
   const questions = readQuestions(request.body)
   if (questions.length > maxQuestions)
-    throw new MusterError('ACL_QUESTION', `At most ${maxQuestions} questions may be asked at a time`, { status: 400 })
+    throw new MusterError('ACL_QUESTION', `At most ${maxQuestions} permissions may be checked at a time`, { status: 400 })
   return json(
     questions.map(question => ({
       Resource: question.resource,

@@ -20,8 +20,8 @@ export const aclBootstrapRoutes = (deps: Deps): readonly Route[] => [
     path: '/v1/acl/bootstrap',
     reach: 'handed-on',
     PUT: {
-      summary: 'Create the first token',
-      body: '`BootstrapSecret`, where the secret is to be one of your own.',
+      summary: 'Create the bootstrap token',
+      body: '`BootstrapSecret`, to choose the secret yourself.',
       ...aclEndpoint(deps, 'nothing', call => bootstrap(deps, call), 'primary'),
     },
   },
@@ -36,7 +36,7 @@ async function bootstrap({ catalog, clock, settings }: Deps, { request }: AclCal
   const { result } = await catalog.execute(bootstrapAcl(ids, clock.now(), resetIndexIn(written)))
   if (resetFile !== undefined && written !== undefined) await rm(resetFile, { force: true })
   const token = catalog.tokens.get(result)
-  if (token === undefined) throw new MusterError('ACL_GONE', 'the token was deleted as soon as it was written')
+  if (token === undefined) throw new MusterError('ACL_GONE', 'the token was deleted immediately after it was written')
   return json({ ID: token.secret, ...tokenView(token, catalog, true) })
 }
 

@@ -47,8 +47,8 @@ export const aclEndpoint = (
 const frameNeeds: Readonly<Record<AclNeeds, RequestNeeds>> = {
   'acl:read': { resource: 'acl', access: 'read' },
   'acl:write': { resource: 'acl', access: 'write' },
-  'token': { decidedInside: 'any token that there is' },
-  'anybody': { decidedInside: 'none to ask about oneself, `acl:read` to ask about others' },
+  'token': { decidedInside: 'any valid token' },
+  'anybody': { decidedInside: 'none for your own token, `acl:read` for other tokens' },
   'nothing': 'nothing',
 }
 

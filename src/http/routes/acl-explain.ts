@@ -11,12 +11,12 @@ export const aclExplainRoutes = (deps: Deps): readonly Route[] => [
     path: '/v1/acl/explain',
     reach: 'handed-on',
     GET: {
-      summary: 'Ask whether a token may do something',
+      summary: 'Check whether a token has a permission',
       parameters: {
-        resource: 'What it is about: `service`, `key`, `node` and so on.',
-        segment: 'Its name.',
+        resource: 'The resource type, such as `service`, `key` or `node`.',
+        segment: 'The resource name.',
         access: '`read`, `list` or `write`.',
-        accessor: 'Ask about the token with this accessor id instead of your own.',
+        accessor: 'Check the token with this accessor ID instead of your own.',
       },
       ...aclEndpoint(deps, 'anybody', call => explain(deps, call)),
     },

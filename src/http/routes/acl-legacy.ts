@@ -31,7 +31,7 @@ const changing = (deps: Deps): readonly Route[] => [
     path: '/v1/acl/create',
     reach: 'handed-on',
     PUT: {
-      summary: 'Create an old token',
+      summary: 'Create a legacy token',
       body: '`Name`, `Type` (`client` or `management`) and `Rules`.',
       ...aclEndpoint(deps, 'acl:write', ({ request }) => create(deps, request), 'primary'),
     },
@@ -40,8 +40,8 @@ const changing = (deps: Deps): readonly Route[] => [
     path: '/v1/acl/update',
     reach: 'handed-on',
     PUT: {
-      summary: 'Change an old token',
-      body: 'The whole token with its `ID`.',
+      summary: 'Update a legacy token',
+      body: 'The complete token, including its `ID`.',
       ...aclEndpoint(deps, 'acl:write', ({ request }) => update(deps, request), 'primary'),
     },
   },
@@ -50,7 +50,7 @@ const changing = (deps: Deps): readonly Route[] => [
     reach: 'handed-on',
     secretRest: true,
     PUT: {
-      summary: 'Create an old token like another one',
+      summary: 'Clone a legacy token',
       ...aclEndpoint(deps, 'acl:write', ({ request }) => clone(deps, request), 'primary'),
     },
   },
@@ -59,7 +59,7 @@ const changing = (deps: Deps): readonly Route[] => [
     reach: 'handed-on',
     secretRest: true,
     PUT: {
-      summary: 'Delete an old token',
+      summary: 'Delete a legacy token',
       ...aclEndpoint(
         deps,
         'acl:write',
@@ -77,7 +77,7 @@ const showing = (deps: Deps): readonly Route[] => [
     reach: 'handed-on',
     secretRest: true,
     GET: {
-      summary: 'Show an old token',
+      summary: 'Show a legacy token',
       parameters: waiting,
       ...aclEndpoint(deps, 'nothing', ({ request }) => show(deps, request), 'primary'),
     },
@@ -86,7 +86,7 @@ const showing = (deps: Deps): readonly Route[] => [
     path: '/v1/acl/list',
     reach: 'handed-on',
     GET: {
-      summary: 'List old tokens',
+      summary: 'List legacy tokens',
       parameters: waiting,
       ...aclEndpoint(deps, 'acl:write', ({ request }) => list(deps, request), 'primary'),
     },
@@ -95,7 +95,7 @@ const showing = (deps: Deps): readonly Route[] => [
     path: '/v1/acl/rules/translate',
     reach: 'handed-on',
     POST: {
-      summary: 'Write old rules in the words of today',
+      summary: 'Translate legacy rules',
       body: 'The rules.',
       ...aclEndpoint(deps, 'acl:read', ({ request }) => text(translateLegacyRules(request.body.toString('utf8')))),
     },
@@ -105,7 +105,7 @@ const showing = (deps: Deps): readonly Route[] => [
     reach: 'handed-on',
     secretRest: true,
     GET: {
-      summary: 'Write the rules of an old token in the words of today',
+      summary: 'Translate the rules of a legacy token',
       ...aclEndpoint(deps, 'acl:read', ({ request }) => translateToken(deps, request), 'tokenReads'),
     },
   },

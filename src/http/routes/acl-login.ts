@@ -43,6 +43,6 @@ async function login({ catalog, clock }: Deps, { request, logins }: AclCall): Pr
   const ids = { accessor: randomUUID(), secret: randomUUID() }
   const { result } = await catalog.execute(createLoginToken(bound, ids, clock.now()))
   const token = catalog.tokens.get(result)
-  if (token === undefined) throw new MusterError('ACL_GONE', 'the token was deleted as soon as it was written')
+  if (token === undefined) throw new MusterError('ACL_GONE', 'the token was deleted immediately after it was written')
   return json(tokenView(token, catalog, true))
 }

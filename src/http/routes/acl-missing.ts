@@ -10,9 +10,9 @@ export const aclMissingRoutes = (deps: Deps): readonly Route[] => [
     path: '/v1/acl/missing',
     reach: 'handed-on',
     GET: {
-      summary: 'List what was refused lately with rules that would grant it',
-      details: 'Of the last hour.',
-      parameters: { accessor: 'Only of the token with this accessor id.' },
+      summary: 'List recent denials and the rules that would grant them',
+      details: 'Covers the last hour.',
+      parameters: { accessor: 'Only denials of the token with this accessor ID.' },
       ...aclEndpoint(deps, 'acl:read', call => missing(deps, call)),
     },
   },

@@ -43,8 +43,8 @@ export const aclPolicyRoutes = (deps: Deps): readonly Route[] => [
       ...aclEndpoint(deps, 'acl:read', ({ request }) => show(deps, request, id => deps.catalog.policies.get(id))),
     },
     PUT: {
-      summary: 'Change a policy',
-      body: 'The whole policy, as it is read.',
+      summary: 'Update a policy',
+      body: 'The complete policy, as returned by a read.',
       ...aclEndpoint(deps, 'acl:write', ({ request }) => update(deps, request), 'primary'),
     },
     DELETE: {
@@ -105,6 +105,6 @@ async function remove({ catalog }: Deps, { rest }: ApiRequest): Promise<Answer> 
 /** What was written, with a warning of words in its rules that mean nothing. */
 function shown(catalog: Deps['catalog'], id: string): Answer {
   const policy = catalog.policies.get(id)
-  if (policy === undefined) throw new MusterError('ACL_GONE', 'the policy was deleted as soon as it was written')
+  if (policy === undefined) throw new MusterError('ACL_GONE', 'the policy was deleted immediately after it was written')
   return json(policyView(policy, catalog), 200, warningHeader(unknownRuleWords(policy.rules)))
 }

@@ -28,7 +28,7 @@ export const aclReplicationRoutes = (deps: Deps): readonly Route[] => [
     path: '/v1/acl/replication',
     reach: 'handed-on',
     GET: {
-      summary: 'Show how access rules are copied from another datacenter',
+      summary: 'Show the ACL replication status',
       ...aclEndpoint(deps, 'nothing', () => json(replicationView(deps.settings(), deps.catalog.aclCopies))),
     },
   },
@@ -37,10 +37,10 @@ export const aclReplicationRoutes = (deps: Deps): readonly Route[] => [
     reach: 'handed-on',
     // Tokens are copied with their secrets, which takes more than to read them.
     GET: {
-      summary: `Copy ${kind} to another datacenter`,
+      summary: `Replicate ${kind} to another datacenter`,
       parameters: {
         ...waiting,
-        id: 'Those with this id in full, instead of a list of all. May be given several times.',
+        id: 'Return the object with this ID in full instead of listing all. May be repeated.',
       },
       ...aclEndpoint(deps, kind === 'tokens' ? 'acl:write' : 'acl:read', ({ request }) => copies(deps, kind, request)),
     },
@@ -49,11 +49,11 @@ export const aclReplicationRoutes = (deps: Deps): readonly Route[] => [
 
 function copies({ catalog, clock, reads, settings }: Deps, kind: CopiedKind, request: ApiRequest): Promise<Answer> {
   if (isSecondary(settings()))
-    throw refused(`access rules come from ${settings().primaryDatacenter}, and not from ${settings().datacenter}`)
-  if (!isFounded(catalog)) throw refused('there are no access rules to copy yet')
+    throw refused(`ACLs are replicated from ${settings().primaryDatacenter}, not from ${settings().datacenter}`)
+  if (!isFounded(catalog)) throw refused('there are no ACLs to replicate yet')
   const ids = [...new Set(request.query.all('id'))]
   if (ids.length > maxAsked)
-    throw new MusterError('ACL_COPY', `${ids.length} objects are asked for, at most ${maxAsked} may be`, {
+    throw new MusterError('ACL_COPY', `${ids.length} objects were requested, but the limit is ${maxAsked}`, {
       status: 400,
     })
   return reads.unshared(request, catalog[kind].topics.all(), () =>

@@ -14,8 +14,8 @@ export const aclRightsRoutes = (deps: Deps): readonly Route[] => [
     path: '/v1/internal/acl/rights',
     reach: 'handed-on',
     GET: {
-      summary: 'Show the rights of the request to another datacenter',
-      parameters: { for: 'The datacenter whose server asks.' },
+      summary: 'Resolve a token for another datacenter',
+      parameters: { for: 'The datacenter of the requesting server.' },
       ...aclEndpoint(deps, 'anybody', call => tell(deps, call)),
     },
   },

@@ -19,7 +19,7 @@ export const aclRoleRoutes = (deps: Deps): readonly Route[] => [
     reach: 'handed-on',
     GET: {
       summary: 'List roles',
-      parameters: { ...waiting, policy: 'Only those with the policy of this id.' },
+      parameters: { ...waiting, policy: 'Only roles linked to the policy with this ID.' },
       ...aclEndpoint(deps, 'acl:read', ({ request }) => list(deps, request)),
     },
   },
@@ -41,8 +41,8 @@ export const aclRoleRoutes = (deps: Deps): readonly Route[] => [
       ...aclEndpoint(deps, 'acl:read', ({ request }) => show(deps, request, id => deps.catalog.roles.get(id))),
     },
     PUT: {
-      summary: 'Change a role',
-      body: 'The whole role, as it is read.',
+      summary: 'Update a role',
+      body: 'The complete role, as returned by a read.',
       ...aclEndpoint(deps, 'acl:write', ({ request }) => update(deps, request), 'primary'),
     },
     DELETE: {
@@ -106,6 +106,6 @@ async function remove({ catalog }: Deps, { rest }: ApiRequest): Promise<Answer> 
 
 function shown(catalog: Deps['catalog'], id: string): Answer {
   const role = catalog.roles.get(id)
-  if (role === undefined) throw new MusterError('ACL_GONE', 'the role was deleted as soon as it was written')
+  if (role === undefined) throw new MusterError('ACL_GONE', 'the role was deleted immediately after it was written')
   return json(roleView(role, catalog))
 }

@@ -37,8 +37,8 @@ export const aclTemplateRoutes = (deps: Deps): readonly Route[] => [
     path: '/v1/acl/templated-policy/preview/*',
     reach: 'handed-on',
     POST: {
-      summary: 'Show what a policy template comes to',
-      body: '`Name`, for templates that take one.',
+      summary: 'Preview a policy template',
+      body: '`Name`, for templates that require one.',
       ...aclEndpoint(deps, 'acl:read', ({ request }) => preview(request)),
     },
   },

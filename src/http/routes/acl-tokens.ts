@@ -29,9 +29,9 @@ export const aclTokenRoutes = (deps: Deps): readonly Route[] => [
       summary: 'List tokens',
       parameters: {
         ...waiting,
-        policy: 'Only those with the policy of this id.',
-        role: 'Only those with the role of this id.',
-        authmethod: 'Only those of logins by this auth method.',
+        policy: 'Only tokens linked to the policy with this ID.',
+        role: 'Only tokens linked to the role with this ID.',
+        authmethod: 'Only tokens created by a login with this auth method.',
       },
       ...aclEndpoint(deps, 'acl:read', call => list(deps, call), 'tokenReads'),
     },
@@ -50,7 +50,7 @@ export const aclTokenRoutes = (deps: Deps): readonly Route[] => [
     reach: 'handed-on',
     GET: {
       summary: 'Show the token of the request',
-      parameters: { ...waiting, expanded: 'With what its policies and roles say.' },
+      parameters: { ...waiting, expanded: 'Include the contents of its policies and roles.' },
       ...aclEndpoint(deps, 'token', call => self(deps, call), 'tokenReads'),
     },
   },
@@ -60,12 +60,12 @@ export const aclTokenRoutes = (deps: Deps): readonly Route[] => [
     secretRest: true,
     GET: {
       summary: 'Show a token',
-      parameters: { ...waiting, expanded: 'With what its policies and roles say.' },
+      parameters: { ...waiting, expanded: 'Include the contents of its policies and roles.' },
       ...aclEndpoint(deps, 'acl:read', call => show(deps, call), 'tokenReads'),
     },
     PUT: {
-      summary: 'Change a token',
-      body: 'The whole token, as it is read.',
+      summary: 'Update a token',
+      body: 'The complete token, as returned by a read.',
       ...aclEndpoint(deps, 'acl:write', call => update(deps, call), 'token'),
     },
     DELETE: { summary: 'Delete a token', ...aclEndpoint(deps, 'acl:write', call => remove(deps, call), 'token') },
@@ -73,7 +73,7 @@ export const aclTokenRoutes = (deps: Deps): readonly Route[] => [
       '/clone': {
         reach: 'handed-on',
         PUT: {
-          summary: 'Create a token like another one',
+          summary: 'Clone a token',
           body: '`Description`.',
           ...aclEndpoint(deps, 'acl:write', call => clone(deps, call), 'token'),
         },
@@ -133,7 +133,7 @@ async function remove({ catalog }: Deps, { request, secret }: AclCall): Promise<
 /** A token that was just written, as whoever may write it sees it. */
 function shown(catalog: Deps['catalog'], accessor: string): Answer {
   const token = catalog.tokens.get(accessor)
-  if (token === undefined) throw new MusterError('ACL_GONE', 'the token was deleted as soon as it was written')
+  if (token === undefined) throw new MusterError('ACL_GONE', 'the token was deleted immediately after it was written')
   return json(tokenView(token, catalog, true))
 }
 

@@ -13,8 +13,8 @@ export const agentCheckHistoryRoutes = (deps: Deps): readonly Route[] => [
     path: '/v1/agent/check/history/*',
     reach: 'by-owner',
     GET: {
-      summary: 'Show how a check changed',
-      details: 'Its last 20 changes, the newest first.',
+      summary: 'Show the status history of a check',
+      details: 'The last 20 changes, newest first.',
       needs: ofCheck,
       shows: 'nothing secret',
       answer: request => history(deps, request),
@@ -27,7 +27,7 @@ function history({ agent, settings }: Deps, { rest: id, caller }: ApiRequest): A
   if (check === undefined)
     throw new MusterError('HTTP_NO_CHECK', `unknown check ID: ${id}`, {
       status: 404,
-      hint: 'checks of other nodes are asked for with ?node=',
+      hint: 'use ?node= for checks of other nodes',
     })
   const service = agent.services().get(check.serviceId)?.definition.name
   if (service === undefined) checkMay(caller, 'node', 'read', settings().nodeName)

@@ -30,7 +30,7 @@ export const agentConfigRoutes = (deps: Deps): readonly Route[] => [
     whileNotReady: true,
     GET: {
       summary: 'Show the text of a configuration file',
-      details: 'With what is wrong in it. Secrets are stars.',
+      details: 'Includes its diagnostics. Secrets are masked with asterisks.',
       parameters: { path: 'One of the files that `/v1/agent/config` lists. Required.' },
       needs: agentRead(deps),
       shows: 'nothing secret',
@@ -42,7 +42,7 @@ export const agentConfigRoutes = (deps: Deps): readonly Route[] => [
     reach: 'local',
     whileNotReady: true,
     GET: {
-      summary: 'List all settings with the place that sets them',
+      summary: 'List all settings and where they are set',
       needs: agentRead(deps),
       shows: 'nothing secret',
       answer: () => json(settingsInEffect(deps)),
@@ -77,7 +77,7 @@ async function file({ agent }: Deps, { query, caller }: ApiRequest): Promise<Ans
   const shown = known && (await shownFile(known.path))
   // A file that changed since it was loaded may declare anything.
   if (known === undefined || shown === undefined || (shown.hash !== known.hash && !filter.readsAnyFile)) {
-    throw new MusterError('HTTP_NO_FILE', `"${path}" is no configuration file that can be read`, {
+    throw new MusterError('HTTP_NO_FILE', `"${path}" is not a readable configuration file`, {
       status: 404,
       hint: '/v1/agent/config lists the files that this token can read',
     })

@@ -37,7 +37,7 @@ const ofMembership = (deps: Deps): readonly Route[] => [
     reach: 'local',
     PUT: {
       summary: 'Join other agents',
-      parameters: { wan: '`1`: servers of another datacenter.' },
+      parameters: { wan: '`1` joins servers of another datacenter.' },
       needs: agentWrite(deps),
       shows: 'nothing secret',
       answer: request => join(deps, request),
@@ -61,8 +61,8 @@ const ofMembership = (deps: Deps): readonly Route[] => [
     path: '/v1/agent/force-leave/*',
     reach: 'local',
     PUT: {
-      summary: 'Take a failed member out of the cluster',
-      parameters: { prune: 'Forget the member as well, instead of listing it as `left`.' },
+      summary: 'Force a failed member to leave',
+      parameters: { prune: 'Also remove the member from the list, instead of showing it as `left`.' },
       needs: { resource: 'operator', access: 'write' },
       shows: 'nothing secret',
       answer: request => forceLeave(deps, request),
@@ -75,10 +75,10 @@ const ofSettings = (deps: Deps): readonly Route[] => [
     path: '/v1/agent/reload',
     reach: 'local',
     PUT: {
-      summary: 'Read the configuration files again',
+      summary: 'Reload the configuration',
       details:
-        'Waits for the outcome. A broken file keeps its last good content and the rest applies; 500 says what is wrong, and where.',
-      parameters: { format: '`json`: what changed and what is wrong as JSON. Its lower-case fields are deprecated.' },
+        'Waits for the result. An invalid file keeps its last good content and the rest is applied; a 500 response lists the errors and their positions.',
+      parameters: { format: '`json` returns the changes and diagnostics as JSON. Its lower-case fields are deprecated.' },
       needs: agentWrite(deps),
       shows: 'nothing secret',
       answer: request => reload(deps, request),
@@ -101,8 +101,8 @@ const ofSettings = (deps: Deps): readonly Route[] => [
     reach: 'local',
     whileNotReady: true,
     PUT: {
-      summary: 'Give the agent a token for what it does itself',
-      parameters: { keep: 'Keep the token over restarts.' },
+      summary: 'Set an agent token',
+      parameters: { keep: 'Persist the token across restarts.' },
       body: '`Token`: its secret.',
       needs: agentWrite(deps),
       shows: 'nothing secret',
@@ -144,4 +144,4 @@ async function token({ callers }: Deps, { rest: which, query, body }: ApiRequest
 }
 
 const notKept =
-  'this agent forgets the token when it ends: it has no data_dir, or "acl": {"enable_token_persistence": false}'
+  'the token will not survive a restart: this agent has no data_dir, or "acl": {"enable_token_persistence": false}'

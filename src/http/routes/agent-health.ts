@@ -13,7 +13,7 @@ export const agentHealthRoutes = (deps: Deps): readonly Route[] => [
     reach: 'local',
     GET: {
       summary: 'Show the health of an instance as a status code',
-      parameters: { format: '`text`: the status alone.' },
+      parameters: { format: '`text` returns only the status.' },
       needs: { decidedInside: '`service:read` on the name of the service' },
       shows: 'nothing secret',
       answer: request => byId(deps, request),
@@ -24,7 +24,7 @@ export const agentHealthRoutes = (deps: Deps): readonly Route[] => [
     reach: 'local',
     GET: {
       summary: 'Show the health of a service as a status code',
-      parameters: { format: '`text`: the status alone.' },
+      parameters: { format: '`text` returns only the status.' },
       needs: { resource: 'service', access: 'read', name: ({ rest }) => rest },
       shows: 'nothing secret',
       answer: request => byName(deps, request),

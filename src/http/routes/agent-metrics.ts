@@ -17,7 +17,7 @@ export const agentMetricsRoutes = (deps: Deps): readonly Route[] => [
     GET: {
       summary: 'Show metrics',
       parameters: {
-        format: '`prometheus`: in the text format of Prometheus, which scrapers get by their `Accept` header too.',
+        format: '`prometheus` selects the Prometheus text format, as does the `Accept` header of a scraper.',
       },
       needs: agentRead(deps),
       shows: 'nothing secret',
@@ -29,7 +29,7 @@ export const agentMetricsRoutes = (deps: Deps): readonly Route[] => [
     reach: 'local',
     whileNotReady: true,
     GET: {
-      summary: 'Show metrics to Prometheus',
+      summary: 'Show metrics in Prometheus format',
       needs: agentRead(deps),
       shows: 'nothing secret',
       answer: request => prometheus(deps, request),

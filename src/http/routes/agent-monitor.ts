@@ -33,9 +33,9 @@ export const agentMonitorRoutes = (deps: Deps): readonly Route[] => [
     reach: 'local',
     whileNotReady: true,
     GET: {
-      summary: 'Follow the log',
-      details: 'Goes on until the client ends it or its token loses the permission.',
-      parameters: { loglevel: '`trace`, `debug`, `info` (default), `warn` or `err`.', logjson: 'Lines of JSON.' },
+      summary: 'Stream the log',
+      details: 'Continues until the client disconnects or its token loses the permission.',
+      parameters: { loglevel: '`trace`, `debug`, `info` (default), `warn` or `err`.', logjson: 'Format each line as JSON.' },
       needs: agentRead(deps),
       shows: 'nothing secret',
       answer: request => monitor(deps, request),

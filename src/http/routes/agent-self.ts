@@ -37,8 +37,8 @@ export const agentSelfRoutes = (deps: Deps): readonly Route[] => [
     GET: {
       summary: 'List the members of the cluster',
       parameters: {
-        wan: 'Not empty: the servers of all datacenters.',
-        segment: 'Of a paid edition of Consul: anything but `_all` is refused.',
+        wan: 'Any non-empty value lists the servers of all datacenters.',
+        segment: 'Consul Enterprise only: any value other than `_all` is rejected.',
       },
       needs: 'nothing',
       shows: ['node'],
@@ -50,7 +50,7 @@ export const agentSelfRoutes = (deps: Deps): readonly Route[] => [
     reach: 'local',
     whileNotReady: true,
     GET: {
-      summary: 'Show the machine of the agent',
+      summary: 'Show host information',
       needs: { resource: 'operator', access: 'read' },
       shows: 'nothing secret',
       answer: async () => json(await hostReport(deps.settings().dataDir, deps.clock.now())),
@@ -61,11 +61,11 @@ export const agentSelfRoutes = (deps: Deps): readonly Route[] => [
     reach: 'local',
     whileNotReady: true,
     GET: {
-      summary: 'Ask whether the agent is ready',
-      details: '503 says why it is not, and what to do.',
+      summary: 'Check whether the agent is ready',
+      details: 'A 503 response gives the reason and what to do.',
       parameters: {
         level:
-          '`writable` (default): a registration would be answered. `serving`: DNS and stale reads are. `started`: the agent runs.',
+          '`writable` (default): registrations succeed. `serving`: DNS queries and stale reads succeed. `started`: the agent is running.',
       },
       needs: 'nothing',
       shows: 'nothing secret',
@@ -152,7 +152,7 @@ async function ready({ agent, catalog, settings, standing }: Deps, { query }: Ap
   const given = query.first('level')
   const level = given === '' ? 'writable' : given
   if (!isReadinessLevel(level)) {
-    throw new MusterError('HTTP_PARAMETER', `level=${level} is no level of readiness`, {
+    throw new MusterError('HTTP_PARAMETER', `level=${level} is not a readiness level`, {
       status: 400,
       hint: `levels are ${readinessLevels.join(', ')}`,
     })

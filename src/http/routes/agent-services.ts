@@ -29,12 +29,12 @@ import { agentCheckView, agentServiceView } from '../views/agent-views.js'
 const ofService: RequestNeeds = { decidedInside: '`service:write` on the name of the service' }
 const ofNewService: RequestNeeds = {
   decidedInside:
-    '`service:write` on the service and on the one whose id it takes; `service:read` or `node:read` on what its checks mirror',
+    '`service:write` on the service and on any service with the same ID that it replaces; `service:read` or `node:read` on the targets of its alias checks',
 }
 const ofCheck: RequestNeeds = { decidedInside: '`service:write` on the service of the check, or `node:write`' }
 const ofNewCheck: RequestNeeds = {
   decidedInside:
-    '`service:write` on the service of the check, or `node:write`; `service:read` or `node:read` on what it mirrors',
+    '`service:write` on the service of the check, or `node:write`; `service:read` or `node:read` on the target of an alias check',
 }
 
 /** The agent's own services and checks: lists, registration, maintenance. */
@@ -62,8 +62,8 @@ const ofServices = (deps: Deps): readonly Route[] => [
     GET: {
       summary: 'Show a service of this agent',
       parameters: {
-        hash: 'Answer once the service has another `X-Consul-ContentHash` than this.',
-        wait: 'How long to wait for that.',
+        hash: 'Block until the `X-Consul-ContentHash` of the service differs from this.',
+        wait: 'Maximum time to block.',
       },
       needs: { decidedInside: '`service:read` on the name of the service' },
       shows: 'nothing secret',
@@ -78,8 +78,8 @@ const ofServiceWrites = (deps: Deps): readonly Route[] => [
     reach: 'local',
     PUT: {
       summary: 'Register a service',
-      parameters: { 'replace-existing-checks': 'Remove the checks that the service has and the body does not name.' },
-      body: 'The service: the keys that files have, in CamelCase.',
+      parameters: { 'replace-existing-checks': 'Remove existing checks of the service that are not in the body.' },
+      body: 'The service definition, with the same keys as in configuration files but in CamelCase.',
       needs: ofNewService,
       shows: 'nothing secret',
       answer: request => register(deps, request),
@@ -99,10 +99,10 @@ const ofServiceWrites = (deps: Deps): readonly Route[] => [
     path: '/v1/agent/service/maintenance/*',
     reach: 'by-owner',
     PUT: {
-      summary: 'Take a service out of answers or back',
+      summary: 'Set maintenance mode for a service',
       parameters: {
-        enable: '`true` begins maintenance, `false` ends it. Required.',
-        reason: 'Shown as the output of the check that stands for it.',
+        enable: '`true` enables maintenance mode, `false` disables it. Required.',
+        reason: 'Shown as the output of the maintenance check.',
       },
       needs: ofService,
       shows: 'nothing secret',
@@ -128,7 +128,7 @@ const ofChecks = (deps: Deps): readonly Route[] => [
     reach: 'local',
     PUT: {
       summary: 'Register a check',
-      body: 'The check: the keys that files have, in CamelCase.',
+      body: 'The check definition, with the same keys as in configuration files but in CamelCase.',
       needs: ofNewCheck,
       shows: 'nothing secret',
       answer: request => registerCheck(deps, request),
@@ -148,10 +148,10 @@ const ofChecks = (deps: Deps): readonly Route[] => [
     path: '/v1/agent/maintenance',
     reach: 'local',
     PUT: {
-      summary: 'Take the node out of answers or back',
+      summary: 'Set maintenance mode for the node',
       parameters: {
-        enable: '`true` begins maintenance, `false` ends it. Required.',
-        reason: 'Shown as the output of the check that stands for it.',
+        enable: '`true` enables maintenance mode, `false` disables it. Required.',
+        reason: 'Shown as the output of the maintenance check.',
       },
       needs: { resource: 'node', access: 'write', name: () => deps.settings().nodeName },
       shows: 'nothing secret',
@@ -291,7 +291,7 @@ async function deregister({ agent }: Deps, { rest: id, caller }: ApiRequest): Pr
       ? [
           'X-Muster-Warning',
           headerText(
-            `service "${id}" is declared by ${found.origin.at.file}:${found.origin.at.line} and comes back with the next reload unless the declaration goes`,
+            `service "${id}" is declared by ${found.origin.at.file}:${found.origin.at.line} and comes back with the next reload unless you remove the declaration`,
           ),
         ]
       : [],

@@ -41,11 +41,11 @@ export const agentStreamRoutes = (deps: Deps, memory = new StreamMemory()): read
     whileNotReady: true,
     // Each request that is followed is judged by itself, with the token that came with this one.
     GET: {
-      summary: 'Follow several requests over one connection',
-      details: 'As server-sent events: each answer, and again when it changes. `docs/web-page.md` has the form.',
+      summary: 'Watch several requests over one connection',
+      details: 'Sends each response as a server-sent event, and again whenever it changes. See `docs/web-page.md` for the format.',
       parameters: {
-        watch: 'A GET request to follow: `/v1/catalog/services`. May be given several times.',
-        patch: 'Of an answer that was sent before, send what changed alone.',
+        watch: 'A GET request to watch, such as `/v1/catalog/services`. May be repeated.',
+        patch: 'After the first response, send only the changed part.',
       },
       needs: 'nothing',
       shows: 'nothing secret',
@@ -60,7 +60,7 @@ function stream(deps: Deps, memory: StreamMemory, { query, header }: ApiRequest)
   if (fault !== undefined) {
     throw new MusterError('HTTP_PARAMETER', fault, {
       status: 400,
-      hint: 'name each request with a parameter of its own: ?watch=/v1/catalog/services&watch=/v1/agent/members',
+      hint: 'pass each request in its own parameter: ?watch=/v1/catalog/services&watch=/v1/agent/members',
     })
   }
   const secret = secretOf(query, header)
@@ -79,7 +79,7 @@ function stream(deps: Deps, memory: StreamMemory, { query, header }: ApiRequest)
         ...targets.map((target, watch) => follow(deps, events, { target, watch, ...options })),
       ])
         .catch((error: unknown) => {
-          deps.log.error('a stream of answers has ended', { error: errorMessage(error) })
+          deps.log.error('agent stream failed', { error: errorMessage(error) })
         })
         .finally(() => {
           events.end()

@@ -16,7 +16,7 @@ export const catalogWriteRoutes = (deps: Deps): readonly Route[] => [
     reach: 'handed-on',
     PUT: {
       summary: 'Register a node with services and checks',
-      body: '`Node` and `Address`, with `Service`, `Check` or `Checks` on it.',
+      body: '`Node` and `Address`, optionally with `Service`, `Check` or `Checks`.',
       needs: { decidedInside: '`node:write` and `service:write` on what the registration would change' },
       shows: 'nothing secret',
       answer: request => put(deps, request),
@@ -28,7 +28,7 @@ export const catalogWriteRoutes = (deps: Deps): readonly Route[] => [
     reach: 'handed-on',
     PUT: {
       summary: 'Deregister a node or an entry on it',
-      body: '`Node`, with `ServiceID` or `CheckID` where only that is to go.',
+      body: '`Node`, with `ServiceID` or `CheckID` to remove only that entry.',
       needs: { decidedInside: '`node:write`, or `service:write` on the service of the entry' },
       shows: 'nothing secret',
       answer: request => remove(deps, request),
@@ -60,10 +60,10 @@ async function put({ catalog, settings, agent, clock }: Deps, { body, caller }: 
     200,
     warningHeader([
       service === undefined
-        ? `agent ${settings().nodeName} owns this node and puts back what it knows better`
+        ? `agent ${settings().nodeName} owns this node and overwrites it with its local state on the next sync`
         : known === undefined
-          ? `agent ${settings().nodeName} owns this node and does not know service "${id}": it removes it with its next sync; register it at /v1/agent/service/register`
-          : `agent ${settings().nodeName} owns service "${id}" (${origin(known.origin)}) and puts it back with its next sync`,
+          ? `agent ${settings().nodeName} owns this node and does not know service "${id}", so it removes it on the next sync; register it at /v1/agent/service/register`
+          : `agent ${settings().nodeName} owns service "${id}" (${origin(known.origin)}) and restores it on the next sync`,
       ...addresses,
     ]),
   )
@@ -93,13 +93,13 @@ function removalWarning(owner: string, serviceId: string, checkId: string, from:
   const what = serviceId !== '' ? `service "${serviceId}"` : checkId !== '' ? `check "${checkId}"` : 'this node'
   if (serviceId === '' && checkId === '')
     return warningHeader([
-      `agent ${owner} runs on this node and registers it again with its next sync; to take it out, use /v1/agent/leave`,
+      `agent ${owner} runs on this node and registers it again on the next sync; to remove it, use /v1/agent/leave`,
     ])
   if (from === undefined) return []
   return warningHeader([
     from.by === 'api'
       ? `agent ${owner} owned ${what} (registered over its API); it was removed there too`
-      : `agent ${owner} owns ${what} (${origin(from)}) and puts it back with its next sync; remove the declaration instead`,
+      : `agent ${owner} owns ${what} (${origin(from)}) and restores it on the next sync; remove the declaration instead`,
   ])
 }
 
@@ -109,7 +109,7 @@ function removalWarning(owner: string, serviceId: string, checkId: string, from:
 const othersWarning = (catalog: Deps['catalog'], node: string): readonly string[] =>
   catalog.members.named(node).some(({ state }) => state === 'alive')
     ? [
-        `agent ${node} lives and owns this node: it puts back what it knows better and removes what it does not know, with its next sync; use its own API, /v1/agent/service`,
+        `agent ${node} is alive and owns this node: its next sync restores its own entries and removes all others; use its own API, /v1/agent/service`,
       ]
     : []
 

@@ -30,7 +30,7 @@ export const coordinateRoutes = (deps: Deps): readonly Route[] => [
     reach: 'handed-on',
     GET: {
       summary: 'List the coordinates of nodes',
-      parameters: { ...waiting, segment: 'Of a paid edition of Consul: there is nothing in any.' },
+      parameters: { ...waiting, segment: 'Consul Enterprise only: every named segment is empty.' },
       needs: 'nothing',
       shows: ['node'],
       answer: request => nodes(deps, request),
@@ -41,7 +41,7 @@ export const coordinateRoutes = (deps: Deps): readonly Route[] => [
     reach: 'handed-on',
     GET: {
       summary: 'Show the coordinate of a node',
-      parameters: { ...waiting, segment: 'Of a paid edition of Consul: there is nothing in any.' },
+      parameters: { ...waiting, segment: 'Consul Enterprise only: every named segment is empty.' },
       needs: { resource: 'node', access: 'read', name: ({ rest }) => rest },
       shows: ['node'],
       answer: request => node(deps, request),
@@ -53,7 +53,7 @@ export const coordinateRoutes = (deps: Deps): readonly Route[] => [
     PUT: {
       summary: 'Set the coordinate of a node',
       body: '`Node` and `Coord`.',
-      needs: { decidedInside: '`node:write` on the node that the body names' },
+      needs: { decidedInside: '`node:write` on the node named in the body' },
       shows: 'nothing secret',
       answer: request => update(deps, request),
     },

@@ -18,11 +18,11 @@ export const eventRoutes = (deps: Deps): readonly Route[] => [
     PUT: {
       summary: 'Fire an event',
       parameters: {
-        node: 'Only agents whose node has a name like this (regular expression).',
-        service: 'Only agents with a service like this.',
-        tag: 'Only agents whose service has a tag like this.',
+        node: 'Only agents whose node name matches this regular expression.',
+        service: 'Only agents with a service that matches this regular expression.',
+        tag: 'Only agents whose service has a tag that matches this regular expression.',
       },
-      body: 'What the event carries, as it is.',
+      body: 'The raw event payload.',
       needs: { resource: 'event', access: 'write', name: ({ rest }) => rest },
       shows: 'nothing secret',
       answer: request => fire(deps, request),
@@ -35,9 +35,9 @@ export const eventRoutes = (deps: Deps): readonly Route[] => [
     GET: {
       summary: 'List the latest events',
       parameters: {
-        name: 'Only events of this name.',
-        index: 'Answer once there is an event after the one with this `X-Consul-Index`.',
-        wait: 'How long to wait for that.',
+        name: 'Only events with this name.',
+        index: 'Block until there is an event after the one with this `X-Consul-Index`.',
+        wait: 'Maximum time to block.',
       },
       needs: 'nothing',
       shows: ['event'],

@@ -57,7 +57,7 @@ export const healthRoutes = (deps: ReadDeps): readonly Route[] => [
         ...tag,
         ...waiting,
         ...cached,
-        passing: 'Only instances none of whose checks warns or is critical.',
+        passing: 'Only instances with no warning or critical checks.',
       },
       needs: 'nothing',
       shows: ['node', 'service'],

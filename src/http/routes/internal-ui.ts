@@ -42,7 +42,7 @@ export const internalUiRoutes = (deps: Deps): readonly Route[] => [
     path: '/v1/internal/ui/services',
     reach: 'handed-on',
     GET: {
-      summary: 'Sum services up',
+      summary: 'List service summaries',
       parameters: { ...filter, ...waiting },
       needs: 'nothing',
       shows: ['node', 'service'],
@@ -66,9 +66,9 @@ export const internalUiRoutes = (deps: Deps): readonly Route[] => [
     reach: 'local',
     // DNS shows what its own token may see, to everybody who reaches it; the HTTP port may be reached by others.
     GET: {
-      summary: 'Show what DNS answers',
-      details: 'To a name of its own, as this agent would now.',
-      parameters: { name: 'The name to ask for. Required.', type: '`A` (default), `AAAA`, `SRV`, `TXT` or `ANY`.' },
+      summary: 'Run a DNS lookup',
+      details: 'Returns the current answer of this agent for a name in its own domain.',
+      parameters: { name: 'The name to look up. Required.', type: '`A` (default), `AAAA`, `SRV`, `TXT` or `ANY`.' },
       needs: agentRead(deps),
       shows: 'nothing secret',
       answer: request => lookUp(deps, request),
@@ -132,10 +132,10 @@ async function lookUp({ lookUp: ask, settings }: Deps, { query }: ApiRequest): P
   const { domain, altDomain } = settings()
   const refuse = (message: string, hint: string): MusterError =>
     new MusterError('HTTP_PARAMETER', message, { status: 400, hint })
-  if (!recordTypes.includes(type)) throw refuse(`"${type}" is not asked here`, `types are ${recordTypes.join(', ')}`)
+  if (!recordTypes.includes(type)) throw refuse(`record type "${type}" is not supported`, `supported types are ${recordTypes.join(', ')}`)
   if (![domain, altDomain].some(zone => zone !== '' && name.endsWith(`.${zone}`)))
-    throw refuse(`"${name}" is no name of this agent`, `its names end in .${domain}`)
-  if (ask === undefined) throw new MusterError('HTTP_DNS_OFF', 'DNS is off on this agent', { status: 404 })
+    throw refuse(`"${name}" is not in the DNS domain of this agent`, `the name must end in .${domain}`)
+  if (ask === undefined) throw new MusterError('HTTP_DNS_OFF', 'DNS is disabled on this agent', { status: 404 })
   const { code, records } = await ask(name, type)
   return json({
     Code: code,

@@ -28,15 +28,15 @@ export const operatorAutopilotRoutes = (deps: Deps): readonly Route[] => [
     path: '/v1/operator/autopilot/configuration',
     reach: 'handed-on',
     GET: {
-      summary: 'Show how servers are looked after',
+      summary: 'Show the autopilot configuration',
       needs: autopilotRead,
       shows: 'nothing secret',
       answer: () => configuration(deps),
     },
     PUT: {
-      summary: 'Change how servers are looked after',
-      parameters: { cas: 'Only if the `ModifyIndex` is still this.' },
-      body: 'The whole configuration, as it is read.',
+      summary: 'Update the autopilot configuration',
+      parameters: { cas: 'Update only if the `ModifyIndex` matches.' },
+      body: 'The complete configuration, as returned by a read.',
       needs: autopilotWrite,
       shows: 'nothing secret',
       answer: request => configure(deps, request),
@@ -56,7 +56,7 @@ export const operatorAutopilotRoutes = (deps: Deps): readonly Route[] => [
     path: '/v1/operator/autopilot/state',
     reach: 'handed-on',
     GET: {
-      summary: 'Show all that is known of the servers',
+      summary: 'Show the autopilot state',
       needs: autopilotRead,
       shows: 'nothing secret',
       answer: () => state(deps),

@@ -21,7 +21,7 @@ const writing: RequestNeed = {
 }
 
 const relayFactor: Parameters = {
-  'relay-factor': 'Accepted from 0 to 5, without effect: no answer is relayed.',
+  'relay-factor': 'Accepts 0 to 5 but has no effect, since responses are never relayed.',
 }
 
 /** `/v1/operator/keyring`: the keys that agents prove themselves to each other with, and encrypt by. */
@@ -47,14 +47,14 @@ export const operatorKeyringRoutes = (deps: Deps): readonly Route[] => {
       reach: 'handed-on',
       GET: {
         summary: 'List encryption keys',
-        parameters: { 'local-only': 'Ask no other datacenter.', ...relayFactor },
+        parameters: { 'local-only': 'Query only the local datacenter.', ...relayFactor },
         needs: reading,
         shows: 'nothing secret',
         answer: ({ query }) => list(deps, query),
       },
-      POST: changing('install', 'Give all agents another key'),
-      PUT: changing('use', 'Encrypt with a key'),
-      DELETE: changing('remove', 'Take a key from all agents'),
+      POST: changing('install', 'Install a key on all agents'),
+      PUT: changing('use', 'Change the primary key'),
+      DELETE: changing('remove', 'Remove a key from all agents'),
     },
   ]
 }
@@ -80,7 +80,7 @@ const body = object({ Key: string })
 function keyringsOf({ keyrings }: Deps): KeyringOperator {
   if (keyrings !== undefined) return keyrings
   throw new MusterError('KEYRING_EMPTY', 'Keyring is empty (encryption not enabled)', {
-    hint: 'give all agents the same "encrypt" first; "muster keygen" makes it',
+    hint: 'first set the same "encrypt" key on all agents; "muster keygen" generates one',
   })
 }
 

@@ -27,7 +27,7 @@ export function pageRoutes(deps: Deps): readonly Route[] {
 
 /** What anybody may read, with HEAD as well, by which monitors see whether a page is there. */
 function readable(answer: Handler): Pick<Route, 'GET' | 'HEAD'> {
-  const operation = { summary: 'Show the web page', needs: 'nothing', shows: 'nothing secret', answer } as const
+  const operation = { summary: 'Show the web UI', needs: 'nothing', shows: 'nothing secret', answer } as const
   return { GET: operation, HEAD: operation }
 }
 

@@ -14,7 +14,7 @@ const usually = { cpu: 30, heap: 1, trace: 1 } as const
 const maxSeconds = 300
 
 const lasting = (kind: keyof typeof usually): Parameters => ({
-  seconds: `How long, from 1 to ${maxSeconds}; ${usually[kind]} if not given.`,
+  seconds: `Duration in seconds, from 1 to ${maxSeconds}; ${usually[kind]} by default.`,
 })
 
 /**
@@ -23,21 +23,21 @@ const lasting = (kind: keyof typeof usually): Parameters => ({
  */
 export const profileRoutes = (deps: Deps): readonly Route[] => [
   route(deps, 'profile', {
-    summary: 'Take a profile of the CPU',
+    summary: 'Capture a CPU profile',
     parameters: lasting('cpu'),
     answer: request => profile(deps, request, 'cpu'),
   }),
   route(deps, 'heap', {
-    summary: 'Take a profile of the memory',
+    summary: 'Capture a heap profile',
     parameters: lasting('heap'),
     answer: request => profile(deps, request, 'heap'),
   }),
   route(deps, 'trace', {
-    summary: 'Take a trace',
+    summary: 'Capture a trace',
     parameters: lasting('trace'),
     answer: request => profile(deps, request, 'trace'),
   }),
-  route(deps, 'goroutine', { summary: 'Show what the program waits for', answer: () => resources(deps) }),
+  route(deps, 'goroutine', { summary: 'List the active resources of the process', answer: () => resources(deps) }),
 ]
 
 /** HEAD says whether there are profiles, without taking one. */
@@ -58,7 +58,7 @@ function route(deps: Deps, name: string, parts: Pick<Operation, 'summary' | 'par
 
 function requireDebug({ settings }: Deps): void {
   if (settings().enableDebug) return
-  throw new MusterError('HTTP_NO_PROFILES', 'this agent has no profiles', {
+  throw new MusterError('HTTP_NO_PROFILES', 'profiling is disabled on this agent', {
     status: 404,
     hint: 'set "enable_debug": true and reload it',
   })

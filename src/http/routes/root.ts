@@ -8,7 +8,7 @@ import type { Operation, Route } from '../route.js'
  */
 export function rootRoutes({ page, settings }: Deps): readonly Route[] {
   const operation: Operation = {
-    summary: 'Find the web page',
+    summary: 'Redirect to the web UI',
     needs: 'nothing',
     shows: 'nothing secret',
     answer: () => (page === undefined ? text('Consul Agent') : empty(301, ['Location', settings().ui.contentPath])),

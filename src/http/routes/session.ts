@@ -31,8 +31,8 @@ const changing = (deps: Deps): readonly Route[] => [
     reach: 'handed-on',
     PUT: {
       summary: 'Create a session',
-      body: '`Name`, `Node`, `TTL`, `Behavior` (`release` or `delete`), `LockDelay` and `NodeChecks`, none of which is required.',
-      needs: { decidedInside: '`session:write` on the node that the body names' },
+      body: '`Name`, `Node`, `TTL`, `Behavior` (`release` or `delete`), `LockDelay` and `NodeChecks`, all optional.',
+      needs: { decidedInside: '`session:write` on the node named in the body' },
       shows: 'nothing secret',
       answer: request => create(deps, request),
     },
@@ -42,7 +42,7 @@ const changing = (deps: Deps): readonly Route[] => [
     path: '/v1/session/destroy/*',
     reach: 'handed-on',
     PUT: {
-      summary: 'End a session',
+      summary: 'Destroy a session',
       needs: { decidedInside: '`session:write` on the node of the session' },
       shows: 'nothing secret',
       answer: request => destroy(deps, request),

@@ -55,7 +55,7 @@ class Saves {
   readonly save = (request: ApiRequest): Promise<Answer> => {
     const gone = request.gone()
     const answer = this.#last.then(async () => {
-      if (gone.aborted) throw aborted('the client went away before its turn came')
+      if (gone.aborted) throw aborted('the client disconnected while its request was queued')
       // The token may have lost its permission while the request was queued.
       await request.callerNow()
       return save(this.#deps, request)
@@ -141,7 +141,7 @@ class Restores {
       entries: entries.length,
       revision,
     })
-    for (const note of notes) log.warn('of the restored archive of Consul', { note })
+    for (const note of notes) log.warn('warning about the restored Consul snapshot', { note })
     return lost.length === 0 ? notes : [lostTokensNote(lost), ...notes]
   }
 
@@ -169,5 +169,5 @@ function fitting(notes: readonly string[]): readonly string[] {
   let left = maxNotes
   const shown = notes.filter(note => (left -= note.length) >= 0)
   const rest = notes.length - shown.length
-  return rest === 0 ? shown : [...shown, `and ${rest} more, which the log of the server has`]
+  return rest === 0 ? shown : [...shown, `and ${rest} more; see the server log`]
 }

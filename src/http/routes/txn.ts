@@ -30,10 +30,10 @@ export const txnRoutes = (deps: Deps): readonly Route[] => [
     path: '/v1/txn',
     reach: 'handed-on',
     PUT: {
-      summary: 'Do several things at once or none of them',
+      summary: 'Run a transaction',
       parameters: freshness,
       body: 'A list of operations on keys (`KV`), nodes (`Node`), services (`Service`) and checks (`Check`).',
-      needs: { decidedInside: 'for each operation `read` or `write` on its key, node or service' },
+      needs: { decidedInside: '`read` or `write` on the key, node or service of each operation' },
       shows: ['key', 'node', 'service'],
       answer: request => transact(deps, request),
     },

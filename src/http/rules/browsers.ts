@@ -35,15 +35,15 @@ export class BrowserRules {
     if (origin !== undefined && (this.#corsOrigin === '*' || this.#corsOrigin === origin)) return
     const host = header('host') ?? ''
     if (!this.#mayBeAskedAs(nameOf(host))) {
-      throw new MusterError('HTTP_FOREIGN_HOST', `web browsers may not ask this agent as "${nameOf(host)}"`, {
+      throw new MusterError('HTTP_FOREIGN_HOST', `web browsers may not access this agent as "${nameOf(host)}"`, {
         status: 403,
-        hint: 'add the name to http_config.allowed_hosts, or ask the agent by its address',
+        hint: 'add the name to http_config.allowed_hosts, or use the IP address of the agent',
       })
     }
     if (!reading.has(method) && isForeign(header('sec-fetch-site'), origin, host)) {
       throw new MusterError('HTTP_FOREIGN_ORIGIN', 'a web page of another origin may not change anything here', {
         status: 403,
-        hint: 'allow its origin by "Access-Control-Allow-Origin" in http_config.response_headers',
+        hint: 'allow its origin with "Access-Control-Allow-Origin" in http_config.response_headers',
       })
     }
   }

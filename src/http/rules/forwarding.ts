@@ -112,9 +112,9 @@ function ownerOf(node: string, forwarding: Forwarding, settings: Settings): Dest
   if (node === '' || sameName(node, settings.nodeName)) return undefined
   const upstreams = forwarding.owner?.(node)
   if (upstreams === undefined) {
-    throw new MusterError('CLUSTER_UNKNOWN_MEMBER', `no living agent of node "${node}" is known`, {
+    throw new MusterError('CLUSTER_UNKNOWN_MEMBER', `no live agent found for node "${node}"`, {
       status: 404,
-      hint: 'muster members lists those there are',
+      hint: 'run muster members to list the known nodes',
     })
   }
   return {
@@ -158,9 +158,9 @@ export function onwardTarget(
 
 /** The refusal of a request that came to a cluster port, where it is not answered. */
 export const notTakenOn = (port: RpcPort): MusterError =>
-  new MusterError('HTTP_NOT_HANDED_ON', 'no agent hands this request on to others', {
+  new MusterError('HTTP_NOT_HANDED_ON', 'this request cannot be forwarded between agents', {
     status: 403,
-    hint: `the ${port === 'lan' ? 'cluster' : 'WAN'} port takes what agents ask on behalf of their clients: ask the HTTP port`,
+    hint: `the ${port === 'lan' ? 'cluster' : 'WAN'} port only accepts requests forwarded by agents; use the HTTP port`,
   })
 
 /** Paths below which a read takes no more than a look at what a server holds, unless it waits for news. */

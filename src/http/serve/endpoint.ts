@@ -113,7 +113,7 @@ export class Endpoints {
       if (packing !== undefined) await packing
       if (answer.kind !== 'stream' && !asked.query.has('index')) this.#took(began)
     } catch (error) {
-      this.#deps.log.error('an answer could not be sent', { path: asked.path, error: errorMessage(error) })
+      this.#deps.log.error('failed to send response', { path: asked.path, error: errorMessage(error) })
       response.destroy()
     }
   }
@@ -375,7 +375,7 @@ function requestOf(
   }
 }
 
-const endless = text('this answer has no end: ask for it by itself', 400)
+const endless = text('this endpoint streams its response; request it separately', 400)
 const nowhere = { endpoint: undefined, rest: '' }
 
 /** What a request line asks for, of an agent with the settings of that moment. */

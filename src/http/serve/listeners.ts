@@ -165,7 +165,7 @@ async function listen(server: Server, scheme: Scheme, address: string, settings:
 }
 
 function remedy(error: unknown, scheme: Scheme, address: string, path: string | undefined): string {
-  if (path !== undefined) return `set addresses.${scheme} to a socket in an existing folder that the agent may write to`
+  if (path !== undefined) return `set addresses.${scheme} to a socket in an existing directory that the agent can write to`
   return listenRemedy(error, {
     host: address,
     addressKeys: `addresses.${scheme} or client_addr (-client)`,

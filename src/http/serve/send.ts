@@ -79,7 +79,7 @@ export function complete(
 /** A response with its body as bytes. */
 export type Flat = Required<Omit<Built, 'leftOut'>>
 
-const noRoom = text('too many large answers wait for their readers: try again', 503, ['Retry-After', '1'])
+const noRoom = text('too many large responses are waiting for slow clients; try again', 503, ['Retry-After', '1'])
 
 /** An answer as it is on the wire, but for what is added to each. A stream has no bytes of its own to give. */
 export function flatten(answer: Answer, pretty: boolean): Flat {

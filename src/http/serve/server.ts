@@ -211,10 +211,10 @@ class AgentHttpServer implements HttpServer {
 
   async start(): Promise<void> {
     const { metrics, log } = this.#deps
-    const refused = metrics.counter('http.refused_connections', 'Connections above the limit for one client')
+    const refused = metrics.counter('http.refused_connections', 'Connections rejected by the per-client limit')
     const failed = metrics.counter(
       'http.failed_handshakes',
-      'Connections to the HTTPS port that did not get to a request',
+      'HTTPS connections that failed before the first request',
     )
     const refusals = new Repeats(log, this.#options.clock)
     const handlers: ListenerHandlers = {
@@ -237,7 +237,7 @@ class AgentHttpServer implements HttpServer {
         failed.add()
         const fault = clientFault(reason)
         if (fault === undefined) log.debug('a TLS handshake failed', { client, reason })
-        else refusals.tell('warn', 'a client of the HTTPS API was refused', reason, { client, reason: fault })
+        else refusals.tell('warn', 'rejected HTTPS client', reason, { client, reason: fault })
       },
     }
     const certificates = this.#options.certificates ?? new KeptCertificates(this.#prepared.settings.tls.https)
@@ -296,7 +296,7 @@ class AgentHttpServer implements HttpServer {
   /** What all reads are answered with, of whichever catalog. */
   #readsParts(knownLeader: () => boolean): Omit<ConstructorParameters<typeof LocalAnswers>[2], 'revocations'> {
     const { clock, random, metrics } = this.#options
-    const blocked = metrics.gauge('http.blocked_queries', 'Queries that wait for a change')
+    const blocked = metrics.gauge('http.blocked_queries', 'Blocking queries waiting for a change')
     let waiting = 0
     return {
       clock,
@@ -333,7 +333,7 @@ class AgentHttpServer implements HttpServer {
   #timing(): Distribution {
     return this.#deps.metrics.distribution(
       'http.request_seconds',
-      'Seconds that answers of this agent took; those that wait for news and those of other agents are left out',
+      'Response time in seconds, excluding blocking queries and forwarded requests',
       () => this.#front.fast,
     )
   }
@@ -341,13 +341,13 @@ class AgentHttpServer implements HttpServer {
   #measure(): void {
     const { metrics } = this.#deps
     metrics.counter('http.requests', 'Requests', () => this.#front.all)
-    metrics.counter('http.requests_from_cache', 'Requests answered from kept bodies', () => this.#front.fast)
+    metrics.counter('http.requests_from_cache', 'Requests served from the response cache', () => this.#front.fast)
     metrics.gauge('http.connections', 'Open connections', () => this.#connections.open)
     metrics.gauge(
       'http.unread_bytes',
-      'Bytes of large answers that clients have not read yet',
+      'Bytes of large responses that clients have not read yet',
       () => this.#deps.unread.bytes,
     )
-    metrics.gauge('http.cache_bytes', 'Bytes of kept answers', () => this.#cache.held.bytes)
+    metrics.gauge('http.cache_bytes', 'Size of the response cache in bytes', () => this.#cache.held.bytes)
   }
 }

@@ -13,7 +13,7 @@ export async function clearSocketFile(path: string): Promise<void> {
     throw error
   })
   if (found === undefined) return
-  if (!found.isSocket()) throw taken(path, 'it is no socket', 'name another path, or remove that file')
+  if (!found.isSocket()) throw taken(path, 'the file is not a socket', 'use another path, or remove the file')
   const answered = await new Promise<boolean>(resolve => {
     const probe = connect(path, () => {
       probe.destroy()
@@ -23,7 +23,7 @@ export async function clearSocketFile(path: string): Promise<void> {
       resolve(false)
     })
   })
-  if (answered) throw taken(path, 'another process listens there', 'stop it, or name another path')
+  if (answered) throw taken(path, 'another process is listening on it', 'stop that process, or use another path')
   await unlink(path)
 }
 
@@ -45,8 +45,8 @@ async function accountId(file: string, nameOrId: string, fallback: number): Prom
   const lines = (await readFile(file, 'utf8')).split('\n').map(line => line.split(':'))
   const id = lines.find(([name]) => name === nameOrId)?.[2]
   if (id === undefined)
-    throw new MusterError('HTTP_SOCKET_OWNER', `unix_sockets names "${nameOrId}", which ${file} does not know`, {
-      hint: 'give a known name, or a number',
+    throw new MusterError('HTTP_SOCKET_OWNER', `unix_sockets: "${nameOrId}" not found in ${file}`, {
+      hint: 'specify an existing name or a numeric ID',
     })
   return Number(id)
 }

@@ -95,7 +95,7 @@ async function send(
   } catch (cause) {
     throw new MusterError('MIRROR_UNREACHABLE', `${address} does not answer: ${errorMessage(cause)}`, {
       cause,
-      hint: 'what was mirrored stays as it was until it does',
+      hint: 'mirrored data stays unchanged until the source is reachable again',
     })
   } finally {
     limit.release()
@@ -104,8 +104,8 @@ async function send(
 }
 
 const refused = (address: string, path: string, status: number, body: string): MusterError =>
-  new MusterError('MIRROR_REFUSED', `${address} answers ${path} with ${status}: ${body.trim().slice(0, 200)}`, {
-    hint: 'mirror.token names a token of that Consul that may read nodes, services and keys',
+  new MusterError('MIRROR_REFUSED', `${address} returned ${status} for ${path}: ${body.trim().slice(0, 200)}`, {
+    hint: 'set mirror.token to a token from that Consul cluster that can read nodes, services and keys',
   })
 
 async function readText(body: AsyncIterable<Buffer>): Promise<string> {
@@ -113,7 +113,7 @@ async function readText(body: AsyncIterable<Buffer>): Promise<string> {
   let size = 0
   for await (const chunk of body) {
     size += chunk.length
-    if (size > maxBytes) throw new Error(`the answer is larger than ${maxBytes} bytes`)
+    if (size > maxBytes) throw new Error(`the response is larger than ${maxBytes} bytes`)
     chunks.push(chunk)
   }
   return Buffer.concat(chunks).toString('utf8')

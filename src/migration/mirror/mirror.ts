@@ -144,7 +144,7 @@ async function copyNodes({ catalog, source }: MirrorParts, closed: AbortSignal, 
   // Every Consul has the nodes of its own servers.
   if (shown.length === 0)
     throw new MusterError('MIRROR_REFUSED', `${source.address} shows no nodes`, {
-      hint: 'mirror.token names a token of that Consul that may read nodes and services',
+      hint: 'set mirror.token to a token from that Consul cluster that can read nodes and services',
     })
   const hidden: Unlisted[] = []
   let left = 0

@@ -76,7 +76,7 @@ export const noLeader = (cause: unknown): MusterError =>
   new MusterError('STORE_NO_LEADER', 'No cluster leader', {
     status: 500,
     cause,
-    hint: `more than half of the servers must be up and able to reach each other; etcd says: ${detailsOf(cause)}`,
+    hint: `a majority of the servers must be up and able to reach each other; etcd reports: ${detailsOf(cause)}`,
   })
 
 /** The outcome of a write is unknown: it was on its way when its leader, or the connection, was lost. */
@@ -84,7 +84,7 @@ export const uncertain = (cause: unknown): MusterError =>
   new MusterError(
     'STORE_UNCERTAIN',
     `the leader was lost while this was being written (${detailsOf(cause)}); it may or may not have been applied`,
-    { status: 500, cause, hint: 'read what it was to change before trying again' },
+    { status: 500, cause, hint: 'check whether the change was applied before retrying' },
   )
 
 /**
@@ -108,15 +108,15 @@ export function adminFailure(fault: unknown, endpoints: readonly string[]): Must
 
 /** Etcd has raised its NOSPACE alarm, or is about to. */
 export const noSpace = (cause: unknown): MusterError =>
-  new MusterError('STORE_FULL', 'etcd takes no more writes: its database has reached its quota', {
+  new MusterError('STORE_FULL', 'etcd is rejecting writes: its database has reached its quota', {
     status: 503,
     cause,
     hint: noSpaceHint,
   })
 
 export const noSpaceHint =
-  'delete what is not needed, or raise the quota (store.etcd.quota): the etcd of a server makes room by itself then; one of your own wants to be '
-  + 'compacted, defragmented and told so (etcdctl compact, defrag, alarm disarm)'
+  'delete unneeded data or raise the quota (store.etcd.quota); a managed etcd then reclaims space automatically, but an external one must be '
+  + 'compacted, defragmented and have its alarm cleared (etcdctl compact, defrag, alarm disarm)'
 
 /** Anything else that etcd refused. */
 export const refused = (fault: unknown): MusterError =>
@@ -132,7 +132,7 @@ export const refused = (fault: unknown): MusterError =>
 
 /** A transaction above what etcd takes in one. */
 export const tooLarge = (what: string, limit: string, remedy: string, cause: unknown): MusterError =>
-  new MusterError('STORE_TOO_LARGE', `${what}, more than etcd takes in one transaction (${limit})`, {
+  new MusterError('STORE_TOO_LARGE', `${what} over etcd's limit for one transaction (${limit})`, {
     status: 413,
     cause,
     hint: remedy,

@@ -202,7 +202,7 @@ export class Feed {
     const look = (): void => {
       const silent = this.#caller.clock.monotonic() - this.#heard
       if (silent >= 2 * this.#silence) {
-        this.#endStream?.({ fault: new Error(`nothing heard for ${silent} ms`) })
+        this.#endStream?.({ fault: new Error(`no response for ${silent} ms`) })
         return
       }
       if (silent >= this.#silence) stream.write({ progressRequest: {} })
@@ -232,7 +232,7 @@ export class Feed {
     }
     if (this.#lost) {
       this.#lost = false
-      this.#caller.report({ kind: 'resumed', message: 'changes of the store are followed again' })
+      this.#caller.report({ kind: 'resumed', message: 'resumed watching the store for changes' })
     }
     if (response.created) return
     if (response.fragment) {
@@ -304,7 +304,7 @@ export class Feed {
   async #reload(compacted: number): Promise<void> {
     this.#caller.report({
       kind: 'compacted',
-      message: `etcd has compacted its history to revision ${compacted} before it was read; loading afresh`,
+      message: `etcd compacted its history to revision ${compacted} before it was read; reloading`,
     })
     const snapshot = await load(this.#caller, this.#keys)
     await this.#format.ensure()
@@ -328,7 +328,7 @@ export class Feed {
     this.#lost = true
     this.#caller.report({
       kind: 'lost',
-      message: `changes of the store cannot be followed for now: ${detailsOf(fault)}`,
+      message: `lost the watch on the store; retrying: ${detailsOf(fault)}`,
     })
   }
 }

@@ -263,7 +263,7 @@ export class Groups {
     const accepted = members.map((_, i) => responses[i]?.responseTxn?.succeeded === true)
     if (this.full && members.some((member, i) => accepted[i] === true && puts(member))) {
       this.full = false
-      this.#caller.report({ kind: 'writable', message: 'etcd takes writes again' })
+      this.#caller.report({ kind: 'writable', message: 'etcd is accepting writes again' })
     }
     // Callers whose commit resolves may join the next group. Do not hold it back for a late watch.
     let late: Timer | undefined
@@ -323,7 +323,7 @@ export class Groups {
     if (!this.full)
       this.#caller.report({
         kind: 'full',
-        message: 'etcd takes no more writes: its database has reached its quota',
+        message: 'etcd is rejecting writes: its database has reached its quota',
         hint: noSpaceHint,
       })
     this.full = true

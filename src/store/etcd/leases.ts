@@ -130,7 +130,7 @@ export class EtcdLeases {
         )
         if (this.#waiting.size === 0 && now - answered >= lingering) this.#endStream?.(undefined)
         else if (this.#waiting.size > 0 && now - oldest >= silence)
-          this.#endStream?.(new GrpcFault(grpcCode.deadline, 'no answer to a keep-alive'))
+          this.#endStream?.(new GrpcFault(grpcCode.deadline, 'no response to a keep-alive'))
         else timer = this.#caller.clock.after(silence / 3, look)
       }
       timer = this.#caller.clock.after(silence / 3, look)

@@ -14,7 +14,7 @@ const maxBytes = 64 * 1024
 
 /** The operations that any etcd takes, and what it takes unless it is told otherwise. */
 const leastOperations = 8
-const usualBytes = '--max-request-bytes: just under 10 MiB for those that servers run, else 1.5 MiB unless set'
+const usualBytes = '--max-request-bytes: just under 10 MiB for a managed etcd, otherwise 1.5 MiB by default'
 
 /**
  * How much etcd takes in one transaction. An own one is set up to take what is needed; someone else's tells only by
@@ -48,8 +48,8 @@ export class Limits {
     this.operations = Math.min(this.operations, taken)
     this.#caller.report({
       kind: 'limit',
-      message: `etcd takes ${taken} operations in one transaction`,
-      hint: 'larger ones are faster: start etcd with --max-txn-ops=10000',
+      message: `etcd accepts at most ${taken} operations per transaction`,
+      hint: 'larger transactions are faster; start etcd with --max-txn-ops=10000',
     })
   }
 
@@ -71,7 +71,7 @@ export class Limits {
     return tooLarge(
       `a transaction of about ${count} bytes is`,
       usualBytes,
-      'split it; an etcd of your own may be started with a higher --max-request-bytes',
+      'split it, or start an external etcd with a higher --max-request-bytes',
       cause,
     )
   }

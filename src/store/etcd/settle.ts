@@ -46,7 +46,7 @@ export class Settle {
       }))
       if (await this.#within(Math.min(beat, revision), stuck)) continue
       this.#feed.restart()
-      if (this.#caller.clock.monotonic() >= end) throw noLeader(new Error('changes of the store cannot be followed'))
+      if (this.#caller.clock.monotonic() >= end) throw noLeader(new Error('lost the watch on the store'))
     }
   }
 

@@ -251,7 +251,7 @@ class EtcdStore implements Store {
   async #enter(): Promise<Parts> {
     const begun = this.#begin()
     const late = this.#caller.pause(this.#caller.hold).then(() => {
-      throw noLeader(new Error('no answer to the first load'))
+      throw noLeader(new Error('the first load got no response'))
     })
     late.catch(() => undefined)
     await Promise.race([begun, late])

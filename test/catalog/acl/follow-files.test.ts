@@ -166,7 +166,7 @@ for (const engine of engines(t)) {
     t.equal(catalog.tokens.withSecret(secret ?? ''), undefined)
     t.match(catalog.tokens.withSecret(secrets.get('admin') ?? ''), { accessor, local: true, roles: EmptyArray })
     await until('a name that is taken is told', () => faults.length > 0)
-    t.match(faults[0], /^acl.hcl:4 by-hand: there is already a policy "by-hand", which was made over the API/)
+    t.match(faults[0], /^acl.hcl:4 by-hand: there is already a policy "by-hand", which was created through the API/)
 
     files.write()
     await until('what the API made stays', () => namesOf(catalog) === holding('by-hand'))

@@ -31,16 +31,16 @@ void t.test('values of ${...}', t => {
 
 void t.test('refused texts, with the place', t => {
   const cases: [string, string][] = [
-    ['${', 'character 3: expected a variable, match(N), a number or a text in quotes, but the text ends'],
-    ['x${name.full', 'character 13: expected "}", but the text ends'],
+    ['${', 'character 3: expected a variable, match(N), a number or a quoted string, found end of string'],
+    ['x${name.full', 'character 13: expected "}", found end of string'],
     ['${name.nope}', 'character 3: unknown variable accessed: name.nope'],
     ['${upper(name)}', 'character 3: unknown function called: upper'],
     ['${match}', 'character 8: expected "(", found "}"'],
     ['${match(name.full)}', 'character 9: expected the number of a group, found "n"'],
     ['${match(1}', 'character 10: expected ")", found "}"'],
     ['${1+1}', 'character 4: expected "}", found "+"'],
-    ['${"open}', 'character 3: expected a variable, match(N), a number or a text in quotes, found "\\""'],
-    ['${}', 'character 3: expected a variable, match(N), a number or a text in quotes, found "}"'],
+    ['${"open}', 'character 3: expected a variable, match(N), a number or a quoted string, found "\\""'],
+    ['${}', 'character 3: expected a variable, match(N), a number or a quoted string, found "}"'],
   ]
   for (const [text, message] of cases) t.throws(() => parseInterpolation(text), { message }, text)
   t.end()

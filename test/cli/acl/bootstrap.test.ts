@@ -34,7 +34,7 @@ t.test('the agent gets what it needs itself, and the output says how it goes on 
     `Tokens that the agent n1 now uses itself, after a restart too:
    agent                             a1  registers the node n1, sees services
    config_file_service_registration  a1  registers the services in its files, by the policy config-file-services
-   dns                               not given, and taken back: Unexpected response code: 404 (Token "dns" is unknown)
+   dns                               not set, token deleted: Unexpected response code: 404 (Token "dns" is unknown)
    Warning: it forgets the token
 
 To restrict what files may register:  muster acl policy update -name config-file-services -rules ...
@@ -85,7 +85,7 @@ t.test('programs read the first token alone, and nothing else is made where nobo
   t.match(await runCommand(bare, ['acl', 'bootstrap']), {
     code: 0,
     out: /^AccessorID: {7}a0/,
-    err: /^The agent got no tokens of its own: Unexpected response code: 404/,
+    err: /^Failed to create the agent tokens: Unexpected response code: 404/,
   })
 })
 

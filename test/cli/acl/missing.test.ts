@@ -30,6 +30,6 @@ t.test('what comes out is rules and comments, whoever described a token and whic
     readRules(out).map(one => (one.match === 'whole' ? one.resource : one.name)),
     ['a', 'a'],
   )
-  t.match(out, /^# Without what was refused by s2, s3: no answer from there\.$/m)
-  t.match(out, /^# requests without a token .*\n# These would hold for everybody/m)
+  t.match(out, /^# Denials from s2, s3 are not included: no response\.$/m)
+  t.match(out, /^# requests without a token .*\n# These rules would apply to all anonymous requests/m)
 })

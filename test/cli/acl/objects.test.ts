@@ -165,7 +165,7 @@ t.test('what commands refuse', async t => {
     ['token read -id x', 'Error determining token ID: No such token ID with prefix: x\n'],
     ['token read', 'Must specify the -id parameter\n'],
     ['token read -id 11111111-0000-4000-8000-000000000001', /^Token not found with ID "11111111/],
-    ['token list -format xml', /"xml" is no format/],
+    ['token list -format xml', /"xml" is not a valid format/],
     ['policy create', "Missing required '-name' flag\n"],
     ['policy read -name none', 'Error determining policy ID: No such policy with name none\n'],
     ['policy read', 'Must specify either the -id or -name parameters\n'],
@@ -260,7 +260,7 @@ t.test('rules of old tokens are translated without an agent', async t => {
     code: 1,
     err: /^Error translating rules: /,
   })
-  t.match(await runCommand(nowhere, ['acl', 'translate-rules']), { code: 1, err: /rules must be given/ })
+  t.match(await runCommand(nowhere, ['acl', 'translate-rules']), { code: 1, err: /exactly one RULES argument is required/ })
 })
 
 t.test('explanations say which policy decides, and the exit code whether it allows', async t => {
@@ -284,7 +284,7 @@ t.test('explanations say which policy decides, and the exit code whether it allo
     code: 0,
     out: /for requests without a token\n.*default_policy.*allow/,
   })
-  t.match(await explain('service:web'), { code: 1, err: /a resource and an access must be given/ })
+  t.match(await explain('service:web'), { code: 1, err: /a resource and an access level are required/ })
 })
 
 t.test('an update keeps what it was not told to change, and warns of what it removes', async t => {

@@ -147,7 +147,7 @@ void t.test('a server writes reports in batches, and no more than so many', asyn
   await clock.advance(5100)
   t.match(
     log.lines.find(({ level }) => level === 'warn'),
-    { message: 'more coordinates were reported than are written', fields: { dropped: 360 } },
+    { message: 'too many coordinate updates; dropped some', fields: { dropped: 360 } },
   )
   for (const body of [
     undefined,

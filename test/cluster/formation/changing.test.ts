@@ -28,7 +28,7 @@ t.test('leadership is handed over, a peer is removed and enters again by itself'
   const remover = all.find(one => one !== victim)
   if (victim === undefined || remover === undefined) return
   await remover.formation.operator.removePeer({ address: `${victim.address}:8300` })
-  await until('it noticed', () => victim.log.messages('warn').some(message => message.includes('enters afresh')))
+  await until('it noticed', () => victim.log.messages('warn').some(message => message.includes('rejoining from scratch')))
   await servers.agree(all)
   t.equal(await victim.get('k'), 'v')
 
@@ -65,7 +65,7 @@ t.test('joining: what fails is named, names stand for several addresses, and att
     code: 'CLUSTER_JOIN_FAILED',
     message: /^Failed to join nobody\.test: no such host nobody\.test; Failed to join 127\.0\.0\.1:1: /,
   })
-  await t.rejects(two.formation.join(['a b']), { message: 'Failed to join a b: is no host[:port]' })
+  await t.rejects(two.formation.join(['a b']), { message: 'Failed to join a b: not a valid host[:port]' })
   const three = await (
     await servers.make({
       startJoin: ['127.0.0.1:1'],

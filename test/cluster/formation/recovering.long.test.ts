@@ -52,7 +52,7 @@ t.test('two of four servers are lost: the two that are left agree who goes on', 
   t.equal(await two.get('k'), 'v')
   t.equal(
     [one, two].filter(({ log }) =>
-      log.messages('warn').some(message => message.startsWith('went on as the only server')),
+      log.messages('warn').some(message => message.startsWith('recovered from raft/peers.json as the only server')),
     ).length,
     1,
   )
@@ -65,9 +65,9 @@ t.test('a peers.json that cannot be followed stops the agent and says where', as
   await one.kill()
   const rows: readonly (readonly [string, RegExp])[] = [
     ['["10.0.1.8:8300",', /raft\/peers\.json:1:17: /],
-    ['{}', /raft\/peers\.json:1:1: is no list of servers/],
-    ['[]', /raft\/peers\.json:1:1: is no list of servers/],
-    ['[\n  "10.0.1.8:8300",\n  "10.0.1.8"\n]', /raft\/peers\.json:3:3: '10\.0\.1\.8' is no ip:port/],
+    ['{}', /raft\/peers\.json:1:1: expected a non-empty list of servers/],
+    ['[]', /raft\/peers\.json:1:1: expected a non-empty list of servers/],
+    ['[\n  "10.0.1.8:8300",\n  "10.0.1.8"\n]', /raft\/peers\.json:3:3: '10\.0\.1\.8' is not a valid ip:port/],
     ['[{"address": 5}]', /raft\/peers\.json:1:2: a server is written as/],
     ['["10.0.1.8:8300"]', /raft\/peers\.json does not list this server/],
   ]
@@ -136,7 +136,7 @@ t.test('what a server kept alone goes into the cluster that it founds, whatever 
   t.equal((await (await one.formation.store).load()).entries.length, keptAlone.entries.length)
   t.ok(done >= 1)
   t.equal(
-    two.log.messages('warn').filter(message => message.startsWith('becoming or staying')).length,
+    two.log.messages('warn').filter(message => message.startsWith('failed to join or maintain')).length,
     1,
     'after a failure it began anew',
   )
@@ -148,7 +148,7 @@ t.test('a founder that stopped half-way begins anew', async t => {
   const two = await (await servers.make({ expect: 2 })).start()
   await one.start({ importFrom: () => Promise.reject(new Error('the disk is slow')), startJoin: [two.address] })
   await until('the import failed', () =>
-    one.log.messages('warn').some(message => message.startsWith('becoming or staying')),
+    one.log.messages('warn').some(message => message.startsWith('failed to join or maintain')),
   )
   await one.stop()
   t.equal(two.formation.state.phase, 'waiting', 'nobody enters what is not founded')

@@ -35,8 +35,8 @@ const refused: readonly (readonly [string, () => unknown])[] = [
   ['its address', () => readHello({ from: { ...good, address: evil } })],
   ['its datacenter', () => readHello({ from: { ...good, datacenter: evil } })],
   ['its build', () => readHello({ from: { ...good, build: evil } })],
-  ['the answer to a hello', () => readHelloAnswer({ self: { ...good, name: evil }, datacenter: 'dc1' })],
-  ['a hello over the WAN', () => readWanHello({ self: { ...server, name: evil } })],
+  ['a handshake response', () => readHelloAnswer({ self: { ...good, name: evil }, datacenter: 'dc1' })],
+  ['a WAN handshake', () => readWanHello({ self: { ...server, name: evil } })],
   ['one that tells of servers', () => readWanHello({ self: server, servers: [{ ...server, wanAddress: evil }] })],
   ['the answer to a ping', () => readPong({ self: { ...server, name: evil } })],
   ['a way in', () => readEnterAnswer({ cluster: 'c', members: [{ name: evil, peerUrl: 'http://192.0.2.1:8300' }] })],
@@ -59,7 +59,7 @@ for (const [name, read] of refused) {
 
 void t.test('a node without a name, or with a host for its address', t => {
   t.throws(() => readChanges(changes({ node: '' })), { message: 'a node: the node has no name' })
-  t.throws(() => readChanges(changes({ address: 'host' })), { message: 'a node: "host" is no address' })
-  t.throws(() => readHello({ from: { ...good, wanAddress: '' } }), { message: 'an agent: "" is no address' })
+  t.throws(() => readChanges(changes({ address: 'host' })), { message: 'a node: "host" is not an IP address' })
+  t.throws(() => readHello({ from: { ...good, wanAddress: '' } }), { message: 'an agent: "" is not an IP address' })
   t.end()
 })

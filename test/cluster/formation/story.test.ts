@@ -49,7 +49,7 @@ t.test('three servers that know each other become one cluster, and a fourth ente
   await world.settle(fourth.formation.started)
   await world.agree([...all, fourth])
   t.equal(new Set([...all, fourth].map(({ facts }) => facts.cluster)).size, 1)
-  t.strictSame(fourth.log.messages('info'), ['joined', 'entering the cluster', 'entered the cluster'])
+  t.strictSame(fourth.log.messages('info'), ['joined', 'joining Raft', 'joined Raft as a voter'])
 })
 
 t.test('servers that wait say so, and found nothing while they are too few', async t => {
@@ -106,7 +106,7 @@ t.test('a server leaves: its place is gone, and a later start begins afresh', as
   t.strictSame({ ...leader.facts, known: [] }, { version: 1, founding: {}, known: [], left: true })
   t.equal(leader.disk.data, undefined)
   t.strictSame(raftIds(world), ids(others))
-  t.strictSame(leader.log.messages('info').slice(-1), ['left the servers'])
+  t.strictSame(leader.log.messages('info').slice(-1), ['left the cluster'])
   await world.agree(others)
   await leader.stop()
   leader.start()
@@ -152,14 +152,14 @@ t.test('a server that is taken out enters afresh, whether it runs or not', async
   const world = new MemoryServers()
   const [leader, last, all] = await pair(world)
   t.equal(await world.settle(leader.formation.remove(last.id)), true)
-  await world.until('it noticed', () => warned(last, 'this server cannot go on') === 1)
+  await world.until('it noticed', () => warned(last, 'this server cannot resume') === 1)
   await world.agree(all)
   await last.kill()
   t.equal(await world.settle(leader.formation.remove(last.id)), true)
   last.start()
   await world.agree(all)
   t.strictSame(last.starts, ['again', 'enter'])
-  t.equal(warned(last, 'this server cannot go on'), 2)
+  t.equal(warned(last, 'this server cannot resume'), 2)
 })
 
 t.test('a server that lost its data, or whose data is damaged, takes its old place', async t => {
@@ -199,7 +199,7 @@ t.test('raft/peers.json: the last of three goes on alone, and one of the lost en
   await world.agree([one])
   t.strictSame(one.starts, ['alone'])
   t.equal(one.files.read('raft/peers.json'), undefined)
-  t.strictSame(one.log.messages('warn'), ['went on as the only server, as raft/peers.json says; others enter again'])
+  t.strictSame(one.log.messages('warn'), ['recovered from raft/peers.json as the only server; the others will rejoin'])
   const lost = all.find(server => server !== one)
   if (lost === undefined) return
   lost.start()
@@ -227,7 +227,7 @@ t.test('raft/peers.json: of two that are left the one that is further goes on', 
       ['again', 'alone'],
     ],
   )
-  t.equal(warned(one, 'this server cannot go on'), 1)
+  t.equal(warned(one, 'this server cannot resume'), 1)
   t.strictSame(
     [one, two].map(({ files }) => files.read('raft/peers.json')),
     [undefined, undefined],
@@ -247,7 +247,7 @@ t.test('raft/peers.json that cannot be followed ends the start; without data it 
   await writeSurvivors(one, '["10.0.0.1:8300"]')
   one.start()
   await world.agree([one])
-  t.strictSame(one.log.messages('warn'), ['raft/peers.json is of no use without data and is deleted'])
+  t.strictSame(one.log.messages('warn'), ['deleting raft/peers.json because there is no data to recover'])
   t.strictSame(one.starts, ['found'])
 })
 
@@ -258,7 +258,7 @@ t.test('a server that moves tells the others before its etcd starts; all may mov
   last.host = '10.0.7.1'
   last.start()
   await world.agree(all)
-  t.ok(last.log.messages('info').includes('the cluster knows the new address'))
+  t.ok(last.log.messages('info').includes('announced the new address to the cluster'))
   t.equal(last.facts.peerUrl, 'http://10.0.7.1:8300')
   for (const server of all) await server.kill()
   all.forEach((server, i) => {
@@ -291,7 +291,7 @@ t.test('a catalog that was kept alone goes into the cluster that its server foun
   const store = await one.formation.store
   t.equal((await store.load()).entries.length, keptAlone.entries.length)
   t.ok(done >= 1)
-  t.equal(warned(two, 'becoming or staying'), 1)
+  t.equal(warned(two, 'failed to join or maintain'), 1)
 })
 
 t.test('a record that cannot be written is tried again, and nothing is promised meanwhile', async t => {

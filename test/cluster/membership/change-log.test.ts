@@ -18,7 +18,7 @@ const server = (name: string, address: string): Member => ({
 
 for (const [old, now, reason] of [
   [undefined, 'alive', /joined/],
-  ['failed', 'alive', /heard again/],
+  ['failed', 'alive', /responding again/],
   ['left', 'alive', /back after it had left/],
   ['leaving', 'alive', /refuted/],
   ['alive', 'failed', /not live or cannot be reached/],

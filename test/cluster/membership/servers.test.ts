@@ -157,7 +157,7 @@ void t.test('joining is contacting a member', async t => {
   network.places.set('127.0.0.4:8301', { ...s2.calls, call: () => Promise.resolve({ ...stranger, datacenter: 'dc2' }) })
   await t.rejects(s1.membership.join(['127.0.0.3'], false), {
     code: 'CLUSTER_JOIN_FAILED',
-    message: /no member of this cluster/,
+    message: /not a member of this cluster/,
   })
   await t.rejects(s1.membership.join(['127.0.0.4'], false), { message: /Member 'x' part of wrong datacenter 'dc2'/ })
 })

@@ -303,7 +303,7 @@ void t.test('the servers are remembered', async t => {
   await until('it failed again', () => clock.pending === 1)
   t.strictSame(
     log.messages('warn'),
-    ['the known servers could not be remembered, trying again until they are'],
+    ['failed to persist the known servers; retrying'],
     'said once',
   )
   mkdirSync(directory)

@@ -75,7 +75,7 @@ void t.test('what cannot be joined', async t => {
   const [e1, stranger] = [await east.start('e1'), await twin.start('e9')]
   await t.rejects(stranger.wan.join([e1.address]), {
     code: 'CLUSTER_JOIN_FAILED',
-    message: /is of a datacenter that is called 'East' as well/,
+    message: /belongs to a different datacenter that is also named 'East'/,
     hint: /two datacenters need two names/,
   })
   t.strictSame(shown(e1), alive('e1.east'))
@@ -83,7 +83,7 @@ void t.test('what cannot be joined', async t => {
   t.equal(await e1.wan.join([e1.address.replace(/:\d+$/, '')]), 1, 'without a port: the one that it has itself')
   t.equal(await e1.wan.join([e1.address, '127.0.11.1:1']), 1, 'one of two')
   await t.rejects(e1.wan.join(['127.0.11.1:1', 'a b']), {
-    message: /Failed to join 127\.0\.11\.1:1: .*ECONNREFUSED; Failed to join a b: is no host/,
+    message: /Failed to join 127\.0\.11\.1:1: .*ECONNREFUSED; Failed to join a b: not a valid host/,
   })
   await t.rejects(e1.wan.join(['nowhere:8302']), { message: /Failed to join nowhere:8302/ })
   const off = await east.start('e3', { self: () => ({ ...e1.info(), ports: { raft: 8300, lan: 1, wan: 0 } }) })
@@ -101,7 +101,7 @@ void t.test('names are looked up, and a datacenter that is not there yet is join
     retryJoin: [`servers.example:${port}`],
     resolve: host => Promise.resolve(host === 'servers.example' ? ['127.0.11.1'] : []),
   })
-  await until('it was tried in vain', () => w1.log.messages('warn').includes('other datacenters could not be joined'))
+  await until('it was tried in vain', () => w1.log.messages('warn').includes('failed to join other datacenters'))
   await east.start('e1', { port })
   await sees(w1, ...alive('e1.east', 'w1.west'))
 
@@ -115,7 +115,7 @@ void t.test('names are looked up, and a datacenter that is not there yet is join
     },
   })
   await until('it is given up', () =>
-    given.log.messages('error').includes('retry_join_wan is given up: no address answered'),
+    given.log.messages('error').includes('giving up on retry_join_wan: no address responded'),
   )
   t.match(gaveUp, { code: 'CLUSTER_JOIN_EXHAUSTED', hint: /none of 127\.0\.11\.1:1 answered in 2 attempts/ })
 })

@@ -258,7 +258,7 @@ t.test('what a check gets wrong', async t => {
     [{ tcp: 'localhost:99999', interval: '10s' }, 'tcp', 'bad-address', /65535/],
     [{ udp: '::1:53', interval: '10s' }, 'udp', 'bad-address', /host:port/, /brackets/],
     [{ grpc: 'http://h:1', interval: '10s' }, 'grpc', 'bad-address', /host:port/],
-    [{ h2ping: 'https://h:1', interval: '10s' }, 'h2ping', 'bad-address', /host:port/, /leave out/],
+    [{ h2ping: 'https://h:1', interval: '10s' }, 'h2ping', 'bad-address', /host:port/, /remove the scheme/],
     [{ ttl: '1h', status: 'fine' as 'passing' }, 'status', 'bad-status', /passing, warning and critical/],
     [{ ttl: '1h', output_max_size: -1 }, 'output_max_size', 'out-of-range', /negative/],
     [{ ttl: '1h', success_before_passing: -1 }, 'success_before_passing', 'out-of-range', /negative/],

@@ -48,12 +48,12 @@ void t.test('who can see nothing, whatever there is, hears which rule that takes
     (await world.get(path, { headers: token === '' ? {} : { 'X-Consul-Token': token } })).headers['x-muster-hint']
   t.equal(
     await hint('/v1/agent/services'),
-    'a request without a token lacks service:read; it takes a token that has service_prefix "" { policy = "read" } in a policy',
+    'a request without a token lacks service:read; use a token that has service_prefix "" { policy = "read" } in a policy',
   )
   const web = await world.holder('service "web" { policy = "read" }')
   t.match(
     await hint('/v1/catalog/service/web', web),
-    /^token [0-9a-f-]{36} lacks node:read; node_prefix "" { policy = "read" } in/,
+    /^token [0-9a-f-]{36} lacks node:read; add node_prefix "" { policy = "read" } to/,
   )
   t.equal(await hint('/v1/catalog/services', web), undefined, 'something is shown')
   const other = await world.holder('service "other" { policy = "read" } node_prefix "" { policy = "read" }')

@@ -75,7 +75,7 @@ void t.test('a replication token that may not copy is told what it lacks', async
   const { faults } = await follow(t, primary, catalog, { token })
   await until('policies are copied all the same', () => catalog.policies.named('reader'))
   await until('tokens are not', () => faults.size > 0)
-  const refusal = 'the replication token may not copy tokens from dc1: acl:write is needed there'
+  const refusal = 'the replication token needs acl:write in dc1 to replicate tokens'
   t.strictSame([...faults], [`tokens: ${refusal}`])
   await until('everybody is told', () => catalog.aclCopies.get('dc1')?.reason === refusal)
   t.strictSame(catalog.tokens.all(), [])
@@ -99,7 +99,7 @@ void t.test('how it goes can be asked for', async t => {
   t.strictSame([...faults], [])
   t.match(await second.call('GET', '/v1/internal/acl/copies/policies'), {
     status: 503,
-    body: 'access rules come from dc1, and not from dc2',
+    body: 'ACLs are replicated from dc1, not from dc2',
   })
 })
 

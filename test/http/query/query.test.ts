@@ -259,7 +259,7 @@ void t.test('templates answer to many names, and can be looked into', async t =>
   t.match(bad, {
     status: 500,
     body: /^raft apply failed: failed compiling template: Bad format '\$\{name.fill\}' in Service.Service: character 3: unknown variable accessed: name.fill$/,
-    headers: { 'x-muster-hint': 'in ${...} stand name.full, name.prefix, name.suffix, agent.segment or match(N)' },
+    headers: { 'x-muster-hint': '${...} may contain name.full, name.prefix, name.suffix, agent.segment or match(N)' },
   })
   const hostile = await post(served, {
     Name: 'h',

@@ -50,7 +50,7 @@ t.test('a filter that takes too much work is refused with what to do, and the sa
     t.match(reply, {
       status: 500,
       body: 'the filter takes too much work',
-      headers: { 'x-muster-hint': /ask for less at once/ },
+      headers: { 'x-muster-hint': /request less data/ },
     })
   }
 })

@@ -29,9 +29,9 @@ export async function access(t: Test, browser: Browser): Promise<void> {
   await put('/v1/acl/role', { Name: 'web-team', Policies: [{ Name: 'web-team' }] })
   await put('/v1/acl/binding-rule', { AuthMethod: 'ci', BindType: 'role', BindName: 'web-team' })
   const { page, faults, go } = await visit(browser, agent)
-  await page.getByText('You may not see what is here').first().waitFor()
+  await page.getByText('You do not have permission to view this').first().waitFor()
   await go('#/files')
-  await page.getByText('This takes more rights than you have').waitFor()
+  await page.getByText('You do not have permission to do this').waitFor()
   await page.getByText(/agent "n1"/).waitFor()
 
   await page.getByRole('link', { name: 'Log in with another token' }).click()
@@ -51,7 +51,7 @@ export async function access(t: Test, browser: Browser): Promise<void> {
   await go('#/services/db')
   await page.getByText('There is no service db').waitFor()
   await go('#/kv')
-  await page.getByText('You may not see what is here').waitFor()
+  await page.getByText('You do not have permission to view this').waitFor()
   await go('#/access')
   await page.getByRole('button', { name: 'Log out' }).click()
   await page.getByText('You have not logged in').waitFor()
@@ -82,7 +82,7 @@ export async function access(t: Test, browser: Browser): Promise<void> {
 }
 
 async function logIn(page: Page, token: string): Promise<void> {
-  await page.getByLabel('Secret of a token').fill(token)
+  await page.getByLabel('Token secret').fill(token)
   await page.getByRole('button', { name: 'Log in' }).first().click()
 }
 

@@ -15,10 +15,10 @@ export async function keyConflict(t: Test, browser: Browser): Promise<void> {
   const field = page.getByRole('textbox', { name: 'Value' })
   await field.fill('20')
   await put('15')
-  await page.getByText('Somebody else has changed this key').waitFor()
+  await page.getByText('This key was changed while you were editing it').waitFor()
   t.equal(await page.getByRole('button', { name: 'Save' }).isDisabled(), true)
   t.equal(await value(), '15')
-  await page.getByRole('button', { name: 'Write mine over theirs' }).click()
+  await page.getByRole('button', { name: 'Keep my edit' }).click()
   await page.getByRole('button', { name: 'Save' }).click()
   await until('it is written', async () => (await value()) === '20')
 

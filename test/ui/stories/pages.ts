@@ -12,7 +12,7 @@ import { barriers, picture, visit } from '../support/browser.js'
 const pages = [
   ['overview', '#/', 'Members'],
   ['services', '#/services', 'batch'],
-  ['service', '#/services/shop', 'Last changes'],
+  ['service', '#/services/shop', 'Recent changes'],
   ['nodes', '#/nodes', 'Servers of all datacenters'],
   ['node', '#/nodes/n1', 'Services on this node'],
   ['kv', '#/kv', 'locks/'],

@@ -97,8 +97,8 @@ function isTaken(state: CatalogReads, { kind, name }: DeclaredAccess, id: string
 const taken = ({ kind, name }: DeclaredAccess): MusterError =>
   new MusterError(
     'ACL_NAME_TAKEN',
-    `there is already a ${kind.replace('-', ' ')} ${JSON.stringify(name)}, which was made over the API and stays`,
-    { hint: 'delete that one, or give the one in the file another name' },
+    `there is already a ${kind.replace('-', ' ')} ${JSON.stringify(name)}, which was created through the API`,
+    { hint: 'delete the existing one, or rename the one in the file' },
   )
 
 const byName = (names: readonly string[]): readonly Link[] => names.map(name => ({ id: '', name }))

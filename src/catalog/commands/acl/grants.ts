@@ -71,7 +71,7 @@ export function resolveLinks(
       id === ''
         ? `No such ACL ${what} with name ${JSON.stringify(name)}`
         : `No such ACL ${what} with ID ${JSON.stringify(id)}`,
-      `"muster acl ${what} list" shows what there is`,
+      `run "muster acl ${what} list" to see the existing ones`,
     )
   })
   return [...new Set(ids)]
@@ -79,7 +79,7 @@ export function resolveLinks(
 
 function refuseFirst(faults: readonly (string | undefined)[]): void {
   const fault = faults.find(text => text !== undefined)
-  if (fault !== undefined) throw invalidAcl(fault, 'such names are in small letters: a policy can name anything else')
+  if (fault !== undefined) throw invalidAcl(fault, 'identity names must be lowercase; use a policy for other names')
 }
 
 function assertFew(what: string, list: readonly unknown[]): void {

@@ -63,7 +63,7 @@ export const logout =
       const token = state.tokens.withSecret(secret)
       if (token === undefined || !isLive(state, token, now)) throw unknownSecret()
       if (token.login === undefined)
-        throw permissionDenied('', 'the token comes from no login; "muster acl token delete" deletes such tokens')
+        throw permissionDenied('', 'the token was not created by a login; use "muster acl token delete" instead')
       removeToken(draft, token)
       return true as const
     })(state)
@@ -72,5 +72,5 @@ export const logout =
 export const methodNotFound = (name: string): MusterError =>
   new MusterError('ACL_NOT_FOUND', `ACL not found: auth method ${JSON.stringify(name)} not found`, {
     status: 403,
-    hint: '"muster acl auth-method list" shows those that there are',
+    hint: 'run "muster acl auth-method list" to see the existing ones',
   })

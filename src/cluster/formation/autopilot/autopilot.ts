@@ -121,7 +121,7 @@ export class Autopilot {
     try {
       this.#configuration = (await configurationInForce(configuration)).configuration
     } catch (error) {
-      this.#options.log.debug('the configuration of autopilot cannot be read at the moment', {
+      this.#options.log.debug('failed to read the autopilot configuration', {
         reason: errorMessage(error),
       })
     }
@@ -200,12 +200,12 @@ export class Autopilot {
     for (const id of removableServers(servers, this.#configuration.minQuorum)) {
       try {
         if (await this.#options.remove(id))
-          this.#options.log.warn('a dead server is taken out of Raft', {
+          this.#options.log.warn('removed a dead server from Raft', {
             server: this.#options.known(id)?.name ?? id,
             id,
           })
       } catch (error) {
-        this.#options.log.warn('a dead server could not be taken out of Raft', { id, error: errorMessage(error) })
+        this.#options.log.warn('failed to remove a dead server from Raft', { id, error: errorMessage(error) })
       }
     }
   }

@@ -38,7 +38,7 @@ export const leaving: Row<'leaving'> = {
               founding: {},
             },
           },
-          { do: 'log', level: 'info', message: 'left the servers' },
+          { do: 'log', level: 'info', message: 'left the cluster' },
           answer('leave'),
         ),
   // The server has left even if a step of leaving failed.

@@ -12,7 +12,7 @@ export const starting: Row<'starting'> = {
               {
                 do: 'log',
                 level: 'warn',
-                message: 'raft/peers.json is of no use without data and is deleted',
+                message: 'deleting raft/peers.json because there is no data to recover',
               },
               { do: 'delete-recovery-file' },
             ]

@@ -45,7 +45,7 @@ export const answer = (to: 'start' | 'leave' | 'close', error?: unknown): Step =
   ...(error !== undefined && { error }),
 })
 export const stopping = (): MusterError =>
-  new MusterError('CLUSTER_CLOSED', 'the server is stopping', { status: 503, hint: 'ask another server' })
+  new MusterError('CLUSTER_CLOSED', 'the server is stopping', { status: 503, hint: 'try another server' })
 
 /** It is a voter of a cluster from now on. Other steps go between becoming one and going on as one. */
 export const serve = (
@@ -77,7 +77,7 @@ export const startAfresh = (
       do: 'log',
       level: 'warn',
       message:
-        'this server cannot go on as the member of its cluster that it was: its data is moved aside and it enters afresh',
+        'this server cannot resume its cluster membership; moving its data aside and rejoining from scratch',
       fields: { reason },
     },
     { do: 'record', change: { removed: true, cluster: undefined, entering: undefined, founding: {} } },

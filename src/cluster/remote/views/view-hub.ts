@@ -49,7 +49,7 @@ const wantLimit = 8 * 1024 * 1024
 
 const terms: CallTerms = {
   from: 'agents',
-  needs: { decidedInside: 'each view shows what the holder of the token may see that it is wanted with' },
+  needs: { decidedInside: 'each view is filtered by the token it was requested with' },
   shows: shownByViews,
   wan: true,
   bodyLimit: wantLimit,
@@ -111,9 +111,9 @@ export class ViewHub {
     aborted: EndSignal,
   ): Promise<void> {
     this.#assertLoaded()
-    if (this.#streams.has(id)) throw new MusterError('CLUSTER_MESSAGE', 'there is a stream of that id', { status: 409 })
+    if (this.#streams.has(id)) throw new MusterError('CLUSTER_MESSAGE', 'a stream with this ID already exists', { status: 409 })
     if (this.#streams.size >= maxStreams)
-      throw new MusterError('CLUSTER_BUSY', `${maxStreams} agents follow views here`, { status: 429 })
+      throw new MusterError('CLUSTER_BUSY', `${maxStreams} agents are already streaming views from this server`, { status: 429 })
     const stream: Stream = new Stream(sink, this.#options.clock, {
       pace,
       protocol,
@@ -134,7 +134,7 @@ export class ViewHub {
   async #change({ stream: id, add, remove }: Wants): Promise<void> {
     const stream = this.#streams.get(id)
     if (stream === undefined)
-      throw new MusterError('CLUSTER_UNKNOWN_STREAM', 'there is no such stream of views', { status: 404 })
+      throw new MusterError('CLUSTER_UNKNOWN_STREAM', 'unknown view stream', { status: 404 })
     for (const want of remove) {
       const live = stream.wanted(want)
       if (live !== undefined) this.#leave(live, stream)
@@ -289,7 +289,7 @@ export class ViewHub {
 /** @throws MusterError for what is not kept of other datacenters */
 function inViews(kind: ViewId['kind']): ViewKind {
   if (!isExact(kind)) return kind
-  throw new MusterError('CLUSTER_MESSAGE', `there are no views of other datacenters' ${kind}`, { status: 400 })
+  throw new MusterError('CLUSTER_MESSAGE', `${kind} views are not available for other datacenters`, { status: 400 })
 }
 
 const everything: Seen = { sight: '', caller: undefined }

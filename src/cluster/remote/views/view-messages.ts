@@ -91,7 +91,7 @@ export const isExact = (kind: ViewKind | ExactKind): kind is ExactKind => exactK
 
 /** @throws MusterError CLUSTER_MESSAGE */
 export function readWants(body: unknown): Wants {
-  const wants = new Shape(body, 'a wish for views')
+  const wants = new Shape(body, 'a view request')
   return {
     stream: wants.text('stream'),
     datacenter: wants.optionalText('datacenter') ?? '',
@@ -103,7 +103,7 @@ export function readWants(body: unknown): Wants {
 
 function readPace(pace: Shape): ViewPace {
   const [rate, burst] = [pace.number('rate'), pace.number('burst')]
-  if (rate <= 0 || burst < 1) throw malformed('the pace of views is not above 0')
+  if (rate <= 0 || burst < 1) throw malformed('the view rate limit must be greater than 0')
   return { rate, burst }
 }
 
@@ -128,26 +128,26 @@ export function readUpdate(value: unknown): ViewUpdate {
 
 function readRow(value: unknown, exact: boolean): ViewRow {
   const [key, text, created, modified] = Array.isArray(value) ? (value as readonly unknown[]) : []
-  if (typeof key !== 'string' || typeof text !== 'string') throw malformed('a row of a view has no key and value')
+  if (typeof key !== 'string' || typeof text !== 'string') throw malformed('a view row is missing its key or value')
   if (!exact) return [key, text]
   if (typeof created === 'number' && typeof modified === 'number') return [key, text, created, modified]
-  throw malformed('a row of a view has no revisions')
+  throw malformed('a view row is missing its revisions')
 }
 
 function readKey(value: unknown): string {
   if (typeof value === 'string') return value
-  throw malformed('the key of a row is no text')
+  throw malformed('a row key is not a string')
 }
 
 function readWant(value: unknown): Want {
   const { kind, name, index, rights = noRights, token = '' } = (value ?? {}) as Partial<Record<keyof Want, unknown>>
   const known = [...viewKinds, ...exactKinds].find(one => one === kind)
   if (known === undefined || typeof name !== 'string' || name.length > maxNameLength || typeof index !== 'number') {
-    throw malformed('a view has no kind, name and index')
+    throw malformed('a view has a missing or invalid kind, name or index')
   }
-  if (typeof rights !== 'string' || typeof token !== 'string') throw malformed('the rights of a view are no text')
+  if (typeof rights !== 'string' || typeof token !== 'string') throw malformed('the fingerprint or token of a view is not a string')
   return { kind: known, name, index, rights, token }
 }
 
 const malformed = (message: string): MusterError =>
-  new MusterError('CLUSTER_MESSAGE', message, { status: 400, hint: 'the other agent may be of another version' })
+  new MusterError('CLUSTER_MESSAGE', message, { status: 400, hint: 'the other agent may be running a different version' })

@@ -31,7 +31,7 @@ export class ViewStore extends ReadOnlyStore implements Store {
   #revision = 1
 
   constructor() {
-    super('views of a client agent cannot be written to')
+    super('the views of a client agent are read-only')
   }
 
   /** How many entries are held. */

@@ -210,7 +210,7 @@ class LiveViews implements Views {
       )
     } catch (error) {
       if (!this.#closing.signal.aborted) {
-        log.debug('the stream of views ended', { server: address, error: errorMessage(error) })
+        log.debug('view stream closed', { server: address, error: errorMessage(error) })
         if (!stream.open || (error instanceof MusterError && error.code === 'CLUSTER_UNREACHABLE'))
           servers.failed?.(address)
       }
@@ -240,7 +240,7 @@ class LiveViews implements Views {
     if (update.from !== undefined && update.from !== view.index) {
       // A view that was dropped and wanted again may still be told of changes to what was dropped.
       if (!view.known) return
-      throw new MusterError('CLUSTER_MESSAGE', `a change of a view does not follow ${view.index}`)
+      throw new MusterError('CLUSTER_MESSAGE', `a view change does not start at index ${view.index}`)
     }
     this.#show(view, this.#exact.get(key)?.catalog, update)
     view.index = update.index
@@ -294,7 +294,7 @@ class LiveViews implements Views {
       try {
         await this.#options.rpc.call(stream.address, viewMethods.want, this.#wants(stream.id, add, remove))
       } catch (error) {
-        this.#options.log.debug('views could not be asked for', { server: stream.address, error: errorMessage(error) })
+        this.#options.log.debug('failed to request views', { server: stream.address, error: errorMessage(error) })
         // The next stream requests all wanted views anyway.
         stream.end.abort()
         break

@@ -32,18 +32,18 @@ export function compileTemplate(source: string): Template {
     if (call.args.length !== step.takes)
       throw new TemplateFault(
         `${call.name} takes ${countOf(step.takes)}, found ${call.args.length}`,
-        'write each in double quotes, with blanks between them',
+        'put each argument in double quotes, separated by spaces',
       )
     const begins = step.kind === 'source' || step.kind === 'whole'
     if (begins !== (i === 0))
       throw new TemplateFault(
-        begins ? `${call.name} begins a template` : `${call.name} stands behind "|"`,
+        begins ? `${call.name} must come first in a template` : `${call.name} must follow a "|"`,
         'write e.g. {{ GetPrivateInterfaces | sort "default" | attr "address" }}',
       )
     if (step.kind === 'whole' || step.kind === 'text') {
       if (i < calls.length - 1)
         throw new TemplateFault(
-          `${call.name} gives a text, behind which nothing more can stand`,
+          `${call.name} returns a string, so it must come last`,
           `remove what follows ${call.name}`,
         )
       const before = entries
@@ -54,7 +54,7 @@ export function compileTemplate(source: string): Template {
     const filter = step.make(one, two)
     entries = all => filter(before(all))
   }
-  throw new TemplateFault('the template gives interfaces and no text', 'add | attr "address", or | join "address" " "')
+  throw new TemplateFault('the template returns interfaces instead of a string', 'add | attr "address", or | join "address" " "')
 }
 
 function rejectControlStructures(source: string): void {
@@ -73,7 +73,7 @@ const countOf = (arguments_: number): string =>
 function unknown(name: string): never {
   const near = nearest(name, [...steps.keys()])
   throw new TemplateFault(
-    `${quote(name)} is no function of templates`,
+    `${quote(name)} is not a template function`,
     near === undefined ? `the functions are ${[...steps.keys()].join(', ')}` : `did you mean ${near}?`,
   )
 }
@@ -91,11 +91,11 @@ function read(source: string): readonly Call[] {
       open.args.push(quoted?.replace(/\\(.)/g, '$1') ?? raw ?? number ?? '')
     else
       throw new TemplateFault(
-        `the template does not make sense at ${quote(name ?? bar ?? other ?? quoted ?? raw ?? number ?? '')}`,
+        `template syntax error at ${quote(name ?? bar ?? other ?? quoted ?? raw ?? number ?? '')}`,
         'write functions with "|" between them, and their arguments in double quotes',
       )
   }
   if (calls.length > 0 && open === undefined)
-    throw new TemplateFault('the template ends behind "|"', 'add | attr "address", or remove the "|"')
+    throw new TemplateFault('the template ends with "|"', 'add | attr "address", or remove the "|"')
   return calls
 }

@@ -181,7 +181,7 @@ function matcher(by: string, what: string): (entry: Entry) => boolean {
     case 'network':
       return (
         byNetwork(what)
-        ?? fault(`${quote(what)} is no network`, 'write e.g. "10.0.0.0/8", several with "|" between them')
+        ?? fault(`${quote(what)} is not a valid network`, 'write e.g. "10.0.0.0/8", several with "|" between them')
       )
     case 'port': {
       const matches = expression(what)
@@ -192,7 +192,7 @@ function matcher(by: string, what: string): (entry: Entry) => boolean {
       const unknown = words.find(rfc => !knownRfcs.includes(rfc))
       return unknown === undefined
         ? ({ ip }) => words.some(rfc => isOfRfc(rfc, ip))
-        : fault(`RFC ${quote(unknown)} is not known`, `known are ${knownRfcs.join(', ')}`)
+        : fault(`RFC ${quote(unknown)} is not known`, `known RFCs are ${knownRfcs.join(', ')}`)
     }
     case 'size': {
       const bits = wholeNumber('size', what, /^\d+$/)
@@ -205,8 +205,8 @@ function matcher(by: string, what: string): (entry: Entry) => boolean {
     }
     default:
       return fault(
-        `${quote(by)} is nothing to choose by`,
-        `choose by ${alternatives(['address', 'flags', 'name', 'network', 'port', 'rfc', 'size', 'type'])}`,
+        `cannot filter by ${quote(by)}`,
+        `filter by ${alternatives(['address', 'flags', 'name', 'network', 'port', 'rfc', 'size', 'type'])}`,
       )
   }
 }
@@ -218,7 +218,7 @@ function flagMatcher(words: readonly string[]): (entry: Entry) => boolean {
   const bits: Readonly<Record<string, number>> = interfaceFlags
   const known = [...new Set([...Object.keys(bits), ...Object.keys(addressFlags), 'down'])]
   const unknown = words.find(word => !known.includes(word))
-  if (unknown !== undefined) return fault(`the flag ${quote(unknown)} is not known`, `known are ${known.join(', ')}`)
+  if (unknown !== undefined) return fault(`the flag ${quote(unknown)} is not known`, `known flags are ${known.join(', ')}`)
   const ofInterfaces = words.filter(word => bits[word] !== undefined)
   const wanted = ofInterfaces.reduce((sum, word) => sum | (bits[word] ?? 0), 0)
   const ofAddresses = words.flatMap(word => addressFlags[word] ?? [])
@@ -233,22 +233,22 @@ function orderOf(clause: string): Order {
   const order = orders[name]
   if (order === undefined)
     return fault(
-      `${quote(clause)} is nothing to sort by`,
-      `sort by ${alternatives(Object.keys(orders))}, with "-" before it for the other way round`,
+      `cannot sort by ${quote(clause)}`,
+      `sort by ${alternatives(Object.keys(orders))}; prefix with "-" for descending order`,
     )
   return sign === '-' ? (a, b) => order(b, a) : order
 }
 
 function unique(by: string): Filter {
   if (by !== 'address' && by !== 'name')
-    return fault(`${quote(by)} is nothing to be unique by`, 'write "address" or "name"')
+    return fault(`cannot deduplicate by ${quote(by)}`, 'write "address" or "name"')
   const read = attribute(by)
   return entries => entries.filter((entry, i) => i === 0 || read(entry) !== read(entries[i - 1] ?? entry))
 }
 
 function attribute(name: string): (entry: Entry) => string | undefined {
   const read = Object.hasOwn(attributes, name.toLowerCase()) ? attributes[name.toLowerCase()] : undefined
-  return read ?? fault(`${quote(name)} is no attribute`, `the attributes are ${Object.keys(attributes).join(', ')}`)
+  return read ?? fault(`${quote(name)} is not an attribute`, `the attributes are ${Object.keys(attributes).join(', ')}`)
 }
 
 function wholeNumber(what: string, text: string, form: RegExp): number {
@@ -262,7 +262,7 @@ function expression(source: string): (text: string) => boolean {
     const regex = compileRegex(source)
     return text => regex.test(text)
   } catch {
-    return fault(`${quote(source)} is no regular expression`, 'write it as for Go (RE2)')
+    return fault(`${quote(source)} is not a valid regular expression`, 'use Go (RE2) syntax')
   }
 }
 

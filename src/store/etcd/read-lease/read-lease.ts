@@ -68,8 +68,8 @@ export class ReadLease implements ReadSource {
         caller.report({
           kind: 'lease',
           message: isHeld
-            ? 'this server answers reads under the read lease'
-            : 'this server gives the read lease up, since few reads come',
+            ? 'this server acquired the read lease'
+            : 'this server released the read lease because the read rate is low',
         })
       },
       put: state => this.#put({ ...self, state, address: peers.address() }),
@@ -96,7 +96,7 @@ export class ReadLease implements ReadSource {
       this.#own.broken()
       this.#parts.caller.report({
         kind: 'lease-broken',
-        message: 'another server took the read lease away, since this one was too slow to see its changes',
+        message: 'another server revoked the read lease because this one was too slow to see its changes',
       })
     }
     this.#gate.observe(this.#record)
