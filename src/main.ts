@@ -1,7 +1,7 @@
 import { dispatch } from './cli/dispatch.js'
 import { processIo } from './cli/io.js'
 
-// A closed pipe (`muster monitor | head`) is no error.
+// A closed pipe (`muster monitor | head`) is not an error.
 process.stdout.on('error', (error: NodeJS.ErrnoException) => {
   process.exit(error.code === 'EPIPE' ? 0 : 1)
 })

@@ -1,10 +1,10 @@
-/** An agent that did not answer, or refused. The message names the request and what was said; never the token. */
+/**
+ * The agent did not respond or rejected the request. The message includes the request and the response, never the
+ * token.
+ */
 export class AgentError extends Error {
   override readonly name = 'AgentError'
-  /**
-   * The status of the answer; undefined when there was none. 403 also for an empty list that hides what the token may
-   * not see.
-   */
+  /** HTTP status, or undefined if there was no response. Also 403 when ACLs filtered a list down to nothing. */
   readonly status: number | undefined
 
   constructor(message: string, options: ErrorOptions & { readonly status?: number } = {}) {
@@ -12,7 +12,7 @@ export class AgentError extends Error {
     this.status = options.status
   }
 
-  /** Whether the same request would be refused again, as for a token without the right. */
+  /** Whether a retry would be rejected too, for example because the token lacks a permission. */
   get refused(): boolean {
     return this.status !== undefined && this.status >= 400 && this.status < 500 && this.status !== 429
   }

@@ -1,25 +1,24 @@
 import { AgentError } from './agent-error.js'
 import { checkedBundle, fetchWithCa } from './fetch-with-ca.js'
 
-/** How long an agent has for an answer that waits for nothing, in seconds. */
+/** Timeout for non-blocking requests, in seconds. */
 const answerSeconds = 10
 
-/** One request to an agent. */
+/** Options for one HTTP request. */
 export interface Question {
   readonly method?: 'GET' | 'PUT' | 'DELETE'
-  /** What stands behind the `?`; what is undefined is left out. */
+  /** Query parameters. Undefined values are omitted. */
   readonly query?: Readonly<Record<string, string | number | undefined>>
   readonly body?: string | Uint8Array<ArrayBuffer>
-  /** How long the agent may hold the answer back while nothing changes, in seconds. */
+  /** Maximum wait time of a blocking query, in seconds. */
   readonly wait?: number
   readonly signal?: AbortSignal | undefined
 }
 
-/** What an agent answered. */
 export interface Answer<Body> {
-  /** As the reference of the HTTP API has it; undefined when there is nothing under that name. */
+  /** The parsed body, as described in the HTTP API reference. Undefined if the resource does not exist. */
   readonly body: Body | undefined
-  /** The state that was answered from; 0 when the agent does not say. */
+  /** The `X-Consul-Index` header, or 0 if it is missing. */
   readonly index: number
 }
 
@@ -29,7 +28,7 @@ export class Agent {
   readonly #headers: Headers
   readonly #ca: string | undefined
 
-  /** @throws TypeError for an address that is none, or a token that cannot be sent */
+  /** @throws TypeError if the address is invalid or the token is not a valid header value */
   constructor(address: string, token: string | undefined, ca?: string) {
     this.#address = new URL(address)
     if (ca !== undefined && this.#address.protocol !== 'https:')
@@ -39,9 +38,9 @@ export class Agent {
   }
 
   /**
-   * Asks for a path below `/v1/`.
-   * @throws AgentError when the agent refuses, shows an empty list since the token may not see what is in it, or does
-   *   not answer in time; the signal's reason when that was aborted
+   * Sends a request to a path under `/v1/`.
+   * @throws AgentError if the agent rejects the request, times out, or returns an empty list because of ACLs; the
+   * signal's reason if it is aborted
    */
   async ask<Body>(path: string, question: Question = {}): Promise<Answer<Body>> {
     const { method = 'GET', query = {}, body, wait, signal } = question
@@ -50,17 +49,17 @@ export class Agent {
       if (value !== undefined) url.searchParams.set(name, String(value))
     if (wait !== undefined) url.searchParams.set('wait', `${Math.round(wait * 1000)}ms`)
     const what = `${method} ${this.#address.origin}/v1/${path}`
-    // Agents answer up to a sixteenth later than they were asked to, so that not all clients come back at once.
+    // Agents add up to 1/16 of the wait time as jitter.
     const limit = new TimeLimit(wait === undefined ? answerSeconds : wait * (17 / 16) + 1, signal)
     try {
-      // A redirect would take the token elsewhere.
+      // Following a redirect would leak the token.
       const init = { method, headers: this.#headers, signal: limit.signal, redirect: 'error' } as const
       const response = await (this.#ca === undefined
         ? fetch(url, body === undefined ? init : { ...init, body })
         : fetchWithCa(url, { ...init, body }, this.#ca))
       const text = await response.text()
       const index = Number(response.headers.get('X-Consul-Index') ?? 0)
-      // Any web server answers 404; one that names its index has looked.
+      // Any web server can return 404. Only one with an index means that the resource does not exist.
       if (response.status === 404 && index > 0) return { body: undefined, index }
       if (!response.ok)
         throw new AgentError(`${what}: ${response.status} ${text.slice(0, 200).trim()}`, { status: response.status })
@@ -81,26 +80,29 @@ function headersWith(token: string | undefined): Headers {
   try {
     return new Headers(token === undefined ? {} : { 'X-Consul-Token': token })
   } catch {
-    // What was thrown has the token in its message.
+    // The original error message contains the token.
     throw new TypeError('the token contains characters that are not valid in an HTTP header')
   }
 }
 
-/** Why a list is empty that others may see entries in; undefined: there are none. */
+/** Returns the reason if ACLs filtered an empty list, or undefined if it is really empty. */
 const whyHidden = (headers: Headers): string | undefined =>
   headers.get('X-Muster-Hint')
   ?? (headers.get('X-Consul-Results-Filtered-By-ACLs') === 'true' ? 'the results were filtered by ACLs' : undefined)
 
 /**
- * A name as one part of a path.
- * @throws TypeError for one that would lead to another path
+ * Encodes a name as one path segment.
+ * @throws TypeError if the name would resolve to a different path
  */
 export function pathPart(name: string): string {
   if (['', '.', '..'].includes(name)) throw new TypeError(`"${name}" is not a valid name`)
   return encodeURIComponent(name)
 }
 
-/** Aborts a request after a time, or with the caller's signal, which outlives many requests: `clear` lets go of it. */
+/**
+ * Aborts a request on timeout or when the caller's signal aborts. That signal outlives many requests, so `clear`
+ * removes the listener.
+ */
 class TimeLimit {
   readonly #controller = new AbortController()
   readonly #timer: NodeJS.Timeout
@@ -129,7 +131,7 @@ class TimeLimit {
   }
 }
 
-/** Node.js says only "fetch failed", and why in the cause. */
+/** Node.js reports only "fetch failed" and puts the reason in `cause`. */
 function reasonOf(error: unknown): string {
   if (!(error instanceof Error)) return String(error)
   return error.cause instanceof Error ? reasonOf(error.cause) : error.message || error.name

@@ -1,16 +1,16 @@
 import type { Agent } from './agent.js'
 import { pause } from './pause.js'
 
-/** Milliseconds from one question to the next, at least: some agents answer although nothing has changed. */
+/** Minimum interval between requests, in milliseconds. Some agents respond even though nothing has changed. */
 const shortest = 50
 
 export interface BlockingOptions {
-  /** How long the agent may hold an answer back while nothing changes, in seconds. */
+  /** Maximum wait time, in seconds. */
   readonly wait: number
   readonly query?: Readonly<Record<string, string | undefined>>
 }
 
-/** Asks for one thing again and again; each answer comes once that has changed, or `wait` seconds have passed. */
+/** Repeats a blocking query. Each response arrives when the result changes or after `wait` seconds. */
 export class BlockingQuery<Body> {
   readonly #agent: Agent
   readonly #path: string
@@ -25,7 +25,7 @@ export class BlockingQuery<Body> {
   }
 
   /**
-   * The next answer: the first one, and one after an error, come at once.
+   * Returns the next result. The first call, and the first after an error, does not block.
    * @throws AgentError
    */
   async next(signal?: AbortSignal): Promise<Body | undefined> {
@@ -35,7 +35,8 @@ export class BlockingQuery<Body> {
     this.#index = 0
     const { query, wait } = this.#options
     const { body, index } = await this.#agent.ask<Body>(this.#path, { query: { ...query, index: asked }, wait, signal })
-    // An index goes back when an agent's data was restored or is another one's: the old one may never come again.
+    // The index can go backward after a restore or if a different agent responds. Reset it, since the old one may never
+    // be reached.
     this.#index = index < asked ? 0 : index
     return body
   }

@@ -1,19 +1,19 @@
-/** One instance of a service that can be used. */
+/** A service instance with no critical checks. */
 export interface Instance {
   readonly id: string
   readonly service: string
   readonly node: string
-  /** Its own address, or that of its node. */
+  /** The service address, or the node address if it has none. */
   readonly address: string
   readonly port: number
   readonly tags: readonly string[]
   readonly meta: Readonly<Record<string, string>>
   readonly status: 'passing' | 'warning'
-  /** Its share of the requests beside the other instances, in its present status. */
+  /** Load balancing weight for the current status. */
   readonly weight: number
 }
 
-/** An entry of `GET /v1/health/service/NAME`, as far as it is needed here. */
+/** The fields used from an entry of `GET /v1/health/service/NAME`. */
 export interface HealthEntry {
   readonly Node: { readonly Node: string; readonly Address: string }
   readonly Service: {
@@ -28,7 +28,7 @@ export interface HealthEntry {
   readonly Checks: readonly { readonly Status: string }[]
 }
 
-/** Those that can be used, as DNS gives them: without the ones that have a critical check. */
+/** Returns the instances that have no critical check, as DNS does. */
 export function usable(entries: readonly HealthEntry[]): Instance[] {
   return entries.filter(({ Checks }) => !Checks.some(({ Status }) => Status === 'critical')).map(toInstance)
 }

@@ -3,26 +3,26 @@ import { pathPart, type Agent } from './agent.js'
 export interface KeyValueEntry {
   readonly key: string
   readonly value: Buffer
-  /** Changes with each write: what `cas` compares. */
+  /** The modify index, which `cas` compares. Changes with each write. */
   readonly index: number
 }
 
 export interface WriteOptions {
-  /** Write only if the entry still has this index; 0: only if there is none. */
+  /** Write only if the entry still has this index. With 0, write only if the key does not exist. */
   readonly cas?: number
 }
 
-/** An entry of `GET /v1/kv/KEY`, as far as it is needed here. */
+/** The fields used from an entry of `GET /v1/kv/KEY`. */
 export interface StoredEntry {
   readonly Key: string
-  /** In base64. */
+  /** Base64-encoded. */
   readonly Value: string | null
   readonly ModifyIndex: number
-  /** The session that holds a lock on it. */
+  /** The session that holds the lock. */
   readonly Session?: string
 }
 
-/** The keys and values of a datacenter. All methods throw AgentError when the agent refuses or does not answer. */
+/** The KV store of a datacenter. All methods throw AgentError if the agent rejects the request or does not respond. */
 export class KeyValues {
   readonly #agent: Agent
 
@@ -30,7 +30,7 @@ export class KeyValues {
     this.#agent = agent
   }
 
-  /** The entry of a key; undefined when there is none. */
+  /** Returns the entry, or undefined if the key does not exist. */
   async get(key: string): Promise<KeyValueEntry | undefined> {
     const { body } = await this.#agent.ask<[StoredEntry]>(keyPath(key))
     if (body === undefined) return undefined
@@ -38,12 +38,12 @@ export class KeyValues {
     return { key: Key, value: Buffer.from(Value ?? '', 'base64'), index: ModifyIndex }
   }
 
-  /** Writes a value. False: with `cas`, somebody else was quicker, and nothing was written. */
+  /** Writes a value. Returns false if the `cas` check failed. */
   async put(key: string, value: string | Uint8Array<ArrayBuffer>, { cas }: WriteOptions = {}): Promise<boolean> {
     return (await this.#agent.ask(keyPath(key), { method: 'PUT', query: { cas }, body: value })).body === true
   }
 
-  /** Removes a key. False: with `cas`, somebody else was quicker, and it is still there. */
+  /** Deletes a key. Returns false if the `cas` check failed. */
   async delete(key: string, { cas }: WriteOptions = {}): Promise<boolean> {
     return (await this.#agent.ask(keyPath(key), { method: 'DELETE', query: { cas } })).body === true
   }

@@ -5,15 +5,15 @@ import { keyPath, type StoredEntry } from './key-values.js'
 import { backOff, pause } from './pause.js'
 
 export interface LockOptions {
-  /** How long the lock outlives a holder that has died, in seconds: 15 unless given. Agents take 10 and more. */
+  /** Session TTL in seconds: how long the lock outlives a dead holder. Defaults to 15. Agents require at least 10. */
   readonly ttl?: number
-  /** What others read at the key meanwhile, such as who holds it. */
+  /** Value to store in the key, such as the name of the holder. */
   readonly value?: string
-  /** Gives up waiting for the lock. */
+  /** Cancels the wait for the lock. */
   readonly signal?: AbortSignal
 }
 
-/** What a lock is held with: a session that the agent ends unless it is renewed. */
+/** The session behind a lock. The agent expires it unless it is renewed. */
 interface Holding {
   readonly agent: Agent
   readonly key: string
@@ -21,11 +21,11 @@ interface Holding {
   readonly session: string
   /** In seconds. */
   readonly ttl: number
-  /** When the session was made, on the clock of `performance`. */
+  /** When the session was created, from `performance.now()`. */
   readonly since: number
 }
 
-/** A lock that is held until it is released, or lost. */
+/** A lock that is held until it is released or lost. */
 export class Lock implements AsyncDisposable {
   readonly #holding: Holding
   readonly #lost = new AbortController()
@@ -38,12 +38,12 @@ export class Lock implements AsyncDisposable {
     void this.#hold()
   }
 
-  /** Aborted when the lock is lost, and somebody else may hold it. Give it to the work that the lock guards. */
+  /** Aborts when the lock is lost and another client may hold it. Pass it to the work that the lock guards. */
   get signal(): AbortSignal {
     return this.#lost.signal
   }
 
-  /** Lets others have the lock. Does not throw: when the agent is away, the lock ends with its time to live. */
+  /** Releases the lock. Never throws: if the agent is unreachable, the lock expires with its TTL. */
   async release(): Promise<void> {
     if (this.#over.signal.aborted) return
     this.#end()
@@ -54,7 +54,7 @@ export class Lock implements AsyncDisposable {
     return this.release()
   }
 
-  /** Renews the session and watches the key, which may be taken away from it at any time. */
+  /** Renews the session and watches the key, since the lock can be revoked at any time. */
   async #hold(): Promise<void> {
     const { agent, key, session, ttl } = this.#holding
     const { signal } = this.#over
@@ -74,7 +74,7 @@ export class Lock implements AsyncDisposable {
     }
   }
 
-  /** The agent may end the session this long after it was last renewed, whether it can be reached or not. */
+  /** The agent may expire the session one TTL after the last renewal, even while it is unreachable. */
   #expireFrom(renewed: number): void {
     if (this.#over.signal.aborted) return
     const { ttl } = this.#holding
@@ -99,7 +99,7 @@ export class Lock implements AsyncDisposable {
   }
 }
 
-/** Waits until the key is free, and takes it. Failures are tried again, refusals are not. */
+/** Waits until the key is unlocked and acquires it. Retries on failure, but not when the agent rejects the request. */
 export async function acquireLock(agent: Agent, key: string, options: LockOptions): Promise<Lock> {
   const { signal } = options
   for (let failures = 0; ; failures++) {
@@ -110,19 +110,19 @@ export async function acquireLock(agent: Agent, key: string, options: LockOption
     } catch (error) {
       if (!(error instanceof AgentError) || error.refused) throw error
     }
-    // Also when somebody was quicker, or the agent keeps the key for a while after its last holder was lost.
+    // Also back off if another client won the race or the key is still in its lock delay.
     await pause(backOff(failures), signal)
     signal?.throwIfAborted()
   }
 }
 
-/** Resolves with whether somebody had it. */
+/** Waits until the key is unlocked. Returns whether it was locked. */
 async function untilFree(agent: Agent, key: string, signal: AbortSignal | undefined): Promise<boolean> {
   const entry = new BlockingQuery<[StoredEntry]>(agent, keyPath(key), { wait: 10 })
   for (let held = false; ; held = true) if ((await entry.next(signal))?.[0].Session === undefined) return held
 }
 
-/** Tries once, with a session of its own. */
+/** Makes one attempt with a new session. */
 async function take(agent: Agent, key: string, options: LockOptions): Promise<Lock | undefined> {
   const { ttl = 15, value = '', signal } = options
   const since = performance.now()
@@ -135,7 +135,7 @@ async function take(agent: Agent, key: string, options: LockOptions): Promise<Lo
     const taken = await agent.ask(keyPath(key), { method: 'PUT', query, body: value, signal })
     if (taken.body === true) return new Lock(holding)
   } catch (error) {
-    // It may have been taken although the answer was lost.
+    // The lock may have been acquired even though the response was lost.
     await leave(holding)
     throw error
   }
@@ -143,12 +143,12 @@ async function take(agent: Agent, key: string, options: LockOptions): Promise<Lo
   return undefined
 }
 
-/** Gives the key back, then ends the session: the other way round the agent would keep others waiting. */
+/** Releases the key before destroying the session. The reverse order would trigger the lock delay. */
 async function leave({ agent, key, value, session }: Holding): Promise<void> {
   try {
     await agent.ask(keyPath(key), { method: 'PUT', query: { release: session }, body: value })
     await agent.ask(`session/destroy/${session}`, { method: 'PUT' })
   } catch {
-    // The session ends by itself.
+    // The session will expire.
   }
 }

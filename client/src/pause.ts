@@ -1,16 +1,16 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 
-/** The longest pause between two tries, in milliseconds. */
+/** Maximum retry delay, in milliseconds. */
 const longest = 5000
 
-/** Waits for so many milliseconds, or until the signal is aborted. */
+/** Waits for `ms` milliseconds or until the signal aborts. */
 export async function pause(ms: number, signal?: AbortSignal): Promise<void> {
   if (ms > 0 && signal?.aborted !== true) await sleep(ms, undefined, { signal }).catch(() => undefined)
 }
 
 /**
- * How long to wait after so many failures in a row, in milliseconds: twice as long each time, and by chance up to half
- * less, so that the clients of an agent that comes back do not ask all at once.
+ * Returns the retry delay in milliseconds: exponential backoff, minus up to 50% jitter so that clients do not all retry
+ * at once.
  */
 export function backOff(failures: number, random: () => number = Math.random): number {
   return Math.min(longest, 100 * 2 ** failures) * (1 - random() / 2)

@@ -1,6 +1,6 @@
 /**
- * One of them by chance, each as often as its weight says; undefined when there is none. Those of weight 0 are taken
- * only when there are no others.
+ * Picks an instance at random by weight, or returns undefined if there are none. Instances with weight 0 are picked
+ * only if there are no others.
  */
 export function pick<One extends { readonly weight: number }>(
   instances: readonly One[],

@@ -5,21 +5,21 @@ import { BlockingQuery } from './blocking-query.js'
 import { usable, type HealthEntry, type Instance } from './instance.js'
 import { backOff, pause } from './pause.js'
 
-/** How long an agent may hold an answer back, in seconds: one that hangs is noticed a second later. */
+/** Blocking query wait time, in seconds. A hung agent is detected about a second after that. */
 const wait = 3
 
 export interface ServiceOptions {
   /** Only instances with this tag. */
   readonly tag?: string
-  /** Another datacenter than the agent's. */
+  /** Defaults to the agent's datacenter. */
   readonly datacenter?: string
-  /** Ends the loop. */
+  /** Stops the iteration. */
   readonly signal?: AbortSignal
 }
 
 /**
- * The instances of a service, followed for as long as somebody loops over them. `stale` is emitted when the agent stops
- * answering, with the error, and `fresh` when it answers again.
+ * Watches the instances of a service while it is being iterated. Emits `stale` with the error when the agent stops
+ * responding, and `fresh` when it responds again.
  */
 export class ServiceWatch extends EventEmitter<{ stale: [error: AgentError]; fresh: [] }> {
   readonly #agent: Agent
@@ -35,19 +35,20 @@ export class ServiceWatch extends EventEmitter<{ stale: [error: AgentError]; fre
     this.#options = options
   }
 
-  /** The last ones known; none before the first answer. */
+  /** The last known instances. Empty before the first response. */
   get instances(): readonly Instance[] {
     return this.#instances ?? []
   }
 
-  /** Whether the agent has stopped answering, so that `instances` may be out of date. */
+  /** Whether the agent has stopped responding, so `instances` may be out of date. */
   get stale(): boolean {
     return this.#stale
   }
 
   /**
-   * Gives the instances as they are now, and again after each change of them. It goes on through every failure but one:
-   * @throws AgentError when the very first question is refused, as for a token that is wrong or may not see the service
+   * Yields the current instances, then again after each change. Retries on failure.
+   * @throws AgentError if the agent rejects the query before the first result, for example because the token is invalid
+   * or cannot read the service
    */
   async *[Symbol.asyncIterator](): AsyncGenerator<readonly Instance[], void, undefined> {
     const { tag, datacenter, signal } = this.#options

@@ -5,19 +5,19 @@ import { CompiledPolicy } from './compiled-policy.js'
 import type { PolicyRules } from './merge.js'
 import { readStoredRules } from './rules/read-rules.js'
 
-/** A policy, or an identity or template that acts as one, as part of a token's rights. */
+/** One source of a token's permissions: a policy, an identity or a templated policy. */
 export interface Part {
-  /** Differs from the ids of all parts with other rules: when the rules of a policy change, so does the id. */
+  /** Cache key. Changes whenever the rules change. */
   readonly id: string
-  /** What to call it when a decision is explained. */
+  /** The policy name to show when explaining a decision. */
   readonly policy: string
   readonly rules: string
   readonly language: 'current' | 'legacy'
 }
 
 /**
- * Compiles each part once, and returns one authorizer for all tokens with the same parts. Entries live as long as a
- * caller holds the authorizer.
+ * Compiles each policy source once, and returns one authorizer for all tokens with the same sources. Entries live as
+ * long as a caller holds the authorizer.
  */
 export class AuthorizerCache {
   readonly #defaultPolicy: DefaultPolicy
@@ -29,12 +29,12 @@ export class AuthorizerCache {
   }
 
   /**
-   * The authorizer of some parts, in any order.
-   * @throws MusterError ACL_RULES_INVALID when the rules of a part cannot be read
+   * Returns the authorizer for a set of policy sources, in any order.
+   * @throws MusterError ACL_RULES_INVALID if the rules of a source cannot be parsed
    */
   get(parts: readonly Part[]): Authorizer {
     const distinct = new Map(parts.map(part => [part.id, part]))
-    // Hashed, because a token may have hundreds of parts and the key is stored for each token.
+    // Hashed, because a token may have hundreds of sources and the key is stored for each token.
     const key = createHash('sha256')
       .update([...distinct.keys()].sort().join('\n'))
       .digest('base64url')
@@ -47,7 +47,7 @@ export class AuthorizerCache {
   }
 }
 
-/** The rules of a part. @throws MusterError ACL_RULES_INVALID */
+/** @throws MusterError ACL_RULES_INVALID */
 export const readPart = ({ policy, rules, language }: Part): PolicyRules => ({
   policy,
   rules: readStoredRules(rules, language),

@@ -7,10 +7,10 @@ import { grants } from './name-rulings.js'
 import type { Level, Rule } from './rules/types.js'
 import { readableHash } from './view.js'
 
-/** What holds where no rule says anything. */
+/** Applies when no rule matches. */
 export type DefaultPolicy = 'allow' | 'deny'
 
-/** Why something is allowed or not: the rule that says so and the policy it stands in, or none. */
+/** The reason for a decision: the matching rule and its policy, or the default policy. */
 export type Reason =
   | { readonly allowed: boolean; readonly policy: string; readonly rule: Rule }
   | { readonly allowed: boolean; readonly byDefault: DefaultPolicy }
@@ -40,15 +40,15 @@ export class Authorizer {
   }
 
   /**
-   * Whether an access to a resource is allowed.
-   * @param name of what is asked about; left out for whole resources, and '' for what has no name
+   * Whether the access is allowed.
+   * @param name omitted for whole resources, and '' for an object without a name
    */
   allows(resource: Resource, access: Access, name = ''): boolean {
     if (resource === 'intention' && name === '*') return this.#allowsIntentions(access)
     return this.#grants(resource, this.#ruling(resource, name), access)
   }
 
-  /** Whether an access is allowed to anything of a resource at all, e.g. to at least one service. */
+  /** Whether the access is allowed for at least one name, such as any one service. */
   allowsSome(resource: NamedResource | 'intention', access: Access): boolean {
     if (this.#allowsBeginning(resource, access, '')) return true
     for (const ruling of this.#rulings(resource).below('')) if (this.#grants(resource, ruling, access)) return true
@@ -56,9 +56,8 @@ export class Authorizer {
   }
 
   /**
-   * Whether an access is allowed to all names that begin with `prefix`, whatever they are: the ruling on that beginning
-   * grants it, and none on a longer one or on a name below takes it away. This is what a recursive deletion of keys
-   * needs; with '' it is asked of everything.
+   * Whether the access is allowed for every possible name that starts with `prefix`: the rule that covers the prefix
+   * grants it, and no more specific rule revokes it. Used for recursive KV deletes. An empty prefix covers all names.
    */
   allowsAll(resource: NamedResource | 'intention', access: Access, prefix = ''): boolean {
     if (!this.#allowsBeginning(resource, access, prefix)) return false
@@ -68,8 +67,8 @@ export class Authorizer {
   }
 
   /**
-   * The same for all who may read the same things of some resources, whatever else they may: an answer that holds
-   * nothing but these, filtered for one of them, is right for the others.
+   * Returns a fingerprint of the read permissions on the given resources. Authorizers with the same fingerprint can
+   * share a filtered response that contains only those resources.
    */
   view(...resources: readonly NamedResource[]): string {
     const key = resources.join()
@@ -83,7 +82,7 @@ export class Authorizer {
     return view
   }
 
-  /** What {@link allows} answers, and why. */
+  /** Returns the result of {@link allows} with its reason. */
   explain(resource: Resource, access: Access, name = ''): Reason {
     const allowed = this.allows(resource, access, name)
     const ruling = this.#ruling(resource, name)
@@ -101,12 +100,12 @@ export class Authorizer {
     return grants(resource === 'intention' ? intentionLevel(ruling) : ruling.level, access)
   }
 
-  /** Rights on all intentions at once, which `*` stands for: to read some is enough to see that there are any. */
+  /** Authorizes the `*` wildcard: writing requires access to all intentions, reading to at least one. */
   #allowsIntentions(access: Access): boolean {
     return access === 'write' ? this.allowsAll('intention', access) : this.allowsSome('intention', access)
   }
 
-  /** Where nothing is said of the mesh, what is said of operators counts. */
+  /** `mesh` falls back to the `operator` rule. */
   #ruling(resource: Resource, name: string): Ruling | undefined {
     switch (resource) {
       case 'acl':
@@ -129,19 +128,19 @@ export class Authorizer {
     return merged
   }
 
-  /** Service rules also decide on intentions. */
+  /** Service rules also govern intentions. */
   #rulings(about: NamedResource | 'intention'): LayeredRulings {
     const resource = about === 'intention' ? 'service' : about
     return (this.#named[resource] ??= layersOf(this.#policies, resource))
   }
 
-  /** Access rules themselves, and snapshots, are never open to everybody. */
+  /** A default policy of allow never grants access to ACLs or snapshots. */
   #byDefault(resource: Resource): boolean {
     return this.#defaultPolicy === 'allow' && resource !== 'acl'
   }
 }
 
-/** Who may see a service may see its intentions, unless it is said otherwise. */
+/** Read access to a service implies read access to its intentions, unless a rule sets `intentions`. */
 const intentionLevel = ({ level, intentions }: Ruling): Level => intentions ?? (level === 'deny' ? 'deny' : 'read')
 
 const noRulings = new LayeredRulings([])

@@ -1,19 +1,19 @@
 import { isIdentityName } from '../common/identity-names.js'
 import { isAclName } from './object-names.js'
 
-/** What a binding rule gives: a kind of thing, and a name that may hold variables. */
+/** The target of a binding rule: a type, and a name that may contain variables. */
 export interface BoundPattern {
   readonly bindType: 'service' | 'node' | 'role'
   readonly bindName: string
 }
 
-/** A name with its variables filled in, or why that cannot be. */
+/** The interpolated name, or the reason interpolation failed. */
 export type BoundName =
   | { readonly ok: true; readonly name: string; readonly isValid: boolean }
   | { readonly ok: false; readonly problem: string }
 
 /**
- * Fills the variables of a binding rule's name in, in small letters: `web-${value.team}`.
+ * Interpolates lowercased variable values into a binding rule's name, such as `web-${value.team}`.
  * @param variables values by name, e.g. `value.team`
  */
 export function bindName(

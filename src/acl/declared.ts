@@ -5,12 +5,12 @@ import type { NodeIdentity, ServiceIdentity } from './identities.js'
 import type { TemplatedPolicy } from './templated-policies.js'
 
 /*
- * What files may declare of access control. Objects refer to each other by name: ids are made where they are written.
+ * ACL objects declared in files. They refer to each other by name; IDs are assigned when they are stored.
  */
 
-/** Rights that a file gives to a role or token. */
+/** Permissions declared for a role or token. */
 interface DeclaredGrants {
-  /** Names of policies. */
+  /** Policy names. */
   readonly policies: readonly string[]
   readonly serviceIdentities: readonly ServiceIdentity[]
   readonly nodeIdentities: readonly NodeIdentity[]
@@ -22,19 +22,17 @@ interface Named {
   readonly description: string
 }
 
-/** A policy as a file declares it. No `datacenters`: it holds everywhere. */
+/** An empty `datacenters` means all datacenters. */
 export interface DeclaredPolicy extends Named {
   readonly kind: 'policy'
   readonly rules: string
   readonly datacenters: readonly string[]
 }
 
-/** A role as a file declares it. */
 export interface DeclaredRole extends Named, DeclaredGrants {
   readonly kind: 'role'
 }
 
-/** An auth method as a file declares it. */
 export interface DeclaredAuthMethod extends Named {
   readonly kind: 'auth-method'
   readonly type: AuthMethodType
@@ -44,29 +42,28 @@ export interface DeclaredAuthMethod extends Named {
   readonly config: Readonly<Record<string, unknown>>
 }
 
-/** A binding rule as a file declares it; its name is for the file alone. */
+/** The `name` of a binding rule is used only in files. */
 export interface DeclaredBindingRule extends Named, BoundPattern {
   readonly kind: 'binding-rule'
   readonly authMethod: string
   readonly selector: string
 }
 
-/** A token as a file declares it. */
 export interface DeclaredToken extends Named, DeclaredGrants {
   readonly kind: 'token'
-  /** '' for one that follows from the name. */
+  /** '' derives the accessor ID from the name. */
   readonly accessor: string
-  /** Where the secret is: it is never in the configuration itself. */
+  /** Path to the secret, which never appears in the configuration itself. */
   readonly secretFile: string
-  /** Names of roles. */
+  /** Role names. */
   readonly roles: readonly string[]
   readonly local: boolean
 }
 
-/** Anything of access control that a file declares. */
+/** Any ACL object declared in a file. */
 export type DeclaredAccess = DeclaredPolicy | DeclaredRole | DeclaredAuthMethod | DeclaredBindingRule | DeclaredToken
 
-/** The kinds, each after those that it refers to. */
+/** In dependency order: each kind comes after the kinds it refers to. */
 export const accessKinds = [
   'policy',
   'role',
@@ -74,5 +71,4 @@ export const accessKinds = [
   'binding-rule',
   'token',
 ] as const satisfies readonly DeclaredAccess['kind'][]
-/** A kind of object of access control. */
 export type AccessKind = (typeof accessKinds)[number]

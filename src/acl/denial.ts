@@ -2,7 +2,10 @@ import type { Access, Caller, Need, Needs, Resource, Shows } from '../common/acc
 import { AccessDenied, type LackedRight } from './lacked-right.js'
 import { ruleFor } from './rule-for.js'
 
-/** @throws MusterError ACL_DENIED when the caller lacks what a request or a call needs before it is answered */
+/**
+ * Checks the access requirements of an HTTP request or RPC before it is handled.
+ * @throws MusterError ACL_DENIED
+ */
 export function checkNeeds<Asked>(caller: Caller, needs: Needs<Asked>, asked: Asked): void {
   if (caller.unrestricted || needs === 'nothing' || 'decidedInside' in needs) return
   const name = needs.name?.(asked)
@@ -10,16 +13,16 @@ export function checkNeeds<Asked>(caller: Caller, needs: Needs<Asked>, asked: As
     throw denied(caller, needs.resource, needs.access, name, needs.refusal)
 }
 
-/** The name of something that a request found `by` an id, a name or a text of its own. */
+/** The name of an object that a request looked up `by` an ID or another string. */
 export interface Found {
   readonly found: string
   readonly by: string
 }
 
-/** What a right is about: a name that the request brought, or one that it did not. */
+/** The name that a permission applies to: either supplied by the request or resolved from it. */
 export type Subject = string | Found
 
-/** @throws MusterError ACL_DENIED when the caller lacks a right */
+/** @throws MusterError ACL_DENIED if the caller lacks the permission */
 export function checkMay(caller: Caller, resource: Resource, access: Access, about?: Subject, refusal?: Refusal): void {
   if (!caller.unrestricted && !caller.authorizer.allows(resource, access, nameOf(about)))
     throw denied(caller, resource, access, about, refusal)
@@ -28,8 +31,8 @@ export function checkMay(caller: Caller, resource: Resource, access: Access, abo
 const nameOf = (about: Subject | undefined): string | undefined => (typeof about === 'object' ? about.found : about)
 
 /**
- * The name of what a right is about as a refusal may tell it: one that the request did not bring is told only to those
- * who may read it, since ids are easier to come by than names.
+ * Returns the name if a denial may disclose it. A name that the request did not supply is disclosed only to callers who
+ * can read it, since IDs are easier to obtain than names.
  */
 export const toldName = (
   { authorizer }: Pick<Caller, 'authorizer'>,
@@ -44,7 +47,7 @@ export const toldName = (
 const isEcho = ({ found, by }: Found): boolean => by === found || by.replace(/:\d+$/, '') === `service:${found}`
 
 /**
- * What is needed to delete all keys that begin with a text: the right to each that there could be.
+ * Checks that the caller can write every possible key under a prefix, as a recursive delete requires.
  * @throws MusterError ACL_DENIED
  */
 export function checkWritesTree(caller: Caller, prefix: string): void {
@@ -54,7 +57,7 @@ export function checkWritesTree(caller: Caller, prefix: string): void {
 
 type Refusal = NonNullable<Need<never>['refusal']>
 
-/** The refusal of a request whose caller lacks a right. The hint says whose it is and which rule would grant it. */
+/** Creates the error for a missing permission. The hint identifies the token and a rule that would grant it. */
 export const denied = (
   caller: Asking,
   resource: Resource,
@@ -67,18 +70,18 @@ export const denied = (
     about !== undefined && name === undefined && caller.unresolved !== true
       ? `${holder(caller)} lacks ${resource}:${access} on the requested object, whose name it may not see`
       : remedy(caller, { resource, access, name, isPrefix })
-  // Those who look after access control are told the name itself.
+  // ACL administrators get the actual name.
   const lacked: LackedRight = { resource, access, name: nameOf(about), isPrefix }
   return new AccessDenied(message, { status, hint }, caller, lacked)
 }
 
 type Asking = Pick<Caller, 'token' | 'authorizer' | 'secret' | 'unresolved'>
 
-/** Whose token it is, for people; the secret is told to nobody. */
+/** Describes the token for messages, without its secret. */
 const holder = ({ secret, token }: Pick<Asking, 'token' | 'secret'>): string =>
   secret === '' ? 'a request without a token' : token === undefined ? 'the recovery token' : `token ${token.accessor}`
 
-/** What a caller lacks, and what would give it. */
+/** Describes the missing permission and a rule that would grant it. */
 function remedy(caller: Asking, right: LackedRight): string {
   if (caller.unresolved === true)
     return 'no server could be reached to resolve the token, so acl.down_policy applies; "muster ready" shows the cause'
@@ -92,8 +95,8 @@ function remedy(caller: Asking, right: LackedRight): string {
 }
 
 /**
- * Why somebody sees nothing of what an answer shows, whatever there is of it; undefined for those who may see some. It
- * comes from their rules alone, so it tells nothing of what there is.
+ * Returns a hint if the caller's rules filter out every possible result, or undefined if some may be visible. It
+ * depends only on the rules, so it reveals nothing about the data.
  */
 export function blindness(caller: Caller, shows: Shows): string | undefined {
   if (caller.unrestricted || shows === 'nothing secret') return undefined

@@ -1,7 +1,7 @@
 import type { Caller } from '../common/access.js'
 import { Authorizer } from './authorizer.js'
 
-/** Everybody, where access control is off. One object, so that nothing is made for a request. */
+/** The caller of every request when ACLs are disabled. Shared, to avoid an allocation per request. */
 export const everybody: Caller = {
   secret: '',
   token: undefined,

@@ -1,13 +1,13 @@
 import { compareText } from '../common/text-order.js'
 import { isIdentityName } from '../common/identity-names.js'
 
-/** What a service needs to be registered and to find others; no `datacenters`: wherever it is. */
+/** Grants what a service needs to register and to discover others. An empty `datacenters` means all datacenters. */
 export interface ServiceIdentity {
   readonly service: string
   readonly datacenters: readonly string[]
 }
 
-/** What an agent needs on its own node, in one datacenter. */
+/** Grants what an agent needs for its own node, in one datacenter. */
 export interface NodeIdentity {
   readonly node: string
   readonly datacenter: string
@@ -16,7 +16,7 @@ export interface NodeIdentity {
 const block = (word: string, name: string, policy: 'read' | 'write'): string =>
   `${word} "${name}" {\n\tpolicy = "${policy}"\n}`
 
-/** The rules that a service identity stands for. The name must be one of an identity. */
+/** Returns the rules of a service identity. The name must pass `isIdentityName`. */
 export const serviceRules = (service: string): string =>
   [
     block('service', service, 'write'),
@@ -25,11 +25,11 @@ export const serviceRules = (service: string): string =>
     block('node_prefix', '', 'read'),
   ].join('\n')
 
-/** The rules that a node identity stands for. The name must be one of an identity. */
+/** Returns the rules of a node identity. The name must pass `isIdentityName`. */
 export const nodeRules = (node: string): string =>
   [block('node', node, 'write'), block('service_prefix', '', 'read')].join('\n')
 
-/** What is wrong with a service identity of a token or role, in Consul's words; undefined when nothing is. */
+/** Returns Consul's error message for an invalid service identity, or undefined if it is valid. */
 export function serviceIdentityFault(
   { service, datacenters }: ServiceIdentity,
   holder: 'token' | 'role',
@@ -42,7 +42,7 @@ export function serviceIdentityFault(
   return `${named} has an invalid name. Only alphanumeric characters, '-' and '_' are allowed`
 }
 
-/** What is wrong with a node identity of a token or role, in Consul's words; undefined when nothing is. */
+/** Returns Consul's error message for an invalid node identity, or undefined if it is valid. */
 export function nodeIdentityFault({ node, datacenter }: NodeIdentity, holder: 'token' | 'role'): string | undefined {
   if (node === '') return `Node identity is missing the node name field on this ${holder}`
   if (datacenter === '') return `Node identity is missing the datacenter field on this ${holder}`
@@ -50,7 +50,7 @@ export function nodeIdentityFault({ node, datacenter }: NodeIdentity, holder: 't
   return "Node identity has an invalid name. Only alphanumeric characters, '-' and '_' are allowed"
 }
 
-/** Service identities by name, each once: datacenters are joined, and one that holds everywhere holds everywhere. */
+/** Deduplicates service identities, merging their datacenters, and sorts them by name. */
 export function joinServiceIdentities(identities: readonly ServiceIdentity[]): readonly ServiceIdentity[] {
   const joined = new Map<string, readonly string[]>()
   for (const { service, datacenters } of identities)
@@ -60,7 +60,7 @@ export function joinServiceIdentities(identities: readonly ServiceIdentity[]): r
     .sort((a, b) => compareText(a.service, b.service))
 }
 
-/** Datacenters that something holds in, given where else it holds; none is everywhere. */
+/** Returns the union of two datacenter lists. An empty list means all datacenters. */
 export function joinDatacenters(
   others: readonly string[] | undefined,
   datacenters: readonly string[],
@@ -69,7 +69,7 @@ export function joinDatacenters(
   return [...new Set([...(others ?? []), ...datacenters])].sort(compareText)
 }
 
-/** Node identities by name, each once. */
+/** Deduplicates node identities and sorts them by name. */
 export function joinNodeIdentities(identities: readonly NodeIdentity[]): readonly NodeIdentity[] {
   const joined = new Map(identities.map(identity => [`${identity.node}\0${identity.datacenter}`, identity]))
   return [...joined.values()].sort((a, b) => compareText(a.node, b.node) || compareText(a.datacenter, b.datacenter))

@@ -1,20 +1,20 @@
 import type { Access, Caller, Resource } from '../common/access.js'
 import { MusterError } from '../common/errors.js'
 
-/** A right that somebody lacked. */
+/** A permission that a caller was denied. */
 export interface LackedRight {
   readonly resource: Resource
   readonly access: Access
-  /** Of what; undefined where the resource is asked about as a whole. */
+  /** Undefined if the request is for the resource as a whole. */
   readonly name: string | undefined
-  /** Of everything whose name begins so. */
+  /** Whether `name` is a prefix. */
   readonly isPrefix: boolean
 }
 
-/** The refusal of a request whose caller lacks a right, with what is needed to put that right. */
+/** A permission denied error that records the missing permission. */
 export class AccessDenied extends MusterError {
   readonly lacked: LackedRight
-  /** Of the caller's token; '' where there is none to name. */
+  /** Accessor ID of the caller's token, or '' if there is none. */
   readonly accessor: string
 
   constructor(

@@ -1,6 +1,6 @@
 import type { Level, Rule } from './rules/types.js'
 
-/** Rules with the name of the policy that they stand in. */
+/** The rules of a policy, with its name. */
 export interface PolicyRules {
   readonly policy: string
   readonly rules: readonly Rule[]

@@ -7,19 +7,19 @@ import { grantingRule } from './rule-for.js'
 import { ruleText } from './rules/rule-text.js'
 import type { Level, NamedRule, Rule } from './rules/types.js'
 
-/** What would give somebody the rights that they lacked. */
+/** The rules needed to grant a set of denied permissions. */
 export interface MissingRules {
-  /** Those of the rights that are lacked still. */
+  /** The permissions that are still missing. */
   readonly lacked: readonly LackedRight[]
-  /** The fewest rules that do, each as one writes it; a policy of these beside those that the holder has. */
+  /** A minimal set of rules that grants them, in policy syntax, to add to the token's existing policies. */
   readonly rules: readonly string[]
-  /** Rights that a rule denies on purpose, which no other rule can undo. */
+  /** Permissions that a rule explicitly denies, which no other rule can override. */
   readonly denied: readonly { readonly right: LackedRight; readonly policy: string; readonly rule: string }[]
 }
 
 /**
- * Which rules are missing for some rights, given those that their holder has. Rules about one thing are one, and one
- * that another includes is left out, as long as every right is granted in the end: that is tried with an authorizer.
+ * Computes the rules to add to `own` to grant the missing permissions. Merges rules for the same name and drops
+ * redundant ones, using an authorizer to verify that every permission is still granted.
  */
 export function missingRules(
   lacked: readonly LackedRight[],
@@ -66,7 +66,7 @@ function isGranted(authorizer: Authorizer, { resource, access, name, isPrefix }:
   }
 }
 
-/** For a right on all names that begin so: rules that allow less with some of them have to be raised too. */
+/** For a permission on a prefix, raises the level of weaker rules under that prefix. */
 function lifted({ resource, access, name = '', isPrefix }: LackedRight, rules: readonly Rule[]): readonly Rule[] {
   if (!isPrefix) return []
   const isLess = (rule: Rule): rule is NamedRule =>
@@ -78,7 +78,7 @@ function lifted({ resource, access, name = '', isPrefix }: LackedRight, rules: r
   return rules.filter(isLess).map(rule => ({ ...rule, level: access }))
 }
 
-/** One rule for each name, with the most that is asked of it. */
+/** Merges rules for the same name, keeping the highest level. */
 function joined(rules: readonly Rule[]): readonly Rule[] {
   const byPlace = new Map<string, Rule>()
   for (const rule of rules) {
@@ -99,9 +99,9 @@ function more(a: Rule, b: Rule): Rule {
 const greater = (a: Level, b: Level): Level => (b !== 'deny' && !grants(a, b) ? b : a)
 
 /**
- * Leaves out, one after the other, what is not needed because a rule about more names says as much.
- * @param mayAllBeLeftOut and not only what another rule includes: what no rule is about may be allowed, or the holder
- *   may have all but a few names
+ * Removes redundant rules one at a time.
+ * @param mayAllBeLeftOut try every rule, not only those that a broader rule covers: the default policy may be allow, or
+ * the token may lack only a few names under a prefix
  */
 function fewest(
   rules: readonly Rule[],
@@ -110,7 +110,7 @@ function fewest(
 ): readonly Rule[] {
   let left = rules
   let before: number
-  // Once a rule is gone, one that it stood above may not be needed either.
+  // Removing one rule can make another redundant.
   do {
     before = left.length
     for (const rule of left) {

@@ -15,7 +15,7 @@ export interface NamedRuling extends Ruling {
 
 let lastId = 0
 
-/** The rulings on the names of one resource. */
+/** The rulings for the names of one resource. */
 export class NameRulings {
   /** Unique in the process; for cache keys. */
   readonly id = ++lastId

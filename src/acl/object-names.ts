@@ -1,11 +1,11 @@
 const nameForm = /^[A-Za-z0-9_-]+$/
 
-/** Longest names in characters. */
+/** In characters. */
 const maxNameLength = { 'Policy': 128, 'Role': 256, 'Auth Method': 128 } as const
 
-/** What has a name that refers to it, as refusals call it. */
+/** ACL object types that are referenced by name, spelled as in error messages. */
 export type NamedObject = keyof typeof maxNameLength
 
-/** Whether something may have this name. */
+/** Whether the name is valid for this type of object. */
 export const isAclName = (what: NamedObject, name: string): boolean =>
   name.length <= maxNameLength[what] && nameForm.test(name)

@@ -1,21 +1,18 @@
 interface Node<Value> {
-  /** What leads from the node above to this one. */
+  /** Label of the edge from the parent. */
   label: string
   value: Value | undefined
-  /** By the first unit of their labels. Leaves have no map, which would triple their size. */
+  /** Keyed by the first code unit of the label. Leaves have no map, which would triple their size. */
   children: Map<number, Node<Value>> | undefined
 }
 
 const newNode = <Value>(label: string, value: Value | undefined): Node<Value> => ({ label, value, children: undefined })
 
-/**
- * Values by the beginnings of names that they are for. To find the longest one costs as many steps as there are
- * beginnings of that name in the tree.
- */
+/** A radix tree of values keyed by prefix. A longest-prefix lookup takes one step per node on the matching path. */
 export class PrefixTree<Value> {
   readonly #root = newNode<Value>('', undefined)
 
-  /** Puts a value in the place of the one that was there. */
+  /** Sets or replaces the value for a prefix. */
   set(prefix: string, value: Value): void {
     let node = this.#root
     let at = 0
@@ -33,7 +30,7 @@ export class PrefixTree<Value> {
     node.value = value
   }
 
-  /** The value of the longest beginning that `text` has. */
+  /** Returns the value for the longest prefix of `text`. */
   longest(text: string): Value | undefined {
     let node = this.#root
     let found = node.value
@@ -46,7 +43,7 @@ export class PrefixTree<Value> {
     return found
   }
 
-  /** The values of all beginnings that begin with `prefix` themselves. */
+  /** Yields the values of all keys that start with `prefix`. */
   *below(prefix: string): Generator<Value> {
     let node = this.#root
     for (let at = 0; at < prefix.length; at += node.label.length) {
@@ -70,7 +67,7 @@ function sharedLength(label: string, text: string, at: number): number {
   return length
 }
 
-/** Puts a node between two, where the lower one's label is cut. */
+/** Splits the label of `below` at `at` and inserts a node there. */
 function split<Value>(above: Node<Value>, below: Node<Value>, at: number): Node<Value> {
   const between = newNode<Value>(below.label.slice(0, at), undefined)
   above.children?.set(between.label.charCodeAt(0), between)

@@ -4,17 +4,17 @@ import { Authorizer } from './authorizer.js'
 import { ruleFor } from './rule-for.js'
 import { ruleText } from './rules/rule-text.js'
 
-/** What somebody asks about their own rights, in words: `key`, `app/`, `write-prefix`. */
+/** An unvalidated query about the caller's own permissions, such as `key`, `app/`, `write-prefix`. */
 export interface WrittenQuestion {
   readonly resource: string
-  /** The name that it is about, '' for none. */
+  /** The resource name, or '' for none. */
   readonly segment: string
   readonly access: string
 }
 
 const plain: readonly string[] = ['read', 'write']
 
-/** The accesses that may be asked about, by resource. */
+/** Valid access levels for each resource. */
 const accesses: Readonly<Record<Resource, readonly string[]>> = {
   acl: plain,
   agent: plain,
@@ -30,18 +30,18 @@ const accesses: Readonly<Record<Resource, readonly string[]>> = {
   session: plain,
 }
 
-/** The answer to a question about somebody's rights, and why it is so. */
+/** The result of a permission query, with its reason. */
 export interface Explanation {
   readonly allowed: boolean
-  /** The policy that decides and the rule in it; undefined where no rule is about it. */
+  /** The deciding policy and rule. Undefined if no rule matches. */
   readonly decidedBy?: { readonly policy: string; readonly rule: string }
-  /** A rule that would allow it. */
+  /** A rule that would grant the access. */
   readonly grantedBy: string
 }
 
 /**
- * Answers a question of somebody about their own rights.
- * @throws MusterError ACL_QUESTION (400) in Consul's words, when there is no such resource or access
+ * Returns whether the access is allowed.
+ * @throws MusterError ACL_QUESTION (400) with Consul's message if the resource or access level is unknown
  */
 export function answerQuestion(rights: Decisions, question: WrittenQuestion): boolean {
   const { resource, access } = known(question)
@@ -52,8 +52,8 @@ export function answerQuestion(rights: Decisions, question: WrittenQuestion): bo
 }
 
 /**
- * The same, with the reason.
- * @throws MusterError ACL_QUESTION (400), also for rights on all keys below a prefix, which no single rule decides
+ * Evaluates a permission query and returns the reason.
+ * @throws MusterError ACL_QUESTION (400), also for `write-prefix`, which no single rule decides
  */
 export function explainAnswer(rights: Decisions, question: WrittenQuestion): Explanation {
   if (!(rights instanceof Authorizer)) throw badQuestion('Bad request: there is no rule behind these rights')

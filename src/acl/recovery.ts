@@ -1,9 +1,9 @@
 import { Authorizer } from './authorizer.js'
 
 /**
- * What an agent's own recovery token may, which works without servers: everything on that agent, and to see nodes. All
- * else is denied, whatever holds by default.
- * @param node the agent's name, which need not be that of an identity
+ * Returns the authorizer for the agent recovery token, which works without servers. It grants write access to this
+ * agent and read access to nodes, and denies everything else regardless of the default policy.
+ * @param node the agent's node name, which need not be a valid identity name
  */
 export const recoveryAuthorizer = (node: string): Authorizer =>
   new Authorizer(

@@ -1,39 +1,36 @@
 import { keepNewest } from '../common/keep-newest.js'
 import type { LackedRight } from './lacked-right.js'
 
-/** A right that was refused, perhaps many times. */
+/** A denied permission and how often it was denied. */
 export interface Refusal {
   readonly lacked: LackedRight
   readonly count: number
-  /** When it was refused last, in ms since 1970. */
+  /** Time of the last denial, in Unix milliseconds. */
   readonly last: number
 }
 
-/** What was refused, by the accessor of the token that lacked it. */
+/** Denials by token accessor ID. */
 export type RefusalsByHolder = ReadonlyMap<string, readonly Refusal[]>
 
-/** How long a refusal is remembered, in ms: who looks for it has just seen a program fail. */
+/** Denials are used to debug recent failures, so an hour is enough. */
 const memoryMs = 3_600_000
-/** Whose refusals are remembered, and how many of each: those of last. Whoever reaches a port can cause some. */
+/** Limits on tokens and on denials per token, since anyone who can reach a port can cause denials. */
 const maxHolders = 100
 export const maxRights = 200
-/** Longest name that is remembered; longer ones are an attack rather than an oversight. */
+/** Longer names are not recorded: they indicate an attack rather than a mistake. */
 export const maxNameLength = 1024
 
-/**
- * What was refused in the last hour, each right once for each token. Where there is too much of it, what was refused
- * last is kept.
- */
+/** The denials of the last hour, with one entry per token and permission. Evicts the oldest entries when full. */
 export class RefusalMemory {
   readonly #holders = new Map<string, Map<string, Refusal>>()
   readonly #now: () => number
 
-  /** @param now in ms since 1970 */
+  /** @param now returns Unix milliseconds */
   constructor(now: () => number) {
     this.#now = now
   }
 
-  /** Counts a refusal together with those of the same right. */
+  /** Records a denial, adding to the count for the same permission. */
   add(accessor: string, { lacked, count, last }: Refusal): void {
     if ((lacked.name ?? '').length > maxNameLength) return
     const rights = this.#holders.get(accessor) ?? new Map<string, Refusal>()
@@ -44,7 +41,7 @@ export class RefusalMemory {
     renew(this.#holders, accessor, rights, maxHolders)
   }
 
-  /** What was refused in the last hour, in the order in which it became known last. */
+  /** Returns the denials of the last hour, least recently updated first. */
   recent(): RefusalsByHolder {
     const since = this.#now() - memoryMs
     const recent = new Map<string, readonly Refusal[]>()
@@ -57,7 +54,7 @@ export class RefusalMemory {
   }
 }
 
-/** What several agents refused, as one list: the same right is counted together. */
+/** Merges the denials from several agents, summing the counts for the same permission. */
 export function mergeRefusals(lists: readonly RefusalsByHolder[], now: () => number): RefusalsByHolder {
   const memory = new RefusalMemory(now)
   const all = lists.flatMap(list => [...list].flatMap(([accessor, refused]) => refused.map(one => ({ accessor, one }))))
@@ -65,7 +62,7 @@ export function mergeRefusals(lists: readonly RefusalsByHolder[], now: () => num
   return memory.recent()
 }
 
-/** Makes an entry the newest one; of too many the oldest goes. */
+/** Sets an entry as the newest and evicts the oldest beyond `max`. */
 function renew<Value>(kept: Map<string, Value>, key: string, value: Value, max: number): void {
   kept.delete(key)
   kept.set(key, value)

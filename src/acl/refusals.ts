@@ -1,13 +1,12 @@
 import { AccessDenied, type LackedRight } from './lacked-right.js'
 import { RefusalMemory, type Refusal, type RefusalsByHolder } from './refusal-memory.js'
 
-/** What was asked, for the log: never with a secret. */
+/** Log fields that describe the denied request. Must not contain secrets. */
 export type RefusedWhere = Readonly<Record<string, string>>
 
-/** Logs a refusal. */
 export type TellRefusal = (accessor: string, lacked: LackedRight, where: RefusedWhere) => void
 
-/** Takes note of what is refused here, and remembers it for an hour; never a secret. */
+/** Logs this agent's ACL denials and retains them for an hour. Never stores secrets. */
 export class Refusals {
   readonly #memory: RefusalMemory
   readonly #now: () => number
@@ -15,8 +14,8 @@ export class Refusals {
   #follow: ((accessor: string, refusal: Refusal) => void) | undefined
 
   /**
-   * @param now in ms since 1970
-   * @param tell logs a refusal
+   * @param now returns Unix milliseconds
+   * @param tell logs a denial
    */
   constructor(now: () => number, tell: TellRefusal) {
     this.#memory = new RefusalMemory(now)
@@ -24,35 +23,35 @@ export class Refusals {
     this.#tell = tell
   }
 
-  /** Remembers what an error refuses; any other error is none of its business. */
+  /** Records the error if it is an ACL denial, and ignores it otherwise. */
   note(error: unknown, where: RefusedWhere): void {
     if (error instanceof AccessDenied) this.add(error.accessor, error.lacked, where)
   }
 
-  /** @param accessor of the token that lacks a right; '' where there is none to name */
+  /** @param accessor accessor ID of the denied token, or '' if there is none */
   add(accessor: string, lacked: LackedRight, where: RefusedWhere): void {
     this.#tell(accessor, lacked, where)
     this.remember(accessor, lacked)
   }
 
-  /** The same for what is logged elsewhere. */
+  /** Records a denial without logging it. */
   remember(accessor: string, lacked: LackedRight): void {
     const refusal = { lacked, count: 1, last: this.#now() }
     this.#memory.add(accessor, refusal)
     this.#follow?.(accessor, refusal)
   }
 
-  /** What another agent has refused to the holder of a token, and logged itself. */
+  /** Records denials that another agent reported and has already logged. */
   learn(accessor: string, refused: readonly Refusal[]): void {
     for (const refusal of refused) this.#memory.add(accessor, refusal)
   }
 
-  /** From now on `on` is told of each refusal of this agent. */
+  /** Sets the listener for this agent's denials. */
   follow(on: (accessor: string, refusal: Refusal) => void): void {
     this.#follow = on
   }
 
-  /** What was refused in the last hour. */
+  /** Returns the denials of the last hour. */
   recent(): RefusalsByHolder {
     return this.#memory.recent()
   }

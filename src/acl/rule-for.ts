@@ -2,10 +2,7 @@ import type { LackedRight } from './lacked-right.js'
 import { ruleText } from './rules/rule-text.js'
 import type { Rule } from './rules/types.js'
 
-/**
- * The rule that grants a right, and nothing beyond it. A right on what has no name is one on all names; one to list
- * keys is of use for all that begin so.
- */
+/** Returns the narrowest rule that grants a permission. An empty name or `list` access yields a prefix rule. */
 export function grantingRule({ resource, access, name = '', isPrefix }: LackedRight): Rule {
   switch (resource) {
     case 'acl':
@@ -27,5 +24,5 @@ export function grantingRule({ resource, access, name = '', isPrefix }: LackedRi
   }
 }
 
-/** The same as one writes it into a policy. */
+/** Returns {@link grantingRule} in policy syntax. */
 export const ruleFor = (lacked: LackedRight): string => ruleText(grantingRule(lacked))

@@ -2,30 +2,30 @@ import { compareText } from '../common/text-order.js'
 import { joinDatacenters, nodeRules, serviceRules } from './identities.js'
 import { isIdentityName } from '../common/identity-names.js'
 
-/** Rules that are made of a name, known to everybody. */
+/** A built-in policy template. */
 export interface PolicyTemplate {
   readonly name: string
   readonly description: string
-  /** Whether a name has to be given. */
+  /** Whether the template requires a name. */
   readonly isNamed: boolean
-  /** HCL, with `{{.Name}}` where the name comes. */
+  /** HCL with `{{.Name}}` as the placeholder for the name. */
   readonly text: string
-  /** The JSON schema of what has to be given, '' where nothing is. */
+  /** JSON schema of the template variables, or '' if there are none. */
   readonly schema: string
 }
 
-/** The use of a template in a token or role. */
+/** A template reference in a token or role. */
 export interface TemplatedPolicy {
   readonly template: string
-  /** '' where the template takes none. */
+  /** '' if the template has no name variable. */
   readonly name: string
-  /** Where it holds; none: everywhere. */
+  /** Empty means all datacenters. */
   readonly datacenters: readonly string[]
 }
 
 const variable = '{{.Name}}'
 
-/** The JSON schema of a template that takes a name. */
+/** JSON schema for templates that require a name. */
 const nameSchema =
   '{\n\t"type": "object",\n\t"properties": {\n\t\t"name": { "type": "string", "$ref": "#/definitions/min-length-one" }\n\t},\n\t"required": ["name"],\n\t"definitions": {\n\t\t"min-length-one": {\n\t\t\t"type": "string",\n\t\t\t"minLength": 1\n\t\t}\n\t}\n}'
 
@@ -69,11 +69,14 @@ export const policyTemplates: ReadonlyMap<string, PolicyTemplate> = new Map(
   ].map(template => [template.name, { ...template, schema: template.isNamed ? nameSchema : '' }]),
 )
 
-/** The rules that a template stands for with a name. The use must be without fault. */
+/** Renders the rules of a templated policy, which must be valid. */
 export const templateRules = ({ template, name }: TemplatedPolicy): string =>
   (policyTemplates.get(template)?.text ?? '').replaceAll(variable, () => name)
 
-/** What is wrong with the use of a template, in Consul's words as far as they are known; undefined when nothing is. */
+/**
+ * Returns the error message for an invalid templated policy (Consul's wording where known), or undefined if it is
+ * valid.
+ */
 export function templatedPolicyFault(
   { template: templateName, name, datacenters }: TemplatedPolicy,
   holder: 'token' | 'role',
@@ -91,7 +94,7 @@ export function templatedPolicyFault(
   return undefined
 }
 
-/** Uses of templates by template and name, each once, with their datacenters joined. */
+/** Deduplicates templated policies, merging their datacenters, and sorts them by template and name. */
 export function joinTemplatedPolicies(uses: readonly TemplatedPolicy[]): readonly TemplatedPolicy[] {
   const joined = new Map<string, TemplatedPolicy>()
   for (const use of uses) {

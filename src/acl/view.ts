@@ -13,7 +13,7 @@ type ResourceRulings = readonly [resource: NamedResource, rulings: LayeredRuling
 /** Hashes by {@link cacheKey}. Computing one visits every rule, so tokens that differ only in identities share it. */
 const hashes = new Map<string, string>()
 const maxHashes = 1000
-/** A token's identities are at most this many tables of at most this many rules, as far as the cache is concerned. */
+/** The cache treats up to this many tables, of up to this many rules each, as a token's identities. */
 const small = 4
 
 /**

@@ -18,22 +18,21 @@ import { Reloader, type ConfigReader, type InitialLoad, type NamedFiles } from '
 import { logStatusChanges } from './status-log.js'
 import { Sync } from './sync.js'
 
-/** What an agent needs from the process that runs it. */
 export interface AgentDependencies {
   readonly settings: Settings
   readonly nodeId: string
   /** The configuration that `settings` came from. */
   readonly initial: InitialLoad
   readonly source: ConfigReader & { readonly watchTargets: WatchTargets }
-  /** Files and folders of the command line. */
+  /** Config files and directories from the command line. */
   readonly configPaths: readonly string[]
-  /** Every file of a folder is configuration, whatever its name (`-config-format`). */
+  /** Treat every file in a directory as configuration, regardless of its name (`-config-format`). */
   readonly readsAnyName: boolean
-  /** What alias checks of other nodes look at. */
+  /** Read by alias checks that target other nodes. */
   readonly catalog: CatalogReads
-  /** Where this node's entries are brought: `catalogTarget(catalog)` on a server. */
+  /** Where the local state is synced to: `catalogTarget(catalog)` on a server. */
   readonly target: SyncTarget
-  /** The tokens that they are brought there with. */
+  /** The ACL tokens used for syncing. */
   readonly tokens: AgentEntryTokens
   readonly membership: Membership
   readonly createRunner: (deps: Omit<RunnerDependencies, 'tls'>) => CheckRunner
@@ -44,19 +43,16 @@ export interface AgentDependencies {
   readonly log: Logger
   readonly metrics: Metrics
   readonly readNamedFiles?: NamedFiles | undefined
-  /** Asks the process to stop, when the agent was told to leave. */
+  /** Stops the process after the agent has left the cluster. */
   readonly stop: () => void
 }
 
-/**
- * Checks that may run at once: enough for 5,000 of them with slow targets, few enough for any limit on open
- * files.
- */
+/** Maximum concurrent checks: enough for 5,000 checks with slow targets, yet within any open file limit. */
 const checkConcurrency = 128
-/** The parts of an agent, connected with each other. */
+/** The agent's components, wired together. */
 export interface AgentParts {
   readonly local: LocalState
-  /** What an earlier process of this agent had saved. */
+  /** State persisted by the previous agent process. */
   readonly restored: Restored
   readonly aliases: ReturnType<typeof aliasSource>
   readonly runner: CheckRunner
@@ -67,13 +63,12 @@ export interface AgentParts {
   readonly reloader: Reloader
 }
 
-/** What a reload calls back. */
 export interface ReloadEvents {
   readonly onSettings: (settings: Settings) => void
   readonly onReload: (report: ReloadReport) => void
 }
 
-/** Creates the parts of an agent and connects them. No check runs and nothing is synced until they are started. */
+/** Creates and wires the agent's components. Checks and syncing do not run until they are started. */
 export function createAgentParts(deps: AgentDependencies, events: ReloadEvents): AgentParts {
   const { settings, persistence, clock } = deps
   const log = deps.log.child('agent')
@@ -123,7 +118,7 @@ function createRunner(
   })
 }
 
-/** `current` gives the settings in force, which reloads replace. */
+/** `current` returns the active settings, which reloads replace. */
 function createSync(deps: AgentDependencies, local: LocalState, current: () => Settings): Sync {
   const { settings, target, tokens, nodeId, membership, clock, random, metrics } = deps
   return new Sync({
@@ -172,7 +167,7 @@ function registerGauges({ metrics, persistence }: AgentDependencies, local: Loca
   )
 }
 
-/** Deregisters a service that was critical for as long as its check allows. */
+/** Deregisters a service whose check has been critical for `DeregisterCriticalServiceAfter`. */
 function reapService(
   {
     local,

@@ -29,10 +29,10 @@ import type {
 } from './api.js'
 import { ConfigWatcher, type WatchTarget } from './watcher.js'
 
-/** Milliseconds after which files are watched even if the catalog has not answered yet. */
+/** Start watching files after this delay even if the first sync has not finished. */
 const watchAfterMs = 2000
 
-/** This node: what it runs, the checks on it, the files that declare it, and its place in the catalog. */
+/** The local agent: this node's services and checks, their config files, and their sync to the catalog. */
 export class Agent implements AgentApi {
   readonly nodeId: string
   readonly #deps: AgentDependencies
@@ -100,9 +100,9 @@ export class Agent implements AgentApi {
   }
 
   /**
-   * Brings back what was registered, registers what the files declare, starts the checks, and resolves when all of it
-   * is in the catalog. That takes as long as the catalog cannot be reached; files are watched meanwhile, and
-   * registrations taken.
+   * Restores persisted registrations, registers the definitions from config files and starts the checks. Resolves after
+   * the first sync, so it stays pending while the catalog is unreachable. Meanwhile the agent watches files and accepts
+   * registrations.
    */
   async start(): Promise<void> {
     const { settings, clock } = this.#deps
@@ -201,22 +201,22 @@ export class Agent implements AgentApi {
     this.#reloadListeners.push(run)
   }
 
-  /** Files that settings name are another way than they were: reads them, and reports how they are now. */
+  /** Reloads after a change to files that the settings refer to. */
   namedFilesChanged(): void {
     this.#reloadFiles(new Set())
   }
 
-  /** A server has appeared that may not know of this node: compared with within seconds. */
+  /** Schedules a full sync within seconds, since a new server may not know this node. */
   serversChanged(): void {
     this.#parts.sync.soon()
   }
 
-  /** This agent has another token for its own entries: what was refused may be taken now. */
+  /** Runs a full sync now, since the new token may allow writes that were denied. */
   tokensChanged(): void {
     this.#parts.sync.compareNow()
   }
 
-  /** When the cluster does not let it go, the agent goes on as before and the promise rejects. */
+  /** Leaves the cluster. If that fails, the agent keeps running and the promise rejects. */
   async leave(): Promise<void> {
     const before = this.#phase
     this.#phase = 'leaving'
@@ -232,7 +232,7 @@ export class Agent implements AgentApi {
     this.#deps.stop()
   }
 
-  /** Stops everything and writes what is to be kept. The node stays in the catalog. */
+  /** Stops the agent and persists its state. The node stays in the catalog. */
   async close(): Promise<void> {
     this.#phase = 'closed'
     await this.#watcher?.close()
@@ -283,7 +283,7 @@ export class Agent implements AgentApi {
     return result
   }
 
-  /** A write before what was registered earlier is back would be overwritten by it. */
+  /** Rejects writes until persisted registrations are restored, since restoring would overwrite them. */
   #assertRestored(): void {
     if (this.#phase === 'starting')
       throw new MusterError('AGENT_STARTING', 'the agent is starting', {
@@ -304,8 +304,8 @@ export class Agent implements AgentApi {
   #settingsChanged(settings: Settings): void {
     this.#parts.local.discardOutput(settings.discardCheckOutput)
     for (const run of this.#settingsListeners) run(settings)
-    // Last, since the agent's tokens may be others now. The sync compares before it writes, so this costs nothing when
-    // the node's own data is unchanged.
+    // Runs last, since the agent's tokens may have changed. The sync compares before it writes, so this costs nothing
+    // when the node's data is unchanged.
     this.#parts.sync.compareNow()
   }
 }

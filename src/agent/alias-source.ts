@@ -7,14 +7,14 @@ import type { LocalState } from './local-state.js'
 import type { Clock } from '../common/clock.js'
 import { pause } from '../common/pause.js'
 
-/** Milliseconds after which the wait on another node is begun again. */
+/** Timeout of each blocking wait on another node, in milliseconds. */
 const waitFor = 600_000
 /** Milliseconds to pause after a wait without a change: waits return at once on a closed catalog. */
 const closedPause = 100
 
 /**
- * What alias checks mirror: this node's services from the local state, those of other nodes from the catalog. The
- * checks of the target's node count too, since they take the target out of DNS as well.
+ * Provides the checks that alias checks mirror: from the local state for this node, and from the catalog for other
+ * nodes. Includes the target's node checks, since they also remove the target from DNS.
  */
 export function aliasSource(
   node: string,
@@ -23,13 +23,12 @@ export function aliasSource(
   clock: Clock,
 ): AliasSource & { close(): void } {
   const listeners = new Set<() => void>()
-  /** Other nodes that an alias has asked about, and how to end the wait for each. */
+  /** Watched remote nodes, each with the controller that cancels its watch. */
   const watched = new Map<string, AbortController>()
   const wake = (): void => {
     for (const run of [...listeners]) run()
   }
-  // Ignore changes of the output alone: they do not change the health, and aliases of each other would notify each
-  // other without end.
+  // Ignore output-only changes: they do not affect health, and mutual aliases would notify each other forever.
   const subscription = local.subscribe(change => {
     if (change.what !== 'output') wake()
   })
@@ -95,6 +94,6 @@ const aliased = (check: Check): AliasedCheck => ({
 })
 
 /**
- * Foreign registrations may have any status. An unknown one removes the service from DNS, so it counts as critical.
+ * External registrations may have any status. An unknown one removes the service from DNS, so it counts as critical.
  */
 const known = (status: string): CheckStatus => (isCheckStatus(status) ? status : 'critical')

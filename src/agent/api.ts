@@ -14,19 +14,17 @@ import type {
 } from '../config/index.js'
 import type { Standing } from './standing.js'
 
-/** Who declared an entry: a file at a place, or a client of the HTTP API. */
+/** Where an entry was registered: a position in a file, or the HTTP API. */
 export type EntryOrigin = { readonly by: 'file'; readonly at: Origin } | { readonly by: 'api' }
 
-/**
- * A service of this node as the agent knows it. `revisionHash` is its content hash for `/v1/agent/service/:id?hash=`.
- */
+/** A local service. `contentHash` is the hash for `/v1/agent/service/:id?hash=`. */
 export interface LocalService {
   readonly definition: ServiceDefinition
   readonly origin: EntryOrigin
   readonly contentHash: string
 }
 
-/** A check of this node. Maintenance marks are checks of type `maintenance` without a definition. */
+/** A local check. Maintenance markers are checks of type `maintenance` without a definition. */
 export interface LocalCheck {
   readonly id: string
   readonly name: string
@@ -41,40 +39,42 @@ export interface LocalCheck {
   readonly definition: CheckDefinition | undefined
   readonly origin: EntryOrigin
   /**
-   * Wall-clock ms of the last change of `status`; undefined when the change was made by a version that did not keep it.
+   * Time of the last status change, in Unix milliseconds. Undefined if it was persisted by a version that did not
+   * record it.
    */
   readonly since?: number
 }
 
-/** A status that a check had or has: since when (wall-clock ms), and the first line of the output that came with it. */
+/** A status transition: its time in Unix milliseconds and the first line of the output. */
 export interface StatusChange {
   readonly status: CheckStatus
   readonly at: number
   readonly output: string
 }
 
-/** What this node runs: the authority for its own services and checks. Reads are of this moment. */
+/** Read access to the local state, which is authoritative for this node's services and checks. */
 export interface LocalReads {
   services(): CountedReads<string, LocalService>
   checks(): CountedReads<string, LocalCheck>
   checksOfService(serviceId: string): readonly LocalCheck[]
   /**
-   * Resolves true when the service's content hash differs from `hash` (also: it is gone), false after `ms` or on abort.
+   * Resolves to true when the service is removed or its content hash differs from `hash`, and to false after `ms` or on
+   * abort.
    */
   waitForService(id: string, hash: string, ms: number, signal?: EndSignal): Promise<boolean>
 }
 
-/** Outcome of the newest (re)load. */
+/** The result of the initial load or a reload. */
 export interface ReloadReport {
-  /** 1 for the start, then counted up. */
+  /** Sequence number. The initial load is 1. */
   readonly number: number
   readonly cause: 'start' | 'file' | 'signal' | 'api'
-  /** Wall-clock milliseconds, and how long it took. */
+  /** Time in Unix milliseconds. `took` is the duration. */
   readonly at: number
   readonly took: number
   /**
-   * `applied`: everything; `partly`: some files kept their last good content; `refused`: the agent's own settings were
-   * bad, nothing of them was taken.
+   * `applied`: everything was applied. `partly`: some files kept their last valid content. `refused`: the agent
+   * settings were invalid and none of them were applied.
    */
   readonly outcome: 'applied' | 'partly' | 'refused'
   readonly changes: readonly DeclaredChange[]
@@ -84,13 +84,13 @@ export interface ReloadReport {
   readonly diagnostics: readonly Standing<Diagnostic>[]
   readonly files: readonly LoadedFile[]
   /**
-   * Changed HCL files that no longer declare something. It is taken away two seconds after their last change: half of
-   * one is valid, too.
+   * Changed HCL files with pending removals. A partially written HCL file can be valid, so removals wait until two
+   * seconds after the last change.
    */
   readonly removalsWait: readonly string[]
 }
 
-/** What is remembered of a reload once others have followed: how it ended, and how much it changed. */
+/** The outcome and change counts of a past reload. */
 export interface ReloadSummary extends Pick<ReloadReport, 'number' | 'cause' | 'at' | 'took' | 'outcome' | 'settings'> {
   readonly added: number
   readonly changed: number
@@ -99,7 +99,7 @@ export interface ReloadSummary extends Pick<ReloadReport, 'number' | 'cause' | '
   readonly warnings: number
 }
 
-/** What a reload would do now, without doing it. */
+/** The result of a dry-run reload. */
 export interface PlanReport {
   readonly changes: readonly DeclaredChange[]
   readonly settings: readonly string[]
@@ -123,24 +123,24 @@ export interface SyncDenial {
   readonly fix: string
 }
 
-/** Why the agent cannot answer yet, or that it can. */
+/** Whether the agent is ready to serve requests and, if not, why. */
 export type Readiness =
   | { readonly ready: true }
   /**
-   * `restored`: what the agent itself runs is known, and only the catalog lacks it still.
-   * `ending`: it will not be ready any more, so waiting for it is of no use.
+   * `restored`: the local state is loaded but not yet synced to the catalog. `ending`: the agent is shutting down and
+   * will not become ready.
    */
   | { readonly ready: false; readonly reason: string; readonly restored?: true; readonly ending?: true }
 
-/** A registration over HTTP, already parsed and completed by `config`. */
+/** An HTTP registration, already parsed and filled with defaults by `config`. */
 export interface ServiceRegistration {
   readonly definition: ServiceDefinition
   readonly replaceExistingChecks: boolean
 }
 
 /**
- * What http, dns and the daemon may ask of the agent. Writes resolve once the change has been pushed to the catalog (or
- * the push has failed and was logged).
+ * The agent's interface for HTTP, DNS and the daemon. Writes resolve once the change has been synced to the catalog, or
+ * the sync has failed and was logged.
  */
 export interface AgentApi extends LocalReads {
   readonly settings: Settings
@@ -148,39 +148,40 @@ export interface AgentApi extends LocalReads {
   readonly declared: Declared
   readonly files: readonly LoadedFile[]
   readonly lastReload: ReloadReport
-  /** The last reloads, the newest first, the start among them. */
+  /** Recent reloads including the initial load, newest first. */
   readonly reloads: readonly ReloadSummary[]
   readonly configPaths: readonly string[]
   readiness(): Readiness
   syncDenials(): readonly SyncDenial[]
-  /** The last changes of a check's status, the newest first; the first one is how it is now. */
+  /** Returns a check's recent status changes, newest first. The first is the current status. */
   checkHistory(checkId: string): readonly StatusChange[]
-  /** The place that sets a dotted key of the running settings; undefined for defaults and the command line. */
+  /** Returns the file position that sets a dotted key. Undefined for defaults and command-line flags. */
   settingOrigin(key: string): Origin | undefined
 
-  /** Refuses (MusterError) scripts from the API when they are not enabled for it. */
+  /** @throws MusterError if the service has a script check and script checks are disabled for the API */
   registerService(registration: ServiceRegistration): Promise<void>
-  /** False when there is none of that id. A file's service comes back with the next change of its file or reload. */
+  /**
+   * Returns false if the service does not exist. A service from a file returns when that file changes or on the next
+   * reload.
+   */
   deregisterService(id: string): Promise<boolean>
-  /** Refuses a check whose service does not exist. */
+  /** Rejects a check whose service does not exist. */
   registerCheck(definition: CheckDefinition): Promise<void>
   deregisterCheck(id: string): Promise<boolean>
-  /** Refuses ids that are not TTL checks. */
+  /** Rejects IDs that are not TTL checks. */
   reportTtl(checkId: string, status: CheckStatus, output: string): Promise<void>
-  /** `serviceId` undefined: the whole node. False when there is no such service. */
+  /** Applies to the whole node if `serviceId` is undefined. Returns false if the service does not exist. */
   setMaintenance(serviceId: string | undefined, enable: boolean, reason: string): Promise<boolean>
 
   /** Also retries entries whose sync was denied. */
   reload(cause: 'signal' | 'api'): Promise<ReloadReport>
   plan(): Promise<PlanReport>
-  /**
-   * A server has appeared, or the catalog is another one: what this node has there is compared within three seconds.
-   */
+  /** Schedules a full sync within three seconds. Call it when a server appears or the catalog is replaced. */
   serversChanged(): void
-  /** Called with the new settings after a reload changed any that take effect while running. */
+  /** Registers a listener for reloads that change reloadable settings. */
   onSettings(run: (settings: Settings) => void): void
-  /** Called after each reload, whatever its outcome, once `declared` is what runs. */
+  /** Registers a listener that runs after every reload, regardless of outcome, once `declared` is up to date. */
   onReload(run: (report: ReloadReport) => void): void
-  /** Deregisters this node, then asks the daemon to stop. Resolves when the node is out of the catalog. */
+  /** Deregisters this node, then stops the daemon. Resolves when the node has been removed from the catalog. */
   leave(): Promise<void>
 }

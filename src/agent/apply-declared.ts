@@ -1,7 +1,7 @@
 import type { Declared, DeclaredChange } from '../config/index.js'
 import type { Registrations } from './registrations.js'
 
-/** Ids of all checks that files declare, those of services included. */
+/** Returns the IDs of all checks declared in files, including service checks. */
 function declaredCheckIds({ services, checks }: Declared): ReadonlySet<string> {
   const ids = new Set(checks.keys())
   for (const { definition } of services.values()) for (const check of definition.checks) ids.add(check.id)
@@ -9,8 +9,8 @@ function declaredCheckIds({ services, checks }: Declared): ReadonlySet<string> {
 }
 
 /**
- * Applies a difference between declarations. What comes is applied before what goes, so a check that moves from one
- * service to another, or out of one, keeps its status.
+ * Applies a config diff. Additions and updates come before removals, so a check that moves to another service, or out
+ * of one, keeps its status.
  */
 export function applyChanges(changes: readonly DeclaredChange[], wanted: Declared, registrations: Registrations): void {
   for (const change of changes)

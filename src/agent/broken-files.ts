@@ -2,7 +2,7 @@ import type { Clock } from '../common/clock.js'
 import type { Metrics } from '../telemetry/index.js'
 import type { ReloadReport } from './api.js'
 
-/** Shows how many configuration files hold errors, and for how long the oldest error has stood. */
+/** Registers gauges for the number of config files with errors and the age of the oldest error. */
 export function measureBrokenFiles(metrics: Metrics, clock: Clock, last: () => ReloadReport): void {
   const errors = () => last().diagnostics.filter(({ severity }) => severity === 'error')
   metrics.gauge(

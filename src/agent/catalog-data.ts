@@ -3,10 +3,7 @@ import type { ServiceDefinition, Settings } from '../config/index.js'
 import type { LocalCheck } from './api.js'
 import { storedOutput } from '../common/entry-limits.js'
 
-/**
- * This node as the catalog should show it. Agents always carry the (empty) network segment in their meta, as Consul's
- * do.
- */
+/** Returns this node's catalog entry. As in Consul, its meta always includes an empty network segment. */
 export function nodeData(settings: Settings, nodeId: string): NodeData {
   const family = (address: string): string => (address.includes(':') ? 'ipv6' : 'ipv4')
   const lan = settings.advertiseAddr
@@ -26,7 +23,7 @@ export function nodeData(settings: Settings, nodeId: string): NodeData {
   }
 }
 
-/** A service of this node as a catalog write. */
+/** Converts a local service to a catalog write. */
 export function serviceData(node: string, service: ServiceDefinition): ServiceData {
   const { id, name, kind, tags, address, taggedAddresses, meta, port, socketPath, weights, enableTagOverride, mesh } =
     service
@@ -47,7 +44,7 @@ export function serviceData(node: string, service: ServiceDefinition): ServiceDa
   }
 }
 
-/** How often a check runs and how long a run may take, as they are shown: `10s`, '' where nothing was said. */
+/** Returns a check's interval and timeout for display, such as `10s`, or '' if unset. */
 export function checkTimes({ definition }: Pick<LocalCheck, 'definition'>): {
   readonly interval: string
   readonly timeout: string
@@ -57,8 +54,8 @@ export function checkTimes({ definition }: Pick<LocalCheck, 'definition'>): {
 }
 
 /**
- * A check of this node as a catalog write. How it runs stays here: definitions may hold credentials, and others have no
- * use for them.
+ * Converts a local check to a catalog write. Omits the definition, which may contain credentials and which other nodes
+ * do not need.
  */
 export function checkData(node: string, check: LocalCheck): CheckData {
   const { id, name, status, notes, output, serviceId, type, since } = check

@@ -1,13 +1,13 @@
 import type { Clock, Timer } from '../common/clock.js'
 
-/** Milliseconds without another change after which a burst is over. A single dropped file waits this long. */
+/** A burst ends after this long without another change. This is also the delay for a single new file. */
 const quietMs = 4
-/** Milliseconds after which a burst that does not end is handed over as far as it is. */
+/** A continuous burst is flushed after this long. */
 const maxBurstMs = 100
-/** Milliseconds that a removed file may come back in: editors and deployment tools remove and write again. */
+/** Grace period for a removed file to reappear, since editors and deployment tools delete and rewrite files. */
 const removalGraceMs = 100
 
-/** Makes one change of many: a burst of added, changed and removed files is handed over together. */
+/** Debounces file events: reports a burst of added, changed and removed files as one change. */
 export class ChangeGatherer {
   readonly #clock: Clock
   readonly #exists: (path: string) => boolean
@@ -18,14 +18,14 @@ export class ChangeGatherer {
   #quietTimer: Timer | undefined
   #removalTimer: Timer | undefined
 
-  /** `exists` is asked about removed files when their grace is over. */
+  /** `exists` is called for removed files when their grace period ends. */
   constructor(clock: Clock, exists: (path: string) => boolean, hand: (changed: ReadonlySet<string>) => void) {
     this.#clock = clock
     this.#exists = exists
     this.#hand = hand
   }
 
-  /** A file was added or changed. */
+  /** Records an added or changed file. */
   add(path: string): void {
     if (this.#changed.size === 0) this.#since = this.#clock.monotonic()
     this.#changed.add(path)
@@ -36,7 +36,7 @@ export class ChangeGatherer {
     })
   }
 
-  /** A file was removed. Together with another change it counts at once: a rename is both. */
+  /** Records a removed file. Another change flushes it early, since a rename is both a removal and an addition. */
   remove(path: string): void {
     this.#removed.add(path)
     this.#removalTimer ??= this.#clock.after(removalGraceMs, () => {

@@ -2,16 +2,19 @@ import type { StatusChange } from './api.js'
 import type { LocalChange, LocalState } from './local-state.js'
 import { shownOutput } from './status-log.js'
 
-/** Changes that are kept of each check: a morning of one that flaps, and little memory for thousands of them. */
+/** Status changes retained per check: enough to show flapping, yet little memory for thousands of checks. */
 const maxChanges = 20
 
-/** Remembers the last changes of each check's status, in memory alone. */
+/** Retains the recent status changes of each check, in memory only. */
 export class CheckHistory {
   readonly #local: LocalState
   readonly #now: () => number
   readonly #changes = new Map<string, readonly StatusChange[]>()
 
-  /** `now`: the wall clock, in ms. Create it before there are checks: it knows what it has seen. */
+  /**
+   * `now` returns Unix milliseconds. Create this before any check is registered, since it only records changes that it
+   * observes.
+   */
   constructor(local: LocalState, now: () => number) {
     this.#local = local
     this.#now = now
@@ -20,7 +23,7 @@ export class CheckHistory {
     })
   }
 
-  /** The changes of a check, the newest first; the first one is how it is now. Empty for a check that there is not. */
+  /** Returns a check's status changes, newest first. The first is the current status. Empty for an unknown check. */
   of(checkId: string): readonly StatusChange[] {
     return (this.#changes.get(checkId) ?? []).toReversed()
   }
@@ -36,7 +39,7 @@ export class CheckHistory {
     const last = known?.at(-1)
     const seen = { status: check.status, at: check.since ?? this.#now(), output: shownOutput(check.output) }
     if (known === undefined) this.#changes.set(id, [seen])
-    // Most checks change once, when they first pass: a list that is pushed to would reserve room for many more changes.
+    // Most checks change only once, when they first pass. `push` would over-allocate the array.
     else if (old !== undefined) this.#changes.set(id, known.concat(seen).slice(-maxChanges))
     else if (last?.output === '') this.#changes.set(id, known.with(-1, { ...last, output: seen.output }))
   }

@@ -4,22 +4,22 @@ import type { LocalChange, LocalState, RestoredStatus } from './local-state.js'
 import type { PersistedStatus } from './persisted-shape.js'
 
 /**
- * Milliseconds that an output may be lost by a kill. Outputs may change with each run, and do not affect the health.
+ * Interval for persisting output-only changes, in milliseconds. Outputs may change with every run and do not affect
+ * health.
  */
 const outputsEvery = 30_000
 
-/** What {@link CheckStates} works with. */
 export interface CheckStatesDependencies {
   readonly local: LocalState
   readonly save: (checkId: string, status: PersistedStatus | undefined) => void
-  /** Wall-clock millisecond at which a running TTL check expires. */
+  /** Returns when a running TTL check expires, in Unix milliseconds. */
   readonly ttlDeadline: (checkId: string) => number | undefined
   readonly clock: Clock
 }
 
 /**
- * Keeps the states of checks over a restart, so that a restart makes nothing critical. A status or a TTL report is
- * saved at once, a mere new output of a polled check with the others of half a minute.
+ * Persists check states so that a restart does not turn checks critical. Status changes and TTL updates are saved
+ * immediately; output-only changes of polled checks are batched for 30 seconds.
  */
 export class CheckStates {
   readonly #deps: CheckStatesDependencies
@@ -28,7 +28,7 @@ export class CheckStates {
   #found: ReadonlyMap<string, PersistedStatus>
   #timer: Timer | undefined
 
-  /** `found` is what the last run of this agent left. */
+  /** `found` holds the states that the previous process persisted. */
   constructor(deps: CheckStatesDependencies, found: ReadonlyMap<string, PersistedStatus>) {
     this.#deps = deps
     this.#found = found
@@ -38,8 +38,8 @@ export class CheckStates {
   }
 
   /**
-   * What a check begins with: its last status and output. A TTL check whose time ran out meanwhile is critical, as it
-   * would be had the agent gone on; a check that never reported begins as it is declared.
+   * Returns a check's persisted status and output. A TTL check that expired while the agent was down is critical.
+   * Returns undefined for a check that never reported, so it starts with its declared status.
    */
   restore(definition: CheckDefinition): RestoredStatus | undefined {
     const found = this.#found.get(definition.id)
@@ -64,12 +64,12 @@ export class CheckStates {
     return found.reported ? found : undefined
   }
 
-  /** When a TTL check of the last run runs out, for as long as its state has not been forgotten. */
+  /** Returns the persisted deadline of a TTL check. Available until {@link forgetFound} is called. */
   expires(checkId: string): number | undefined {
     return this.#found.get(checkId)?.expires
   }
 
-  /** Everything that will be restored has been: the rest is forgotten, on disk too. */
+  /** Call after restoring all checks. Discards the remaining persisted states, including on disk. */
   forgetFound(): void {
     const { local, save } = this.#deps
     for (const id of this.#found.keys()) if (!local.checks().has(id)) save(id, undefined)
@@ -77,8 +77,8 @@ export class CheckStates {
   }
 
   /**
-   * Saves a check's present state. For what the local state does not announce: a TTL report that only moved the
-   * deadline.
+   * Saves a check's current state. Needed for a TTL update that only moves the deadline, which the local state does not
+   * announce.
    */
   save(checkId: string): void {
     const { local, save, ttlDeadline } = this.#deps
@@ -97,7 +97,7 @@ export class CheckStates {
     })
   }
 
-  /** Saves what waits, and follows no more. */
+  /** Saves pending outputs and unsubscribes. */
   close(): void {
     this.#subscription.close()
     this.#timer?.cancel()

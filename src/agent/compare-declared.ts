@@ -1,29 +1,26 @@
 import { difference, type Declared, type DeclaredChange, type DeclaredService, type Origin } from '../config/index.js'
 import type { EntryOrigin, LocalReads } from './api.js'
 
-/** An entry that is as declared, and stands at another place of its file than it is known for. */
+/** An unchanged entry whose position in the config files has changed. */
 interface MovedEntry {
   readonly kind: 'service' | 'check'
   readonly id: string
   readonly at: Origin
 }
 
-/** What a reload has to do about declared entries. */
+/** The work that a reload has to do for declared entries. */
 export interface DeclaredComparison {
-  /** What files say otherwise than they did. */
+  /** Differences between the previous and current files. */
   readonly changes: readonly DeclaredChange[]
-  /**
-   * Entries that are not there, or not as declared, although no file changed: a client has removed or replaced them. As
-   * additions.
-   */
+  /** Additions that restore declared entries that an API client removed or replaced. */
   readonly missing: readonly DeclaredChange[]
-  /** Unchanged entries whose place is another, since lines above them came or went. */
+  /** Unchanged entries whose position moved, for example because lines were added above them. */
   readonly moved: readonly MovedEntry[]
 }
 
 /**
- * Compares what files declare now with what they declared before and with what runs, each entry once. Of entries whose
- * files `isRead` leaves out only the changes count.
+ * Compares the current declarations with the previous ones and with the local state in one pass. For files that
+ * `isRead` excludes, only `changes` are reported.
  */
 export function compareDeclared(
   before: Declared,
@@ -35,7 +32,7 @@ export function compareDeclared(
   const moved: MovedEntry[] = []
   const services = local.services()
   const checks = local.checks()
-  /** Whether a service is there once the changes are applied; '' stands for the node. */
+  /** Whether a service exists after the changes are applied. '' means the node. */
   const stays = (serviceId: string): boolean =>
     serviceId === '' || after.services.has(serviceId) || services.get(serviceId)?.origin.by === 'api'
   const isComplete = ({ definition }: DeclaredService): boolean =>
@@ -63,5 +60,5 @@ export function compareDeclared(
   return { changes, missing, moved }
 }
 
-/** Unchanged files keep their very objects, so nothing is compared line by line. */
+/** Unchanged files reuse their objects, so comparing by identity is enough. */
 const hasMoved = (known: Extract<EntryOrigin, { by: 'file' }>, origin: Origin): boolean => known.at !== origin

@@ -2,8 +2,8 @@ import { createHash } from 'node:crypto'
 import type { ServiceDefinition } from '../config/index.js'
 
 /**
- * Hash of what `/v1/agent/service/:id` shows of a service: 16 hex digits, equal for equal content whatever the order of
- * map keys. Checks are not part of it, since that answer does not show them.
+ * Hashes the fields that `/v1/agent/service/:id` returns, which exclude checks. The result is 16 hex digits and
+ * independent of map key order.
  */
 export function contentHash(service: ServiceDefinition): string {
   const shown = [

@@ -1,18 +1,18 @@
 import type { Clock, Timer } from '../common/clock.js'
 
-/** Milliseconds that outputs may be sent early, so that those due about the same time travel together. */
+/** Outputs may be sent this many milliseconds early, so that those due at about the same time are batched. */
 const togetherWithin = 1000
 
 /**
- * New outputs of checks whose status did not change: kept here for a while, so that a check which prints the time does
- * not write to the catalog each time. From half to one and a half of the interval, as in Consul; 0 defers nothing.
+ * Delays syncing output-only changes, so that a check that prints the time does not write to the catalog on every run.
+ * As in Consul, the delay is 0.5 to 1.5 times `check_update_interval`; 0 disables it.
  */
 export class DeferredOutputs {
   readonly #clock: Clock
   readonly #random: () => number
   readonly #interval: () => number
   readonly #send: (checkIds: readonly string[]) => void
-  /** When each is due, on the monotonic clock. */
+  /** Due times by check ID, on the monotonic clock. */
   readonly #due = new Map<string, number>()
   #timer: { readonly at: number; readonly timer: Timer } | undefined
 
@@ -26,7 +26,7 @@ export class DeferredOutputs {
     this.#send = send
   }
 
-  /** Keeps a check's new output for later; false when it is to be sent now. */
+  /** Defers a check's new output. Returns false if it must be sent now. */
   defer(checkId: string): boolean {
     const interval = this.#interval()
     if (interval <= 0) return false
@@ -37,12 +37,12 @@ export class DeferredOutputs {
     return true
   }
 
-  /** The check is being sent, or is gone. */
+  /** Cancels the deferral because the check is being synced or was removed. */
   forget(checkId: string): void {
     this.#due.delete(checkId)
   }
 
-  /** Sends nothing any more. */
+  /** Discards all deferred outputs. */
   close(): void {
     this.#timer?.timer.cancel()
     this.#timer = undefined

@@ -11,7 +11,7 @@ const maxListedEntries = 100
 
 /** A watch on one directory. It ends when that directory is deleted or moved. */
 export interface DirectoryWatch {
-  /** Resolves when the watch is in place, or closed. */
+  /** Resolves when the watch is established or closed. */
   readonly ready: Promise<void>
   close(): Promise<void>
 }

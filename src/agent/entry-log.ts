@@ -11,22 +11,25 @@ import { JournalFile } from './journal-file.js'
 const retryMs = { min: 1_000, max: 60_000 } as const
 
 /**
- * Bytes that all entries may have together: some 200,000 services, and so few that the file, which may be twice as
- * large, can still be read at the next start.
+ * Maximum total size of all entries: about 200,000 services. The file can be twice as large and must still be readable
+ * at startup.
  */
 const defaultMaxBytes = 100 * 1024 * 1024
 
-/** Bytes of outdated lines that are put up with, some 15,000: every client waits while the file is written afresh. */
+/**
+ * Bytes of obsolete lines (about 15,000) to tolerate before compacting, since all clients wait while the file is
+ * rewritten.
+ */
 const slack = 4 * 1024 * 1024
 
-/** What a caller waits for: the entry of an id, or all entries. */
+/** What a caller waits for: one entry by ID, or all entries. */
 type Wanted = string | typeof everything
 const everything = Symbol('everything')
 
 /**
- * Keeps entries by id for what was acknowledged to a client: a put or a deletion is on the disk when it resolves, and a
- * kill at any moment takes nothing of that back. Those that wait at the same time share one write and one flush. What
- * could not be written, as on a full disk, is tried again until it is.
+ * Durable storage for registrations that are acknowledged to clients. A put or delete is on disk when it resolves and
+ * survives a crash. Concurrent writes share one write and one fsync (group commit). Failed writes, such as on a full
+ * disk, are retried until they succeed.
  */
 export class EntryLog {
   readonly #maxBytes: number
@@ -34,20 +37,23 @@ export class EntryLog {
   readonly #log: Logger
   readonly #file: JournalFile
   readonly #groups: GroupCommit<Wanted, true>
-  /** Ids whose entries have changed since the last write began. */
+  /** IDs changed since the last write started. */
   #changed = new Set<string>()
-  /** Resolves when those are on disk: they share one write, and so one outcome. */
+  /** Resolves when the write that covers `#changed` completes. */
   #changedSaved: Promise<void> | undefined
-  /** Ids whose entries could not be written. */
+  /** IDs whose write failed. */
   readonly #unsaved = new Set<string>()
-  /** Work that is due once everything is in the file. */
+  /** Runs once all adopted entries are written. */
   #onceWritten: (() => Promise<void>) | undefined
-  /** How often in a row what could not be written was tried again. */
+  /** Consecutive retries. */
   #retries = 0
   #timer: Timer | undefined
   #closed = false
 
-  /** Reads the file, if there is one. @throws MusterError NOT_A_FILE, or the system's error */
+  /**
+   * Loads the file if it exists.
+   * @throws MusterError NOT_A_FILE, or a system error
+   */
   constructor(path: string, clock: Clock, log: Logger, maxBytes = defaultMaxBytes) {
     this.#maxBytes = maxBytes
     this.#clock = clock
@@ -59,19 +65,18 @@ export class EntryLog {
     if (damaged) log.warn('skipped unreadable lines in the registration journal', { path, lines, copy: `${path}.damaged` })
   }
 
-  /** All entries by id. */
   entries(): readonly (readonly [string, unknown])[] {
     return this.#file.entries()
   }
 
-  /** How many entries are not on disk as they should be. */
+  /** Number of entries whose write failed. */
   get unsaved(): number {
     return this.#unsaved.size
   }
 
   /**
-   * Takes entries from elsewhere. They are written with the next write, at the latest at {@link close}; `written` is
-   * called when that is done.
+   * Imports entries. They are persisted by the next write, or at the latest by {@link close}, and then `written` is
+   * called.
    */
   adopt(entries: Iterable<readonly [string, unknown]>, written: () => Promise<void>): void {
     for (const [id, value] of entries) this.#file.set(id, JSON.stringify(value))
@@ -80,8 +85,8 @@ export class EntryLog {
   }
 
   /**
-   * Resolves when the entry is on disk; one that is there already is not written again. Rejects with the system's error
-   * when it cannot be written now, and with AGENT_TOO_MANY_ENTRIES when there is no room for it in the file.
+   * Resolves when the entry is on disk. An unchanged entry is not rewritten. Rejects with a system error if the write
+   * fails, or with AGENT_TOO_MANY_ENTRIES if the size limit is reached.
    */
   put(id: string, value: unknown): Promise<void> {
     const json = JSON.stringify(value)
@@ -89,25 +94,22 @@ export class EntryLog {
     return this.#set(id, json)
   }
 
-  /**
-   * Resolves when the entry is gone from disk; also when there was none. Rejects with the system's error when it cannot
-   * be removed now.
-   */
+  /** Resolves when the entry is removed from disk or did not exist. Rejects with a system error if the write fails. */
   delete(id: string): Promise<void> {
     return this.#set(id, undefined)
   }
 
-  /** Resolves when all that was put or deleted so far is on disk. Rejects with the system's error. */
+  /** Resolves when all previous puts and deletes are on disk. Rejects with a system error. */
   flush(): Promise<void> {
     return this.#groups.submit(everything).then(done)
   }
 
-  /** Tries the unwritten entries once more, and resolves when no write is under way. */
+  /** Retries unsaved entries once and resolves when no write is in progress. */
   async close(): Promise<void> {
     this.#closed = true
     this.#timer?.cancel()
     await this.#groups.close()
-    // A failure was logged.
+    // `#write` logs failures.
     if (this.#unsaved.size > 0 || this.#onceWritten !== undefined) await this.#write().catch(() => undefined)
     if (this.#unsaved.size > 0)
       this.#log.error('failed to persist registrations; they will be lost on restart', {
@@ -117,7 +119,7 @@ export class EntryLog {
     await this.#file.close()
   }
 
-  /** Ends without writing the entries that are still unwritten. */
+  /** Closes without retrying unsaved entries. */
   async discard(): Promise<void> {
     this.#closed = true
     this.#timer?.cancel()
@@ -126,13 +128,13 @@ export class EntryLog {
   }
 
   #set(id: string, json: string | undefined): Promise<void> {
-    // An equal entry takes its turn as well: the write of the one before it may still be under way, and may fail.
+    // An unchanged entry must wait too: its previous write may still be in progress and may fail.
     if (!this.#file.set(id, json)) return this.#groups.submit(id).then(done)
     this.#changed.add(id)
     return (this.#changedSaved ??= this.flush())
   }
 
-  /** Tells for each id whether its entry is on disk, after a write where one is needed. */
+  /** Writes if necessary, and returns for each ID whether its entry is on disk. */
   async #save(ids: readonly Wanted[]): Promise<readonly (true | Error)[]> {
     try {
       if (this.#changed.size > 0 || ids.some(id => this.#isUnsaved(id))) await this.#write()
@@ -147,7 +149,7 @@ export class EntryLog {
     return id === everything ? this.#unsaved.size > 0 : this.#unsaved.has(id)
   }
 
-  /** Writes what has changed, and with it all that could not be written before. */
+  /** Writes the changed entries along with any that failed before. */
   async #write(): Promise<void> {
     const ids = this.#changed
     this.#changed = new Set()
@@ -187,7 +189,7 @@ export class EntryLog {
     this.#timer ??= this.#clock.after(retryDelay(retryMs, this.#retries + 1), () => {
       this.#timer = undefined
       this.#retries++
-      // A write that fails again plans the next attempt.
+      // A failed write schedules the next retry.
       this.flush().catch(() => undefined)
     })
   }

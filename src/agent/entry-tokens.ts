@@ -1,27 +1,27 @@
 import type { SyncRefusal, SyncRequest } from '../catalog/index.js'
 import type { LocalReads } from './api.js'
 
-/** The tokens that an agent brings its own entries to the catalog with; '' for none. They may change at any time. */
+/** The agent's ACL tokens for syncing local state to the catalog; '' means none. They may change at any time. */
 export interface AgentEntryTokens {
-  /** Of the node, its checks, and what is removed. */
+  /** For the node, node checks and removals. */
   readonly agent: string
-  /** Of services in files that name none. */
+  /** For services in config files that specify no token. */
   readonly configFileServiceRegistration: string
-  /** Of services that clients registered without one. */
+  /** For services registered through the API without a token. */
   readonly default: string
 }
 
-/** Changes that go to the catalog with one token. */
+/** The changes that are synced with one token. */
 export interface Portion {
   readonly token: string
   readonly changes: SyncRequest
 }
 
-/** With which token each entry of this node goes to the catalog. */
+/** Selects the ACL token for syncing each local entry. */
 export class EntryTokens {
   readonly #local: LocalReads
   readonly #tokens: AgentEntryTokens
-  /** Own tokens of entries that are gone here and not yet there. */
+  /** Tokens of entries that were removed locally but not yet from the catalog. */
   readonly #gone = new Map<string, string>()
 
   constructor(local: LocalReads, tokens: AgentEntryTokens) {
@@ -33,7 +33,7 @@ export class EntryTokens {
     return this.#tokens.agent
   }
 
-  /** What stands for this server has no service here, and is the agent's. */
+  /** A server's `consul` service is not in the local state and uses the agent token. */
   service(id: string): string {
     const service = this.#local.services().get(id)
     if (service === undefined) return this.#tokens.agent
@@ -42,7 +42,7 @@ export class EntryTokens {
     return origin.by === 'file' ? this.#tokens.configFileServiceRegistration : this.#tokens.default
   }
 
-  /** A check without a token of its own goes with its service, or with the node. */
+  /** A check without its own token uses that of its service or node. */
   check(id: string): string {
     const check = this.#local.checks().get(id)
     const own = check?.definition?.token ?? ''
@@ -55,7 +55,7 @@ export class EntryTokens {
     return this.#gone.get(`${kind} ${id}`) ?? this.#tokens.agent
   }
 
-  /** What became of changes that came with a token which was deleted or has expired. */
+  /** Returns a denial for each change in a batch whose token was deleted or has expired. */
   refused({ token, changes: { node, put, remove } }: Portion): readonly SyncRefusal[] {
     const reason = `${this.#nameOf(token)} was deleted or has expired`
     const all = (kind: SyncRefusal['kind'], ids: readonly string[]) => ids.map(id => ({ kind, id, reason }))
@@ -73,7 +73,7 @@ export class EntryTokens {
     return check !== undefined && ((check.definition?.token ?? '') !== '' || this.hasOwn('service', check.serviceId))
   }
 
-  /** Where a token comes from: its accessor is known to servers alone, and its secret is not to be told. */
+  /** Describes a token by its source, since only servers know its accessor ID and its secret must not be logged. */
   #nameOf(token: string): string {
     const { agent, configFileServiceRegistration, default: other } = this.#tokens
     if (token === agent) return "the agent's own token (acl.tokens.agent, or else default)"
@@ -82,13 +82,13 @@ export class EntryTokens {
     return token === other ? 'the default token (acl.tokens.default)' : 'the token that it was registered with'
   }
 
-  /** An entry is gone here; `token`: its own, '' for none. */
+  /** Records the token of a locally removed entry; '' means none. */
   left(kind: 'service' | 'check', id: string, token: string): void {
     if (token === '') this.#gone.delete(`${kind} ${id}`)
     else this.#gone.set(`${kind} ${id}`, token)
   }
 
-  /** These removals were tried. What is there still is removed with the agent's own token next. */
+  /** Forgets the tokens of attempted removals. Any retry uses the agent token. */
   removed({ services, checks }: SyncRequest['remove']): void {
     for (const id of services) this.#gone.delete(`service ${id}`)
     for (const id of checks) this.#gone.delete(`check ${id}`)

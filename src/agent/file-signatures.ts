@@ -1,6 +1,6 @@
 import { lstatSync, statSync, type Stats } from 'node:fs'
 
-/** What tells one content of a file from another without reading it. */
+/** File metadata that detects changes without reading the file. */
 interface Signature {
   size: number
   mtime: number
@@ -10,19 +10,16 @@ interface Signature {
   link: boolean
 }
 
-/** What has become of a file since it was looked at last. */
+/** How a file changed since it was last checked. */
 export type Verdict = 'same' | 'changed' | 'gone'
 
-/**
- * Remembers sizes, times and inodes of files, and says which have changed. Links are followed; anything but a regular
- * file counts as gone.
- */
+/** Detects file changes by size, timestamps and inode. Follows symlinks; anything but a regular file counts as gone. */
 export class FileSignatures {
   readonly #known = new Map<string, Signature>()
-  /** Links that led to no file when last looked at. */
+  /** Symlinks that were dangling at the last check. */
   readonly #dangling = new Set<string>()
 
-  /** Files that were there when last looked at, by path. It changes with each look. */
+  /** Files that existed at the last check, by path. This is the live map, not a copy. */
   get known(): ReadonlyMap<string, unknown> {
     return this.#known
   }
@@ -31,17 +28,17 @@ export class FileSignatures {
     return this.#known.has(path)
   }
 
-  /** Whether the path itself was a symbolic link when last looked at, to a file or to nothing. */
+  /** Whether the path was a symlink at the last check, dangling or not. */
   isLink(path: string): boolean {
     return this.#known.get(path)?.link === true || this.#dangling.has(path)
   }
 
-  /** All such links. */
+  /** Returns all known symlinks. */
   links(): readonly string[] {
     return [...[...this.#known].flatMap(([path, { link }]) => (link ? path : [])), ...this.#dangling]
   }
 
-  /** Looks at a file. `changed` includes new ones; a file that is gone is `gone` only once, then `same`. */
+  /** Checks a file. A new file is `changed`. A removed file is `gone` once, then `same`. */
   look(path: string): Verdict {
     const stat = statOf(path)
     const known = this.#known.get(path)
@@ -71,7 +68,7 @@ export class FileSignatures {
     return 'changed'
   }
 
-  /** The newest of the times at which content or entry changed, for a file that is there. */
+  /** Returns the later of mtime and ctime for an existing file. */
   changedAt(path: string): number | undefined {
     const known = this.#known.get(path)
     return known === undefined ? undefined : Math.max(known.mtime, known.ctime)
@@ -88,7 +85,7 @@ function statOf(path: string): Stats | undefined {
     const stat = statSync(path, { throwIfNoEntry: false })
     return stat?.isFile() === true ? stat : undefined
   } catch {
-    // A circle of links, or a directory without access: no file can be read there.
+    // A symlink loop or an inaccessible directory.
     return undefined
   }
 }

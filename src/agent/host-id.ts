@@ -2,10 +2,13 @@ import { createHash } from 'node:crypto'
 import { readableText } from '../common/readable-text.js'
 import { isUuid } from '../common/uuid.js'
 
-/** Where a machine says who it is, the best first: its hardware (for root only), then its installation. */
+/**
+ * Sources of the machine ID in order of preference: the hardware UUID (readable only by root), then the OS installation
+ * ID.
+ */
 const sources = ['/sys/class/dmi/id/product_uuid', '/etc/machine-id'] as const
 
-/** A node id that follows from this machine, by Consul's rule; undefined where the machine does not say who it is. */
+/** Derives a node ID from the machine ID as Consul does. Returns undefined if there is no machine ID. */
 export function hostNodeId(read: (path: string) => string | undefined = readableText): string | undefined {
   for (const path of sources) {
     const said = (read(path) ?? '')
@@ -13,7 +16,7 @@ export function hostNodeId(read: (path: string) => string | undefined = readable
       .toLowerCase()
       .replace(/^([0-9a-f]{8})([0-9a-f]{4})([0-9a-f]{4})([0-9a-f]{4})([0-9a-f]{12})$/, '$1-$2-$3-$4-$5')
     if (!isUuid(said)) continue
-    // Hash it, since the machine's own id should not be published.
+    // Hashed, since the machine ID should not be published.
     const hash = createHash('sha512').update(said).digest('hex')
     return hash.replace(/^(.{8})(.{4})(.{4})(.{4})(.{12}).*$/, '$1-$2-$3-$4-$5')
   }

@@ -3,36 +3,35 @@ import { openToAppend, replaceFile, type AppendedFile } from '../common/durable-
 import { errorCode } from '../common/errors.js'
 import { readSmallFile } from '../common/small-files.js'
 
-/** What the file of a journal held when it was opened and could not be read. */
+/** Lines that could not be parsed when the journal was opened. */
 export interface Unreadable {
   readonly lines: number
-  /** Whether a line before the last is among them: a kill tears the last one only. */
+  /** Whether any line but the last is affected. A crash can truncate only the last line. */
   readonly damaged: boolean
 }
 
 /**
- * The file of a journal: a JSON value by key. Changes are appended as lines, `["key",value]` or `["key"]` for a key
- * that is gone, and the file is written afresh when most of it is outdated. It does not decide when it is written:
- * calls of {@link write} must not overlap.
+ * An append-only file of JSON values by key. Each line is `["key",value]`, or `["key"]` for a deletion. The file is
+ * compacted when most of it is obsolete. The caller schedules writes, and calls to {@link write} must not overlap.
  */
 export class JournalFile {
   readonly path: string
-  /** What could not be read; such lines are skipped. */
+  /** These lines are skipped. */
   readonly unreadable: Unreadable
-  /** JSON by key, with the bytes of both: what the file says once all is written. */
+  /** Current JSON by key, including unwritten changes. `bytes` counts key and value. */
   readonly #live = new Map<string, { readonly json: string; readonly bytes: number }>()
   readonly #slack: number
   #liveBytes = 0
   #fileBytes = 0
-  /** It is unknown what the file holds, or its last line is cut off: it must be written afresh. */
+  /** Set when the file's content is unknown or its last line is truncated. */
   #rewrite = false
   #keepDamaged: boolean
   #file: AppendedFile | undefined
 
   /**
-   * Reads the file, if there is one.
-   * @param slack bytes that the file may hold beyond twice its live content before it is written afresh
-   * @throws MusterError NOT_A_FILE, or the system's error
+   * Loads the file if it exists.
+   * @param slack bytes allowed beyond twice the live content before the file is compacted
+   * @throws MusterError NOT_A_FILE, or a system error
    */
   constructor(path: string, slack = 1024 * 1024) {
     this.path = path
@@ -46,10 +45,10 @@ export class JournalFile {
     return [...this.#live].map(([key, { json }]) => [key, JSON.parse(json) as unknown] as const)
   }
 
-  /** Whether all keys and values would have `maxBytes` at most if this value was among them. */
+  /** Whether all keys and values would fit in `maxBytes` with this value set. */
   fits(key: string, json: string, maxBytes: number): boolean {
     const room = maxBytes - this.#liveBytes
-    // A UTF-16 unit takes three bytes at most, so nothing has to be counted far from the limit.
+    // Fast path: a UTF-16 code unit takes at most three bytes.
     return 3 * (key.length + json.length) <= room || bytesOf(key, json) - (this.#live.get(key)?.bytes ?? 0) <= room
   }
 
@@ -58,7 +57,7 @@ export class JournalFile {
     return this.#rewrite
   }
 
-  /** Takes a value, or undefined for a key that is gone; false when nothing changes by it. */
+  /** Sets a value, or deletes the key if `json` is undefined. Returns false if nothing changed. */
   set(key: string, json: string | undefined): boolean {
     const before = this.#live.get(key)
     if (json === before?.json) return false
@@ -72,14 +71,14 @@ export class JournalFile {
     return true
   }
 
-  /** The next write writes the whole file. */
+  /** Makes the next write replace the whole file. */
   rewriteNext(): void {
     this.#rewrite = true
   }
 
   /**
-   * Writes what these keys are now. Resolves when it is on the disk. Rejects with the system's error; the next write
-   * then replaces the file, since it is unknown which part of the lines is in it.
+   * Writes the current values of these keys and resolves when they are on disk. Rejects with a system error; the next
+   * write then replaces the file, since this one may have been partial.
    */
   async write(keys: Iterable<string>): Promise<void> {
     try {
@@ -117,7 +116,7 @@ export class JournalFile {
       else this.set(entry[0], entry.length === 1 ? undefined : JSON.stringify(entry[1]))
     }
     this.#fileBytes = Buffer.byteLength(text)
-    // The last line may be cut off: a line appended to it would be unreadable.
+    // The last line may be truncated, which would corrupt a line appended to it.
     this.#rewrite = skipped.length > 0 || (text !== '' && !text.endsWith('\n'))
     return { lines: skipped.length, damaged: skipped.some(at => at < lines.length - 1) }
   }
@@ -130,7 +129,7 @@ export class JournalFile {
 
   async #replace(): Promise<void> {
     await this.close()
-    // What was acknowledged once must not vanish because this version cannot read it.
+    // Keep a copy, so that acknowledged data is not lost just because this version cannot read it.
     if (this.#keepDamaged) await copyIfThere(this.path, `${this.path}.damaged`)
     const text = this.#lines(this.#live.keys())
     await replaceFile(this.path, text)

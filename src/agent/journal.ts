@@ -5,30 +5,28 @@ import { ensureFolder } from '../common/folder.js'
 import type { Logger } from '../telemetry/index.js'
 import { JournalFile } from './journal-file.js'
 
-/**
- * Milliseconds from a change to the disk: changes of half a second travel in one write, which is what a crash may lose.
- */
+/** Changes are batched for this many milliseconds, which is also what a crash may lose. */
 const flushAfter = 500
 
 /**
- * A map of small JSON values that survives kills and power failures, made for thousands of changes a second: they are
- * gathered for half a second. Not for anything that was acknowledged to a client, since the last {@link flushAfter} may
- * be lost: that is what {@link EntryLog} is for.
+ * A persistent map of small JSON values that handles thousands of changes per second by batching writes. A crash or
+ * power failure may lose the last {@link flushAfter} milliseconds, so use {@link EntryLog} for anything that is
+ * acknowledged to a client.
  */
 export class Journal {
   readonly #clock: Clock
   readonly #log: Logger
   readonly #file: JournalFile
   readonly #dirty = new Set<string>()
-  /** The last write failed, which was logged. */
+  /** Whether the last write failed. The failure is logged only once. */
   #failing = false
   #timer: Timer | undefined
   #writing: Promise<void> = Promise.resolve()
   #closed = false
 
   /**
-   * Reads the file, if there is one. Lines that cannot be read are skipped and counted in the log: a kill may have cut
-   * the last one.
+   * Loads the file if it exists. Skips unreadable lines and logs their count, since a crash may have truncated the last
+   * one.
    */
   constructor(path: string, clock: Clock, log: Logger) {
     this.#clock = clock
@@ -44,7 +42,7 @@ export class Journal {
     return this.#file.entries()
   }
 
-  /** Keeps a value, or forgets the key when it is undefined. An equal value costs no write. */
+  /** Sets a value, or deletes the key if it is undefined. An unchanged value causes no write. */
   set(key: string, value: unknown): void {
     if (this.#closed || !this.#file.set(key, value === undefined ? undefined : JSON.stringify(value))) return
     this.#dirty.add(key)
@@ -53,7 +51,7 @@ export class Journal {
     })
   }
 
-  /** Resolves once all changes up to now are in the file (or could not be written, which is logged and tried again). */
+  /** Resolves when all changes so far are written. A failed write also resolves; it is logged and retried. */
   flush(): Promise<void> {
     this.#timer?.cancel()
     this.#timer = undefined
@@ -61,14 +59,14 @@ export class Journal {
     return this.#writing
   }
 
-  /** Flushes and closes; changes after that are ignored. */
+  /** Flushes and closes. Later changes are ignored. */
   async close(): Promise<void> {
     this.#closed = true
     await this.flush()
     await this.#file.close()
   }
 
-  /** Ends without writing the entries that are still unwritten. */
+  /** Closes without writing pending changes. */
   async discard(): Promise<void> {
     this.#closed = true
     this.#timer?.cancel()

@@ -1,28 +1,27 @@
 import { lstatSync, readlinkSync } from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
 
-/** An entry of a directory that decides what a path leads to. The directory is real: no component of it is a link. */
+/** A directory entry that affects how a path resolves. `directory` contains no symlinks. */
 export interface Holder {
   readonly directory: string
   readonly name: string
 }
 
 /**
- * What a path leads to, and every entry on the way whose replacement would lead it elsewhere. `real` is undefined where
- * it leads nowhere.
+ * The resolved path, and every entry whose replacement would change it. `real` is undefined if the path does not
+ * resolve.
  */
 export interface Chain {
   readonly real: string | undefined
   readonly holders: readonly Holder[]
 }
 
-/** Links that may lie on one way, as in Linux: more is a circle. */
+/** Maximum symlinks in one path, as in Linux. More counts as a loop. */
 const maxLinks = 40
 
 /**
- * Follows a path through its symbolic links, each of which may be replaced at any time (`ln -sfn`, the `..data` link of
- * a mounted ConfigMap). `memo` may be shared by calls that belong together, since paths of one directory have most of
- * their way in common.
+ * Resolves a path through its symlinks, any of which may be replaced at any time (`ln -sfn`, or the `..data` link of a
+ * mounted ConfigMap). Share `memo` between related calls, since paths in one directory have most components in common.
  */
 export function followLinks(path: string, memo = new Map<string, Chain>(), links = 0): Chain {
   const absolute = resolve(path)
@@ -53,7 +52,7 @@ function linkTarget(path: string): { readonly path: string } | 'no link' | 'miss
     if (stat === undefined) return 'missing'
     return stat.isSymbolicLink() ? { path: readlinkSync(path) } : 'no link'
   } catch {
-    // The link was removed in the meantime, or access is denied.
+    // The link was just removed, or access is denied.
     return 'missing'
   }
 }

@@ -8,21 +8,21 @@ import { contentHash } from './content-hash.js'
 import { maintenanceCheckId, maintenanceMark, maintenanceType } from './maintenance.js'
 import { ServiceWaits } from './service-waits.js'
 
-/** A change of the local state. `output`: a check has a new output and nothing else. */
+/** A change to the local state. `output` means that only a check's output changed. */
 export interface LocalChange {
   readonly kind: 'service' | 'check'
   readonly id: string
   readonly what: 'put' | 'status' | 'output' | 'gone'
-  /** The status that the check had before, where it has another now. */
+  /** The previous status, if it changed. */
   readonly old?: CheckStatus
-  /** The token that an entry which is gone was registered with, or its service; not given where there was none. */
+  /** For a removed entry: the token that it or its service was registered with, if any. */
   readonly token?: string
 }
 
 /**
- * Status and output that a check begins with instead of its definition's. `reported`: they came from a run or a report.
- * `since`: wall-clock ms of the last change of the status, where that is known. `old`: the status when the agent
- * stopped, where it changed while the agent was not running.
+ * The initial status and output of a restored check. `reported`: they came from a run or TTL update. `since`: time of
+ * the last status change in Unix milliseconds, if known. `old`: the status at shutdown, if it changed while the agent
+ * was down.
  */
 export interface RestoredStatus {
   readonly status: CheckStatus
@@ -32,31 +32,31 @@ export interface RestoredStatus {
   readonly old?: CheckStatus
 }
 
-/** Which checks a write touched, so that the caller can start and stop their runs. */
+/** The checks that a write affected, so that the caller can start and stop them. */
 export interface Touched {
   readonly put: readonly LocalCheck[]
   readonly gone: readonly string[]
 }
 
-/** Gives what is known of a check that this state does not hold yet, e.g. from disk. */
+/** Returns the saved status of a check that is not in the local state yet. */
 export type RestoreStatus = (definition: CheckDefinition) => RestoredStatus | undefined
 
 /**
- * The services and checks of this node, in memory. It knows nothing of disks, runs or the catalog: those follow its
- * changes. Each write announces what it changed and nothing else, so the same definition twice announces nothing.
+ * This node's services and checks, in memory. Persistence and the catalog sync subscribe to its changes. Writes
+ * announce only actual changes, so registering the same definition twice announces nothing.
  */
 export class LocalState implements LocalReads {
   readonly #services = new CountedMap<string, ServiceEntry>()
   readonly #checks = new CountedMap<string, LocalCheck>()
   readonly #checkIds = new Map<string, Set<string>>()
   readonly #reported = new Set<string>()
-  /** Replaced and never changed, so that a listener may come or go while a change is announced. */
+  /** Copy-on-write, so that listeners can be added or removed during a notification. */
   #listeners: readonly ((change: LocalChange) => void)[] = []
   readonly #waits = new ServiceWaits()
   readonly #now: () => number
   #discardOutput: boolean
 
-  /** `now`: the wall clock, in ms. */
+  /** `now` returns Unix milliseconds. */
   constructor(options: { readonly discardOutput: boolean; readonly now: () => number }) {
     this.#discardOutput = options.discardOutput
     this.#now = options.now
@@ -91,20 +91,20 @@ export class LocalState implements LocalReads {
     }
   }
 
-  /** Whether a check has had a result or a report since it was made; until then its status is the declared one. */
+  /** Whether a check has had a result or TTL update. Until then it has its declared status. */
   hasReported(checkId: string): boolean {
     return this.#reported.has(checkId)
   }
 
-  /** The definition as it was registered; `services()` shows foreign tags instead where tag override is on. */
+  /** Returns the definition as registered. With tag override, `services()` has the catalog's tags instead. */
   registered(serviceId: string): ServiceDefinition | undefined {
     return this.#services.get(serviceId)?.registered
   }
 
   /**
-   * Registers a service and its checks. Existing check ids keep status and output. A check that the service's earlier
-   * definition brought and this one does not goes with `replaceChecks`; `all` takes other checks of the service as
-   * well, maintenance marks excepted.
+   * Registers a service and its checks. Existing check IDs keep their status and output. `replaceChecks` removes checks
+   * that the new definition lacks: `own` those from the previous definition, `all` every check of the service except
+   * maintenance markers.
    */
   putService(
     definition: ServiceDefinition,
@@ -129,7 +129,7 @@ export class LocalState implements LocalReads {
     return { put, gone }
   }
 
-  /** Removes a service with all its checks; undefined when there is none of that id. */
+  /** Removes a service and its checks. Returns undefined if it does not exist. */
   removeService(id: string): Touched | undefined {
     const service = this.#services.get(id)
     if (service === undefined) return undefined
@@ -140,10 +140,7 @@ export class LocalState implements LocalReads {
     return { put: [], gone }
   }
 
-  /**
-   * Registers a check. Returns it when its definition or the service it stands for is new or changed, undefined when
-   * all is as it was.
-   */
+  /** Registers a check. Returns it if its definition is new or changed, and undefined otherwise. */
   putCheck(definition: CheckDefinition, origin: EntryOrigin, restore?: RestoreStatus): LocalCheck | undefined {
     const before = this.#checks.get(definition.id)
     const service = this.#services.get(definition.serviceId)?.definition
@@ -178,7 +175,7 @@ export class LocalState implements LocalReads {
     return same ? undefined : check
   }
 
-  /** Removes a check or a maintenance mark; false when there is none of that id. */
+  /** Removes a check or maintenance marker. Returns false if it does not exist. */
   removeCheck(id: string): boolean {
     const check = this.#checks.get(id)
     if (check === undefined) return false
@@ -195,7 +192,8 @@ export class LocalState implements LocalReads {
   }
 
   /**
-   * Takes a result. The same status and output again change nothing; a check's first result counts like a new status.
+   * Records a check result. An identical status and output is a no-op. A check's first result counts as a status
+   * change.
    */
   setStatus(id: string, status: CheckStatus, output: string): void {
     const before = this.#checks.get(id)
@@ -215,8 +213,8 @@ export class LocalState implements LocalReads {
   }
 
   /**
-   * Sets a maintenance mark; the first reason stays when there is one already. `serviceId` undefined: the node.
-   * `since`: wall-clock ms of its beginning, now unless given. False: no such service.
+   * Sets a maintenance marker on a service, or on the node if `serviceId` is undefined. An existing marker keeps its
+   * reason. `since` is the start time in Unix milliseconds. Returns false if the service does not exist.
    */
   mark(serviceId: string | undefined, reason: string, since = this.#now()): boolean {
     const service = serviceId === undefined ? undefined : this.#services.get(serviceId)
@@ -228,10 +226,7 @@ export class LocalState implements LocalReads {
     return true
   }
 
-  /**
-   * Shows the tags that the catalog holds for a service with tag override. Not a change to push: the catalog has them
-   * already.
-   */
+  /** Adopts the catalog's tags for a service with tag override. Not announced, since there is nothing to sync. */
   adoptTags(serviceId: string, tags: readonly string[]): void {
     const entry = this.#services.get(serviceId)
     if (entry === undefined) return
@@ -239,7 +234,7 @@ export class LocalState implements LocalReads {
     this.#waits.wake(serviceId)
   }
 
-  /** Updates the place that an unchanged entry is declared at, e.g. when a line above it was added. */
+  /** Updates the position of an unchanged entry, for example after a line was added above it. */
   moveOrigin(kind: 'service' | 'check', id: string, origin: EntryOrigin): void {
     if (kind === 'check') {
       const check = this.#checks.get(id)
@@ -252,7 +247,7 @@ export class LocalState implements LocalReads {
     for (const check of entry.registered.checks) this.moveOrigin('check', check.id, origin)
   }
 
-  /** Switches `discard_check_output`; turned on, the outputs that are kept go at once. */
+  /** Sets `discard_check_output`. Enabling it clears existing outputs immediately. */
   discardOutput(discard: boolean): void {
     this.#discardOutput = discard
     if (!discard) return
@@ -297,13 +292,13 @@ export class LocalState implements LocalReads {
   }
 }
 
-/** The token of the first of these that has one. */
+/** Returns the first non-empty token. */
 function tokenOf(...registered: readonly ({ readonly token: string } | undefined)[]): Pick<LocalChange, 'token'> {
   const token = registered.find(one => one !== undefined && one.token !== '')?.token
   return token === undefined ? {} : { token }
 }
 
-/** A service as shown and as registered. The hash is made when first asked for: most services are never asked. */
+/** A service's effective and registered definitions. The hash is computed lazily, since it is rarely needed. */
 class ServiceEntry implements LocalService {
   readonly definition: ServiceDefinition
   readonly origin: EntryOrigin

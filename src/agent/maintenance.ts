@@ -1,14 +1,17 @@
 import { nodeMaintenanceCheckId, serviceMaintenancePrefix } from '../common/health.js'
 import type { LocalCheck, LocalService } from './api.js'
 
-/** The check type that sets maintenance marks apart from checks that run. */
+/** The check type of maintenance markers. */
 export const maintenanceType = 'maintenance'
 
-/** Check id of the maintenance mark of a service, or of the node when `serviceId` is undefined. */
+/** Returns the check ID of a service's maintenance marker, or the node's if `serviceId` is undefined. */
 export const maintenanceCheckId = (serviceId: string | undefined): string =>
   serviceId === undefined ? nodeMaintenanceCheckId : `${serviceMaintenancePrefix}${serviceId}`
 
-/** The check that takes a service, or the whole node, out of DNS and `?passing`. Names and texts are Consul's. */
+/**
+ * Creates the critical check that removes a service or node from DNS and `?passing` results. Names and messages match
+ * Consul.
+ */
 export function maintenanceMark(service: LocalService | undefined, reason: string, since: number): LocalCheck {
   const subject = service === undefined ? 'node' : 'service'
   return {

@@ -8,11 +8,11 @@ import { isUuid } from '../common/uuid.js'
 import { hostNodeId } from './host-id.js'
 
 /**
- * The id of this node: the one of the settings, else the one that data-dir remembers, else a new one which data-dir
- * will remember. Without a data-dir (`-dev`) each start has a new one. With `disable_host_node_id` false a new one
- * follows from the machine, as long as that says who it is.
- * @throws MusterError NOT_A_FILE; AGENT_NODE_ID when `data_dir/node-id` is empty or holds something else than an id: a
- *   new one would make this another node.
+ * Returns the node ID from the settings, or else from the data directory, or else generates and persists one. Without a
+ * data directory (`-dev`), every start gets a new ID. If `disable_host_node_id` is false, a new ID is derived from the
+ * machine ID where available.
+ * @throws MusterError NOT_A_FILE; AGENT_NODE_ID if `data_dir/node-id` is empty or invalid, since a new ID would make
+ * this a different node
  */
 export function resolveNodeId(settings: {
   readonly nodeId: string

@@ -4,21 +4,19 @@ import { isCheckStatus } from '../common/health.js'
 import { isObject } from '../common/plain-data.js'
 import type { CheckDefinition, ServiceDefinition } from '../config/index.js'
 
-/**
- * What the files of `services/` and `checks/` in data-dir hold. `Source` is where it came from, for people who look.
- */
+/** A persisted service. `Source` is informational. */
 export type PersistedService = { readonly Source: 'remote'; readonly Service: ServiceDefinition }
 /**
- * A check registered over the API, or a maintenance mark (`ServiceID` '' for the node's; `Since`: wall-clock ms,
- * missing in what earlier versions wrote).
+ * A check registered through the API, or a maintenance marker. `ServiceID` is '' for the node. `Since` is in Unix
+ * milliseconds and missing in data from older versions.
  */
 export type PersistedCheck =
   | { readonly Source: 'remote'; readonly Check: CheckDefinition }
   | { readonly Source: 'maintenance'; readonly ServiceID: string; readonly Reason: string; readonly Since?: number }
 
 /**
- * What is kept of a check's state. `expires` is the wall-clock millisecond at which a TTL check runs out, `since` that
- * of the last change of its status, which earlier versions did not keep.
+ * A check's persisted state. `expires` is the TTL deadline and `since` the last status change (missing in data from
+ * older versions), both in Unix milliseconds.
  */
 export interface PersistedStatus {
   readonly status: 'passing' | 'warning' | 'critical'
@@ -72,12 +70,12 @@ const isCheckDefinition = (value: unknown): value is CheckDefinition => isObject
 const isServiceDefinition = (value: unknown): value is ServiceDefinition =>
   isObject(value) && hasAll(value, serviceShape)
 
-/** A service entry as read from disk, or undefined when it is not one. */
+/** Returns undefined if the value is not a valid service entry. */
 export function parsePersistedService(value: unknown): ServiceDefinition | undefined {
   return isObject(value) && isServiceDefinition(value.Service) ? value.Service : undefined
 }
 
-/** A check entry as read from disk, or undefined when it is not one. */
+/** Returns undefined if the value is not a valid check entry. */
 export function parsePersistedCheck(value: unknown): PersistedCheck | undefined {
   if (!isObject(value)) return undefined
   const { Source, ServiceID, Reason, Since, Check } = value
@@ -88,7 +86,7 @@ export function parsePersistedCheck(value: unknown): PersistedCheck | undefined 
   return isCheckDefinition(Check) ? { Source: 'remote', Check } : undefined
 }
 
-/** A check's state as read from disk, or undefined when it is not one. */
+/** Returns undefined if the value is not a valid check state. */
 export function parsePersistedStatus(value: unknown): PersistedStatus | undefined {
   if (!isObject(value)) return undefined
   const { status, output, reported, expires, since } = value

@@ -8,7 +8,7 @@ import { Journal } from './journal.js'
 import { parsePersistedCheck, parsePersistedService, parsePersistedStatus } from './persisted-shape.js'
 import type { PersistedCheck, PersistedService, PersistedStatus } from './persisted-shape.js'
 
-/** What was found in data-dir at the start. */
+/** State loaded from the data directory at startup. */
 export interface Restored {
   readonly services: readonly ServiceDefinition[]
   readonly checks: readonly PersistedCheck[]
@@ -16,9 +16,9 @@ export interface Restored {
 }
 
 /**
- * What an agent keeps over a restart. Promises resolve when the entry is durable, since a client may then be told so,
- * and reject when it cannot be made so now; it is tried again then. Statuses and file texts are gathered and written
- * within a second.
+ * Agent state that survives a restart. Promises resolve when the entry is durable and can be acknowledged to a client.
+ * They reject if the write fails, and the write is then retried. Check statuses and config file contents are batched
+ * and written within a second.
  */
 export interface Persistence {
   readonly lastGood: LastGoodStore
@@ -26,24 +26,27 @@ export interface Persistence {
   putService(definition: ServiceDefinition): Promise<void>
   deleteService(id: string): Promise<void>
   putCheck(definition: CheckDefinition): Promise<void>
-  /** `serviceId` '' marks the node; `since`: wall-clock ms of its beginning, where that is known. */
+  /**
+   * Persists a maintenance marker. `serviceId` is '' for the node. `since` is the start time in Unix milliseconds, if
+   * known.
+   */
   putMark(markId: string, serviceId: string, reason: string, since: number | undefined): Promise<void>
-  /** A check or a mark. */
+  /** Deletes a check or maintenance marker. */
   deleteCheck(id: string): Promise<void>
-  /** Resolves when all services, checks and marks are on disk as they should be. */
+  /** Resolves when all services, checks and maintenance markers are on disk. */
   flush(): Promise<void>
-  /** Undefined forgets the check. */
+  /** Undefined deletes the status. */
   setStatus(checkId: string, status: PersistedStatus | undefined): void
-  /** How many services, checks and marks are not on disk as they should be. */
+  /** Returns the number of services, checks and maintenance markers whose write failed. */
   unsaved(): number
   close(): Promise<void>
-  /** Ends without writing anything more: for a start that failed, perhaps because the directory is another agent's. */
+  /** Closes without further writes. Used after a failed start, since the directory may belong to another agent. */
   discard(): Promise<void>
 }
 
 /**
- * Opens what the agent keeps in `dataDir`: `registered/journal` with the entries of clients, `checks/state/journal`
- * with the states of checks, `config/last-good` with the texts of declaration files that were good.
+ * Opens the agent's state in `dataDir`: `registered/journal` for API registrations, `checks/state/journal` for check
+ * states, and `config/last-good` for the last valid content of definition files.
  */
 export function openPersistence(dataDir: string, clock: Clock, log: Logger): Persistence {
   const registered = new EntryLog(join(dataDir, 'registered', 'journal'), clock, log)
@@ -105,7 +108,7 @@ export function openPersistence(dataDir: string, clock: Clock, log: Logger): Per
 const servicePrefix = 'service '
 const checkPrefix = 'check '
 
-/** The entries of one kind that this version understands; others are logged, and left where they are. */
+/** Parses the entries of one kind. Those that this version cannot parse are logged and left on disk. */
 function readable<Entry>(
   kept: readonly (readonly [string, unknown])[],
   prefix: string,
@@ -120,8 +123,8 @@ function readable<Entry>(
 }
 
 /**
- * Persistence of an agent without data-dir (`-dev`): nothing is written, and last good texts live as long as the
- * process.
+ * Persistence for an agent without a data directory (`-dev`). Writes nothing, and holds the last valid file contents in
+ * memory.
  */
 export function noPersistence(): Persistence {
   const texts = new Map<string, string>()

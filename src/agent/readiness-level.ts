@@ -1,20 +1,18 @@
 import type { Readiness } from './api.js'
 
-/** How far an agent has come, each including the one before. */
+/** Readiness levels in order. Each implies the previous one. */
 export const readinessLevels = ['started', 'serving', 'writable'] as const
 /**
- * `started`: it listens and knows what it runs itself, which is what service managers wait for. `serving`: DNS and
- * `?stale` reads answer. `writable`: a registration would be answered.
+ * `started`: the agent is listening and has loaded its local state, which is what service managers wait for. `serving`:
+ * DNS queries and `?stale` reads succeed. `writable`: registrations succeed.
  */
 export type ReadinessLevel = (typeof readinessLevels)[number]
 
-/** Whether a text names a level. */
 export const isReadinessLevel = (text: string): text is ReadinessLevel => readinessLevels.some(level => level === text)
 
-/** What the level is decided from. */
 export interface ReadinessFacts {
   readonly agent: Readiness
-  /** Whether the catalog is in this process alone, and answers nothing before the agent's own entries are in it. */
+  /** Whether the catalog exists only in this process and serves nothing before the first sync. */
   readonly alone: boolean
   readonly loaded: boolean
   /**
@@ -25,11 +23,11 @@ export interface ReadinessFacts {
     | { readonly writable: false; readonly serving: boolean; readonly reason: string; readonly hint: string }
 }
 
-/** Yes, or in one sentence why not, and what to do about it. */
+/** Ready, or a one-sentence reason and a hint. */
 export type LevelAnswer =
   { readonly ready: true } | { readonly ready: false; readonly reason: string; readonly hint: string }
 
-/** Whether an agent has come as far as a level. */
+/** Whether the agent has reached a readiness level. */
 export function readyAt(level: ReadinessLevel, { agent, alone, loaded, standing }: ReadinessFacts): LevelAnswer {
   const restored = agent.ready || agent.restored === true
   if (!restored) return no(agent.reason, 'wait for it, for example with "muster ready -wait=30s"')

@@ -2,7 +2,7 @@ import type { ReloadReport, ReloadSummary } from './api.js'
 
 const maxReloads = 20
 
-/** The last reloads, the newest first. Summaries alone: the changes themselves hold whole definitions. */
+/** Recent reloads, newest first. Stores only summaries, since changes contain full definitions. */
 export class RecentReloads {
   #summaries: readonly ReloadSummary[] = []
 

@@ -9,7 +9,6 @@ import { maintenanceCheckId, maintenanceType } from './maintenance.js'
 import type { PersistedCheck } from './persisted-shape.js'
 import type { Persistence } from './persistence.js'
 
-/** What {@link Registrations} works with. */
 export interface RegistrationsDependencies {
   readonly local: LocalState
   readonly runner: CheckRunner
@@ -19,13 +18,13 @@ export interface RegistrationsDependencies {
 }
 
 /**
- * The one place where entries come and go: it moves the local state, starts and stops the checks that belong to it, and
- * keeps what clients registered on disk. Files win over clients where both declare the same id.
+ * Handles every registration and deregistration: updates the local state, starts and stops checks, and persists API
+ * registrations. A config file takes precedence over an API registration with the same ID.
  */
 export class Registrations {
   readonly #deps: RegistrationsDependencies
   readonly #restore: RestoreStatus
-  /** Checks of services that files have taken over since the start: not to be restored. */
+  /** Checks of API services that a config file has overridden since startup. They must not be restored. */
   readonly #overruled = new Set<string>()
 
   constructor(deps: RegistrationsDependencies) {
@@ -33,15 +32,15 @@ export class Registrations {
     this.#restore = definition => deps.states.restore(definition)
   }
 
-  /** Brings back what clients had registered. Call it before the files' entries, which overrule these. */
+  /** Restores services registered through the API. Call it before applying config files, which override them. */
   restoreServices(services: readonly ServiceDefinition[]): void {
     for (const service of services)
       this.#deps.local.putService(service, byApi, { replaceChecks: 'none', withoutChecks: true })
   }
 
   /**
-   * Brings back checks and maintenance marks that clients had registered. Call it after the files' entries, which they
-   * may belong to.
+   * Restores checks and maintenance markers registered through the API. Call it after applying config files, which may
+   * declare their services.
    */
   restoreChecks(checks: readonly PersistedCheck[]): void {
     const { local, log } = this.#deps
@@ -64,7 +63,7 @@ export class Registrations {
     }
   }
 
-  /** Registers a file's service, or changes it to what the file says now. */
+  /** Registers or updates a service from a config file. */
   declareService({ definition, origin }: DeclaredService): void {
     const { local, log, persistence } = this.#deps
     if (local.services().get(definition.id)?.origin.by === 'api') {
@@ -84,7 +83,7 @@ export class Registrations {
     )
   }
 
-  /** Registers a file's check of its own; false, and logged, when the service it belongs to does not exist. */
+  /** Registers a standalone check from a config file. Logs and returns false if its service does not exist. */
   declareCheck({ definition, origin }: DeclaredCheck): boolean {
     const { local, log, persistence } = this.#deps
     if (definition.serviceId !== '' && !local.services().has(definition.serviceId)) {
@@ -106,12 +105,12 @@ export class Registrations {
     return true
   }
 
-  /** A file declares this service no more. One that a client has registered since under that id stays. */
+  /** Removes a service that is no longer in the config files, unless it has since been registered through the API. */
   withdrawService(id: string): void {
     if (this.#deps.local.services().get(id)?.origin.by === 'file') this.#removeService(id)
   }
 
-  /** A file declares this check no more. */
+  /** Removes a check that is no longer in the config files. */
   withdrawCheck(id: string): void {
     const { local, runner } = this.#deps
     if (local.checks().get(id)?.origin.by !== 'file') return
@@ -119,7 +118,7 @@ export class Registrations {
     runner.stop(id)
   }
 
-  /** Registers a client's service. Resolves when it is on disk. */
+  /** Registers a service from the API. Resolves when it is on disk. */
   registerService({ definition, replaceExistingChecks }: ServiceRegistration): Promise<void> {
     const { local, log, persistence } = this.#deps
     const before = local.services().get(definition.id)?.origin
@@ -142,7 +141,7 @@ export class Registrations {
     ])
   }
 
-  /** Registers a client's check. Resolves when it is on disk. */
+  /** Registers a check from the API. Resolves when it is on disk. */
   async registerCheck(definition: CheckDefinition): Promise<void> {
     const { local, persistence } = this.#deps
     this.#run({ put: present(local.putCheck(definition, byApi)), gone: [] })
@@ -150,8 +149,8 @@ export class Registrations {
   }
 
   /**
-   * Removes a service with its checks, whether a file or the API declared it. Resolves when it is gone from disk; false
-   * when there is none.
+   * Removes a service and its checks, whether it came from a file or the API. Resolves when the removal is on disk, to
+   * false if the service did not exist.
    */
   async removeService(id: string): Promise<boolean> {
     const { local, persistence } = this.#deps
@@ -159,14 +158,16 @@ export class Registrations {
     const kept = wasThere ? local.checksOfService(id).filter(check => check.origin.by === 'api') : []
     this.#removeService(id)
     await Promise.all([
-      // Also where there was none: an earlier removal may not be on disk yet.
+      // Delete even if it did not exist: an earlier removal may not be on disk yet.
       erased(`service ${id}`, persistence.deleteService(id)),
       ...kept.map(check => erased(`check ${check.id}`, persistence.deleteCheck(check.id))),
     ])
     return wasThere
   }
 
-  /** Removes a check or a maintenance mark, whether a file or the API declared it. False when there is none. */
+  /**
+   * Removes a check or maintenance marker, whether it came from a file or the API. Returns false if it does not exist.
+   */
   async removeCheck(id: string): Promise<boolean> {
     const { local, persistence, runner } = this.#deps
     const wasThere = local.removeCheck(id)
@@ -176,8 +177,8 @@ export class Registrations {
   }
 
   /**
-   * Sets or lifts maintenance of a service, or of the node. Resolves when that is on disk; false when there is no such
-   * service.
+   * Enables or disables maintenance mode for a service or the node. Resolves when the change is on disk, to false if
+   * the service does not exist.
    */
   async setMaintenance(serviceId: string | undefined, enable: boolean, reason: string): Promise<boolean> {
     const { local, log, persistence } = this.#deps
@@ -192,7 +193,7 @@ export class Registrations {
     if (!local.checks().has(id))
       log.info('maintenance mode enabled', { ...(serviceId !== undefined && { service: serviceId }), reason })
     local.mark(serviceId, reason)
-    // What had this id already stays as it is: a mark with its reason, or an ordinary check.
+    // An existing entry with this ID is unchanged, whether it is a marker or an ordinary check.
     const mark = local.checks().get(id)
     if (mark?.type === maintenanceType)
       await saved(`maintenance marker ${id}`, persistence.putMark(id, serviceId ?? '', mark.notes, mark.since))
@@ -217,7 +218,7 @@ export class Registrations {
           ? { status: check.status, output: check.output, ...(expires === undefined ? {} : { ttlExpires: expires }) }
           : undefined,
       )
-      // The deadline of a TTL check exists only from here on.
+      // A TTL check has a deadline only once it has started.
       states.save(check.id)
     }
   }
@@ -232,7 +233,7 @@ export class Registrations {
 
 const byApi: EntryOrigin = { by: 'api' }
 
-/** Makes a function that explains to a client what a failed write means for an entry. */
+/** Returns a function that wraps a failed write in an error explaining the consequence to the client. */
 const explained =
   (but: string, hint: string) =>
   (entry: string, write: Promise<void>): Promise<void> =>

@@ -3,7 +3,7 @@ import type { Counter, Gauge, Logger, Metrics } from '../telemetry/index.js'
 import type { ReloadReport } from './api.js'
 import { findingIdentity, waitingIdentity } from './standing.js'
 
-/** What a load holds besides its report. */
+/** Totals of a load that its report does not include. */
 export interface Loaded {
   readonly services: number
   readonly checks: number
@@ -11,16 +11,16 @@ export interface Loaded {
 }
 
 /**
- * Tells of reloads: a summary and each finding in the log, and whether all is well in the metrics. A warning is told
- * when it appears and when it ends; an error also at each reload that a client requested, since it is the answer.
+ * Logs a summary and the diagnostics of each reload, and updates the reload metrics. A diagnostic is logged when it
+ * appears and when it is resolved. Errors are logged again on every explicitly requested reload.
  */
 export class ReloadLog {
   readonly #log: Logger
   readonly #failures: Counter
   readonly #older: Gauge
-  /** Findings of the last load, by {@link findingIdentity}. */
+  /** Diagnostics of the last load, by {@link diagnosticIdentity}. */
   #known: ReadonlyMap<string, Diagnostic> = new Map()
-  /** Settings that waited for a restart at the last load, with what is written, and files whose removals waited. */
+  /** Settings that needed a restart (with their new values) and files with pending removals, as of the last load. */
   #waiting: ReadonlySet<string> = new Set()
 
   constructor(log: Logger, metrics: Metrics) {
@@ -33,7 +33,7 @@ export class ReloadLog {
     this.#older.set(0)
   }
 
-  /** Call it once for each report. */
+  /** Call once per report. */
   tell(report: ReloadReport, loaded: Loaded): void {
     if (report.outcome !== 'applied') this.#failures.add()
     this.#older.set(report.outcome === 'applied' ? 0 : 1)
@@ -119,14 +119,14 @@ export class ReloadLog {
   }
 }
 
-/** Files that hold an error; the command line is none. */
+/** Returns the files that have errors. Command-line errors are excluded. */
 function filesWithErrors(diagnostics: Iterable<Diagnostic>): ReadonlySet<string> {
   const files = new Set<string>()
   for (const { severity, at } of diagnostics) if (severity === 'error' && at !== undefined) files.add(at.file)
   return files
 }
 
-/** Milliseconds as seconds, to the millisecond. */
+/** Converts milliseconds to seconds with three decimals. */
 const seconds = (milliseconds: number): number => Math.round(milliseconds) / 1000
 
 const placeOf = (at: Origin | undefined): string =>

@@ -16,21 +16,15 @@ import { ReloadLog } from './reload-log.js'
 import type { Loaded } from './reload-log.js'
 import { findingIdentity, StandingSince, waitingIdentity } from './standing.js'
 
-/** Where configuration is read from: config's `ConfigSource`, or a twin of it. */
+/** The part of `ConfigSource` that reloads use. */
 export interface ConfigReader {
-  /**
-   * `now`, monotonic milliseconds: what changed HCL files no longer say waits for a while, see {@link
-   * ConfigLoad.waiting}.
-   */
+  /** `now` is in monotonic milliseconds and delays removals from changed HCL files; see {@link ConfigLoad.waiting}. */
   load(changed?: ReadonlySet<string>, now?: number): ConfigLoad
-  /** What `load` would give; what broken files fall back to stays as it is. */
+  /** Like `load`, but does not update the last valid content of any file. */
   preview(): ConfigLoad
 }
 
-/**
- * What the agent was started with: when reading it began (wall-clock milliseconds), and how long it took
- * (milliseconds).
- */
+/** The load at startup. `at` is its start time in Unix milliseconds and `took` its duration in milliseconds. */
 export interface InitialLoad {
   readonly load: ConfigLoad
   readonly at: number
@@ -40,24 +34,23 @@ export interface InitialLoad {
 /** See {@link ReloaderDependencies.readNamedFiles}. */
 export type NamedFiles = (settings: Settings, origin: (key: string) => Origin | undefined) => readonly Diagnostic[]
 
-/** What a {@link Reloader} works with. */
 export interface ReloaderDependencies {
   readonly source: ConfigReader
   readonly initial: InitialLoad
   readonly local: LocalState
   readonly registrations: Registrations
-  /** The settings of the first load; daemons may have completed them, e.g. with ports that the system chose. */
+  /** The initial settings. The daemon may have filled in values, such as ports that the OS assigned. */
   readonly settings: Settings
-  /** Called with new settings that are in effect from now on. */
+  /** Called when new settings take effect. */
   readonly onSettings: (settings: Settings) => void
   /**
-   * Reads anew what settings name, such as certificates, and says what is wrong with it. Called with each reload.
-   * `origin`: the place that sets a key.
+   * Rereads the files that settings refer to, such as certificates, and returns their diagnostics. Called on every
+   * reload. `origin` returns the position that sets a key.
    */
   readonly readNamedFiles?: NamedFiles | undefined
   /** Called with the report of each reload, before its promise resolves. */
   readonly onReload?: (report: ReloadReport) => void
-  /** Resolves when what changed has been pushed to the catalog. */
+  /** Resolves when the changes have been synced to the catalog. */
   readonly pushed: () => Promise<void>
   readonly clock: Clock
   readonly log: Logger
@@ -66,28 +59,28 @@ export interface ReloaderDependencies {
 
 type Cause = ReloadReport['cause']
 
-/** A reload that has been asked for: of these files, or of everything. */
+/** A pending reload of some or all files. */
 interface Request {
   cause: Cause
   changed: Set<string> | 'everything'
   readonly done: Deferred<ReloadReport>
 }
 
-/** Milliseconds for which a broken file may be one that is still being written. */
+/** An invalid file modified within this many milliseconds may be partially written. */
 const writingMs = 100
-/** How often a file that is being written on and on is waited for before it is reported as it is. */
+/** Maximum reads of a file that keeps changing before its errors are reported. */
 const maxLooks = 10
 
 /**
- * Brings what runs to what the files say: reads what changed, compares, and applies the difference, so equal in is
- * nothing out. What is running never shrinks because a file is broken: the source keeps that file's last good content.
+ * Reloads the configuration: reads the changed files and applies only the difference. An invalid file never removes
+ * anything, since the source falls back to its last valid content.
  */
 export class Reloader {
   readonly #deps: ReloaderDependencies
   readonly #log: ReloadLog
   #load: ConfigLoad
   #settings: Settings
-  /** The loaded settings that the running ones came from: the same object again means that no file changed them. */
+  /** The initially loaded settings. Getting the same object again means that no file changed them. */
   #compared: Settings | undefined
   #last: ReloadReport
   readonly #recent = new RecentReloads()
@@ -97,7 +90,7 @@ export class Reloader {
   #working: Promise<unknown> = Promise.resolve()
   #busy = false
   #closed = false
-  /** Runs until what files no longer say is taken away. */
+  /** Timer for pending removals from HCL files. */
   #settling: Timer | undefined
 
   constructor(deps: ReloaderDependencies) {
@@ -123,14 +116,13 @@ export class Reloader {
   get last(): ReloadReport {
     return this.#last
   }
-  /** The last reloads, the newest first. */
+  /** Recent reloads, newest first. */
   get recent(): readonly ReloadSummary[] {
     return this.#recent.all
   }
 
   /**
-   * Registers everything that the first load declared. Restored entries of clients should be there already, their
-   * checks not yet.
+   * Registers the entries of the initial load. Call it after restoring API services and before restoring their checks.
    */
   applyInitial(): void {
     const { registrations } = this.#deps
@@ -140,8 +132,8 @@ export class Reloader {
   }
 
   /**
-   * Reloads, once what is under way is done; requests that wait together share one reload and its report. `changed`
-   * limits it to these files. Rejects only for faults of this program: whatever is wrong with files is in the report.
+   * Reloads after any reload in progress. Queued requests share one reload and its report. `changed` limits the reload
+   * to those files. Config errors go in the report; the promise rejects only on internal errors.
    */
   reload(cause: Exclude<Cause, 'start'>, changed?: ReadonlySet<string>): Promise<ReloadReport> {
     if (this.#waiting === undefined) this.#waiting = request(cause)
@@ -153,7 +145,7 @@ export class Reloader {
     return waiting.done.promise
   }
 
-  /** What a reload would do now. */
+  /** Returns what a reload would change, without applying it. */
   async plan(): Promise<PlanReport> {
     await this.#working
     const load = this.#deps.source.preview()
@@ -163,7 +155,7 @@ export class Reloader {
     return { changes: [...changes, ...missing], settings: live, needsRestart, diagnostics, files }
   }
 
-  /** Starts no more reloads, and resolves when the running one has ended. */
+  /** Stops starting reloads and resolves when the current one has finished. */
   async close(): Promise<void> {
     this.#closed = true
     this.#settling?.cancel()
@@ -211,15 +203,14 @@ export class Reloader {
     this.#recent.add(report)
     this.#log.tell(report, loadedBy(load))
     this.#deps.onReload?.(report)
-    // Only a requested reload waits for the sync. After a file change the next one may come before a slow catalog has
-    // answered.
+    // Only an explicit reload waits for the sync. The next file change may arrive before a slow catalog responds.
     if (cause !== 'file') await pushed()
     return report
   }
 
   /**
-   * Reads changed files. One that is broken and very young may be half written: it is read again before its error is
-   * reported.
+   * Reads changed files. An invalid file that was just modified may be partially written, so it is read again before
+   * its error is reported.
    */
   async #loadWritten(paths: ReadonlySet<string>): Promise<ConfigLoad> {
     for (let looks = 1; ; looks++) {
@@ -237,7 +228,7 @@ export class Reloader {
     }
   }
 
-  /** Looks at files again when it is time to take away what they no longer say. */
+  /** Schedules another reload for when the pending removals are due. */
   #settleLater({ waiting }: ConfigLoad): void {
     const { clock, log } = this.#deps
     this.#settling?.cancel()

@@ -1,10 +1,10 @@
 import type { EndSignal } from '../common/end-signal.js'
 
-/** Readers that wait for one service to change or to go, by service id. */
+/** Blocking queries that wait for a service to change or be removed, by service ID. */
 export class ServiceWaits {
   readonly #waiting = new Map<string, Set<(changed: boolean) => void>>()
 
-  /** Resolves true at the next {@link wake} of that id, false after `ms` or when `signal` is aborted. */
+  /** Resolves to true on the next {@link wake} for this ID, and to false after `ms` or on abort. */
   wait(id: string, ms: number, signal: EndSignal | undefined): Promise<boolean> {
     if (signal?.aborted === true) return Promise.resolve(false)
     return new Promise(resolve => {
@@ -26,7 +26,6 @@ export class ServiceWaits {
     })
   }
 
-  /** Ends all waits for that service. */
   wake(id: string): void {
     const waiters = this.#waiting.get(id)
     if (waiters !== undefined) for (const finish of [...waiters]) finish(true)

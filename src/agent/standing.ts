@@ -1,16 +1,19 @@
 import type { Diagnostic, NeedsRestart } from '../config/index.js'
 
-/** With the moment from which on it has been found by each load (wall-clock ms): this agent's start at the earliest. */
+/**
+ * Adds the time, in Unix milliseconds, since which every load has reported the item. Never earlier than the agent's
+ * start.
+ */
 export type Standing<Found> = Found & { readonly since?: number }
 
-/** What a finding is about, without its line: a line more above it makes no new finding of it. */
+/** Identifies a diagnostic regardless of its line and column. */
 export const findingIdentity = ({ at, code, key, message }: Diagnostic): string =>
   JSON.stringify([at?.file, code, key, message.replace(/:\d+:\d+/g, '')])
 
-/** What makes a setting that waits another one: a line more above it does not. */
+/** Identifies a setting that needs a restart, regardless of its position. */
 export const waitingIdentity = ({ key, written }: NeedsRestart): string => `${key} ${JSON.stringify(written)}`
 
-/** Remembers since when things are found that are looked for again and again. */
+/** Tracks when recurring items were first seen. */
 export class StandingSince<Found extends object> {
   readonly #identityOf: (found: Found) => string
   #since: ReadonlyMap<string, number> = new Map()
@@ -19,7 +22,7 @@ export class StandingSince<Found extends object> {
     this.#identityOf = identityOf
   }
 
-  /** All that was found at a moment, each with the first of the moments at which it was without a break. */
+  /** Records the items seen at time `at`, and returns each with the time since which it has been seen continuously. */
   look(found: readonly Found[], at: number): readonly Standing<Found>[] {
     const before = this.#since
     const standing = found.map(one => ({ ...one, since: before.get(this.#identityOf(one)) ?? at }))

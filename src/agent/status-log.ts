@@ -3,22 +3,16 @@ import { printable } from '../common/printable.js'
 import type { Logger } from '../telemetry/index.js'
 import type { LocalState } from './local-state.js'
 
-/** Characters of an output that a line of the log shows. */
+/** Maximum characters of check output in a log line. */
 const maxOutputLength = 200
 
-/**
- * What one line of the log shows of a check's output: its first line, control characters written out, cut where it is
- * long.
- */
+/** Returns the first line of a check's output for the log, truncated and with control characters escaped. */
 export function shownOutput(output: string): string {
   const line = printable(firstLine(output))
   return line.length > maxOutputLength ? `${line.slice(0, maxOutputLength)}…` : line
 }
 
-/**
- * Logs each change of a check's status from now on: one line, a warning where it has become critical. A new output
- * alone is no change.
- */
+/** Logs every check status change, as a warning if the check became critical. Ignores output-only changes. */
 export function logStatusChanges(local: LocalState, log: Logger): { close(): void } {
   return local.subscribe(({ kind, id, old }) => {
     const check = kind === 'check' ? local.checks().get(id) : undefined

@@ -1,24 +1,22 @@
 import type { Clock, Timer } from '../common/clock.js'
 
-/** Milliseconds that a round takes, while it is of no more files than can be looked at in that time. */
+/** Target duration of one round, in milliseconds. Rounds over many files take longer. */
 const roundTime = 1000
-/** Files looked at in one go: less than a millisecond, so that requests are not delayed. */
+/** Files checked per slice. Takes under a millisecond, so requests are not delayed. */
 const sliceSize = 100
-/** Milliseconds between two slices, at the least: a thousand files a second, however many there are. */
+/** Minimum milliseconds between slices, which caps the rate at 1,000 files per second. */
 const leastBetween = 100
 
-/** What a {@link Sweep} goes over. */
 export interface Swept {
-  /** Files that are known. The map may change while it is gone through. */
+  /** The files to poll. The map may change during iteration. */
   readonly known: ReadonlyMap<string, unknown>
   readonly look: (path: string) => void
-  /** Called when all known files have been looked at: the time to look for new ones. */
+  /** Called after all known files have been checked, so that the owner can scan for new ones. */
   readonly roundEnded: () => void
 }
 
 /**
- * Looks at every known file, round after round, a few at a time. It goes on for as long as the agent runs, so it keeps
- * no list of its own.
+ * Polls all known files in rounds, a slice at a time. It runs for the agent's lifetime, so it keeps no list of its own.
  */
 export class Sweep {
   readonly #clock: Clock

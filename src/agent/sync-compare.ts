@@ -13,26 +13,27 @@ import { sameData } from '../common/plain-data.js'
 import type { EntryOrigin, LocalCheck, LocalReads } from './api.js'
 import { checkData, serviceData } from './catalog-data.js'
 
-/** What stands for this server in the catalog; undefined on a client agent. */
+/** This server's `consul` service in the catalog. Undefined on a client agent. */
 export type ServersService = Omit<ServiceData, 'node'> | undefined
 
 /**
- * Whether an id is that of the service which stands for this server: the cluster keeps that one, unless the agent
- * itself has a service of that id.
+ * Whether the ID is that of the server's `consul` service, which the cluster manages unless the agent has its own
+ * service with that ID.
  */
 const isClustersService = (id: string, local: LocalReads, own: ServersService): boolean =>
   id === own?.id && !local.services().has(id)
 
-/** One entry of this node that someone else changed, and that is put back. */
+/** A catalog entry of this node that was changed externally and is being corrected. */
 export interface Correction {
   readonly entry: string
-  /** Where the entry is declared, `conf/web.json:4` or `api`; `nobody` for an entry that this agent does not know. */
+  /** Where the entry is declared: `conf/web.json:4`, `api`, or `nobody` if this agent does not know it. */
   readonly owner: string
   readonly reason: 'changed by someone else' | 'missing in the catalog' | 'registered by someone else'
 }
 
 /**
- * What a full comparison found. `tags`: tags that the catalog holds for services with tag override, to be shown here.
+ * The result of a full comparison. `tags` holds the catalog's tags for services with tag override, to be adopted
+ * locally.
  */
 export interface Comparison {
   readonly changes: SyncRequest
@@ -40,24 +41,21 @@ export interface Comparison {
   readonly tags: ReadonlyMap<string, readonly string[]>
 }
 
-/** How to compare. `own` stands for this server, and is kept by the cluster. */
+/** `own` is the server's `consul` service, which the cluster manages. */
 export interface CompareOptions {
   readonly ignoreOutput: boolean
   readonly own: ServersService
 }
 
-/** Where an entry comes from, as people read it. */
 const ownerOf = (origin: EntryOrigin): string => (origin.by === 'api' ? 'api' : `${origin.at.file}:${origin.at.line}`)
 
-/** Whether a comparison or a push has nothing to say. */
 export const isEmpty = ({ put, remove }: SyncRequest): boolean =>
   put.services.length + put.checks.length + remove.services.length + remove.checks.length === 0
 
 /**
- * What must be written so that the catalog shows this node as the agent knows it. The agent is the authority: foreign
- * changes are overwritten and foreign extras removed, except the cluster's own entries (liveness check, `consul`
- * service of a server that declares none itself) and the tags of services with tag override. With `ignoreOutput` a
- * check whose output alone differs is left alone.
+ * Computes the writes that make the catalog match the local state. External changes are overwritten and unknown entries
+ * removed, except for the entries that the cluster manages (`serfHealth`, and a server's `consul` service unless
+ * declared locally) and the tags of services with tag override. `ignoreOutput` skips checks that differ only in output.
  */
 export function compare(local: LocalReads, remote: NodeContents, node: NodeData, options: CompareOptions): Comparison {
   const services = compareServices(local, remote, node.node, options)
@@ -73,7 +71,7 @@ export function compare(local: LocalReads, remote: NodeContents, node: NodeData,
   }
 }
 
-/** Whether the catalog's entry of the node itself is as it should be. */
+/** Whether the catalog's node entry is up to date. */
 export const sameNode = (remote: NodeContents, wanted: NodeData): boolean =>
   remote.node?.id === wanted.id
   && remote.node.address === wanted.address
@@ -139,8 +137,8 @@ function compareChecks(local: LocalReads, remote: NodeContents, node: string, op
 }
 
 /**
- * Checks carry the name and tags of their service as of their own last write, here and in the catalog. One that was
- * registered again with its service has the new ones; one that only stands beside it keeps the old.
+ * Checks carry their service's name and tags as of their own last write, both locally and in the catalog. A check that
+ * was re-registered with its service has the new tags; a standalone check keeps the old ones.
  */
 function hasOldTags(there: Check, check: LocalCheck, local: LocalReads): boolean {
   const service = local.services().get(check.serviceId)?.definition
@@ -181,5 +179,5 @@ const sameCheck = (there: Check, wanted: CheckData, ignoreOutput: boolean): bool
   && (ignoreOutput || there.output === wanted.output)
   && Object.keys(there.definition).length === 0
 
-/** Whether two maps are equal; the catalog does not tell an empty one from none. */
+/** Compares maps, treating null as empty as the catalog does. */
 const sameMap = (a: object | null, b: object | null): boolean => sameData(a ?? {}, b ?? {})

@@ -1,9 +1,9 @@
 import type { Clock } from '../common/clock.js'
 
-/** For how long entries of this node have waited to get to the catalog. */
+/** Measures how long local changes have been waiting to be synced to the catalog. */
 export class SyncLag {
   readonly #clock: Clock
-  /** Monotonic ms of the oldest change that no attempt has taken along yet, and of the one that is on its way. */
+  /** Monotonic time of the oldest change not yet sent. `#inFlight` is the same for the current attempt. */
   #waiting: number | undefined
   #underWay: number | undefined
 
@@ -11,7 +11,7 @@ export class SyncLag {
     this.#clock = clock
   }
 
-  /** Seconds; 0 while the catalog has everything. */
+  /** 0 when the catalog is up to date. */
   get seconds(): number {
     const since = this.#underWay ?? this.#waiting
     return since === undefined ? 0 : (this.#clock.monotonic() - since) / 1000
@@ -21,7 +21,7 @@ export class SyncLag {
     this.#waiting ??= this.#clock.monotonic()
   }
 
-  /** All that has changed up to now is on its way. */
+  /** Marks all changes so far as in flight. */
   begin(): void {
     this.#underWay = this.#waiting
     this.#waiting = undefined

@@ -2,7 +2,7 @@ import type { CheckData, NodeData, ServiceData, SyncRefusal, SyncRequest } from 
 import type { EntryTokens, Portion } from './entry-tokens.js'
 import { entryName, type SyncRefusals } from './sync-refusals.js'
 
-/** Portions that may go at the same time, by token. */
+/** Batches that can be sent concurrently, by token. */
 class Wave {
   readonly #parts = new Map<
     string,

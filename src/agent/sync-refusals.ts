@@ -2,10 +2,9 @@ import type { SyncRefusal, SyncRequest } from '../catalog/index.js'
 import { grouped } from '../common/grouped.js'
 import type { Logger } from '../telemetry/index.js'
 
-/** Entries that one line of the log names; a count stands for the rest. */
+/** Maximum entries listed in one log line. The rest are counted. */
 const namedEntries = 20
 
-/** An entry as the log names it. */
 export const entryName = ({ kind, id }: Pick<SyncRefusal, 'kind' | 'id'>): string => `${kind} ${id}`
 
 /** The services and checks of a request, named by {@link entryName}. */
@@ -15,8 +14,8 @@ export const entryNames = ({ put, remove }: SyncRequest): readonly string[] => [
 ]
 
 /**
- * Entries of this node that the catalog refuses for want of rights. They are tried again with each full comparison, and
- * each is logged once for as long as the reason stays the same.
+ * Tracks local entries whose sync was denied by ACLs. Every full sync retries them, and each is logged only once per
+ * reason.
  */
 export class SyncRefusals {
   readonly #log: Logger
@@ -34,7 +33,7 @@ export class SyncRefusals {
     return [...this.#standing.values()]
   }
 
-  /** Whether an entry, `service web`, was refused when it was last tried. */
+  /** Whether the last sync of an entry, such as `service web`, was denied. */
   has(entry: string): boolean {
     return this.#standing.has(entry)
   }

@@ -9,17 +9,20 @@ import {
 } from '../catalog/index.js'
 import type { Caller } from '../common/access.js'
 
-/** How it is judged what entries a node may bring. */
+/** ACL enforcement for syncs. */
 interface SyncRights {
-  /** Whose a token is. @throws MusterError ACL_NOT_FOUND for one that there is not */
+  /**
+   * Resolves a token.
+   * @throws MusterError ACL_NOT_FOUND if it does not exist
+   */
   readonly callerOf: (token: string) => Caller | Promise<Caller>
-  /** Told of what an entry was refused for. */
+  /** Called for each denied entry. */
   readonly onRefused: (denied: NonNullable<SyncRefusal['denied']>) => void
 }
 
 /**
- * The catalog of this process as the target.
- * @param rights not given: access control is off
+ * Returns a sync target for the in-process catalog.
+ * @param rights omitted if ACLs are disabled
  */
 export function catalogTarget(catalog: CatalogReads & CatalogWrites, rights?: SyncRights): SyncTarget {
   return {
@@ -29,7 +32,7 @@ export function catalogTarget(catalog: CatalogReads & CatalogWrites, rights?: Sy
     },
     write: async (changes, token) => {
       const { node, put } = changes
-      // What stands for a server is the cluster's: this server needs no right to put it back.
+      // The `consul` service belongs to the cluster, so restoring it requires no permission.
       const ofServer = rights === undefined ? [] : put.services.filter(standsForServer)
       if (ofServer.length > 0) {
         const alone = { services: ofServer, checks: [] }

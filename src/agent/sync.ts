@@ -16,23 +16,20 @@ import { SyncRefusals } from './sync-refusals.js'
 import { isWorking, next, type SyncEvent, type SyncState } from './sync-state.js'
 import { isUnknownToken, writeChanges } from './sync-write.js'
 
-/** What a {@link Sync} works with. */
 export interface SyncDependencies {
   readonly local: LocalState
   readonly target: SyncTarget
   readonly tokens: AgentEntryTokens
-  /** This node's entry as it should be now. */
+  /** Returns the desired node entry. */
   readonly node: () => NodeData
-  /**
-   * What the cluster keeps in the catalog for this server; it is there again when the agent has nothing of its id any
-   * more.
-   */
+  /** This server's `consul` service. It is restored when a local service with the same ID is removed. */
   readonly own: ServersService
   /**
-   * Milliseconds within which a new output is sent along; 0 sends each one. Asked again each time, since it can change.
+   * Returns `check_update_interval` in milliseconds; 0 syncs every output change. A function, since reloads can change
+   * it.
    */
   readonly checkUpdateInterval: () => number
-  /** How many members the cluster has: large ones are compared less often. */
+  /** Returns the cluster size. Large clusters run full syncs less often. */
   readonly members: () => number
   readonly clock: Clock
   /** In [0, 1). */
@@ -41,26 +38,23 @@ export interface SyncDependencies {
   readonly metrics: Metrics
 }
 
-/**
- * A correction of someone else's change is due, and logged, within a minute: so this and the stagger together stay
- * below it.
- */
+/** Interval plus stagger stays under a minute, so external changes are corrected and logged within that time. */
 const fullInterval = 45_000
 const fullStagger = 15_000
 const retryInterval = 15_000
 const retryStagger = 15_000
 /**
- * A server that comes back is not met by all agents at once: three seconds for those of a cluster from this size on,
- * less for a smaller one.
+ * Staggers full syncs when a server returns: over three seconds from `largeCluster` members up, and proportionally less
+ * below.
  */
 const serverStagger = 3_000
 const largeCluster = 128
-/** Corrections logged one by one in one comparison; a count stands for the rest. */
+/** Maximum corrections logged individually per full sync. The rest are counted. */
 const loggedCorrections = 50
 
 /**
- * Keeps the catalog's view of this node equal to the local state (anti-entropy). Each change here is pushed at once,
- * those of one turn of the event loop in one batch; a full comparison every minute puts back what others changed.
+ * Anti-entropy: keeps this node's catalog entries equal to the local state. Local changes are pushed immediately,
+ * batched per event loop turn. A full sync every minute reverts external changes.
  */
 export class Sync {
   readonly #deps: SyncDependencies
@@ -77,10 +71,10 @@ export class Sync {
   #fullWanted = false
   #changesWanted = false
   #syncedFully = false
-  /** Resolves when the next attempt is over; made for the first who waits for that. */
+  /** Resolves when the next attempt finishes. Created on demand. */
   #next: Deferred<void> | undefined
   #working: Promise<void> = Promise.resolve()
-  /** What is on its way now, or was last. Under load one follows the other, and `#working` does not end. */
+  /** The current or most recent attempt. Under load, attempts run back to back and `#working` never resolves. */
   #underWay: Promise<void> = Promise.resolve()
   #fullTimer: Timer | undefined
   #subscription: { close(): void } | undefined
@@ -117,8 +111,7 @@ export class Sync {
   }
 
   /**
-   * Starts following the local state. Resolves when the first full comparison is committed, however often it must be
-   * tried, or at {@link stop}.
+   * Starts syncing. Resolves when the first full sync is committed, after any number of retries, or on {@link stop}.
    */
   start(): Promise<void> {
     this.#follow()
@@ -129,21 +122,21 @@ export class Sync {
     return first
   }
 
-  /** Resolves when everything that has changed up to now was sent, or could not be, which was logged. */
+  /** Resolves when all changes so far have been sent, or the attempt has failed and was logged. */
   pushed(): Promise<void> {
     if (this.#state === 'stopped') return Promise.resolve()
     return this.#changesWanted ? (this.#next ??= deferred()).promise : this.#underWay
   }
 
-  /** A server has appeared, or anything else that makes a comparison worthwhile: one within three seconds. */
+  /** Schedules a full sync within three seconds, for example when a server appears. */
   soon(): void {
     const { members, random } = this.#deps
     this.#scheduleFull(serverStagger * Math.min(1, members() / largeCluster) * random())
   }
 
-  /** The node's own entry or a token of the agent has changed: all is compared and written at once. */
+  /** Runs a full sync now, after the node entry or an agent token has changed. */
   compareNow(): void {
-    // Before the start the local state is not whole, and what it lacks would be removed.
+    // Before the start, the local state is incomplete and a sync would remove the missing entries.
     if (this.#subscription !== undefined) this.#fire('full-due')
   }
 
@@ -161,7 +154,7 @@ export class Sync {
     return promise
   }
 
-  /** Goes on after {@link stop} with a full comparison. */
+  /** Resumes after {@link stop} with a full sync. */
   resume(): void {
     if (this.#state !== 'stopped') return
     this.#state = 'idle'
@@ -169,7 +162,7 @@ export class Sync {
     this.#fire('full-due')
   }
 
-  /** Ends all work; what is on its way is waited for. */
+  /** Stops syncing and waits for the attempt in flight. */
   async stop(): Promise<void> {
     this.#subscription?.close()
     this.#fullTimer?.cancel()
@@ -199,7 +192,7 @@ export class Sync {
     this.#push()
   }
 
-  /** Sends what changed, together with all that changes in this turn of the event loop. */
+  /** Schedules a push that batches all changes of this event loop turn. */
   #push(): void {
     if (this.#changesWanted || this.#state === 'stopped') return
     this.#changesWanted = true
@@ -283,14 +276,14 @@ export class Sync {
     for (const [id, foreign] of tags) if (!services.has(id)) local.adoptTags(id, foreign)
     const all = union(changes, this.#changes(services, checks))
     const isNodeRight = sameNode(remote, wanted)
-    // What was refused and is taken now was not changed by anybody.
+    // A previously denied entry is not an external change.
     const isTaken = (entry: string): boolean => !this.#refusals.has(entry)
     const wrong = corrections.filter(({ entry }) => !isOwn(entry, services, checks) && isTaken(entry))
     this.#refusals.settle('all', !isEmpty(all) || !isNodeRight ? await this.#write(all, !isNodeRight) : [])
     this.#report(
       wrong.filter(
         ({ entry, reason }) =>
-          // What this agent may not see may well be there.
+          // An entry that ACLs hide from this agent may still exist.
           isTaken(entry) && !(remote.leftOut === true && reason === 'missing in the catalog'),
       ),
     )
@@ -311,7 +304,7 @@ export class Sync {
     return refused
   }
 
-  /** Logs what was put back. What a starting agent adds is not a correction, but what it removes is worth a line. */
+  /** Logs corrections. During the first sync, additions are expected and only removals are logged. */
   #report(corrections: readonly Correction[]): void {
     const told = this.#syncedFully
       ? corrections
@@ -357,7 +350,7 @@ export class Sync {
   }
 }
 
-/** Without a token that counts nothing can be seen. Other errors go on. */
+/** Treats an invalid token as seeing nothing. Rethrows other errors. */
 function unseen(error: unknown): NodeContents {
   if (!isUnknownToken(error)) throw error
   return { node: undefined, services: [], checks: [], leftOut: true }
@@ -366,7 +359,7 @@ function unseen(error: unknown): NodeContents {
 const isOwn = (entry: string, services: ReadonlySet<string>, checks: ReadonlySet<string>): boolean =>
   entry.startsWith('service ') ? services.has(entry.slice(8)) : checks.has(entry.slice(6))
 
-/** One more for each doubling of a cluster above 128 members, so that the comparisons of all together stay bearable. */
+/** Interval multiplier: adds 1 for each doubling of the cluster above 128 members, to limit the total load. */
 const scale = (members: number): number => (members <= 128 ? 1 : Math.ceil(Math.log2(members) - 7) + 1)
 
 function union(a: SyncRequest, b: SyncRequest): SyncRequest {
@@ -386,7 +379,7 @@ function union(a: SyncRequest, b: SyncRequest): SyncRequest {
 }
 
 /**
- * Whether no server can take a sync at the moment: the cluster is forming or electing, or no server has been found yet.
+ * Whether no server is available yet: the cluster is forming or electing a leader, or no server has been discovered.
  */
 const isWaiting = (error: unknown): boolean =>
   error instanceof MusterError && (error.code === 'STORE_NO_LEADER' || error.code === 'CLUSTER_NO_SERVERS')

@@ -11,16 +11,14 @@ import { FileSignatures } from './file-signatures.js'
 import { followLinks, type Chain } from './link-chain.js'
 import { Sweep } from './sweep.js'
 
-/** A configuration file, or a directory whose configuration files count (not those of directories below). */
+/** A config file, or a directory of config files (not recursive). */
 export interface WatchTarget {
   readonly path: string
   readonly kind: 'file' | 'directory'
 }
 
-/** What a {@link ConfigWatcher} works with. */
 export interface WatcherDependencies {
   readonly targets: readonly WatchTarget[]
-  /** Whether a file of that name in a directory is a configuration file. */
   readonly isConfigFile: (name: string) => boolean
   /** Called with the paths (directory as given, joined with the name) that were added, changed or removed. */
   readonly onChange: (changed: ReadonlySet<string>) => void
@@ -28,27 +26,24 @@ export interface WatcherDependencies {
   readonly log: Logger
 }
 
-/** Files checked in one go at the start: less than a millisecond, so that others have their turn. */
+/** Files checked per slice at startup. Takes under a millisecond, so the event loop is not blocked. */
 const sliceSize = 100
-/** Directories watched for the sake of linked files, beyond which only the sweep finds their changes. */
+/** Maximum directories watched for symlinked files. Beyond this, only polling finds their changes. */
 const maxLinkDirectories = 128
 
 /**
- * Sees changes of configuration files, however they are made. Native watches on the directories (never on files, whose
- * inodes editors replace) and on everything that a symbolic link on the way hangs from give the name at once; each name
- * costs one stat, however large the directory is. A slow sweep over sizes and times finds what they miss: bind mounts,
- * hard links, network file systems.
+ * Detects changes to config files. Uses native watches on directories (never on files, whose inodes editors replace),
+ * including those that contain symlinks on the path. Each event costs one stat, regardless of directory size. Slow
+ * polling catches what the watches miss: bind mounts, hard links and network file systems.
  */
 export class ConfigWatcher {
   readonly #deps: WatcherDependencies
   readonly #signatures = new FileSignatures()
   readonly #gatherer: ChangeGatherer
   readonly #watches = new Map<string, DirectoryWatch>()
-  /**
-   * Names that matter, by real directory: links on the way to a target or a linked file, and files that are targets.
-   */
+  /** Relevant names by real directory: symlinks on the path to a target or linked file, and target files. */
   #holders = new Map<string, Set<string>>()
-  /** Target directories by what they really are. */
+  /** Target directories by real path. */
   #directories = new Map<string, string[]>()
   #chains = new Map<string, Chain>()
   #recheckDue: Timer | undefined
@@ -63,8 +58,8 @@ export class ConfigWatcher {
   }
 
   /**
-   * Resolves when the watches are in place. `read` are the files that were there when the configuration was read, which
-   * began at `since` (wall-clock milliseconds): what changed between that and the watches is reported.
+   * Resolves when the watches are established. `read` lists the files present when the configuration was read, starting
+   * at `since` (Unix milliseconds). Changes made since then are reported.
    */
   async start(read: Iterable<string>, since: number): Promise<void> {
     await this.#inSlices(this.#everyFile(), path => {
@@ -74,7 +69,7 @@ export class ConfigWatcher {
     await Promise.all([...this.#watches.values()].map(watch => watch.ready))
     const before = new Set(read)
     await this.#inSlices(new Set([...this.#everyFile(), ...before, ...this.#signatures.known.keys()]), path => {
-      // File times come in ticks of up to 10 ms, so a little earlier counts too.
+      // File timestamps have a granularity of up to 10 ms.
       const moved = (this.#signatures.changedAt(path) ?? 0) >= since - 10
       if (!this.#look(path) && (moved || before.has(path) !== this.#signatures.has(path))) this.#gatherer.add(path)
     })
@@ -102,7 +97,7 @@ export class ConfigWatcher {
     await Promise.all(watches.map(watch => watch.close()))
   }
 
-  /** Others have their turn after every few files. */
+  /** Yields to the event loop after each slice. */
   async #inSlices(paths: Iterable<string>, run: (path: string) => void): Promise<void> {
     let done = 0
     for (const path of paths) {
@@ -122,7 +117,7 @@ export class ConfigWatcher {
     if (isHolder || (targets.length > 0 && name === basename(directory))) this.#recheckSoon()
   }
 
-  /** Looks at a file and gathers what was found; true when something was. */
+  /** Checks a file and queues any change. Returns whether it changed. */
   #look(path: string): boolean {
     const wasLink = this.#signatures.isLink(path)
     const verdict = this.#signatures.look(path)
@@ -133,10 +128,7 @@ export class ConfigWatcher {
     return true
   }
 
-  /**
-   * A link on the way was replaced, or a directory: everything that hangs from it may be another. One look for a burst
-   * of them.
-   */
+  /** Schedules a recheck after a symlink or directory was replaced. A burst of events causes only one. */
   #recheckSoon(): void {
     this.#recheckDue ??= this.#deps.clock.after(2, () => {
       this.#recheckDue = undefined
@@ -154,7 +146,7 @@ export class ConfigWatcher {
     else for (const path of [...this.#linkedFiles(), ...this.#targetFiles()]) this.#look(path)
   }
 
-  /** Puts watches where they are needed now and takes them from where they are not. */
+  /** Adds the watches that are needed and removes the rest. */
   #rewire(): void {
     if (this.#closed) return
     const memo = new Map<string, Chain>()
@@ -212,7 +204,7 @@ export class ConfigWatcher {
       },
     )
     this.#watches.set(directory, watch)
-    // Changes before the watch was in place cause no event.
+    // Changes made before the watch was established cause no event.
     void watch.ready.then(() => {
       if (this.#started && this.#watches.get(directory) === watch) this.#lookAtAll()
     })
@@ -223,7 +215,8 @@ export class ConfigWatcher {
   }
 
   /**
-   * A target that leads elsewhere without any event, e.g. since a directory above it was moved, or was made just now.
+   * Detects a target that resolves differently without any event, for example because a parent directory was moved or
+   * created.
    */
   #recheckMoved(): void {
     const memo = new Map<string, Chain>()
@@ -247,7 +240,7 @@ export class ConfigWatcher {
 }
 
 function filesIn(directory: string, isConfigFile: (name: string) => boolean): readonly string[] {
-  // What `join` makes of the directory is made once: there may be thousands of names.
+  // Join the directory only once, since there may be thousands of names.
   const before = join(directory, ' ').slice(0, -1)
   return namesIn(directory).flatMap(name => (isConfigFile(name) ? before + name : []))
 }
@@ -256,7 +249,7 @@ function namesIn(directory: string): readonly string[] {
   try {
     return readdirSync(directory)
   } catch {
-    // The directory does not exist or cannot be read. The checks of its files find that they are gone.
+    // The directory is missing or unreadable. Checking its known files reports them as gone.
     return []
   }
 }

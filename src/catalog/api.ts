@@ -11,39 +11,38 @@ import type { Topic } from './topics.js'
 export type { Topic } from './topics.js'
 
 /**
- * Reads of the catalog's memory, all synchronous and all of one revision: what each table answers, under the table's
- * name, and what is worked out from several. Names match without regard to case. Beside its reads a table has `topics`,
- * which move when their answers change: `topics.ofNode(name)` with the answer of `ofNode(name)`. A topic is the same
- * object as long as the process lives and the topic is in use.
+ * Synchronous reads of the in-memory catalog, all at one revision: one property per table, plus derived reads. Names
+ * match case-insensitively. Each table has `topics` whose indexes advance when the corresponding result changes, such
+ * as `topics.ofNode(name)` for `ofNode(name)`. A topic keeps its identity while it is in use.
  */
 export interface CatalogReads extends TableReads {
-  /** Whether the state has been loaded; until then nothing may be answered from it. */
+  /** Whether the state has been loaded. Nothing may be served from it before that. */
   readonly loaded: boolean
   readonly revision: Revision
-  /** Services with all that decides their health. */
+  /** Service instances with their health data. */
   readonly health: HealthReads
 
   readonly topics: {
-    /** Everything at all: moves with each revision. */
+    /** Advances with every revision. */
     all(): Topic
   }
 
   /**
-   * Resolves true when `topic.index` is above `after`, false when `ms` have passed or `signal` was aborted. At once
-   * when it already is. Readers that wait on one topic share one wake-up.
+   * Resolves to true once `topic.index` exceeds `after`, immediately if it already does, and to false after `ms` or on
+   * abort. Readers of the same topic share one wakeup.
    */
   wait(topic: Topic, after: Revision, ms: number, signal?: EndSignal): Promise<boolean>
 }
 
 /**
- * A write, as a pure function of the state it reads. It returns either what to commit, or a refusal. `result` is handed
- * back to the caller of {@link Catalog.execute}. An empty `then` commits nothing and moves no index.
+ * A write, as a pure function of the state. Returns either a plan to commit or a rejection. `result` is returned to the
+ * caller of {@link Catalog.execute}. An empty `then` commits nothing and advances no index.
  */
 export type Command<Result> = (state: CatalogReads) => Plan<Result>
 
 /**
- * One write of a plan. With `ttl` the key vanishes again that long after the commit, with `lease` when that lease ends,
- * unless it is written again before.
+ * One write of a plan. Unless it is overwritten first, a key with `ttl` is deleted that long after the commit, and a
+ * key with `lease` when the lease ends.
  */
 export type PlannedWrite =
   | {
@@ -56,7 +55,7 @@ export type PlannedWrite =
   | Extract<Write, { readonly kind: 'delete' }>
   | RangeDelete
 
-/** A whole range that goes, with those of its keys that are known. */
+/** A range deletion, with the known keys in the range. */
 export type RangeDelete = Extract<Write, { readonly kind: 'delete-range' }> & { readonly keys: readonly string[] }
 
 /** Outcome of a command before it is committed. */
@@ -64,33 +63,31 @@ export type Plan<Result> =
   | { readonly when: readonly Condition[]; readonly then: readonly PlannedWrite[]; readonly result: Result }
   | { readonly refusal: MusterError }
 
-/** Where writes go in and reads come out: the only writer to a store. */
+/** The catalog's write interface. The catalog is the only writer to its store. */
 export interface CatalogWrites {
   /**
-   * Plans the command on the present state and commits it; when a condition failed, waits for the state to catch up and
-   * plans again (at most 10 times, then rejects with CATALOG_CONFLICT). Resolves once the write is durable and visible
-   * in this catalog's reads.
+   * Plans the command on the current state and commits it. If a condition fails, waits for the state to catch up and
+   * plans again, up to 10 times, then rejects with CATALOG_CONFLICT. Resolves once the write is durable and visible in
+   * this catalog's reads.
    */
   execute<Result>(command: Command<Result>): Promise<{ readonly result: Result; readonly revision: Revision }>
-  /**
-   * Restarts a session's TTL. Undefined when there is no such session, in a state that has every acknowledged write.
-   */
+  /** Restarts a session's TTL. Resolves to undefined if the session does not exist, as of all acknowledged writes. */
   renewSession(id: string): Promise<Session | undefined>
   /**
-   * Everything that a snapshot keeps (see `saved-state.ts`), at one revision and with every write acknowledged before
-   * the call. `stale`: what this server knows will do, also without a leader.
+   * Takes a snapshot (see `saved-state.ts`) at one revision that includes all writes acknowledged before the call. With
+   * `stale`, uses this server's state and works without a leader.
    */
   save(options?: { readonly stale?: boolean }): Promise<Snapshot>
   /**
-   * Makes the catalog what was saved, by writing the difference; resolves with the revision at which it is. A state too
-   * large for one transaction is written in several, and readers meanwhile see parts of both.
+   * Restores a snapshot by writing the difference, and resolves to the resulting revision. A large state takes several
+   * transactions, during which readers see a mix of old and new.
    */
   restore(saved: readonly SavedEntry[]): Promise<Revision>
-  /** Passes when reads are as new as every write acknowledged before the call. Nothing to do on an embedded store. */
+  /** Resolves when reads reflect every write acknowledged before the call. A no-op on an embedded store. */
   barrier(options?: BarrierOptions): Promise<void>
 }
 
-/** `ofMajority`: a majority of the servers has to answer now, where one under the read lease would do otherwise. */
+/** `ofMajority` requires a quorum of servers to respond, instead of relying on the read lease. */
 export interface BarrierOptions {
   readonly ofMajority?: boolean
 }

@@ -1,13 +1,13 @@
 import { compareText } from '../common/text-order.js'
 
-/** A value of a table with its store key (its identity) and the text that it sorts by. */
+/** A table value with its store key, which identifies it, and its sort key. */
 export interface Row<Value> {
   readonly key: string
   readonly order: string
   readonly value: Value
 }
 
-/** What a change did to a row; either side may be missing. */
+/** A row before and after a change. Either may be missing. */
 export interface Replaced<Value> {
   readonly before: Row<Value> | undefined
   readonly after: Row<Value> | undefined
@@ -15,11 +15,9 @@ export interface Replaced<Value> {
 
 const nothing: readonly never[] = Object.freeze([])
 
-/**
- * Rows that belong together, listed in order. The list is kept until a row changes, so reading it again costs nothing.
- */
+/** A sorted set of rows. The list is cached until a row changes. */
 export class Bucket<Value> {
-  /** In order up to those that came since the last list, so that sorting them again takes little more than one pass. */
+  /** Sorted except for rows added since the last listing, so sorting again takes about one pass. */
   #rows = new Map<string, Row<Value>>()
   #isSorted = true
   #list: readonly Value[] | undefined
@@ -42,7 +40,7 @@ export class Bucket<Value> {
     if (this.#rows.delete(key)) this.#list = undefined
   }
 
-  /** Follows the change of a row. */
+  /** Applies a row change. */
   replace({ before, after }: Replaced<Value>): void {
     if (after !== undefined) this.set(after)
     else if (before !== undefined) this.delete(before.key)
@@ -68,8 +66,8 @@ export class Bucket<Value> {
 }
 
 /**
- * Rows by name: a secondary index. Most names have one row, which then stands there itself; a bucket is made for the
- * second one. A name without rows is forgotten.
+ * A secondary index of rows by name. Most names have one row, which is stored directly; a bucket is created for the
+ * second. Names without rows are removed.
  */
 export class Index<Value> {
   readonly #held = new Map<string, Row<Value> | Bucket<Value>>()
@@ -95,8 +93,8 @@ export class Index<Value> {
   }
 
   /**
-   * Follows the change of a row. One that keeps its name is overwritten, since deletions make a map rebuild its table.
-   * @param nameOf the name that a value is found by; undefined where it is not in this index
+   * Applies a row change. A row that keeps its name is overwritten, since deletions make a Map rebuild its table.
+   * @param nameOf returns the index key of a value, or undefined if it is not indexed
    */
   replace({ before, after }: Replaced<Value>, nameOf: (value: Value) => string | undefined): void {
     const from = before && nameOf(before.value)
@@ -108,13 +106,12 @@ export class Index<Value> {
   has(name: string): boolean {
     return this.#held.has(name)
   }
-  /** The values under a name, in order; empty when there are none. */
+  /** Returns the values for a name, in order. */
   values(name: string): readonly Value[] {
     const held = this.#held.get(name)
     return held instanceof Bucket ? held.values() : held === undefined ? nothing : [held.value]
   }
 
-  /** How many values there are under a name. */
   count(name: string): number {
     const held = this.#held.get(name)
     return held instanceof Bucket ? held.size : held === undefined ? 0 : 1

@@ -22,44 +22,42 @@ import { CatalogState } from './state.js'
 import type { Session, SessionFollower } from './sessions/types.js'
 import type { UnreadableHandler } from './state.js'
 
-/** What a catalog is built on. */
 export interface CatalogDeps {
   readonly store: Store
   readonly clock: Clock
-  /** Called for unreadable values in the store, which count as absent. Without a callback they are ignored. */
+  /** Called for unreadable values in the store, which are treated as absent. */
   readonly onUnreadable?: UnreadableHandler
-  /** How many topics of disappeared things are remembered one by one; 10,000 unless given. */
+  /** Maximum tombstones (topics of deleted objects) tracked individually. Defaults to 10,000. */
   readonly tombstones?: number
 }
 
-/** What a catalog is built on whose store is still to come. */
+/** Dependencies of a catalog whose store is not available yet. */
 export interface FollowDeps extends Omit<CatalogDeps, 'store'> {
   readonly store: Promise<Store>
-  /** How long writes and barriers wait for the store to be there and loaded; 7 s unless given. */
+  /** How long writes and barriers wait for the store to load. Defaults to 7 s. */
   readonly holdTimeout?: Duration
-  /** Told why the store could not be loaded, each time; it is tried again. */
+  /** Called each time loading the store fails. The load is retried. */
   readonly onLoadFailure?: (error: unknown) => void
 }
 
 /** Consul's `rpc_hold_timeout`. */
 const defaultHold = milliseconds(7000)
-/** How long after a load that failed the next is tried, in ms. */
+/** Delay before retrying a failed load, in milliseconds. */
 const loadDelay = 250
 
-/** How often a command is planned again after its conditions failed. */
+/** Maximum attempts for a command whose conditions keep failing. */
 const maxAttempts = 10
 /**
- * Milliseconds that the state may take to reach a revision of the store: above any network delay, below the timeouts of
- * clients.
+ * Milliseconds allowed for the state to reach a store revision: more than any network delay, less than client timeouts.
  */
 const maxLag = 15_000
 
 /**
- * The catalog: a store's contents in memory, kept up by its watch, and the commands that change them.
- * The store is not the catalog's to close.
+ * An in-memory copy of a store, kept current by a watch, with commands to change it. The caller owns the store and must
+ * close it.
  */
 export class Catalog extends CatalogState implements CatalogWrites {
-  /** Resolves once the state is loaded; rejects when it never will be. */
+  /** Resolves once the state is loaded, and rejects if it never will be. */
   readonly whenLoaded: Promise<void>
   readonly #clock: Clock
   readonly #holdTimeout: Duration
@@ -85,7 +83,7 @@ export class Catalog extends CatalogState implements CatalogWrites {
     this.whenLoaded.catch(() => undefined)
   }
 
-  /** Loads everything and follows the store from there. Rejects with what the store's `load` rejects with. */
+  /** Loads the store and starts watching it. Rejects if the store's `load` does. */
   static async open({ store, ...deps }: CatalogDeps): Promise<Catalog> {
     const catalog = new Catalog(deps, self => self.#begin(store))
     await catalog.whenLoaded
@@ -93,8 +91,9 @@ export class Catalog extends CatalogState implements CatalogWrites {
   }
 
   /**
-   * A catalog at once, of a store that is still to come, as on a server that waits for others. Until it is loaded reads
-   * see an empty state, and writes and barriers wait for a while and then reject with STORE_NO_LEADER.
+   * Returns a catalog immediately for a store that is not ready yet, as on a server waiting for its peers. Until it is
+   * loaded, reads see an empty state, and writes and barriers wait up to `holdTimeout`, then reject with
+   * STORE_NO_LEADER.
    */
   static follow({ store, onLoadFailure, ...deps }: FollowDeps): Catalog {
     return new Catalog(deps, async self => {
@@ -131,9 +130,9 @@ export class Catalog extends CatalogState implements CatalogWrites {
   }
 
   /**
-   * See {@link CatalogWrites.execute}. A refusal, or a result without a write, is only given from a state that has
-   * everything which was acknowledged before the call.
-   * @throws MusterError of the command, CATALOG_CONFLICT, CATALOG_BEHIND, CATALOG_CLOSED, or the store's
+   * See {@link CatalogWrites.execute}. A rejection or no-op result always comes from a state that includes all writes
+   * acknowledged before the call.
+   * @throws MusterError from the command or the store, CATALOG_CONFLICT, CATALOG_BEHIND or CATALOG_CLOSED
    */
   async execute<Result>(command: Command<Result>): Promise<{ readonly result: Result; readonly revision: Revision }> {
     const store = this.#store ?? (await this.#opened())
@@ -165,7 +164,7 @@ export class Catalog extends CatalogState implements CatalogWrites {
     })
   }
 
-  /** One barrier serves all calls of one tick that ask for the same. */
+  /** Calls with the same options in one tick share a barrier. */
   barrier({ ofMajority = false }: BarrierOptions = {}): Promise<void> {
     const kind = ofMajority ? 'majority' : 'lease'
     return (this.#nextBarrier[kind] ??= Promise.resolve().then(async () => {
@@ -201,22 +200,22 @@ export class Catalog extends CatalogState implements CatalogWrites {
     return session
   }
 
-  /** Renewals go to the server that ends sessions, which this one need not be; undefined: it is. */
+  /** Sets how renewals are forwarded to the server that expires sessions. Pass undefined if this is that server. */
   forwardRenewals(forward: ((id: string) => Promise<void>) | undefined): void {
     this.#forwardRenewal = forward
   }
 
-  /** Notifies followers of sessions that one was renewed, here or through another server. */
+  /** Notifies session listeners of a renewal, whether local or forwarded. */
   sessionRenewed(id: string): void {
     for (const follower of this.sessionFollowers) follower.renewed(id)
   }
 
-  /** A lease for keys of commands. The caller keeps it alive, or any other server that knows its id. */
+  /** Grants a lease for the keys of commands. The caller, or any server that knows its ID, must keep it alive. */
   async lease(ttl: Duration): Promise<LeaseId> {
     return (await (await this.#opened()).lease(ttl)).id
   }
 
-  /** Restarts a lease's ttl. False when it has ended. */
+  /** Restarts a lease's TTL. Returns false if it has expired. */
   async keepAlive(lease: LeaseId, ttl: Duration): Promise<boolean> {
     try {
       await (await this.#opened()).resumeLease(lease, ttl).keepAlive()
@@ -227,12 +226,12 @@ export class Catalog extends CatalogState implements CatalogWrites {
     }
   }
 
-  /** Ends a lease and deletes its keys. Does nothing if it has already ended. */
+  /** Revokes a lease and deletes its keys. Does nothing if it has already expired. */
   async revoke(lease: LeaseId, ttl: Duration): Promise<void> {
     await (await this.#opened()).resumeLease(lease, ttl).revoke()
   }
 
-  /** Reports each existing session, and then every created, ended and renewed one, until closed. */
+  /** Reports all existing sessions, then every creation, invalidation and renewal until closed. */
   followSessions(follower: SessionFollower): Subscription {
     this.sessionFollowers.add(follower)
     for (const session of this.sessions.all()) follower.appeared(session)
@@ -244,7 +243,7 @@ export class Catalog extends CatalogState implements CatalogWrites {
   }
 
   /**
-   * Stops following the store and resolves all waits. Reads continue with the last state; writes reject with
+   * Stops watching the store and resolves all waits. Reads continue with the last state; writes reject with
    * CATALOG_CLOSED.
    */
   close(): void {
@@ -254,7 +253,7 @@ export class Catalog extends CatalogState implements CatalogWrites {
     for (const go of [...this.#held]) go()
   }
 
-  /** The store, once its contents are loaded. */
+  /** Returns the store once it is loaded. */
   async #opened(): Promise<Store> {
     if (this.#store === undefined) await this.#hold()
     this.#assertOpen()
@@ -262,7 +261,10 @@ export class Catalog extends CatalogState implements CatalogWrites {
     return this.#store
   }
 
-  /** Waits until the state is loaded. @throws MusterError STORE_NO_LEADER when that takes too long */
+  /**
+   * Waits until the state is loaded.
+   * @throws MusterError STORE_NO_LEADER on timeout
+   */
   async #hold(): Promise<void> {
     this.#assertOpen()
     await new Promise<void>((resolve, reject) => {
@@ -290,7 +292,7 @@ export class Catalog extends CatalogState implements CatalogWrites {
       : store.commit({ when: plan.when, then: plan.then.map(plain) })
   }
 
-  /** Commits, with leases for keys that expire. Leases of a failed transaction are ended, except shared ones. */
+  /** Commits with leases for expiring keys. If the transaction fails, revokes the leases that are not shared. */
   async #commitTimed(store: Store, { when, then }: Write<unknown>): Promise<Committed> {
     const leases = new Map<Duration, Lease>()
     const giveBack = async (): Promise<void> => {

@@ -3,18 +3,18 @@ import type { Condition, Write } from '../store/index.js'
 import { inRange } from './keys.js'
 import type { KeyRange } from './keys.js'
 
-/** A write on its way: others that depend on its keys wait for it. */
+/** An in-flight write that dependent writes can wait for. */
 class Ticket {
-  /** What it relies on and writes, until that is recorded by key or the write is over. */
+  /** The plan, until its keys are recorded or the write finishes. */
   unrecorded: Plan | undefined
-  /** Made for the first who waits: most writes have nobody. */
+  /** Created on demand, since most writes have no waiters. */
   #end: Deferred<void> | undefined
 
   constructor(plan: Plan) {
     this.unrecorded = plan
   }
 
-  /** Only to be asked before {@link finish}. */
+  /** Must be called before {@link finish}. */
   finished(): Promise<void> {
     return (this.#end ??= deferred()).promise
   }
@@ -27,11 +27,9 @@ class Ticket {
 
 interface Slot {
   writer: Ticket | undefined
-  /**
-   * The last write that adds a key here. Deletions do not violate a condition that a range stays without additions.
-   */
+  /** The last write that puts this key. Deletions do not violate a `quiet` condition. */
   putter: Ticket | undefined
-  /** Made for the first: most keys are written without a condition. */
+  /** Created on demand, since most keys have no conditions. */
   readers: Set<Ticket> | undefined
 }
 
@@ -40,7 +38,6 @@ interface Span {
   readonly tickets: Set<Ticket>
 }
 
-/** What a commit relies on and what it writes. */
 interface Plan {
   readonly when: readonly Condition[]
   readonly then: readonly (
@@ -48,32 +45,31 @@ interface Plan {
   )[]
 }
 
-/** A place in the order of commits. */
+/** A position in the commit order. */
 export interface Place {
-  /** Resolves when all that this write depends on has been decided; undefined when there is nothing to wait for. */
+  /** Resolves when all writes that this one depends on have finished. Undefined if there are none. */
   readonly turn: Promise<unknown> | undefined
-  /** To be called once, when the write is decided or given up. */
+  /** Call once, when the write has finished or is abandoned. */
   leave(): void
 }
 
 /**
- * Keeps writes of one process that depend on each other apart: one that read (has a condition on) a key which another
- * is about to write, or writes a key which another has read, waits for it and is planned again, in order of arrival. So
- * a hundred writers of one key succeed one after the other instead of failing each other's conditions. Writes that only
- * share what they read, or that only overwrite each other, travel together. Between processes the store's conditions
- * decide.
+ * Serializes dependent writes within a process. A write waits, in arrival order, if it has a condition on a key that an
+ * in-flight write changes, or changes a key that one has a condition on. It is then planned again, so concurrent
+ * writers of one key succeed in turn instead of failing each other's conditions. Writes that only share conditions, or
+ * only overwrite each other, run concurrently. Across processes, the store's conditions detect conflicts.
  */
 export class CommitOrder {
   readonly #slots = new Map<string, Slot>()
-  /** Ranges with a condition on additions, and ranges to be deleted, of the writes in flight. */
+  /** Ranges with a `quiet` condition, and ranges being deleted, by in-flight writes. */
   readonly #quiet = new Map<string, Span>()
   readonly #going = new Map<string, Span>()
   /**
-   * The latest writes, in order of arrival. Their keys are recorded only when a write arrives that may depend on them,
-   * which never happens to a lone writer or among writes without conditions.
+   * Recent writes in arrival order. Their keys are recorded only when a write arrives that may depend on them, which
+   * never happens with a single writer or without conditions.
    */
   #latest: Ticket[] = []
-  /** How many writes are in flight, and how many conditions they have together. */
+  /** The number of in-flight writes, and their total number of conditions. */
   #writes = 0
   #conditions = 0
 

@@ -4,21 +4,19 @@ import { revision, type Entry } from '../store/index.js'
 import { bytes, list, number, parse, text, texts } from './fields.js'
 import type { Check, CheckData, Instance, MeshData, Node, NodeData, Revisions, Service, ServiceData } from './types.js'
 
-/** A check as stored: with the name and tags that its service had when the check was written. */
+/** A check with the name and tags that its service had when the check was written. */
 export type StoredCheck = CheckData & Pick<Check, 'serviceName' | 'serviceTags'>
 
-/** What is stored of a node, in this order. */
+/** The stored fields of a node, in order. */
 const nodeFields = ['node', 'id', 'address', 'taggedAddresses', 'meta', 'origin'] as const
 
-/** Bytes of a node. */
 export const encodeNode = (data: NodeData): Uint8Array => bytes(picked(data, nodeFields))
 
 /*
- * Services and checks come in thousands, and half of their fields are usually empty. Those are left out, since a
- * missing field reads as its empty value: there is less to write, to send through Raft and to parse on every server.
+ * There can be thousands of services and checks, and half of their fields are usually empty. Those are omitted, since a
+ * missing field decodes as empty. That leaves less to write, replicate through Raft and parse on every server.
  */
 
-/** Bytes of a service. */
 export const encodeService = (data: ServiceData): Uint8Array =>
   bytes({
     node: data.node,
@@ -36,7 +34,6 @@ export const encodeService = (data: ServiceData): Uint8Array =>
     mesh: data.mesh,
   } satisfies Record<keyof ServiceData, unknown>)
 
-/** Bytes of a check. */
 export const encodeCheck = (data: StoredCheck): Uint8Array =>
   bytes({
     node: data.node,
@@ -57,7 +54,7 @@ export const encodeCheck = (data: StoredCheck): Uint8Array =>
 
 const unlessEmpty = (value: string | readonly string[]): unknown => (value.length === 0 ? undefined : value)
 
-/** The node of an entry. @throws MusterError CATALOG_UNREADABLE */
+/** @throws MusterError CATALOG_UNREADABLE */
 export const decodeNode = (entry: Entry): Node => nodeOf(parse(entry), entry)
 
 function nodeOf(fields: Fields, { created, modified }: Revisions): Node {
@@ -73,7 +70,7 @@ function nodeOf(fields: Fields, { created, modified }: Revisions): Node {
   }
 }
 
-/** The service of an entry. @throws MusterError CATALOG_UNREADABLE */
+/** @throws MusterError CATALOG_UNREADABLE */
 export const decodeService = (entry: Entry): Service => serviceOf(parse(entry), entry)
 
 function serviceOf(fields: Fields, { created, modified }: Revisions): Service {
@@ -96,7 +93,7 @@ function serviceOf(fields: Fields, { created, modified }: Revisions): Service {
   }
 }
 
-/** The check of an entry. @throws MusterError CATALOG_UNREADABLE */
+/** @throws MusterError CATALOG_UNREADABLE */
 export const decodeCheck = (entry: Entry): Check => checkOf(parse(entry), entry)
 
 function checkOf(fields: Fields, { created, modified }: Revisions): Check {
@@ -120,7 +117,7 @@ function checkOf(fields: Fields, { created, modified }: Revisions): Check {
   }
 }
 
-/** Instances as another datacenter sends them, with its revisions. Unknown fields are left out. */
+/** Decodes instances from another datacenter, with its revisions. Ignores unknown fields. */
 export function readInstances(value: unknown): readonly Instance[] {
   if (!Array.isArray(value)) return []
   return value.filter(isObject).map(({ node, service, checks }) => ({

@@ -1,3 +1,3 @@
-/** The id of a service or a check as a request gives it: its name where it gives none. */
+/** Returns the ID of a service or check in a request, defaulting to its name. */
 export const entryId = ({ id = '', name = '' }: { readonly id?: string; readonly name?: string }): string =>
   id === '' ? name : id

@@ -8,17 +8,17 @@ export type AggregatedStatus = CheckStatus | 'maintenance' | ''
 type Verdict = Pick<Check, 'id' | 'status'>
 
 /**
- * Whether every check, of the service and of its node, is passing: what `?passing` and `only_passing` keep. No checks
- * at all count as passing.
+ * Whether all service and node checks are passing, as `?passing` and `only_passing` require. True if there are no
+ * checks.
  */
 export const isPassing = (instance: Instance): boolean => instance.checks.every(check => check.status === 'passing')
 
-/** Whether no check, of the service or of its node, is critical: what DNS answers by default. */
+/** Whether no service or node check is critical, which is the default filter for DNS. */
 export const isAvailable = (instance: Instance): boolean => instance.checks.every(check => check.status !== 'critical')
 
 /**
- * The worst of the checks' states; passing when there are none. Words that are no state, as foreign registrations may
- * hold, do not count.
+ * Returns the worst status, or passing if there are no checks. Ignores unknown statuses, which external registrations
+ * may have.
  */
 export function worstStatus(checks: readonly Pick<Check, 'status'>[]): CheckStatus {
   let worst: CheckStatus = 'passing'
@@ -29,16 +29,16 @@ export function worstStatus(checks: readonly Pick<Check, 'status'>[]): CheckStat
   return worst
 }
 
-/** Whether a check is a maintenance mark, of a node or of a service. */
+/** Whether a check is the maintenance marker of a node or service. */
 const isMaintenanceMark = (checkId: string): boolean =>
   checkId === nodeMaintenanceCheckId || checkId.startsWith(serviceMaintenancePrefix)
 
-/** As {@link worstStatus}, with a maintenance mark standing above all states and an unknown word making it ''. */
+/** Like {@link worstStatus}, but maintenance takes precedence, and an unknown status yields ''. */
 export function aggregatedStatus(checks: readonly Verdict[]): AggregatedStatus {
   if (checks.some(check => !isMaintenanceMark(check.id) && !['passing', 'warning', 'critical'].includes(check.status)))
     return ''
   return checks.some(check => isMaintenanceMark(check.id)) ? 'maintenance' : worstStatus(checks)
 }
 
-/** The aggregated status of an instance: its own checks and its node's. */
+/** Aggregates an instance's service and node checks. */
 export const instanceStatus = (instance: Instance): AggregatedStatus => aggregatedStatus(instance.checks)

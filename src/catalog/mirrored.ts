@@ -3,9 +3,9 @@ import type { DraftReads } from './commands/key-draft.js'
 import { nodeNamed } from './named-node.js'
 
 /**
- * Keys that are mirrored are written in the Consul that they come from: two places that take writes would each lose the
- * other's, and a lock would have two holders.
- * @param below whether all keys below the name are meant
+ * Rejects writes to mirrored keys. They must be written in the source Consul cluster, or writes would be lost and a
+ * lock could have two holders.
+ * @param below treat `key` as a prefix
  * @throws MusterError CATALOG_MIRRORED
  */
 export function assertKeyIsOwn({ mirror }: Pick<DraftReads, 'mirror'>, key: string, below = false): void {
@@ -17,10 +17,13 @@ export function assertKeyIsOwn({ mirror }: Pick<DraftReads, 'mirror'>, key: stri
   )
 }
 
-/** The same of what is registered on a node. @throws MusterError CATALOG_MIRRORED */
+/**
+ * Rejects writes to a mirrored node.
+ * @throws MusterError CATALOG_MIRRORED
+ */
 export function assertNodeIsOwn(state: DraftReads, node: string): void {
   const origin = nodeNamed(state, node)?.origin
-  // A snapshot that was taken meanwhile may have brought one back.
+  // A restored snapshot may contain mirrored nodes even though mirroring has stopped.
   if (origin !== undefined && state.mirror.get() !== undefined)
     throw mirroredFrom(
       origin,

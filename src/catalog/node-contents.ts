@@ -4,7 +4,7 @@ import type { CatalogReads } from './api.js'
 import { nodeNamed } from './named-node.js'
 import type { NodeContents } from './types.js'
 
-/** What the catalog holds of one node, as far as the caller may read it. */
+/** Returns a node with its services and checks, filtered by the caller's permissions. */
 export function nodeContents(
   catalog: Pick<CatalogReads, 'nodes' | 'services' | 'checks'>,
   name: string,

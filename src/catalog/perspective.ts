@@ -1,17 +1,16 @@
 import type { Node, Service } from './types.js'
 
-/** How a client sees entries: which of their addresses it gets. */
+/** Selects which of an entry's addresses a client gets. */
 export interface Perspective {
   readonly node: (node: Node) => Node
   readonly service: (service: Service) => Service
 }
 
-/** As they are. */
 export const localPerspective: Perspective = { node: node => node, service: service => service }
 
 /**
- * As agents of other datacenters reach them that prefer WAN addresses (`translate_wan_addrs`): that address, where
- * there is one, stands in the place of the usual one. A service's port may be another one as well.
+ * Substitutes the WAN address, and a service's WAN port, where there is one. Used for agents of other datacenters with
+ * `translate_wan_addrs`.
  */
 export const remotePerspective: Perspective = {
   node: node => {

@@ -2,7 +2,7 @@ import { sameData } from '../common/plain-data.js'
 import type { StoredCheck } from './entry-codec.js'
 import type { NodeData, ServiceData } from './types.js'
 
-/** Whether two nodes would be stored as the same bytes, key order of maps aside. */
+/** Whether two nodes are equal, ignoring map key order. */
 export const sameNode = (a: NodeData, b: NodeData): boolean =>
   a.node === b.node
   && a.id === b.id
@@ -11,7 +11,7 @@ export const sameNode = (a: NodeData, b: NodeData): boolean =>
   && sameData(a.taggedAddresses, b.taggedAddresses)
   && sameData(a.meta, b.meta)
 
-/** Whether two services would be stored as the same. The order of tags counts. */
+/** Whether two services are equal. Tag order matters. */
 export const sameService = (a: ServiceData, b: ServiceData): boolean =>
   a.node === b.node
   && a.id === b.id
@@ -28,10 +28,7 @@ export const sameService = (a: ServiceData, b: ServiceData): boolean =>
   && sameData(a.taggedAddresses, b.taggedAddresses)
   && sameData(a.mesh, b.mesh)
 
-/**
- * Whether two checks would be stored as the same. Since when they are as they are is no difference: it changes with the
- * status.
- */
+/** Whether two checks are equal. Ignores `since`, which changes only with the status. */
 export const sameCheck = (a: StoredCheck, b: StoredCheck): boolean =>
   a.node === b.node
   && a.id === b.id

@@ -4,7 +4,7 @@ import { decodeNode, encodeNode } from './entry-codec.js'
 import { nodeKey, tableOf } from './keys.js'
 import type { Node } from './types.js'
 
-/** Tables that a snapshot keeps. Transient state is left out: liveness, members, lock-delays. */
+/** Tables included in a snapshot. Transient state (liveness, members, lock delays) is excluded. */
 const savedTables: ReadonlySet<string> = new Set([
   'node',
   'service',
@@ -29,29 +29,27 @@ const savedTables: ReadonlySet<string> = new Set([
   'acl-origin',
 ])
 
-/** An entry as a snapshot keeps it. */
 export type SavedEntry = Pick<Entry, 'key' | 'value'>
 
-/** Whether a snapshot keeps the entry of this key. */
+/** Whether a key is included in snapshots. */
 export const isSaved = (key: string): boolean => savedTables.has(tableOf(key))
 
-/** The entries of a store that a snapshot keeps. */
+/** Filters a store's contents down to the snapshot tables. */
 export const savedPart = ({ revision, entries }: Snapshot): Snapshot => ({
   revision,
   entries: entries.filter(({ key }) => isSaved(key)),
 })
 
-/** A saved state that says nothing of access control, with that of another one. */
+/** Adds the ACL entries of `other` to a snapshot that has none. */
 export const keepAccess = (saved: readonly SavedEntry[], other: readonly SavedEntry[]): readonly SavedEntry[] => [
   ...saved,
   ...other.filter(({ key }) => tableOf(key).startsWith('acl-')),
 ]
 
 /**
- * A saved state for the members that there are now. A node with the name of a present member gets that member's id.
- * Otherwise a reinstalled machine would find its name taken for ever, by a node that cannot fail because it is no
- * member.
- * @param memberId of the member of a name; undefined when there is none
+ * Adapts a snapshot to the current members: a node with a member's name gets that member's ID. Otherwise a reinstalled
+ * machine would find its name taken forever by a node that cannot fail because it is not a member.
+ * @param memberId returns the ID of the member with a name, if any
  */
 export function forMembers(
   saved: readonly SavedEntry[],
@@ -72,7 +70,7 @@ export function forMembers(
   })
 }
 
-/** Undefined for other entries, and for unreadable ones, which count as absent everywhere. */
+/** Returns undefined for other entries and for unreadable ones, which are treated as absent. */
 function readNode({ key, value }: SavedEntry): Node | undefined {
   if (tableOf(key) !== 'node') return undefined
   try {
@@ -82,17 +80,13 @@ function readNode({ key, value }: SavedEntry): Node | undefined {
   }
 }
 
-/**
- * Writes of one transaction when a whole state does not fit in one: what any store takes. An etcd of someone else takes
- * 128, and 1.5 MiB.
- */
+/** Limits per transaction that every store accepts. An external etcd allows 128 operations and 1.5 MiB. */
 const maxWrites = 100
 const maxBytes = 1024 * 1024
 
 /**
- * What has to be written so that the saved part of `present` becomes `saved`: the difference, so nothing is announced
- * that stays as it was. Deletions come first, then what others refer to before what refers to it. In one transaction
- * when it fits, else in several.
+ * Returns the transactions that turn the snapshot tables of `present` into `saved`. Writes only the difference, so
+ * unchanged entries cause no notifications. Deletions come first, then puts in dependency order.
  */
 export function restoreSteps(present: readonly Entry[], saved: readonly SavedEntry[]): readonly Transaction[] {
   const wanted = new Map(saved.filter(({ key }) => isSaved(key)).map(({ key, value }) => [key, value]))
@@ -110,7 +104,7 @@ export function restoreSteps(present: readonly Entry[], saved: readonly SavedEnt
 
 type Put = Extract<Write, { kind: 'put' }>
 
-/** Tables in the order in which they refer to one another. */
+/** Tables in dependency order. */
 const order = [...savedTables]
 const rank = (write: Write): number => (write.kind === 'delete-range' ? 0 : order.indexOf(tableOf(write.key)))
 const forwards = (a: Write, b: Write): number => rank(a) - rank(b)

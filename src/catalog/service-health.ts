@@ -2,22 +2,21 @@ import type { Tables } from './tables.js'
 import type { Topic, Topics, Touched } from './topics.js'
 import type { Instance, Service } from './types.js'
 
-/** What is known of services with all that decides their health: nodes, services and checks joined. */
+/** Services joined with their nodes and checks. */
 export interface HealthReads {
-  /** All instances of a service, by node name then service id (byte order). */
+  /** Returns all instances of a service, sorted by node name, then service ID (byte order). */
   instances(service: string): readonly Instance[]
   readonly topics: {
-    /** One service: its instances, their checks, and the nodes they run on (address, meta, node checks). */
+    /** Covers a service's instances, their checks, and their nodes (address, meta, node checks). */
     instances(service: string): Topic
   }
 }
 
-/** Joins services with their nodes and checks. */
 export class ServiceHealth implements HealthReads {
   readonly #tables: Pick<Tables, 'nodes' | 'services' | 'checks'>
-  /** Joined instances by service, kept until the service's topic moves: the hot path of DNS and HTTP. */
+  /** Joined instances by service, cached until the service's topic advances. This is the hot path for DNS and HTTP. */
   readonly #instances = new Map<string, readonly Instance[]>()
-  /** Each joined instance by its service row, so that one change does not join all other instances again. */
+  /** Joined instances by service row, so that one change does not rejoin the other instances. */
   readonly #joined = new WeakMap<object, Instance>()
   readonly topics: HealthReads['topics']
 
@@ -38,13 +37,13 @@ export class ServiceHealth implements HealthReads {
     return joined
   }
 
-  /** Drops the joined instances that a batch of changes made outdated. */
+  /** Invalidates the cached instances that a batch affected. */
   forget(touched: Touched): void {
     for (const name of touched.names(this.#tables.services.byNameTopics)) this.#instances.delete(name)
     for (const row of touched.instances) this.#joined.delete(row)
   }
 
-  /** An instance with its node and checks; none while its node is missing. */
+  /** Joins an instance with its node and checks. Returns undefined if the node is missing. */
   #join(service: Service): Instance | undefined {
     const node = this.#tables.nodes.named(service.node)
     if (node === undefined) return undefined

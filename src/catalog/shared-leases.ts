@@ -5,20 +5,20 @@ import type { Lease, Store } from '../store/index.js'
 
 /** TTLs up to this are exact, so their leases are not shared. */
 const minSharedTtl = milliseconds(60_000)
-/** For how long a lease is shared with later callers: a fraction of its ttl, and at most `maxWindow`. */
+/** A lease is shared for this fraction of its TTL, up to `maxWindow`. */
 const windowShare = 1 / 60
 const maxWindow = milliseconds(10_000)
 
 interface Shared {
   readonly lease: Promise<Lease>
-  /** Monotonic milliseconds until which the lease is shared with new callers. */
+  /** Monotonic time until which new callers get this lease. */
   readonly until: number
 }
 
 /**
- * Leases for keys that expire. Callers that want the same long ttl within some seconds share one lease, which ends that
- * much later. A cluster takes longer to grant a lease than to write a key, and keeps each lease in memory until it
- * ends.
+ * Leases for expiring keys. Callers that request the same long TTL within a few seconds share one lease, which is
+ * extended by that window. Granting a lease is slower than writing a key, and the cluster keeps each lease in memory
+ * until it expires.
  */
 export class SharedLeases {
   readonly #clock: Clock
@@ -28,17 +28,17 @@ export class SharedLeases {
     this.#clock = clock
   }
 
-  /** Whether leases of this ttl are shared; then no holder may end them. */
+  /** Whether leases with this TTL are shared. A shared lease must not be revoked. */
   shares(ttl: Duration): boolean {
     return ttl > minSharedTtl
   }
 
-  /** Stops sharing the lease of this ttl. It may have ended, for example while the machine was suspended. */
+  /** Stops sharing the lease for this TTL. It may have expired, for example while the machine was suspended. */
   forget(ttl: Duration): void {
     this.#shared.delete(ttl)
   }
 
-  /** A lease that ends no sooner than `ttl` after this call. Rejects with what the store's rejects with. */
+  /** Returns a lease that lasts at least `ttl` from now. Rejects if the store does. */
   async get(store: Store, ttl: Duration): Promise<Lease> {
     if (!this.shares(ttl)) return store.lease(ttl)
     const now = this.#clock.monotonic()

@@ -11,10 +11,10 @@ import { createTables, WithTables, type Tables } from './tables.js'
 import { changedKey, type Table } from './tables/table.js'
 import { Topics, Touched, type Topic } from './topics.js'
 
-/** Called for a value in the store that is not muster's; the entry counts as absent. */
+/** Called for a store value that cannot be decoded. The entry is treated as absent. */
 export type UnreadableHandler = (key: string, error: MusterError) => void
 
-/** The catalog in memory: what `load` gave and `watch` changed since, nothing else. */
+/** The in-memory catalog, built only from the store's `load` and `watch`. */
 export class CatalogState extends WithTables implements CatalogReads {
   #loaded = false
   #revision = revision(1)
@@ -45,7 +45,7 @@ export class CatalogState extends WithTables implements CatalogReads {
   get health(): HealthReads {
     return this.#health
   }
-  /** How many topics are kept track of. */
+  /** Number of tracked topics. */
   get topicCount(): number {
     return this.#topics.size
   }
@@ -54,12 +54,11 @@ export class CatalogState extends WithTables implements CatalogReads {
     return this.#topics.wait(topic, after, ms, signal)
   }
 
-  /** Listeners for created and ended sessions. */
   protected get sessionFollowers(): Set<SessionFollower> {
     return this.#tables.sessions.followers
   }
 
-  /** Takes in everything the store held at one revision. Once only, on an empty state. */
+  /** Loads the store's contents at one revision. Call only once, on an empty state. */
   protected load(snapshot: Snapshot): void {
     this.#topics.begin(snapshot.revision)
     const touched = new Touched()
@@ -70,7 +69,7 @@ export class CatalogState extends WithTables implements CatalogReads {
     this.#topics.raise(snapshot.revision)
   }
 
-  /** Applies a batch of changes. All of it is readable before any waiter wakes. */
+  /** Applies a batch of changes. The whole batch is visible before any waiter wakes. */
   protected apply(batch: Batch): void {
     const touched = new Touched()
     for (const change of batch.changes) {
@@ -81,13 +80,13 @@ export class CatalogState extends WithTables implements CatalogReads {
     this.#finish(batch.revision, touched)
   }
 
-  /** Moves every topic to a revision, whatever has changed: those who wait see it. */
+  /** Advances every topic to a revision, whether or not it changed, and wakes its waiters. */
   protected moveAllTo(at: Revision): void {
     this.#topics.begin(at)
     this.#topics.raise(at)
   }
 
-  /** The same, for revisions that have nothing to do with those before: topics may go back, and every wait ends. */
+  /** Like {@link moveAllTo}, for a revision unrelated to earlier ones: indexes may go backward, and every wait ends. */
   protected moveBackTo(at: Revision): void {
     this.#topics.begin(at)
     this.#topics.reset(at)

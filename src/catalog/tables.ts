@@ -35,7 +35,7 @@ import { TokenTable } from './tables/tokens.js'
 import { WanServerTable } from './tables/wan-servers.js'
 import type { Topics } from './topics.js'
 
-/** The tables of what access control consists of beside tokens. */
+/** The ACL tables other than tokens. */
 const accessTables = (topics: Topics) => ({
   policies: new NamedRows(topics, {
     prefix: 'acl-policy',
@@ -53,7 +53,7 @@ const accessTables = (topics: Topics) => ({
     idOf: ({ id }) => id,
     nameOf: ({ name }) => name,
   }),
-  /** Auth methods, whose names are their ids. */
+  /** An auth method's name is its ID. */
   authMethods: new NamedRows(topics, {
     prefix: 'acl-method',
     topic: 'acl-auth-methods',
@@ -62,7 +62,7 @@ const accessTables = (topics: Topics) => ({
     idOf: ({ name }) => name,
     nameOf: ({ name }) => name,
   }),
-  /** Binding rules, which have no names but their ids. */
+  /** Binding rules have no names, so the ID is used. */
   bindingRules: new NamedRows(topics, {
     prefix: 'acl-binding-rule',
     topic: 'acl-binding-rules',
@@ -71,7 +71,7 @@ const accessTables = (topics: Topics) => ({
     idOf: ({ id }) => id,
     nameOf: ({ id }) => id,
   }),
-  /** Which objects of access control files declare, by `declaredKey`. */
+  /** ACL objects declared in config files, by `declaredKey`. */
   aclOrigins: new NamedRows(topics, {
     prefix: 'acl-origin',
     topic: 'acl-origins',
@@ -80,7 +80,7 @@ const accessTables = (topics: Topics) => ({
     idOf: declaredKey,
     nameOf: declaredKey,
   }),
-  /** How the copying of access rules from the primary datacenter goes, by its name. */
+  /** ACL replication status, by source datacenter. */
   aclCopies: new NamedRows(topics, {
     prefix: 'acl-copy',
     topic: 'acl-copies',
@@ -92,9 +92,9 @@ const accessTables = (topics: Topics) => ({
 })
 
 /**
- * The tables of a catalog, empty, under the names by which they are read. One line each; those that mark topics of
- * others, or are joined with them, take them.
- * @param tombstoneLimit how many deleted KV entries are remembered one by one
+ * Creates the catalog's empty tables, keyed by the names that readers use. A table that updates another's topics or
+ * joins with it takes that table as an argument.
+ * @param tombstoneLimit maximum tombstones for deleted KV entries
  */
 export function createTables(topics: Topics, tombstoneLimit?: number) {
   const services: ServiceTable = new ServiceTable(topics, node => nodes.named(node) !== undefined)
@@ -110,43 +110,37 @@ export function createTables(topics: Topics, tombstoneLimit?: number) {
     sessions: new SessionTable(topics),
     kv: new KvTable(topics, locks, tombstoneLimit),
     locks,
-    /**
-     * Lock-delays: a mark exists while a KV entry may not be acquired because the session of its holder has just ended;
-     * by key.
-     */
+    /** By KV key. A marker exists during the lock delay after the holder's session was invalidated. */
     lockDelays: new MarkTable('lock-delay', lockDelayKey),
-    /** Guards of ranges that plans rely on (see `keys.ts`), by the whole store key. */
+    /** Guard keys (see `keys.ts`), by full store key. */
     guards: new MarkTable('guard', storeKey => storeKey),
     members: new MemberTable(topics),
-    /** The lease that keeps a member alive, by node id; gone once it has lapsed. */
+    /** By node ID. A marker exists until the member's lease lapses. */
     aliveMarks: new LeaseMarkTable(topics, 'alive', aliveKey),
-    /** A mark exists until a failed or left member is to be forgotten; by node id. */
+    /** By node ID. A marker exists until a failed or left member is due to be reaped. */
     reapMarks: new MarkTable('reap', reapKey),
-    /**
-     * The steward, which does the work that only one server of the cluster may do, where it is elected in the store.
-     */
+    /** The leader's lease, when the leader is elected through the store. */
     steward: new LeaseMarkTable(topics, 'steward', () => stewardKey),
     autopilot: new AutopilotTable(topics),
     wanServers: new WanServerTable(topics),
     clusterKey: new ClusterKeyTable(),
-    /** The Consul that is mirrored here while clients move over. */
+    /** The Consul cluster that is mirrored during a migration. */
     mirror: new MirrorTable(topics),
     tokens: new TokenTable(topics),
     ...accessTables(topics),
-    /** The mark exists once the first token was created. */
+    /** The marker exists once the ACL system is bootstrapped. */
     aclBootstrap: new MarkTable('acl-bootstrap', () => aclBootstrapKey),
   } satisfies Record<string, Table<unknown>>
 }
 
-/** All tables by name. */
 export type Tables = ReturnType<typeof createTables>
 
 type ReadsOf<Some> = Some extends Table<infer Reads> ? Reads : never
 
-/** What readers see of the tables. */
+/** The read interfaces of the tables. */
 export type TableReads = { readonly [Name in keyof Tables]: ReadsOf<Tables[Name]> }
 
-/** Has the reads of each table under its name. */
+/** Base class that exposes each table's `reads` as a property. */
 export const WithTables = class {
   constructor(tables: Tables) {
     for (const [name, { reads }] of Object.entries(tables))

@@ -4,10 +4,10 @@ import { revision } from '../store/index.js'
 import type { Revision } from '../store/index.js'
 
 /**
- * Something that a reader can wait on: a table, one service, one node, one check state. `index` is the newest revision
- * that changed it (at least 1, never going back); an answer built at one `index` stays right until `index` moves, so
- * answer caches compare it and nothing else. Topics of things that do not exist are waitable too, and wake when the
- * thing is born.
+ * Something that a blocking query can wait on: a table, a service, a node or a check state. `index` is the last
+ * revision that changed it; it is at least 1 and never decreases. A response stays valid until `index` advances, so
+ * response caches compare only that. Topics of objects that do not exist can be waited on too, and wake when the object
+ * is created.
  */
 export interface Topic {
   readonly name: string
@@ -19,10 +19,10 @@ interface Waiter {
   settle(moved: boolean): void
 }
 
-/** A topic as the registry keeps it. Only {@link Topics} moves its index. */
+/** The mutable form of a topic. Only {@link Topics} changes its index. */
 export class TopicCell implements Topic {
   index: Revision
-  /** Undefined while no request waits for this topic, which is the usual case. */
+  /** Undefined while nothing waits on this topic, which is the usual case. */
   waiters: Set<Waiter> | undefined
   readonly #family: TopicFamily
   readonly #name: string
@@ -44,10 +44,10 @@ export class TopicCell implements Topic {
   }
 }
 
-/** What a batch of changes moved: topics, each with the newest revision that touched it. */
+/** The topics that a batch changed, each with the last revision that touched it. */
 export class Touched {
   readonly #marks = new Map<TopicFamily, Map<string, Revision>>()
-  /** The revision that marks get from now on; the caller sets it before each change, never lower than before. */
+  /** The revision recorded by `add`. The caller sets it before each change and must never decrease it. */
   at: Revision = revision(1)
   /** Service instances whose node or checks changed. */
   readonly instances = new Set<object>()
@@ -67,9 +67,8 @@ export class Touched {
 }
 
 /**
- * Topics of one kind, by name. The family keeps the topic of a thing that exists, or existed until lately. It keeps any
- * other topic only as long as a reader or a waiter refers to it, so that requests for a million random names leave
- * nothing behind.
+ * Topics of one kind, by name. Topics of existing or recently deleted objects are held strongly. All others are held
+ * weakly, so requests for random names do not leak memory.
  */
 export class TopicFamily {
   readonly title: (name: string) => string
@@ -84,10 +83,9 @@ export class TopicFamily {
   })
 
   /**
-   * @param title the topic's name for people, given the name within the family
-   * @param alive whether the thing exists now
-   * @param forgotten given for a family whose topics are never held, only lent; called with each name whose topic has
-   *   been collected as garbage
+   * @param title returns the display name for a name within the family
+   * @param alive whether the object exists
+   * @param forgotten makes all topics weakly held; called with the name of each one that is garbage collected
    */
   constructor(title: (name: string) => string, alive: (name: string) => boolean, forgotten?: (name: string) => void) {
     this.title = title
@@ -95,12 +93,12 @@ export class TopicFamily {
     this.#forgotten = forgotten
   }
 
-  /** Whether only the users of its topics keep them alive. */
+  /** Whether all topics are held weakly. */
   get weak(): boolean {
     return this.#forgotten !== undefined
   }
 
-  /** How many topics the family keeps track of. */
+  /** Number of tracked topics. */
   get size(): number {
     return this.#held.size + this.#borrowed.size
   }
@@ -109,7 +107,7 @@ export class TopicFamily {
     return this.#held.get(name) ?? this.#borrowed.get(name)?.deref()
   }
 
-  /** The topic of `name`; a new one gets `index`, and is held when the thing exists. */
+  /** Returns the topic for `name`. A new one starts at `index` and is held strongly if the object exists. */
   get(name: string, index: Revision): TopicCell {
     const found = this.find(name)
     if (found !== undefined) return found
@@ -119,7 +117,7 @@ export class TopicFamily {
     return cell
   }
 
-  /** The topic of something that changed just now; it is held from here on. */
+  /** Returns the topic of an object that just changed, and holds it strongly. */
   hold(name: string, index: Revision): TopicCell {
     const held = this.#held.get(name)
     if (held !== undefined) return held
@@ -129,7 +127,7 @@ export class TopicFamily {
     return cell
   }
 
-  /** All topics that are kept track of. */
+  /** Yields all tracked topics. */
   *cells(): Iterable<TopicCell> {
     yield* this.#held.values()
     for (const reference of this.#borrowed.values()) {
@@ -138,7 +136,7 @@ export class TopicFamily {
     }
   }
 
-  /** Forgets the topic of a thing that is gone, unless a reader or a waiter still refers to it. */
+  /** Switches the topic of a deleted object to a weak reference. */
   release(name: string): void {
     const cell = this.#held.get(name)
     if (cell === undefined) return
@@ -153,38 +151,37 @@ export class TopicFamily {
 }
 
 /**
- * All topics of a catalog. The index of a topic never goes back: things that disappeared leave their index behind (a
- * tombstone), and when there are too many of those, the older half gives way to the floor: one index for everything
- * that was never seen.
+ * All topics of a catalog. Indexes never decrease, because deleted objects leave a tombstone with their index. Over the
+ * limit, the older half of the tombstones is replaced by the floor, which is the index of every untracked object.
  */
 export class Topics {
   #floor = revision(1)
   readonly #clock: Clock
   readonly #tombstoneLimit: number
   readonly #families: TopicFamily[] = []
-  /** The index at which each thing disappeared, by its topic, the oldest first. */
+  /** The deletion index of each topic, oldest first. */
   readonly #tombstones = new Map<TopicCell, Revision>()
   readonly #waiters = new Set<Waiter>()
   #closed = false
-  /** Topics that are always there: whole tables. */
+  /** Topics for whole tables, which always exist. */
   readonly tables = this.family('', () => true)
 
-  /** @param tombstoneLimit how many disappeared things are remembered one by one; some 200 bytes each */
+  /** @param tombstoneLimit maximum number of tombstones, about 200 bytes each */
   constructor(clock: Clock, tombstoneLimit = 10_000) {
     this.#clock = clock
     this.#tombstoneLimit = tombstoneLimit
   }
 
-  /** The index of what was never seen. */
+  /** The index of untracked objects. */
   get floor(): Revision {
     return this.#floor
   }
-  /** How many topics are kept track of, for tests and metrics. */
+  /** Number of tracked topics, for tests and metrics. */
   get size(): number {
     return this.#families.reduce((sum, family) => sum + family.size, 0)
   }
 
-  /** A new kind of topic. `kind` stands before the names of its topics: `service:web`. */
+  /** Creates a topic family. `kind` prefixes its topic names, as in `service:web`. */
   family(kind: string, alive: (name: string) => boolean): TopicFamily {
     const family = new TopicFamily(name => (kind === '' ? name : `${kind}:${name}`), alive)
     this.#families.push(family)
@@ -192,8 +189,8 @@ export class Topics {
   }
 
   /**
-   * A kind of topic with an unlimited number of names: topics are held weakly, and a new one gets its index from the
-   * table.
+   * Creates a family with an unbounded set of names. Its topics are held weakly, and the table supplies the index of a
+   * new one.
    */
   weakFamily(kind: string, forgotten: (name: string) => void): TopicFamily {
     const family = new TopicFamily(
@@ -205,21 +202,20 @@ export class Topics {
     return family
   }
 
-  /** The topic of a table. */
   table(name: string): TopicCell {
     return this.tables.get(name, this.#floor)
   }
-  /** The topic of one thing. `atLeast` raises the index that a topic of something absent starts with. */
+  /** Returns the topic of one object. A new topic starts at the floor, or at `atLeast` if that is higher. */
   of(family: TopicFamily, name: string, atLeast = this.#floor): TopicCell {
     return family.get(name, atLeast > this.#floor ? atLeast : this.#floor)
   }
 
-  /** Begins with everything at one revision, that of a load: what changed before it is not known. */
+  /** Sets the floor to the revision of a load, since earlier changes are unknown. */
   begin(at: Revision): void {
     this.#floor = at
   }
 
-  /** Lets every topic move, after everything was loaded that was not known when it was made. */
+  /** Advances every topic to at least `at` and wakes its waiters. Covers topics that were created before a load. */
   raise(at: Revision): void {
     for (const family of this.#families) {
       for (const cell of [...family.cells()]) {
@@ -229,13 +225,13 @@ export class Topics {
     }
   }
 
-  /** Sets every topic to one index, which may be below theirs, and ends every wait as if its topic had moved. */
+  /** Sets every topic to `at`, even if that is lower, and resolves every wait as changed. */
   reset(at: Revision): void {
     for (const family of this.#families) for (const cell of [...family.cells()]) cell.index = at
     for (const waiter of [...this.#waiters]) waiter.settle(true)
   }
 
-  /** Updates the touched topics, then wakes their waiters. All changes must be readable by now. */
+  /** Updates the touched topics, then wakes their waiters. All changes must already be readable. */
   move(touched: Touched): void {
     const woken: TopicCell[] = []
     for (const [family, names] of touched.marks()) {
@@ -254,7 +250,10 @@ export class Topics {
       for (const waiter of [...(cell.waiters ?? [])]) if (cell.index > waiter.after) waiter.settle(true)
   }
 
-  /** See {@link CatalogReads.wait}. @throws TypeError for a topic of another catalog */
+  /**
+   * See {@link CatalogReads.wait}.
+   * @throws TypeError if the topic does not come from a catalog
+   */
   wait(topic: Topic, after: Revision, ms: number, signal?: EndSignal): Promise<boolean> {
     if (!(topic instanceof TopicCell)) throw new TypeError(`topic ${topic.name} does not belong to this catalog`)
     if (topic.index > after) return Promise.resolve(true)
@@ -280,7 +279,7 @@ export class Topics {
     })
   }
 
-  /** Resolves all waits with false, and later ones at once. */
+  /** Resolves all current and future waits to false. */
   close(): void {
     this.#closed = true
     for (const waiter of this.#waiters) waiter.settle(false)

@@ -10,15 +10,15 @@ export interface Weights {
   readonly warning: number
 }
 
-/** Revisions that created and last changed an entry; Consul's CreateIndex and ModifyIndex. */
+/** Consul's CreateIndex and ModifyIndex. */
 export interface Revisions {
   readonly created: Revision
   readonly modified: Revision
 }
 
 /**
- * A node as a write gives it. `null` maps are kept apart from empty ones: a foreign node registered without them shows
- * `null`. `id` is a UUID, or '' for a foreign node without one.
+ * A node without its revisions. `null` maps are distinct from empty ones: an external node registered without them
+ * returns `null`. `id` is a UUID, or '' for an external node without one.
  */
 export interface NodeData {
   readonly node: string
@@ -26,20 +26,20 @@ export interface NodeData {
   readonly address: string
   readonly taggedAddresses: NodeAddresses | null
   readonly meta: Readonly<Record<string, string>> | null
-  /** The address of the Consul that the node with all that is on it is a copy of; missing for all others. */
+  /** Address of the Consul cluster that this node and its entries are mirrored from, if any. */
   readonly origin?: string
 }
 
 /**
- * What was registered of a service for a service mesh, of which there is none: kept and shown as it came (CamelCase
- * keys), without effect.
+ * Service mesh fields. muster has no mesh, so they are stored and returned as given (CamelCase keys) and have no
+ * effect.
  */
 export interface MeshData {
   readonly proxy?: Readonly<Record<string, unknown>>
   readonly connect?: Readonly<Record<string, unknown>>
 }
 
-/** A service instance as a write gives it, bound to the node that it runs on. `address` '' means the node's. */
+/** A service instance without its revisions. An empty `address` means the node's address. */
 export interface ServiceData {
   readonly node: string
   readonly id: string
@@ -57,11 +57,10 @@ export interface ServiceData {
 }
 
 /**
- * A check as a write gives it. `serviceId` '' makes it a check of the node. `status` is one of the three states for
- * agents' checks; foreign registrations may hold any word. `definition` is kept and shown as it came (CamelCase keys),
- * `{}` when none. `interval` and `timeout` are shown as the registration wrote them (`10s`), and left out where it had
- * none. `since`: wall-clock ms of the last change of `status`; missing where the writer gave none, and in records of
- * earlier versions.
+ * A check without its revisions. An empty `serviceId` makes it a node check. `status` is passing, warning or critical
+ * for agent checks, but external registrations may use any string. `definition` is stored and returned as given
+ * (CamelCase keys), or `{}`. `interval` and `timeout` are as registered (`10s`), if set. `since` is the last status
+ * change in Unix milliseconds; it is missing if the writer gave none and in records from older versions.
  */
 export interface CheckData {
   readonly node: string
@@ -78,28 +77,24 @@ export interface CheckData {
   readonly since?: number
 }
 
-/** A node in the catalog's memory. */
 export interface Node extends NodeData, Revisions {}
-/** A service instance in the catalog's memory. */
 export interface Service extends ServiceData, Revisions {}
-/**
- * A check in the catalog's memory; name and tags of its service are those at the time of its last write, as in Consul.
- */
+/** As in Consul, the service name and tags are those at the time of the check's last write. */
 export interface Check extends CheckData, Revisions {
   readonly serviceName: string
   readonly serviceTags: readonly string[]
 }
 
-/** What the catalog holds of one node, of one moment. `node` is undefined for one that it does not know. */
+/** A consistent read of one node and its entries. `node` is undefined if it is unknown. */
 export interface NodeContents {
   readonly node: Node | undefined
   readonly services: readonly Service[]
   readonly checks: readonly Check[]
-  /** There is more that the reader may not see. */
+  /** Whether ACLs filtered out any entries. */
   readonly leftOut?: boolean
 }
 
-/** One instance of a service with all that decides its health: its own checks and its node's checks. */
+/** A service instance with its node and with both its service and node checks. */
 export interface Instance {
   readonly node: Node
   readonly service: Service

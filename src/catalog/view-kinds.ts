@@ -1,17 +1,14 @@
 /**
- * What a view of a catalog covers. An agent that keeps only the parts of the catalog that it is asked about follows
- * views: all instances of a service; a node, by name, id or the beginning of one; or the nodes and services that have
- * an address. Views of these kinds show what DNS needs.
+ * Kinds of views that hold what DNS needs. A client agent caches only the parts of the catalog that it is queried for:
+ * the instances of a service; a node by name, ID or ID prefix; or the nodes and services with an address.
  */
 export const viewKinds = ['service', 'node', 'address'] as const
-/** One of {@link viewKinds}. */
 export type ViewKind = (typeof viewKinds)[number]
 
 /**
- * The same with whole entries and their revisions, as HTTP shows them: the instances of a service with their nodes and
- * checks; its checks alone; a node with its services and checks; all nodes; and the names and tags of all services. The
- * last two have no name.
+ * Kinds of views that hold full entries with revisions, for HTTP: a service's instances with their nodes and checks;
+ * only its checks; a node with its services and checks; all nodes; and all service names and tags. The last two take no
+ * name.
  */
 export const exactKinds = ['instances', 'checks', 'node-entries', 'nodes', 'names'] as const
-/** One of {@link exactKinds}. */
 export type ExactKind = (typeof exactKinds)[number]

@@ -4,24 +4,24 @@ import { revision, type Change, type Entry, type Revision } from '../store/index
 import { CatalogState } from './state.js'
 import type { Topic } from './topics.js'
 
-/** An entry as a view shows it: its store key, its value as it is stored, and its revisions. */
+/** A view entry: its store key, stored value and revisions. */
 export type ExactRow = readonly [key: string, value: string, created: number, modified: number]
 
-/** Of absent things a view knows one or two. */
+/** A view needs tombstones for only one or two objects. */
 const tombstones = 16
 
 /**
- * The part of another catalog that one view shows, to be read like a whole one. All its topics stand at the index of
- * the view, so what reads say is what the catalog it comes from would say at that index.
+ * A client agent's cached view of part of a server's catalog, readable like a full catalog. All topics are at the
+ * view's index, so reads match what the server would return at that index.
  */
 export class ViewedCatalog extends CatalogState {
-  /** Whether what it is a view of has entries that it leaves out, since its readers may not see them. */
+  /** Whether ACLs filtered entries out of the view. */
   isFiltered = false
   /** Whether the server ended the view because its token lost the permission. */
   isRevoked = false
   readonly #rows = new Map<string, ExactRow>()
   #index = 0
-  /** Another one with each set of revisions that has nothing to do with those before. */
+  /** Incremented when the indexes are reset. */
   #epoch = 0
   #waiting = 0
   #wasUsed = true
@@ -31,12 +31,12 @@ export class ViewedCatalog extends CatalogState {
     super(clock, () => undefined, tombstones)
   }
 
-  /** How many entries it shows. */
+  /** Number of entries. */
   get rows(): number {
     return this.#rows.size
   }
 
-  /** Shows these rows and no others from now on. */
+  /** Replaces all rows. */
   showAll(index: number, rows: readonly ExactRow[]): void {
     const next = new Map(rows.map(row => [row[0], row]))
     this.#show(
@@ -46,7 +46,7 @@ export class ViewedCatalog extends CatalogState {
     )
   }
 
-  /** Shows other rows in the place of those with the same keys, and some no more. */
+  /** Applies an incremental update. */
   showChange(index: number, put: readonly ExactRow[], remove: readonly string[]): void {
     this.#show(
       index,
@@ -55,10 +55,13 @@ export class ViewedCatalog extends CatalogState {
     )
   }
 
-  /** What an answer was built from: it has changed as soon as the topic moves, or the view is kept up no more. */
+  /**
+   * Returns a validity source for a cached response. Its index changes when the topic advances, the indexes are reset
+   * or the view is retired.
+   */
   source(topic: Topic): { readonly index: number } {
     const epoch = this.#epoch
-    // Arrow functions keep `this`, which a getter of an object literal has not.
+    // An arrow function, because a getter in an object literal has its own `this`.
     const now = (): number => {
       this.#wasUsed = true
       return this.#retired || this.#epoch !== epoch ? -1 : topic.index
@@ -70,14 +73,14 @@ export class ViewedCatalog extends CatalogState {
     }
   }
 
-  /** Whether it was read since this was asked last, or somebody waits for a change of it. */
+  /** Returns whether the view has been read since the last call or has waiters. */
   takeUse(): boolean {
     const used = this.#wasUsed || this.#waiting > 0
     this.#wasUsed = false
     return used
   }
 
-  /** It is kept up no more: ends all waits, and no answer that was built from it is right any longer. */
+  /** Marks the view as no longer updated. Ends all waits and invalidates cached responses. */
   retire(): void {
     this.#retired = true
     this.release()
@@ -107,7 +110,7 @@ export class ViewedCatalog extends CatalogState {
       ...put.map(row => ({ kind: 'put', entry: entryOf(row) }) as const),
       ...remove.map(key => ({ kind: 'delete', key, revision: at }) as const),
     ]
-    // An older index with other rows: the store was replaced, and the indexes of before mean nothing any more.
+    // A lower index means that the store was replaced and the old indexes are meaningless.
     const isReplaced = index < this.#index
     if (isReplaced) this.#epoch++
     this.#index = index

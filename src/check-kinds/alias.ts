@@ -2,16 +2,15 @@ import { isText } from '../common/accepts.js'
 import { durationOf } from '../common/read-duration.js'
 import type { KindOf } from './kind.js'
 
-/** What a check of the kind `alias` does. */
 export interface AliasOptions {
   readonly type: 'alias'
-  /** '' for the node as a whole. */
+  /** '' for the whole node. */
   readonly service: string
   /** '' for this node. */
   readonly node: string
 }
 
-/** Mirrors the health of a service, of a node, or of a service there. */
+/** Mirrors the health of a local service, a node, or a service on another node. */
 export const alias: KindOf<AliasOptions> = {
   name: 'alias',
   targets: ['alias_service', 'alias_node'],

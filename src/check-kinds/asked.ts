@@ -3,7 +3,7 @@ import { checkKinds, type KindName } from './all.js'
 import type { CheckKind, Says } from './kind.js'
 import { apiNames } from './spelling.js'
 
-/** The order in which Consul decides where a check asks for several kinds. Kinds of ours alone come after these. */
+/** Consul's precedence when a check specifies several kinds. muster-only kinds come last. */
 const consulPrecedence: readonly KindName[] = [
   'ttl',
   'http',
@@ -17,7 +17,7 @@ const consulPrecedence: readonly KindName[] = [
   'alias',
 ]
 
-/** Kinds that a catalog write without a type implies, in the order in which Consul decides. It knows no others. */
+/** The only kinds that Consul infers for a catalog write without a type, in order of precedence. */
 const consulTypes: readonly KindName[] = ['grpc', 'http', 'ttl', 'tcp', 'alias', 'docker', 'script', 'h2ping']
 
 type Ranked = CheckKind & { readonly name: KindName }
@@ -30,12 +30,12 @@ const rank = (name: KindName): number => {
 const byPrecedence: readonly Ranked[] = [...checkKinds].sort((a, b) => rank(a.name) - rank(b.name))
 const byType = consulTypes.flatMap(name => byPrecedence.filter(kind => kind.name === name))
 
-/** Thousands of checks are read at a start: the few keys of each are looked up, instead of the keys of every kind. */
+/** Startup reads thousands of checks, so look up each check's few keys instead of trying the keys of every kind. */
 const byTarget: ReadonlyMap<string, Ranked> = new Map(
   byPrecedence.flatMap(kind => kind.targets.map(target => [target, kind] as const)),
 )
 
-/** Every kind that a check asks for, in the order in which Consul decides where there are several. One is right. */
+/** Returns every kind that a check specifies, in Consul's order of precedence. A valid check has exactly one. */
 export function kindsOf(written: WrittenCheck): KindName[] {
   const says: Says = key => isSaid(written[key])
   const kinds: KindName[] = []
@@ -51,8 +51,8 @@ const isSaid = (value: unknown): boolean =>
   value !== undefined && value !== '' && !(Array.isArray(value) && value.length === 0)
 
 /**
- * The kind that a check definition in the API's spelling implies in a catalog write, '' when it implies none. `says`:
- * whether there is something under a name of the API.
+ * Infers the kind of a check definition in a catalog write, or returns '' if there is none. `says` returns whether an
+ * API field is set.
  */
 export const impliedType = (says: (apiName: string) => boolean): KindName | '' =>
   byType.find(kind => isAsked(kind, key => says(apiNames.get(key) ?? '')))?.name ?? ''

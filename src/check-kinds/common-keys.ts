@@ -1,6 +1,6 @@
 import type { CheckKeys } from './key.js'
 
-/** Who a check is, whatever it does. How HTTP spells these depends on where the check stands. */
+/** Keys common to all checks. Their HTTP names depend on where the check appears. */
 export const entryKeys: CheckKeys = {
   id: {
     value: 'text',
@@ -29,7 +29,7 @@ export const entryKeys: CheckKeys = {
   },
 }
 
-/** How often a check runs, over what, and what its results come to: for several kinds or all. */
+/** Keys for scheduling, TLS and result handling, shared by several or all kinds. */
 export const runKeys: CheckKeys = {
   interval: {
     value: 'duration',
@@ -101,7 +101,7 @@ const ofPaidEdition = {
   'x-effect-note': 'it is a Consul Enterprise feature',
 }
 
-/** Keys of Consul's paid edition, which only files take. */
+/** Consul Enterprise keys, accepted only in files. */
 export const editionKeys: CheckKeys = {
   namespace: { value: 'text', description: 'Namespace.', default: '', schema: ofPaidEdition },
   partition: { value: 'text', description: 'Admin partition.', default: '', schema: ofPaidEdition },

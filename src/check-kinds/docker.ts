@@ -3,7 +3,6 @@ import { filled } from '../common/filled.js'
 import type { KindOf, Timed } from './kind.js'
 import { timed, timedKept } from './options.js'
 
-/** What a check of the kind `docker` does. */
 export interface DockerOptions extends Timed {
   readonly type: 'docker'
   readonly containerId: string
@@ -14,7 +13,7 @@ export interface DockerOptions extends Timed {
 
 const noArgs: readonly never[] = Object.freeze([])
 
-/** Runs a program inside a container. */
+/** Runs a command inside a container. */
 export const docker: KindOf<DockerOptions> = {
   name: 'docker',
   targets: ['docker_container_id'],

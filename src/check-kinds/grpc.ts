@@ -3,11 +3,10 @@ import { judgeAddress } from './judge.js'
 import type { KindOf, Timed, Tls } from './kind.js'
 import { timed, timedKept, tlsKept, tlsOptions } from './options.js'
 
-/** What a check of the kind `grpc` does. */
 export interface GrpcOptions extends Timed, Tls {
   readonly type: 'grpc'
   readonly address: string
-  /** '' for the server as a whole. */
+  /** '' for the whole server. */
   readonly service: string
   readonly useTls: boolean
 }
@@ -44,7 +43,7 @@ export const grpc: KindOf<GrpcOptions> = {
   kept: { address: isText, service: isText, useTls: isBoolean, ...timedKept, ...tlsKept },
 }
 
-/** `host:port` and the service behind the first slash, '' for the server as a whole. */
+/** Splits `host:port/service` at the first slash. The service is '' if there is none. */
 function split(target: string): [address: string, service: string] {
   const slash = target.indexOf('/')
   return slash < 0 ? [target, ''] : [target.slice(0, slash), target.slice(slash + 1)]

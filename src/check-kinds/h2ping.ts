@@ -3,7 +3,6 @@ import { judgeAddress } from './judge.js'
 import type { KindOf, Timed, Tls } from './kind.js'
 import { timed, timedKept, tlsKept, tlsOptions } from './options.js'
 
-/** What a check of the kind `h2ping` does. */
 export interface H2pingOptions extends Timed, Tls {
   readonly type: 'h2ping'
   readonly address: string

@@ -4,7 +4,6 @@ import { readHttpUrl } from '../common/http-url.js'
 import type { KindOf, Timed, Tls } from './kind.js'
 import { timed, timedKept, tlsKept, tlsOptions } from './options.js'
 
-/** What a check of the kind `http` does. */
 export interface HttpOptions extends Timed, Tls {
   readonly type: 'http'
   readonly url: string
@@ -16,7 +15,7 @@ export interface HttpOptions extends Timed, Tls {
 
 const noHeader: Readonly<Record<string, never>> = Object.freeze({})
 
-/** Asks a URL. */
+/** Requests a URL. */
 export const http: KindOf<HttpOptions> = {
   name: 'http',
   targets: ['http'],

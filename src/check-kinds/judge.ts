@@ -5,7 +5,7 @@ import { isUsualService } from '../common/service-ports.js'
 import type { WrittenCheck } from '../generated/types.js'
 import type { Findings } from './kind.js'
 
-/** Judges the `host:port` that a check is to connect to; `key` is where it stands. */
+/** Validates a check's `host:port`. Diagnostics are reported at `key`. */
 export function judgeAddress(key: string, address: string, findings: Findings): void {
   const read = splitHostPort(address)
   if (read === undefined) {
@@ -30,7 +30,7 @@ export function judgeAddress(key: string, address: string, findings: Findings): 
   }
 }
 
-/** A duration of the check in milliseconds; reports one that cannot be read. */
+/** Parses a duration of the check in milliseconds, and reports an error if it is invalid. */
 export function judgeDuration(
   written: WrittenCheck,
   key: 'interval' | 'timeout' | 'ttl' | 'deregister_critical_service_after',

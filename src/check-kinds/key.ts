@@ -1,24 +1,24 @@
-/** What stands under a key of a check; `textsMap` is an object that has a list of texts under each key. */
+/** The value type of a check key. `textsMap` is a map of string lists. */
 export type KeyValue = 'text' | 'flag' | 'count' | 'duration' | 'texts' | 'textsMap'
 
 /**
- * One key of a check: what files and HTTP bodies may have there. The JSON Schema, the tables that requests are read by
- * and the spelling of answers follow from it.
+ * Describes one key of a check in files and HTTP bodies. The JSON Schema, the request parsing tables and the response
+ * field names are derived from it.
  */
 export interface CheckKey {
   readonly value: KeyValue
-  /** What editors and the reference page say of it. */
+  /** Shown in editors and the reference documentation. */
   readonly description: string
   readonly default?: unknown
-  /** How HTTP spells it, in any case; the first one is what answers show. Without it only files have the key. */
+  /** Its case-insensitive names in the HTTP API. Responses use the first. If omitted, the key exists only in files. */
   readonly api?: readonly [shown: string, ...others: string[]]
-  /** False where the definition that a catalog write may bring does not hold it. */
+  /** False if check definitions in catalog writes do not have this key. */
   readonly inCatalog?: false
-  /** The key that this one is another spelling of, in files. */
+  /** The key that this one is an alias of in files. */
   readonly aliasOf?: string
-  /** Further keywords of its schema: `enum`, `minimum`, and those of `tools/generate.mjs` that begin with `x-`. */
+  /** Additional schema keywords: `enum`, `minimum`, and the `x-` keywords of `tools/generate.mjs`. */
   readonly schema?: Readonly<Record<string, unknown>>
 }
 
-/** Keys by the name that files have for them. */
+/** Keyed by their names in files. */
 export type CheckKeys = Readonly<Record<string, CheckKey>>

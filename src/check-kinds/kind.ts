@@ -2,16 +2,16 @@ import type { Accepts } from '../common/accepts.js'
 import type { WrittenCheck } from '../generated/types.js'
 import type { CheckKeys } from './key.js'
 
-/** Takes what is wrong with a check in a file. `path` leads from the check to the key. */
+/** Collects diagnostics for a check in a file. `path` is relative to the check. */
 export interface Findings {
   error(path: readonly (string | number)[], code: string, message: string, hint?: string): void
   warning(path: readonly (string | number)[], code: string, message: string, hint?: string): void
 }
 
-/** Whether a check says something under a key; an empty text or list says nothing. */
+/** Whether a check sets a key. An empty string or list counts as unset. */
 export type Says = (key: keyof WrittenCheck) => boolean
 
-/** Times of a check that asks something again and again, in milliseconds. */
+/** Timing of a polled check, in milliseconds. */
 export interface Timed {
   /** At least 1000. */
   readonly interval: number
@@ -19,42 +19,42 @@ export interface Timed {
   readonly timeout: number
 }
 
-/** How a check that speaks TLS judges the certificate. */
+/** Certificate verification options of a TLS check. */
 export interface Tls {
-  /** '' for the name in its address. */
+  /** '' uses the host name from the address. */
   readonly tlsServerName: string
   readonly tlsSkipVerify: boolean
 }
 
-/** All that is known of a kind of check besides how it is run. The kinds stand in `all.ts`. */
+/** Describes a check kind, apart from how it runs. All kinds are listed in `all.ts`. */
 export interface CheckKind {
-  /** The `Type` of its checks in answers. */
+  /** The `Type` field in API responses. */
   readonly name: string
-  /** The keys that ask for it, of which one is enough; messages call it by them. */
+  /** Setting any of these keys selects this kind. Messages refer to the kind by them. */
   readonly targets: readonly (keyof WrittenCheck)[]
-  /** One in a file, without its name, as the reference page shows it. */
+  /** An example for the reference documentation, in file syntax and without a name. */
   readonly example: WrittenCheck
-  /** The keys that are there for this kind. Those of all checks stand in `common-keys.ts`. */
+  /** The keys specific to this kind. Shared keys are in `common-keys.ts`. */
   readonly keys: CheckKeys
-  /** It asks something at an interval, and is not told. */
+  /** Whether it runs at an interval instead of receiving updates. */
   readonly polled: boolean
-  /** It starts a program that the check names, which an agent has to allow. */
+  /** Whether it runs a user-specified executable, which the agent must allow. */
   readonly startsProgram?: boolean
-  /** The kind whose targets it needs beside its own, and which error messages name in its place. */
+  /** Another kind whose targets it also requires. Error messages name that kind instead. */
   readonly variantOf?: string
-  /** Whether a check that says something under one of the targets is of this kind, where that alone does not decide. */
+  /** An additional test for this kind, where a target key alone is ambiguous. */
   readonly isAsked?: (says: Says) => boolean
-  /** Judges in a file what this kind alone has, in a check that asks for nothing else. */
+  /** Validates the kind-specific keys of a check in a file that specifies only this kind. */
   readonly judge?: (written: WrittenCheck, findings: Findings) => void
-  /** The advice for a check without a kind that has a key of this one; false if it has none. */
+  /** Reports a check that has no kind but sets a key of this one. Returns false if it sets none. */
   readonly judgeIncomplete?: (written: WrittenCheck, findings: Findings) => boolean
-  /** What a check of this kind does, with its defaults. The text was judged before. */
+  /** Builds the options of a validated check, with defaults. */
   readonly options: (written: WrittenCheck) => { readonly type: string }
-  /** What has to be there of the options when they are read from disk; what lacks any of it is of another version. */
+  /** Validators for persisted options. Options that fail them come from another version. */
   readonly kept: Readonly<Record<string, Accepts>>
 }
 
-/** A kind by what its checks do. */
+/** A check kind, typed by its options. */
 export interface KindOf<Options extends { readonly type: string }> extends CheckKind {
   readonly name: Options['type']
   readonly polled: Options extends Timed ? true : false

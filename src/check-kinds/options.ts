@@ -3,12 +3,12 @@ import { durationOf } from '../common/read-duration.js'
 import type { WrittenCheck } from '../generated/types.js'
 import type { Timed, Tls } from './kind.js'
 
-/** Floor of `interval`, in milliseconds: a check may run once a second, not more often. */
+/** Minimum `interval`, in milliseconds. */
 export const minInterval = 1000
 
 const defaultTimeout = 10_000
 
-/** The times that a check gives. `fallback`: its timeout in milliseconds where it gives none. */
+/** Returns a check's interval and timeout. `fallback` is the default timeout in milliseconds. */
 export function timed(written: WrittenCheck, fallback = defaultTimeout): Timed {
   const timeout = durationOf(written.timeout) ?? 0
   return {
@@ -17,14 +17,13 @@ export function timed(written: WrittenCheck, fallback = defaultTimeout): Timed {
   }
 }
 
-/** How {@link Timed} is kept. */
+/** Validators for a persisted {@link Timed}. */
 export const timedKept = { interval: isNumber, timeout: isNumber }
 
-/** What a check says about certificates. */
 export const tlsOptions = (written: WrittenCheck): Tls => ({
   tlsServerName: written.tls_server_name ?? '',
   tlsSkipVerify: written.tls_skip_verify ?? false,
 })
 
-/** How {@link Tls} is kept. */
+/** Validators for a persisted {@link Tls}. */
 export const tlsKept = { tlsServerName: isText, tlsSkipVerify: isBoolean }

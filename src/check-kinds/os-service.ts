@@ -2,13 +2,12 @@ import { isText } from '../common/accepts.js'
 import type { KindOf, Timed } from './kind.js'
 import { timed, timedKept } from './options.js'
 
-/** What a check of the kind `os_service` does. */
 export interface OsServiceOptions extends Timed {
   readonly type: 'os_service'
   readonly service: string
 }
 
-/** Asks the operating system about one of its services. */
+/** Checks the state of an operating system service. */
 export const osService: KindOf<OsServiceOptions> = {
   name: 'os_service',
   targets: ['os_service'],

@@ -24,8 +24,8 @@ const duration = {
 }
 
 /**
- * The JSON Schema of a check in a file, which `tools/generate.mjs` takes from here: validators, types and key tables
- * are made of it, and `schemas/check.schema.json`. Other spellings stand behind the keys that they mean.
+ * Returns the JSON Schema of a check in a file. `tools/generate.mjs` uses it to generate validators, types, key tables
+ * and `schemas/check.schema.json`. Aliases come after the canonical keys.
  */
 export function checkSchema(): JsonSchema {
   const keys = [entryKeys, ...checkKinds.map(kind => kind.keys), runKeys, editionKeys].flatMap(table =>

@@ -2,18 +2,17 @@ import { isTexts } from '../common/accepts.js'
 import type { KindOf, Timed } from './kind.js'
 import { timed, timedKept } from './options.js'
 
-/** What a check of the kind `script` does. */
 export interface ScriptOptions extends Timed {
   readonly type: 'script'
   readonly args: readonly string[]
 }
 
-/** Scripts have longer than other checks: they often ask something else in turn. */
+/** Longer than for other checks, since scripts often call other services. */
 const scriptTimeout = 30_000
 
 const noArgs: readonly never[] = Object.freeze([])
 
-/** Runs a program on this machine. */
+/** Runs a command on this machine. */
 export const script: KindOf<ScriptOptions> = {
   name: 'script',
   targets: ['args'],

@@ -2,24 +2,24 @@ import { checkKinds } from './all.js'
 import { runKeys } from './common-keys.js'
 import type { CheckKey, CheckKeys } from './key.js'
 
-/** The keys of every kind, and those about running a check that all have. */
+/** The keys of every kind, plus the shared run keys. */
 const all: readonly [name: string, key: CheckKey][] = [...checkKinds.map(({ keys }) => keys), runKeys].flatMap(
   (keys: CheckKeys) => Object.entries(keys),
 )
 
-/** A key that HTTP takes: its name in files, its spellings there of which the first one is shown, and what it holds. */
+/** A check key in the HTTP API. `name` is its name in files, and responses use the first of its `spellings`. */
 export interface ApiKey {
   readonly name: string
   readonly spellings: readonly [shown: string, ...others: string[]]
   readonly value: CheckKey['value']
-  /** Whether the definition in a catalog write may hold it. */
+  /** Whether check definitions in catalog writes have this key. */
   readonly inCatalog: boolean
 }
 
-/** What HTTP takes of what a check does. Who a check is, and whose, is no part of that. */
+/** The keys that define how a check runs. Excludes identity keys such as ID, name and service. */
 export const apiKeys: readonly ApiKey[] = all.flatMap(([name, { api, value, inCatalog = true }]) =>
   api === undefined ? [] : [{ name, spellings: api, value, inCatalog }],
 )
 
-/** How answers spell a key, by its name in files. */
+/** Maps key names in files to field names in API responses. */
 export const apiNames: ReadonlyMap<string, string> = new Map(apiKeys.map(({ name, spellings }) => [name, spellings[0]]))

@@ -3,14 +3,13 @@ import { judgeAddress } from './judge.js'
 import type { KindOf, Timed, Tls } from './kind.js'
 import { timed, timedKept, tlsKept, tlsOptions } from './options.js'
 
-/** What a check of the kind `tcp` does. */
 export interface TcpOptions extends Timed, Tls {
   readonly type: 'tcp'
   readonly address: string
   readonly useTls: boolean
 }
 
-/** Opens a connection. */
+/** Opens a TCP connection. */
 export const tcp: KindOf<TcpOptions> = {
   name: 'tcp',
   targets: ['tcp'],

@@ -3,20 +3,19 @@ import { judgeAddress } from './judge.js'
 import type { KindOf, Timed, Tls } from './kind.js'
 import { timed, timedKept, tlsKept, tlsOptions } from './options.js'
 
-/** What a check of the kind `tls` does. */
 export interface TlsCheckOptions extends Timed, Tls {
   readonly type: 'tls'
   readonly address: string
-  /** It warns while the certificate has fewer days left than this. */
+  /** Warn if the certificate expires in fewer days than this. */
   readonly warningDays: number
-  /** It is critical while the certificate has fewer days left than this. */
+  /** Critical if the certificate expires in fewer days than this. */
   readonly criticalDays: number
 }
 
 const defaultWarningDays = 28
 const defaultCriticalDays = 7
 
-/** Reads a server's certificate and judges how long it is still valid. */
+/** Checks how long a server's certificate remains valid. */
 export const tls: KindOf<TlsCheckOptions> = {
   name: 'tls',
   targets: ['tls'],

@@ -3,13 +3,12 @@ import { durationOf } from '../common/read-duration.js'
 import { judgeDuration } from './judge.js'
 import type { KindOf } from './kind.js'
 
-/** What a check of the kind `ttl` does. */
 export interface TtlOptions {
   readonly type: 'ttl'
   readonly ttl: number
 }
 
-/** The application reports itself, at least once in `ttl` milliseconds. */
+/** The application must report at least every `ttl` milliseconds. */
 export const ttl: KindOf<TtlOptions> = {
   name: 'ttl',
   targets: ['ttl'],

@@ -3,7 +3,6 @@ import { judgeAddress } from './judge.js'
 import type { KindOf, Timed } from './kind.js'
 import { timed, timedKept } from './options.js'
 
-/** What a check of the kind `udp` does. */
 export interface UdpOptions extends Timed {
   readonly type: 'udp'
   readonly address: string

@@ -18,8 +18,8 @@ interface Alias {
 }
 
 /**
- * The checks that mirror others: looked at after each change of anything they could mirror (all of one tick together)
- * and once a minute. Only a result that differs from the last one is reported, or an alias would answer its own report.
+ * Evaluates alias checks after any change to their possible targets (once per tick) and every minute. Reports only
+ * changed results, since an alias would otherwise react to its own report.
  */
 export class AliasChecks {
   readonly #clock: Clock
@@ -78,7 +78,7 @@ export class AliasChecks {
 
   #look(): void {
     for (const [id, check] of [...this.#checks]) {
-      // A report of this round may have stopped the check.
+      // An earlier report in this round may have stopped the check.
       if (this.#checks.get(id) !== check) continue
       const result = aliasResult(id, check.target, this.#source.statusOf(check.target), check.definition.outputMaxSize)
       if (check.last?.status === result.status && check.last.output === result.output) continue
@@ -88,7 +88,7 @@ export class AliasChecks {
   }
 }
 
-/** What an alias check makes of its target's checks: the worst of them. */
+/** Returns the worst status among the target's checks. */
 function aliasResult(
   id: string,
   target: Target,
@@ -103,12 +103,12 @@ function aliasResult(
       output: `Service ${service} could not be found on ${node === '' ? 'this node' : `node ${node}`}`,
     }
   }
-  // Leave out the alias itself: it would keep its own state for ever.
+  // Exclude the alias itself, or it would keep its own status forever.
   const others = found.filter(check => check.id !== id)
   if (others.length === 0) return { status: 'passing', output: 'No checks found.' }
   const worst = others.find(check => check.status === 'critical') ?? others.find(check => check.status === 'warning')
   if (worst === undefined) return { status: 'passing', output: 'All checks passing.' }
-  // Limit the output: aliases in a circle would quote each other without end.
+  // Limit the output, since circular aliases would quote each other endlessly.
   return {
     status: worst.status,
     output: firstBytes(`Aliased check "${worst.name}" failing: ${worst.output}`, outputMaxSize),

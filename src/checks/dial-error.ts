@@ -12,16 +12,13 @@ const reasons: Readonly<Record<string, string>> = {
   EAI_AGAIN: 'temporary failure in name resolution',
 }
 
-/**
- * Why a connection could not be made or broke, in the words that operators know from Go programs: `connect: connection
- * refused`.
- */
+/** Describes a network error as Go does, such as `connect: connection refused`. */
 export function networkReason(error: unknown): string {
-  // Where a name has several addresses, Node tries each and reports them together.
+  // If a name has several addresses, Node tries each and aggregates the errors.
   const last: unknown = error instanceof AggregateError ? error.errors.at(-1) : error
   return reasons[errorCode(last) ?? ''] ?? errorMessage(last)
 }
 
-/** `dial tcp 127.0.0.1:81: connect: connection refused`, the output of a check that could not reach its target. */
+/** Formats the output of a check that could not connect: `dial tcp 127.0.0.1:81: connect: connection refused`. */
 export const dialError = (network: 'tcp' | 'udp', address: string, error: unknown): string =>
   `dial ${network} ${address}: ${networkReason(error)}`

@@ -2,10 +2,7 @@ import { isIP } from 'node:net'
 import type { HostPort } from '../common/host-port.js'
 import { lookUp } from '../common/look-up.js'
 
-/**
- * What to connect to: a name with addresses of both families is tried on all of them. `timeout`: milliseconds for the
- * whole.
- */
+/** Returns connect options that try both IPv4 and IPv6 addresses of a name. `timeout` is the total in milliseconds. */
 export const dialTarget = ({ host, port }: HostPort, timeout: number) => ({
   host,
   port,
@@ -14,6 +11,6 @@ export const dialTarget = ({ host, port }: HostPort, timeout: number) => ({
   autoSelectFamilyAttemptTimeout: Math.max(250, Math.floor(timeout / 3)),
 })
 
-/** The name that a certificate has to be for: the one that the check gives, else the host unless it is an address. */
+/** Returns the TLS server name: the configured one, or else the host unless it is an IP address. */
 export const expectedName = (given: string, host: string): string =>
   given !== '' ? given : isIP(host) === 0 ? host : ''

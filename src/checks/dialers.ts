@@ -1,19 +1,18 @@
 import { Socket, type TcpNetConnectOpts } from 'node:net'
 
-/** Unused sockets that are kept: as many as checks that run in one turn of a large agent. */
+/** Maximum idle sockets: about as many checks as a large agent runs at a time. */
 const maxIdle = 64
 
 /**
- * Makes connections only to see that they can be made, with sockets that are used again: a new one costs more time than
- * all else of such a connection, and what it leaves behind outlives its use. For addresses, not for names, which are
- * tried on several sockets.
+ * Probes TCP connections with pooled sockets, since creating a socket costs more than the rest of the probe and leaves
+ * long-lived garbage. Only for IP addresses, because names are tried on several sockets.
  */
 export class Dialers {
   readonly #idle: Dialer[] = []
 
   /**
-   * Connects, and calls `done` once: with the error where it cannot. The function that it returns gives the connection
-   * up, whether it is made or not.
+   * Connects and calls `done` once, with the error on failure. Returns a function that closes the connection or cancels
+   * the attempt.
    */
   dial(target: TcpNetConnectOpts, done: (error?: unknown) => void): () => void {
     const dialer = this.#idle.pop() ?? new Dialer(this.#free)
@@ -25,12 +24,12 @@ export class Dialers {
   }
 }
 
-/** One socket, and the check run that uses it at the time. */
+/** One socket and the check run that is using it. */
 class Dialer {
   readonly #socket = new Socket()
   #done: ((error?: unknown) => void) | undefined
 
-  /** `free` is called each time that the socket can be used again. */
+  /** `free` is called whenever the socket can be reused. */
   constructor(free: (dialer: Dialer) => void) {
     this.#socket.on('connect', () => {
       this.#end()
@@ -38,7 +37,7 @@ class Dialer {
     this.#socket.on('error', error => {
       this.#end(error)
     })
-    // Only now may it connect again.
+    // A socket can reconnect only after `close`.
     this.#socket.on('close', () => {
       free(this)
     })

@@ -7,12 +7,12 @@ import { DockerFrames } from './docker-frames.js'
 /** Where the Docker engine listens. */
 export type DockerEndpoint = { readonly socketPath: string } | { readonly host: string; readonly port: number }
 
-/** Answers of the engine's JSON calls are small; one that is larger than this is not from a Docker engine. */
+/** The Docker API's JSON responses are small, so a larger one is not from Docker. */
 const maxAnswer = 1 << 20
 
 /**
- * Reads a DOCKER_HOST value; without one, the usual socket.
- * @throws MusterError DOCKER_HOST for what is neither `unix://` nor `tcp://` or `http://`.
+ * Parses a DOCKER_HOST value, defaulting to the standard socket.
+ * @throws MusterError DOCKER_HOST unless the scheme is `unix://`, `tcp://` or `http://`
  */
 export function dockerEndpoint(text: string | undefined): DockerEndpoint {
   if (text === undefined || text === '') return { socketPath: '/var/run/docker.sock' }
@@ -24,7 +24,7 @@ export function dockerEndpoint(text: string | undefined): DockerEndpoint {
   throw new MusterError('DOCKER_HOST', `DOCKER_HOST is "${text}": unix://PATH and tcp://HOST:PORT are understood`)
 }
 
-/** Makes one call and reads its JSON answer. Rejects with the engine's own message when it refuses. */
+/** Sends a request and parses the JSON response. Rejects with Docker's message on an error status. */
 export async function dockerJson(
   endpoint: DockerEndpoint,
   method: 'GET' | 'POST',
@@ -37,8 +37,8 @@ export async function dockerJson(
 }
 
 /**
- * Makes a call whose answer is a multiplexed stream, and gives `on` the bytes of stdout and stderr; resolves at its
- * end.
+ * Sends a request with a multiplexed stream response and passes the stdout and stderr bytes to `on`. Resolves when the
+ * stream ends.
  */
 export async function dockerStream(
   endpoint: DockerEndpoint,
@@ -99,7 +99,7 @@ function refusal(status: number, body: string): string {
     const { message } = fieldsOf(JSON.parse(body) as unknown)
     if (typeof message === 'string') return `${message} (status ${status})`
   } catch {
-    // Not JSON: shown as it is.
+    // Not JSON: fall back to the raw body.
   }
   return `status ${status}: ${body.slice(0, 200)}`
 }

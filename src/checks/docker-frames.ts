@@ -1,7 +1,6 @@
 /**
- * Takes apart the stream of an attached program without a terminal: frames of an 8-byte header (stream number, three
- * zeros, length as a big-endian 32-bit number) and that many bytes. A frame's bytes are passed on as they come, so a
- * frame of any length takes no memory.
+ * Demultiplexes Docker's attach stream without a TTY. Each frame has an 8-byte header (stream number, three zero bytes,
+ * 32-bit big-endian length) and a payload. Payloads are passed on without buffering.
  */
 export class DockerFrames {
   readonly #on: (chunk: Buffer) => void

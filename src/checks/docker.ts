@@ -9,8 +9,8 @@ import { withDeadline } from '../common/with-deadline.js'
 type Options = Parameters<PolledKind<'docker'>['run']>[0]
 
 /**
- * Runs a program inside a container: exit 0 is passing, 1 warning, anything else critical. Talks to DOCKER_HOST or the
- * usual socket.
+ * Runs a command in a container: exit code 0 is passing, 1 warning, anything else critical. Uses DOCKER_HOST or the
+ * standard socket.
  */
 export const docker: PolledKind<'docker'> = {
   type: 'docker',
@@ -71,7 +71,8 @@ async function createExec(endpoint: DockerEndpoint, options: Options, signal: Ab
 }
 
 /**
- * With a shell, one argument is a line for it; several are a program and its arguments, which the shell only starts.
+ * With a shell, a single argument is a command line. Several arguments are a command and its arguments, which the shell
+ * only executes.
  */
 function command({ shell, args }: Options): readonly string[] {
   if (shell === '') return args

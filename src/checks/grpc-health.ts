@@ -5,19 +5,18 @@ import { Reader, Writer } from '../common/protobuf.js'
  * `HealthCheckResponse { ServingStatus status = 1 }`.
  */
 
-/** The bytes of a request. */
 export function encodeHealthRequest(service: string): Buffer {
   const writer = new Writer()
   writer.text(1, service)
   return writer.finish()
 }
 
-/** The tag of a response's status: field 1, a number. */
+/** Protobuf tag of the response status: field 1, varint. */
 const statusTag = 0x08
 
 /**
- * The status number of a response; 0 (UNKNOWN) when it is absent, as protobuf has it.
- * @throws MalformedMessage for bytes that are no message
+ * Decodes the status of a response. Absent means 0 (UNKNOWN), as in protobuf.
+ * @throws MalformedMessage
  */
 export function decodeServingStatus(bytes: Buffer): number {
   const reader = new Reader(bytes)
@@ -30,6 +29,6 @@ export function decodeServingStatus(bytes: Buffer): number {
   return status
 }
 
-/** `NOT_SERVING` for 2, and so on. */
+/** Returns the enum name, such as `NOT_SERVING` for 2. */
 export const servingStatusName = (status: number): string =>
   ['UNKNOWN', 'SERVING', 'NOT_SERVING', 'SERVICE_UNKNOWN'][status] ?? `status ${status}`

@@ -7,14 +7,14 @@ import { withDeadline } from '../common/with-deadline.js'
 
 type Options = Parameters<PolledKind<'grpc'>['run']>[0]
 
-/** Calls grpc.health.v1.Health/Check: SERVING is passing, all else critical. */
+/** Calls grpc.health.v1.Health/Check: SERVING is passing, anything else critical. */
 export const grpc: PolledKind<'grpc'> = {
   type: 'grpc',
   async run(options, { signal, tls }) {
     const at = await readAddress(options.address, 'tcp')
     if (typeof at === 'string') return { status: 'critical', output: at }
     const target = options.service === '' ? options.address : `${options.address}/${options.service}`
-    // Loaded with the first gRPC check, because it takes longer than the rest of the agent.
+    // Imported lazily, because it takes longer to load than the rest of the agent.
     const library = await import('@grpc/grpc-js')
     const client = open(library, options, at, tls)
     const ended = await withDeadline<CheckResult>(signal, options.timeout, done => {
@@ -45,7 +45,7 @@ function open(library: typeof Library, options: Options, at: HostPort, tls: Chec
   const name = options.useTls ? options.tlsServerName || tls.serverName() : options.tlsServerName
   const host = bracketed(at.host)
   return new library.Client(`${host}:${at.port}`, credentials, {
-    // Each run makes its own connection, straight to the target and without asking DNS for service configs.
+    // Each run makes its own direct connection, without DNS lookups for service configs.
     'grpc.use_local_subchannel_pool': 1,
     'grpc.enable_http_proxy': 0,
     'grpc.service_config_disable_resolution': 1,

@@ -7,7 +7,7 @@ import { networkReason } from './dial-error.js'
 import type { CheckResult, PolledKind } from './types.js'
 import { withDeadline } from '../common/with-deadline.js'
 
-/** Passing when an HTTP/2 server answers a ping frame. */
+/** Passes if an HTTP/2 server acknowledges a PING frame. */
 export const h2ping: PolledKind<'h2ping'> = {
   type: 'h2ping',
   async run(options, { signal, tls }) {
@@ -35,7 +35,7 @@ export const h2ping: PolledKind<'h2ping'> = {
       session.on('close', () => {
         failed(new Error('the server closed the connection'))
       })
-      // The server's settings prove that it speaks HTTP/2; without them a ping would go to any TCP port.
+      // Wait for the server's SETTINGS frame, which proves that it speaks HTTP/2.
       session.once('remoteSettings', () => {
         connected = true
         session.ping(error => {

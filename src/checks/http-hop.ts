@@ -3,7 +3,7 @@ import type { PolledKind } from './types.js'
 
 type Options = Parameters<PolledKind<'http'>['run']>[0]
 
-/** The request that a check's definition describes. Throws for a URL that is none. */
+/** Builds the initial request of a check. Throws if the URL is invalid. */
 export function firstHop(options: Options): Hop {
   const headers: Record<string, string | string[]> = {
     'user-agent': 'Consul Health Check',
@@ -15,7 +15,7 @@ export function firstHop(options: Options): Hop {
     const first = values[0]
     if (first !== undefined) headers[key] = values.length === 1 || key === 'host' ? first : [...values]
   }
-  // Node would leave it out for a GET with a body.
+  // Node would omit it for a GET with a body.
   if (options.body !== '') headers['content-length'] = String(Buffer.byteLength(options.body))
   return { url: target(options.url), method: options.method, headers, body: options.body }
 }

@@ -15,24 +15,23 @@ import type { CheckResult, CheckTls, PolledKind } from './types.js'
 
 type Options = Parameters<PolledKind<'http'>['run']>[0]
 
-/** Bytes of headers that an answer may have, as many as Go's client takes. */
+/** Maximum size of response headers in bytes, as in Go's client. */
 const maxHeaderSize = 10 << 20
 
-// A new connection each time: a kept one would hide that the server takes no more. No TLS session either, so that each
-// run sees the certificate.
+// No keep-alive, which would hide a server that no longer accepts connections. No TLS session cache either, so each run
+// verifies the certificate.
 const agent = new Agent({ keepAlive: false })
 const secureAgent = new SecureAgent({ keepAlive: false, maxCachedSessions: 0 })
 
-/** The first line of an answer. */
 interface Answer {
   readonly code: number
   readonly phrase: string
 }
 
 /**
- * Asks a URL: 2xx is passing, 429 warning, any other status critical. The timeout is for redirects, headers and body
- * together. The status decides as soon as it is there: a body that breaks off, cannot be decoded or does not end in
- * time is shown as far as it was read.
+ * Requests a URL: 2xx is passing, 429 warning, any other status critical. The timeout covers redirects, headers and
+ * body. The status code alone decides the result; a truncated, malformed or slow body is reported as far as it was
+ * read.
  */
 export const http: PolledKind<'http'> = {
   type: 'http',
@@ -56,7 +55,7 @@ export const http: PolledKind<'http'> = {
   },
 }
 
-/** That nothing more comes; `message` says why where there was no answer. */
+/** The end of an exchange. `message` gives the reason if there was no response. */
 interface Ended {
   readonly message?: string
 }
@@ -66,7 +65,7 @@ function statusOf(code: number): CheckResult['status'] {
   return code === 429 ? 'warning' : 'critical'
 }
 
-/** One run: sends the request, follows redirects and collects the body of the last answer. */
+/** One run: sends the request, follows redirects and collects the body of the final response. */
 class Exchange {
   readonly #options: Options
   readonly #tls: CheckTls
@@ -80,14 +79,14 @@ class Exchange {
     this.#tail = tail
   }
 
-  /** What was read of the answer's body, its last bytes. */
+  /** Returns the last bytes read from the response body. */
   body(): string {
     return this.#tail.text()
   }
 
-  /** Calls `done` at the end of the body, or when there will be none; returns what cancels the run. */
+  /** Calls `done` when the body ends or the request fails. Returns a function that cancels the run. */
   start(done: (ended: Ended) => void): () => void {
-    // Bad URLs, header names and values are thrown by Node.
+    // Node throws on invalid URLs, header names and header values.
     const attempt = (run: () => void): void => {
       try {
         run()
@@ -97,7 +96,7 @@ class Exchange {
     }
     const send = (hop: Hop, redirectsLeft: number): void => {
       const request = (this.#current = open(hop, this.#options, this.#tls))
-      // A request that a redirect has replaced may still report that it was cut off.
+      // A request that was replaced by a redirect may still emit an error.
       request.on('error', error => {
         if (request === this.#current) done(this.#broken(hop, error))
       })
@@ -140,8 +139,8 @@ class Exchange {
   }
 
   /**
-   * The end of a connection that broke, or whose answer Node's parser refuses even so: then the status line is all that
-   * is read of it.
+   * Handles a broken connection or a response that even the lenient parser rejects. In that case only the status line
+   * is used.
    */
   #broken(hop: Hop, error: Error): Ended {
     this.answer ??= statusLine(error)
@@ -149,7 +148,7 @@ class Exchange {
   }
 }
 
-/** The answer whose headers cannot be read, as far as its first line goes. Node hands it over with the error. */
+/** Extracts the status line from the raw packet that Node attaches to a parse error. */
 function statusLine(error: Error): Answer | undefined {
   if (!('rawPacket' in error) || !Buffer.isBuffer(error.rawPacket)) return undefined
   const [, code, phrase = ''] =
@@ -168,13 +167,13 @@ function open(hop: Hop, options: Options, { context, serverName }: CheckTls): Cl
     method: hop.method,
     headers: { host: url.host, ...hop.headers },
     ...(auth !== undefined && auth !== null ? { auth } : {}),
-    // A checker takes what servers send, as Go's client does: bare line feeds, a length beside chunks, control
+    // Be as lenient as Go's client: accept bare line feeds, Content-Length with chunked encoding, and control
     // characters.
     insecureHTTPParser: true,
     maxHeaderSize,
   }
   if (url.protocol === 'http:') return requestPlain({ ...common, agent })
-  // A variable, since the types of Node.js do not know that requests take a context as connections do.
+  // A separate variable, because Node's request types lack `secureContext`.
   const secure = {
     ...common,
     agent: secureAgent,

@@ -10,7 +10,7 @@ import { tls } from './tls.js'
 import type { CheckResult, PolledKind, RunContext } from './types.js'
 import { udp } from './udp.js'
 
-/** How each kind of polled check is run. */
+/** The implementation of each polled check kind. */
 export const kinds = {
   docker,
   grpc,
@@ -23,7 +23,7 @@ export const kinds = {
   udp,
 } as const satisfies { readonly [Name in PolledName]: PolledKind<Name> }
 
-/** Runs a check of whatever kind once. */
+/** Runs a polled check once. */
 export function askKind(options: PolledOptions, context: RunContext): Promise<CheckResult> {
   const kind: { run(options: PolledOptions, context: RunContext): Promise<CheckResult> } = kinds[options.type]
   return kind.run(options, context)

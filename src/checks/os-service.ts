@@ -3,10 +3,12 @@ import { errorCode } from '../common/errors.js'
 import { runProcess } from '../common/process.js'
 import type { CheckResult, PolledKind } from './types.js'
 
-/** States of a systemd unit in which it is on its way to `active`. */
+/** systemd unit states that lead to `active`. */
 const transient = new Set(['activating', 'reloading', 'refreshing', 'maintenance'])
 
-/** Asks systemd for the state of a unit: `active` is passing, on the way there is warning, all else critical. */
+/**
+ * Queries systemd for a unit's state: `active` is passing, transitional states are warning, anything else is critical.
+ */
 export const osService: PolledKind<'os_service'> = {
   type: 'os_service',
   async run(options, { signal, outputMaxSize }) {
@@ -36,7 +38,7 @@ const reason = (error: Error): string =>
   errorCode(error) === 'ENOENT' ? 'there is no systemctl in $PATH' : `systemctl does not start: ${error.message}`
 
 function byState(service: string, state: string): CheckResult {
-  // Anything but one word is an error of systemctl, e.g. that there is no systemd to talk to.
+  // Anything but a single word is an error from systemctl, such as systemd not running.
   const said = /^[a-z-]+$/.test(state) ? ` is ${state}` : `: ${state === '' ? 'no answer' : state}`
   const output = `Service "${service}"${said}`
   return { status: state === 'active' ? 'passing' : transient.has(state) ? 'warning' : 'critical', output }

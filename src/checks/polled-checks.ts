@@ -9,27 +9,26 @@ import { Schedule, type Scheduled } from './schedule.js'
 import { count, fullCounts, type Counts } from './thresholds.js'
 import type { CheckResult, RunnerDependencies } from './types.js'
 
-/** A check without a known status runs within this time of its start... */
+/** A check without a known status first runs within this many milliseconds... */
 const freshWindow = 200
-/** ...plus this for each check that has not had its first run yet, which spreads a start with thousands... */
+/** ...plus this for each check still waiting for its first run, which staggers a start with thousands... */
 const spreadPerCheck = 1
-/** ...and never later than this, as for a check that comes with its last status. */
+/** ...but never later than this, which is also the window for a check with a restored status. */
 const maxStagger = 10_000
 
 /**
- * Turns are moved to the nearest multiple of so many milliseconds of the clock, at the most, and of so much of the
- * interval: thousands of checks then wake the process ten times a second, with many sockets each time, which takes half
- * the time that one wake for each takes.
+ * Run times are rounded to a multiple of `ms` or of `share` of the interval, whichever is less. Thousands of checks
+ * then wake the process only ten times a second, which halves their CPU time.
  */
 const together = { ms: 100, share: 0.01 }
 
-/** The turn nearest to a time at which other checks of that interval run too. */
+/** Rounds a time so that checks with the same interval run together. */
 function sharedTurn(at: number, interval: number): number {
   const step = Math.floor(Math.min(together.ms, interval * together.share))
   return step < 2 ? at : Math.round(at / step) * step
 }
 
-/** One running check. Kept small: there are thousands. */
+/** One scheduled check. Kept small, since there are thousands. */
 class Polled implements Scheduled {
   due = 0
   place = -1
@@ -38,9 +37,9 @@ class Polled implements Scheduled {
   counts: Counts = fullCounts
   hasRun = false
   stopped = false
-  /** Ends the run that is on its way. */
+  /** Aborts the run in progress. */
   run: End | undefined
-  /** The check that has replaced this one, whose turn came while the last run of this one was still ending. */
+  /** The check that replaced this one and became due before this one's last run had finished. */
   successor: Polled | undefined
   constructor(definition: CheckDefinition, options: PolledOptions) {
     this.definition = definition
@@ -48,7 +47,7 @@ class Polled implements Scheduled {
   }
 }
 
-/** The checks that ask: when each runs, never two runs of one at once, and a bounded number of all. */
+/** Schedules polled checks. Runs of one check never overlap, and total concurrency is bounded. */
 export class PolledChecks {
   readonly #deps: Pick<RunnerDependencies, 'clock' | 'random' | 'tls'>
   readonly #report: (definition: CheckDefinition, result: CheckResult) => void
@@ -56,9 +55,9 @@ export class PolledChecks {
   readonly #checks = new Map<string, Polled>()
   readonly #schedule: Schedule<Polled>
   readonly #concurrency: number
-  /** Those whose turn has come while as many ran as may run at once. */
+  /** Checks that are due but waiting for the concurrency limit. */
   readonly #waiting: Polled[] = []
-  /** Stopped checks by id whose last run has not ended yet. */
+  /** Stopped checks whose last run has not finished, by ID. */
   readonly #ending = new Map<string, Polled>()
   #running = 0
   #allEnded: Deferred<void> | undefined
@@ -78,7 +77,7 @@ export class PolledChecks {
     this.#concurrency = deps.concurrency
   }
 
-  /** `known`: the check's status is known from before, so its first run may take its time. */
+  /** `known` means that the check has a restored status, so its first run is not urgent. */
   start(definition: CheckDefinition, options: PolledOptions, known: boolean): void {
     const check = new Polled(definition, options)
     this.#checks.set(definition.id, check)
@@ -102,7 +101,7 @@ export class PolledChecks {
     check.run.abort()
   }
 
-  /** Stops all and waits until every aborted run has ended. */
+  /** Stops all checks and waits for aborted runs to finish. */
   async close(): Promise<void> {
     for (const id of [...this.#checks.keys()]) this.stop(id)
     this.#schedule.close()
@@ -127,7 +126,7 @@ export class PolledChecks {
     else void this.#run(check)
   }
 
-  /** One run costs one promise here: there are hundreds a second. */
+  /** Allocates only one promise per run, since there are hundreds per second. */
   async #run(check: Polled): Promise<void> {
     this.#running++
     if (!check.hasRun) {

@@ -2,9 +2,7 @@ import type { Clock, Timer } from '../common/clock.js'
 import type { CheckStatus } from '../common/health.js'
 import type { CheckDefinition } from '../config/index.js'
 
-/**
- * How often the clocks are looked at. Consul's interval: a service goes up to this much later than its setting says.
- */
+/** Scan interval in milliseconds, as in Consul. A service may be deregistered up to this much later than configured. */
 const lookEvery = 30_000
 
 interface Watched {
@@ -14,9 +12,9 @@ interface Watched {
 }
 
 /**
- * Finds services whose check has been critical for longer than its deregister_critical_service_after. The clock starts
- * with the first critical status that is reported (one a check was registered with does not count) and any other status
- * stops it. A service is named at each look until its checks are gone, so that a removal that failed is tried again.
+ * Finds services whose check has been critical for longer than `deregister_critical_service_after`. The timer starts
+ * with the first reported critical status (the initial status does not count), and any other status resets it. A
+ * service is reported on every scan until its checks are gone, so a failed removal is retried.
  */
 export class Reaper {
   readonly #clock: Clock
@@ -29,7 +27,7 @@ export class Reaper {
     this.#reap = reap
   }
 
-  /** Starts afresh with a check. Checks of the node and those without the setting are left alone. */
+  /** Starts or restarts tracking a check. Ignores node checks and checks without the setting. */
   watch(definition: CheckDefinition): void {
     this.forget(definition.id)
     const { id, serviceId, deregisterCriticalServiceAfter: after } = definition

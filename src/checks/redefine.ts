@@ -1,8 +1,8 @@
 import type { CheckDefinition } from '../config/index.js'
 
 /**
- * Replaces the definition of a check by one that is run in the same way, so that its schedule and its last result stay:
- * only its name, its notes or the like have changed. Does nothing for a check that does not run.
+ * Replaces a check's definition when only fields such as name or notes changed, keeping its schedule and last result.
+ * Does nothing if the check is not running.
  */
 export function redefine(
   checks: ReadonlyMap<string, { definition: CheckDefinition }>,

@@ -8,7 +8,7 @@ import { Reaper } from './reaper.js'
 import { TtlChecks } from './ttl-checks.js'
 import type { CheckReports, CheckResult, CheckRunner, ResumedState, RunnerDependencies } from './types.js'
 
-/** Builds the runner of one agent's checks. Nothing runs before `start`. */
+/** Creates an agent's check runner. Nothing runs before `start`. */
 export const createCheckRunner = (deps: RunnerDependencies): CheckRunner => new Runner(deps)
 
 class Runner implements CheckRunner {
@@ -110,9 +110,7 @@ class Runner implements CheckRunner {
   }
 }
 
-/**
- * Whether two definitions differ in nothing that running them depends on: name, notes, token and the like may differ.
- */
+/** Whether two definitions run the same way. Name, notes, token and similar fields may differ. */
 function asksTheSame(a: CheckDefinition, b: CheckDefinition): boolean {
   return (
     a === b

@@ -1,14 +1,14 @@
 import type { Clock, Timer } from '../common/clock.js'
 
-/** Something with a time to wake. `due` and `place` belong to the {@link Schedule} it is in; `place` begins as -1. */
+/** An item in a {@link Schedule}, which manages both fields. `place` is the heap index and must start as -1. */
 export interface Scheduled {
   due: number
   place: number
 }
 
 /**
- * Wakes items at their times (milliseconds of the monotonic clock) with one timer for all of them: a binary heap,
- * so that thousands of checks cost neither a timer nor a closure each.
+ * Wakes items at their due times (monotonic milliseconds). Uses a binary heap and one timer, so thousands of checks
+ * need no timers or closures of their own.
  */
 export class Schedule<Item extends Scheduled> {
   readonly #clock: Clock
@@ -27,7 +27,7 @@ export class Schedule<Item extends Scheduled> {
     return this.#heap.length
   }
 
-  /** Puts an item in, or moves it. It is woken once, then it is out. */
+  /** Adds or reschedules an item. It is removed when it wakes. */
   set(item: Item, due: number): void {
     item.due = due
     if (item.place < 0) {
@@ -38,7 +38,7 @@ export class Schedule<Item extends Scheduled> {
     this.#arm()
   }
 
-  /** Takes an item out; does nothing when it is not in. */
+  /** Removes an item if it is scheduled. */
   remove(item: Item): void {
     if (item.place < 0) return
     const last = this.#heap.pop()
@@ -62,7 +62,7 @@ export class Schedule<Item extends Scheduled> {
     this.#armedFor = Number.POSITIVE_INFINITY
     this.#waking = true
     const now = this.#clock.monotonic()
-    // Only what was due at this moment: an item that is set to "now" while it wakes waits for the next round.
+    // Collect the due items first, so that an item rescheduled for now waits for the next round.
     const due: Item[] = []
     for (let first = this.#heap[0]; first !== undefined && first.due <= now; first = this.#heap[0]) {
       this.remove(first)
@@ -87,7 +87,7 @@ export class Schedule<Item extends Scheduled> {
           })
   }
 
-  /** Moves an item up or down to where its time belongs. */
+  /** Sifts an item up or down the heap. */
   #settle(item: Item): void {
     const heap = this.#heap
     while (item.place > 0) {

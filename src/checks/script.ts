@@ -3,7 +3,7 @@ import { errorCode } from '../common/errors.js'
 import { runProcess } from '../common/process.js'
 import type { PolledKind } from './types.js'
 
-/** Runs a program: exit 0 is passing, 1 warning, anything else critical. */
+/** Runs a command: exit code 0 is passing, 1 warning, anything else critical. */
 export const script: PolledKind<'script'> = {
   type: 'script',
   async run(options, { signal, outputMaxSize }) {

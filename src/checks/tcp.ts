@@ -13,10 +13,7 @@ const dialers = new Dialers()
 
 type Options = Parameters<PolledKind<'tcp'>['run']>[0]
 
-/**
- * Passing when a connection (with TLS: a handshake) succeeds. A name with addresses of both families is tried on all of
- * them.
- */
+/** Passes if a connection, or with TLS a handshake, succeeds. Tries both IPv4 and IPv6 addresses of a name. */
 export const tcp: PolledKind<'tcp'> = {
   type: 'tcp',
   async run(options, { signal, tls }) {

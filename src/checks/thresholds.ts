@@ -2,7 +2,7 @@ import type { CheckStatus } from '../common/health.js'
 import type { CheckDefinition } from '../config/index.js'
 import type { CheckResult } from './types.js'
 
-/** How many results of one sort came in a row. */
+/** Consecutive successes and failures. */
 export interface Counts {
   readonly successes: number
   readonly failures: number
@@ -10,16 +10,16 @@ export interface Counts {
 
 type Limits = Pick<CheckDefinition, 'successBeforePassing' | 'failuresBeforeWarning' | 'failuresBeforeCritical'>
 
-/** More than any threshold, and still a number that takes no memory of its own. */
+/** Above any threshold, but still a small integer that V8 does not box. */
 const full = 1e9
 
-/** Counts of a check that has not run: full, so that its very first result applies at once. */
+/** Initial counts. They exceed every threshold, so the first result applies immediately. */
 export const fullCounts: Counts = { successes: full, failures: full }
 
 /**
- * Takes one result into account. `report` is what it makes of the check, undefined while a threshold is not reached:
- * then neither status nor output change. Passing and warning results are successes. Without `failuresBeforeWarning` a
- * failing check has no warning stage.
+ * Applies one result to the counts. `report` is the new status, or undefined while a threshold is not reached, in which
+ * case status and output stay unchanged. Passing and warning results count as successes. Without
+ * `failuresBeforeWarning`, a failing check skips the warning stage.
  */
 export function count(
   limits: Limits,
@@ -27,7 +27,7 @@ export function count(
   result: CheckResult,
 ): { readonly counts: Counts; readonly report: CheckStatus | undefined } {
   if (result.status !== 'critical') {
-    // Nearly every run is one more success of many: those need no further counting.
+    // Fast path: most runs are just another success and need no counting.
     const settled = before.failures === 0 && before.successes >= limits.successBeforePassing
     const counts = settled ? before : { successes: before.successes + 1, failures: 0 }
     const enough = result.bypassThresholds === true || counts.successes >= limits.successBeforePassing

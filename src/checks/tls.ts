@@ -12,19 +12,18 @@ type Options = Parameters<PolledKind<'tls'>['run']>[0]
 
 const day = 86_400_000
 
-/** Maximum length of a certificate's name in the output: an untrusted peer chooses it. */
+/** Maximum length of a certificate name in the output, since an untrusted peer chooses it. */
 const maxNameLength = 200
 
-/** What a server showed of itself. */
 interface Shown {
   readonly certificate: PeerCertificate
-  /** OpenSSL's or Node's code for why the certificate is not trusted. */
+  /** The OpenSSL or Node error code if the certificate is not trusted. */
   readonly trustError: string | undefined
 }
 
 /**
- * Reads a server's certificate: passing while it has more days left than the thresholds say, critical where it has
- * expired, is not trusted, or cannot be read.
+ * Checks a server's certificate: passing while its remaining days exceed the thresholds, and critical if it is expired,
+ * untrusted or unavailable.
  */
 export const tls: PolledKind<'tls'> = {
   type: 'tls',
@@ -63,7 +62,7 @@ export const tls: PolledKind<'tls'> = {
 
 const critical = (output: string): CheckResult => ({ status: 'critical', output })
 
-/** `now`: wall-clock milliseconds. */
+/** `now` is in Unix milliseconds. */
 function judged({ certificate, trustError }: Shown, options: Options, now: number): CheckResult {
   const end = Date.parse(certificate.valid_to)
   const what = `The certificate "${nameOf(certificate)}" of ${options.address}`
@@ -81,7 +80,7 @@ function judged({ certificate, trustError }: Shown, options: Options, now: numbe
 const inDays = (days: number): string =>
   days === 0 ? 'in less than a day' : days === 1 ? 'in 1 day' : `in ${days} days`
 
-/** What a certificate is called: its common name, else the first name that it is for. */
+/** Returns the common name, or else the first subject alternative name. */
 function nameOf({ subject, subjectaltname: names = '' }: PeerCertificate): string {
   const common = [subject.CN as string | readonly string[] | undefined].flat()[0]
   return printable(common ?? names.split(', ')[0] ?? '').slice(0, maxNameLength)

@@ -20,7 +20,7 @@ class Ttl implements Scheduled {
   }
 }
 
-/** The checks that applications report themselves, and that turn critical when a report is overdue. */
+/** TTL checks: the application reports the status, and the check turns critical when an update is overdue. */
 export class TtlChecks {
   readonly #clock: Clock
   readonly #report: (definition: CheckDefinition, result: CheckResult) => void
@@ -35,7 +35,7 @@ export class TtlChecks {
     })
   }
 
-  /** The clock runs from the start on, or on towards the resumed deadline, but never for longer than the TTL. */
+  /** The check expires after `ttl`, or at the restored deadline if that is earlier. */
   start(definition: CheckDefinition, ttl: number, resume: ResumedState | undefined): void {
     const check = new Ttl(definition, ttl, resume?.output ?? '')
     this.#checks.set(definition.id, check)
@@ -67,7 +67,7 @@ export class TtlChecks {
     this.#report(check.definition, { status, output: check.lastOutput })
   }
 
-  /** Wall-clock milliseconds; undefined when it has expired or there is no such check. */
+  /** Returns the deadline in Unix milliseconds, or undefined if the check has expired or does not exist. */
   deadline(id: string): number | undefined {
     const check = this.#checks.get(id)
     if (check === undefined || check.place < 0) return undefined
@@ -80,7 +80,7 @@ export class TtlChecks {
   }
 }
 
-/** One that had expired before a restart has said so already. */
+/** A check that expired before a restart already has this output. */
 function expiredOutput(last: string): string {
   if (last.startsWith(expired)) return last
   return last === '' ? expired : `${expired} (last output before timeout follows): ${last}`

@@ -6,8 +6,8 @@ import type { CheckStatus } from '../common/health.js'
 import type { CheckDefinition } from '../config/index.js'
 
 /**
- * What one run found. `bypassThresholds` is for outcomes that say nothing about the service, e.g. a script that cannot
- * start.
+ * The result of one run. Set `bypassThresholds` for outcomes unrelated to the service's health, such as a script that
+ * cannot start.
  */
 export interface CheckResult {
   readonly status: CheckStatus
@@ -15,40 +15,37 @@ export interface CheckResult {
   readonly bypassThresholds?: boolean
 }
 
-/** How checks do TLS, asked for each connection. */
+/** TLS settings for checks, read again for each connection. */
 export interface CheckTls {
-  /** The authorities that are trusted, and the certificate that is shown, if any. */
+  /** The trusted CAs and the client certificate, if any. */
   readonly context: () => SecureContext
-  /** The name that a certificate must be for where a check names none itself; '': that of its target. */
+  /** The name to verify the certificate against if the check sets none. '' means the target's name. */
   readonly serverName: () => string
 }
 
-/** What a run may use of the world. `signal` is aborted when the check is removed while it runs. */
+/** Context for one run. `signal` is aborted if the check is removed during the run. */
 export interface RunContext {
   readonly signal: EndSignal
   readonly outputMaxSize: number
   readonly tls: CheckTls
 }
 
-/** A kind of check that asks something again and again. One file a kind, one line in `kinds.ts`. */
+/** A check type that polls its target. Each has its own file and an entry in `kinds.ts`. */
 export interface PolledKind<Name extends PolledName> {
   readonly type: Name
-  /** Never rejects for what it finds out there: an unreachable target is a critical result. */
+  /** Never rejects because of the target: an unreachable target is a critical result. */
   run(options: Extract<PolledOptions, { type: Name }>, context: RunContext): Promise<CheckResult>
 }
 
-/** Where results go: the agent's local state. */
+/** Receives check results. Implemented by the agent's local state. */
 export interface CheckReports {
-  /** A result that passed the thresholds. Called for each run, also when nothing changed. */
+  /** Reports a result that passed the thresholds. Called for every run, even if nothing changed. */
   report(checkId: string, status: CheckStatus, output: string): void
   /** A service's check has been critical for longer than its deregister_critical_service_after. */
   reap(serviceId: string, checkId: string): void
 }
 
-/**
- * A check of an alias check's target. An alias check leaves itself out, which it can where `id` (of a check of this
- * node) is given.
- */
+/** A check on the target of an alias check. `id` is set for local checks so that an alias check can exclude itself. */
 export interface AliasedCheck {
   readonly id?: string
   readonly name: string
@@ -56,15 +53,15 @@ export interface AliasedCheck {
   readonly output: string
 }
 
-/** What alias checks ask about. Answers are of this moment; `onChange` calls after any change that could matter. */
+/** Provides the current state of alias targets. `onChange` fires after any change that could affect it. */
 export interface AliasSource {
   statusOf(alias: { readonly service: string; readonly node: string }): readonly AliasedCheck[] | 'absent'
   onChange(run: () => void): { close(): void }
 }
 
 /**
- * A check's state from before. `ttlExpires`: wall-clock milliseconds; `output`: the last one, quoted when the TTL runs
- * out.
+ * A check's previous state. `ttlExpires` is in wall-clock milliseconds. `output` is the last output, quoted when the
+ * TTL expires.
  */
 export interface ResumedState {
   readonly status: CheckStatus
@@ -72,33 +69,35 @@ export interface ResumedState {
   readonly output?: string
 }
 
-/** Runs the checks it is given, each on its own timer, with bounded concurrency. */
+/** Runs checks, each on its own timer, with bounded concurrency. */
 export interface CheckRunner {
   /**
-   * Starts a check, or replaces the one with that id. A definition that asks the same as the running one changes
-   * nothing: timers, thresholds and a run on its way go on. `resume` is the state to begin with (from disk or from the
-   * check it replaces): with it the first run may wait for up to 10 s, without it is nearly at once. After `close`
-   * nothing starts any more.
+   * Starts a check, or replaces the one with the same ID. An equivalent definition is a no-op: timers, thresholds and
+   * any run in progress continue. `resume` is the initial state, from disk or from the replaced check. With it, the
+   * first run may be delayed by up to 10 s; without it, the check runs almost immediately. Does nothing after `close`.
    */
   start(definition: CheckDefinition, resume?: ResumedState): void
   stop(checkId: string): void
-  /** A TTL report from the application. Throws CHECK_NOT_TTL when there is no TTL check of that id. */
+  /**
+   * Records a TTL update from the application.
+   * @throws MusterError CHECK_NOT_TTL if no TTL check has this ID
+   */
   heartbeat(checkId: string, status: CheckStatus, output: string): void
-  /** When a running TTL check expires, in wall-clock milliseconds; for keeping it on disk. */
+  /** Returns when a running TTL check expires, in wall-clock milliseconds, so that it can be persisted. */
   ttlDeadline(checkId: string): number | undefined
-  /** How many checks of each type run. */
+  /** Returns the number of running checks by type. */
   counts(): Readonly<Record<KindName, number>>
-  /** Stops all, kills what still runs, and waits for it. */
+  /** Stops all checks, kills runs in progress and waits for them to exit. */
   close(): Promise<void>
 }
 
-/** What a runner is built from. `random` gives [0, 1) and staggers the first runs. */
+/** `random` returns a value in [0, 1) and is used to stagger first runs. */
 export interface RunnerDependencies {
   readonly clock: Clock
   readonly random: () => number
   readonly reports: CheckReports
   readonly aliases: AliasSource
   readonly tls: CheckTls
-  /** Checks that may be on their way at once. */
+  /** Maximum number of concurrent runs. */
   readonly concurrency: number
 }

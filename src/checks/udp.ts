@@ -6,8 +6,8 @@ import type { PolledKind } from './types.js'
 import { withDeadline } from '../common/with-deadline.js'
 
 /**
- * Sends one datagram. An answer is passing, and so is silence until the timeout, since many UDP services answer nothing
- * they do not understand; that the port is closed (ICMP, seen as connection refused) is critical.
+ * Sends one datagram. A reply is passing, and so is a timeout, because many UDP services ignore input they do not
+ * understand. A closed port (ICMP, reported as connection refused) is critical.
  */
 export const udp: PolledKind<'udp'> = {
   type: 'udp',

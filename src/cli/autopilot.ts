@@ -1,6 +1,6 @@
 import type { Client } from './client.js'
 
-/** The configuration of autopilot as the API gives it; durations are texts of Go. */
+/** The autopilot configuration as the API returns it. Durations are Go duration strings. */
 export interface AutopilotConfiguration {
   readonly CleanupDeadServers: boolean
   readonly LastContactThreshold: string
@@ -14,9 +14,11 @@ export interface AutopilotConfiguration {
   readonly ModifyIndex: number
 }
 
-/** Where it is read and written. */
 export const autopilotPath = '/v1/operator/autopilot/configuration'
 
-/** Asks for it. @throws MusterError CLI_ANSWER, CLI_UNREACHABLE */
+/**
+ * Fetches the autopilot configuration.
+ * @throws MusterError CLI_ANSWER, CLI_UNREACHABLE
+ */
 export const autopilotConfiguration = (client: Client): Promise<AutopilotConfiguration> =>
   client.get<AutopilotConfiguration>(autopilotPath)

@@ -1,17 +1,17 @@
 import { printable } from '../common/printable.js'
 import { styled } from './style.js'
 
-/** A difference between files and what runs, as the agent's `plan` and `reload` answers give it. */
+/** A difference between the config files and the running state, as reported by `plan` and `reload`. */
 export interface ChangeRow {
   readonly Op: 'add' | 'change' | 'remove'
-  /** `service`, `check`, `policy`, `auth-method` and the like. */
+  /** For example `service`, `check`, `policy` or `auth-method`. */
   readonly Kind: string
   readonly ID: string
   /** `conf/web3.json:4` */
   readonly Origin: string
 }
 
-/** A setting that waits for a restart. */
+/** A changed setting that requires a restart. */
 export interface RestartRow {
   readonly Key: string
   readonly Running: unknown
@@ -19,20 +19,19 @@ export interface RestartRow {
   readonly Origin: string
 }
 
-/** A diagnostic as the agent gives it. */
 export interface DiagnosticRow {
   readonly Severity: 'error' | 'warning'
   readonly Text: string
 }
 
-/** What `GET /v1/agent/plan` and `PUT /v1/agent/reload?format=json` answer with. */
+/** The response of `GET /v1/agent/plan` and `PUT /v1/agent/reload?format=json`. */
 export interface ChangeReport {
   readonly Outcome: 'applied' | 'partly' | 'refused' | 'planned'
   readonly Changes: readonly ChangeRow[]
   readonly Settings: readonly string[]
   readonly NeedsRestart: readonly RestartRow[]
   readonly Diagnostics: readonly DiagnosticRow[]
-  /** Milliseconds; for reloads. */
+  /** Duration in milliseconds. Only set for reloads. */
   readonly Took?: number
 }
 

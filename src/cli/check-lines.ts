@@ -1,6 +1,6 @@
 import { nodeMaintenanceCheckId, serviceMaintenancePrefix } from '../common/health.js'
 
-/** What both `/v1/health/state` and `/v1/agent/checks` say of a check. */
+/** The check fields common to `/v1/health/state` and `/v1/agent/checks`. */
 export interface ShownCheck {
   readonly Node: string
   readonly CheckID: string
@@ -10,15 +10,15 @@ export interface ShownCheck {
   readonly Output: string
   readonly ServiceID: string
   readonly ServiceName: string
-  /** Since when it has its status; left out where that is not known. */
+  /** Time of the last status change. Omitted if unknown. */
   readonly StatusSince?: string
 }
 
-/** Whether a check stands for maintenance that an operator has begun. */
+/** Whether the check is a node or service maintenance marker. */
 export const isMaintenance = ({ CheckID }: Pick<ShownCheck, 'CheckID'>): boolean =>
   CheckID === nodeMaintenanceCheckId || CheckID.startsWith(serviceMaintenancePrefix)
 
-/** What a check says of itself: the reason of a maintenance, the output of any other. */
+/** Returns the reason for a maintenance marker, or the output for any other check. */
 export const checkText = (check: Pick<ShownCheck, 'CheckID' | 'Notes' | 'Output'>): string =>
   isMaintenance(check) ? check.Notes : check.Output
 
@@ -29,7 +29,7 @@ const units = [
   ['s', 1],
 ] as const
 
-/** How long ago a time was, in its two greatest units: `3d4h`, `12m5s`; '-' where it is not known. */
+/** Formats the time since `time` in its two largest units, such as `3d4h` or `12m5s`. Returns '-' if unknown. */
 export function age(time: string | undefined, now: number): string {
   const seconds = time === undefined ? NaN : Math.max(0, Math.floor((now - Date.parse(time)) / 1000))
   if (Number.isNaN(seconds)) return '-'

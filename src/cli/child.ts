@@ -2,53 +2,49 @@ import { spawn, type ChildProcess } from '../common/spawn.js'
 import { commandClock } from '../common/clock.js'
 import { pause } from '../common/pause.js'
 
-/** How a program ended. */
 export type ChildEnd =
   | { readonly type: 'exit'; readonly code: number }
   | { readonly type: 'signal'; readonly signal: string }
   | { readonly type: 'no-start'; readonly error: Error }
 
-/** A program that runs as part of a command. */
+/** A child process started by a command. */
 export interface Child {
-  /**
-   * Resolves when the program has ended; once the command has been told to end, when all that the program has started
-   * is gone as well.
-   */
+  /** Resolves when the child exits. After a termination signal, also waits for the rest of its process group. */
   readonly ended: Promise<ChildEnd>
-  /** Whether the command was told to end while the program ran. */
+  /** Whether a termination signal was sent to the child. */
   readonly wasTold: () => boolean
-  /** Ends the program and all that it has started, as when the command is told to end. */
+  /** Terminates the child and its process group, as if the command had received SIGTERM. */
   stop(): Promise<void>
 }
 
-/** What a program is given. */
 export interface ChildOptions {
-  /** The words are a command line for the shell ($SHELL, else /bin/sh); false: a program and its arguments. */
+  /**
+   * If true, runs the words as a command line in $SHELL (default /bin/sh). If false, they are an executable and its
+   * arguments.
+   */
   readonly shell: boolean
   readonly env: Readonly<Record<string, string | undefined>>
-  /** A text, or `inherit`: what the command itself reads. Nothing when left out. */
+  /**
+   * Data for the child's stdin. With `inheritInput`, the child reads the command's stdin instead. Default: no input.
+   */
   readonly input?: string
   readonly inheritInput?: boolean
-  /**
-   * How long the program and all that it has started may take to end once it was told to, in ms: then it gets SIGKILL.
-   */
+  /** Milliseconds between a termination signal and SIGKILL for the child and its process group. */
   readonly grace?: number
 }
 
-/** How long a program may take to end, in ms, unless told otherwise: as long as Consul's tools give it. */
+/** Default grace period in milliseconds, the same as in Consul's CLI. */
 const usualGrace = 5000
 
-/** Signals that are meant for the program when the command gets them. */
+/** Signals that are forwarded to the child. */
 const forwarded = ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT', 'SIGUSR1', 'SIGUSR2'] as const
-/**
- * Those of them that tell a command to end. Programs take SIGHUP for a wish to read their files again, and the like.
- */
+/** The forwarded signals that request termination. SIGHUP is excluded because it usually requests a reload. */
 const ending: readonly NodeJS.Signals[] = ['SIGINT', 'SIGTERM', 'SIGQUIT']
 
 /**
- * Starts a program whose output is the command's own. It gets the signals that the command gets, with everything that
- * it has started: it runs in a process group of its own, unless it reads from a terminal, which only the group in front
- * of it may. What ignores that it was told to end is killed after the grace time.
+ * Starts a child process that inherits stdout and stderr, and forwards signals to it and its descendants. The child
+ * runs in its own process group unless it reads from a terminal, which only the foreground group may do. Processes that
+ * ignore a termination signal are killed after the grace period.
  */
 export function startChild(
   words: readonly string[],
@@ -63,7 +59,7 @@ export function startChild(
     env: { ...env },
     stdio: [inheritInput ? 'inherit' : input === undefined ? 'ignore' : 'pipe', 'inherit', 'inherit'],
   })
-  // The program may exit without reading its input.
+  // The child may exit without reading its input.
   child.stdin?.on('error', () => undefined)
   child.stdin?.end(input)
   let timer: NodeJS.Timeout | undefined
@@ -103,10 +99,13 @@ export function startChild(
   }
 }
 
-/** Milliseconds between checks whether a process group has ended, since the system does not signal that. */
+/** Poll interval in milliseconds for process group exit, for which the OS has no notification. */
 const groupPoll = 20
 
-/** Sends a signal (0: none, only looks) to a program, or to all of its group; false when no such process is there. */
+/**
+ * Sends a signal to the child or its process group; 0 only tests for existence. Returns false if there is no such
+ * process.
+ */
 function send(child: ChildProcess, grouped: boolean, signal: NodeJS.Signals | 0): boolean {
   if (child.pid === undefined) return false
   try {
@@ -116,7 +115,7 @@ function send(child: ChildProcess, grouped: boolean, signal: NodeJS.Signals | 0)
   }
 }
 
-/** How a program ended, in the words that Go has for it; undefined for success. */
+/** Describes a failed exit in Go's wording. Returns undefined on success. */
 export function failureOf(end: ChildEnd): string | undefined {
   if (end.type === 'no-start') return end.error.message
   if (end.type === 'signal') return `signal: ${end.signal}`

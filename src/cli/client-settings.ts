@@ -10,16 +10,15 @@ import type { fileFaults, KeyMaterial } from '../tls/index.js'
 import type { Io } from './io.js'
 import { readSettingsFile, type FileSettings } from './settings-file.js'
 
-/** How the command line reaches an agent. */
+/** Settings for connecting to an agent. */
 export interface ClientSettings {
-  /** `http:`, `https:` with host and port, or a unix socket. */
   readonly target:
     | { readonly kind: 'tcp'; readonly tls: boolean; readonly host: string; readonly port: number }
     | { readonly kind: 'unix'; readonly path: string }
   readonly token: string
-  /** `user:password`, '' for none. */
+  /** `user:password`, or '' for none. */
   readonly auth: string
-  /** PEM texts and names; undefined where not set. */
+  /** PEM data and server name; undefined if not set. */
   readonly tls: {
     readonly ca: KeyMaterial['ca']
     readonly pair: KeyMaterial['pair']
@@ -28,12 +27,12 @@ export interface ClientSettings {
   }
   readonly datacenter: string
   readonly stale: boolean
-  /** '' for none. Agents refuse both, as those of Consul's free edition do. */
+  /** '' for none. Agents reject a namespace or partition, as Consul Community Edition does. */
   readonly namespace: string
   readonly partition: string
 }
 
-/** Flags that every command which talks to an agent takes. */
+/** Flags accepted by every command that connects to an agent. */
 export const clientFlags: readonly FlagSpec[] = [
   {
     name: 'http-addr',
@@ -55,13 +54,13 @@ export const clientFlags: readonly FlagSpec[] = [
   { name: 'tls-server-name', type: 'string', placeholder: 'NAME', help: "name to expect in the agent's certificate" },
 ]
 
-/** Flags of commands that read the catalog. */
+/** Flags for commands that read the catalog. */
 export const serverFlags: readonly FlagSpec[] = [
   { name: 'datacenter', type: 'string', placeholder: 'NAME', help: "datacenter to query (default: the agent's)" },
   { name: 'stale', type: 'bool', help: 'allow any server to respond, even without a leader' },
 ]
 
-/** Flags of commands about what a paid edition of Consul keeps apart. They are passed on for the agent to refuse. */
+/** Consul Enterprise tenancy flags. They are sent to the agent, which rejects them. */
 export const tenancyFlags: readonly FlagSpec[] = [
   {
     name: 'namespace',
@@ -72,7 +71,7 @@ export const tenancyFlags: readonly FlagSpec[] = [
   { name: 'partition', type: 'string', placeholder: 'NAME', help: 'Consul Enterprise only; any value is rejected' },
 ]
 
-/** The options that many commands take, each list with its heading in the reference. */
+/** Flag groups shared by many commands, with their headings in the reference. */
 export const sharedFlags: readonly { readonly heading: string; readonly flags: readonly FlagSpec[] }[] = [
   { heading: 'Options to reach an agent', flags: clientFlags },
   { heading: 'Options of reading from servers', flags: serverFlags },
@@ -80,8 +79,9 @@ export const sharedFlags: readonly { readonly heading: string; readonly flags: r
 ]
 
 /**
- * Where the agent is and how to talk to it: flags, then MUSTER_* and CONSUL_* variables, then the settings file nearest
- * above the working directory, then the default. @throws MusterError CLI_SETTINGS naming the source that is wrong.
+ * Resolves the connection settings. Precedence: flags, MUSTER_* and CONSUL_* variables, the nearest settings file at or
+ * above the working directory, defaults.
+ * @throws MusterError CLI_SETTINGS naming the invalid source
  */
 export async function clientSettings(flags: ParsedFlags, io: Io): Promise<ClientSettings> {
   const file = await readSettingsFile(io)
@@ -124,7 +124,7 @@ function variableValue(env: Io['env'], name: string): string | undefined {
   return [env[`MUSTER_${name}`], env[`CONSUL_${name}`]].map(clean).find(filled)
 }
 
-/** Whether a variable says yes. What is neither yes nor no counts as no, as for Consul's tools, and is told. */
+/** Parses a boolean variable. An invalid value prints a warning and counts as false, as in Consul's CLI. */
 function truth(io: Io, name: string, usual: boolean): boolean {
   const text = variableValue(io.env, name)
   if (text === undefined) return usual
@@ -152,15 +152,15 @@ function parseAddress(address: string, ssl: boolean): ClientSettings['target'] {
   }
 }
 
-/** Where a token may be named: in a file, or as it is. */
+/** A token specified as a file or as a literal value. */
 interface TokenSource {
   readonly inFile: string | undefined
   readonly plain: string | undefined
 }
 
 /**
- * The token of the first source that names one, '' for none. Only within a source does a file count before a token:
- * whoever writes `-token` means it, whatever file the environment names.
+ * Returns the token from the first source that has one, or ''. A file overrides a literal token only within a source,
+ * so `-token` overrides a token file from the environment.
  */
 function token(sources: readonly TokenSource[], cwd: string): string {
   const { inFile, plain = '' } = sources.find(one => one.inFile !== undefined || one.plain !== undefined) ?? {}
@@ -174,7 +174,7 @@ function token(sources: readonly TokenSource[], cwd: string): string {
   }
 }
 
-/** Flags that name files, by what is wrong with these. */
+/** The flag to mention for each TLS file error code. */
 const fileFlags: Readonly<Record<keyof typeof fileFaults, string>> = {
   TLS_CA_FILE: '-ca-file (or CONSUL_CACERT)',
   TLS_CA_PATH: '-ca-path (or CONSUL_CAPATH)',
@@ -182,7 +182,10 @@ const fileFlags: Readonly<Record<keyof typeof fileFaults, string>> = {
   TLS_KEY_FILE: '-client-key (or CONSUL_CLIENT_KEY)',
 }
 
-/** Reads whom to trust and what to show. @throws MusterError CLI_SETTINGS with the flag that names the file */
+/**
+ * Reads the CA certificates and the client key pair.
+ * @throws MusterError CLI_SETTINGS naming the flag for the invalid file
+ */
 async function keyMaterial(
   named: { readonly [File in keyof TlsFiles]: string | undefined },
   cwd: string,
@@ -193,7 +196,7 @@ async function keyMaterial(
     })
   }
   if (Object.values(named).every(file => file === undefined)) return { ca: undefined, pair: undefined }
-  // Loaded here, since most commands ask in the clear.
+  // Imported lazily because most commands use plaintext HTTP.
   const { readTlsFiles } = await import('../tls/index.js')
   const at = (file: string | undefined): string => (file === undefined ? '' : path.resolve(cwd, file))
   const { caFile, caPath, certFile, keyFile } = named

@@ -6,20 +6,20 @@ import { clientSettings, type ClientSettings } from './client-settings.js'
 import type { Io } from './io.js'
 import { explainTls } from './tls/explain.js'
 
-/** An answer of the agent, whatever its status. */
+/** An HTTP response from the agent, with any status. */
 export interface Answer {
   readonly status: number
   readonly headers: http.IncomingHttpHeaders
   readonly body: string
 }
 
-/** Query parameters; undefined ones are left out. */
+/** Query parameters. Undefined values are omitted. */
 export type Query = Readonly<Record<string, string | readonly string[] | undefined>>
 
-/** Talks to one agent over HTTP. */
+/** HTTP client for one agent. */
 export class Client {
   readonly #settings: ClientSettings
-  /** Tells the one who asked what they are not shown. */
+  /** Reports a hint that explains why a result is empty. */
   readonly #tell: (hint: string) => void
   readonly #told = new Set<string>()
 
@@ -28,19 +28,19 @@ export class Client {
     this.#tell = tell
   }
 
-  /** The client that the flags, the environment and the settings file describe. */
+  /** Creates a client from the flags, the environment and the settings file. */
   static async connect(flags: ParsedFlags, io: Io): Promise<Client> {
     return new Client(await clientSettings(flags, io), hint => {
       io.err(`Nothing is shown: ${hint}\n`)
     })
   }
 
-  /** The same, with another token. */
+  /** Returns a copy that uses another token. */
   holding(token: string): Client {
     return new Client({ ...this.#settings, token }, this.#tell)
   }
 
-  /** The datacenter that is asked; '' the agent's. */
+  /** The datacenter to query. '' means the agent's. */
   get datacenter(): string {
     return this.#settings.datacenter
   }
@@ -51,7 +51,10 @@ export class Client {
     return target.kind === 'tcp' ? target.host : 'localhost'
   }
 
-  /** GETs JSON. @throws MusterError CLI_ANSWER for any status but 200, CLI_UNREACHABLE without an answer. */
+  /**
+   * GETs JSON.
+   * @throws MusterError CLI_ANSWER for any status but 200, CLI_UNREACHABLE if there is no response
+   */
   async get<Body>(path: string, query: Query = {}, signal?: AbortSignal): Promise<Body> {
     return JSON.parse((await this.#expect('GET', path, query, undefined, signal)).body) as Body
   }
@@ -61,7 +64,10 @@ export class Client {
     return this.#expect('PUT', path, query, body === undefined ? undefined : JSON.stringify(body))
   }
 
-  /** Any request with any answer. @throws MusterError CLI_UNREACHABLE */
+  /**
+   * Sends a request and returns the response regardless of its status.
+   * @throws MusterError CLI_UNREACHABLE
+   */
   async request(
     method: string,
     path: string,
@@ -74,13 +80,16 @@ export class Client {
     try {
       bytes = await whole(response)
     } catch (error) {
-      // The connection was lost in the middle of the answer.
+      // The connection was lost while reading the response.
       throw this.#unreachable(error instanceof Error ? error : new Error(String(error)))
     }
     return { status: response.statusCode ?? 0, headers: response.headers, body: bytes.toString('utf8') }
   }
 
-  /** GETs bytes, with the headers they came with. @throws as {@link Client.get}. */
+  /**
+   * GETs a binary body and its headers.
+   * @throws as {@link Client.get}.
+   */
   async download(
     path: string,
     query: Query = {},
@@ -112,7 +121,7 @@ export class Client {
   async #expect(method: string, path: string, query: Query, body?: string, signal?: AbortSignal): Promise<Answer> {
     const answer = await this.request(method, path, query, body, signal)
     if (answer.status !== 200) throw unexpected(answer)
-    // An empty answer has a hint when the token could not see anything, whatever there is.
+    // An empty response has a hint if the token lacks permission to see any result.
     const hint = answer.headers['x-muster-hint']
     if (typeof hint === 'string' && !this.#told.has(hint)) {
       this.#told.add(hint)
@@ -197,7 +206,7 @@ export class Client {
   }
 }
 
-/** Begins a request over TLS. What that needs is loaded here, since most commands ask in the clear. */
+/** Starts an HTTPS request. The TLS modules are imported lazily because most commands use plaintext HTTP. */
 async function openSecure(options: http.RequestOptions, tls: ClientSettings['tls']): Promise<http.ClientRequest> {
   const [https, { systemAuthorities }] = await Promise.all([import('node:https'), import('../tls/index.js')])
   return https.request({
@@ -215,10 +224,10 @@ async function whole(response: http.IncomingMessage): Promise<Buffer> {
   return Buffer.concat(chunks)
 }
 
-/** What an HTTPS port answers in the clear to a request in the clear. */
+/** The body that an HTTPS port returns for a plaintext request. */
 const clearTextAnswer = 'Client sent an HTTP request to an HTTPS server.'
 
-/** The error for an answer that no command knows what to do with, and what the agent says would help. */
+/** Returns the error for an unexpected response, including the agent's hint. */
 export function unexpected({ status, headers, body }: Answer): MusterError {
   const hint = body.startsWith(clearTextAnswer)
     ? 'the port requires TLS: prefix the address with https://, or set CONSUL_HTTP_SSL=true'

@@ -1,6 +1,6 @@
 import type { CommandEntry } from './command.js'
 
-/** Every command, in the order that help shows them. */
+/** All commands, in the order that help lists them. */
 export const commands: readonly CommandEntry[] = [
   { name: 'agent', summary: 'Run an agent', load: () => import('./commands/agent.js') },
   {

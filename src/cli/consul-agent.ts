@@ -1,12 +1,12 @@
 import { MusterError } from '../common/errors.js'
 import type { Client } from './client.js'
 
-/** The part of `/v1/agent/self` that tells whose agent it is. */
+/** The part of `/v1/agent/self` that distinguishes Consul from muster. */
 interface Self {
   readonly Config?: { readonly Version?: string; readonly MusterVersion?: string }
 }
 
-/** The version of Consul that an agent is; undefined for one of muster, and for what does not say. */
+/** Returns the version of a Consul agent, or undefined for a muster agent or one that reports no version. */
 export async function consulVersion(client: Client): Promise<string | undefined> {
   try {
     const { Config } = await client.get<Self>('/v1/agent/self')
@@ -18,8 +18,8 @@ export async function consulVersion(client: Client): Promise<string | undefined>
 }
 
 /**
- * GETs JSON from an endpoint that only agents of muster have.
- * @throws MusterError CLI_CONSUL where an agent of Consul was asked; else as {@link Client.get}
+ * GETs JSON from a muster-only endpoint.
+ * @throws MusterError CLI_CONSUL if the agent is Consul; otherwise as {@link Client.get}
  */
 export async function getOwn<Body>(client: Client, path: string, what: string): Promise<Body> {
   try {

@@ -7,8 +7,8 @@ import { MusterError, errorMessage } from '../common/errors.js'
 import type { Io } from './io.js'
 
 /**
- * What a DATA argument stands for: `@file` the bytes of a file, `-` those of stdin, anything else itself. @throws
- * MusterError CLI_DATA
+ * Resolves a DATA argument: `@file` reads a file, `-` reads stdin, and anything else is literal.
+ * @throws MusterError CLI_DATA
  */
 export async function readData(argument: string, io: Io): Promise<Buffer> {
   if (argument === '-') return buffer(io.stdin)
@@ -28,5 +28,5 @@ export const readDataText = async (argument: string, io: Io): Promise<string> =>
     argument === '-' ? 'standard input' : argument.startsWith('@') ? argument.slice(1) : 'the argument',
   )
 
-/** The bytes that base64 text stands for, line breaks and spaces in it aside; undefined when it is none. */
+/** Decodes base64, ignoring whitespace. Returns undefined for invalid input. */
 export const unwrapBase64 = (text: string): Buffer | undefined => decodeBase64(text.replace(/\s/g, ''))

@@ -9,8 +9,8 @@ import { commandHelp, groupHelp, overview } from './help.js'
 import type { Io } from './io.js'
 
 /**
- * Runs the command that the arguments name and resolves with the exit code: 0 success, 1 error or usage, 127 no such
- * command; commands may give their own (2: `plan` found changes, `members` found none).
+ * Runs the command and resolves with the exit code: 0 for success, 1 for an error or wrong usage, 127 for an unknown
+ * command. Commands may add their own, such as 2 when `plan` finds changes or `members` finds no match.
  */
 export async function dispatch(argv: readonly string[], io: Io): Promise<number> {
   const [first] = argv
@@ -29,13 +29,13 @@ export async function dispatch(argv: readonly string[], io: Io): Promise<number>
 
 const isHelp = (word: string): boolean => ['help', '-h', '-help', '--help'].includes(word)
 
-/** The longest command that the arguments start with. */
+/** Returns the longest command that is a prefix of the arguments. */
 const find = (argv: readonly string[]): CommandEntry | undefined =>
   [3, 2, 1]
     .map(words => argv.slice(0, words).join(' '))
     .flatMap(line => commands.find(({ name }) => name === line) ?? [])[0]
 
-/** What a group means that only flags follow. */
+/** Returns a group's default command if the group is followed only by flags. */
 function findOfGroup([group, next]: readonly string[]): CommandEntry | undefined {
   if (next !== undefined && (!next.startsWith('-') || isHelp(next))) return undefined
   return commands.find(({ name, isOfGroup }) => isOfGroup === true && name.split(' ')[0] === group)
@@ -57,7 +57,7 @@ async function runCommand(entry: CommandEntry, argv: readonly string[], io: Io):
     if (code !== 0) io.err(late)
     return code
   } catch (error) {
-    // Print errors of the operating system without a stack trace, since they are no bug.
+    // System errors are not bugs, so print them without a stack trace.
     if (!(error instanceof MusterError) && !/^E[A-Z0-9]+$/.test(errorCode(error) ?? '')) throw error
     io.err(errorLines('Error', error) + late)
     if (error instanceof MusterError && error.code === 'USAGE')
@@ -66,7 +66,10 @@ async function runCommand(entry: CommandEntry, argv: readonly string[], io: Io):
   }
 }
 
-/** Tells of arguments that a command does not take. @throws MusterError USAGE where it refuses them */
+/**
+ * Warns about positional arguments that the command ignores.
+ * @throws MusterError USAGE if the command rejects them
+ */
 function judgeArguments(name: string, command: Command, given: readonly string[], io: Io): void {
   if (given.length === 0 || !command.usage.endsWith('[options]')) return
   const { refusesArguments: hint } = command
@@ -80,8 +83,8 @@ function judgeArguments(name: string, command: Command, given: readonly string[]
 }
 
 /**
- * What to do about an option that was taken for an argument, since it stands behind one, as a line; '' where there is
- * none. Go programs read their arguments so, and values such as `-5` stay possible.
+ * Returns a hint line if a flag follows a positional argument and was therefore parsed as an argument, or ''. Go parses
+ * flags this way, which also allows values such as `-5`.
  */
 function lateFlag({ flags: known, runsProgram }: Command, { positional }: ParsedFlags): string {
   if (runsProgram === true) return ''
@@ -106,7 +109,7 @@ async function help(argv: readonly string[], io: Io): Promise<number> {
   return 0
 }
 
-/** The longest group of commands that the arguments start with: `operator raft`. */
+/** Returns the longest command group that is a prefix of the arguments, such as `operator raft`. */
 const groupIn = (argv: readonly string[]): string | undefined =>
   [2, 1]
     .filter(words => argv.length >= words)
@@ -133,7 +136,7 @@ function unknown(argv: readonly string[], io: Io): number {
   return 127
 }
 
-/** The command that was probably meant by a word behind `prefix`, as a question; '' when none is near. */
+/** Returns a "Did you mean" suggestion for the word after `prefix`, or '' if no command is similar. */
 function meant(word: string, prefix: string): string {
   const words = commands
     .filter(({ name }) => name.startsWith(prefix))

@@ -3,8 +3,8 @@ import { cosmiconfig, defaultLoaders, type Loader } from 'cosmiconfig'
 import { decodeText } from '../common/decode-text.js'
 
 /**
- * The first settings file of muster, from a directory upwards to another, then in the user's configuration directory.
- * This is a file of its own so that it is loaded only where there may be one.
+ * Finds the first settings file, searching upward from `from` to `to` and then in the user's configuration directory.
+ * This is a separate module so that it is loaded only if a settings file may exist.
  */
 export const findSettings = (
   searchPlaces: readonly string[],

@@ -3,7 +3,6 @@ import { flagValue, type FlagSpec, type ParsedFlags } from '../common/flags.js'
 import { jsonText } from '../common/json/write.js'
 import type { Io } from './io.js'
 
-/** The flag of commands that print a table or, for programs, JSON. */
 export const formatFlag: FlagSpec = {
   name: 'format',
   type: 'string',
@@ -11,7 +10,10 @@ export const formatFlag: FlagSpec = {
   help: 'output format (default pretty)',
 }
 
-/** Whether JSON is wanted; `text` is another word for `pretty`. @throws MusterError USAGE for any other format */
+/**
+ * Whether JSON output is requested. `text` is an alias for `pretty`.
+ * @throws MusterError USAGE for any other format
+ */
 export function wantsJson(flags: ParsedFlags): boolean {
   const format = flagValue(flags, formatFlag.name) ?? 'pretty'
   if (format !== 'pretty' && format !== 'text' && format !== 'json')
@@ -20,8 +22,8 @@ export function wantsJson(flags: ParsedFlags): boolean {
 }
 
 /**
- * Prints a value for programs, as `JSON.stringify` writes it, and whole numbers of 64 bits with all their digits.
- * @param indent two spaces, but where Consul's command has others
+ * Prints a value as JSON without losing the precision of 64-bit integers.
+ * @param indent two spaces, unless the Consul command uses another indent
  */
 export const printJson = (io: Pick<Io, 'out'>, value: unknown, indent = '  '): void => {
   io.out(`${jsonText(value, indent)}\n`)

@@ -3,7 +3,7 @@ import { commands } from './commands.js'
 import { flagUsage } from './flag-usage.js'
 import { table } from './table.js'
 
-/** The list of all commands, for `muster help` and after a mistake. */
+/** Returns the list of all commands, for `muster help` and usage errors. */
 export function overview(): string {
   return `Usage: muster COMMAND [options]
 
@@ -15,13 +15,13 @@ muster COMMAND -h shows the options of a command and examples.
 `
 }
 
-/** The commands of a group such as `catalog`. */
+/** Lists the commands in a group such as `catalog`. */
 export function groupHelp(group: string): string {
   const members = commands.filter(({ name }) => name.startsWith(`${group} `))
   return `Usage: muster ${group} COMMAND [options]\n\nCommands:\n${indent(table(members.map(({ name, summary }) => [name, summary])))}`
 }
 
-/** What `-h` prints for one command. */
+/** Returns the `-h` output for a command. */
 export function commandHelp(command: Command): string {
   const parts = [`Usage: muster ${command.usage}\n`, `${command.description}\n`]
   if (command.examples.length > 0) {

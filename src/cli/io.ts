@@ -2,9 +2,9 @@ import type { Readable } from 'node:stream'
 import { shownText } from './style.js'
 
 /**
- * The world as a command sees it: results go to `out`, errors and warnings to `err`; both without a newline added.
- * Control characters of texts are written out, wherever they go; bytes go as they are, except to a terminal, where they
- * are text like any other.
+ * A command's environment. Results go to `out`, errors and warnings to `err`; neither adds a newline. Control
+ * characters in strings are always escaped. Bytes are written unchanged, except to a terminal, where they are escaped
+ * like strings.
  */
 export interface Io {
   out(text: string | Uint8Array): void
@@ -12,15 +12,14 @@ export interface Io {
   readonly stdin: Readable
   readonly env: Readonly<Record<string, string | undefined>>
   readonly cwd: string
-  /** Whether `out` may be coloured: a terminal, and neither NO_COLOR nor the settings say no. */
+  /** Whether `out` may use color: it is a terminal, and color is not disabled, for example by NO_COLOR. */
   readonly color: boolean
-  /** Columns of the terminal that `out` goes to; undefined where it goes elsewhere. */
+  /** Terminal width in columns, or undefined if `out` is not a terminal. */
   readonly width: number | undefined
-  /** Aborted on the first SIGINT or SIGTERM; a second one ends the process at once. */
+  /** Aborted on the first SIGINT or SIGTERM. A second signal terminates the process immediately. */
   readonly interrupted: AbortSignal
 }
 
-/** The Io of this process. */
 export function processIo(): Io {
   const interrupted = new AbortController()
   const color = process.stdout.isTTY && process.env.NO_COLOR === undefined && process.env.TERM !== 'dumb'
@@ -51,10 +50,10 @@ export function processIo(): Io {
 
 let listening = false
 
-/** A service manager ends commands with SIGTERM, which is to be no failure of theirs. */
+/** Includes SIGTERM because service managers use it to stop commands, which must not count as a failure. */
 const endings = ['SIGINT', 'SIGTERM'] as const
 
-// Installed on first use: commands that never ask for it keep the default behaviour of Ctrl-C.
+// Installed on first use, so that other commands keep the default Ctrl-C behavior.
 function listenOnce(interrupted: AbortController): void {
   if (listening) return
   listening = true

@@ -1,7 +1,6 @@
 import { parseExactly, readUint64 } from '../common/big-numbers.js'
 import { unexpected, type Client, type Query } from './client.js'
 
-/** A KV entry as the API gives it. */
 export interface KvPair {
   readonly key: string
   readonly value: Buffer
@@ -22,19 +21,25 @@ interface Shown {
   readonly ModifyIndex: number
 }
 
-/** A key as commands take it: no key begins with a slash, but people write one. */
+/** Strips a leading slash, which users often type although keys never start with one. */
 export const keyArgument = (text: string | undefined): string => (text ?? '').replace(/^\//, '')
 
-/** The path of a key or prefix in the API. */
+/** Returns the API path for a key or prefix. */
 export const kvPath = (key: string): string =>
   `/v1/kv/${/^\.{1,2}$/.test(key) ? key.replaceAll('.', '%2E') : encodeURIComponent(key)}`
 
-/** The entries that a query finds, none for a 404. @throws MusterError CLI_ANSWER, CLI_UNREACHABLE */
+/**
+ * Returns the matching entries, or none for a 404.
+ * @throws MusterError CLI_ANSWER, CLI_UNREACHABLE
+ */
 export async function kvPairs(client: Client, key: string, query: Query): Promise<readonly KvPair[]> {
   return (await kvQuery(client, key, query)).pairs
 }
 
-/** The same, with the index to wait from for a change. `signal` ends the waiting. @throws as {@link kvPairs} */
+/**
+ * Like {@link kvPairs}, but also returns the index for a blocking query. `signal` aborts the request.
+ * @throws as {@link kvPairs}
+ */
 export async function kvQuery(
   client: Client,
   key: string,
@@ -61,8 +66,8 @@ export async function kvQuery(
 }
 
 /**
- * A write of the KV store, with the API's verdict. `signal` ends the waiting for it. @throws MusterError CLI_ANSWER,
- * CLI_UNREACHABLE
+ * Writes or deletes a key and returns the API's boolean result. `signal` aborts the request.
+ * @throws MusterError CLI_ANSWER, CLI_UNREACHABLE
  */
 export async function kvWrite(
   client: Client,

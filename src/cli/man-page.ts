@@ -2,13 +2,13 @@ import { version } from '../common/version.js'
 import type { Command, CommandEntry } from './command.js'
 import { flagUsage } from './flag-usage.js'
 
-/** A manual page by the name of its file, `muster-kv-get.1`. */
+/** A man page and its file name, such as `muster-kv-get.1`. */
 export interface ManPage {
   readonly file: string
   readonly text: string
 }
 
-/** The manual: `muster(1)` with the list of commands, and a page with what `-h` says of each. */
+/** Generates `muster(1)` with the command list, and one page per command with its `-h` content. */
 export async function manPages(commands: readonly CommandEntry[]): Promise<readonly ManPage[]> {
   const pages = commands.map(async entry => page(pageName(entry), commandPage(entry, (await entry.load()).command)))
   return [page('muster', overviewPage(commands)), ...(await Promise.all(pages))]
@@ -57,7 +57,7 @@ const commandPage = (
 
 const section = (title: string, ...lines: readonly string[]): readonly string[] => [`.SH ${title}`, ...lines]
 
-/** Text as roff shows it literally: hyphens that can be copied, and no line that is taken for a request. */
+/** Escapes text for roff, so that hyphens can be copied and no line is parsed as a request. */
 const escaped = (text: string): string =>
   text
     .replaceAll('\\', '\\e')

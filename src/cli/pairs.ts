@@ -1,7 +1,10 @@
 import { MusterError } from '../common/errors.js'
 import type { ParsedFlags } from '../common/flags.js'
 
-/** The values of a repeatable `-flag=key=value` as a map. @throws MusterError USAGE for one without `=`. */
+/**
+ * Parses the values of a repeatable `-flag=key=value` into a map.
+ * @throws MusterError USAGE if a value has no `=`
+ */
 export function pairs(flags: ParsedFlags, name: string): Record<string, string> {
   const map: Record<string, string> = {}
   for (const text of flags.values.get(name) ?? []) {

@@ -4,8 +4,8 @@ import { ConfigSource, diagnosticLine, type ServiceDefinition } from '../config/
 import type { Io } from './io.js'
 
 /**
- * The services that files declare, read and judged as an agent would.
- * @throws MusterError CLI_FILES with every error found, one a line.
+ * Reads and validates the services in the given files as an agent would.
+ * @throws MusterError CLI_FILES listing all errors, one per line
  */
 export function servicesInFiles(paths: readonly string[], io: Io): Promise<readonly ServiceDefinition[]> {
   const source = new ConfigSource({
@@ -28,7 +28,7 @@ export function servicesInFiles(paths: readonly string[], io: Io): Promise<reado
   return Promise.resolve([...declared.services.values()].map(({ definition }) => definition))
 }
 
-/** The body that registers a service over HTTP. */
+/** Returns the HTTP request body that registers the service. */
 export function toApi(definition: ServiceDefinition): { readonly Name: string } & Readonly<Record<string, unknown>> {
   const { taggedAddresses } = definition
   return {
@@ -47,7 +47,7 @@ export function toApi(definition: ServiceDefinition): { readonly Name: string } 
         Object.entries(taggedAddresses).map(([name, { address, port }]) => [name, { Address: address, Port: port }]),
       ),
     }),
-    // Set the id here, since the agent would number checks in another order.
+    // Set the ID here because the agent would number the checks in a different order.
     Checks: definition.checks.map(check => {
       const { ID: _topLevelId, ...written } = check.written
       return { ...written, CheckID: check.id, Name: check.name, Status: check.status }

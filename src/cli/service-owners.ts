@@ -1,13 +1,10 @@
 import type { Client } from './client.js'
 
-/** A node that the catalog has a service under a certain id for. */
+/** A node that has a service with a given ID in the catalog. */
 export interface ServiceOwner {
   readonly node: string
   readonly service: string
-  /**
-   * `live`: its agent answers for it. `failed`: its agent is gone. `none`: no agent, someone registered it in the
-   * catalog.
-   */
+  /** `live`: the node's agent is running. `failed`: its agent has failed. `none`: an external node without an agent. */
   readonly agent: 'live' | 'failed' | 'none'
 }
 
@@ -22,11 +19,11 @@ interface Check {
   readonly Status: string
 }
 
-/** How many nodes are asked for at a time. */
+/** Number of nodes queried concurrently. */
 const together = 16
 
 /**
- * Which nodes have a service of this id: all of them are asked, since ids are unique on a node only.
+ * Returns the nodes that have a service with this ID. Queries every node because IDs are unique only per node.
  * @throws MusterError CLI_ANSWER, CLI_UNREACHABLE
  */
 export async function serviceOwners(client: Client, id: string): Promise<readonly ServiceOwner[]> {

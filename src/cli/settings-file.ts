@@ -42,8 +42,8 @@ const searchPlaces = [
 ] as const
 
 /**
- * Whether there is any file that could hold settings. To load what reads them takes a fifth of the time of a small
- * command, and most users have none. Where the user's configuration directory is elsewhere than on Linux, there may be.
+ * Quickly checks whether a settings file may exist. Loading the parser takes a fifth of a small command's run time, and
+ * most users have no such file. Always true outside Linux, where the user's configuration directory differs.
  */
 function mayHaveSettings({ cwd, env }: Io): boolean {
   if (process.platform !== 'linux') return true
@@ -55,8 +55,9 @@ function mayHaveSettings({ cwd, env }: Io): boolean {
 }
 
 /**
- * Looks for a settings file from the working directory upwards, then in the user's configuration directory.
- * Returns its settings, none where there is no such file. Throws a MusterError that names the file and what is wrong.
+ * Reads the first settings file found from the working directory upward, then in the user's configuration directory.
+ * Returns empty settings if there is none.
+ * @throws MusterError CLI_SETTINGS naming the file and the problem
  */
 export async function readSettingsFile(io: Io): Promise<FileSettings> {
   if (!mayHaveSettings(io)) return {}

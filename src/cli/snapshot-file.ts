@@ -5,15 +5,12 @@ import type { ParsedFlags } from '../common/flags.js'
 import { checkArchive, readArchive, type SavedState, type SnapshotMeta } from '../snapshot/index.js'
 import type { Io } from './io.js'
 
-/**
- * Largest state that is read, in bytes: as much as an agent takes, and as one buffer of Node.js may hold when it is
- * written.
- */
+/** Maximum state size in bytes: the most that an agent accepts and that Node.js can write from one buffer. */
 const stateLimit = 2 * 1024 * 1024 * 1024 - 1
 
 /**
- * The FILE that a snapshot command was given, made absolute. @throws MusterError USAGE when there is none or more than
- * one
+ * Returns the FILE argument as an absolute path.
+ * @throws MusterError USAGE unless there is exactly one
  */
 export function fileArgument(flags: ParsedFlags, io: Io): string {
   const [file] = flags.positional
@@ -23,7 +20,7 @@ export function fileArgument(flags: ParsedFlags, io: Io): string {
   return path.resolve(io.cwd, file)
 }
 
-/** The bytes of a file. @throws MusterError CLI_FILE */
+/** @throws MusterError CLI_FILE */
 export async function readFile(file: string): Promise<Buffer> {
   try {
     return await fs.readFile(file)
@@ -36,8 +33,8 @@ export async function readFile(file: string): Promise<Buffer> {
 }
 
 /**
- * What an archive says of itself, once it was found whole: also one of a Consul agent. @throws MusterError CLI_FILE for
- * one that is not
+ * Verifies a muster or Consul archive and returns its metadata.
+ * @throws MusterError CLI_FILE if it is damaged
  */
 export async function verifySnapshot(bytes: Buffer): Promise<SnapshotMeta> {
   try {
@@ -50,7 +47,10 @@ export async function verifySnapshot(bytes: Buffer): Promise<SnapshotMeta> {
   }
 }
 
-/** The state that an archive holds. @throws MusterError CLI_FILE for one that is not whole */
+/**
+ * Returns the state in an archive.
+ * @throws MusterError CLI_FILE if it is damaged
+ */
 export async function readSnapshot(bytes: Buffer): Promise<SavedState> {
   try {
     return await readArchive(bytes, { limit: stateLimit })

@@ -2,24 +2,25 @@ import { printable } from '../common/printable.js'
 import type { Io } from './io.js'
 import { styled, type Style } from './style.js'
 
-/** How a table is laid out; without it as wide as its texts are, and without colours. */
+/** By default, a table is as wide as its content and has no colors. */
 export interface TableLayout {
-  /** Columns of the terminal: what does not fit is cut, with a mark. Undefined (a file, a pipe): nothing is cut. */
+  /**
+   * Terminal width in columns. Cells that do not fit are truncated with an ellipsis. Undefined (a file or pipe)
+   * disables truncation.
+   */
   readonly width?: number | undefined
-  /** The style of a cell by its row and column; undefined where there are no colours. */
+  /** Returns the style of a cell. Undefined disables colors. */
   readonly style?: ((row: number, column: number, text: string) => Style | undefined) | undefined
 }
 
-/**
- * Characters that a column keeps at least, however narrow the terminal is; then lines wrap, and nothing else is lost.
- */
+/** Minimum column widths. In a narrower terminal, lines wrap instead of being truncated further. */
 const narrowest = { last: 24, other: 8 }
 const gap = '  '
 const mark = '…'
 
 /**
- * Left-aligned columns with two spaces between and nothing after the last one, a newline after each row. A cell is one
- * line: control characters in it are written out.
+ * Formats left-aligned columns separated by two spaces, with a newline after each row. Control characters are escaped
+ * so that each cell stays on one line.
  */
 export function table(rows: readonly (readonly string[])[], { width, style }: TableLayout = {}): string {
   const cells = rows.map(row => row.map(printable))
@@ -52,7 +53,7 @@ function naturalWidths(cells: readonly (readonly string[])[]): readonly number[]
   return widths
 }
 
-/** The last column gives way first, then whichever is the widest. */
+/** Shrinks the last column first, then the widest. */
 function fitted(natural: readonly number[], width: number | undefined): readonly number[] {
   const widths = [...natural]
   const last = widths.length - 1
@@ -68,13 +69,12 @@ function fitted(natural: readonly number[], width: number | undefined): readonly
     const others = widths.slice(0, last)
     const [widest = 0, next = 0] = others.toSorted((a, b) => b - a)
     if (widest <= narrowest.other) break
-    // Down to the next one, or by one where two are as wide.
+    // Shrink to the width of the next widest column, or by one if they are equal.
     shrink(others.indexOf(widest), Math.max(narrowest.other, Math.min(widest - 1, next)))
   }
   return widths
 }
 
-/** A text of at most so many characters. */
 const cut = (text: string, max: number): string => (text.length <= max ? text : text.slice(0, max - 1) + mark)
 
 const statusStyles: ReadonlyMap<string, Style> = new Map([
@@ -84,10 +84,7 @@ const statusStyles: ReadonlyMap<string, Style> = new Map([
   ['denied', 'red'],
 ])
 
-/**
- * The layout of a table with a head that goes to the terminal, if there is one: fitting it, the statuses of one column
- * in their colours.
- */
+/** Returns the layout for a table with a header row: it fits the terminal, if any, and colors the status column. */
 export const statusLayout = ({ width, color }: Pick<Io, 'width' | 'color'>, statusColumn: number): TableLayout => ({
   width,
   ...(color && {

@@ -1,13 +1,13 @@
 import { hostPort } from '../common/host-port.js'
 import type { AgentInfo } from './types.js'
 
-/** Where an agent answers calls of its datacenter. */
+/** Returns the address where an agent serves RPCs from its datacenter. */
 export const lanAddress = ({ address, ports }: AgentInfo): string => hostPort(address, ports.lan)
 
-/** Where a server's etcd talks to the other servers' ones. */
+/** Returns the address of a server's etcd peer port. */
 export const raftAddress = ({ address, ports }: AgentInfo): string => hostPort(address, ports.raft)
 
-/** `ip:port` of a peer URL, '' for an invalid one. */
+/** Returns the `ip:port` of a peer URL, or '' if the URL is invalid. */
 export function peerAddress(url: string): string {
   try {
     const { hostname, port, protocol } = new URL(url)

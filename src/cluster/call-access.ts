@@ -4,27 +4,25 @@ import { MusterError } from '../common/errors.js'
 import type { CallAuthority, JudgedCall } from '../rpc/index.js'
 import type { ClusterKey } from './cluster-key.js'
 
-/** What the holders of tokens may do, as soon as that can be told. */
+/** Resolves tokens to permissions. */
 export interface CallRights {
   /**
-   * '' for a caller without a token.
-   * @throws MusterError ACL_NOT_FOUND (403) for a token that there is not; STORE_NO_LEADER while nobody knows
+   * `secret` is '' for a caller without a token.
+   * @throws MusterError ACL_NOT_FOUND (403) for an unknown token; STORE_NO_LEADER while it cannot be resolved
    */
   of(secret: string): Caller | Promise<Caller>
 }
 
-/** What {@link CallAccess} decides by. */
 export interface CallAccessParts {
-  /** Whether access control is on. */
+  /** Whether ACLs are enabled. */
   readonly isOn: boolean
   readonly key: Pick<ClusterKey, 'isKnown' | 'proves'>
-  /** Told why a call was refused, and which it was. */
+  /** Called with the error and the method name when an RPC is denied. */
   readonly onRefused?: (error: unknown, call: string) => void
 }
 
 /**
- * Decides about calls on the cluster ports: those of the cluster's own servers are allowed, others by the token that
- * they bring.
+ * Authorizes RPCs on the cluster ports. RPCs from the cluster's own servers are allowed; others depend on their token.
  */
 export class CallAccess implements CallAuthority {
   readonly #parts: CallAccessParts
@@ -34,7 +32,7 @@ export class CallAccess implements CallAuthority {
     this.#parts = parts
   }
 
-  /** The ports are open before anybody can tell what the holder of a token may do; from now on these do. */
+  /** Sets the token resolver. The ports open before tokens can be resolved, so it is supplied later. */
   decideBy(rights: CallRights): void {
     this.#rights = rights
   }

@@ -1,18 +1,18 @@
 import { fieldsOf } from '../common/plain-data.js'
 import type { CallTerms } from '../rpc/index.js'
 
-/** Of calls that whoever reaches the port may make: they change nothing, and tell what `/v1/status` tells everybody. */
+/** For RPCs open to anyone who can reach the port. They change nothing and reveal no more than `/v1/status`. */
 export const openCall = { from: 'agents', needs: 'nothing', shows: 'nothing secret' } as const satisfies CallTerms
 
-/** Of calls among servers, some of which cannot show yet that they belong to the cluster. */
+/** For RPCs between servers, some of which cannot yet prove that they belong to the cluster. */
 export const openToServers = { ...openCall, from: 'servers' } as const satisfies CallTerms
 
-/** Of calls that servers make of each other, and that would harm the cluster from anybody else. */
+/** For RPCs between servers that would harm the cluster if anyone else could make them. */
 export const amongServers = { from: 'servers', needs: 'server', shows: 'nothing secret' } as const satisfies CallTerms
 
 /**
- * Of calls with which an agent gets what it serves its own clients from, and itself needs to take part: whoever may
- * write a node may be its agent. `node` of the message names it.
+ * For RPCs that an agent needs to participate and to serve its clients. Requires write permission on the node named by
+ * the message's `node` field.
  */
 export const asAgent = {
   from: 'agents',

@@ -2,9 +2,9 @@ import { createHmac } from 'node:crypto'
 import { sameSecret } from '../common/same-secret.js'
 
 /**
- * A secret that all servers of a cluster have, since it stands in their catalog. With it they show each other that a
- * call comes from one of them, without a token and without telling the secret: the proof is good for one method with
- * one body, so that nobody who is called can do anything else with it.
+ * A secret in the catalog, shared by all servers of a cluster. Servers use it to authenticate RPCs to each other
+ * without a token and without revealing it. A proof is valid for one method and body only, so the recipient cannot
+ * reuse it for anything else.
  */
 export class ClusterKey {
   #secret: string
@@ -12,8 +12,8 @@ export class ClusterKey {
   readonly #learnt: (secret: string) => void
 
   /**
-   * @param secret as it was known last, '' for none
-   * @param learnt told of another secret, to remember it over a restart: a server needs it before its catalog is loaded
+   * @param secret the last known secret, or '' for none
+   * @param learnt called with a new secret so that it can be persisted: a server needs it before its catalog is loaded
    */
   constructor(secret: string, learnt: (secret: string) => void) {
     this.#secret = secret
@@ -24,12 +24,12 @@ export class ClusterKey {
     return this.#current() !== ''
   }
 
-  /** @param inCatalog the secret as the catalog has it, undefined while that has none */
+  /** @param inCatalog returns the secret in the catalog, or undefined while there is none */
   follow(inCatalog: () => string | undefined): void {
     this.#inCatalog = inCatalog
   }
 
-  /** What shows that a server makes this call; '' while there is no secret. */
+  /** Returns the proof that a server makes this RPC, or '' while there is no secret. */
   readonly prove = (method: string, body: unknown): string =>
     this.isKnown
       ? createHmac('sha256', this.#current())
@@ -46,7 +46,7 @@ export class ClusterKey {
     return this.#secret
   }
 
-  /** Whether a proof is that of a call. */
+  /** Verifies the proof for an RPC. */
   proves(proof: string, method: string, body: unknown): boolean {
     return proof !== '' && this.isKnown && sameSecret(proof, this.prove(method, body))
   }

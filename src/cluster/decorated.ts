@@ -1,6 +1,6 @@
 import type { Membership } from './types.js'
 
-/** A membership that does some things in another way; everything else is asked of `inner`, whenever it is asked. */
+/** Wraps a membership: applies `overrides` and delegates everything else to `inner` at call time. */
 export const decorated = (inner: Membership, overrides: Partial<Membership>): Membership => ({
   get operator() {
     return inner.operator

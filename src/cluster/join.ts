@@ -6,22 +6,21 @@ import { hostPort, parseHostPort } from '../common/host-port.js'
 import { pause } from '../common/pause.js'
 import { retryDelay } from '../common/retry-delay.js'
 
-/** How agents are joined by what a user wrote. */
 export interface Joining {
-  /** The port of an address written without one. */
+  /** The default port. */
   readonly port: number
-  /** Greets one agent at `ip:port`. */
+  /** Handshakes with the agent at `ip:port`. */
   readonly greet: (address: string) => Promise<unknown>
-  /** IPs of a host name; the system's resolver unless given. */
+  /** Resolves a host name to IP addresses. Defaults to the system resolver. */
   readonly resolve?: (host: string) => Promise<readonly string[]>
 }
 
-/** Most addresses that one name stands for: more are an error of the name. */
+/** Maximum number of addresses used per host name. More suggests a misconfigured name. */
 const maxResolved = 64
 
 /**
- * Greets agents by `host[:port]`; a host may have several addresses, each is tried. Resolves with how many answered.
- * Rejects CLUSTER_JOIN_FAILED, naming each failure, when none did.
+ * Handshakes with each `host[:port]`, trying every address of a host, and resolves with the number that responded. If
+ * none did, rejects with CLUSTER_JOIN_FAILED, listing each failure.
  */
 export async function joinAddresses(
   addresses: readonly string[],
@@ -74,25 +73,24 @@ async function failure(attempt: () => Promise<unknown>): Promise<unknown> {
   }
 }
 
-/** How joining is tried again. */
 export interface RetryJoin {
   readonly addresses: readonly string[]
-  /** ms between attempts. */
+  /** Milliseconds between attempts. */
   readonly interval: number
-  /** Attempts before giving up; 0: without end. */
+  /** Attempts before giving up, or 0 for no limit. */
   readonly maxAttempts: number
 }
 
 /**
- * ms after the first failure: agents that start together find one another at the second attempt, and need not wait out
- * a whole interval.
+ * Delay after the first failure, in milliseconds. It is short so that agents that start together find each other
+ * without waiting a full interval.
  */
 const firstInterval = 1000
 
 /**
- * Joins until one of the addresses answers; the time between attempts grows up to `interval`, unless attempts are
- * counted. Resolves with how many did, 0 when `signal` ended it. Rejects CLUSTER_JOIN_EXHAUSTED after the last attempt:
- * the agent ends then.
+ * Retries until an address responds. The delay grows up to `interval`, or is fixed if attempts are limited. Resolves
+ * with the number that responded, or 0 if `signal` is aborted. Rejects with CLUSTER_JOIN_EXHAUSTED after the last
+ * attempt, which makes the agent exit.
  */
 export async function retryJoin(
   { addresses, interval, maxAttempts }: RetryJoin,

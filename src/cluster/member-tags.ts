@@ -1,10 +1,10 @@
 import { buildTag } from '../common/version.js'
 import type { AgentInfo } from './types.js'
 
-/** Tag values that Consul's clients look for: an agent speaks these protocol numbers. */
+/** The protocol version tags that Consul clients expect. */
 const protocolTags = { vsn: '2', vsn_min: '2', vsn_max: '3' } as const
 
-/** Tags of a server. `expect`: how many servers found the cluster together, 0: not said. */
+/** Returns a server's tags. `expect` is the number of servers needed to bootstrap, or 0 if unset. */
 export const serverTags = (
   { id, datacenter, ports, build, acls }: AgentInfo,
   expect: number,
@@ -25,7 +25,6 @@ export const serverTags = (
   ...protocolTags,
 })
 
-/** Tags of a client agent. */
 export const clientTags = ({ id, datacenter, build, acls }: AgentInfo): Readonly<Record<string, string>> => ({
   role: 'node',
   dc: datacenter,

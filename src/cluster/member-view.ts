@@ -2,7 +2,7 @@ import type { MemberRecord } from '../catalog/index.js'
 import { compareText } from '../common/text-order.js'
 import type { AgentInfo, Member, MemberStatus } from './types.js'
 
-/** A member as others see it, by its cluster port. */
+/** Returns a member's entry in the LAN pool, with its cluster port. */
 export const lanMember = (info: AgentInfo, tags: Readonly<Record<string, string>>, status: MemberStatus): Member => ({
   name: info.name,
   id: info.id,
@@ -12,7 +12,7 @@ export const lanMember = (info: AgentInfo, tags: Readonly<Record<string, string>
   tags,
 })
 
-/** A server as it is listed among those of all datacenters. */
+/** Returns a server's entry in the WAN pool. */
 export const wanMember = (info: AgentInfo, tags: Readonly<Record<string, string>>, status: MemberStatus): Member => ({
   name: `${info.name}.${info.datacenter}`,
   id: info.id,
@@ -22,9 +22,8 @@ export const wanMember = (info: AgentInfo, tags: Readonly<Record<string, string>
   tags,
 })
 
-/** By name. */
 export const byName = (a: Member, b: Member): number => compareText(a.name, b.name) || compareText(a.id, b.id)
 
-/** The valid record among several of one name: the one of a present member, else the newest. */
+/** Picks among records with the same name: a member that has not left, or else the newest record. */
 export const foremost = (records: readonly MemberRecord[]): MemberRecord | undefined =>
   [...records].sort((a, b) => Number(a.state === 'left') - Number(b.state === 'left') || b.modified - a.modified)[0]

@@ -4,16 +4,16 @@ import { openToServers } from './call-terms.js'
 import type { RpcClient, RpcServer, RpcSink } from '../rpc/index.js'
 import type { ReadPeers, ReadSource } from '../store/index.js'
 
-/** Calls between the servers of one store: where each is, for reads under a lease. */
+/** RPCs that servers sharing a store use to exchange their current revision, for lease-based reads. */
 const readMethods = { current: 'reads/current', follow: 'reads/follow' } as const
 
-/** Milliseconds that the holder of the lease has for an answer: a majority answers sooner than one that is stuck. */
+/** Timeout in ms for the lease holder. A quorum read is faster than waiting for a stuck holder. */
 const currentTimeoutMs = 250
 
 /**
- * The other servers of a store, over the cluster port. Registers its methods at once; they refuse until the store
- * serves them.
- * @param address own address as others reach it, `ip:port`; '' while there is none
+ * Connects to the other servers of a store over the cluster port. Registers the RPC methods immediately; they report no
+ * revision until the store calls `serve`.
+ * @param address this server's advertised `ip:port`, or '' while it has none
  */
 export function readPeers(
   { server, client }: { readonly server: RpcServer; readonly client: RpcClient },
@@ -47,7 +47,7 @@ export function readPeers(
   }
 }
 
-/** Sends each revision as it comes, and to a slow reader only the newest. */
+/** Streams each new revision. A slow reader gets only the latest. */
 async function tell(source: ReadSource, sink: RpcSink, aborted: EndSignal): Promise<void> {
   let isFull = false
   let missed = 0
@@ -68,7 +68,7 @@ async function tell(source: ReadSource, sink: RpcSink, aborted: EndSignal): Prom
   following.close()
 }
 
-/** 0 for what is none. */
+/** Returns 0 if the message has no valid revision. */
 const revisionOf = (value: unknown): number => {
   const { revision } = fieldsOf(value)
   return typeof revision === 'number' && Number.isSafeInteger(revision) && revision > 0 ? revision : 0

@@ -4,10 +4,10 @@ import { nodeNameFault } from '../common/name-limits.js'
 import type { AgentInfo, ServerInfo } from './types.js'
 import { Shape } from '../rpc/index.js'
 
-/** Most servers that a message may name, and that a server keeps: ten times what Raft is good for. */
+/** Maximum servers in a message or known to a server: about ten times a practical Raft cluster. */
 export const maxServers = 64
 
-/** Names of the methods that servers answer. */
+/** RPC methods that servers handle. */
 export const methods = {
   hello: 'join/hello',
   promise: 'servers/promise',
@@ -27,8 +27,8 @@ export const methods = {
 } as const
 
 /**
- * `join/hello`: the calling server (absent when it does not want to be known) and the servers that it knows. `cluster`
- * when it is part of one.
+ * The `join/hello` request: the caller (omitted if it wants to stay unknown), the servers it knows, and its `cluster`
+ * if it belongs to one.
  */
 export interface Hello {
   readonly from?: AgentInfo
@@ -37,8 +37,8 @@ export interface Hello {
 }
 
 /**
- * Answer of every agent to `join/hello`. `expect` of a server: how many it waits for before it founds; 0: it never
- * does; `carries`: it has a catalog that the cluster is to begin with.
+ * Any agent's response to `join/hello`. `expect` is the number of servers it waits for before bootstrapping (0: it
+ * never bootstraps). `carries` means that it has a catalog to seed the cluster with.
  */
 export interface HelloAnswer {
   readonly self: AgentInfo
@@ -49,14 +49,14 @@ export interface HelloAnswer {
   readonly servers: readonly ServerInfo[]
 }
 
-/** Answer to `servers/enter`. `wait`: why it has to be asked again soon. */
+/** Response to `servers/enter`. `wait` is the reason why the request must be retried shortly. */
 export type EnterAnswer =
   | { readonly wait: string }
   | { readonly cluster: string; readonly members: readonly { readonly name: string; readonly peerUrl: string }[] }
 
 /**
- * How a server stands: what its own etcd says at the moment. `lastContact` in ms: since when it has not seen a leader,
- * -1 never.
+ * A server's current status according to its own etcd. `lastContact` is the time in ms since it last saw a Raft leader,
+ * or -1 if it never has.
  */
 export interface ServerStanding {
   readonly id: string
@@ -70,8 +70,8 @@ export interface ServerStanding {
 }
 
 /**
- * An agent as another one, or itself, tells of it: with a name, a datacenter and addresses that its configuration could
- * have given it. @throws MusterError CLUSTER_MESSAGE
+ * Parses an agent's description. The name, datacenter and addresses must be valid configuration values.
+ * @throws MusterError CLUSTER_MESSAGE
  */
 export function readAgent(value: unknown): AgentInfo {
   const agent = new Shape(value, 'an agent')
@@ -96,7 +96,7 @@ export function readAgent(value: unknown): AgentInfo {
   return info
 }
 
-/** What is wrong with an agent, by the rules that the configuration has for itself. */
+/** Validates an agent by the same rules as the configuration. Returns the problem, if any. */
 function agentFault({ name, datacenter, address, wanAddress, ports }: AgentInfo): string | undefined {
   if (!/^[a-z0-9_-]+$/i.test(datacenter)) return `${JSON.stringify(datacenter)} is not a valid datacenter name`
   for (const one of [address, wanAddress]) if (isIP(one) === 0) return `${JSON.stringify(one)} is not an IP address`

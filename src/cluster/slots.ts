@@ -1,20 +1,20 @@
 /*
- * A server that is woken for each heartbeat by itself pays for waking up, and for cold caches, every time. So in a
- * large cluster it has the periodic calls of its agents come in slots, a few dozen at a time.
+ * Waking up for each heartbeat separately costs a server a wakeup and cold caches every time. In a large cluster it
+ * therefore aligns its agents' periodic RPCs to time slots, a few dozen per slot.
  */
 
-/** Up to this many members a slot would hold a few calls only. */
+/** Up to this many members, a slot would hold too few RPCs to help. */
 const fewMembers = 128
-/** Milliseconds between two slots at most: a tenth of the time between the heartbeats of the smallest such cluster. */
+/** Maximum slot spacing in ms: a tenth of the heartbeat interval of the smallest cluster that uses slots. */
 const maxSlotMs = 512
-/** Up to this many members slots are that far apart. Each doubling halves it, so that no slot holds up other work. */
+/** The maximum spacing applies up to this many members. Each doubling halves it, so that no slot delays other work. */
 const membersOfMaxSlot = 2048
 
 /**
- * The delay nearest to a wanted one that ends at a slot; in a small cluster the wanted one.
- * @param delay ms, some seconds at least
- * @param now the server's monotonic ms
- * @param members of the datacenter
+ * Rounds a delay so that it ends at the nearest slot. Returns it unchanged in a small cluster.
+ * @param delay in ms; at least a few seconds
+ * @param now the server's monotonic time in ms
+ * @param members number of members in the datacenter
  */
 export function delayToSlot(delay: number, now: number, members: number): number {
   if (members <= fewMembers) return delay

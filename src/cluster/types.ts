@@ -1,10 +1,10 @@
 import type { AgentInfo, AutopilotConfiguration, MemberStatus } from '../catalog/index.js'
 import type { Revision } from '../store/index.js'
 
-/** Nouns of the catalog of which the cluster speaks on every page. */
+/** Catalog types used throughout the cluster code. */
 export type { AgentInfo, AutopilotConfiguration, MemberStatus }
 
-/** An agent of the cluster as membership sees it. */
+/** An agent in the member list. */
 export interface Member {
   readonly name: string
   readonly id: string
@@ -16,8 +16,9 @@ export interface Member {
 }
 
 /**
- * Whether what is written through an agent would be answered. If not: whether reads of what it knew last are, why, and
- * what to do; the ids of agents that are heard all the same, and since when (wall-clock ms) the others are not.
+ * Whether writes through an agent would succeed. If not, `serving` is whether it still serves stale reads, `heard`
+ * lists the IDs of the agents it is still in contact with, and `since` (wall-clock ms) is when it lost contact with the
+ * others.
  */
 export type ClusterStanding =
   | { readonly writable: true }
@@ -31,8 +32,8 @@ export type ClusterStanding =
     }
 
 /**
- * The status of members is unknown, except for those with an id in `heard`; `since`: wall-clock ms, undefined for the
- * whole run of this agent.
+ * The status of all members is unknown, except those whose ID is in `heard`. `since` is in wall-clock ms; undefined
+ * means since this agent started.
  */
 export interface Unheard {
   readonly since?: number
@@ -41,16 +42,16 @@ export interface Unheard {
 
 /** Whether writes through an agent can succeed. */
 export interface StandingSource {
-  /** Never rejects; within some two seconds where another agent has to be asked. */
+  /** Never rejects. Takes up to about two seconds if it has to query another agent. */
   standing(): Promise<ClusterStanding>
-  /** Of this moment, without asking; undefined while members are vouched for. */
+  /** Uses local state only. Returns undefined while the member statuses are reliable. */
   unheard(): Unheard | undefined
 }
 
 /** The members of the cluster and its leader. One implementation for a single machine, one for a cluster on etcd. */
 export interface Membership {
   members(): readonly Member[]
-  /** Names are `node.datacenter`, ports the WAN ones. */
+  /** Names are `node.datacenter`, and ports are WAN ports. */
   wanMembers(): readonly Member[]
   /** `address:port` of the leader's server port, '' when there is none. */
   leader(): string
@@ -58,35 +59,33 @@ export interface Membership {
   peers(): readonly string[]
   datacenters(): readonly string[]
   /**
-   * Joins through `host[:port]`; resolves with how many addresses answered. Rejects CLUSTER_JOIN_FAILED naming each
-   * failure.
+   * Joins through `host[:port]` addresses and resolves to the number that responded. Rejects with CLUSTER_JOIN_FAILED,
+   * listing each failure.
    */
   join(addresses: readonly string[], wan: boolean): Promise<number>
-  /** Raft and autopilot; undefined on a client agent, which forwards what is asked of them. */
+  /** Raft and autopilot operations. Undefined on a client agent, which forwards these requests. */
   readonly operator: ClusterOperator | undefined
-  /** Servers that this agent knows of its datacenter, itself included. */
+  /** The known servers of this datacenter, including this agent if it is one. */
   servers(): readonly ServerInfo[]
-  /** Lines of `info`: sections `raft`, `serf_lan`, `serf_wan` and what `consul` has beyond the agent's own, by key. */
+  /** The `raft`, `serf_lan` and `serf_wan` sections of `info`, plus additional keys for the `consul` section. */
   stats(): Promise<Readonly<Record<string, Readonly<Record<string, string>>>>>
   /**
-   * Rejects CLUSTER_UNKNOWN_MEMBER for a name that no member has.
-   * @param token of whoever wants it, where another agent has to be asked; '' for none
+   * Rejects with CLUSTER_UNKNOWN_MEMBER if no member has this name.
+   * @param token the requester's token, used if the request is forwarded; '' for none
    */
   forceLeave(name: string, prune: boolean, token: string): Promise<void>
   /**
-   * Puts this node in the catalog (its node entry, serfHealth, and the `consul` service of a server) and keeps it
-   * there.
+   * Registers and maintains this node in the catalog: its node entry, serfHealth, and the `consul` service of a server.
    */
   start(): Promise<void>
-  /** Takes this node out of the catalog and of the members. */
+  /** Removes this node from the catalog and the member list. */
   leave(): Promise<void>
   close(): Promise<void>
 }
 
-/** A server agent. */
 export type ServerInfo = AgentInfo & { readonly server: true }
 
-/** One voter (or learner) of Raft. `id` is the node id, `address` its Raft address `ip:port`. */
+/** A Raft voter or learner. `id` is the node ID, `address` its Raft `ip:port`. */
 export interface RaftServer {
   readonly id: string
   readonly node: string
@@ -95,7 +94,7 @@ export interface RaftServer {
   readonly voter: boolean
 }
 
-/** One server as autopilot judges it. `lastContact` in ms (undefined: never heard of), `stableSince` wall-clock ms. */
+/** A server's autopilot health. `lastContact` is in ms (undefined: never), `stableSince` in wall-clock ms. */
 export interface ServerHealth {
   readonly id: string
   readonly name: string
@@ -112,23 +111,26 @@ export interface ServerHealth {
 }
 
 /**
- * What operators ask of and do to the servers. Rejects with STORE_NO_LEADER where a leader is needed and there is none.
+ * Operator queries and actions on the servers. Those that need a leader reject with STORE_NO_LEADER if there is none.
  */
 export interface ClusterOperator {
-  /** `stale`: as this server last saw it, with or without a leader. */
+  /** With `stale`, returns this server's last known configuration, even without a leader. */
   raft(options?: {
     readonly stale?: boolean
   }): Promise<{ readonly index: number; readonly servers: readonly RaftServer[] }>
-  /** Rejects CLUSTER_UNKNOWN_PEER: `id "x" was not found in the Raft configuration`. */
+  /** Rejects with CLUSTER_UNKNOWN_PEER: `id "x" was not found in the Raft configuration`. */
   removePeer(by: { readonly id: string } | { readonly address: string }): Promise<void>
-  /** To a certain server, or to the best one. */
+  /** Transfers leadership to the given server, or to the best candidate. */
   transferLeader(id: string | undefined): Promise<void>
   autopilot(): Promise<{
     readonly configuration: AutopilotConfiguration
     readonly created: Revision
     readonly modified: Revision
   }>
-  /** With `cas` only when the configuration was last changed at that revision; resolves whether it was written. */
+  /**
+   * With `cas`, writes only if the configuration was last modified at that revision. Resolves to whether it was
+   * written.
+   */
   setAutopilot(configuration: AutopilotConfiguration, cas?: number): Promise<boolean>
   health(): Promise<{
     readonly healthy: boolean

@@ -1,63 +1,63 @@
-/** What rules are about that has names: each rule holds for one name, or for all that begin with a text. */
+/** ACL resources with names. A rule applies to one name or to a prefix. */
 export type NamedResource = 'agent' | 'event' | 'key' | 'node' | 'query' | 'service' | 'session'
-/** What rules are about as a whole. */
+/** ACL resources without names. */
 export type WholeResource = 'acl' | 'keyring' | 'mesh' | 'operator'
-/** All that may be asked about. Rights on intentions come from rules of services. */
+/** All ACL resources. Intention permissions derive from service rules. */
 export type Resource = NamedResource | WholeResource | 'intention'
 
-/** What one may do with a resource, the lesser first; each includes those before it. `list` is known of keys alone. */
+/** Access levels in ascending order; each includes the previous ones. `list` applies only to keys. */
 export type Access = 'read' | 'list' | 'write'
 
-/** Says what somebody may do. Names are compared as they are, letter case included. */
+/** Makes ACL decisions for a token. Names are case-sensitive. */
 export interface Decisions {
   /** Changes when any rule does. Equal fingerprints imply equal permissions. */
   readonly fingerprint: string
-  /** Whether an access is allowed; `name` is left out for whole resources, and '' for what has no name. */
+  /** Omit `name` for resources without names; pass '' for an entry that has no name. */
   allows(resource: Resource, access: Access, name?: string): boolean
-  /** Whether an access is allowed to any name at all. */
+  /** Whether the access is allowed for at least one name. */
   allowsSome(resource: NamedResource | 'intention', access: Access): boolean
-  /** Whether an access is allowed to all names that begin with `prefix`, whatever they are. */
+  /** Whether the access is allowed for every name that starts with `prefix`. */
   allowsAll(resource: NamedResource | 'intention', access: Access, prefix?: string): boolean
-  /** The same for all who may read the same things of some resources, whatever else they may. */
+  /** Returns a fingerprint that is equal for all tokens with the same read access to these resources. */
   view(...resources: readonly NamedResource[]): string
 }
 
-/** Whose request or call it is, and what they may do. */
+/** The identity and permissions behind a request or RPC. */
 export interface Caller {
-  /** What it brought, or the agent's default token; '' for none. Never logged or shown. */
+  /** The request's token or the agent's default token; '' for none. Never logged or displayed. */
   readonly secret: string
   readonly token: { readonly accessor: string } | undefined
   readonly authorizer: Decisions
-  /** Access control is off: everything is allowed, and nobody need ask. */
+  /** True if ACLs are disabled: everything is allowed and checks can be skipped. */
   readonly unrestricted: boolean
   /** No server could be reached to resolve the token, so `acl.down_policy` decides. */
   readonly unresolved?: true
 }
 
-/** A right that is needed. `Asked`: what is known of a request or a call when the right is looked at. */
+/** A required permission. `Asked` is what is known of the request or RPC at the time of the check. */
 export interface Need<Asked> {
   readonly resource: Resource
   readonly access: Access
-  /** Of what it is needed; left out where the resource is asked about as a whole. */
+  /** Returns the resource name. Omitted for resources without names. */
   readonly name?: (asked: Asked) => string
-  /** How Consul refuses it, where that is not 403 `Permission denied`. */
+  /** Consul's response to a denial, if it is not 403 `Permission denied`. */
   readonly refusal?: { readonly message: string; readonly status?: number }
 }
 
 /**
- * What a request or a call needs before it is answered. `decidedInside`: what it needs depends on what it brings or on
- * the state, and the reason says how; its handler asks the caller. `nothing`: whoever reaches the port may ask it.
+ * The access requirement of a request or RPC. `decidedInside`: the handler checks permissions itself, because they
+ * depend on the request or on state; the string explains how. `nothing`: open to anyone who can reach the port.
  */
 export type Needs<Asked> = Need<Asked> | 'nothing' | { readonly decidedInside: string }
 
 /**
- * What an answer is filtered by: it holds entries of these resources, and of them only those that the caller may read.
- * `secrets`: those who may change access rules see more of it than others. `nothing secret`: it holds nothing that
- * needs more than the request does.
+ * How a response is filtered: it contains only those entries of the listed resources that the caller may read.
+ * `secrets`: callers with ACL write permission see more. `nothing secret`: no filtering beyond the request's own
+ * requirement.
  */
 export type Shows = readonly (NamedResource | 'secrets')[] | 'nothing secret'
 
-/** Prefix of all builtin ids of access control. Other ids must not begin with it. */
+/** Prefix of all built-in ACL IDs. Other IDs must not start with it. */
 export const reservedPrefix = '00000000-0000-0000-0000-0000000000'
 /** Accessor of the anonymous token, which applies to requests without a token. */
 export const anonymousAccessor = `${reservedPrefix}02`

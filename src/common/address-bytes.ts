@@ -1,8 +1,8 @@
 import { isIPv4, isIPv6 } from 'node:net'
 
 /**
- * The bytes of an IP address, 4 or 16 of them; an IPv4 address in IPv6 clothes is taken as the former. Undefined for
- * anything else.
+ * Returns the 4 or 16 bytes of an IP address, or undefined if it is invalid. An IPv4-mapped IPv6 address yields 4
+ * bytes.
  */
 export function parseAddress(text: string): Uint8Array | undefined {
   if (isIPv4(text)) return Uint8Array.from(text.split('.'), Number)

@@ -1,7 +1,6 @@
 /**
- * Circles among services whose alias checks mirror each other: none of them can say anything but what the others say.
- * `targets` names for each service those that it mirrors. Each circle is found once, from its first member on; takes
- * time in proportion to what it is given.
+ * Finds cycles among services whose alias checks mirror each other, so that none has a status of its own. `targets`
+ * maps each service to those it mirrors. Reports each cycle once, starting at its first member, in linear time.
  */
 export function aliasCircles(targets: ReadonlyMap<string, readonly string[]>): readonly (readonly string[])[] {
   const circles: string[][] = []
@@ -12,7 +11,7 @@ export function aliasCircles(targets: ReadonlyMap<string, readonly string[]>): r
   return circles
 }
 
-/** Depth first without recursion: chains of services may be long. */
+/** Iterative depth-first search, because chains of services can be long. */
 function walk(
   start: string,
   targets: ReadonlyMap<string, readonly string[]>,
@@ -35,7 +34,7 @@ function walk(
       continue
     }
     const earlier = depthOf.get(target)
-    // An alias check ignores itself, so an alias of its own service is no circle.
+    // An alias check ignores itself, so an alias of its own service is not a cycle.
     if (earlier !== undefined && earlier < depth) circles.push(path.slice(earlier))
     if (earlier !== undefined || done.has(target) || !targets.has(target)) continue
     depthOf.set(target, path.length)
@@ -44,6 +43,6 @@ function walk(
   }
 }
 
-/** A circle as messages write it. */
+/** Formats a cycle for messages. */
 export const circleText = (circle: readonly string[]): string =>
   [...circle, circle[0] ?? ''].map(id => JSON.stringify(id)).join(' -> ')

@@ -1,11 +1,11 @@
 import type { IncomingMessage } from 'node:http'
 
 /**
- * The body of a request if all of it is there, as a small one that came with its head is from the next microtask on:
- * taken as it lies there, without the listeners that a longer one needs. Undefined: nothing was taken.
+ * Returns the request body if it is already fully buffered, without adding listeners. A small body that arrived with
+ * the headers is buffered from the next microtask on. Otherwise returns undefined and consumes nothing.
  *
- * All that was announced is all there is. `complete` says so as well, but with Node.js 20 it does not before the next
- * turn of the event loop. The request has no `end` event where its body is taken before that.
+ * Compares with Content-Length because Node.js 20 sets `complete` only on the next event loop turn. The request emits
+ * no `end` event if its body is read before then.
  */
 export function arrivedBody(request: IncomingMessage): Buffer | undefined {
   const announced = announcedBytes(request)
@@ -13,5 +13,5 @@ export function arrivedBody(request: IncomingMessage): Buffer | undefined {
   return request.read() as Buffer
 }
 
-/** Bytes of its body that a request announces; 0 where it announces none. */
+/** Returns the request's Content-Length, or 0 if it has none. */
 export const announcedBytes = (request: IncomingMessage): number => Number(request.headers['content-length'] ?? 0)

@@ -1,6 +1,6 @@
 import { milliseconds, seconds, type Duration } from './duration.js'
 
-/** How autopilot decides, as operators set it. Durations in milliseconds; on the wire they are texts of Go. */
+/** Autopilot settings. Durations are in milliseconds here and Go duration strings on the wire. */
 export interface AutopilotConfiguration {
   readonly cleanupDeadServers: boolean
   readonly lastContactThreshold: Duration
@@ -12,7 +12,6 @@ export interface AutopilotConfiguration {
   readonly upgradeVersionTag: string
 }
 
-/** How autopilot decides where nobody said otherwise. */
 export const usualAutopilot: AutopilotConfiguration = {
   cleanupDeadServers: true,
   lastContactThreshold: milliseconds(200),

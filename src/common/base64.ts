@@ -1,9 +1,10 @@
-/** The bytes that a text stands for in base64, with its padding and nothing else; undefined when it is none. */
+/** Decodes strict, padded base64. Returns undefined for invalid input. */
 export const decodeBase64 = (text: string): Buffer | undefined =>
   base64Fault(text) === undefined ? Buffer.from(text, 'base64') : undefined
 
 /**
- * Where a text stops being base64, as Go's decoder counts it and Consul's messages say it; undefined when all of it is.
+ * Returns the offset of the first invalid byte as Go's decoder and Consul's messages report it, or undefined for valid
+ * base64.
  */
 export function base64Fault(text: string): number | undefined {
   const odd = /[^A-Za-z0-9+/]/.exec(text)?.index ?? text.length

@@ -1,16 +1,16 @@
 import { skipString } from './json/skip.js'
 
-/** Represents an integer in parsed JSON that is too large for a JavaScript number. */
+/** Key of the wrapper object for an integer that is too large for a JavaScript number. */
 const standIn = 'uint64'
 
 const longNumber = /(?<![\d.eE+-])\d{16,20}(?![\d.eE])/g
 
-/** The largest number that Consul's indexes and flags can have. */
+/** The maximum value of Consul's indexes and flags. */
 export const maxUint64 = 0xffff_ffff_ffff_ffffn
 
 /**
- * Reads JSON in which whole numbers of 16 digits and more, which `JSON.parse` would round, are kept for {@link
- * readUint64}; to everyone else they are objects.
+ * Parses JSON without rounding integers of 16 or more digits. They become wrapper objects that {@link readUint64}
+ * understands.
  * @throws SyntaxError
  */
 export function parseExactly(source: string): unknown {
@@ -18,7 +18,7 @@ export function parseExactly(source: string): unknown {
   return /\d{16}/.test(source) ? JSON.parse(keepBigNumbers(source)) : rounded
 }
 
-/** An unsigned 64-bit number from what {@link parseExactly} read; undefined when it is none. */
+/** Reads an unsigned 64-bit integer from the output of {@link parseExactly}. Returns undefined for anything else. */
 export function readUint64(value: unknown): bigint | undefined {
   if (typeof value === 'number' && Number.isSafeInteger(value) && value >= 0) return BigInt(value)
   const digits =

@@ -4,10 +4,9 @@ export interface Timer {
 }
 
 /**
- * Time as the parts of muster see it, passed in so that tests decide what time it is.
- * `now` is wall-clock milliseconds since 1970 (for what people read and what is kept on disk), `monotonic` is
- * milliseconds that never go back (for measuring). Timers do not keep the process alive on their own
- * (those of {@link commandClock} do).
+ * Injectable time source, so that tests can control time. `now` is Unix time in ms, for display and persistence.
+ * `monotonic` is in ms and never goes back, for measuring. Timers do not keep the process alive, except those of
+ * {@link commandClock}.
  */
 export interface Clock {
   now(): number
@@ -15,12 +14,15 @@ export interface Clock {
   after(delay: number, run: () => void): Timer
 }
 
-/** The machine's clock. Delays beyond what setTimeout can hold (24.8 days) are cut to it. */
+/** The system clock. Delays are capped at the setTimeout maximum (24.8 days). */
 export const systemClock: Clock = machineClock(timer => {
   timer.unref()
 })
 
-/** The same for commands, which have nothing else that keeps the process alive while they wait: here timers do. */
+/**
+ * The system clock for CLI commands. Its timers keep the process alive, because nothing else does while a command
+ * waits.
+ */
 export const commandClock: Clock = machineClock(() => undefined)
 
 function machineClock(begun: (timer: NodeJS.Timeout) => void): Clock {

@@ -1,8 +1,8 @@
 import { setMaxListeners } from 'node:events'
 
 /**
- * An AbortController that tells the end of what lives long: any number of calls and pauses may hang on its signal at a
- * time, where Node.js would warn of a leak from the eleventh on.
+ * Returns an AbortController for shutting down a long-lived component. Its signal allows any number of listeners; by
+ * default Node.js warns of a leak above ten.
  */
 export function closingController(): AbortController {
   const controller = new AbortController()

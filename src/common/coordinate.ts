@@ -1,8 +1,7 @@
 /**
- * A place in a space whose distances are round-trip times: Vivaldi network coordinates as Consul and Serf write them.
- * All numbers are seconds. `vec` has {@link dimensions} numbers; `height` is the way from the machine to the network,
- * which every round trip takes; `adjustment` corrects what the space cannot express; `error` (no unit, at most 1.5)
- * tells how little it is to be trusted.
+ * A Vivaldi network coordinate as in Consul and Serf, in seconds. `vec` has {@link dimensions} elements. `height` is
+ * the access-link latency that every round trip incurs. `adjustment` corrects for what the model cannot express.
+ * `error` (unitless, at most 1.5) is the uncertainty.
  */
 export interface Coordinate {
   readonly vec: readonly number[]
@@ -11,16 +10,16 @@ export interface Coordinate {
   readonly height: number
 }
 
-/** How many numbers a coordinate's vector has. */
+/** Length of a coordinate's vector. */
 export const dimensions = 8
 
-/** The error of a coordinate that nothing has been measured for, and the greatest there is. */
+/** The maximum error, which is also the error of an unmeasured coordinate. */
 export const greatestError = 1.5
 
-/** The smallest height in seconds: no two machines are at no distance. */
+/** Minimum height in seconds, so that no distance is zero. */
 export const leastHeight = 10e-6
 
-/** Where every machine begins. */
+/** The initial coordinate of every node. */
 export const startCoordinate: Coordinate = {
   vec: Array.from({ length: dimensions }, () => 0),
   error: greatestError,
@@ -28,13 +27,13 @@ export const startCoordinate: Coordinate = {
   height: leastHeight,
 }
 
-/** What is wrong with a coordinate that came from elsewhere, in Consul's words; undefined when it can be used. */
+/** Validates a received coordinate. Returns Consul's error message, or undefined if it is valid. */
 export function coordinateFault({ vec, error, adjustment, height }: Coordinate): string | undefined {
   if (![...vec, error, adjustment, height].every(Number.isFinite)) return 'invalid coordinate'
   return vec.length === dimensions ? undefined : 'incompatible coordinate'
 }
 
-/** A coordinate from a value that came from elsewhere; undefined when it is none that can be used. */
+/** Parses a received coordinate. Returns undefined if it is invalid. */
 export function readCoordinate(value: unknown): Coordinate | undefined {
   if (typeof value !== 'object' || value === null) return undefined
   const { vec, error, adjustment, height } = value as Readonly<Record<string, unknown>>
@@ -52,7 +51,6 @@ export function readCoordinate(value: unknown): Coordinate | undefined {
 
 const isNumber = (value: unknown): value is number => typeof value === 'number' && Number.isFinite(value)
 
-/** Whether two coordinates are the same, number by number. */
 export const sameCoordinate = (a: Coordinate, b: Coordinate): boolean =>
   a.error === b.error
   && a.adjustment === b.adjustment
@@ -60,11 +58,11 @@ export const sameCoordinate = (a: Coordinate, b: Coordinate): boolean =>
   && a.vec.length === b.vec.length
   && a.vec.every((one, i) => one === b.vec[i])
 
-/** Seconds between two coordinates without their adjustments. */
+/** Returns the distance between two coordinates in seconds, without adjustments. */
 export const rawRoundTrip = (a: Coordinate, b: Coordinate): number =>
   Math.hypot(...a.vec.map((one, i) => one - (b.vec[i] ?? 0))) + a.height + b.height
 
-/** The estimated round trip in seconds. Adjustments that would make it negative are left out. */
+/** Returns the estimated round-trip time in seconds. Adjustments are ignored if they would make it negative. */
 export function roundTrip(a: Coordinate, b: Coordinate): number {
   const raw = rawRoundTrip(a, b)
   const adjusted = raw + a.adjustment + b.adjustment

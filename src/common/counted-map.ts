@@ -1,10 +1,10 @@
 /** A readable map with a change counter: results derived from the whole map stay valid while `changes` is the same. */
 export interface CountedReads<Key, Value> extends ReadonlyMap<Key, Value> {
-  /** Grows with each entry that is put, also in the place of an equal one, or taken out. */
+  /** Increases with every set or delete, even if the value is unchanged. */
   readonly changes: number
 }
 
-/** A map that counts its changes. It begins empty. */
+/** A map that counts its changes. It starts empty. */
 export class CountedMap<Key, Value> extends Map<Key, Value> implements CountedReads<Key, Value> {
   #changes = 0
 

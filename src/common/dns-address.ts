@@ -1,19 +1,19 @@
 import { isIP, isIPv6 } from 'node:net'
 
-/** Why an address gives no DNS answer, and what to write. */
+/** Why an address cannot be used in a DNS answer, and how to fix it. */
 export interface AddressFault {
   readonly text: string
   readonly hint: string
 }
 
-/** Most letters of a host name (RFC 1035, 2.3.4). */
+/** Maximum length of a host name (RFC 1035, 2.3.4). */
 const maxNameLength = 253
-/** A label of a host name (RFC 1123, 2.1), with the underscore that many have in fact. */
+/** A host name label (RFC 1123, 2.1), also allowing the commonly used underscore. */
 const label = /^[a-z0-9_](?:[a-z0-9_-]{0,61}[a-z0-9_])?$/i
 
 /**
- * Why DNS cannot answer with an address: it is neither an IP address nor a host name. Undefined for a valid one, and
- * for an empty one, which falls back to the node's. HTTP shows the text in any case.
+ * Checks that an address is an IP address or a host name, as DNS requires. Returns undefined if it is, or if it is
+ * empty and falls back to the node's address. The HTTP API returns the address either way.
  */
 export function addressFault(address: string): AddressFault | undefined {
   if (address === '' || isPlainIp(address)) return undefined

@@ -15,29 +15,26 @@ import path from 'node:path'
 import { MusterError, errorCode } from './errors.js'
 
 /*
- * How muster writes the files in which it keeps what it must know later. There is one rule, and each step is for one
- * kind of crash:
+ * Crash-safe file writes. Each step guards against one kind of crash:
+ * 1. Write a temporary file in the same directory. A kill leaves either the old or the new content under the real name,
+ * plus at most a temporary file, which the next start removes.
+ * 2. Fsync the temporary file. The file system may persist a name before its content, so a power failure could
+ * otherwise leave an empty file.
+ * 3. Rename it over the target, which is atomic.
+ * 4. Fsync the directory. Until then a power failure could restore the old file after the write was acknowledged.
  *
- * 1. The new content is written to a temporary file in the same folder. A kill at any moment leaves the old content or
- *    the new one under the file's own name, and at the most a temporary file, which the next start removes.
- * 2. The temporary file is flushed to the disk before it is renamed. The file system may write a name before the
- *    content behind it, and a power failure between the two would leave an empty file.
- * 3. It is renamed to the file's name, which replaces the old file in one step.
- * 4. The folder is flushed to the disk. Until then a power failure may bring the old file back, although a caller
- *    was told that the new content is kept.
- *
- * A removal ends with step 4 too. All files are for the agent's user alone (mode 0600): they may hold secrets.
+ * Removals also end with step 4. All files have mode 0600, because they may contain secrets.
  */
 
-/** What the name of a file ends with while it is being written. */
+/** Suffix of a file while it is being written. */
 const temporarySuffix = '.tmp'
 
 const privateMode = 0o600
 
 /**
- * Gives a file a new content, whole, for this user alone, and holds up everything else meanwhile: for small files at
- * start, and where the next step must not begin before. The content is on the disk when this returns.
- * @throws the system's error; unless it came from flushing the folder, the file is what it was before
+ * Atomically and durably replaces a file. Blocks the event loop, so use it for small files at startup or where the next
+ * step must wait.
+ * @throws the system error; the file is unchanged unless the directory fsync failed
  */
 export function replaceFileSync(file: string, content: string): void {
   const temporary = `${file}${temporarySuffix}`
@@ -48,23 +45,20 @@ export function replaceFileSync(file: string, content: string): void {
     try {
       rmSync(temporary, { force: true })
     } catch {
-      // Ignore errors of the cleanup: the first error is the relevant one.
+      // Ignore cleanup errors: the first error is the relevant one.
     }
     throw error
   }
   flushFolderSync(path.dirname(file))
 }
 
-/**
- * As {@link replaceFileSync}, without holding anything up. The content is on the disk when this resolves. Two calls for
- * one file must not overlap. Rejects with the system's error.
- */
+/** Asynchronous {@link replaceFileSync}. Calls for the same file must not overlap. Rejects with the system error. */
 export const replaceFile = (file: string, content: string | Uint8Array): Promise<void> =>
   replaceVerified(file, content, () => Promise.resolve())
 
 /**
- * As {@link replaceFile}, and `verify` looks at the temporary file before it gets the file's name. Where that rejects,
- * this rejects with the same, and the file stays what it was. Resolves with what `verify` gives.
+ * Like {@link replaceFile}, but runs `verify` on the temporary file before the rename and resolves to its result. If
+ * `verify` rejects, so does this, and the file is unchanged.
  */
 export async function replaceVerified<Verdict>(
   file: string,
@@ -84,7 +78,7 @@ export async function replaceVerified<Verdict>(
     verdict = await verify(temporary)
     await rename(temporary, file)
   } catch (error) {
-    // Ignore errors of the cleanup: the first error is the relevant one.
+    // Ignore cleanup errors: the first error is the relevant one.
     await rm(temporary, { force: true }).catch(() => undefined)
     throw error
   }
@@ -92,23 +86,23 @@ export async function replaceVerified<Verdict>(
   return verdict
 }
 
-/** A file that only grows: what was appended is on the disk when {@link append} resolves. */
+/** An append-only file. Data is on disk when {@link append} resolves. */
 export interface AppendedFile {
   /**
-   * Rejects with the system's error, or FILE_REPLACED; then it is unknown how much of the text was written. A file that
-   * was moved away while it is open takes writes that are lost with it, so that is such an error too.
+   * Rejects with the system error, after which an unknown part of the text has been written. Rejects with FILE_REPLACED
+   * if another file has taken the name, because writes to the open file would be lost.
    */
   append(text: string): Promise<void>
   close(): Promise<void>
 }
 
 /**
- * With this a write returns once the disk has it: one call in place of two, which each take a thread and a turn of the
- * event loop. 0 where that is not said, or, as on macOS, means less than to flush the file.
+ * O_DSYNC replaces a write plus an fsync with one call, saving a thread pool job and an event loop turn. 0 on other
+ * platforms, where it is unavailable or, as on macOS, weaker than a flush.
  */
 const untilOnDisk = process.platform === 'linux' ? constants.O_DSYNC : 0
 
-/** Opens a file to append to; makes it, for this user alone, where there is none. Rejects with the system's error. */
+/** Opens a file for appending, creating it with mode 0600 if needed. Rejects with the system error. */
 export async function openToAppend(file: string): Promise<AppendedFile> {
   const toAppend = constants.O_APPEND | constants.O_CREAT | constants.O_WRONLY
   const handle = await open(file, toAppend | untilOnDisk, privateMode)
@@ -124,7 +118,7 @@ export async function openToAppend(file: string): Promise<AppendedFile> {
     append: async text => {
       await writeWhole(handle, Buffer.from(text))
       if (untilOnDisk === 0) await handle.datasync()
-      // Asked at once, as what is known of a file that was just written takes no time to find.
+      // Synchronous, because the metadata of a file that was just written is cached.
       const named = statSync(file)
       if (named.ino !== opened.ino || named.dev !== opened.dev)
         throw new MusterError('FILE_REPLACED', `${file} was replaced by another file while it was open`)
@@ -133,12 +127,15 @@ export async function openToAppend(file: string): Promise<AppendedFile> {
   }
 }
 
-/** The system may take a part of the bytes only, as when the disk is nearly full. */
+/** Handles partial writes, which happen when the disk is nearly full. */
 async function writeWhole(handle: FileHandle, bytes: Buffer): Promise<void> {
   for (let at = 0; at < bytes.length;) at += (await handle.write(bytes, at)).bytesWritten
 }
 
-/** Removes a file for good; one that is not there is no error. @throws the system's error */
+/**
+ * Durably removes a file. A missing file is not an error.
+ * @throws the system error
+ */
 export function removeFileSync(file: string): void {
   try {
     rmSync(file)
@@ -149,7 +146,10 @@ export function removeFileSync(file: string): void {
   flushFolderSync(path.dirname(file))
 }
 
-/** Makes renames and removals in a folder durable. @throws the system's error */
+/**
+ * Makes renames and removals in a directory durable.
+ * @throws the system error
+ */
 export function flushFolderSync(folder: string): void {
   const descriptor = openSync(folder, 'r')
   try {
@@ -161,7 +161,7 @@ export function flushFolderSync(folder: string): void {
   }
 }
 
-/** As {@link flushFolderSync}, without holding anything up. Rejects with the system's error. */
+/** Asynchronous {@link flushFolderSync}. Rejects with the system error. */
 export async function flushFolder(folder: string): Promise<void> {
   const handle = await open(folder, 'r')
   try {
@@ -173,15 +173,15 @@ export async function flushFolder(folder: string): Promise<void> {
   }
 }
 
-/** Some network file systems flush no folders: they say so, and there is nothing that could be done about it. */
+/** Some network file systems do not support fsync on directories, and there is no workaround. */
 const isUnsupported = (error: unknown): boolean => errorCode(error) === 'EINVAL'
 
-/** Whether a file of this name was being written, and has no content to rely on. */
+/** Whether the name is that of a temporary file, whose content may be incomplete. */
 export const isTemporary = (name: string): boolean => name.endsWith('tmp')
 
 /**
- * Removes what a kill has left behind in a folder: temporary files, where `isOurs` says so of them. Gives their paths.
- * Only for a process that has the folder to itself: the temporary files of another one may still be written.
+ * Removes leftover temporary files that match `isOurs` and returns their paths. Requires exclusive use of the
+ * directory, since another process may still be writing its own.
  */
 export function removeTemporaries(folder: string, isOurs: (name: string) => boolean = () => true): readonly string[] {
   let names: readonly string[]

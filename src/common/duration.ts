@@ -1,19 +1,15 @@
 /**
- * A length of time in milliseconds. Fractions are kept, so `1us` is 0.001.
- * Branded so that a bare number (seconds? nanoseconds?) is never taken for one.
+ * A length of time in milliseconds. It may be fractional: `1us` is 0.001. Branded so that a bare number in another unit
+ * is not mistaken for one.
  */
 export type Duration = number & { readonly __unit: 'milliseconds' }
 
-/** A count of milliseconds as a {@link Duration}. */
 export const milliseconds = (count: number): Duration => count as Duration
 
-/** A count of seconds as a {@link Duration}. */
 export const seconds = (count: number): Duration => (count * 1000) as Duration
 
-/** A count of minutes as a {@link Duration}. */
 export const minutes = (count: number): Duration => (count * 60_000) as Duration
 
-/** A count of hours as a {@link Duration}. */
 export const hours = (count: number): Duration => (count * 3_600_000) as Duration
 
 // Divide instead of multiplying: 100 / 1e6 is exactly 0.0001 as a double, 100 * 1e-6 is not.
@@ -28,17 +24,17 @@ const units: Readonly<Record<string, readonly [factor: number, divisor: number]>
   h: [3_600_000, 1],
 }
 
-/** What Go can express, 2^63 nanoseconds: some 292 years. */
+/** Go's maximum duration: 2^63 nanoseconds, about 292 years. */
 const maxMs = 2 ** 63 / 1e6
 
-/** Characters of the longest text that is read: digits alone stand for more than 292 years long before. */
+/** Maximum length of a duration string, far more than any value up to 292 years needs. */
 export const maxDuration = 100
 
 const part = /(\d+(?:\.\d*)?|\.\d+)(ns|us|µs|μs|ms|s|m|h)/gy
 
 /**
- * Reads Go's duration syntax (`300ms`, `1m30s`, `1.5h`, `-2s`, `0`), the one every Consul config file uses. There is no
- * unit for days. Returns undefined for anything else, for more than 292 years, and for more than 100 characters.
+ * Parses Go's duration syntax (`300ms`, `1m30s`, `1.5h`, `-2s`, `0`), as used in Consul config files. There is no unit
+ * for days. Returns undefined for invalid input, more than 292 years, or more than 100 characters.
  */
 export function parseDuration(text: string): Duration | undefined {
   if (text.length > maxDuration) return undefined
@@ -57,7 +53,7 @@ export function parseDuration(text: string): Duration | undefined {
   return milliseconds(negative ? -total : total)
 }
 
-/** Writes a duration as Go prints it: `1m30s`, `5s`, `300ms`, `0s`, `1h0m0s`. */
+/** Formats a duration as Go does: `1m30s`, `5s`, `300ms`, `0s`, `1h0m0s`. */
 export function formatDuration(duration: Duration): string {
   if (duration === 0) return '0s'
   const sign = duration < 0 ? '-' : ''

@@ -1,7 +1,7 @@
 import type { ServerResponse } from 'node:http'
 import { announcedBytes } from './arrived-body.js'
 
-/** Milliseconds without a byte from the client after which its upload counts as over. */
+/** An upload is considered finished after this many ms without data. */
 const silenceMs = 1000
 
 /** Whether the client is still sending the body of the request. */

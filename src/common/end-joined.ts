@@ -1,19 +1,19 @@
 import type { ServerResponse } from 'node:http'
 
-/** Longest body that is joined to the head, in bytes: beyond it the copy costs more than a second piece to write. */
+/** Maximum body size in bytes to concatenate with the headers. Above it, copying costs more than a second write. */
 export const maxJoined = 16 * 1024
 
 /**
- * Ends an answer whose head says its length. The head and a short body reach the socket as one plain write.
+ * Ends a response that has a Content-Length, sending the headers and a short body in a single write.
  *
- * Node.js joins only texts to a head, and latin1 gives the same bytes again. `end(body)` would queue an empty piece
- * behind them, and the vectored write of the two takes a sixth of all that a small request costs.
+ * Node.js concatenates only strings with the headers, and latin1 preserves the bytes. `end(body)` would queue an empty
+ * chunk after them, and the resulting vectored write accounts for a sixth of the cost of a small request.
  */
 export function endJoined(response: ServerResponse, body: Buffer): void {
   const { socket } = response
   if (body.length === 0) response.end()
   else if (body.length > maxJoined) response.end(body)
-  // TLS finishes a write later, so the empty piece follows in any case, and had better go with the first.
+  // TLS completes writes later, so the empty chunk follows anyway and is better sent with the first.
   else if (socket === null || 'encrypted' in socket) response.end(body.toString('latin1'), 'latin1')
   else {
     // Unless the socket is corked already, `write` corks it until the next tick.

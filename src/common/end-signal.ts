@@ -1,14 +1,14 @@
-/** Tells once that something has ended. An AbortSignal is one. */
+/** The subset of AbortSignal needed to signal completion once. */
 export interface EndSignal {
   readonly aborted: boolean
-  /** `on` is called when it ends, not when it has ended before. */
+  /** `on` is not called if the signal has already aborted. */
   addEventListener(type: 'abort', on: () => void, options?: { readonly once?: boolean }): void
   removeEventListener(type: 'abort', on: () => void): void
 }
 
 /**
- * An {@link EndSignal} for the thousands of which there is one each: an AbortController costs some microseconds, and as
- * much again to clear away.
+ * A lightweight {@link EndSignal} for high-volume use. An AbortController takes several microseconds to create and as
+ * many to collect.
  */
 export class End implements EndSignal {
   aborted = false
@@ -23,7 +23,7 @@ export class End implements EndSignal {
     if (at >= 0) this.#listeners.splice(at, 1)
   }
 
-  /** Marks the end, and calls the listeners once. */
+  /** Aborts the signal and calls each listener once. */
   abort(): void {
     if (this.aborted) return
     this.aborted = true
@@ -31,7 +31,7 @@ export class End implements EndSignal {
   }
 }
 
-/** Resolves when it ends; at once when it has ended. */
+/** Resolves when the signal aborts, or immediately if it already has. */
 export const untilEnded = (signal: EndSignal): Promise<void> =>
   new Promise(resolve => {
     if (signal.aborted) resolve()

@@ -1,14 +1,17 @@
 import { firstBytes } from './first-bytes.js'
 
 const maxTags = 1024
-/** Bytes of all tags of one service. */
+/** Maximum total size of a service's tags. */
 const maxTagBytes = 128 * 1024
-/** The catalog stores a copy of a service's tags in each of its checks: bytes of all copies in one registration. */
+/**
+ * The catalog copies a service's tags into each of its checks. This limits the total size of the copies in one
+ * registration.
+ */
 const maxCopiedTagBytes = 16 * 1024 * 1024
-/** Bytes of a check's output in the catalog. */
+/** Maximum size of a check's output in the catalog. */
 const maxOutputBytes = 256 * 1024
 
-/** Describes the limit that the tags of a service exceed, if any. `checks`: how many are registered with it. */
+/** Describes the limit that a service's tags exceed, if any. `checks` is the number of checks registered with it. */
 export function tagsProblem(tags: readonly string[] = [], checks = 0): string | undefined {
   if (tags.length > maxTags) return `the service has ${tags.length} tags, at most ${maxTags} are allowed`
   const bytes = tags.reduce((sum, tag) => sum + Buffer.byteLength(tag), 0)

@@ -1,6 +1,6 @@
 /**
- * The one error type of muster. Callers branch on `code`, never on text. `status` is the HTTP status an API answer
- * carries when this error ends the request; `hint` says what to do next and is shown on a line of its own.
+ * The only error type in muster. Callers branch on `code`, never on the message. `status` is the HTTP status if the
+ * error ends a request. `hint` tells the user what to do and is shown on its own line.
  */
 export class MusterError extends Error {
   override readonly name = 'MusterError'
@@ -16,12 +16,12 @@ export class MusterError extends Error {
   }
 }
 
-/** The message of anything that was thrown. */
+/** Returns the message of any thrown value. */
 export function errorMessage(thrown: unknown): string {
   return thrown instanceof Error ? thrown.message : String(thrown)
 }
 
-/** The system error code (`ENOENT`, `ECONNREFUSED`) of anything that was thrown, if it has one. */
+/** Returns the system error code (`ENOENT`, `ECONNREFUSED`) of a thrown value, if it has one. */
 export function errorCode(thrown: unknown): string | undefined {
   const code = thrown instanceof Error ? (thrown as NodeJS.ErrnoException).code : undefined
   return typeof code === 'string' ? code : undefined

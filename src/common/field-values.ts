@@ -1,24 +1,22 @@
 import { isObject } from './plain-data.js'
 
 /*
- * Fields of data that somebody else has written, read as what they are to be: whatever is of another type reads as if
- * it were missing.
+ * Lenient readers for fields of external data. A value of the wrong type is treated as missing.
  */
 
-/** A text field. */
+/** Reads a string; '' if missing. */
 export const text = (value: unknown): string => (typeof value === 'string' ? value : '')
-/** A number field. */
 export const number = (value: unknown, otherwise: number): number => (typeof value === 'number' ? value : otherwise)
 
-// Most lists and maps of thousands of entries are empty, and share these.
+// Shared instances, because most lists and maps in thousands of entries are empty.
 const emptyList: readonly string[] = []
 const emptyMap: Readonly<Record<string, string>> = {}
 
-/** A list of texts. */
+/** Reads a list of strings. */
 export const list = (value: unknown): readonly string[] =>
   Array.isArray(value) && value.length > 0 ? value.map(text) : emptyList
 
-/** A map of texts; null when it is none. */
+/** Reads a map of strings. Returns null if the value is not an object. */
 export function texts(value: unknown): Readonly<Record<string, string>> | null {
   if (!isObject(value)) return null
   const keys = Object.keys(value)

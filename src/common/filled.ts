@@ -1,2 +1,2 @@
-/** Whether a text was written; an empty one counts as left out, as it does for Consul. */
+/** Whether a string is set. As in Consul, an empty string counts as unset. */
 export const filled = (text: string | undefined): text is string => text !== undefined && text !== ''

@@ -1,6 +1,4 @@
-/**
- * The first bytes of a report, with a note when that is not all; a character that the cut would go through is left out.
- */
+/** Truncates output to `limit` bytes at a character boundary, and appends a note if it was truncated. */
 export function firstBytes(output: string, limit: number): string {
   const total = Buffer.byteLength(output)
   if (total <= limit) return output

@@ -1,4 +1,4 @@
-/** The first line of a text that says anything, without the blanks around it; '' when none does. */
+/** Returns the first non-blank line, trimmed, or '' if there is none. */
 export const firstLine = (text: string): string =>
   text
     .split('\n')

@@ -7,27 +7,26 @@ import { nearest } from './nearest.js'
  */
 export interface FlagSpec {
   readonly name: string
-  /** Other spellings that mean the same. */
   readonly aliases?: readonly string[]
   readonly type: 'string' | 'int' | 'bool'
-  /** May be given more than once; otherwise the last one counts. */
+  /** May be given more than once; otherwise the last value wins. */
   readonly repeatable?: boolean
   /** One line for `-h`. */
   readonly help: string
-  /** What stands for the value in `-h`: `-node=NAME`. */
+  /** Placeholder for the value in `-h`: `-node=NAME`. */
   readonly placeholder?: string
 }
 
-/** Flags as given, by their main name and in order, and the arguments after them. */
+/** Flag values in order, by canonical name, and the positional arguments. */
 export interface ParsedFlags {
   readonly values: ReadonlyMap<string, readonly string[]>
   readonly positional: readonly string[]
 }
 
 /**
- * Reads flags the way Go programs do: one dash or two, `=` or a space, `--` ends them, and so does the first positional
- * argument (unless `interspersed`, for commands where flags after a path are natural). `-` alone is an argument.
- * @throws MusterError USAGE naming the flag, what it was given and what it takes.
+ * Parses flags as Go does: one or two dashes, `=` or a space. Flags end at `--` or, unless `interspersed` is set, at
+ * the first positional argument. A bare `-` is positional.
+ * @throws MusterError USAGE naming the flag, its value and what is allowed
  */
 export function parseFlags(specs: readonly FlagSpec[], argv: readonly string[], interspersed = false): ParsedFlags {
   const byName = new Map(specs.flatMap(spec => [spec.name, ...(spec.aliases ?? [])].map(name => [name, spec] as const)))
@@ -64,7 +63,7 @@ export function parseFlags(specs: readonly FlagSpec[], argv: readonly string[], 
 /** The last value of a flag, or undefined when it was not given. */
 export const flagValue = (flags: ParsedFlags, name: string): string | undefined => flags.values.get(name)?.at(-1)
 
-/** Whether a boolean flag was given as true. */
+/** Whether a boolean flag was set to true. */
 export const flagIsSet = (flags: ParsedFlags, name: string): boolean => flagValue(flags, name) === 'true'
 
 function checked(spec: FlagSpec, text: string): string {

@@ -3,9 +3,9 @@ import { dirname } from 'node:path'
 import { errorCode } from './errors.js'
 
 /**
- * Makes a folder and those that it is in, where they are missing. Node's own recursive way never returns where the file
- * system says that a folder is missing which it then refuses to make, as below /proc.
- * @throws the system's error, when it cannot be made or is something else than a folder
+ * Creates a directory and its missing parents. Node's recursive mkdir loops forever where mkdir keeps failing with
+ * ENOENT, as under /proc.
+ * @throws the system error if it cannot be created or is not a directory
  */
 export function ensureFolder(folder: string, mode = 0o777): void {
   try {
@@ -19,7 +19,7 @@ export function ensureFolder(folder: string, mode = 0o777): void {
   }
 }
 
-/** @throws the system's error, when this process may not make files in the folder */
+/** @throws the system error if this process cannot create files in the directory */
 export function assertWritable(folder: string): void {
   accessSync(folder, constants.R_OK | constants.W_OK | constants.X_OK)
 }

@@ -2,7 +2,7 @@ import { maxDuration, parseDuration } from './duration.js'
 
 const units = new Set(['ns', 'us', 'µs', 'μs', 'ms', 's', 'm', 'h'])
 
-/** Why Go refuses a text as a duration, in Go's words; undefined when it does not. */
+/** Returns Go's error message for an invalid duration, or undefined for a valid one. */
 export function goDurationError(text: string): string | undefined {
   if (parseDuration(text) !== undefined) return undefined
   if (text.length > maxDuration) return `time: invalid duration ${JSON.stringify(`${text.slice(0, 40)}…`)}`

@@ -1,13 +1,10 @@
 import { GroupStart } from './group-start.js'
 import { nextTurn } from './next-turn.js'
 
-/**
- * How many requests travel in one group at most: bounds the time that a group keeps the event loop and the next one
- * waiting.
- */
+/** Maximum requests per batch. Bounds how long a batch blocks the event loop and the next batch. */
 const maxGroupSize = 4096
 
-/** Groups after which the event loop gets its turn in any case. */
+/** Yield to the event loop at least once per this many batches. */
 const yieldEvery = 32
 
 interface Waiting<Request, Result> {
@@ -17,13 +14,12 @@ interface Waiting<Request, Result> {
 }
 
 /**
- * Gathers requests into groups: those of one turn of the event loop, or those that came while the group before was on
- * its way, travel together. Groups run one after the other, so `run` never overlaps with itself or with a {@link
- * between} call. A group is answered when the next one is on its way already, where there is one: what its answers set
- * in motion then does not keep the disk waiting. Many clients are kept in two groups of about the same size
- * ({@link GroupStart}).
+ * Batches the requests that arrive in one event loop turn or while the previous batch is running. Batches run
+ * sequentially, so `run` never overlaps with itself or with a {@link between} call. A batch's promises settle only
+ * after the next batch, if any, has started, so that their continuations do not leave the disk idle. Under load,
+ * clients are split into two batches of similar size ({@link BatchScheduler}).
  *
- * `run` answers each request in order with a result or an Error; when it rejects, every request of the group does.
+ * `run` returns a result or an Error for each request, in order. If it rejects, the whole batch does.
  */
 export class GroupCommit<Request, Result> {
   readonly #run: (requests: readonly Request[]) => Promise<readonly (Result | Error)[]>
@@ -36,13 +32,13 @@ export class GroupCommit<Request, Result> {
 
   readonly #closed: () => Error
 
-  /** `closed` makes the error that requests are rejected with once {@link close} was called. */
+  /** `closed` creates the error that requests are rejected with after {@link close}. */
   constructor(run: (requests: readonly Request[]) => Promise<readonly (Result | Error)[]>, closed: () => Error) {
     this.#run = run
     this.#closed = closed
   }
 
-  /** Rejects with the error for it once {@link close} was called. */
+  /** Rejects after {@link close}. */
   submit(request: Request): Promise<Result> {
     return new Promise((resolve, reject) => {
       if (this.#closing) {
@@ -55,7 +51,7 @@ export class GroupCommit<Request, Result> {
     })
   }
 
-  /** Runs `read` while no group is under way, before the next one starts. */
+  /** Runs `read` between two batches. */
   between<Value>(read: () => Value): Promise<Value> {
     return new Promise((resolve, reject) => {
       if (this.#closing) {
@@ -73,7 +69,7 @@ export class GroupCommit<Request, Result> {
     })
   }
 
-  /** Takes no more requests and waits until those already taken are answered. */
+  /** Stops accepting requests and waits for the pending ones. */
   close(): Promise<void> {
     this.#closing = true
     return new Promise(resolve => {
@@ -91,7 +87,7 @@ export class GroupCommit<Request, Result> {
   async #rounds(): Promise<void> {
     let answer: (() => void) | undefined
     for (let round = 1; ; round++) {
-      // Yield to the event loop: groups that need no disk would otherwise starve everything else.
+      // Yield to the event loop: batches that need no disk I/O would otherwise starve everything else.
       if (round % yieldEvery === 0) await nextTurn()
       if (answer !== undefined && this.#start.isSmall) {
         answer()
@@ -105,7 +101,7 @@ export class GroupCommit<Request, Result> {
       answer?.()
       answer = await running
       if (answer !== undefined) continue
-      // Callers that were just answered may commit again within this turn.
+      // Callers whose requests just completed may commit again within this turn.
       await new Promise<void>(resolve => {
         process.nextTick(resolve)
       })
@@ -122,7 +118,7 @@ export class GroupCommit<Request, Result> {
     return group
   }
 
-  /** Runs a group and resolves with what answers it. */
+  /** Runs a batch and resolves to a function that settles its promises. */
   async #begin(group: readonly Waiting<Request, Result>[]): Promise<() => void> {
     try {
       const results = await this.#run(group.map(({ request }) => request))

@@ -1,41 +1,44 @@
-/** Requests from which on halves are worth telling apart; with fewer, a group sets out at the end of its turn. */
+/** Minimum half size for balancing. Below it, a batch simply starts at the end of the event loop turn. */
 const minHalf = 8
 
-/** Share of a half below which a group is too small to follow the one before it at once. */
+/** A batch below this fraction of a half is too small to start right after the previous one. */
 const smallShare = 0.6
 
 /**
- * Decides when a group sets out for the disk, where one follows the other.
+ * Decides when the next batch of a group commit starts.
  *
- * Clients that are answered together come back together. Left to themselves, 64 of them fall into one group of 60 and
- * one of 4: the event loop is idle while the large one is written, and the small one costs a flush all the same. So a
- * small group waits for those who were just answered, and a group sets out in the middle of a turn once half of the
- * clients have come. One half is then written while the other is answered and read. Nobody waits for a timer.
+ * Clients that get their responses together send their next requests together. Unbalanced, 64 clients settle into
+ * batches of 60 and 4: the event loop idles while the large one is written, and the small one still costs a flush. So a
+ * small batch waits for the clients that were just served, and a batch starts mid-turn once half of the clients have
+ * arrived. One half is then written while the other is served. No timers are involved.
  */
 export class GroupStart {
   readonly #waiting: () => number
   #lastGroup = 0
-  /** Half of the requests of the last two groups. */
+  /** The average size of the last two batches, which estimates half of the clients. */
   #half = 0
-  /** Ends the wait, while there is one. */
+  /** Ends the current wait, if any. */
   #start: (() => void) | undefined
 
-  /** @param waiting tells how many requests wait for a group */
+  /** @param waiting returns the number of queued requests */
   constructor(waiting: () => number) {
     this.#waiting = waiting
   }
 
-  /** Whether those who wait had better be joined by those who are about to be answered. Never so for a few clients. */
+  /** Whether the queued requests should wait for the clients about to be served. Always false with few clients. */
   get isSmall(): boolean {
     return this.#half >= minHalf && this.#waiting() < smallShare * this.#half
   }
 
-  /** To be called when one more request waits. */
+  /** Call this after queuing a request. */
   came(): void {
     if (this.#half >= minHalf && this.#waiting() >= this.#half) this.#start?.()
   }
 
-  /** Resolves at the end of this turn of the event loop, or before that when half have come. One wait at a time. */
+  /**
+   * Resolves at the end of this event loop turn, or as soon as half of the clients have arrived. Only one wait may be
+   * pending.
+   */
   due(): Promise<void> {
     return new Promise(resolve => {
       const start = (): void => {
@@ -48,13 +51,13 @@ export class GroupStart {
     })
   }
 
-  /** As {@link due}, after answers have gone out: their clients may not be read before the next turn. */
+  /** Like {@link due}, but waits up to two turns: clients that were just served may not be read until the next one. */
   async dueAfterAnswers(): Promise<void> {
     await this.due()
     if (this.isSmall) await this.due()
   }
 
-  /** Notes that so many requests have set out. */
+  /** Records the size of a batch that has started. */
   taken(count: number): void {
     if (count === 0) return
     this.#half = Math.floor((this.#lastGroup + count) / 2)

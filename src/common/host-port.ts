@@ -1,10 +1,9 @@
-/** Where to connect to. */
 export interface HostPort {
   readonly host: string
   readonly port: number
 }
 
-/** An address as it is written. A port that is a service's name has to be looked up, see `service-ports.ts`. */
+/** An unresolved address. A port given as a service name must be looked up; see `service-ports.ts`. */
 export interface WrittenAddress {
   readonly host: string
   readonly port: number | string
@@ -12,13 +11,13 @@ export interface WrittenAddress {
 
 const inBrackets = /^\[([^\]]*)\]:([^:[\]]+)$/
 const plain = /^([^:[\]\s]*):([^:[\]]+)$/
-/** Letters, digits and hyphens (RFC 6335, 5.1), and the `_ + . *` that names in /etc/services have beside them. */
+/** Letters, digits and hyphens (RFC 6335, 5.1), plus the `_ + . *` found in /etc/services. */
 const serviceName = /^(?=.*[a-z])[a-z0-9][a-z0-9_+.*-]*$/i
 
 /**
- * Reads `host:port`, `[host]:port` or `:port` (this machine), as Go's dialer does: brackets may hold an IPv6 address
- * with or without zone, an IPv4 address or a name; the port may be a service's name. Returns undefined for anything
- * else, for instance a missing port.
+ * Parses `host:port`, `[host]:port` or `:port` (localhost) as Go's dialer does. Brackets may contain an IPv6 address
+ * with an optional zone, an IPv4 address or a name. The port may be a service name. Returns undefined for anything
+ * else, such as a missing port.
  */
 export function splitHostPort(address: string): WrittenAddress | undefined {
   const [, written, port = ''] = inBrackets.exec(address) ?? plain.exec(address) ?? []
@@ -29,7 +28,7 @@ export function splitHostPort(address: string): WrittenAddress | undefined {
   return number < 1 || number > 65_535 ? undefined : { host, port: number }
 }
 
-/** A host as it stands before a colon and a port: an IPv6 address has brackets around it. */
+/** Puts brackets around an IPv6 address, for use before `:port`. */
 export const bracketed = (host: string): string => (host.includes(':') ? `[${host}]` : host)
 
 /** `host:port`, with brackets around an IPv6 address. */

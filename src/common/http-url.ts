@@ -1,21 +1,21 @@
 import { isIPv6 } from 'node:net'
 
 /**
- * An http or https URL and where it leads. `url` has the host in the usual form; `host` is what to connect to, without
- * brackets and with the zone of an IPv6 address, which a URL object cannot hold.
+ * A parsed http or https URL. `host` is the host to connect to: without brackets and with any IPv6 zone, which a URL
+ * object cannot represent.
  */
 export interface HttpUrl {
   readonly url: URL
   readonly host: string
 }
 
-/** Scheme (left out where the text is relative to a base), user and host with port, the rest. */
+/** Captures the scheme (optional if there is a base), the user info, the host with port, and the rest. */
 const parts = /^(?:(https?):)?\/\/((?:[^/?#]*@)?)([^/?#]*)(.*)$/is
 
 /**
- * Reads an http or https URL, relative to `base` if there is one. Beside what URL objects read, it takes what Go's
- * client takes, and with it Consul's checks: an IPv4 address or a name in brackets, an IPv6 zone (`[fe80::1%25eth0]`),
- * and no host before a port (this machine). Returns undefined for anything else.
+ * Parses an http or https URL, relative to `base` if given. Like Go's client, and therefore Consul's checks, it also
+ * accepts an IPv4 address or name in brackets, an IPv6 zone (`[fe80::1%25eth0]`), and a port without a host
+ * (localhost). Returns undefined for anything else.
  */
 export function readHttpUrl(text: string, base?: HttpUrl): HttpUrl | undefined {
   const match = parts.exec(text)
@@ -28,22 +28,22 @@ export function readHttpUrl(text: string, base?: HttpUrl): HttpUrl | undefined {
   return { url, host: `${bareHost(url)}${place.zone}` }
 }
 
-/** Whether two URLs have the same scheme, host and port, so that what is meant for one may be told the other. */
+/** Whether two URLs have the same scheme, host and port, so that data meant for one may be sent to the other. */
 export const isSameOrigin = (a: HttpUrl, b: HttpUrl): boolean =>
   a.url.origin === b.url.origin && a.host.toLowerCase() === b.host.toLowerCase()
 
-/** The port that a URL leads to. */
+/** Returns the URL's port, or the scheme's default. */
 export const portOf = ({ url }: HttpUrl): number =>
   url.port !== '' ? Number(url.port) : url.protocol === 'http:' ? 80 : 443
 
-/** Text without an authority of its own: a path, a query. */
+/** Resolves a reference without an authority, such as a path or a query. */
 function relative(text: string, base: HttpUrl | undefined): HttpUrl | undefined {
   if (base === undefined || !URL.canParse(text, base.url.href)) return undefined
   const url = new URL(text, base.url)
   return url.origin === base.url.origin ? { url, host: base.host } : undefined
 }
 
-/** Host and port in a form that URL objects read, and the zone with its `%`, '' without one. */
+/** Returns the host and port in a form that URL objects accept, and the zone including its `%` ('' if none). */
 function readAuthority(text: string): { readonly written: string; readonly zone: string } | undefined {
   if (text.startsWith(':')) return { written: `localhost${text}`, zone: '' }
   const [, inner, port = ''] = /^\[([^\]]+)\](:\d*)?$/.exec(text) ?? []

@@ -1,7 +1,7 @@
-/** The name of the event that tells agents of a job of remote execution. */
+/** Name of the event that announces a remote execution job to agents. */
 export const jobEvent = '_rexec'
 
-/** Where a job of remote execution is kept: the key `<prefix>/<session>/job`. It is over when the session is. */
+/** Location of a remote execution job: the key `<prefix>/<session>/job`. The job ends with the session. */
 export interface JobPlace {
   readonly prefix: string
   readonly session: string

@@ -1,12 +1,12 @@
-/** A signal that ends with another one or after a time; `release` ends the timer and the listening. */
+/** A signal with a timeout. `release` clears the timer and removes the listener. */
 export interface LimitedSignal {
   readonly signal: AbortSignal
   readonly release: () => void
 }
 
 /**
- * Aborted with `signal`, or after `ms`. Not AbortSignal.any over AbortSignal.timeout: in Node.js 20 such a timeout may
- * be collected as garbage while it has no listeners, and then never fires.
+ * Returns a signal that aborts with `signal` or after `ms`. Avoids AbortSignal.any with AbortSignal.timeout: in Node.js
+ * 20 such a timeout can be garbage collected while it has no listeners, and then never fires.
  */
 export function limitedSignal(signal: AbortSignal, ms: number): LimitedSignal {
   const controller = new AbortController()

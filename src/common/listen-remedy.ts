@@ -1,6 +1,6 @@
 import { errorCode } from './errors.js'
 
-/** Where something was to listen, and the settings that say so, as a user writes them: `ports.dns (-dns-port)`. */
+/** A listen address and the settings that control it, as a user writes them: `ports.dns (-dns-port)`. */
 export interface ListenPlace {
   readonly host: string
   readonly addressKeys: string
@@ -8,8 +8,8 @@ export interface ListenPlace {
 }
 
 /**
- * What to do about a socket that could not be bound, by the system's code. Node's own message, which names code,
- * address and port, stands before it.
+ * Returns a hint for a bind failure, based on the system error code. It is printed after Node's message, which has the
+ * code, address and port.
  */
 export function listenRemedy(error: unknown, { host, addressKeys, portKey }: ListenPlace): string {
   switch (errorCode(error)) {

@@ -5,7 +5,7 @@ import { isIP, type LookupFunction } from 'node:net'
 import { errorCode } from './errors.js'
 import { hostsIn, nameServersIn, namesToAsk, type Hosts, type NameServers } from './name-files.js'
 
-/** Files that say where names are looked up. */
+/** Paths of the hosts file and resolv.conf. */
 export interface NameFiles {
   readonly hosts: string
   readonly nameServers: string
@@ -17,11 +17,11 @@ interface Sources {
   readonly resolver: Resolver
 }
 
-/** Milliseconds: how old what is known of the files may be; how long a name server has for an answer. */
+/** In milliseconds. `files`: how long the parsed files are cached. `answer`: DNS query timeout. */
 const timingMs = { files: 1000, answer: 2000 }
-/** How often name servers are asked. */
+/** Attempts per DNS query. */
 const tries = 3
-/** With these nobody knows the name, and another way may be tried; all else is a failure. */
+/** These codes mean that the name does not exist, so the next source is tried. All others are failures. */
 const unknown = new Set(['ENOTFOUND', 'ENODATA', 'EBADNAME'])
 const loopback: readonly LookupAddress[] = [
   { address: '127.0.0.1', family: 4 },
@@ -29,9 +29,9 @@ const loopback: readonly LookupAddress[] = [
 ]
 
 /**
- * Looks up the addresses of names as the system does, but for one thing: the system's own search takes one of a few
- * threads until it ends. While name servers do not answer, searches for their names would keep waiting those for all
- * others, `localhost` too, and what is well would count as away.
+ * Resolves host names like the system resolver, but without blocking the thread pool. Each getaddrinfo call occupies
+ * one of a few threads, so an unresponsive name server would stall all other lookups, even `localhost`, and healthy
+ * services would appear to be down.
  */
 export class Names {
   readonly #files: NameFiles
@@ -42,14 +42,14 @@ export class Names {
     this.#files = files
   }
 
-  /** Takes the place of `lookup` of `node:dns` in the options of a connection. */
+  /** Drop-in replacement for `dns.lookup` in connection options. */
   readonly lookUp: LookupFunction = (host, { all = false, family: wanted = 0 }, found) => {
     const family = Number(String(wanted).replace('IPv', ''))
     this.#find(host).then(
       addresses => {
         const fitting = addresses?.filter(one => family === 0 || one.family === family) ?? []
         const [first] = fitting
-        // What only the system knows: its own name, and those of other networks than DNS.
+        // Fall back to the system resolver for the machine's own name and non-DNS sources.
         if (first === undefined) lookup(host, { all, family }, found)
         else if (all) found(null, fitting)
         else found(null, first.address, first.family)
@@ -61,7 +61,7 @@ export class Names {
     )
   }
 
-  /** Undefined: nobody who is asked here knows it. */
+  /** Returns undefined if neither the hosts file nor DNS knows the name. */
   async #find(host: string): Promise<readonly LookupAddress[] | undefined> {
     const literal = isIP(host)
     if (literal !== 0) return [{ address: host, family: literal }]
@@ -77,7 +77,7 @@ export class Names {
     return undefined
   }
 
-  /** Undefined where the system has no such files. */
+  /** Returns undefined if resolv.conf cannot be read. */
   #sources(): Promise<Sources | undefined> {
     const now = performance.now()
     if (this.#known === undefined || now - this.#known.at > timingMs.files)
@@ -100,7 +100,7 @@ export class Names {
   }
 }
 
-/** The addresses of both families; none: nobody knows the name. Rejects when that cannot be said. */
+/** Returns the IPv4 and IPv6 addresses, or none if the name does not exist. Rejects if the lookup fails. */
 async function ask(resolver: Resolver, name: string): Promise<readonly LookupAddress[]> {
   const outcomes = await Promise.allSettled([resolver.resolve4(name), resolver.resolve6(name)])
   const found = outcomes.flatMap((one, i) =>
@@ -111,10 +111,10 @@ async function ask(resolver: Resolver, name: string): Promise<readonly LookupAdd
   return found
 }
 
-/** Looks names up by the files of this machine, see {@link Names}. */
+/** Resolves names using this machine's resolver files. See {@link HostResolver}. */
 export const { lookUp } = new Names({ hosts: '/etc/hosts', nameServers: '/etc/resolv.conf' })
 
-/** The first address of a host; `family` 0: whichever. */
+/** Resolves a host to its first address. `family` 0 accepts either family. */
 export function lookUpOne(
   host: string,
   { family = 0 }: { readonly family?: 0 | 4 | 6 },

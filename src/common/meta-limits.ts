@@ -1,18 +1,18 @@
-/** What is wrong with a pair, or, without a key, with all of them together. */
+/** A metadata error. Without `key` it concerns the map as a whole. */
 export interface MetaFault {
   readonly key?: string
   readonly text: string
 }
 
-/** Most pairs that meta data holds. */
+/** Maximum number of metadata pairs. */
 const pairLimit = 64
 const keyLimit = 128
 /** Bytes. */
 const valueLimit = 512
 
 /**
- * The first thing wrong with meta data, in Consul's words; undefined when it is as it should be. Keys that begin with
- * `consul-` are reserved, and allowed only where meta data is looked for (`reserved`).
+ * Validates metadata and returns the first error, with Consul's message. Keys that start with `consul-` are allowed
+ * only if `reserved` is set, as it is for filters.
  */
 export function metaFault(meta: Readonly<Record<string, string>>, reserved = false): MetaFault | undefined {
   const pairs = Object.entries(meta)
@@ -25,7 +25,7 @@ export function metaFault(meta: Readonly<Record<string, string>>, reserved = fal
   return undefined
 }
 
-/** A text as a message quotes it; values of megabytes are refused, not repeated. */
+/** Truncates a long value for an error message. */
 const short = (text: string): string => (text.length > 600 ? `${text.slice(0, 40)}…` : text)
 
 function pairFault(key: string, value: string, reserved: boolean): string | undefined {

@@ -1,15 +1,15 @@
 import type { LookupAddress } from 'node:dns'
 import { isIP } from 'node:net'
 
-/** Addresses by names in lower case. */
+/** Addresses by lowercase host name. */
 export type Hosts = ReadonlyMap<string, readonly LookupAddress[]>
 
-/** What `resolv.conf` says. */
+/** The settings in `resolv.conf`. */
 export interface NameServers {
   readonly addresses: readonly string[]
-  /** Domains that short names are looked for in. */
+  /** Search domains for short names. */
   readonly search: readonly string[]
-  /** From how many dots on a name is first asked for as it is. */
+  /** `ndots`: names with at least this many dots are first tried as absolute names. */
   readonly dots: number
 }
 
@@ -21,7 +21,7 @@ const linesOf = (text: string): readonly (readonly string[])[] =>
       .filter(word => word !== ''),
   )
 
-/** Reads `/etc/hosts`. */
+/** Parses `/etc/hosts`. */
 export function hostsIn(text: string): Hosts {
   const hosts = new Map<string, LookupAddress[]>()
   for (const [address = '', ...names] of linesOf(text)) {
@@ -35,7 +35,7 @@ export function hostsIn(text: string): Hosts {
   return hosts
 }
 
-/** Reads `/etc/resolv.conf`. Without a name server there is one on this machine. */
+/** Parses `/etc/resolv.conf`. The name server defaults to 127.0.0.1. */
 export function nameServersIn(text: string): NameServers {
   const lines = linesOf(text)
   const addresses = lines.flatMap(([word, address = '']) => (word === 'nameserver' ? [address] : []))
@@ -47,7 +47,7 @@ export function nameServersIn(text: string): NameServers {
   }
 }
 
-/** The names that are asked for one after the other until one is known. */
+/** Returns the names to query, in order, until one resolves. */
 export function namesToAsk(host: string, { search, dots }: NameServers): readonly string[] {
   if (host.endsWith('.')) return [host.slice(0, -1)]
   const inDomains = search.map(domain => `${host}.${domain}`)

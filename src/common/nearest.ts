@@ -1,6 +1,6 @@
 /**
- * The candidate that `word` is most likely a misspelling of, if any is near enough (a third of its letters, at least
- * one).
+ * Returns the candidate that `word` most likely misspells, if its edit distance is at most a third of the word's length
+ * (minimum 1).
  */
 export function nearest(word: string, candidates: readonly string[]): string | undefined {
   const limit = Math.max(1, Math.floor(word.length / 3))
@@ -13,7 +13,7 @@ export function nearest(word: string, candidates: readonly string[]): string | u
   return best?.candidate
 }
 
-/** Optimal string alignment distance: insertions, deletions, substitutions and swaps of neighbours cost one each. */
+/** Optimal string alignment distance: each insertion, deletion, substitution and adjacent swap costs one. */
 function editDistance(a: string, b: string): number {
   let beforeLast: number[] = []
   let last = Array.from({ length: b.length + 1 }, (_, j) => j)

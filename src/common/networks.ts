@@ -1,17 +1,17 @@
 import { BlockList, isIP } from 'node:net'
 
-/** A set of networks that addresses are looked up in. */
+/** A set of IP networks. */
 export interface Networks {
   /**
-   * Whether the address is in one of them. IPv4 addresses in IPv6 clothes (`::ffff:10.0.0.1`) and zones (`%eth0`) are
-   * seen through.
+   * Whether a network contains the address. Handles IPv4-mapped addresses (`::ffff:10.0.0.1`) and ignores zones
+   * (`%eth0`).
    */
   has(address: string): boolean
 }
 
 /**
- * The networks written as `10.0.0.0/8`; an address without a length is that address alone. Undefined for none:
- * everything is in it.
+ * Parses CIDRs such as `10.0.0.0/8`; a bare address matches only itself. Returns undefined for an empty list, which
+ * means no restriction.
  */
 export function networks(cidrs: readonly string[]): Networks | undefined {
   if (cidrs.length === 0) return undefined

@@ -1,4 +1,4 @@
-/** Lets everybody else have their turn: resolves once the event loop has gone round. */
+/** Yields to the event loop. */
 export const nextTurn = (): Promise<void> =>
   new Promise(resolve => {
     setImmediate(resolve)

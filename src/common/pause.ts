@@ -1,7 +1,7 @@
 import type { Clock } from './clock.js'
 import type { EndSignal } from './end-signal.js'
 
-/** Lets time pass; ends early, without an error, when `signal` is aborted. */
+/** Sleeps for `ms`. Resolves early if `signal` aborts. */
 export function pause(clock: Clock, ms: number, signal?: EndSignal): Promise<void> {
   return new Promise(resolve => {
     const end = (): void => {

@@ -1,4 +1,4 @@
-/** Some fields of an object, in the order in which they are named; everything else that it has is left out. */
+/** Returns an object with only the given keys, in the given order. */
 export function picked<Source extends object, Key extends keyof Source>(
   source: Source,
   keys: readonly Key[],

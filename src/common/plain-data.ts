@@ -1,21 +1,19 @@
 /*
- * What can be said of a value that JSON can hold, whatever it is about.
+ * Helpers for JSON-compatible values.
  */
 
-/** An object's keys and values. */
 export type Fields = Readonly<Record<string, unknown>>
 
-/** Whether a value is an object with keys: no list, no null. */
+/** Whether a value is an object other than an array or null. */
 export const isObject = (value: unknown): value is Fields =>
   typeof value === 'object' && value !== null && !Array.isArray(value)
 
-/** The fields of an object; none where the value is something else, so that each of them reads as missing. */
+/** Returns the value if it is an object, otherwise an empty object. */
 export const fieldsOf = (value: unknown): Fields => (isObject(value) ? value : {})
 
 /**
- * Whether two values are the same, the order of keys aside; a key whose value is undefined counts as absent, since JSON
- * has no such value. Thousands of entries are compared in one go, for which `isDeepStrictEqual` takes five times as
- * long.
+ * Deep equality that ignores key order and, like JSON, keys whose value is undefined. Five times faster than
+ * `isDeepStrictEqual`, which matters when comparing thousands of entries.
  */
 export function sameData(a: unknown, b: unknown): boolean {
   if (a === b) return true

@@ -4,12 +4,12 @@ import { nextTurn } from './next-turn.js'
 import { pause } from './pause.js'
 import { retryDelay } from './retry-delay.js'
 
-/** Shortest time between the starts of two queries, in milliseconds. */
+/** Minimum time between the starts of two queries, in milliseconds. */
 const minInterval = 10
 
 /**
- * Paces a loop of blocking queries. A query may return at once without news, for example from an endpoint that ignores
- * `index`; the loop then backs off. A query that did block is repeated without delay.
+ * Rate limits a loop of blocking queries. Backs off if queries return immediately without a change, for example from an
+ * endpoint that ignores `index`. A query that did block is repeated without delay.
  */
 export class PollPacer {
   readonly #clock: Clock

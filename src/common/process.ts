@@ -3,7 +3,7 @@ import { spawn, type ChildProcess } from './spawn.js'
 import { TailBuffer } from './tail-buffer.js'
 import { withDeadline } from './with-deadline.js'
 
-/** How a child process ended, and the last of what it wrote to stdout and stderr together. */
+/** How a child process exited, and the tail of its combined stdout and stderr. */
 export interface ProcessEnd {
   readonly output: TailBuffer
   readonly how:
@@ -13,24 +13,23 @@ export interface ProcessEnd {
     | { readonly type: 'timeout' | 'aborted' }
 }
 
-/** How long a program may run, how much of its output is kept, and what it is given. */
+/** Limits and inputs for a child process. */
 export interface ProcessLimits {
   readonly signal: EndSignal
   /** Milliseconds. */
   readonly timeout: number
   /** Bytes. */
   readonly outputMaxSize: number
-  /** What it reads on standard input; nothing when left out. */
+  /** Standard input; none if omitted. */
   readonly input?: string
-  /** Its environment; this process's when left out. */
+  /** Defaults to this process's environment. */
   readonly env?: NodeJS.ProcessEnv
 }
 
 /**
- * Runs a program without a shell in a process group of its own, by default with this process's environment. On timeout
- * or abort the whole group gets SIGKILL, so its children die too, and the promise resolves after the program is gone.
- * It has ended when it exited and no process holds its output any more, so a child left behind in the background counts
- * as still running.
+ * Runs an executable without a shell, in its own process group. On timeout or abort, sends SIGKILL to the whole group
+ * and resolves once the process has exited. A process counts as running until its output pipes close, so a background
+ * child that holds them keeps it running.
  */
 export async function runProcess(args: readonly string[], limits: ProcessLimits): Promise<ProcessEnd> {
   const { input, env = process.env } = limits
@@ -58,7 +57,7 @@ export async function runProcess(args: readonly string[], limits: ProcessLimits)
   }
   child.stdout?.on('data', keep)
   child.stderr?.on('data', keep)
-  // The program may exit without reading its input.
+  // The process may exit without reading its input.
   child.stdin?.on('error', () => undefined)
   child.stdin?.end(input)
   const ended = await withDeadline<ProcessEnd['how']>(limits.signal, limits.timeout, done => {
@@ -73,7 +72,7 @@ export async function runProcess(args: readonly string[], limits: ProcessLimits)
   if (typeof ended !== 'string') return { output, how: ended }
   killGroup(child)
   await exited
-  // A grandchild that left the group may hold the pipes open for ever.
+  // A grandchild that left the group may hold the pipes open forever.
   child.stdout?.destroy()
   child.stderr?.destroy()
   return { output, how: { type: ended } }
@@ -84,7 +83,7 @@ function killGroup(child: ChildProcess): void {
   try {
     process.kill(-child.pid, 'SIGKILL')
   } catch {
-    // The process group has ended already.
+    // The process group has already exited.
     child.kill('SIGKILL')
   }
 }

@@ -1,4 +1,4 @@
-/** Bytes that are no message of the kind that was expected. */
+/** Thrown for bytes that are not a valid message of the expected type. */
 export class MalformedMessage extends Error {
   constructor(what: string) {
     super(`malformed message: ${what}`)
@@ -6,22 +6,21 @@ export class MalformedMessage extends Error {
   }
 }
 
-/** The wire types of protobuf that messages of etcd and of gRPC's health, and their unknown fields, can have. */
+/** The protobuf wire types that etcd and gRPC health messages use, including in unknown fields. */
 const wire = { varint: 0, fixed64: 1, bytes: 2, fixed32: 5 } as const
 
 const firstSize = 256
 const two32 = 2 ** 32
 
 /**
- * Writes a protobuf message from its end to its beginning: when the length of a part is to be written, the part is
- * there already. Fields are therefore written in the reverse of their order. What is undefined, or its type's default,
- * is left out.
+ * Encodes a protobuf message back to front, so that each length is known when it is written. Write fields in reverse
+ * order. Undefined and default values are omitted.
  */
 export class Writer {
   #bytes = Buffer.allocUnsafe(firstSize)
   #at = firstSize
 
-  /** The message, without a copy. Nothing may be written afterwards. */
+  /** Returns the message without copying. Do not write afterwards. */
   finish(): Buffer {
     return this.#bytes.subarray(this.#at)
   }
@@ -42,22 +41,22 @@ export class Writer {
     if (value === true) this.#number(field, 1)
   }
 
-  /** A number that is a safe integer and not negative. */
+  /** Writes a non-negative safe integer. */
   integer(field: number, value: number | undefined): void {
     if (value !== undefined && value !== 0) this.#number(field, value)
   }
 
-  /** The same as one of several alternatives: there it makes a difference whether 0 is written. */
+  /** Writes an integer in a oneof, where 0 must not be omitted. */
   alternative(field: number, value: number | undefined): void {
     if (value !== undefined) this.#number(field, value)
   }
 
-  /** A number of 64 bits, as decimal text. */
+  /** Writes a 64-bit integer given as a decimal string. */
   id(field: number, value: string | undefined): void {
     if (value !== undefined && value !== '0') this.unsigned(field, BigInt.asUintN(64, BigInt(value)))
   }
 
-  /** A number of 64 bits without a sign, also where it is 0: fields that proto2 requires are always there. */
+  /** Writes a uint64, even if it is 0, as proto2 required fields need. */
   unsigned(field: number, value: bigint): void {
     let left = value
     const groups: number[] = []
@@ -69,7 +68,7 @@ export class Writer {
     this.#varint(field * 8 + wire.varint)
   }
 
-  /** A message within this one; `write` writes its fields. */
+  /** Writes a nested message; `write` writes its fields. */
   message<Value>(field: number, value: Value | undefined, write: (writer: Writer, value: Value) => void): void {
     if (value === undefined) return
     const left = this.#bytes.length - this.#at
@@ -116,16 +115,15 @@ export class Writer {
 }
 
 /**
- * Reads a protobuf message field by field: `tag` says which field comes (its number times 8, and its wire type), and
- * one of the others takes its value. Bytes are given as sub-arrays of the message.
- *
- * @throws MalformedMessage from every method, where the bytes do not go on as they must
+ * Decodes a protobuf message field by field. `tag` returns the next field's tag (field number times 8 plus wire type),
+ * and one of the other methods reads its value. Bytes are returned as subarrays of the message.
+ * @throws MalformedMessage from every method, on invalid input
  */
 export class Reader {
   readonly #bytes: Buffer
   #at = 0
   #end: number
-  /** The halves of the number that was read last. */
+  /** The low and high 32 bits of the last varint. */
   #low = 0
   #high = 0
 
@@ -134,7 +132,7 @@ export class Reader {
     this.#end = bytes.length
   }
 
-  /** Whether the message goes on. */
+  /** Whether there are more fields. */
   get more(): boolean {
     return this.#at < this.#end
   }
@@ -150,7 +148,7 @@ export class Reader {
     return this.#low !== 0 || this.#high !== 0
   }
 
-  /** @throws MalformedMessage for what no number holds exactly, too */
+  /** @throws MalformedMessage also if the value is not a safe integer */
   integer(): number {
     this.#varint()
     const value = (this.#high | 0) * two32 + this.#low
@@ -158,19 +156,19 @@ export class Reader {
     return value
   }
 
-  /** A number of 64 bits without a sign. */
+  /** Reads a uint64. */
   unsigned(): bigint {
     this.#varint()
     return this.#whole()
   }
 
-  /** The same as decimal text. */
+  /** Reads a uint64 as a decimal string. */
   id(): string {
     this.#varint()
     return this.#high === 0 ? String(this.#low) : this.#whole().toString()
   }
 
-  /** A number of 64 bits with a sign, as decimal text. */
+  /** Reads an int64 as a decimal string. */
   signedId(): string {
     this.#varint()
     return this.#high === 0 ? String(this.#low) : BigInt.asIntN(64, this.#whole()).toString()
@@ -188,7 +186,7 @@ export class Reader {
     return this.#bytes.toString('utf8', this.#at - length, this.#at)
   }
 
-  /** A message within this one; `read` reads until there is no more of it. */
+  /** Reads a nested message; `read` must consume all of it. */
   message<Value>(read: (reader: Reader) => Value): Value {
     const outer = this.#end
     const length = this.#length()
@@ -198,7 +196,7 @@ export class Reader {
     return value
   }
 
-  /** Passes over the value of a field that is not known. */
+  /** Skips the value of an unknown field. */
   skip(tag: number): void {
     switch (tag & 7) {
       case wire.varint:

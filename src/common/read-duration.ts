@@ -6,18 +6,18 @@ interface Read {
 }
 
 /**
- * Thousands of declarations share a handful of durations, so each text is read once. Bounded, as texts may come over
- * HTTP.
+ * Parse cache, because thousands of definitions share a few durations. Bounded, since the strings can come from HTTP
+ * requests.
  */
 const known = new Map<string, Read>()
 const knownLimit = 256
 const lengthLimit = 32
 
-/** A duration in milliseconds; undefined when the text is absent, empty or no duration. */
+/** Returns a duration in milliseconds, or undefined if the string is missing, empty or invalid. */
 export const durationOf = (text: string | undefined): number | undefined =>
   text === undefined || text === '' ? undefined : read(text).value
 
-/** A duration as Go prints it; other texts are left unchanged. */
+/** Normalizes a duration to Go's format. Invalid strings are returned unchanged. */
 export const normalDuration = (text: string): string => read(text).normal
 
 function read(text: string): Read {

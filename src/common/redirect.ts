@@ -1,6 +1,6 @@
 import { isSameOrigin, readHttpUrl, type HttpUrl } from './http-url.js'
 
-/** One request of the chain that redirects make. Header names are in lower case. */
+/** One request in a redirect chain. Header names are lowercase. */
 export interface Hop {
   readonly url: HttpUrl
   readonly method: string
@@ -8,18 +8,18 @@ export interface Hop {
   readonly body: string
 }
 
-/** Redirects that are followed, as many as Go's client follows. */
+/** The same limit as in Go's client. */
 export const maxRedirects = 10
 
 /**
- * Headers that only the origin they were written for may see, and any others whose name says that they carry a secret:
- * `X-Consul-Token`.
+ * Headers that must not be sent to another origin. This also applies to any header whose name suggests a secret, such
+ * as `X-Consul-Token`.
  */
 const confidential = new Set(['authorization', 'cookie', 'cookie2', 'www-authenticate', 'proxy-authorization'])
 const soundsSecret =
   /auth|cookie|credential|jwt|pass(?:word|wd|phrase)|secret|session|signature|token|api-?key|access-?key/
 
-/** What a request without a body has no use for. */
+/** Headers that are dropped along with the body. */
 const describesBody = new Set([
   'content-length',
   'content-type',
@@ -29,11 +29,13 @@ const describesBody = new Set([
 ])
 
 /**
- * The request that follows an answer, or undefined when the answer is the last one. 301, 302 and 303 turn anything but
- * HEAD into a GET without a body; 307 and 308 repeat the request (RFC 9110, 15.4). Stricter than Go's client, with
- * origins being scheme, host and port: secrets stay with their origin, also on the way back to it, and a 307 or 308
- * that would carry a body or a method with effects to another origin is the last answer.
- * @throws Error for a location that is not an http or https URL.
+ * Returns the next request after a redirect, or undefined if the response is final. 301, 302 and 303 turn anything but
+ * HEAD into a GET without a body; 307 and 308 repeat the request (RFC 9110, 15.4).
+ *
+ * Stricter than Go's client: secret headers are dropped when the origin (scheme, host, port) changes and are not
+ * restored on a redirect back. A 307 or 308 that would send a body or an unsafe method to another origin is not
+ * followed.
+ * @throws Error if the location is not an http or https URL
  */
 export function afterRedirect(hop: Hop, status: number, location: string | undefined): Hop | undefined {
   if (location === undefined || ![301, 302, 303, 307, 308].includes(status)) return undefined
@@ -42,7 +44,7 @@ export function afterRedirect(hop: Hop, status: number, location: string | undef
   const sameOrigin = isSameOrigin(url, hop.url)
   const isRead = hop.method === 'GET' || hop.method === 'HEAD'
   if (repeat && !sameOrigin && !(isRead && hop.body === '')) return undefined
-  // A Host header belongs to the address it was written with, and stays only while the target is given as a bare path.
+  // A Host header applies only to its original address, so it is kept only for relative locations.
   const absolute = /^([a-z][a-z0-9+.-]*:)?\/\//i.test(location)
   const headers = Object.fromEntries(
     Object.entries(hop.headers).filter(([name]) => {
@@ -56,9 +58,7 @@ export function afterRedirect(hop: Hop, status: number, location: string | undef
 
 const isConfidential = (name: string): boolean => confidential.has(name) || soundsSecret.test(name)
 
-/**
- * An http or https URL out of a text, relative to `base` if there is one. Throws for what is none, in words for people.
- */
+/** Parses an http or https URL, relative to `base` if given. Throws a user-facing error if it is invalid. */
 export function target(text: string, base?: HttpUrl): HttpUrl {
   const url = readHttpUrl(text, base)
   if (url !== undefined) return url
@@ -70,7 +70,7 @@ export function target(text: string, base?: HttpUrl): HttpUrl {
   )
 }
 
-/** A URL for people: without the password that it may hold. */
+/** Masks the password in a URL for display. */
 export function shownUrl(text: string): string {
   return text.includes('@') ? text.replace(/^([a-z]+:\/\/[^/@:]*):[^/@]*@/i, '$1:xxxxx@') : text
 }

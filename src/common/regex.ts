@@ -1,36 +1,33 @@
 import { RE2JS } from 're2js'
 
-/** A compiled regular expression. */
 export interface Regex {
-  /** Whether a text contains a match. */
+  /** Whether the string contains a match. */
   test(text: string): boolean
-  /**
-   * The whole of the first match, then what each group took, '' for one that took no part; undefined where nothing
-   * matches.
-   */
+  /** Returns the first match followed by its groups ('' for an unmatched group), or undefined if nothing matches. */
   captures(text: string): readonly string[] | undefined
   /**
-   * The most work that matching a text of this length can be, in units of about a microsecond on a slow day; usually it
-   * is a small part of that.
+   * Worst-case cost of matching a string of this length, in units of at most about a microsecond. The typical cost is
+   * far lower.
    */
   cost(length: number): number
 }
 
-/** Steps of a compiled expression: beyond, a single text of some thousand characters would hold up everything else. */
+/** Maximum size of a compiled expression. Above it, matching a few thousand characters would block the event loop. */
 const maxSteps = 2000
-/** Steps that one unit of work pays for, at each character. */
+/** Steps per character that one cost unit covers. */
 const stepsPerUnit = 32
-/** Steps that an expression may seem to have before it is compiled: alternatives of single letters become one. */
+/**
+ * Limit for the estimate before compilation. It is higher because the compiler merges single-character alternatives.
+ */
 const maxApparentSteps = 4 * maxSteps
-/** Ranges of letters outside ASCII that are matched in any case: each takes milliseconds to compile. */
+/** Maximum case-insensitive non-ASCII ranges. Each takes milliseconds to compile. */
 const maxFoldedRanges = 4
 
 /**
- * Compiles an expression of RE2's syntax, which is the one of Go and so of Consul: no backreferences and no
- * look-around, and matching takes time in proportion to the length of the text, whatever the expression. JavaScript's
- * own engine goes back and tries again, which lets an expression such as `(a+)+$` run for years.
- * @throws Error in Go's words (`error parsing regexp: missing closing ): ...`) when the text is no expression, or that
- *   it is too large
+ * Compiles an expression in RE2 syntax, as Go and Consul use: no backreferences or lookaround, and matching in linear
+ * time. JavaScript's backtracking engine can take exponential time on an expression such as `(a+)+$`.
+ * @throws Error with Go's message (`error parsing regexp: missing closing ): ...`) if the expression is invalid or too
+ * large
  */
 export function compileRegex(source: string): Regex {
   if (apparentSteps(source) > maxApparentSteps || foldedRanges(source) > maxFoldedRanges) throw tooLarge()
@@ -56,9 +53,8 @@ const token =
   /\\Q.*?(?:\\E|$)|\\[pP]\{[^}]*\}|\\x\{[^}]*\}|\\.|\[\^?\]?(?:\[:\^?\w*:\]|\\.|[^\]\\])*\]?|\{(\d+)(?:,(\d*))?\}|[()|]|[^]/gsu
 
 /**
- * About how many steps an expression compiles to. It is looked at before that is done, since repetitions within
- * repetitions make a line of text into a million of them. Text that is not an expression is left for the compiler to
- * refuse.
+ * Estimates the compiled size of an expression. Checked before compiling, because nested repetitions can expand one
+ * line to a million steps. Invalid syntax is left for the compiler to reject.
  */
 function apparentSteps(source: string): number {
   const outer: { readonly sum: number }[] = []

@@ -8,7 +8,7 @@ const rejected = new WeakSet<Duplex>()
 /** Whether {@link rejectConnection} is closing this socket. Node.js reports each further chunk as a `clientError`. */
 export const isRejected = (socket: Duplex): boolean => rejected.has(socket)
 
-/** Writes a response to a connection that is not served, and closes it. What the client still sends is discarded. */
+/** Writes a response to a rejected connection and closes it. Further input is discarded. */
 export function rejectConnection(socket: Duplex, response: string): void {
   rejected.add(socket)
   socket.on('error', () => {
@@ -22,7 +22,7 @@ export function rejectConnection(socket: Duplex, response: string): void {
   }, lingering).unref()
 }
 
-/** A complete plain text response. `status`: code and reason; `headers`: whole lines. */
+/** Builds a complete plain text response. `status` is the code and reason; `headers` are whole lines. */
 export const rawResponse = (status: string, message: string, headers: readonly string[] = []): string =>
   [
     `HTTP/1.1 ${status}`,
@@ -34,7 +34,7 @@ export const rawResponse = (status: string, message: string, headers: readonly s
     message,
   ].join('\r\n')
 
-/** The response to a request whose URL and headers exceed `limit` bytes. `name`: which limit that is. */
+/** Builds the response to a request whose URL and headers exceed `limit` bytes. `name` identifies the limit. */
 export const headersTooLarge = (limit: number, name: string, headers?: readonly string[]): string =>
   rawResponse(
     '431 Request Header Fields Too Large',

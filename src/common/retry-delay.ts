@@ -1,9 +1,9 @@
-/** The first delay and the longest, in milliseconds. */
+/** The initial and maximum delay, in milliseconds. */
 export interface RetryDelays {
   readonly min: number
   readonly max: number
 }
 
-/** How long to wait before something is tried again that has failed `failures` times: twice as long each time. */
+/** Returns the exponential backoff delay after `failures` failures. */
 export const retryDelay = ({ min, max }: RetryDelays, failures: number): number =>
   Math.min(max, min * 2 ** Math.max(0, failures - 1))

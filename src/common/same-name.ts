@@ -1,2 +1,2 @@
-/** Whether two names or ids of nodes, datacenters or hosts are the same: letter case does not tell them apart. */
+/** Compares node, datacenter or host names or IDs case-insensitively. */
 export const sameName = (a: string, b: string): boolean => a.toLowerCase() === b.toLowerCase()

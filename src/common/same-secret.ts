@@ -1,6 +1,6 @@
 import { timingSafeEqual } from 'node:crypto'
 
-/** Whether two secrets are one. The time that it takes tells of their lengths, and nothing else. */
+/** Compares two secrets in constant time. Timing reveals only their lengths. */
 export function sameSecret(one: string, other: string): boolean {
   const [a, b] = [Buffer.from(one), Buffer.from(other)]
   return a.length === b.length && timingSafeEqual(a, b)

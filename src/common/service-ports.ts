@@ -1,13 +1,12 @@
 import { readFile } from 'node:fs/promises'
 import { splitHostPort, type HostPort } from './host-port.js'
 
-/** What ports are counted by. */
 export type Network = 'tcp' | 'udp'
 
 /** Ports by `network/name`. */
 export type ServicePorts = ReadonlyMap<string, number>
 
-/** The names that every machine knows, also one without /etc/services; those that Go's resolver carries with it. */
+/** Names available even without /etc/services, as built into Go's resolver. */
 const builtIn: ServicePorts = new Map([
   ['udp/domain', 53],
   ['tcp/domain', 53],
@@ -27,13 +26,10 @@ const builtIn: ServicePorts = new Map([
   ['tcp/telnet', 23],
 ])
 
-/** Whether a name is a well-known service name, and so hardly a typing error. */
+/** Whether a name is a well-known service name, and so unlikely to be a typo. */
 export const isUsualService = (name: string): boolean => builtIn.has(`tcp/${name}`) || builtIn.has(`udp/${name}`)
 
-/**
- * Reads the text of /etc/services: `name port/network alias...  # comment`, a line each. The first entry of a name
- * counts.
- */
+/** Parses /etc/services: one `name port/network alias... # comment` per line. The first entry for a name wins. */
 export function readServices(text: string): ServicePorts {
   const ports = new Map<string, number>()
   for (const line of text.split('\n')) {
@@ -50,13 +46,13 @@ export function readServices(text: string): ServicePorts {
 
 let known: Promise<ServicePorts> | undefined
 
-/** The machine's table, read when the first name is looked up. Machines without one have the built-in names. */
+/** Reads /etc/services on first use. Falls back to the built-in names. */
 const servicePorts = (): Promise<ServicePorts> =>
   (known ??= readFile('/etc/services', 'utf8').then(readServices, () => builtIn))
 
 /**
- * Reads an address to connect to (see {@link splitHostPort}), looking up its port where that is a name; else says what
- * is wrong with it.
+ * Parses an address to connect to (see {@link splitHostPort}) and resolves a named port. Returns an error message if it
+ * is invalid.
  */
 export async function readAddress(address: string, network: Network, ports = servicePorts): Promise<HostPort | string> {
   const split = splitHostPort(address)

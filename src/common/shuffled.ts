@@ -1,4 +1,4 @@
-/** A copy of a list in random order (Fisher and Yates). `random` gives numbers from 0 to below 1. */
+/** Returns a shuffled copy (Fisher-Yates). `random` returns numbers in [0, 1). */
 export function shuffled<Item>(items: readonly Item[], random: () => number): Item[] {
   const copy = [...items]
   for (let last = copy.length - 1; last > 0; last--) {

@@ -2,17 +2,16 @@ import { closeSync, constants, fstatSync, openSync, readFileSync, type Stats } f
 import { MusterError, errorCode } from './errors.js'
 
 /*
- * The small files in which muster keeps what it must know at its next start are read whole. How they are written:
- * durable-files.ts.
+ * Reads the small state files that muster needs at startup. See durable-files.ts for how they are written.
  */
 
-/** Bytes that such a file may have: far more than any of them needs, and little enough to be read at once. */
+/** Size limit: far more than any of these files needs, but small enough to read at once. */
 const maxFileBytes = 256 * 1024 * 1024
 
 /**
- * The text of a file; undefined when there is none. Anything that is not a plain file is refused without being read: a
- * pipe would wait for ever for a process to write to it.
- * @throws MusterError NOT_A_FILE, or the system's error
+ * Returns a file's contents, or undefined if it does not exist. Rejects anything but a regular file without reading it,
+ * because a pipe would block forever.
+ * @throws MusterError NOT_A_FILE, or the system error
  */
 export function readSmallFile(file: string): string | undefined {
   let descriptor: number
@@ -21,7 +20,7 @@ export function readSmallFile(file: string): string | undefined {
     descriptor = openSync(file, constants.O_RDONLY | constants.O_NONBLOCK)
   } catch (error) {
     if (errorCode(error) === 'ENOENT') return undefined
-    // The error of opening a socket.
+    // Opening a socket fails with ENXIO.
     if (errorCode(error) === 'ENXIO') throw notAFile(file, 'a socket')
     throw error
   }
@@ -40,7 +39,7 @@ const notAFile = (file: string, found: string): MusterError =>
     hint: `put the file back, or move ${file} away to do without it`,
   })
 
-/** What a path leads to, in words with an article. */
+/** Describes a file type for messages, with an article. */
 export function kindOf(stats: Pick<Stats, 'isDirectory' | 'isFIFO' | 'isSocket' | 'isFile'>): string {
   if (stats.isFile()) return 'a file'
   if (stats.isDirectory()) return 'a directory'

@@ -1,17 +1,14 @@
 import { compareText } from './text-order.js'
 
-/**
- * The length of a run of keys kept in one array: long enough that there are few of them, short enough that moving its
- * elements costs little.
- */
+/** Maximum keys per array. Large enough to need few arrays, small enough that splicing is cheap. */
 const maxRunLength = 512
 
 /**
- * A set of texts in the byte order of their UTF-8. Adding and taking away cost a search and the move of half a run,
- * whatever the size, and what begins with a prefix stands together.
+ * A set of strings sorted by UTF-8 byte order. Insertion and deletion cost a binary search plus moving half a run,
+ * regardless of size. Keys with a common prefix are adjacent.
  */
 export class SortedKeys {
-  /** Runs in order, none of them empty. */
+  /** Sorted, non-empty runs. */
   readonly #runs: string[][] = []
   #size = 0
 
@@ -26,7 +23,6 @@ export class SortedKeys {
     return this.#size
   }
 
-  /** Adds a key; one that is there already is not added again. */
   add(key: string): void {
     const at = Math.max(0, this.#runOf(key))
     const run = this.#runs[at]
@@ -53,7 +49,7 @@ export class SortedKeys {
     if (run.length === 0) this.#runs.splice(at, 1)
   }
 
-  /** The greatest key that is not behind `text`. */
+  /** Returns the greatest key that is less than or equal to `text`. */
   atMost(text: string): string | undefined {
     const run = this.#runs[this.#runOf(text)]
     if (run === undefined) return undefined
@@ -61,12 +57,12 @@ export class SortedKeys {
     return run[place] === text ? text : run[place - 1]
   }
 
-  /** The keys that begin with `prefix`, in order. The set must not change while they are read. */
+  /** Yields the keys that start with `prefix`, in order. Do not modify the set while iterating. */
   below(prefix: string): Generator<string> {
     return this.#read(prefix, key => key.startsWith(prefix))
   }
 
-  /** The keys in [from, to) in order; an empty `to` is no end. The set must not change while they are read. */
+  /** Yields the keys in [from, to) in order; an empty `to` is unbounded. Do not modify the set while iterating. */
   between(from: string, to: string): Generator<string> {
     return this.#read(from, key => to === '' || compareText(key, to) < 0)
   }
@@ -83,7 +79,7 @@ export class SortedKeys {
     }
   }
 
-  /** The last run that begins at or before `key`; -1 when all begin behind it. */
+  /** Returns the index of the last run that starts at or before `key`, or -1 if there is none. */
   #runOf(key: string): number {
     let low = 0
     let high = this.#runs.length
@@ -96,7 +92,7 @@ export class SortedKeys {
   }
 }
 
-/** Where `key` is in the run, or would be. */
+/** Returns the index of `key` in the run, or its insertion point. */
 function lowerBound(run: readonly string[], key: string): number {
   let low = 0
   let high = run.length

@@ -4,22 +4,19 @@ import { closeSync, openSync } from 'node:fs'
 
 export type { ChildProcess }
 
-/**
- * How a program is started: its three standard streams are always said, and it never goes through a shell that Node
- * picks.
- */
+/** Spawn options. All three standard streams must be specified, and there is no `shell` option. */
 export type SpawnOptions = Pick<NodeSpawnOptions, 'cwd' | 'env' | 'detached'> & {
   readonly stdio: readonly ['ignore' | 'pipe' | 'inherit', 'pipe' | 'inherit' | number, 'pipe' | 'inherit' | number]
 }
 
-/** Descriptors of this process that a program it starts must not get, see {@link hideFromChildren}. */
+/** File descriptors that children must not inherit. See {@link hideFromChildren}. */
 const hidden = new Set<number>()
-/** `/dev/null`, open for as long as anything is hidden. */
+/** `/dev/null`, open while any descriptor is hidden. */
 let nothing = -1
 
 /**
- * Keeps descriptors from every program that is started from now on, until the function that is returned is called. Node
- * opens its own files and sockets so that they are closed in children; this is for what native code opens otherwise.
+ * Hides descriptors from new child processes until the returned function is called. Node opens its own files and
+ * sockets with close-on-exec; this is for native code that does not.
  */
 export function hideFromChildren(descriptors: readonly number[]): () => void {
   if (hidden.size === 0 && descriptors.length > 0) nothing = openSync('/dev/null', 'r')
@@ -32,10 +29,11 @@ export function hideFromChildren(descriptors: readonly number[]): () => void {
 }
 
 /**
- * Starts a program: the one way there is in muster. Where a hidden descriptor would be, the program finds `/dev/null`,
- * open for reading: Node can put a descriptor in another's place in a child, but not close it there, and another
- * process that starts programs before there is anything to hide would cost its memory all day.
- * @throws the system's error, for arguments that no program can be given; else the child's `error` event tells
+ * Starts a child process. All of muster spawns through this function.
+ *
+ * Each hidden descriptor is replaced with a read-only `/dev/null`, because Node can replace a descriptor in a child but
+ * cannot close it. The alternative, a spawn helper started early, would use memory permanently.
+ * @throws the system error for invalid arguments; other failures are emitted as the child's `error` event
  */
 export function spawn(program: string, args: readonly string[], options: SpawnOptions): ChildProcess {
   return spawnNode(program, args, { ...options, stdio: withNothing(options.stdio) })

@@ -1,6 +1,6 @@
 /**
- * Keeps the last `limit` bytes of a stream of any length, in little more memory than that.
- * Multi-byte characters that the cut went through are left out.
+ * Retains the last `limit` bytes of a stream, using little more memory than that. A multi-byte character split by the
+ * cut is dropped.
  */
 export class TailBuffer {
   readonly #limit: number
@@ -12,14 +12,14 @@ export class TailBuffer {
     this.#limit = limit
   }
 
-  /** Bytes that came by, kept or not. */
+  /** Total bytes received, including discarded ones. */
   get total(): number {
     return this.#total
   }
 
   push(chunk: Buffer): void {
     this.#total += chunk.length
-    // A copy, since a slice would hold on to the whole chunk.
+    // Copy, since a slice would retain the whole chunk.
     const piece = chunk.length > this.#limit ? Buffer.from(chunk.subarray(chunk.length - this.#limit)) : chunk
     this.#chunks.push(piece)
     this.#kept += piece.length
@@ -29,7 +29,7 @@ export class TailBuffer {
     if (this.#chunks.length > 64) this.#chunks.splice(0, this.#chunks.length, Buffer.concat(this.#chunks))
   }
 
-  /** The kept bytes as text. */
+  /** Returns the retained bytes as a string. */
   text(): string {
     const all = Buffer.concat(this.#chunks)
     if (this.#total <= this.#limit) return all.toString('utf8')
@@ -38,10 +38,7 @@ export class TailBuffer {
     return all.toString('utf8', start)
   }
 
-  /**
-   * The kept bytes under a line that says how many there were, if any are missing; the form of script and docker
-   * checks.
-   */
+  /** Like `text`, but with a header line if output was truncated, in the format of script and Docker checks. */
   markedText(): string {
     const text = this.text()
     return this.#total <= this.#limit ? text : `Captured ${this.#limit} of ${this.#total} bytes\n...\n${text}`

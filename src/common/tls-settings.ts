@@ -1,41 +1,41 @@
-/** The files that certificates come from, as paths; '' for none. */
+/** Paths of the certificate files; '' for none. */
 export interface TlsFiles {
-  /** PEM file of authorities to trust; beats {@link caPath}. */
+  /** PEM file of trusted CAs. Takes precedence over {@link caPath}. */
   readonly caFile: string
-  /** Folder of such files, those of its folders too. */
+  /** Directory of CA files, searched recursively. */
   readonly caPath: string
-  /** The own certificate, with those between it and its authority behind it. */
+  /** This agent's certificate, followed by any intermediates. */
   readonly certFile: string
   readonly keyFile: string
 }
 
-/** How a kind of calls does TLS. The words are those of the configuration's keys. */
+/** TLS settings for one kind of connection, named after the configuration keys. */
 export interface TlsSettings extends TlsFiles {
   readonly tlsMinVersion: TlsVersion
-  /** OpenSSL's names; empty: its usual choice. Those of TLS 1.3 are not chosen. */
+  /** OpenSSL names; empty for its defaults. Does not affect TLS 1.3. */
   readonly tlsCipherSuites: readonly string[]
 }
 
-/** The same for a listener. `verifyIncoming`: clients must show a certificate of a known authority. */
+/** TLS settings for a listener. With `verifyIncoming`, clients must present a certificate from a trusted CA. */
 export interface ListenerTls extends TlsSettings {
   readonly verifyIncoming: boolean
 }
 
-/** The same between agents, for both ends. */
+/** TLS settings between agents, for both ends. */
 export interface AgentTls extends ListenerTls {
-  /** Calls are made over TLS, to agents whose certificates known authorities vouch for. */
+  /** Outgoing RPCs use TLS and require a certificate from a trusted CA. */
   readonly verifyOutgoing: boolean
-  /** Only who holds `server.<datacenter>.<domain>` is a server. */
+  /** Only a certificate for `server.<datacenter>.<domain>` identifies a server. */
   readonly verifyServerHostname: boolean
 }
 
-/** Versions of TLS as Node.js names them. */
+/** TLS versions as Node.js names them. */
 export type TlsVersion = (typeof tlsVersions)[keyof typeof tlsVersions]
 
-/** The versions by the names of the configuration. */
+/** TLS versions by their configuration names. */
 export const tlsVersions = { tls10: 'TLSv1', tls11: 'TLSv1.1', tls12: 'TLSv1.2', tls13: 'TLSv1.3' } as const
 
-/** Cipher suites by the names that the configuration has for them, as Consul's from 1.10 on, to those of OpenSSL. */
+/** Maps cipher suite names in the configuration (as in Consul 1.10 and later) to OpenSSL names. */
 export const cipherSuites: Readonly<Record<string, string>> = {
   TLS_ECDHE_RSA_WITH_AES_128_CBC_SHA: 'ECDHE-RSA-AES128-SHA',
   TLS_ECDHE_RSA_WITH_AES_128_CBC_SHA256: 'ECDHE-RSA-AES128-SHA256',

@@ -1,4 +1,4 @@
-/** Codes of OpenSSL and Node.js for why a certificate is not trusted, in words. */
+/** Messages for the certificate verification codes of OpenSSL and Node.js. */
 const reasons: Readonly<Record<string, string>> = {
   CERT_HAS_EXPIRED: 'a certificate of its chain has expired',
   CERT_NOT_YET_VALID: 'it is not valid yet',
@@ -11,9 +11,9 @@ const reasons: Readonly<Record<string, string>> = {
   UNABLE_TO_VERIFY_LEAF_SIGNATURE: 'unable to verify the first certificate',
 }
 
-/** Why a certificate is not trusted, by the code that a connection ended with; undefined for codes of other things. */
+/** Returns why a certificate is not trusted, or undefined if the error code is not about certificates. */
 export const trustFault = (code: string): string | undefined => reasons[code]
 
-/** What is wrong with what a client showed that had to show a certificate; undefined where that is not the reason. */
+/** Like {@link certificateError}, but also covers a client that presented no certificate. */
 export const clientFault = (code: string): string | undefined =>
   code === 'ERR_SSL_PEER_DID_NOT_RETURN_A_CERTIFICATE' ? 'it presented no certificate' : trustFault(code)

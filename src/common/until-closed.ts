@@ -1,8 +1,6 @@
 import { closingController } from './closing-controller.js'
 
-/**
- * Starts work that goes on until it is closed: the signal tells `run`. It must not reject, because no caller awaits it.
- */
+/** Runs a background task whose signal aborts on `close`. `run` must not reject, because nothing awaits it. */
 export function untilClosed(run: (closed: AbortSignal) => Promise<void>): { close(): void } {
   const closed = closingController()
   void run(closed.signal)

@@ -1,10 +1,10 @@
 /**
- * muster's own version, as `muster version`, `muster members` and `/v1/agent/self` (`MusterVersion`) give it. Held
- * equal to package.json by a test.
+ * muster's version, as reported by `muster version`, `muster members` and `/v1/agent/self` (`MusterVersion`). A test
+ * checks that it matches package.json.
  */
 export const version = '0.2.0'
 
-/** The Consul release whose HTTP API, DNS names and config keys this version speaks. */
+/** The Consul release whose HTTP API, DNS names and config keys this version implements. */
 export const consulCompatibility = '1.10'
 
 /**
@@ -14,12 +14,12 @@ export const consulCompatibility = '1.10'
 export const apiVersion = `${consulCompatibility}.0`
 
 /**
- * The tag `build` of a member, which Consul writes as `version:revision`. Nomad and others judge by the version what an
- * agent can do, so that is the API's, and muster's own stands in the place of the revision.
+ * Returns a member's `build` tag, which in Consul is `version:revision`. Nomad and others infer features from the
+ * version, so it is the API version, and muster's version replaces the revision.
  */
 export const buildTag = (build: string): string => `${apiVersion}:${build}`
 
-/** The version that such a tag tells people: muster's own, and of one of Consul's agents Consul's. */
+/** Returns the version to display for a `build` tag: muster's version, or Consul's for a Consul agent. */
 export function buildOf(tag: string): string {
   const [consul = '', revision = ''] = tag.split(':')
   return revision.includes('.') ? revision : consul

@@ -11,10 +11,10 @@ export const watchTypes: Readonly<
   event: { required: [], optional: ['name'] },
   agent_service: { required: ['service_id'], optional: ['stale'] },
 }
-/** What all types have. */
+/** Parameters of all watch types. */
 const common = new Set(['type', 'datacenter', 'token', 'handler_type', 'args', 'handler', 'http_handler_config'])
 
-/** Keys of a watch that its type gives no meaning. */
+/** Returns the keys that do not apply to this watch type. */
 export function meaninglessKeys(type: string, keys: readonly string[]): readonly string[] {
   const rules = watchTypes[type]
   return rules === undefined

@@ -1,12 +1,11 @@
 import type { EndSignal } from './end-signal.js'
 
-/** How an attempt ended that did not end by itself. */
+/** Why an attempt was interrupted. */
 export type CutShort = 'timeout' | 'aborted'
 
 /**
- * Lets `begin` start something and waits until it calls `done`, `timeout` milliseconds pass or `signal` is aborted,
- * whichever is first; later calls of `done` are ignored. `begin` returns what releases its sockets and listeners,
- * called exactly once, however it ended.
+ * Runs `begin` and waits until it calls `done`, `timeout` ms pass, or `signal` aborts. Later calls to `done` are
+ * ignored. `begin` returns a cleanup function, which is called exactly once in every case.
  */
 export function withDeadline<T>(
   signal: EndSignal,

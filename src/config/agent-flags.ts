@@ -1,8 +1,8 @@
 import type { FlagSpec, ParsedFlags } from '../common/flags.js'
 
 /**
- * A flag of `muster agent`. `key` is the setting that it gives. Flags of a list's elements go before the files, all
- * others after them; `pair` is one `key:value` of a map.
+ * A flag of `muster agent`. `key` is the setting it controls. List flags are merged before the config files, all others
+ * after them. `pair` is one `key:value` entry of a map.
  */
 export interface AgentFlag extends FlagSpec {
   readonly key?: string
@@ -37,7 +37,7 @@ const several = (name: string, key: string, placeholder: string, help: string): 
   help,
 })
 
-/** Flags about other agents. */
+/** Flags for joining other agents. */
 const joining: readonly AgentFlag[] = [
   text('encrypt', 'encrypt', 'KEY', 'Shared key that authenticates agents and encrypts their traffic; see "muster keygen"'),
   yes('disable-keyring-file', 'disable_keyring_file', 'Keep the keys in memory only'),
@@ -71,10 +71,7 @@ const joining: readonly AgentFlag[] = [
   ),
 ]
 
-/**
- * Flags that command lines of Consul carry and whose settings have no effect here: a warning says why, as it does for
- * the keys in files.
- */
+/** Consul flags that have no effect in muster. As with config keys, a warning explains why. */
 const idle: readonly AgentFlag[] = [
   whole('protocol', 'protocol', without),
   whole('raft-protocol', 'raft_protocol', without),
@@ -84,7 +81,8 @@ const idle: readonly AgentFlag[] = [
 ]
 
 /**
- * Every flag of `muster agent`. `-config-file` and `-config-dir` are one ordered list, either takes a file or a folder.
+ * All flags of `muster agent`. `-config-file` and `-config-dir` form one ordered list, and each accepts a file or a
+ * directory.
  */
 export const agentFlags: readonly AgentFlag[] = [
   {
@@ -189,5 +187,5 @@ export const agentFlags: readonly AgentFlag[] = [
   ...idle,
 ]
 
-/** The files and folders named on the command line, in order. */
+/** Returns the config files and directories from the command line, in order. */
 export const configPaths = (flags: ParsedFlags): readonly string[] => flags.values.get('config-dir') ?? []

@@ -1,16 +1,16 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { Declared, DeclaredChange, DeclaredCheck, DeclaredService } from './types.js'
 
-/** Told of each entry that is the same in both, services first. */
+/** Callbacks for each unchanged entry, services first. */
 export interface SameEntries {
   service(declared: DeclaredService, id: string): void
   check(declared: DeclaredCheck, id: string): void
 }
 
 /**
- * What must be done to get from one set of declarations to another; nothing when they are equal. Where an entry stands
- * in its file does not count. In an order that can be applied as it is: checks go before their services and come after
- * them. `unchanged` is given the entries of `after` that need nothing, in the same pass.
+ * Returns the changes from one set of declarations to another, ignoring positions in files. They can be applied in
+ * order: checks are removed before their services and added after them. `unchanged` receives the unchanged entries of
+ * `after` in the same pass.
  */
 export function difference(before: Declared, after: Declared, unchanged?: SameEntries): readonly DeclaredChange[] {
   const changes: DeclaredChange[] = []
@@ -43,7 +43,7 @@ export function difference(before: Declared, after: Declared, unchanged?: SameEn
   return [...changes, ...accessDifference(before.access, after.access)]
 }
 
-/** The same for objects of access control; where one refers to another does not matter, since names do that. */
+/** Diffs ACL objects. Their order does not matter, since they refer to each other by name. */
 function accessDifference(before: Declared['access'], after: Declared['access']): readonly DeclaredChange[] {
   if (before === after) return []
   const gone = [...before].flatMap(([key, old]): readonly DeclaredChange[] =>

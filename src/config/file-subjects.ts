@@ -3,7 +3,7 @@ import { HeldContent } from './fallback/held-content.js'
 import type { Content } from './read/content.js'
 import { listedEntries } from './read/listed-entries.js'
 
-/** Something that a file describes and that takes a permission to read. */
+/** Something that a file describes and that requires a permission to read. */
 export type FileSubject =
   | { readonly kind: 'service'; readonly name: string }
   /** A top-level check; `serviceId` is '' for a node check. */
@@ -15,7 +15,7 @@ export type FileSubject =
 
 const unknown: FileSubject = { kind: 'unknown' }
 
-/** What a file's content describes, whether or not it is valid. */
+/** Returns what a file's content describes, whether or not it is valid. */
 export function subjectsOf(content: Content): readonly FileSubject[] {
   if (content instanceof HeldContent) return [...subjectsOf(content.now), ...subjectsOf(content.before)]
   const { ok, written, diagnostics } = content

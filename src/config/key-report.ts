@@ -11,22 +11,22 @@ import type { Diagnostic, Origin } from './types.js'
 import { validatePaths } from './validate.js'
 
 /**
- * What becomes of a key: it counts as it is written, it counts and is written otherwise today, it does nothing, or the
- * files cannot be used before it is mended.
+ * The status of a key: `kept` works as written, `respelled` works but is deprecated, `idle` has no effect, and
+ * `refused` must be fixed before the files can be used.
  */
 export type KeyFate = 'kept' | 'respelled' | 'idle' | 'refused'
 
-/** A key as files write it, with what becomes of it. */
+/** A config key and its status. */
 export interface JudgedKey {
-  /** Dotted, without the numbers of lists: `service.checks.http`. */
+  /** Dotted path without list indexes: `service.checks.http`. */
   readonly key: string
   readonly fate: KeyFate
-  /** Why, and what to write instead; none for a key that is kept. */
+  /** The reason and what to write instead; empty for a key that works as written. */
   readonly notes: readonly Diagnostic[]
   readonly at: Origin
 }
 
-/** All keys of some files, and what is to be said that is about no key. */
+/** All keys of a set of files, and the diagnostics that concern no key. */
 export interface KeyReport {
   readonly keys: readonly JudgedKey[]
   readonly others: readonly Diagnostic[]
@@ -34,8 +34,8 @@ export interface KeyReport {
 }
 
 /**
- * Judges configuration files key by key. What `validate` says of a key is said with it; keys of which it says nothing
- * more, since there are too many like them, are judged all the same.
+ * Classifies each key of the config files and attaches its `validate` diagnostics. Keys whose diagnostics were cut off
+ * by the display limit are still classified.
  */
 export function judgeKeys(paths: readonly string[]): KeyReport {
   const { diagnostics, files } = validatePaths(paths)
@@ -45,10 +45,13 @@ export function judgeKeys(paths: readonly string[]): KeyReport {
   return { keys, others: diagnostics.filter(diagnostic => !told.has(diagnostic)), files }
 }
 
-/** The keys of one file. @param said what is found in it */
+/**
+ * Classifies the keys of one file.
+ * @param said the file's diagnostics
+ */
 function keysOf(file: string, said: readonly Diagnostic[]): readonly JudgedKey[] {
   const parsed = parseDocument(file, readableText(file) ?? '', formatOf(file, undefined) ?? 'json', listKeys)
-  // Why it cannot be read is among what is said of the file.
+  // The parse error is already among the file's diagnostics.
   if (!parsed.ok) return []
   const { document } = parsed
   const { value, findings, made, written } = normalise(document.value)
@@ -78,7 +81,7 @@ function keysOf(file: string, said: readonly Diagnostic[]): readonly JudgedKey[]
   return keys
 }
 
-/** Whether something is about a part of a key's value: `retry_join[0]`. */
+/** Whether `part` is inside the value of `key`, as `retry_join[0]` is. */
 const isWithin = (part: string | undefined, key: string): boolean =>
   part !== undefined && part.startsWith(key) && /^[.[]/.test(part.slice(key.length))
 
@@ -88,7 +91,7 @@ interface Member {
   readonly path: Path
 }
 
-/** What a value consists of that the schemas know by name. Maps and lists of plain values are one value. */
+/** Returns the members of a value that the schemas know by name. Maps and lists of scalars count as one value. */
 function membersOf(value: unknown, node: KeyNode | undefined, path: Path): readonly Member[] {
   if (typeof value !== 'object' || value === null || node === undefined) return []
   const object = node.kind === 'list' ? node.item : node

@@ -15,21 +15,21 @@ import type { Diagnostic } from './types.js'
 export interface LoadedFile {
   readonly path: string
   /**
-   * `applied`: what it holds now is what runs. `last-good`: something is wrong with it, and what it gave before runs
-   * on. `refused`: something is wrong with it, and nothing of it runs.
+   * `applied`: the current content is running. `last-good`: it is invalid, and its previous content keeps running.
+   * `refused`: it is invalid, and none of it is running.
    */
   readonly state: 'applied' | 'last-good' | 'refused'
-  /** How many services and checks come from it, the checks of its services included. */
+  /** Number of services and checks from this file, including checks inside services. */
   readonly services: number
   readonly checks: number
-  /** sha256 of its newest bytes, hex; '' when they could not be read. */
+  /** Hex SHA-256 of the newest bytes; '' if they could not be read. */
   readonly hash: string
   readonly diagnostics: readonly Diagnostic[]
   /** What its newest and its running content describe. */
   readonly subjects: readonly FileSubject[]
 }
 
-/** Sums up what became of each file, and gathers all findings, each once, in the order of files and lines. */
+/** Reports the outcome for each file and collects all diagnostics, deduplicated and sorted by file and line. */
 export function reportFiles(
   choices: readonly Choice[],
   limits: EntryLimits,
@@ -92,7 +92,7 @@ function fileReport(
   }
 }
 
-/** Reports of files that are as they should be, which are nearly all, made once for each content. */
+/** Caches the reports of files without diagnostics, which is nearly all of them, per content. */
 const quietReports = new WeakMap<TrackedFile, { readonly content: Content; readonly report: LoadedFile }>()
 
 function quietReport(file: TrackedFile, content: Content, limits: EntryLimits): LoadedFile {
@@ -122,7 +122,7 @@ function counts({ file, content }: Choice, limits: EntryLimits): { services: num
   }
 }
 
-/** The same finding comes from the judgement of what runs and of what is written. */
+/** Validating both the running and the newest content can produce the same diagnostic twice. */
 function once(diagnostics: readonly Diagnostic[]): Diagnostic[] {
   const seen = new Set<string>()
   return diagnostics.filter(({ code, at, message }) => {

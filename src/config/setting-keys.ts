@@ -4,7 +4,7 @@ import { nodeAt } from './read/keys.js'
 import type { Settings } from './settings.js'
 import type { NeedsRestart, Origin } from './types.js'
 
-/** Where a part of {@link Settings} is called otherwise than the file's key in camelCase; the longest match counts. */
+/** Paths in {@link Settings} that are not simply the config key in camelCase. The most specific match wins. */
 const names: readonly (readonly [string, string])[] = [
   ['clientAddrs', 'client_addr'],
   ['dns', 'dns_config'],
@@ -38,13 +38,13 @@ const names: readonly (readonly [string, string])[] = [
   ['etcd', 'store.etcd'],
 ]
 
-/** Parts whose members are no keys of their own, so a change is one of the whole. */
+/** Maps whose members are not settings of their own, so they are compared as a whole. */
 const whole = new Set(['nodeMeta', 'taggedAddresses', 'dns.serviceTtl', 'http.responseHeaders'])
 
-/** `dev` is a flag only; the engine follows from other keys. */
+/** Settings without a config key: `dev` is only a flag, and the others are derived. */
 const keyless = new Set(['dev', 'engine', 'lone'])
 
-/** Every part of the settings with the dotted key that files set it by. */
+/** Lists every setting with its dotted config key. */
 export function settingParts(settings: Settings): readonly { readonly key: string; readonly value: unknown }[] {
   const parts: { key: string; value: unknown }[] = []
   const visit = (value: unknown, path: string): void => {
@@ -56,7 +56,7 @@ export function settingParts(settings: Settings): readonly { readonly key: strin
   return parts
 }
 
-/** The dotted key that files set a part of the settings by: `acl.tokens.agentRecovery` is `acl.tokens.agent_master`. */
+/** Returns the config key for a settings path: `acl.tokens.agentRecovery` is `acl.tokens.agent_master`. */
 export function settingKey(path: string): string {
   const name = names.find(([part]) => path === part || path.startsWith(`${part}.`))
   const rest = name === undefined ? path : path.slice(name[0].length)
@@ -72,7 +72,7 @@ const hidden = 'hidden'
 
 const shown = (key: string, value: unknown): unknown => (isSecret(key) && value !== '' ? hidden : value)
 
-/** The settings as anyone may see them. */
+/** Returns the settings with secrets redacted. */
 export function withoutSecrets(settings: Settings): Settings {
   const { acl, encryption, etcd, mirror } = settings
   const { tokens } = acl
@@ -97,10 +97,7 @@ export function withoutSecrets(settings: Settings): Settings {
   }
 }
 
-/**
- * Which settings differ: those that take effect at once, and those that wait for a restart, with the place that sets
- * them.
- */
+/** Lists the changed settings: those that apply immediately, and those that need a restart, with their positions. */
 export function settingsDifference(
   running: Settings,
   wanted: Settings,

@@ -2,55 +2,54 @@ import type { AutopilotConfiguration } from '../common/autopilot.js'
 import type { Duration } from '../common/duration.js'
 import type { AgentTls, ListenerTls } from '../common/tls-settings.js'
 
-/** The tokens that an agent has for what it does itself, and for requests that bring none. */
+/** The tokens that an agent uses for its own operations and for requests without a token. */
 export type AgentToken = 'default' | 'agent' | 'agentRecovery' | 'replication' | 'configFileServiceRegistration' | 'dns'
 
 /**
- * The agent's own settings as it runs on them: complete, resolved from defaults, files and flags, and frozen.
- * Keys are the config file's in camelCase; `docs` for each stand in schemas/agent.schema.json.
+ * The agent's runtime settings, resolved from defaults, files and flags, and frozen. Keys are the config keys in
+ * camelCase; each is documented in schemas/agent.schema.json.
  */
 export interface Settings {
   readonly datacenter: string
   readonly primaryDatacenter: string
   readonly nodeName: string
-  /** '' : take the one in data-dir, or make one. */
+  /** '' means use the ID in the data directory, or generate one. */
   readonly nodeId: string
   readonly disableHostNodeId: boolean
   readonly nodeMeta: Readonly<Record<string, string>>
-  /** Only those that the user wrote; lan, wan and their _ipv4/_ipv6 forms are filled in by the agent. */
+  /** Only the user-defined ones. The agent fills in lan, wan and their _ipv4/_ipv6 forms. */
   readonly taggedAddresses: Readonly<Record<string, string>>
   /** '' only with -dev. */
   readonly dataDir: string
   readonly dev: boolean
   readonly server: boolean
   /**
-   * The engine of the catalog's store. `none` on a client agent, which asks servers. `etcd`: this server runs an etcd
-   * member of its own, or waits to become one; `external`: an etcd that someone else runs.
+   * The catalog's storage engine. `none`: a client agent, which queries servers. `etcd`: this server runs its own etcd
+   * member, or is waiting to. `external`: a separately managed etcd.
    */
   readonly engine: 'memory' | 'lmdb' | 'etcd' | 'external' | 'none'
   /**
-   * Nothing was written about servers or joining: a lone server, which becomes a client agent when it is told to join
-   * others.
+   * No role is configured: the agent runs as a single server and becomes a client agent if it is told to join others.
    */
   readonly lone: boolean
   readonly bootstrap: boolean
   readonly bootstrapExpect: number
   readonly domain: string
-  /** '' : none. Domains are lower-case and without a dot at the end. */
+  /** '' for none. Domains are lowercase, without a trailing dot. */
   readonly altDomain: string
   readonly bindAddr: string
   /** Never a wildcard. */
   readonly advertiseAddr: string
   readonly advertiseAddrWan: string
   readonly clientAddrs: readonly string[]
-  /** Where each listener binds; an entry of http and https may be `unix:///path`. */
+  /** Bind addresses per listener. `http` and `https` entries may be `unix:///path`. */
   readonly addresses: {
     readonly dns: readonly string[]
     readonly http: readonly string[]
     readonly https: readonly string[]
   }
   readonly unixSockets: { readonly user: string; readonly group: string; readonly mode: string }
-  /** 0 asks the system for a free port; -1 switches the listener off. */
+  /** 0 picks a free port; -1 disables the listener. */
   readonly ports: {
     readonly dns: number
     readonly http: number
@@ -67,7 +66,7 @@ export interface Settings {
     /** By exact name, `prefix*` or `*`. */
     readonly serviceTtl: Readonly<Record<string, Duration>>
     readonly onlyPassing: boolean
-    /** Not given: where something did not fit, see DNS's rules for cutting. */
+    /** If unset, the DNS server's default truncation rules apply. */
     readonly enableTruncate: boolean | undefined
     readonly udpAnswerLimit: number
     /** Bytes, 512 to 65535. */
@@ -77,7 +76,7 @@ export interface Settings {
     readonly recursorTimeout: Duration
     readonly recursorStrategy: 'sequential' | 'random'
     readonly enableAdditionalNodeMetaTxt: boolean
-    /** Seconds. `minTtl` is undefined until someone sets it: then the answer depends on the client, see dns. */
+    /** In seconds. If `minTtl` is unset, the DNS server chooses it based on the client. */
     readonly soa: {
       readonly refresh: number
       readonly retry: number
@@ -89,10 +88,10 @@ export interface Settings {
   readonly recursors: readonly string[]
   readonly http: {
     readonly blockEndpoints: readonly string[]
-    /** CIDRs; empty: all. */
+    /** CIDRs; empty allows all. */
     readonly allowWriteHttpFrom: readonly string[]
     readonly responseHeaders: Readonly<Record<string, string>>
-    /** Lower-case names under which browsers may ask; those with a dot in front stand for all below them. */
+    /** Lowercase host names that browsers may use. A leading dot matches all subdomains. */
     readonly allowedHosts: readonly string[]
     readonly maxHeaderBytes: number
   }
@@ -107,42 +106,44 @@ export interface Settings {
   }
   readonly tls: {
     readonly https: ListenerTls
-    /** Between agents; checks use its files with {@link enableAgentTlsForChecks}. */
+    /** For RPC between agents. Checks use its files if {@link enableAgentTlsForChecks} is set. */
     readonly internalRpc: AgentTls
     readonly enableAgentTlsForChecks: boolean
-    /** The name that those checks expect in a certificate unless they give one themselves. */
+    /** The default name that those checks expect in a certificate. */
     readonly serverName: string
   }
-  /** Client agents without files prove themselves by {@link encryption}: `tls` says it of this one. */
+  /**
+   * Client agents without certificate files authenticate through {@link encryption}; `tls` enables that on this agent.
+   */
   readonly autoEncrypt: { readonly tls: boolean; readonly allowTls: boolean }
-  /** How agents prove themselves to each other. */
+  /** How agents authenticate each other. */
   readonly encryption: {
-    /** A key or a join key; '': calls between agents are in the clear. A secret. */
+    /** A secret key or join key. If '', RPCs between agents are plaintext. */
     readonly encrypt: string
     readonly encryptVerifyIncoming: boolean
     readonly encryptVerifyOutgoing: boolean
-    /** Keys are in memory only. */
+    /** Keep keys in memory only. */
     readonly disableKeyringFile: boolean
   }
   readonly acl: {
     readonly enabled: boolean
     readonly defaultPolicy: 'allow' | 'deny'
-    /** What holds on an agent without a catalog while no server answers. */
+    /** Applies on a client agent while no server responds. */
     readonly downPolicy: 'allow' | 'deny' | 'extend-cache' | 'async-cache'
-    /** How long an agent without a catalog goes by what servers say that a token may do. */
+    /** How long a client agent caches a token's permissions. */
     readonly ttl: Duration
     readonly enableKeyListPolicy: boolean
-    /** In a datacenter that is not the primary one: whether tokens are copied from there too. */
+    /** Whether a secondary datacenter also replicates tokens from the primary. */
     readonly enableTokenReplication: boolean
     /**
-     * Which tokens that the agent is given over the API it keeps over a restart. `asked`: nothing was written about it,
-     * so it keeps those that it is asked to.
+     * Which agent tokens set over the API are persisted across restarts. `asked`, the default, persists them only on
+     * request.
      */
     readonly tokensKept: 'all' | 'asked' | 'none'
-    /** Secrets, '' where there is none. */
+    /** Secrets; '' for none. */
     readonly tokens: Readonly<Record<AgentToken | 'initialManagement', string>>
   }
-  /** How often this agent wants to be told of changes of one view, a second; -1: at once. */
+  /** Rate limit for updates of one view, per second; -1 is unlimited. */
   readonly cache: { readonly entryFetchRate: number; readonly entryFetchMaxBurst: number }
   readonly defaultQueryTime: Duration
   readonly maxQueryTime: Duration
@@ -162,7 +163,7 @@ export interface Settings {
   readonly log: {
     readonly level: 'trace' | 'debug' | 'info' | 'warn' | 'error'
     readonly json: boolean
-    /** '' : none. */
+    /** '' for none. */
     readonly file: string
     readonly rotateBytes: number
     readonly rotateDuration: Duration
@@ -173,13 +174,16 @@ export interface Settings {
   readonly telemetry: {
     readonly metricsPrefix: string
     readonly disableHostname: boolean
-    /** Who gets the figures; `host:port`, '' for nobody. */
+    /** `host:port` of the metrics sink; '' for none. */
     readonly statsdAddress: string
     readonly dogstatsdAddr: string
     readonly dogstatsdTags: readonly string[]
   }
   readonly pidFile: string
-  /** The web page: its path begins and ends with a slash; `dir` is a folder with another one, '' for muster's own. */
+  /**
+   * The web UI. `contentPath` starts and ends with a slash. `dir` is a directory with a custom UI; '' for the built-in
+   * one.
+   */
   readonly ui: { readonly enabled: boolean; readonly contentPath: string; readonly dir: string }
   readonly autoReloadConfig: boolean
   readonly cluster: {
@@ -189,17 +193,17 @@ export interface Settings {
     readonly retryJoinWan: readonly string[]
     readonly retryInterval: Duration
     readonly retryIntervalWan: Duration
-    /** 0: without end. */
+    /** 0 means unlimited. */
     readonly retryMax: number
     readonly retryMaxWan: number
     readonly rejoinAfterLeave: boolean
     /** How long a failed member stays listed. */
     readonly reconnectTimeout: Duration
     readonly reconnectTimeoutWan: Duration
-    /** Where the cluster port and the WAN port bind. */
+    /** Bind addresses of the cluster port and the WAN port. */
     readonly lanBind: string
     readonly wanBind: string
-    /** CIDRs that may talk to the cluster port and the WAN port; empty: all. */
+    /** CIDRs allowed to connect to the cluster port and the WAN port; empty allows all. */
     readonly lanAllowedCidrs: readonly string[]
     readonly wanAllowedCidrs: readonly string[]
     /** How long requests wait for a leader. */
@@ -209,45 +213,46 @@ export interface Settings {
     readonly disableCoordinates: boolean
     readonly disableRemoteExec: boolean
     /**
-     * Above 0: catalog and health reads without a consistency mode are answered as `stale` while the state is no older.
+     * If above 0, catalog and health reads without a consistency mode are served as `stale` while the state is at most
+     * this old.
      */
     readonly discoveryMaxStale: Duration
-    /** Whether an agent without a catalog answers blocking reads from live views. */
+    /** Whether a client agent serves blocking queries from live views. */
     readonly useStreamingBackend: boolean
     readonly rpcMaxConnsPerClient: number
-    /** First configuration of autopilot, kept in the store from then on. */
+    /** Initial autopilot configuration. Afterwards the one in the store applies. */
     readonly autopilot: AutopilotConfiguration
   }
-  /** The Consul that is mirrored while clients move over; `address` '' for none. `caFile` is a path. */
+  /** The Consul cluster to mirror during a migration; `address` is '' for none. `caFile` is a path. */
   readonly mirror: {
     readonly address: string
     readonly token: string
     readonly caFile: string
-    /** What the names of mirrored keys begin with; '' for all. */
+    /** Prefixes of the keys to mirror; '' matches all. */
     readonly kvPrefixes: readonly string[]
   }
-  /** How to reach an etcd, own or external. Files are paths. */
+  /** Settings for the agent's own etcd or an external one. File settings are paths. */
   readonly etcd: {
     /** `http(s)://host:port`; empty unless `engine` is `external`. */
     readonly endpoints: readonly string[]
-    /** Stands before every key and keeps several clusters apart. */
+    /** Prepended to every key, so that several clusters can share one etcd. */
     readonly prefix: string
     readonly caFile: string
     readonly certFile: string
     readonly keyFile: string
     readonly user: string
     readonly password: string
-    /** The program that a server runs as its etcd; a bare name is looked up on PATH. */
+    /** The etcd executable that a server runs. A bare name is looked up on PATH. */
     readonly program: string
-    /** Space quota of the own etcd in bytes. */
+    /** Space quota of the agent's own etcd, in bytes. */
     readonly quotaBytes: number
   }
 }
 
-/** Whether the catalog is kept in the agent's own process alone, so that it is there as soon as the agent is. */
+/** Whether the catalog is stored only in this process, and so is available as soon as the agent starts. */
 export const isAlone = ({ engine }: Pick<Settings, 'engine'>): boolean => engine === 'memory' || engine === 'lmdb'
 
-/** Whether access rules come from another datacenter. */
+/** Whether ACLs are replicated from another datacenter. */
 export const isSecondary = ({
   datacenter,
   primaryDatacenter,

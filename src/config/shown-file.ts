@@ -2,12 +2,12 @@ import { createHash } from 'node:crypto'
 import fs from 'node:fs/promises'
 import { withoutSecretValues } from '../common/syntax/secret-spans.js'
 
-/** Bytes of a file that are shown: far more than people write, and no burden for whoever looks at it. */
+/** Maximum bytes returned: far more than a typical config file, but still cheap to display. */
 const maxShown = 256 * 1024
 
 /**
- * The text of a configuration file as anyone may see it, with stars in place of secrets; `cut`: there is more of it.
- * `hash` is the SHA-256 of the bytes read. Undefined when it cannot be read.
+ * Reads a config file with its secrets masked. `cut` is true if it was truncated, and `hash` is the SHA-256 of the
+ * bytes read. Returns undefined if it cannot be read.
  */
 export async function shownFile(
   path: string,

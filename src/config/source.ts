@@ -27,70 +27,69 @@ import { TrackedFile } from './fallback/tracked-file.js'
 import type { LoadTiming } from './fallback/tracked-file.js'
 import type { Declared, Diagnostic, Origin } from './types.js'
 
-/** The text that a file held when it was last taken. */
+/** A file's last applied content. */
 export interface LastGood {
   readonly path: string
   readonly text: string
 }
 
 /**
- * Remembers the last good content of each file, over restarts too. `set` is called for each file whose taken content is
- * new, thousands of times in one load at the first start, so it should gather and write later; undefined forgets.
+ * Persists each file's last valid content across restarts. `set` is called for each newly applied file, thousands of
+ * times on first start, so implementations should batch writes. Passing undefined deletes the entry.
  */
 export interface LastGoodStore {
   all(): readonly LastGood[]
   set(path: string, text: string | undefined): void
 }
 
-/** What configuration comes from. */
 export interface SourceInput {
-  /** Files and folders in order, from `configPaths(flags)`. */
+  /** Files and directories in order, from `configPaths(flags)`. */
   readonly paths: readonly string[]
-  /** Read every file as this. */
+  /** Forces the format of every file. */
   readonly format?: ConfigFormat
-  /**
-   * These files are a part of what an agent reads: what the rest may bring is missed with a warning, and not with an
-   * error.
-   */
+  /** These are only some of the agent's files, so anything the others could supply is a warning instead of an error. */
   readonly partial?: boolean
   readonly flags: ParsedFlags
   readonly hostname: string
-  /** This machine's addresses, e.g. `machineInterfaces`. Left out: the network is never asked (`validate`). */
+  /**
+   * Returns this machine's addresses, e.g. `machineInterfaces`. If omitted, as for `validate`, interfaces are never
+   * queried.
+   */
   readonly interfaces?: () => readonly InterfaceAddress[]
   readonly lastGood: LastGoodStore
-  /** Ids of services that exist without a file, which checks in files may belong to. */
+  /** IDs of services that exist without a file, which checks in files may refer to. */
   readonly knownServices?: () => Iterable<string>
   /**
-   * Reads the former role of the agent of a data directory. Called once for each directory, since the role does not
-   * change while an agent runs. Left out where no role is known, as for `validate`.
+   * Reads the agent's previous role from a data directory. Called once per directory, since the role does not change
+   * while an agent runs. Omitted if no role is known, as for `validate`.
    */
   readonly history?: (dataDir: string) => AgentHistory
 }
 
-/** The outcome of one load. Frozen in meaning: nothing in it changes later. */
+/** The immutable result of one load. */
 export interface ConfigLoad {
   /**
-   * What the agent runs on; the same object while nothing about it changed. Undefined when there never was a good one.
+   * The runtime settings; the same object while they are unchanged. Undefined if no valid settings were ever loaded.
    */
   readonly settings: Settings | undefined
   /** Entries of unchanged files are the same objects as before. */
   readonly declared: Declared
   readonly files: readonly LoadedFile[]
-  /** All findings, those of `files` included, in the order of files and lines. */
+  /** All diagnostics, including those in `files`, sorted by file and line. */
   readonly diagnostics: readonly Diagnostic[]
   /**
-   * Changed HCL files that no longer say something of what runs. It is taken away at `at`, monotonic milliseconds,
-   * unless they say it again.
+   * Changed HCL files that dropped running entries. The entries are removed at `at` (monotonic ms) unless the file
+   * declares them again.
    */
   readonly waiting: readonly { readonly path: string; readonly at: number }[]
-  /** The place that sets a dotted key in the settings returned; undefined for defaults and flags. */
+  /** Returns the position that sets a dotted key in `settings`; undefined for defaults and flags. */
   readonly settingOrigin: (key: string) => Origin | undefined
-  /** The agent's settings as written are bad, and none of them was taken. */
+  /** The configured settings are invalid, and none of them were applied. */
   readonly settingsRefused: boolean
   /**
-   * Whether an agent may start with this: settings are complete, every path is there, and no file is broken unless
-   * other files are remembered from before (then this is a restart, and what ran should run again). False also where a
-   * script check of a file is not allowed.
+   * Whether an agent may start: the settings are complete, every path exists, no file has a disallowed script check,
+   * and no file is rejected. Rejected files are tolerated on a restart (when last good contents exist), so that what
+   * ran before runs again.
    */
   readonly mayStart: boolean
 }
@@ -114,12 +113,11 @@ interface Judgement {
 }
 
 const defaultOutputSize = 4096
-/** For questions whose answer does not depend on limits, as which ids there are. */
+/** For results that do not depend on limits, such as the set of IDs. */
 const anyLimits: EntryLimits = { checkOutputMaxSize: defaultOutputSize }
 
 /**
- * Reads configuration files, again and again, and says what should run. All reading is synchronous and only of what
- * changed.
+ * Loads and reloads config files and determines what should run. Reads are synchronous and limited to changed files.
  */
 export class ConfigSource {
   readonly #input: SourceInput
@@ -133,7 +131,7 @@ export class ConfigSource {
   #combined: Combination | undefined
   readonly #choices: Choice[] = []
   #paths = new Set<string>()
-  /** The files that {@link #paths} was made of. */
+  /** The file list that {@link #paths} was built from. */
   #remembered: readonly TrackedFile[] | undefined
 
   constructor(input: SourceInput) {
@@ -159,17 +157,18 @@ export class ConfigSource {
     })
   }
 
-  /** What to watch for changes; may be other folders after each load. */
+  /** The paths to watch; may change with each load. */
   get watchTargets(): WatchTargets {
     return this.#files.watchTargets
   }
 
   /**
-   * Reads every file that looks different from the last time, or just those at `changed` (paths as the watcher gives
-   * them), judges the whole, and says what should run. Never throws for anything that a file holds. The caller is taken
-   * to run it: what it says is what a later broken file falls back to, and is remembered as last good. With `now`
-   * (monotonic milliseconds) what changed HCL files no longer say is taken away two seconds after their last change
-   * only: half an HCL file is a valid one.
+   * Rereads the changed files, or only those in `changed` (paths as the watcher reports them), validates the whole
+   * configuration and returns what should run. Never throws because of file contents.
+   *
+   * The caller is expected to apply the result: it is persisted as last good and becomes the fallback for files that
+   * break later. With `now` (monotonic ms), entries dropped from an HCL file are removed only two seconds after its
+   * last change, because a partly written HCL file can be valid.
    */
   load(changed?: ReadonlySet<string>, now?: number): ConfigLoad {
     const { load, choices, combined, running } = this.#judge(changed, now ?? 'at once')
@@ -179,9 +178,7 @@ export class ConfigSource {
     return load
   }
 
-  /**
-   * What `load` would say now, for a caller that does not mean to run it: nothing is remembered, the fallbacks stay.
-   */
+  /** Returns what `load` would, without persisting anything or changing the fallbacks. */
   preview(): ConfigLoad {
     return this.#judge(undefined, 'preview').load
   }
@@ -240,7 +237,7 @@ export class ConfigSource {
     }
   }
 
-  /** The agent's own settings: all of them as written, or, when anything is wrong, all of them as they were. */
+  /** Applies the agent settings atomically: all new values, or all previous ones if anything is invalid. */
   #settleSettings(
     choices: readonly Choice[],
     limits: EntryLimits,
@@ -283,7 +280,7 @@ export class ConfigSource {
     return { running, refused: true, scriptsWritten, diagnostics }
   }
 
-  /** Merges and resolves the settings in some contents; does nothing when they are those of the last time. */
+  /** Merges and resolves the settings in the given contents. Reuses the previous result if they are unchanged. */
   #resolve(contents: readonly Content[]): SettingsState {
     const relevant = contents.filter(content => content.settings !== undefined)
     const last = this.#attempt
@@ -305,7 +302,7 @@ export class ConfigSource {
     return this.#attempt
   }
 
-  /** How much output checks keep is needed to complete them, before settings are settled. */
+  /** Returns `check_output_max_size`, which is needed to complete checks before the settings are resolved. */
   #outputLimit(files: readonly TrackedFile[]): number {
     let limit: unknown = defaultOutputSize
     for (const { candidate } of files) limit = candidate.settings?.check_output_max_size ?? limit
@@ -335,7 +332,7 @@ export class ConfigSource {
     }
   }
 
-  /** Records the content that runs from now on, and the fallbacks. */
+  /** Records the running contents and the fallbacks. */
   #remember(choices: readonly Choice[]): void {
     for (const { file, content } of choices) {
       file.running = content
@@ -344,7 +341,7 @@ export class ConfigSource {
       this.#input.lastGood.set(file.path, content.text)
     }
     const keepOthers = this.#files.pathErrors.length > 0
-    // Nothing to do when the list of files is the one of the last load.
+    // Nothing to do if the file list is unchanged since the last load.
     if (this.#remembered === this.#files.files) return
     this.#remembered = keepOthers ? undefined : this.#files.files
     const paths = new Set(choices.map(({ file }) => file.path))
@@ -357,7 +354,7 @@ type RememberedIds = Readonly<Record<'service' | 'check', ReadonlySet<string>>>
 
 const noIds: RememberedIds = { service: new Set(), check: new Set() }
 
-/** The ids that a file declared when it was last good. */
+/** Returns the IDs in a file's last valid content. */
 function rememberedIds(file: TrackedFile | undefined): RememberedIds {
   const fallback = file?.fallback
   if (file === undefined || fallback?.ok !== true) return noIds
@@ -382,7 +379,7 @@ function askedOnce<Answer>(ask: (about: string) => Answer): (about: string) => A
   }
 }
 
-/** A function of its own, so that a load holds on to nothing else that it was made with. */
+/** A separate function, so that the closure retains nothing else from the load. */
 const originsOf =
   (merged: Merged | undefined): ConfigLoad['settingOrigin'] =>
   key =>

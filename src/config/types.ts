@@ -1,19 +1,21 @@
 import type { AccessKind, DeclaredAccess } from '../acl/index.js'
 import type { CheckKindOptions } from '../check-kinds/index.js'
 
-/** A place in a file: path as the user gave it (directory joined with file name), line and column from 1. */
+/**
+ * A position in a file. `file` is the path as the user gave it (directory plus file name); line and column are 1-based.
+ */
 export interface Origin {
   readonly file: string
   readonly line: number
   readonly column: number
 }
 
-/** One finding, the same type for `validate`, start, reload, the log, HTTP and the exit code. */
+/** A config error or warning. Shared by `validate`, startup, reload, the log, the HTTP API and the exit code. */
 export interface Diagnostic {
   readonly severity: 'error' | 'warning'
   /** Stable and kebab-case: `unknown-key`, `bad-duration`, `duplicate-id`, `syntax`. */
   readonly code: string
-  /** Absent only for findings of the command line. */
+  /** Absent only for diagnostics about the command line. */
   readonly at?: Origin
   /** Dotted path of the key, `service.checks[0].interval`, where there is one. */
   readonly key?: string
@@ -21,34 +23,34 @@ export interface Diagnostic {
   readonly message: string
   /** What to do, e.g. `did you mean "http"?` */
   readonly hint?: string
-  /** The other place, for duplicates and disagreements. */
+  /** The other position, for duplicates and conflicts. */
   readonly other?: Origin
-  /** Of `more-findings`: how many findings of the file it stands for. */
+  /** For `more-findings`: how many diagnostics of the file were omitted. */
   readonly more?: { readonly errors: number; readonly warnings: number }
 }
 
-/** A check ready to run: every default filled in, durations parsed, ids assigned. Which kind it is, `kind` says. */
+/** A check ready to run, with defaults applied, durations parsed and IDs assigned. */
 export interface CheckDefinition {
   readonly id: string
   readonly name: string
   readonly notes: string
-  /** '' for a check of the node. */
+  /** '' for a node check. */
   readonly serviceId: string
   readonly token: string
   readonly status: 'passing' | 'warning' | 'critical'
-  /** Times are milliseconds. */
+  /** Durations are in milliseconds. */
   readonly kind: CheckKindOptions
   readonly successBeforePassing: number
   readonly failuresBeforeWarning: number
   readonly failuresBeforeCritical: number
   readonly outputMaxSize: number
-  /** Milliseconds; undefined: never. */
+  /** In milliseconds; undefined means never. */
   readonly deregisterCriticalServiceAfter?: number
-  /** The definition as written, CamelCase keys and Go duration texts, for API answers. */
+  /** The definition as written, with CamelCase keys and Go duration strings, for API responses. */
   readonly written: Readonly<Record<string, unknown>>
 }
 
-/** A service ready to be registered: every default filled in. `checks` are in the order that numbers their ids. */
+/** A service ready to register, with defaults applied. The order of `checks` determines their numbered IDs. */
 export interface ServiceDefinition {
   readonly id: string
   readonly name: string
@@ -61,7 +63,7 @@ export interface ServiceDefinition {
   readonly socketPath: string
   readonly weights: { readonly passing: number; readonly warning: number }
   readonly enableTagOverride: boolean
-  /** What was registered over the API for a service mesh: kept and shown as it came, without effect. */
+  /** Service mesh fields registered through the API. They are stored and returned unchanged but have no effect. */
   readonly mesh?: {
     readonly proxy?: Readonly<Record<string, unknown>>
     readonly connect?: Readonly<Record<string, unknown>>
@@ -70,35 +72,35 @@ export interface ServiceDefinition {
   readonly checks: readonly CheckDefinition[]
 }
 
-/** A service as a file declares it. */
+/** A service declared in a config file. */
 export interface DeclaredService {
   readonly definition: ServiceDefinition
   readonly origin: Origin
 }
-/** A top-level check as a file declares it. */
+/** A top-level check declared in a config file. */
 export interface DeclaredCheck {
   readonly definition: CheckDefinition
   readonly origin: Origin
 }
-/** A watch as a file declares it, validated but not interpreted here; `written` has the schema's keys. */
+/** A watch declared in a config file, validated but not interpreted here. `written` uses the schema's keys. */
 export interface DeclaredWatch {
   readonly written: Readonly<Record<string, unknown>>
   readonly origin: Origin
 }
 
-/** An object of access control as a file declares it. */
+/** An ACL object declared in a config file. */
 export interface DeclaredAccessEntry {
   readonly definition: DeclaredAccess
   readonly origin: Origin
 }
 
-/** All that files declare, by id. */
+/** Everything that the config files declare, by ID. */
 export interface Declared extends DeclaredEntries {
-  /** Objects of access control, by kind and name: `policy/web`. */
+  /** ACL objects by kind and name, e.g. `policy/web`. */
   readonly access: ReadonlyMap<string, DeclaredAccessEntry>
 }
 
-/** What files declare of this node, each file by itself. */
+/** The declarations for this node, which each file makes independently. */
 export interface DeclaredEntries {
   readonly services: ReadonlyMap<string, DeclaredService>
   readonly checks: ReadonlyMap<string, DeclaredCheck>
@@ -132,7 +134,7 @@ export type DeclaredChange =
     }
   | { readonly kind: AccessKind; readonly op: 'remove'; readonly id: string; readonly before: DeclaredAccessEntry }
 
-/** A setting whose new value waits for a restart. */
+/** A changed setting that takes effect only after a restart. */
 export interface NeedsRestart {
   readonly key: string
   readonly running: unknown

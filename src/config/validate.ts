@@ -13,17 +13,17 @@ import type { ConfigFormat } from './read/syntax/index.js'
 import { tlsFileFindings } from './tls-file-findings.js'
 import type { Diagnostic } from './types.js'
 
-/** What `muster validate` found. Valid when no diagnostic is an error. */
+/** The result of `muster validate`. The config is valid if no diagnostic is an error. */
 export interface Validation {
   readonly diagnostics: readonly Diagnostic[]
   /** The files that were read, in order. */
   readonly files: readonly string[]
-  /** How many services and checks they declare, the checks of services included. */
+  /** Number of declared services and checks. `checks` includes service checks. */
   readonly services: number
   readonly checks: number
 }
 
-/** `validate` runs no checks, so it takes the default limit of their output. */
+/** `validate` runs no checks, so it uses the default output limit. */
 const limits = { checkOutputMaxSize: 4096 }
 
 /**
@@ -54,7 +54,7 @@ export function validatePaths(paths: readonly string[], options: { readonly form
   }
 }
 
-/** Judges one text as a file alone; `name` stands in its place in messages. */
+/** Validates a string as a single config file. Messages use `name` as the file name. */
 export function validateText(name: string, text: string, format: ConfigFormat): Validation {
   const content = readContent(name, text, format)
   const entries = entriesOf(content, limits)

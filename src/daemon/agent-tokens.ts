@@ -3,17 +3,14 @@ import { settingKey, type AgentToken, type Settings } from '../config/index.js'
 import type { Logger } from '../telemetry/index.js'
 import { KeptTokens } from './kept-tokens.js'
 
-/**
- * The tokens that an agent uses itself: those set over the API, else as the settings have them at the moment; '' where
- * there is none.
- */
+/** The agent's own ACL tokens. A token set through the API overrides the configured one; '' means no token. */
 export class AgentTokens {
   readonly #kept: KeptTokens
   readonly #set: Map<AgentToken, string>
   readonly #listeners = new Set<() => unknown>()
   #written: Settings['acl']['tokens']
 
-  /** @throws MusterError AGENT_TOKENS_FILE where those of an earlier run cannot be read */
+  /** @throws MusterError AGENT_TOKENS_FILE if the persisted tokens cannot be read */
   constructor(settings: Settings, log: Logger) {
     this.#written = settings.acl.tokens
     this.#kept = new KeptTokens(settings)
@@ -33,10 +30,10 @@ export class AgentTokens {
   }
 
   /**
-   * Sets one for as long as the agent runs; '' clears it. Resolves once nobody uses the one before.
-   * @param keep whether it is to be there after a restart too, where the settings leave that open
-   * @returns whether it will be
-   * @throws MusterError AGENT_NOT_SAVED when it is set and could not be kept
+   * Sets a token for the lifetime of the agent; '' clears it. Resolves once the previous token is out of use.
+   * @param keep whether to persist the token, unless the settings decide that
+   * @returns whether the token was persisted
+   * @throws MusterError AGENT_NOT_SAVED if the token was set but could not be persisted
    */
   async set(kind: AgentToken, secret: string, keep: boolean): Promise<boolean> {
     const before = this.#of(kind)
@@ -49,7 +46,7 @@ export class AgentTokens {
     }
   }
 
-  /** Calls `run` after a token was set to another one, until closed. The setting waits for a promise that it gives. */
+  /** Calls `run` after each token change, until closed. If `run` returns a promise, `set` waits for it. */
   onSet(run: () => unknown): { close(): void } {
     this.#listeners.add(run)
     return {
@@ -59,32 +56,32 @@ export class AgentTokens {
     }
   }
 
-  /** Of requests that bring none. */
+  /** Used for requests that carry no token. */
   get default(): string {
     return this.#of('default')
   }
 
-  /** Of this agent's node. */
+  /** Used for this agent's node. */
   get agent(): string {
     return this.#of('agent') || this.default
   }
 
-  /** Of services in files that name none. */
+  /** Used for services in config files that specify no token. */
   get configFileServiceRegistration(): string {
     return this.#of('configFileServiceRegistration') || this.default
   }
 
-  /** For copying the access rules of the primary datacenter. */
+  /** Used to replicate ACLs from the primary datacenter. */
   get replication(): string {
     return this.#of('replication')
   }
 
-  /** Of answers over DNS. */
+  /** Used for DNS queries. */
   get dns(): string {
     return this.#of('dns') || this.default
   }
 
-  /** What helps on this agent while no token can be looked up. */
+  /** Grants access to this agent while tokens cannot be resolved. */
   get agentRecovery(): string {
     return this.#of('agentRecovery')
   }

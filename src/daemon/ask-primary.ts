@@ -5,12 +5,12 @@ import { limitedSignal } from '../common/limited-signal.js'
 import { isObject } from '../common/plain-data.js'
 import type { Settings } from '../config/index.js'
 
-/** How long the primary datacenter has for an answer, in ms: a request waits for it. */
+/** Timeout for the primary datacenter. Short, because a client request waits for it. */
 const answerTimeoutMs = 3000
 
 /**
- * Asks the primary datacenter what the holder of a token may do in this one.
- * @throws MusterError ACL_NOT_FOUND, ACL_DENIED (403) as that one refuses it; CLUSTER_UNREACHABLE
+ * Fetches a token's permissions for this datacenter from the primary datacenter.
+ * @throws MusterError ACL_NOT_FOUND or ACL_DENIED (403) if the primary rejects the token; CLUSTER_UNREACHABLE
  */
 export const askPrimary = (
   { datacenter, primaryDatacenter: source, acl: { defaultPolicy } }: Settings,

@@ -3,7 +3,7 @@ import type { Declared, LoadedFile, Settings } from '../config/index.js'
 import { version } from '../common/version.js'
 import type { DnsAddress } from '../dns/index.js'
 
-/** Where HTTP is served; port 0 stands for a unix socket. */
+/** An HTTP listener address. Port 0 means a Unix socket. */
 interface HttpAddress {
   readonly scheme: 'http' | 'https'
   readonly host: string
@@ -11,26 +11,26 @@ interface HttpAddress {
   readonly url: string
 }
 
-/** What the banner tells, gathered once everything listens. */
+/** The banner's data, collected once all listeners are open. */
 export interface BannerFacts {
   readonly settings: Settings
   readonly nodeId: string
   readonly http: readonly HttpAddress[]
   readonly dns: readonly DnsAddress[]
-  /** Cluster ports that are bound (0: not), and whether other agents can prove themselves there. */
+  /** Bound cluster ports (0 if not bound), and whether other agents can authenticate on them. */
   readonly cluster: { readonly lan: number; readonly wan: number; readonly encrypted: boolean }
   readonly configPaths: readonly string[]
   readonly files: readonly LoadedFile[]
   readonly declared: Declared
-  /** Name of a service that is answered for now, for the command lines to try. */
+  /** Name of a service that currently resolves, for the example commands. */
   readonly answered: string
-  /** Milliseconds from the start of the process until ready. */
+  /** Milliseconds from process start to ready. */
   readonly took: number
 }
 
 /**
- * The start-up banner: the facts that Consul's shows, under the same names, then what was read from files and two
- * command lines that work as they stand.
+ * Returns the startup banner: the fields of Consul's banner under the same names, a summary of the config files, and
+ * two example commands that are ready to run.
  */
 export function banner(facts: BannerFacts): string {
   const { settings, nodeId, declared } = facts
@@ -117,7 +117,7 @@ const curlTarget = ({ scheme, host, port, url }: HttpAddress): string =>
 
 const port = (bound: readonly { readonly port: number }[]): number => bound[0]?.port ?? -1
 
-/** A wildcard address is for listening; to ask, the loopback one does. */
+/** Maps a wildcard bind address to the loopback address, which a client can connect to. */
 const reachable = (address: string): string =>
   address === '0.0.0.0' ? '127.0.0.1' : address === '::' ? '::1' : address
 

@@ -22,29 +22,29 @@ interface CallsParts {
   readonly metrics: Metrics
   readonly opened: Closers
   readonly refusals: Refusals
-  /** What this agent proves itself to others with. */
+  /** The identity that this agent authenticates with. */
   readonly identity: AgentIdentity
 }
 
-/** Calls of other agents, and calls to them. */
+/** The agent's RPC server and clients. */
 export interface Calls {
   readonly server: RpcServer
-  /** Calls servers of this datacenter. */
+  /** Connects to servers in this datacenter. */
   readonly client: RpcClient
-  /** Calls servers of other datacenters. */
+  /** Connects to servers in other datacenters. */
   readonly remote: RpcClient
-  /** Calls agents of any kind. */
+  /** Connects to any agent. */
   readonly anyone: RpcClient
-  /** Decides about those that come. */
+  /** Authorizes incoming RPCs. */
   readonly access: Pick<CallAccess, 'decideBy'>
-  /** With what servers show each other that they are such. */
+  /** The shared key with which servers authenticate to each other. */
   readonly key: Pick<ClusterKey, 'follow'>
 }
 
 /**
- * Opens the cluster ports. An agent that is not configured to be part of a cluster goes on without them where another
- * program has them, so that several agents can be tried out on one machine; other agents do not find such an agent. An
- * address or a port that no agent could open on this machine is an error for every agent.
+ * Opens the cluster ports. If they are in use and the agent is not configured for a cluster, it runs without them, so
+ * that several agents can be tried on one machine; other agents cannot discover it. Any other bind failure is an error
+ * for every agent.
  * @throws MusterError CLUSTER_LISTEN
  */
 export async function openCalls(settings: Settings, parts: CallsParts): Promise<Calls> {
@@ -91,7 +91,7 @@ function openClients(
   return { client: open('servers'), remote: open('remote-servers'), anyone: open('agents') }
 }
 
-/** Connections that one address may have to each cluster port; 0: as many as it likes. */
+/** Maximum connections from one address to each cluster port; 0 means unlimited. */
 export const connectionsPerClient = ({ cluster }: Settings): number =>
   cluster.rpcMaxConnsPerClient * streamsPerConnection
 

@@ -6,16 +6,19 @@ import type { Diagnostic, Origin, Settings } from '../config/index.js'
 import type { Metrics } from '../telemetry/index.js'
 import { fileFaults, KeptCertificates } from '../tls/index.js'
 
-/** Milliseconds between two looks at the files while nobody asks for them. */
+/** Poll interval for the certificate files, in milliseconds. */
 const lookEvery = 1000
 
-/** Certificates are renewed long before their end: with less than this share of its life left, one was forgotten. */
+/**
+ * Certificates are normally renewed long before they expire, so warn when less than this fraction of the lifetime is
+ * left.
+ */
 const lateShare = 0.1
 
-/** The parts of `tls` whose certificates an agent shows. */
+/** The `tls` sections whose certificates an agent presents. */
 type Listener = 'https' | 'internal_rpc'
 
-/** A certificate that ends soon, or has ended. */
+/** A certificate that expires soon or has expired. */
 interface Expiry {
   readonly listener: Listener
   readonly message: string
@@ -30,31 +33,30 @@ const noFiles: TlsSettings = {
   tlsCipherSuites: [],
 }
 
-/** What {@link AgentCertificates} works with. */
 export interface CertificateParts {
   readonly clock: Clock
   readonly metrics: Metrics
-  /** Called when files have been useless for a second, and when they can be used again. */
+  /** Called when the files have been unusable for a second, and when they are usable again. */
   readonly changed: () => void
 }
 
 /**
- * All certificates of an agent that come from files. Handshakes look at the files themselves; this looks at them in
- * between, so that files which cannot be used are known before the last good certificate has expired.
+ * The agent's file-based certificates. Handshakes check the files themselves; this class also polls them, so that
+ * unusable files are reported before the last good certificate expires.
  */
 export class AgentCertificates {
   readonly https: KeptCertificates
   readonly internalRpc: KeptCertificates
-  /** No certificate, and the machine's authorities. */
+  /** No client certificate, and the system CAs. */
   readonly #anyone = new KeptCertificates(noFiles)
   #settings: Settings['tls']
   readonly #parts: CertificateParts
-  /** What was wrong at the last look, and what {@link update} last told. */
+  /** The problems found by the last poll, and those that {@link update} last reported. */
   #seen = ''
   #told = ''
   #due: Timer | undefined
 
-  /** @throws MusterError naming the file, where one cannot be used */
+  /** @throws MusterError if a file is unusable; the message names the file */
   constructor({ tls }: Pick<Settings, 'tls'>, parts: CertificateParts) {
     this.#settings = tls
     this.https = new KeptCertificates(tls.https)
@@ -63,7 +65,7 @@ export class AgentCertificates {
     this.#lookLater()
   }
 
-  /** How checks do TLS: as the agent, or as anyone on this machine. */
+  /** TLS options for checks: the agent's own certificates, or the system defaults. */
   get checks(): CheckTls {
     return {
       context: () => (this.#settings.enableAgentTlsForChecks ? this.internalRpc : this.#anyone).context,
@@ -71,7 +73,7 @@ export class AgentCertificates {
     }
   }
 
-  /** Reads all files anew, those that the settings name now, and says what is wrong with them. */
+  /** Rereads the files that the given settings name and returns their diagnostics. */
   update({ tls }: Pick<Settings, 'tls'>, origin: (key: string) => Origin | undefined): readonly Diagnostic[] {
     this.#settings = tls
     const https = this.https.update(tls.https)
@@ -93,7 +95,7 @@ export class AgentCertificates {
     this.#due?.cancel()
   }
 
-  /** What is to be said of certificates that end soon, each once. */
+  /** Returns one message for each certificate that expires soon or has expired. */
   #expiries(): readonly Expiry[] {
     const now = this.#parts.clock.now()
     const found = this.#shown.flatMap(([listener, { certFile }, { validity }]): readonly Expiry[] => {
@@ -116,13 +118,13 @@ export class AgentCertificates {
     ]
   }
 
-  /** Seconds until the first certificate ends; NaN where there is none. */
+  /** Seconds until the first certificate expires; NaN if there is none. */
   get #secondsLeft(): number {
     const ends = this.#shown.flatMap(([, , { validity }]) => validity?.until ?? [])
     return ends.length === 0 ? Number.NaN : Math.round((Math.min(...ends) - this.#parts.clock.now()) / 1000)
   }
 
-  /** Looks again after a while, if there is anything to look at. */
+  /** Schedules the next poll if any files are configured. */
   #lookLater(): void {
     this.#due?.cancel()
     const { https, internalRpc } = this.#settings
@@ -137,7 +139,7 @@ export class AgentCertificates {
     this.#due = clock.after(lookEvery, () => {
       const before = this.#seen
       this.#seen = textOf([this.https.look(), this.internalRpc.look(), ...this.#expiries()])
-      // While a certificate and its key are replaced one after the other, they do not match for a moment.
+      // A certificate and its key briefly mismatch while they are replaced one after the other.
       if (this.#seen !== this.#told && (this.#seen === before || this.#seen === '')) changed()
       this.#lookLater()
     })
@@ -147,7 +149,7 @@ export class AgentCertificates {
 const textOf = (said: readonly ({ readonly message: string } | undefined)[]): string =>
   said.map(one => one?.message ?? '').join('')
 
-/** What is wrong with a file, at the place in the configuration that names it. */
+/** Converts a file error to a diagnostic at the config position that names the file. */
 function diagnostic(
   fault: MusterError | undefined,
   listener: Listener,
@@ -163,7 +165,7 @@ function diagnostic(
   }
 }
 
-/** The key that names a file for a listener, and where it is written. */
+/** Returns the config key that names a listener's file, and its position. */
 function placeOf(
   name: string,
   listener: Listener,

@@ -24,7 +24,7 @@ import { clientRemoteViews } from './remote-views.js'
 import type { Role, RoleParts } from './role.js'
 import { selfInfo } from './self.js'
 
-/** A client agent: it keeps no catalog, and asks servers. */
+/** Opens the role of a client agent, which stores no catalog and queries the servers. */
 export async function clientRole(parts: RoleParts): Promise<Role> {
   const { settings, calls, clock, log, opened } = parts
   const pool = await openPool(parts)
@@ -81,7 +81,7 @@ export async function clientRole(parts: RoleParts): Promise<Role> {
   }
 }
 
-/** What the holders of tokens may do, as servers say; undefined where access control is off. */
+/** Returns a resolver that fetches token permissions from the servers; undefined if ACLs are disabled. */
 function rightsOf(
   { settings: { acl }, calls, refusals, clock, opened }: RoleParts,
   pool: ServerPool,
@@ -98,12 +98,12 @@ function rightsOf(
   return rights
 }
 
-/** DNS from live views, which show what its token may see. */
+/** Serves DNS from live views, which contain only what the DNS token may read. */
 function dnsOf(parts: RoleParts, pool: ServerPool, views: Views, rights: RemoteRights | undefined): Role['dns'] {
   const token = (): string => parts.tokens.dns
   const onRefused = refusedOverDns(parts.refusals)
   let seenBy: Caller['authorizer'] | undefined
-  /** Views are wanted anew where their token may see something else by now: an empty one would never tell. */
+  /** Renews the views when the token's permissions change, since an empty view would never receive an update. */
   const renewed = (): void => {
     const now = rights?.authorizerOf(token())
     if (seenBy !== undefined && now !== undefined && now !== seenBy) views.renew()
@@ -125,7 +125,7 @@ function dnsOf(parts: RoleParts, pool: ServerPool, views: Views, rights: RemoteR
   }
 }
 
-/** Servers known from before: those it knew when it stopped. */
+/** Opens the server pool with the servers known at the last shutdown. */
 async function openPool({ settings, nodeId, tokens, calls, clock, log, opened }: RoleParts): Promise<ServerPool> {
   const file = serversFile(settings.dataDir, clock, log.child('cluster'))
   opened.add('list of servers', () => file.close())

@@ -1,7 +1,7 @@
 import { errorMessage } from '../common/errors.js'
 import type { Logger } from '../telemetry/index.js'
 
-/** Closes what was opened, in reverse order. A failure to close one part does not keep the others open. */
+/** Closes resources in reverse order of opening. If one fails to close, the rest are still closed. */
 export class Closers {
   readonly #log: Logger
   readonly #open: { readonly name: string; readonly close: () => unknown }[] = []

@@ -9,8 +9,8 @@ import type { Logger } from '../telemetry/index.js'
 const fileName = 'cluster-key'
 
 /**
- * What this server shows the others of its cluster that it is one with, as it was known last. One that starts under
- * another address needs it before its catalog is loaded.
+ * Opens the key with which this server authenticates to the other servers, starting from its persisted value. A server
+ * that restarts on a new address needs the key before its catalog is loaded.
  */
 export function openClusterKey({ server, dataDir, acl }: Settings, log: Logger): ClusterKey {
   const isKept = server && acl.enabled && dataDir !== ''

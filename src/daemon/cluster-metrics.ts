@@ -3,14 +3,14 @@ import type { Membership } from '../cluster/index.js'
 import { version } from '../common/version.js'
 import type { Metrics } from '../telemetry/index.js'
 
-/** What a server shows of the whole datacenter, and every agent of itself. All is counted when somebody asks. */
+/** Registers each agent's own gauges and, on servers, the datacenter-wide ones. Values are computed at scrape time. */
 export function measureCluster(metrics: Metrics, membership: Membership, catalog: Catalog): void {
   metrics.gauges('build_info', 'Always 1, labeled with the version of this agent', {
     label: 'version',
     read: () => ({ [version]: 1 }),
   })
   metrics.gauge('cluster.has_leader', '1 if this agent knows a leader, 0 otherwise', () => Number(membership.leader() !== ''))
-  // Client agents know what they have looked up.
+  // Client agents know only the entries that they have queried.
   if (membership.operator === undefined) return
   metrics.gauges('cluster.members', 'Agents in this datacenter by status, as seen by this server', {
     label: 'status',

@@ -37,37 +37,36 @@ import { openOwnStore, ownKind } from './own-kind.js'
 import { raftKind } from './raft-kind.js'
 import { serverRole } from './server-role.js'
 
-/** What a {@link Daemon} is started with. */
 export interface DaemonOptions {
   readonly config: StartConfig
   readonly logs: LogHub
   readonly clock: Clock
   /** In [0, 1). */
   readonly random: () => number
-  /** Asks the process to stop: the agent was told to leave. */
+  /** Requests that the process stop, after the agent was asked to leave. */
   readonly stop: () => void
   /** Restarts the agent within the process, after a join has changed its role. */
   readonly startAnew: () => void
-  /** The agent cannot go on, and the process ends with this error. */
+  /** Exits the process with a fatal error. */
   readonly giveUp: (error: MusterError) => void
 }
 
-/** All parts of an agent process, wired. */
+/** The wired components of an agent process. */
 export interface Daemon {
   readonly agent: Agent
   readonly nodeId: string
   readonly http: HttpServer
   readonly dns: DnsServer
-  /** Cluster ports that are bound (0: not), and whether other agents can prove themselves there. */
+  /** Bound cluster ports (0 if not bound), and whether other agents can authenticate on them. */
   readonly cluster: { readonly lan: number; readonly wan: number; readonly encrypted: boolean }
-  /** Stops everything, the newest first. The node stays in the catalog unless it has left. */
+  /** Stops all components in reverse start order. The node stays in the catalog unless it has left. */
   close(): Promise<void>
 }
 
 /**
- * Starts the parts in the order in which they need each other and resolves when the agent answers: with its entries in
- * the catalog where that is its own, else while it looks for the others. When one fails, those before it are stopped
- * again and the promise rejects with its error.
+ * Starts the components in dependency order and resolves once the agent serves requests. An agent with its own catalog
+ * has synced its entries by then; any other may still be joining the cluster. If a component fails, those already
+ * started are stopped and the promise rejects with its error.
  */
 export async function startDaemon(options: DaemonOptions): Promise<Daemon> {
   const opened = new Closers(options.logs.root.child('daemon'))
@@ -86,7 +85,7 @@ async function start(options: DaemonOptions, opened: Closers): Promise<Daemon> {
   const metrics = openMetrics(settings, { clock, log: log.child('metrics'), opened })
   const own = isAlone(settings) ? await openOwnStore(settings, log.child('store')) : undefined
   if (own !== undefined) opened.add('store', () => own.close())
-  // Read only once the store is open, which fails when the directory belongs to another agent.
+  // Read after opening the store, which fails if another agent owns the directory.
   const nodeId = resolveNodeId(settings)
   const refusals = openRefusals(clock, log.child('acl'))
   let running: Agent | undefined
@@ -115,7 +114,7 @@ async function start(options: DaemonOptions, opened: Closers): Promise<Daemon> {
     serversChanged,
   }
   const role = await openRole(parts, own && (await ownKind(parts, own)))
-  // Only now is the directory locked, by the store or by etcd.
+  // The directory is not locked until this point, by the store or by etcd.
   if (settings.dataDir !== '') for (const step of [removeRemains, markFormat]) step(settings.dataDir, log)
   config.persistLastGood()
   const membership = openMembership(role, parts, options)
@@ -137,7 +136,7 @@ async function start(options: DaemonOptions, opened: Closers): Promise<Daemon> {
   }
 }
 
-/** The role's membership, with the joins that restart the agent in another role. */
+/** Returns the role's membership, extended with the joins that restart the agent in another role. */
 function openMembership(
   { membership, catalog }: Role,
   parts: RoleParts,
@@ -149,7 +148,7 @@ function openMembership(
   return lone ? loneMembership(membership, { ...parts, catalog, startAnew }) : membership
 }
 
-/** Every part takes over what a reload has changed, or another token of the agent. */
+/** Propagates reloaded settings and agent token changes to every component. */
 function followSettings(
   agent: Agent,
   { dns, http }: Servers,
@@ -172,7 +171,6 @@ function followSettings(
   })
 }
 
-/** What the agent and its servers are created from. */
 interface Context {
   readonly options: DaemonOptions
   readonly nodeId: string
@@ -183,11 +181,10 @@ interface Context {
   readonly certificates: AgentCertificates
 }
 
-/** What answers requests. */
 interface Servers {
   readonly dns: DnsServer
   readonly http: HttpServer
-  /** Runs jobs of other agents; undefined where that is disabled. */
+  /** Runs remote exec jobs; undefined if remote exec is disabled. */
   readonly remoteExec: RemoteExec | undefined
 }
 
@@ -275,8 +272,8 @@ function createServers(
 }
 
 /**
- * Starts what was created: the servers before the role, so that they answer while it looks for the others, and watches
- * last, since they ask the HTTP API.
+ * Starts the components. DNS and HTTP start before the role, so that they respond while it joins the cluster. Watches
+ * start last because they use the HTTP API.
  */
 async function startParts(
   { options, nodeId, role, membership, metrics }: Context,
@@ -312,7 +309,7 @@ async function openRole(parts: RoleParts, own: Awaited<ReturnType<typeof ownKind
     case 'external':
       return serverRole(parts, externalKind(parts))
     case 'etcd':
-      // Fails now when the program is missing, rather than after the servers have agreed to found a cluster.
+      // Fail early if the etcd executable is missing, rather than after the servers have agreed to bootstrap.
       await etcdVersion(parts.settings.etcd.program)
       return serverRole(parts, raftKind(parts))
     default:
@@ -321,8 +318,8 @@ async function openRole(parts: RoleParts, own: Awaited<ReturnType<typeof ownKind
 }
 
 /**
- * An agent with a catalog of its own counts as started once its entries are in it. Other agents do not wait for that,
- * since their servers may be away for any length of time.
+ * Starts the agent. An agent with its own catalog waits for the first sync. Others do not, because their servers may be
+ * down indefinitely.
  */
 async function startAgent(agent: Agent, role: Role, log: Logger): Promise<void> {
   if (role.alone) {
@@ -334,7 +331,7 @@ async function startAgent(agent: Agent, role: Role, log: Logger): Promise<void> 
   })
 }
 
-/** Runs the declared watches, also those of each reload. One that cannot run is logged, and the others run. */
+/** Runs the declared watches and updates them on each reload. An invalid watch is logged and skipped. */
 function followWatches(agent: Agent, watches: Watches, log: Logger): void {
   const update = (): void => {
     watches.update(

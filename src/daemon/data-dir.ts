@@ -12,8 +12,8 @@ import { uploadSuffix } from '../http/index.js'
 import type { Logger } from '../telemetry/index.js'
 
 /**
- * Opens what the agent keeps in its data directory, which is made where it is missing.
- * @throws MusterError DATA_DIR when it cannot be used, and what to do about it; DATA_FORMAT when it is too new.
+ * Opens the agent's persisted state, creating the data directory if needed.
+ * @throws MusterError DATA_DIR, with a hint, if the directory is unusable; DATA_FORMAT if its format is too new
  */
 export function openDataDir(dataDir: string, clock: Clock, log: Logger): Persistence {
   try {
@@ -30,7 +30,7 @@ export function openDataDir(dataDir: string, clock: Clock, log: Logger): Persist
   }
 }
 
-/** The folder of a single server's catalog in the data directory. */
+/** The subdirectory that holds a single server's catalog. */
 export const storeFolder = 'store'
 
 const formatFile = 'format.json'
@@ -48,12 +48,12 @@ export function markFormat(dataDir: string, log: Logger): void {
   }
 }
 
-/** Whether a node with this directory has run before. */
+/** Whether a node has run with this directory before. */
 export const isKnownNode = (dataDir: string): boolean => fs.existsSync(path.join(dataDir, 'node-id'))
 
 /**
- * Folders of a data directory in which files are made, and which of those that end with `tmp` are remains: in the
- * directory itself only our own.
+ * Subdirectories that may contain temporary files. If `names` is set, only the `.tmp` files of those names are removed,
+ * so that files of other programs are left alone.
  */
 const folders: readonly { readonly folder: string; readonly names?: readonly string[] }[] = [
   { folder: '', names: [formatFile, 'node-id', 'role.json', 'servers.json', 'known-servers.json'] },
@@ -66,8 +66,8 @@ const folders: readonly { readonly folder: string; readonly names?: readonly str
 ]
 
 /**
- * Removes the files that an agent was writing when it was killed. Called once it is known that no other agent uses the
- * directory, as far as that can be known.
+ * Removes the temporary files left by a killed agent. Call it only after establishing, as far as possible, that no
+ * other agent uses the directory.
  */
 export function removeRemains(dataDir: string, log: Logger): void {
   const removed = folders.flatMap(({ folder, names }) =>
@@ -100,7 +100,7 @@ function remedy(dataDir: string, error: unknown): string {
   }
 }
 
-/** A process in a container may run as a number that has no name. */
+/** Returns the user name, or the UID if it has no name, as is common in containers. */
 function user(): string {
   try {
     return os.userInfo().username

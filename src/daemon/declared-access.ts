@@ -6,7 +6,7 @@ import { readSmallFile } from '../common/small-files.js'
 import { isUuid } from '../common/uuid.js'
 import type { Declared } from '../config/index.js'
 
-/** What this agent's files declare of access control, as they were read last. */
+/** The ACL objects declared in this agent's config files, as of the last load. */
 export class DeclaredAccessFiles implements DeclaredAccessSource {
   #declared: Declared['access']
   #entries: readonly PlacedAccess[]
@@ -26,8 +26,8 @@ export class DeclaredAccessFiles implements DeclaredAccessSource {
   }
 
   /**
-   * The files were read again. `isAsked`: somebody asked for it, who may have changed the secret of a token. That has a
-   * file of its own.
+   * Applies a reload. `isAsked` marks an explicit reload, which always counts as a change because a token's secret is
+   * in a separate file that may have changed.
    */
   update(declared: Declared['access'], { isAsked }: { readonly isAsked: boolean }): void {
     if (declared === this.#declared && !isAsked) return
@@ -42,8 +42,8 @@ const placed = (declared: Declared['access']): readonly PlacedAccess[] =>
   [...declared.values()].map(({ definition, origin }) => ({ definition, place: `${origin.file}:${origin.line}` }))
 
 /**
- * The secret in the file of a declared token.
- * @throws MusterError SECRET_FILE when there is none, or others than the file's owner may read or change it
+ * Reads the secret file of a declared token.
+ * @throws MusterError SECRET_FILE if there is no secret, or the file is accessible to group or others
  */
 export function readSecretFile(file: string): string {
   const stats = statSync(file, { throwIfNoEntry: false })
@@ -62,7 +62,7 @@ export function readSecretFile(file: string): string {
   return secret
 }
 
-/** An object for the log, which never holds a secret. */
+/** Returns the log fields for an ACL object. They never include a secret. */
 export const logFields = (
   { kind, name }: PlacedAccess['definition'] | AclOrigin,
   place: string,

@@ -7,12 +7,12 @@ type Line = readonly [
   fields: Readonly<Record<string, unknown>> | undefined,
 ]
 
-/** A log for the time before the settings say where log lines go: keeps them, then hands them over and passes on. */
+/** Buffers log lines until the log destination is configured, then flushes them and passes later lines through. */
 export class EarlyLog {
   readonly #lines: Line[] = []
   #target: Logger | undefined
 
-  /** The logger of a part. */
+  /** Returns the logger for a component. */
   child(part: string): Logger {
     const write =
       (level: LogLevel) =>

@@ -7,7 +7,7 @@ import { openSharedStore, sharedPeers } from './shared-store.js'
 import type { RoleParts } from './role.js'
 import type { ServerKind } from './server-role.js'
 
-/** A server on an etcd that someone else runs: other servers are found in it. */
+/** A server backed by an external etcd, through which it also discovers the other servers. */
 export function externalKind(parts: RoleParts): ServerKind {
   const { settings } = parts
   const { endpoints, caFile, certFile, keyFile, user, password } = settings.etcd
@@ -29,7 +29,7 @@ export function externalKind(parts: RoleParts): ServerKind {
   const catalog: Catalog = followStore(parts, Promise.resolve(store))
   const quorum = openQuorum(parts, catalog)
   const standing = standingFrom(() => ({
-    // The external etcd elects its leader itself, so a server only knows whether etcd answers.
+    // The external etcd elects its own Raft leader, so a server knows only whether etcd responds.
     state: undefined,
     led: true,
     silence: quorum.silence,

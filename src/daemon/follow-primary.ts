@@ -18,8 +18,8 @@ interface FollowingParts {
 }
 
 /**
- * Copies the access rules of the primary datacenter to this one, as work of the one server that looks after it. Begins
- * anew whenever this agent is given another token: a refused one may have been replaced.
+ * Leader task that replicates ACLs from the primary datacenter. Restarts whenever an agent token changes, since a
+ * rejected token may have been replaced.
  */
 export const startFollowingPrimary = (parts: FollowingParts): { close(): void } =>
   untilClosed(async closed => {

@@ -5,7 +5,7 @@ import type { Store } from '../store/index.js'
 import { Repeats } from '../telemetry/index.js'
 import type { RoleParts } from './role.js'
 
-/** The catalog of a server whose store other servers write as well. */
+/** Opens the catalog of a server that shares its store with other servers. */
 export function followStore({ settings, clock, log, opened }: RoleParts, store: Promise<Store>): Catalog {
   const failures = new Repeats(log, clock)
   const catalog = Catalog.follow({
@@ -23,13 +23,13 @@ export function followStore({ settings, clock, log, opened }: RoleParts, store: 
   return catalog
 }
 
-/** How a server stands that is one of several. */
+/** Returns the status source for a server in a multi-server cluster. */
 export const standingFrom = (facts: () => ServerFacts): StandingSource => ({
   standing: () => Promise.resolve(serverStanding(facts())),
   unheard: () => serverUnheard(facts()),
 })
 
-/** Asks again and again whether a majority answers. */
+/** Starts polling whether a quorum responds. */
 export function openQuorum({ clock, opened }: RoleParts, catalog: Catalog): Quorum {
   const quorum = new Quorum({ ask: () => catalog.barrier({ ofMajority: true }), clock })
   quorum.start()
@@ -39,7 +39,7 @@ export function openQuorum({ clock, opened }: RoleParts, catalog: Catalog): Quor
   return quorum
 }
 
-/** An entry that this version cannot read. */
+/** Returns a callback that logs a store entry that this version cannot decode. */
 export const unreadable =
   (log: RoleParts['log']) =>
   (key: string, error: MusterError): void => {

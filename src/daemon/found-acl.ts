@@ -16,12 +16,12 @@ interface FoundingParts {
   readonly log: Logger
 }
 
-/** Between two attempts, in milliseconds. */
+/** Retry delay in milliseconds. */
 const retryAfter = 1000
 
 /**
- * Founds what is builtin of access control, and repairs it; does nothing where access control is off, or comes from
- * another datacenter.
+ * Creates or repairs the cluster key and the built-in ACL objects. Does nothing if ACLs are disabled. A secondary
+ * datacenter gets only the cluster key, since it replicates the rest.
  */
 export async function foundAccess({ settings, catalog, clock }: FoundingParts): Promise<void> {
   const { acl } = settings
@@ -34,14 +34,16 @@ export async function foundAccess({ settings, catalog, clock }: FoundingParts): 
   )
 }
 
-/** What the one server that looks after the cluster does about access control. */
 export interface AccessDutyParts extends FoundingParts {
   readonly catalog: Catalog
   readonly declared: DeclaredAccessFiles
   readonly nodeId: string
 }
 
-/** Founds what is builtin of access control, and keeps what the files declare as they say, until closed. */
+/**
+ * Leader task that creates the built-in ACL objects, then keeps the declared ones in sync with the config files until
+ * closed.
+ */
 export const startAccessDuty = (parts: AccessDutyParts): { close(): void } =>
   untilClosed(async closed => {
     if (!parts.settings.acl.enabled) return
@@ -71,7 +73,7 @@ export const startAccessDuty = (parts: AccessDutyParts): { close(): void } =>
     )
   })
 
-/** Founds it, trying until that is done or closed. */
+/** Retries creating the built-in ACL objects until it succeeds or `closed` aborts. */
 async function foundAtLast(parts: FoundingParts, closed: AbortSignal): Promise<void> {
   while (!closed.aborted) {
     try {

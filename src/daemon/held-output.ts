@@ -1,6 +1,6 @@
 import { Writable } from 'node:stream'
 
-/** Passes log lines on to another stream, but holds them until told to: the banner comes first. */
+/** Buffers log lines until released, so that the banner is printed first. */
 export class HeldOutput extends Writable {
   readonly #target: NodeJS.WritableStream
   #held: Buffer[] | undefined = []
@@ -10,7 +10,7 @@ export class HeldOutput extends Writable {
     this.#target = target
   }
 
-  /** Passes on what was held and from now on every line at once. */
+  /** Flushes the buffer and passes later lines straight through. */
   release(): void {
     for (const chunk of this.#held ?? []) this.#target.write(chunk)
     this.#held = undefined

@@ -9,10 +9,10 @@ import { legacyClientFile, legacyClientRole } from '../compat/client-file.js'
 import type { AgentHistory, Settings } from '../config/index.js'
 import { storeFolder } from './data-dir.js'
 
-/** There from the first time that the agent was told what it is: by its settings, or by being told to join others. */
+/** Written once the agent has an explicit role, from its settings or from a join. */
 const roleFile = 'role.json'
 
-/** What the file says. `joined`: addresses through which a client agent found its servers. */
+/** The content of the role file. `joined` lists the addresses through which a client agent found its servers. */
 interface Told {
   readonly role: 'server' | 'client' | undefined
   readonly joined: readonly string[]
@@ -20,19 +20,19 @@ interface Told {
 
 const nothing: Told = { role: undefined, joined: [] }
 
-/** Marks a single server's store as one to import into etcd. It is moved aside with the store once that is done. */
+/** Marks a single server's store for import into etcd. The marker is moved aside with the store after the import. */
 export const moveMarker = (dataDir: string): string => path.join(dataDir, storeFolder, 'move-to-etcd')
 
-/** What a data directory says about the agent that it belongs to. */
+/** Reads what the data directory records about the agent's earlier runs. */
 export const readHistory = (dataDir: string): AgentHistory => ({
   etcd: hasEtcdData(path.join(dataDir, 'etcd')) || fs.existsSync(moveMarker(dataDir)),
   role: readTold(dataDir).role,
 })
 
-/** The addresses through which it became a client agent; none when it did not. */
+/** Returns the addresses through which the agent joined as a client agent, if any. */
 export const joinedThrough = (dataDir: string): readonly string[] => readTold(dataDir).joined
 
-/** A file that cannot be read says nothing. */
+/** An unreadable file counts as empty. */
 function readTold(dataDir: string): Told {
   try {
     const text = readSmallFile(path.join(dataDir, roleFile))
@@ -45,14 +45,17 @@ function readTold(dataDir: string): Told {
   }
 }
 
-/** Notes that the agent is a client agent from now on, also after it has left. @throws MusterError DATA_DIR */
+/**
+ * Persists the client role, which the agent keeps even after it leaves.
+ * @throws MusterError DATA_DIR
+ */
 export const becomeClient = (dataDir: string, joined: readonly string[]): void => {
   note(dataDir, { role: 'client', joined })
 }
 
 /**
- * Notes what the settings made of the agent, so that it is the same when a later start says nothing about it. An agent
- * that is a server by default alone is not remembered as one.
+ * Persists the configured role, so that a later start without a role keeps it. An agent that is a server only by
+ * default is not recorded.
  * @throws MusterError DATA_DIR
  */
 export function rememberRole({ dataDir, dev, server, lone, cluster }: Settings): void {
@@ -66,10 +69,7 @@ export function rememberRole({ dataDir, dev, server, lone, cluster }: Settings):
   )
 }
 
-/**
- * Writes nothing where the file says so already. It is on the disk when this returns: the agent answers as what it
- * says.
- */
+/** Writes the role file if it changed. The write is durable on return, because the agent then acts in that role. */
 function note(dataDir: string, told: Told): void {
   const file = path.join(dataDir, roleFile)
   const text = `${JSON.stringify(told)}\n`

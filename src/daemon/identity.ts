@@ -15,11 +15,11 @@ import {
 import type { AgentTokens } from './agent-tokens.js'
 import { openKeyring } from './keyring-file.js'
 
-/** What this agent proves itself to others with. */
+/** The identities that this agent authenticates with. */
 export interface Identities {
-  /** On the cluster ports. */
+  /** Used on the cluster ports. */
   readonly agent: AgentIdentity
-  /** What its etcd proves itself to others with, which is its encryption key always; undefined where it has none. */
+  /** Used by the agent's etcd and always derived from the encryption key; undefined without a key. */
   readonly raft: Pick<ClusterIdentity, 'keys' | 'verifyOutgoing'> | undefined
 }
 
@@ -27,15 +27,15 @@ interface IdentityParts {
   readonly nodeId: string
   readonly clock: Clock
   readonly log: Logger
-  /** Those of `tls.internal_rpc`. */
+  /** The certificates of `tls.internal_rpc`. */
   readonly files: KeptCertificates
   readonly tokens: Pick<AgentTokens, 'agent'>
 }
 
 /**
- * An agent with an encryption key proves itself by that, unless its settings ask for certificates of files between
- * agents: those take the place of the key on the cluster ports.
- * @throws MusterError KEYRING_FILE where its keys cannot be used
+ * Opens the agent's identities. An agent with an encryption key authenticates with it, unless the settings require
+ * file-based certificates between agents, which then replace the key on the cluster ports.
+ * @throws MusterError KEYRING_FILE if the keyring is unusable
  */
 export function openIdentities(settings: Settings, parts: IdentityParts): Identities {
   const { tls, autoEncrypt, server, nodeName, datacenter, domain, advertiseAddr, advertiseAddrWan } = settings
@@ -44,7 +44,7 @@ export function openIdentities(settings: Settings, parts: IdentityParts): Identi
   const names = { node: nodeName, nodeId, datacenter, addresses: [...new Set([advertiseAddr, advertiseAddrWan])] }
   const byKey = identityByKey(settings, names, parts)
   const asksForFiles = rules.verifyIncoming || rules.verifyOutgoing || autoEncrypt.tls || autoEncrypt.allowTls
-  // While an agent takes calls in the clear, others may go over to certificates before it does.
+  // While this agent accepts plaintext RPCs, its peers may switch to certificates before it does.
   if (byKey?.verifyIncoming === true && !asksForFiles) return { agent: byKey, raft: byKey }
   const withFiles = (more: KeyIdentity | undefined): FileIdentity =>
     new FileIdentity({ files, byKey: more, rules, autoEncrypt, datacenter, domain })
@@ -53,7 +53,7 @@ export function openIdentities(settings: Settings, parts: IdentityParts): Identi
   return { agent, raft: byKey && raftIdentity(byKey, agent) }
 }
 
-/** Where calls between agents are encrypted, Raft is too, whichever setting asks for it. */
+/** Raft traffic is encrypted whenever RPCs are, whichever setting enables that. */
 const raftIdentity = (byKey: ClusterIdentity, agent: AgentIdentity): Identities['raft'] => ({
   get keys() {
     return byKey.keys
@@ -78,7 +78,7 @@ function identityByKey(
     })
   return new ClusterIdentity({
     keyring,
-    // An agent without a role counts as a server until it joins others, and may have a join key for that.
+    // An agent with no role acts as a server until it joins a cluster, and may have only a join key.
     kind: server && maySign ? 'server' : 'client',
     names,
     verifyIncoming: encryption.encryptVerifyIncoming,
@@ -87,7 +87,7 @@ function identityByKey(
   })
 }
 
-/** @param applicant what the agent is before it has a certificate: it knows servers, and shows them nothing */
+/** @param applicant the identity used to request a certificate: it verifies servers but presents no certificate */
 const identityByServers = (
   applicant: AgentIdentity,
   names: AgentNames,

@@ -6,8 +6,8 @@ import { flushFolder } from '../common/durable-files.js'
 import { openLmdbStore, type Snapshot } from '../store/index.js'
 
 /**
- * What a lone server kept, for the cluster that it founds; what was true of it alone is left out. Undefined when there
- * is nothing.
+ * Returns a snapshot of a single server's store for the cluster that it bootstraps, without the entries that apply only
+ * to the single server. Returns undefined if there is nothing to import.
  */
 export async function savedAlone(directory: string): Promise<Snapshot | undefined> {
   const store = await openLmdbStore({ directory })
@@ -20,7 +20,7 @@ export async function savedAlone(directory: string): Promise<Snapshot | undefine
   }
 }
 
-/** The cluster has it: what it came from stays, beside, under another name. */
+/** Renames the store directory to `<directory>.imported` after a successful import. */
 export async function moveAside(directory: string): Promise<void> {
   if (!fs.existsSync(directory)) return
   await fsp.rm(`${directory}.imported`, { recursive: true, force: true })

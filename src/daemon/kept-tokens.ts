@@ -5,10 +5,10 @@ import { isObject } from '../common/plain-data.js'
 import { readSmallFile } from '../common/small-files.js'
 import type { AgentToken, Settings } from '../config/index.js'
 
-/** The file of Consul's agents, in the data directory. */
+/** The file in the data directory, named as in Consul. */
 const fileName = 'acl-tokens.json'
 
-/** What the file calls each token; the first name is written, and all are read. */
+/** Each token's keys in the file. The first is used for writing; all are accepted when reading. */
 const names: Readonly<Record<AgentToken, readonly [string, ...string[]]>> = {
   replication: ['replication'],
   agentRecovery: ['agent_master', 'agent_recovery'],
@@ -18,14 +18,14 @@ const names: Readonly<Record<AgentToken, readonly [string, ...string[]]>> = {
   dns: ['dns'],
 }
 
-/** The tokens that an agent was given over its API and has again after a restart. */
+/** Agent tokens that were set through the API and persist across restarts. */
 export class KeptTokens {
-  /** Undefined where none are kept. */
+  /** Undefined if token persistence is off. */
   readonly #file: string | undefined
   readonly #keepsAll: boolean
   #tokens: ReadonlyMap<AgentToken, string> = new Map()
 
-  /** @throws MusterError AGENT_TOKENS_FILE where the file cannot be read */
+  /** @throws MusterError AGENT_TOKENS_FILE if the file cannot be read */
   constructor({ dataDir, acl }: Pick<Settings, 'dataDir' | 'acl'>) {
     this.#keepsAll = acl.tokensKept === 'all'
     if (dataDir === '' || !acl.enabled || acl.tokensKept === 'none') return
@@ -33,15 +33,15 @@ export class KeptTokens {
     this.#tokens = readTokens(this.#file)
   }
 
-  /** Those that are kept now; none is ''. */
+  /** The persisted tokens. None of them is ''. */
   get all(): ReadonlyMap<AgentToken, string> {
     return this.#tokens
   }
 
   /**
-   * Keeps a token that was set, where all are kept, where it was asked for, and where it takes the place of a kept one;
-   * '' is no longer kept. It is on the disk when this returns.
-   * @returns whether the agent has it again after a restart
+   * Persists a token if all tokens are persisted, if the caller asked for it, or if it replaces a persisted token; ''
+   * removes it. The write is durable on return.
+   * @returns whether the change survives a restart
    * @throws MusterError AGENT_NOT_SAVED
    */
   set(kind: AgentToken, secret: string, asked: boolean): boolean {
@@ -79,7 +79,7 @@ function readTokens(file: string): ReadonlyMap<AgentToken, string> {
       tokens.set(kind, secret)
     }
   } catch (error) {
-    // The parser's own message quotes the text, which has secrets.
+    // The parser's error message quotes the input, which contains secrets.
     const reason = error instanceof SyntaxError ? 'invalid JSON' : errorMessage(error)
     throw new MusterError('AGENT_TOKENS_FILE', `the agent's tokens cannot be read from ${file}: ${reason}`, {
       hint: 'fix the file, or move it away to start with the configured tokens',

@@ -7,13 +7,13 @@ import type { Settings } from '../config/index.js'
 import type { Logger } from '../telemetry/index.js'
 import { Keyring, readEncryptionKey, type Keys } from '../tls/index.js'
 
-/** Consul's place for the keys: a JSON list, the one in use first. */
+/** Consul's keyring file: a JSON array with the primary key first. */
 const fileIn = (dataDir: string): string => path.join(dataDir, 'serf', 'local.keyring')
 
 /**
- * The keys of this agent; undefined where it has none. Those in its data directory count, since they may have been
- * changed since `encrypt` was written; the first time they come from there.
- * @throws MusterError KEYRING_FILE where the file cannot be used
+ * Opens the agent's keyring; undefined if it has no keys. The keyring file takes precedence because the keys may have
+ * been rotated. `encrypt` only initializes it.
+ * @throws MusterError KEYRING_FILE if the file is unusable
  */
 export function openKeyring({ dataDir, encryption }: Settings, log: Logger): Keyring | undefined {
   const { encrypt, disableKeyringFile } = encryption

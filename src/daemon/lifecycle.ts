@@ -5,25 +5,25 @@ import { errorMessage } from '../common/errors.js'
 import type { Logger } from '../telemetry/index.js'
 import { listenToSignals } from './signals.js'
 
-/** How an agent comes to its end. */
+/** Why the agent stops. */
 export type End = 'left' | 'stopped' | 'gave up' | 'anew'
 
-/** A graceful leave that takes longer is given up. Milliseconds. */
+/** Timeout for a graceful leave. */
 const leaveTimeoutMs = 15_000
 
 /**
- * The end of the process, awaited in one place and brought about from several. Signals count from the first moment,
- * also while the agent starts.
+ * Coordinates shutdown, which is awaited in one place and triggered from several. Signals are handled from the
+ * beginning, including during startup.
  */
 export class Lifecycle {
   readonly #ended = deferred<End>()
   readonly ended: Promise<End> = this.#ended.promise
-  /** Aborted when the agent is asked a second time to stop: nothing is waited for any more. */
+  /** Aborted on a second stop request, to skip all remaining waits. */
   readonly forced = new AbortController()
   readonly #log: Logger
   readonly #signals: { close(): void }
   #agent: Agent | undefined
-  /** What was asked for before the agent ran. */
+  /** Requests received before the agent was running. */
   #early: { reload: boolean; stop: 'SIGINT' | 'SIGTERM' | undefined } = { reload: false, stop: undefined }
 
   constructor(log: Logger) {
@@ -36,7 +36,7 @@ export class Lifecycle {
         this.#stop(signal)
       },
       abort: () => {
-        // The second signal during the start: nothing runs yet that has to be closed.
+        // A second signal during startup: nothing needs closing yet.
         if (this.#agent === undefined) process.exit(1)
         this.forced.abort()
         this.end('gave up')
@@ -44,7 +44,7 @@ export class Lifecycle {
     })
   }
 
-  /** The agent runs: what was asked for meanwhile is done now. */
+  /** Marks the agent as running and handles the requests received during startup. */
   running(agent: Agent): void {
     this.#agent = agent
     if (this.#early.reload) this.#reload()

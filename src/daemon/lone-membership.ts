@@ -26,7 +26,7 @@ interface LoneParts extends RoleParts {
   readonly startAnew: () => void
 }
 
-/** How long the answer to `join` has to get out before the agent starts again, in ms. */
+/** Time for the `join` response to be sent before the agent restarts. */
 const answerTime = 100
 
 const leaveTimeoutMs = 5000
@@ -39,8 +39,8 @@ interface Joined {
 }
 
 /**
- * The membership of an agent whose role is not configured: a lone server until it is told to join others. Then it
- * becomes a client agent of theirs, unless it keeps something that would be lost with its catalog.
+ * Membership of an agent with no configured role. It is a single server until asked to join a cluster; it then becomes
+ * a client agent, unless data in its catalog would be lost.
  */
 export function loneMembership(inner: Membership, parts: LoneParts): Membership {
   let joined: Joined | undefined
@@ -109,9 +109,9 @@ async function becomeMember(addresses: readonly string[], parts: LoneParts): Pro
 }
 
 /**
- * Makes this agent a member before `join` is answered: the client that asked for the join looks for it among the
- * members next. A cluster that cannot admit members now (it has no leader) admits it when it has started again. Rejects
- * with the reason when a server refuses this agent, which then stays what it is.
+ * Registers this agent as a member before `join` returns, because the caller typically lists the members next. A
+ * cluster without a leader admits the agent after its restart instead. If a server rejects the agent, the promise
+ * rejects and the agent keeps its role.
  */
 async function announce(self: AgentInfo, pool: ServerPool, { log }: LoneParts): Promise<void> {
   try {
@@ -122,7 +122,7 @@ async function announce(self: AgentInfo, pool: ServerPool, { log }: LoneParts): 
   }
 }
 
-/** @throws MusterError when the catalog of this agent has more in it than the agent itself brings along */
+/** @throws MusterError if the catalog holds data other than this agent's own registrations */
 function refuseLoss(catalog: Catalog, node: string): void {
   const keys = [...catalog.kv.keysBelow('')].length
   const nodes = [...catalog.nodes.all()].filter(one => one.node.toLowerCase() !== node.toLowerCase()).length

@@ -15,15 +15,12 @@ interface MirroringParts {
   readonly log: Logger
 }
 
-/** Between two attempts, in milliseconds. */
+/** Retry delay in milliseconds. */
 const retryAfter = 5000
-/** How many keys, or nodes and services, the log names. */
+/** Maximum number of keys, nodes or services listed in a log line. */
 const maxNamed = 5
 
-/**
- * Keeps a copy of the Consul that the configuration names, as work of the one server that looks after the cluster;
- * where none is named any more, ends what there was of it.
- */
+/** Leader task that mirrors the configured Consul cluster. If none is configured, it ends any previous mirroring. */
 export const startMirroring = (parts: MirroringParts): { close(): void } =>
   untilClosed(async closed => {
     const { catalog, clock, log, settings } = parts

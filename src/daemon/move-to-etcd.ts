@@ -13,7 +13,7 @@ import type { StartConfig } from './read-config.js'
 import type { RoleParts } from './role.js'
 import { selfServer } from './self.js'
 
-/** Milliseconds for the response to leave before the agent restarts. */
+/** Time for the response to be sent before the agent restarts. */
 const responseMs = 100
 
 /**

@@ -3,7 +3,7 @@ import type { HttpServerOptions } from '../http/index.js'
 import { ask, Logins } from '../login/index.js'
 import type { Role, RoleParts } from './role.js'
 
-/** How requests are asked whose they are; nothing where access control is off. */
+/** Returns the HTTP server's ACL options; empty if ACLs are disabled. */
 export function openAccess(
   { catalog, rights, callers }: Role,
   { settings, nodeId, calls, tokens, refusals, clock, opened }: RoleParts,
@@ -11,7 +11,7 @@ export function openAccess(
   const { acl, datacenter } = settings
   if (callers === undefined) return {}
   const access = { rights: callers, tokens, nodeName: settings.nodeName, refusals }
-  // What is about access control itself is answered by servers.
+  // Only servers handle the ACL endpoints themselves.
   if (rights === undefined) return { access }
   const closing = new AbortController()
   opened.add('logins', () => {

@@ -6,7 +6,7 @@ import { statsdPort, type Settings } from '../config/index.js'
 import { createMetrics, Repeats, StatsdSink, type Logger, type Metrics, type StatsdTarget } from '../telemetry/index.js'
 import type { Closers } from './closers.js'
 
-/** The agent's metrics, which also go to the servers that the settings name. */
+/** Creates the agent's metrics and sends them to the configured statsd and DogStatsD servers. */
 export function openMetrics(
   settings: Settings,
   { clock, log, opened }: { readonly clock: Clock; readonly log: Logger; readonly opened: Closers },

@@ -6,8 +6,8 @@ import type { Logger } from '../telemetry/index.js'
 const ownMachine = networks(['127.0.0.0/8', '::1'])
 
 /**
- * Warns, once at the start, when other machines reach the HTTP API and nobody asks them who they are: then they may
- * read and change everything.
+ * Warns once at startup if other machines can reach the HTTP API while ACLs are disabled, which gives them full read
+ * and write access.
  */
 export function warnIfOpen({ acl }: Settings, { addresses }: Pick<HttpServer, 'addresses'>, log: Logger): void {
   const open = addresses.filter(({ kind, host }) => kind === 'tcp' && ownMachine?.has(host) === false)

@@ -3,7 +3,7 @@ import type { AgentTokens } from './agent-tokens.js'
 
 type OwnApi = Pick<HttpServer, 'get' | 'put'>
 
-/** The agent's API as it asks it for jobs of other agents: with its own token, since nobody sends one along. */
+/** Wraps the local HTTP API for remote exec jobs. Requests use the agent token, since a job carries none. */
 export function ownApi(api: OwnApi, tokens: Pick<AgentTokens, 'agent'>): OwnApi {
   const signed = (path: string): string => {
     const { agent } = tokens

@@ -2,7 +2,7 @@ import type { CoordinateUpdate } from '../catalog/index.js'
 import { createCoordinates, type Coordinates, type Membership } from '../cluster/index.js'
 import type { RoleParts } from './role.js'
 
-/** This agent's place among the members; `send` brings a new one to where all are kept. Closed with the agent. */
+/** Opens this agent's network coordinate, which closes with the agent. `send` publishes each update. */
 export function openCoordinates(
   { settings, nodeId, calls, clock, random, log, opened }: RoleParts,
   membership: Membership,

@@ -10,7 +10,7 @@ import { unreadable } from './follow-store.js'
 import type { RoleParts } from './role.js'
 import type { ServerKind } from './server-role.js'
 
-/** A server on its own, whose store is already open. */
+/** A single server on an already open store. */
 export async function ownKind(
   { settings, clock, log, opened }: Pick<RoleParts, 'settings' | 'clock' | 'log' | 'opened'>,
   store: Store,
@@ -27,10 +27,7 @@ export async function ownKind(
   }
 }
 
-/**
- * Opens the store of a server on its own. That it takes no writes, and takes them again, is logged; so is that it is
- * gone.
- */
+/** Opens a single server's store. Logs if the store is missing, and whenever it stops or resumes accepting writes. */
 export function openOwnStore(
   { dev, dataDir }: { readonly dev: boolean; readonly dataDir: string },
   log: RoleParts['log'],
@@ -59,7 +56,7 @@ export function openOwnStore(
   })
 }
 
-/** A store of this process takes writes while its files do. */
+/** An in-process store is writable as long as its files are. */
 const ownStanding = (store: Store): StandingSource => ({
   unheard: () => undefined,
   standing: async () => {

@@ -3,7 +3,7 @@ import { hostPort } from '../common/host-port.js'
 import { sameName } from '../common/same-name.js'
 import type { RpcClient } from '../rpc/index.js'
 
-/** The way to the agent of a node, if it is a member that can answer: one that is leaving still does. */
+/** Returns an upstream for a node's agent if the member is alive or leaving; a leaving agent still responds. */
 export function ownerOf(membership: Membership, client: RpcClient, node: string) {
   const member = membership
     .members()

@@ -4,13 +4,13 @@ import { withWholeViews } from '../compat/whole-views-client.js'
 import type { AgentTokens } from './agent-tokens.js'
 import type { Settings } from '../config/index.js'
 
-/** Opens the views of this agent, which are told of changes as often as the settings allow at the moment. */
+/** Opens the agent's views and rate-limits their updates according to the current cache settings. */
 export class PacedViews {
   #cache: Settings['cache']
   readonly #tokens: Pick<AgentTokens, 'dns'>
   readonly #open: Views[] = []
 
-  /** @param tokens of this agent; what the views show is seen by those who ask its DNS */
+  /** @param tokens the agent's tokens; views use the DNS token because DNS clients see their content */
   constructor({ cache }: Settings, tokens: Pick<AgentTokens, 'dns' | 'onSet'>) {
     this.#cache = cache
     this.#tokens = tokens

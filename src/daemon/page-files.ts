@@ -24,12 +24,12 @@ const types: Readonly<Record<string, string>> = {
 
 const typeOf = (name: string): string => types[path.extname(name).toLowerCase()] ?? 'application/octet-stream'
 
-/** How many folders deep the page stands is for the page to know: the API begins that far above it. */
+/** Tells the web UI how many path segments deep it is served, so that it can locate the API. */
 const depthMark = 'data-depth="1"'
 
 /**
- * The web page as the settings have it: muster's own, that of a folder of the user's, or none.
- * @throws MusterError PAGE_MISSING when the files are not there
+ * Opens the configured web UI: the built-in one, one from a user's directory, or none.
+ * @throws MusterError PAGE_MISSING if the files do not exist
  */
 export function openPage({ ui }: Pick<Settings, 'ui'>): Page | undefined {
   if (ui.dir !== '') return folderPage(ui.dir)
@@ -38,7 +38,7 @@ export function openPage({ ui }: Pick<Settings, 'ui'>): Page | undefined {
     : undefined
 }
 
-/** The files that the build made, read once: they are small, and each has its compressed form beside it. */
+/** Reads the built-in web UI into memory once. The files are small and come with precompressed variants. */
 function builtPage(folder: string, contentPath: string): Page {
   const files = new Map<string, PageFile>()
   let names: readonly string[]
@@ -62,7 +62,7 @@ function builtPage(folder: string, contentPath: string): Page {
   return { file: name => files.get(name), isForeign: false }
 }
 
-/** A page of somebody else's making, read anew each time, so that it can be worked on. */
+/** Serves a custom web UI. Files are read on every request, so edits show up immediately. */
 function folderPage(folder: string): Page {
   let root: string
   try {
@@ -76,7 +76,7 @@ function folderPage(folder: string): Page {
 const missing = (folder: string, hint: string, cause: unknown): MusterError =>
   new MusterError('PAGE_MISSING', `cannot find the web UI in ${JSON.stringify(folder)}`, { hint, cause })
 
-/** Links that lead out of the folder are not followed. */
+/** Does not follow symlinks that point outside the directory. */
 async function readBelow(root: string, name: string): Promise<PageFile | undefined> {
   if (name.includes('\0')) return undefined
   try {

@@ -5,8 +5,8 @@ import { readableText } from '../common/readable-text.js'
 import { readSmallFile } from '../common/small-files.js'
 
 /**
- * Writes this process's id into the file and returns what removes it again.
- * @throws MusterError PID_FILE when it cannot be written, or names another agent that still runs.
+ * Writes the PID file and returns a function that removes it.
+ * @throws MusterError PID_FILE if the file cannot be written or belongs to another running agent
  */
 export function writePidFile(path: string): () => void {
   const owner = runningOwner(path)
@@ -28,8 +28,8 @@ export function writePidFile(path: string): () => void {
 }
 
 /**
- * The agent that wrote the file, if it runs. After a crash and a restart of the machine the same number may be any
- * other program: that one is no owner, or this agent would not come up again. The data directory has its own lock.
+ * Returns the PID of the agent that wrote the file, if it is still running. After a reboot the PID may belong to an
+ * unrelated process, which must not block startup. The data directory has its own lock.
  */
 function runningOwner(path: string): number | undefined {
   const pid = readPid(path)
@@ -41,7 +41,7 @@ function readPid(path: string): number | undefined {
   return Number.isSafeInteger(pid) && pid > 0 ? pid : undefined
 }
 
-/** @throws MusterError NOT_A_FILE: writing to a pipe would wait for ever */
+/** @throws MusterError NOT_A_FILE, because writing to a pipe would block forever */
 function textOf(path: string): string | undefined {
   try {
     return readSmallFile(path)
@@ -51,10 +51,7 @@ function textOf(path: string): string | undefined {
   }
 }
 
-/**
- * Whether a process was started as this one was: the same program, with the word agent. False where the system does not
- * say.
- */
+/** Whether the process runs the same executable with an `agent` argument. False if /proc is unavailable. */
 function isAgent(pid: number): boolean {
   const words = readableText(`/proc/${pid}/cmdline`)?.split('\0') ?? []
   return words.includes('agent') && words.some(word => basename(word) === basename(process.argv[1] ?? ''))

@@ -19,7 +19,7 @@ import { selfServer } from './self.js'
 import type { ServerKind } from './server-role.js'
 import { openSharedStore, sharedPeers } from './shared-store.js'
 
-/** A server among servers that run an etcd each. */
+/** A server in a cluster where each server runs its own etcd. */
 export function raftKind(parts: RoleParts): ServerKind {
   const { clock, opened } = parts
   const full = { is: false }
@@ -90,7 +90,7 @@ function openProcess({ settings, nodeId, identities, clock, log, metrics }: Role
   })
 }
 
-/** `full.is`: whether the etcd takes no writes for want of space, as last reported. */
+/** `full.is` is whether etcd last reported that it rejects writes for lack of space. */
 function openPlace(parts: RoleParts, process: EtcdProcess, catalog: Catalog, full: { is: boolean }): OpenedFormation {
   const { settings, nodeId, calls, clock, log, giveUp } = parts
   const { cluster } = settings
@@ -142,10 +142,7 @@ function standingOf(
   }))
 }
 
-/**
- * One that left has taken itself out of Raft: when it is there it is on its way back, and what it was before says
- * nothing.
- */
+/** Ignores the `left` state: a server that left removed itself from Raft, so if it is back in Raft it is rejoining. */
 function statusOf(catalog: Catalog, id: string) {
   const state = catalog.members.get(id)?.state
   return state === 'left' ? undefined : state

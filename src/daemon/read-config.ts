@@ -17,7 +17,7 @@ import type { Logger } from '../telemetry/index.js'
 import { openDataDir } from './data-dir.js'
 import { readHistory } from './history.js'
 
-/** The configuration that an agent starts with, and what it keeps in its data-dir. */
+/** The agent's startup configuration and persisted state. */
 export interface StartConfig {
   readonly source: ConfigSource
   readonly initial: InitialLoad
@@ -25,9 +25,7 @@ export interface StartConfig {
   readonly persistence: Persistence
   readonly paths: readonly string[]
   readonly format: ConfigFormat | undefined
-  /**
-   * Tells the source, once there is an agent, which services exist without a file: checks in files may belong to them.
-   */
+  /** Supplies the IDs of services not declared in files, once the agent exists. Checks in files may refer to them. */
   knownServices(ids: () => Iterable<string>): void
   /** The configuration that a restart would load if the data directory had this history. Changes nothing. */
   preview(history: AgentHistory): ConfigLoad
@@ -36,9 +34,9 @@ export interface StartConfig {
 }
 
 /**
- * Reads the configuration for a start. Last good contents are in the data-dir, and where that is may be written in the
- * files: then the files are read once to find out.
- * @throws MusterError CONFIG_REFUSED carrying the load, when an agent may not start with it; DATA_DIR.
+ * Reads the configuration at startup. The last good contents are in the data directory, whose path may itself be set in
+ * the files, so the files may be read twice.
+ * @throws MusterError CONFIG_REFUSED, carrying the load, if the agent cannot start with it; DATA_DIR
  */
 export function readStartConfig(flags: ParsedFlags, clock: Clock, log: Logger): StartConfig {
   const format = configFormat(flagValue(flags, 'config-format'))
@@ -92,7 +90,7 @@ export function readStartConfig(flags: ParsedFlags, clock: Clock, log: Logger): 
   }
 }
 
-/** The configuration is not one that an agent may start with. */
+/** The configuration has errors that prevent startup. */
 export class ConfigRefused extends MusterError {
   constructor(readonly load: ConfigLoad) {
     super('CONFIG_REFUSED', 'the configuration has errors', {
@@ -102,8 +100,8 @@ export class ConfigRefused extends MusterError {
 }
 
 /**
- * Whether a load makes no use of what is remembered: nothing is wrong, and no file is empty, for which its last content
- * would stand in.
+ * Whether a load needs no persisted state: there are no errors, and no file is empty (an empty file falls back to its
+ * last good content).
  */
 const isClean = (load: ConfigLoad): boolean =>
   load.settings !== undefined
@@ -135,7 +133,7 @@ class LateLastGood implements LastGoodStore {
     else this.#store.set(path, text)
   }
 
-  /** Hands over to the real store, which forgets the files that were not set again. */
+  /** Flushes to the real store and removes its entries for files that were not set again. */
   become(store: LastGoodStore): void {
     this.#store = store
     const known = new Map(store.all().map(({ path, text }) => [path, text]))

@@ -3,26 +3,26 @@ import type { Clock } from '../common/clock.js'
 import type { DnsRefused } from '../dns/index.js'
 import { Repeats, type Logger } from '../telemetry/index.js'
 
-/** What the entries of a node were refused for is logged by their agent, and remembered here. */
+/** Records a denied sync of a node's entries without logging it, since that node's agent logs it. */
 export const rememberedBy =
   (refusals: Refusals) =>
   ({ accessor, lacked }: AccessDenied): void => {
     refusals.remember(accessor, lacked)
   }
 
-/** What DNS does not show counts as well. */
+/** Records results hidden from DNS as denials. */
 export const refusedOverDns =
   (refusals: Refusals): DnsRefused =>
   (accessor, resource, name) => {
     refusals.add(accessor, { resource, access: 'read', name, isPrefix: false }, { over: 'DNS' })
   }
 
-/** How many tokens with how many kinds of refusals are told apart in the log. */
+/** Maximum number of token and permission pairs that the log tracks separately. */
 const maxReasons = 1000
 
 /**
- * The memory of what is refused for want of rights, which also tells the log: once for each token and kind of right,
- * and from then on once a minute how often. Whoever asks for one name after the other fills no log.
+ * Opens the record of ACL denials. Logs the first denial for each token and permission, then a count once a minute, so
+ * that a client trying many names cannot flood the log.
  */
 export function openRefusals(clock: Clock, log: Logger): Refusals {
   const repeats = new Repeats(log, clock, maxReasons)

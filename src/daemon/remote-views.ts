@@ -14,21 +14,21 @@ import type { DnsViews } from '../dns/index.js'
 import { Repeats } from '../telemetry/index.js'
 import type { RoleParts } from './role.js'
 
-/** Other datacenters as DNS sees them: live views of what was asked for. */
+/** Live views of other datacenters for DNS, limited to the names that were queried. */
 export interface RemoteViews extends DnsViews {
-  /** Undefined for a datacenter that is not known (any more). */
+  /** Returns undefined for an unknown datacenter. */
   of(datacenter: string): CatalogReads | undefined
 }
 
 type Ready = Views['ready']
 type Parts = Pick<RoleParts, 'calls' | 'views' | 'clock' | 'log' | 'opened'>
-/** One datacenter's views. `ready` as {@link Views.ready}, and the catalog on them has been loaded as well. */
+/** One datacenter's views. `ready` is like {@link Views.ready} but also waits for the catalog to load. */
 interface Remote {
   readonly catalog: Catalog
   readonly ready: Ready
 }
 
-/** Opens each datacenter's views with the first question for it. */
+/** Opens each datacenter's views on the first query for it. */
 function openOnce(
   { calls, views: paced, clock, log, opened }: Parts,
   from: (datacenter: string) => Pick<ViewsOptions, 'servers' | 'datacenter'>,
@@ -76,9 +76,9 @@ interface Remotes {
 }
 
 /**
- * Views of other datacenters for a server, from their servers. This datacenter's own catalog is whole. `hub` serves
- * them to client agents, which reach no WAN port.
- * @param callerOf whose a token is; undefined: access control is off
+ * Opens a server's views of other datacenters, fed by their servers. The local catalog is complete and needs no view.
+ * `hub` serves the views to client agents, which cannot reach WAN ports.
+ * @param callerOf resolves a token; undefined if ACLs are disabled
  */
 export function serverRemoteViews(
   parts: Parts,
@@ -113,10 +113,10 @@ export function serverRemoteViews(
   }
 }
 
-/** Milliseconds for which an answer about which datacenters there are is kept. */
+/** How long the list of datacenters is cached. */
 const knownDatacentersTtlMs = 10_000
 
-/** Views of other datacenters for a client agent, handed on by its servers; `own` are those of this datacenter. */
+/** Opens a client agent's views of other datacenters, forwarded by its servers. `own` covers the local datacenter. */
 export function clientRemoteViews(parts: Parts, pool: ServerPool, own: Ready): RemoteViews {
   const { clock } = parts
   const remotes = openOnce(parts, datacenter => ({

@@ -21,59 +21,57 @@ import type { Identities } from './identity.js'
 import type { DeclaredAccessFiles } from './declared-access.js'
 import type { PacedViews } from './paced-views.js'
 
-/** What a role is built from. */
 export interface RoleParts {
   readonly settings: Settings
   readonly nodeId: string
   readonly calls: Calls
-  /** What this agent proves itself to others with. */
   readonly identities: Identities
   readonly clock: Clock
   /** In [0, 1). */
   readonly random: () => number
   readonly tokens: AgentTokens
   readonly views: PacedViews
-  /** What the files declare of access control. */
+  /** The ACL objects declared in config files. */
   readonly declaredAccess: DeclaredAccessFiles
-  /** What was refused for want of rights, wherever it was asked. */
+  /** ACL denials from all interfaces. */
   readonly refusals: Refusals
   readonly log: Logger
   readonly metrics: Metrics
   readonly opened: Closers
-  /** Servers appeared, or answer again: this node's entries have to be compared with theirs. */
+  /** Called when servers appear or recover, so that this node's entries are synced again. */
   readonly serversChanged: () => void
-  /** The agent cannot go on, and ends with this error. */
+  /** Exits the agent with a fatal error. */
   readonly giveUp: (error: MusterError) => void
 }
 
-/**
- * What an agent is to the cluster, as the rest of the daemon uses it: a server of one kind or another, or a client
- * agent.
- */
+/** The agent's role in the cluster, as the rest of the daemon sees it: some kind of server, or a client agent. */
 export interface Role {
   readonly catalog: Catalog
   readonly membership: Membership
   readonly target: SyncTarget
-  /** Whether every read of the catalog is as new as every acknowledged write, without asking anyone. */
+  /** Whether every catalog read reflects all acknowledged writes without contacting another agent. */
   readonly alwaysCurrent: boolean
   readonly forward: Forwarding
   readonly places?: ServerCoordinates
   readonly others?: RemoteDatacenters
-  /** The keys of all agents; not given: they talk in the clear, or others are asked. */
+  /** Operates on the keyrings of all agents. Absent if traffic is plaintext or the request is forwarded. */
   readonly keyrings?: KeyringOperator
-  /** Where user events come from; the catalog unless given. */
+  /** Source of user events; defaults to the catalog. */
   readonly eventFeed?: EventFeed
-  /** What DNS has beside the catalog. */
+  /** DNS dependencies other than the catalog. */
   readonly dns: Pick<DnsServerDeps, 'queries' | 'remote' | 'views' | 'freshness' | 'access'>
-  /** What the holders of tokens may do; not given: access control is off, or others decide. */
+  /** Token permissions. Absent if ACLs are disabled or other agents resolve them. */
   readonly rights?: TokenRights
-  /** Whose requests are; not given: access control is off. */
+  /** Resolves the caller of a request. Absent if ACLs are disabled. */
   readonly callers?: CallRights
   readonly lastContact?: () => number
-  /** Whether what is written here would be answered, and whether the members are vouched for. */
+  /** Reports whether writes would succeed and whether member statuses are reliable. */
   readonly standing: StandingSource
-  /** Whether the catalog is there as soon as the agent is: then the agent is ready before it is said to run. */
+  /** Whether the catalog is available as soon as the agent starts. If so, startup waits until the agent is ready. */
   readonly alone: boolean
-  /** Takes its place in the cluster. @throws MusterError when it cannot, and the agent has to end */
+  /**
+   * Joins the cluster.
+   * @throws MusterError if that fails and the agent must exit
+   */
   begin(): Promise<void>
 }

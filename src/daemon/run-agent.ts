@@ -21,8 +21,8 @@ export interface DaemonIo {
 }
 
 /**
- * Runs an agent until it is told to stop, and resolves with the exit code: 0 after leaving, 1 for a stop without
- * leaving (as Consul has it) and for a start that failed.
+ * Runs an agent until it is stopped and resolves with the exit code: 0 after a graceful leave, 1 after a stop without
+ * leaving (as in Consul) or a failed start.
  */
 export async function runAgent(flags: ParsedFlags, io: DaemonIo): Promise<number> {
   outliveReaders()
@@ -37,7 +37,7 @@ export async function runAgent(flags: ParsedFlags, io: DaemonIo): Promise<number
   }
 }
 
-/** One life of the agent: until its exit code, or until it is to start again as something else. */
+/** Runs the agent once. Resolves with the exit code, or 'anew' if the agent must restart in another role. */
 async function runOnce(flags: ParsedFlags, io: DaemonIo, manager: ServiceManager): Promise<number | 'anew'> {
   const early = new EarlyLog()
   const lifecycle = new Lifecycle(early.child('agent'))
@@ -94,7 +94,7 @@ async function runOnce(flags: ParsedFlags, io: DaemonIo, manager: ServiceManager
   }
 }
 
-/** An agent keeps running when the reader of its output (a pipe) has exited. */
+/** Keeps the agent running when the process reading its output pipe exits. */
 function outliveReaders(): void {
   for (const stream of [process.stdout, process.stderr]) {
     stream.removeAllListeners('error')
@@ -128,7 +128,7 @@ function tryLog(config: StartConfig, stream: HeldOutput, io: DaemonIo): LogHub |
   }
 }
 
-/** Why there is no start, and what to do about it. */
+/** Prints an error and its hint. */
 function tell(error: unknown, io: DaemonIo): void {
   io.err(`==> ${errorMessage(error)}\n`)
   if (error instanceof MusterError && error.hint !== undefined) io.err(`    ${error.hint}\n`)
@@ -172,7 +172,7 @@ const bannerOf = ({ agent, nodeId, http, dns, cluster }: Daemon, { settings }: S
     took: performance.now(),
   })
 
-/** A declared service that no check keeps out of answers now. */
+/** Returns a declared service that has no critical check, or `consul`. */
 function answeredService(agent: Daemon['agent']): string {
   const healthy = [...agent.declared.services.values()].find(({ definition }) =>
     agent.checksOfService(definition.id).every(({ status }) => status !== 'critical'),
@@ -193,7 +193,7 @@ async function untilStopped(daemon: Daemon, logs: LogHub, lifecycle: Lifecycle):
   return how === 'left' && !lifecycle.forced.signal.aborted ? 0 : 1
 }
 
-/** Keeps answering for a while without this node in the answers, so that clients which still ask it get an answer. */
+/** Keeps serving for a while after this node has left, so that clients that still query it get responses. */
 async function drain(ms: number, log: Logger, forced: AbortSignal): Promise<void> {
   if (ms <= 0 || forced.aborted) return
   log.info('left the cluster; draining requests', { seconds: ms / 1000 })

@@ -3,7 +3,7 @@ import type { RpcServer } from '../rpc/index.js'
 import { version } from '../common/version.js'
 import type { Settings } from '../config/index.js'
 
-/** This agent as others reach it. Its cluster ports are known once they are bound. */
+/** Returns this agent's advertised info. The cluster ports are known only once they are bound. */
 export function selfInfo(
   { nodeName, datacenter, advertiseAddr, advertiseAddrWan, ports, server, acl }: Settings,
   nodeId: string,

@@ -9,23 +9,23 @@ import { askPrimary } from './ask-primary.js'
 interface ServerRightsParts {
   readonly settings: Settings
   readonly catalog: Catalog
-  /** By the tokens in the catalog: at once, and waiting for a catalog that is behind. */
+  /** Both resolve tokens from the catalog: `own` immediately, `callers` after waiting for a lagging catalog. */
   readonly own: TokenRights
   readonly callers: CallRights
   readonly wan: Pick<Wan, 'route'>
   readonly clock: Clock
 }
 
-/** Most tokens that are remembered for those who cannot wait: of DNS, and of prepared queries. */
+/** Maximum number of tokens cached for synchronous callers (DNS and prepared queries). */
 const maxRemembered = 1000
 
 /**
- * What the holders of tokens may do on a server: as its catalog says, and where tokens are not copied to it, or not
- * yet, as the primary datacenter does.
+ * Resolves token permissions on a server: from its catalog, or through the primary datacenter if tokens are not
+ * replicated or have not been yet.
  */
 export class ServerRights implements CallRights {
   readonly #parts: ServerRightsParts
-  /** By the tokens of the primary datacenter. */
+  /** Resolves tokens through the primary datacenter. */
   readonly #primary: RemoteRights
   readonly #last = new Map<string, Caller>()
 
@@ -36,16 +36,16 @@ export class ServerRights implements CallRights {
   }
 
   /**
-   * Whose a request is.
-   * @throws MusterError ACL_NOT_FOUND, ACL_DENIED (403) for a token that does not count here
+   * Resolves a token to its caller.
+   * @throws MusterError ACL_NOT_FOUND or ACL_DENIED (403) if the token is not valid here
    */
   of(secret: string): Caller | Promise<Caller> {
     return this.#isElsewhere(secret) ? this.#primary.of(secret) : this.#parts.callers.of(secret)
   }
 
   /**
-   * The same at once, for those who cannot wait: by what was known last, while the primary datacenter is asked.
-   * @throws as {@link ServerRights.of}, also for a token that nobody has asked about yet
+   * Synchronous variant of `of`: returns the last known result while the primary datacenter is queried.
+   * @throws as {@link ServerPermissions.of}, and also for a token that has not been resolved yet
    */
   now(secret: string): Caller {
     if (!this.#isElsewhere(secret)) return this.#parts.own.of(secret)
@@ -61,14 +61,15 @@ export class ServerRights implements CallRights {
   }
 
   /**
-   * What makes up the rights of a token, for agents that decide by it themselves. @throws as {@link ServerRights.of}
+   * Returns the data that defines a token's permissions, for agents that enforce them locally.
+   * @throws as {@link ServerPermissions.of}
    */
   describe(secret: string): unknown {
     const { own, settings, wan } = this.#parts
     return this.#isElsewhere(secret) ? askPrimary(settings, wan).call('', {}, { token: secret }) : own.describe(secret)
   }
 
-  /** See {@link RemoteRights.refresh}; only tokens of the primary datacenter are cached. */
+  /** Refreshes a cached token. Only tokens resolved through the primary datacenter are cached. */
   async refresh(secret: string): Promise<void> {
     if (this.#isElsewhere(secret)) await this.#primary.refresh(secret)
   }
@@ -82,7 +83,7 @@ export class ServerRights implements CallRights {
   #isElsewhere(secret: string): boolean {
     const { settings, catalog } = this.#parts
     if (!isSecondary(settings)) return false
-    // Copies that are there from when they were kept are out of date.
+    // Tokens left over from when replication was enabled are stale.
     if (!settings.acl.enableTokenReplication) return true
     const { tokens = 0 } = catalog.aclCopies.get(settings.primaryDatacenter)?.copiedTo ?? {}
     return tokens === 0 && catalog.tokens.withSecret(secret) === undefined

@@ -44,19 +44,19 @@ import { selfServer } from './self.js'
 import { ServerRights } from './server-rights.js'
 import { tellUnwrittenAccess } from './unwritten-access.js'
 
-/** The kind of server: where its catalog is, and how it belongs to others. */
+/** The parts of a server that depend on its store: the catalog, and how it joins other servers. */
 export interface ServerKind {
   readonly store: 'own' | 'raft' | 'shared'
   readonly catalog: Catalog
   readonly formation?: Formation
-  /** Takes its place among the servers; rejects when the agent must not go on. */
+  /** Joins the other servers. Rejects if the agent must exit. */
   readonly begin: () => Promise<void>
   readonly duties?: readonly Duty[]
   readonly lastContact?: () => number
   readonly standing: StandingSource
 }
 
-/** A server agent: it has the catalog, answers for it, and serves client agents and other datacenters. */
+/** Opens the role of a server, which stores the catalog and serves it to client agents and other datacenters. */
 export function serverRole(parts: RoleParts, kind: ServerKind): Role {
   const { settings } = parts
   const { catalog } = kind
@@ -126,8 +126,8 @@ const dnsRightsOf = ({ refusals, tokens }: RoleParts, rights: ServerRights): Dns
   })
 
 /**
- * Where this server's own entries go: its catalog, which judges them as it judges requests. In a new cluster access
- * control is founded first, so that the token which the files name counts as soon as this server is ready.
+ * Returns the sync target for this server's own entries: its catalog, which authorizes them like requests. In a new
+ * cluster the ACLs are initialized first, so that the configured token is valid as soon as the server is ready.
  */
 function targetOf(
   { settings, clock, log, refusals }: RoleParts,
@@ -152,7 +152,7 @@ function targetOf(
   }
 }
 
-/** Prepared queries as a node runs them, which give what the holder of a token may see. */
+/** Returns a factory for prepared query runners, each for one source node and filtered by one token. */
 const queriesFor =
   ({ settings, random }: RoleParts, catalog: Catalog, wan: Wan, rights: ServerRights | undefined) =>
   (nodeName: string, token: () => string) =>
@@ -167,8 +167,8 @@ const queriesFor =
     })
 
 /**
- * What the holders of tokens may do, as soon as the catalog is there. A token that another server has just made may
- * still be on its way here.
+ * Resolves tokens once the catalog is loaded. An unknown token is retried after a barrier, because another server may
+ * have just created it.
  */
 const callersOf = ({ catalog, store }: ServerKind, rights: TokenRights): CallRights => {
   const later = (secret: string): Promise<Caller> => catalog.barrier().then(() => rights.of(secret))
@@ -221,7 +221,7 @@ function openClusterMembership(parts: RoleParts, kind: ServerKind, wan: Wan): Cl
   return membership
 }
 
-/** The keys of all agents, where this one has any. */
+/** Returns the cluster-wide keyring operator, if this agent has a keyring. */
 function keyringsOf(
   { settings, nodeId, calls, identities, clock }: RoleParts,
   membership: ClusterMembership,
@@ -242,13 +242,13 @@ function keyringsOf(
   return { keyrings }
 }
 
-/** What the holders of tokens may do; undefined where access control is off. */
+/** Returns the token resolver; undefined if ACLs are disabled. */
 const rightsOf = ({ settings: { acl, datacenter }, clock }: RoleParts, catalog: Catalog): TokenRights | undefined =>
   acl.enabled
     ? new TokenRights({ state: catalog, datacenter, defaultPolicy: acl.defaultPolicy, now: () => clock.now() })
     : undefined
 
-/** Of several servers one writes what its own files declare, which are not always those of this one. */
+/** Only the leader writes declared ACL objects, from its own files, which may differ from this server's. */
 function lookAtDeclaredAccess({ settings, declaredAccess, clock, log, opened }: RoleParts, catalog: Catalog): void {
   if (!settings.acl.enabled) return
   const telling = tellUnwrittenAccess({ catalog, declared: declaredAccess, clock, log: log.child('acl') })
@@ -257,7 +257,7 @@ function lookAtDeclaredAccess({ settings, declaredAccess, clock, log, opened }: 
   })
 }
 
-/** Answers the calls of client agents and other servers. */
+/** Registers the RPC handlers for client agents and other servers. */
 function registerHandlers(
   { settings: { autoEncrypt, datacenter }, calls: { server }, identities: { raft }, clock, refusals }: RoleParts,
   { catalog, standing }: ServerKind,
@@ -295,8 +295,8 @@ function registerHandlers(
 }
 
 /**
- * The server as lists show it. Where another program holds its cluster ports, they show the configured ports instead of
- * 0, although the server cannot be reached there.
+ * Returns the server as member lists show it. If another process holds its cluster ports, the lists show the configured
+ * ports instead of 0, although the server is not reachable there.
  */
 const shownServer = (self: ServerInfo, { ports }: RoleParts['settings']): ServerInfo => ({
   ...self,
@@ -307,7 +307,7 @@ const shownServer = (self: ServerInfo, { ports }: RoleParts['settings']): Server
   },
 })
 
-/** Starts the membership once the catalog is loaded, without holding up the agent: its servers may be away. */
+/** Starts membership once the catalog is loaded. Does not block startup, since the other servers may be down. */
 function startOnceLoaded(catalog: Catalog, membership: Membership, { log, serversChanged }: RoleParts): void {
   catalog.whenLoaded
     .then(() => membership.start())
@@ -354,7 +354,7 @@ function openWan(
   return wan
 }
 
-/** The places that client agents send, and this server's own, on their way to the catalog. */
+/** Batches coordinate updates from client agents and this server into catalog writes. */
 function openCoordinateBatch({ calls, clock, log, opened }: RoleParts, catalog: Catalog) {
   const batch = createCoordinateBatch({ catalog, server: calls.server, clock, log: log.child('coordinates') })
   opened.add('coordinates on their way', () => {
@@ -363,7 +363,7 @@ function openCoordinateBatch({ calls, clock, log, opened }: RoleParts, catalog: 
   return batch
 }
 
-/** Membership whose leaving and forced leaving reach the other datacenters as well. */
+/** Extends leave and force-leave to the WAN. */
 function withWan(membership: ClusterMembership, wan: Wan): Membership {
   return decorated(membership, {
     stats: async () => {

@@ -3,42 +3,42 @@ import { End } from '../common/end-signal.js'
 import { runProcess, type ProcessEnd } from '../common/process.js'
 import type { Logger } from '../telemetry/index.js'
 
-/** What a service manager such as systemd gives a process that is to report to it (sd_notify(3)). */
+/** Environment variables that a service manager such as systemd sets for sd_notify(3). */
 const variables = ['NOTIFY_SOCKET', 'WATCHDOG_USEC', 'WATCHDOG_PID'] as const
 
-/** How long a message may take. Milliseconds. */
+/** Timeout for one notification, in milliseconds. */
 const messageTimeout = 10_000
 
 /**
- * Reports to the service manager that started this process, if one did and wants to know: once, that the agent has
- * started, and from then on that it still runs. A process whose event loop stands still reports nothing, and is started
- * again. Node.js cannot send to the kind of socket that this needs, so `systemd-notify` does.
+ * Notifies the service manager, if it asks for that: readiness once, then periodic watchdog pings. If the event loop
+ * stalls, the pings stop and the manager restarts the process. Node.js cannot write to Unix datagram sockets, so this
+ * runs `systemd-notify`.
  */
 export class ServiceManager {
   readonly #env: NodeJS.ProcessEnv
   readonly #clock: Clock
   readonly #closed = new End()
-  /** Milliseconds between two signs of life; 0: none are wanted. */
+  /** Milliseconds between watchdog pings; 0 disables them. */
   readonly #interval: number
   #timer: Timer | undefined
   #log: Logger | undefined
 
   /**
-   * Takes what it needs out of `env`, so that no program started later reports in our place: etcd would, and the agent
-   * would count as started when etcd is.
+   * Removes the sd_notify variables from `env`, so that child processes do not notify on the agent's behalf. Otherwise
+   * etcd would, and the agent would count as started as soon as etcd had.
    */
   constructor(env: NodeJS.ProcessEnv, clock: Clock) {
     this.#env = { PATH: env.PATH, NOTIFY_SOCKET: env.NOTIFY_SOCKET }
     this.#clock = clock
     const isForUs = env.WATCHDOG_PID === undefined || env.WATCHDOG_PID === String(process.pid)
-    // A third, so that one late sign of life is no reason to end the agent.
+    // A third of the timeout, so that one late ping does not kill the agent.
     this.#interval = isForUs ? Math.floor(Number(env.WATCHDOG_USEC ?? 0) / 1000 / 3) : 0
     for (const name of variables) Reflect.deleteProperty(env, name)
   }
 
   /**
-   * The agent has started, whether the other servers are there or not. One that starts again as something else calls
-   * this again, for its new log.
+   * Reports that the agent has started, whether or not other servers are up. Call it again with the new logger after an
+   * in-process restart.
    */
   started(log: Logger): void {
     if (this.#env.NOTIFY_SOCKET === undefined) return

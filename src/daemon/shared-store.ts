@@ -7,8 +7,8 @@ import type { RoleParts } from './role.js'
 import { selfServer } from './self.js'
 
 /**
- * The store on an etcd. `full.is`: whether the etcd takes no writes for want of space, as last reported. `isLeaving`:
- * whether this server leaves those that share the store, so that its loss is meant.
+ * Opens the store on etcd. `full.is` is whether etcd last reported that it rejects writes for lack of space.
+ * `isLeaving` is whether this server is leaving the cluster, in which case losing the store is expected.
  */
 export function openSharedStore(
   { settings, nodeId, clock, log, metrics, giveUp }: RoleParts,
@@ -36,8 +36,8 @@ export function openSharedStore(
 }
 
 /**
- * The other servers of a shared store. This server offers its address, and with it may take the read lease, once its
- * cluster port is bound and all servers respect the lease.
+ * Returns the other servers of a shared store. This server advertises its address, and so may acquire the read lease,
+ * once its cluster port is bound and all servers respect the lease.
  */
 export const sharedPeers = ({ settings, nodeId, calls }: RoleParts, catalog: () => Catalog): ReadPeers =>
   readPeers(calls, () =>

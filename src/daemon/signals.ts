@@ -1,14 +1,14 @@
-/** What the signals of the process ask for. */
+/** Handlers for process signals. */
 export interface SignalActions {
   /** SIGHUP */
   reload(): void
-  /** SIGINT or SIGTERM, the first time. */
+  /** The first SIGINT or SIGTERM. */
   stop(signal: 'SIGINT' | 'SIGTERM'): void
-  /** A second SIGINT or SIGTERM while stopping: give up waiting. */
+  /** A second SIGINT or SIGTERM during shutdown: stop waiting. */
   abort(): void
 }
 
-/** Listens to the signals of the process until `close`. */
+/** Handles process signals until `close` is called. */
 export function listenToSignals(actions: SignalActions): { close(): void } {
   let stopping = false
   const onStop = (signal: NodeJS.Signals): void => {

@@ -5,7 +5,6 @@ import { pause } from '../common/pause.js'
 import { untilClosed } from '../common/until-closed.js'
 import type { Logger } from '../telemetry/index.js'
 
-/** What the files of a server declare, and where it can be seen whether that has been written. */
 export interface UnwrittenAccessParts {
   readonly catalog: Pick<Catalog, 'aclOrigins' | 'whenLoaded'>
   readonly declared: DeclaredAccessSource
@@ -13,18 +12,18 @@ export interface UnwrittenAccessParts {
   readonly log: Logger
 }
 
-/** How long the server that writes them has, in ms: its files may come a moment after those of this one. */
+/** Grace period for the leader, whose files may be updated slightly later than this server's. */
 const graceMs = 10_000
-/** How many places are named. */
+/** Maximum number of file positions in the warning. */
 const maxNamed = 3
 
 /**
- * Warns where files of this server declare objects of access control that nobody writes. The one server that looks
- * after the cluster does that by its own files, so what only others have comes to nothing.
+ * Warns about ACL objects that this server's files declare but that are not in the catalog. The leader writes them from
+ * its own files only, so declarations on other servers alone have no effect.
  */
 export const tellUnwrittenAccess = ({ catalog, declared, clock, log }: UnwrittenAccessParts): { close(): void } =>
   untilClosed(async closed => {
-    // It rejects when the agent closes before.
+    // Rejects if the agent closes first.
     await catalog.whenLoaded.catch(() => undefined)
     while (!closed.aborted) {
       const { changed, entries } = declared

@@ -1,14 +1,14 @@
 import type { DnsRecord } from './records.js'
 
-/** Hex digits of an address as they stand in `<hex>.addr.<dc>.<domain>`. */
+/** Returns an address as the hex digits of `<hex>.addr.<dc>.<domain>`. */
 export const addressToHex = (address: Uint8Array): string => Buffer.from(address).toString('hex')
 
-/** Reads 8 or 32 hex digits; undefined when a character is none. The caller has looked at the length. */
+/** Parses 8 or 32 hex digits; undefined if a character is not hex. The caller checks the length. */
 export const addressFromHex = (digits: string): Uint8Array | undefined =>
   /^[0-9a-f]+$/i.test(digits) ? Uint8Array.from(Buffer.from(digits, 'hex')) : undefined
 
 /**
- * Text of an address in the form that catalogs hold: dotted, or IPv6 with its longest run of zeros left out (RFC 5952).
+ * Formats an address as the catalog stores it: dotted IPv4, or IPv6 with the longest zero run compressed (RFC 5952).
  */
 export function formatAddress(address: Uint8Array): string {
   if (address.length === 4) return address.join('.')
@@ -24,11 +24,10 @@ export function formatAddress(address: Uint8Array): string {
   return `${hex.slice(0, best.start).join(':')}::${hex.slice(best.start + best.length).join(':')}`
 }
 
-/** Whether an address reaches the machine it is used on and no other. */
 export const isLoopback = (address: Uint8Array): boolean =>
   address.length === 4 ? address[0] === 127 : address.every((byte, at) => byte === (at === 15 ? 1 : 0))
 
-/** The A or AAAA record of an address. */
+/** Returns the A or AAAA record for an address. */
 export const addressRecord = (name: string, ttl: number, address: Uint8Array): DnsRecord => ({
   type: address.length === 4 ? 'A' : 'AAAA',
   name,

@@ -1,27 +1,24 @@
 import type { KeptAnswer } from './kept-answer.js'
 
-/** What a cache may hold in each of its two generations. */
+/** Limits for each of the cache's two generations. */
 export interface CacheLimits {
   readonly entries: number
   readonly bytes: number
 }
 
-/**
- * Names are a stranger's choice, so the cache must not grow with them; this many are more than a busy agent is asked
- * for.
- */
+/** Clients choose the names, so the cache must be bounded. These limits exceed what a busy agent needs. */
 const usualLimits: CacheLimits = { entries: 4096, bytes: 32 * 1024 * 1024 }
 
 /**
- * Marks for questions that were asked, each at a place that follows from its text, and how many may be set: so few that
- * one in sixteen questions at most finds the mark of another.
+ * Size of the hash filter that records seen questions, and how many slots may be set before it is cleared. The ratio
+ * keeps false positives to at most 1 in 16.
  */
 const marks = { places: 65_536, used: 4096 }
 
 /**
- * Kept answers by what was asked, in two generations: when the young one is full it becomes the old one, and the old
- * one is dropped. An answer that is asked for moves into the young one. So a flood of names asked once pushes out its
- * own kind and not what is in use, and neither finding nor dropping costs more than a look into a map.
+ * Caches answers by question in two generations. When the young generation is full, it replaces the old one. A hit in
+ * the old generation promotes the entry. A flood of one-off names therefore does not evict entries in use, and lookup
+ * and eviction are O(1).
  */
 export class AnswerCache {
   readonly #limits: CacheLimits
@@ -47,8 +44,8 @@ export class AnswerCache {
   }
 
   /**
-   * Whether the answer to a question is worth keeping: it was asked before, lately. To keep an answer costs four times
-   * as much as to write it, and names in random spelling, or made up, are asked once.
+   * Whether the question was seen recently, so that its answer is worth caching. Caching an answer costs four times as
+   * much as encoding it, and made-up or randomly cased names are queried only once.
    */
   isWorthKeeping(key: string): boolean {
     if (this.#young.has(key) || this.#old.has(key)) return true
@@ -76,7 +73,7 @@ export class AnswerCache {
     this.#youngBytes += bytes
   }
 
-  /** Forgets everything: after a change of settings nothing is right any more. */
+  /** Drops all entries, as required after a settings change. */
   clear(): void {
     this.#young.clear()
     this.#old.clear()

@@ -3,8 +3,8 @@ import { rcode } from './protocol.js'
 import { unitsOf, type AnswerSet, type DnsRecord } from './records.js'
 
 /**
- * What is asked: the question's name as spelled, its type, whether the client speaks EDNS, and how many more names may
- * be followed.
+ * The question being resolved: its name in the original case, its type, whether the client uses EDNS, and how many more
+ * names may be followed.
  */
 export interface Ask {
   readonly name: string
@@ -36,41 +36,38 @@ export function answerSet(gathering: Gathering, parts: Partial<AnswerSet>): Answ
   }
 }
 
-/** Fixed answers. */
+/** Returns a set with the records in a fixed order. */
 export const fixedAnswers = (
   gathering: Gathering,
   records: readonly DnsRecord[],
   parts: Partial<AnswerSet> = {},
 ): AnswerSet => answerSet(gathering, { ...parts, units: unitsOf(records) })
 
-/** The name is not there. */
+/** Returns an NXDOMAIN set. */
 export const noSuchName = (gathering: Gathering, ask: Ask): AnswerSet => {
   const authority = [soaRecord(gathering, ask)]
   return answerSet(gathering, { rcode: rcode.NXDOMAIN, authority })
 }
 
-/** The name is there, but nothing of the type asked for. */
+/** Returns a NODATA set: the name exists but has no records of the requested type. */
 export const noData = (gathering: Gathering, ask: Ask, additional: readonly DnsRecord[] = []): AnswerSet => {
   const authority = [soaRecord(gathering, ask)]
   return answerSet(gathering, { authority, additional })
 }
 
-/** A failure that says nothing about the name. It is not kept. */
+/** Returns a non-authoritative failure, which is never cached. */
 export const failure = (gathering: Gathering, code: number): AnswerSet => ({
   ...answerSet(gathering, { rcode: code, authoritative: false }),
   maxAge: 0,
 })
 
-/**
- * Seconds for which a resolver may remember that something is not there, where `min_ttl` is left alone and the client
- * is a modern one.
- */
+/** Negative caching TTL in seconds for EDNS clients when `min_ttl` is not set. */
 const defaultNegativeTtl = 1
 
 /**
- * The zone's SOA record, owned by the domain that was asked in. Where `dns_config.soa.min_ttl` is not set, clients that
- * speak EDNS (resolvers, which would otherwise ask again for each lookup) get 1 s; the others get Consul's 0, as old
- * stubs keep nothing anyway.
+ * Returns the SOA record for the queried domain. If `dns_config.soa.min_ttl` is not set, EDNS clients get 1 s, since
+ * they are resolvers that would otherwise repeat every lookup. Other clients get Consul's 0; old stub resolvers do not
+ * cache anyway.
  */
 export function soaRecord(gathering: Gathering, ask: Ask): DnsRecord {
   const { soa } = gathering.profile

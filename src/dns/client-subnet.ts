@@ -1,8 +1,8 @@
 import { formatAddress } from './addresses.js'
 
 /**
- * The option to send back: the client's own, with a scope of 0 (right for everyone) or of the whole prefix (right for
- * that subnet).
+ * Returns the client's subnet option for the response, with scope 0 (valid for all clients) or the full prefix length
+ * (valid for that subnet).
  */
 export function echoSubnet(subnet: Uint8Array, perClient: boolean): Uint8Array {
   const echo = Uint8Array.from(subnet)
@@ -10,7 +10,7 @@ export function echoSubnet(subnet: Uint8Array, perClient: boolean): Uint8Array {
   return echo
 }
 
-/** The address that a client subnet option names, zeros behind its prefix; undefined for an unknown family. */
+/** Returns the address in a client subnet option, zero-padded after the prefix; undefined for an unknown family. */
 export function subnetAddress(subnet: Uint8Array): string | undefined {
   const size = subnet[1] === 1 ? 4 : 16
   if (subnet[0] !== 0 || (subnet[1] !== 1 && subnet[1] !== 2)) return undefined

@@ -17,15 +17,15 @@ const names = Object.keys(helps) as Name[]
 
 const metricName = (name: Name): string => `dns.${name.replace(/[A-Z]/g, letter => `_${letter.toLowerCase()}`)}`
 
-/** Metrics as DNS needs them; without distributions, answers are counted and not timed. */
+/** The metrics that DNS uses. Without `distribution`, answers are counted but not timed. */
 export type DnsMetrics = Pick<Metrics, 'counter'> & Partial<Pick<Metrics, 'distribution'>>
 
-/** How long counts may lie here before they are added to the metrics. */
+/** Flush interval in milliseconds. */
 const flushEvery = 1000
 
 /**
- * Counts of what DNS does. They are bare numbers on the way of a query and are added to the metrics once a second, as a
- * metric's own bookkeeping would cost a good part of an answer.
+ * DNS counters. They are plain numbers on the query path and are flushed to the metrics once a second, because updating
+ * a metric would be a significant share of the cost of an answer.
  */
 export class Counts {
   readonly #clock: Clock
@@ -60,7 +60,7 @@ export class Counts {
     })
   }
 
-  /** Measures an answer that was not ready, from now on. */
+  /** Times an answer that was not cached. */
   timed(answer: () => Buffer | Promise<Buffer>): Buffer | Promise<Buffer> {
     const took = this.#took
     if (took === undefined) return answer()

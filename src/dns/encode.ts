@@ -2,9 +2,7 @@ import { clientSubnetOption, headerFlag, headerSize, optSize, recordClass, recor
 import { repeatedFlags, type Query } from './query.js'
 import { srvPriority, type DnsRecord } from './records.js'
 
-/**
- * A message ready to be written: its records in order, and what its header says beyond what it repeats of the query.
- */
+/** A response ready to encode: its records in order, and the header fields that are not copied from the query. */
 export interface Message {
   readonly query: Query
   readonly rcode: number
@@ -18,12 +16,12 @@ export interface Message {
   readonly subnet: Uint8Array | undefined
 }
 
-/** Offsets above this cannot be pointed at (RFC 1035, 4.1.4). */
+/** The largest offset that a compression pointer can hold (RFC 1035, 4.1.4). */
 const farthestPointer = 0x3fff
 
 /**
- * Encodes a message. Names are written once and pointed at afterwards, but for the targets of SRV records, which RFC
- * 2782 wants whole (they can be pointed at). Where an owner is the question's name its spelling comes back as it was.
+ * Encodes a message. Repeated names are compressed, except SRV targets, which RFC 2782 requires in full (later names
+ * may still point to them). An owner name equal to the question's keeps the question's case.
  */
 export function encodeMessage(message: Message, compress: boolean): Buffer {
   const writer = new Writer(message.query, compress)
@@ -38,7 +36,7 @@ export function encodeMessage(message: Message, compress: boolean): Buffer {
   ])
 }
 
-/** An answer without records: a refusal, a failure, a malformed query whose header could be read. */
+/** Encodes a header-only response, for a refusal, a failure, or a malformed query with a readable header. */
 export function encodeBareHeader(id: number, flags: number, code: number): Buffer {
   const packet = Buffer.alloc(headerSize)
   packet.writeUInt16BE(id, 0)
@@ -46,7 +44,7 @@ export function encodeBareHeader(id: number, flags: number, code: number): Buffe
   return packet
 }
 
-/** Bytes that a message takes without compression: what a client that unpacks it must be able to hold. */
+/** Returns the uncompressed size of a message in bytes, which a client must be able to hold after unpacking it. */
 export function uncompressedSize(message: Message): number {
   const records = [...message.answers, ...message.authority, ...message.additional]
   const edns =
@@ -60,7 +58,7 @@ export const recordSize = (record: DnsRecord): number => nameSize(record.name) +
 /** Bytes of a name without compression. */
 const nameSize = (name: string): number => (name === '' ? 1 : name.length + 2)
 
-/** The most text that one TXT record holds here: 16 strings. Metadata values have 512 bytes at most, their keys 128. */
+/** Maximum length of a TXT record: 16 strings. Metadata values are at most 512 bytes and keys at most 128. */
 const maxTextLength = 16 * 255
 
 function dataSize(record: DnsRecord): number {
@@ -95,14 +93,14 @@ function headerFlags(message: Message): number {
   )
 }
 
-/** Where messages are put together; grows to the largest one so far. Writing is over before anyone else can begin. */
+/** Shared encoding buffer, grown to fit the largest message. Safe because encoding is synchronous. */
 let scratch = Buffer.allocUnsafe(4096)
 
 class Writer {
   readonly #query: Query
   readonly #compress: boolean
   #length = headerSize
-  /** Names written so far and where, beside those of the question; made when the first one comes. */
+  /** Offsets of the names written so far, other than the question's. Allocated lazily. */
   #offsets: Map<string, number> | undefined
 
   constructor(query: Query, compress: boolean) {
@@ -210,7 +208,7 @@ class Writer {
     scratch[this.#length++] = 0
   }
 
-  /** Writes a name whole that stands elsewhere already. */
+  /** Writes an uncompressed name whose offset is already recorded. */
   #labels(name: string): void {
     for (let start = 0; start < name.length;) {
       const dot = name.indexOf('.', start)

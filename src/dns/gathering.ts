@@ -4,16 +4,16 @@ import type { AnswerSet, DnsRecord } from './records.js'
 import { serialOf } from './serial.js'
 
 /**
- * Prepared queries, by name (exact, then templates) or id; undefined when there is none. A promise where another
- * datacenter is asked.
+ * Resolves a prepared query by name (exact, then templates) or ID; undefined if none matches. Returns a promise if
+ * another datacenter must be queried.
  */
 export interface PreparedQueries {
   resolve(nameOrId: string, client: QueryClient): ResolvedQuery | undefined | Promise<ResolvedQuery | undefined>
 }
 
 /**
- * Access rights of DNS: entries it may not read count as absent. `epoch` moves whenever an earlier decision may have
- * changed.
+ * Permissions of the DNS token; unreadable entries are treated as absent. `epoch` changes whenever a previous decision
+ * may have changed.
  */
 export interface DnsAccess {
   readonly epoch: number
@@ -23,64 +23,59 @@ export interface DnsAccess {
   service(name: string): boolean
 }
 
-/** Parts of catalogs that have to be fetched before they can be answered from. */
+/** Partial catalogs, whose entries must be fetched before they can be used in answers. */
 export interface DnsViews {
-  /** Whether a datacenter's catalog ('' for the local one) holds only what was asked about. */
+  /** Whether a datacenter's catalog ('' for the local one) holds only the entries that were queried. */
   partial(datacenter: string): boolean
   /**
-   * True when the catalog of that datacenter ('' for the local one) has what is asked about. Otherwise it is being
-   * fetched, and the promise resolves with true once it is there, with false when it could not be had in time.
+   * Returns true if the datacenter's catalog ('' for the local one) has the entry. Otherwise fetches it and resolves
+   * with whether it arrived in time.
    */
   ready(datacenter: string, kind: ViewKind, name: string): true | Promise<boolean>
 }
 
-/** Where answers come from. */
+/** The data sources for answers. */
 export interface Sources {
   readonly catalog: CatalogReads
-  /** The view of another datacenter by its lower-case name; undefined when it is not known. */
+  /** Returns the view of another datacenter by lowercase name; undefined if it is unknown. */
   readonly remote?: (datacenter: string) => CatalogReads | undefined
   readonly access?: DnsAccess
   readonly queries?: PreparedQueries
-  /** Not given: the catalogs are whole. */
+  /** Absent if the catalogs are complete. */
   readonly views?: DnsViews
 }
 
-/**
- * What was learned from elsewhere for a question, by {@link externalKey} and by query name. Empty at the first attempt.
- */
+/** Data fetched for a question, keyed by {@link externalKey} or query name. Empty on the first attempt. */
 export interface Learned {
   readonly names: ReadonlyMap<string, readonly DnsRecord[]>
   readonly queries: ReadonlyMap<string, ResolvedQuery | undefined>
-  /** Views that were asked for: whether they could be had. */
+  /** Whether each requested view could be fetched. */
   readonly views: ReadonlyMap<string, boolean>
-  /** A prepared query could not be run. */
+  /** A prepared query failed. */
   readonly failed: boolean
 }
 
-/** A name outside the zone that a recursor has to be asked for. */
+/** A name outside the zone that a recursor must resolve. */
 export interface ExternalName {
   readonly name: string
   readonly type: 'A' | 'AAAA'
 }
 
-/** One key for a name and type. */
 export const externalKey = ({ name, type }: ExternalName): string => `${type} ${name.toLowerCase()}`
 
-/**
- * An answer from views is kept no longer than this, in ms: so each view that is in use is looked up, and not forgotten.
- */
+/** Maximum cache lifetime in ms of an answer built from views, so that views in use are accessed and not evicted. */
 const maxFromViews = 30_000
 
 /**
- * Questions that one question may send to recursors, two for a name of which both families are wanted; a service of
- * hundreds of names keeps the rest as bare targets.
+ * Maximum recursor queries per question; a name needs two if both families are wanted. Any further host names are
+ * returned as bare targets.
  */
 const maxExternalQuestions = 32
 
 /**
- * Reads the catalog for one question, and records what the answer depends on: its topics, how long it may be cached,
- * and data that must be fetched from other agents first. It reads memory only; the caller fetches the missing data and
- * tries again.
+ * Reads the catalog for one question and records the answer's dependencies: its topics, its cache lifetime, and data
+ * that must first be fetched from other agents. Reads only from memory; the caller fetches the missing data and
+ * retries.
  */
 export class Gathering {
   readonly #sources: Sources
@@ -93,11 +88,11 @@ export class Gathering {
   readonly #learned: Learned
   readonly inside: (gathering: Gathering, name: string, type: number, depth: number) => AnswerSet | undefined
   readonly topics = new Set<Topic>()
-  /** Milliseconds for which the answer may be kept. */
+  /** How long the answer may be cached, in milliseconds. */
   maxAge = Number.POSITIVE_INFINITY
   isDated = false
   perClient = false
-  /** Set when a datacenter's state is not there to answer from. */
+  /** Set if a datacenter's state is unavailable. */
   unavailable = false
   readonly wantedNames = new Map<string, ExternalName>()
   readonly wantedQueries = new Map<string, Promise<ResolvedQuery | undefined>>()
@@ -111,7 +106,7 @@ export class Gathering {
     random: () => number,
     { maxAnswers, ...client }: QueryClient & { readonly maxAnswers: number },
     learned: Learned,
-    /** Answers a name of the zone, for host names that lie in it; undefined for one that does not. */
+    /** Resolves a host name inside the zone; returns undefined for a name outside it. */
     inside: (gathering: Gathering, name: string, type: number, depth: number) => AnswerSet | undefined,
   ) {
     this.#sources = sources
@@ -124,12 +119,12 @@ export class Gathering {
     this.inside = inside
   }
 
-  /** Whether entries may be there that are not shown. */
+  /** Whether ACLs may hide entries. */
   get isFiltered(): boolean {
     return this.#sources.access !== undefined
   }
 
-  /** Whether a datacenter, '' for the local one, is this agent's own. */
+  /** Whether a datacenter is the local one, which '' also denotes. */
   isLocal(datacenter: string): boolean {
     return datacenter === '' || datacenter === this.profile.datacenter.toLowerCase()
   }
@@ -160,7 +155,7 @@ export class Gathering {
     if (catalog === undefined) return undefined
     const { access } = this.#sources
     const found = catalog.health.instances(service)
-    // For an unknown name depend on the topic of the whole table: a topic for each made-up name would cost memory.
+    // For an unknown name, depend on the table's topic: a topic for each made-up name would cost memory.
     this.topics.add(found.length === 0 ? catalog.services.topics.names() : catalog.health.topics.instances(service))
     if (access === undefined) return found
     // Instances share their service name, apart from letter case.
@@ -176,14 +171,14 @@ export class Gathering {
     const catalog = this.#catalog(datacenter)
     if (catalog === undefined) return undefined
     const node = catalog.nodes.find(nameOrId)
-    // Whether an id's prefix is the only one of its kind depends on the whole table.
+    // Whether an ID prefix is unique depends on the whole table.
     this.topics.add(
       node?.node.toLowerCase() === nameOrId ? catalog.nodes.topics.one(node.node) : catalog.nodes.topics.all(),
     )
     return node === undefined || this.#sources.access?.node(node.node) === false ? undefined : node
   }
 
-  /** The first name for an address in the local datacenter: a node's, else a service's. */
+  /** Returns the first name for an address in the local datacenter, preferring nodes to services. */
   nameOf(address: string): { readonly node: string } | { readonly service: string } | undefined {
     const { access } = this.#sources
     const catalog = this.#catalog('')
@@ -197,7 +192,7 @@ export class Gathering {
     return service === undefined ? undefined : { service: service.name }
   }
 
-  /** A prepared query's outcome; undefined when there is none, or while it is still asked for. */
+  /** Returns a prepared query's result; undefined if there is no such query or it is still running. */
   query(name: string): ResolvedQuery | undefined {
     this.perClient = true
     this.maxAge = 0
@@ -210,7 +205,7 @@ export class Gathering {
     return undefined
   }
 
-  /** The records of a name outside the zone, as far as recursors were asked; none without recursors. */
+  /** Returns the records fetched so far for a name outside the zone; none if no recursors are configured. */
   external(wanted: ExternalName): readonly DnsRecord[] {
     if (!this.profile.recursionAvailable) return []
     this.maxAge = 0
@@ -220,7 +215,7 @@ export class Gathering {
     return known ?? []
   }
 
-  /** One record for one thing: asked for again, the same object comes back. */
+  /** Memoizes a record, so that the same key returns the same object. */
   once(key: string, make: () => DnsRecord): DnsRecord {
     const known = this.#records.get(key)
     if (known !== undefined) return known
@@ -229,7 +224,7 @@ export class Gathering {
     return record
   }
 
-  /** The zone's serial number. Says that the answer holds it, which changes with the time. */
+  /** Returns the zone's serial number and marks the answer as time-dependent. */
   serial(): number {
     this.isDated = true
     return serialOf(this.now)
@@ -239,7 +234,7 @@ export class Gathering {
     this.maxAge = Math.min(this.maxAge, milliseconds)
   }
 
-  /** Whether a catalog has what is asked about; if not, it is wanted. */
+  /** Whether the catalog has the entry. If not, records that it must be fetched. */
   #isThere(datacenter: string, kind: ViewKind, name: string): boolean {
     const { views } = this.#sources
     const local = this.isLocal(datacenter) ? '' : datacenter
@@ -265,8 +260,8 @@ export class Gathering {
 }
 
 /**
- * Whether an instance may be shown, which takes both rights. Both are asked, so that one who lacks both is told of both
- * at once.
+ * Whether an instance is readable, which requires both permissions. Both are always checked, so that both denials are
+ * reported at once.
  */
 function seesInstance(access: DnsAccess, node: string, service: string): boolean {
   const [seesService, seesNode] = [access.service(service), access.node(node)]

@@ -7,8 +7,8 @@ import { recordType } from './protocol.js'
 import type { DnsRecord } from './records.js'
 
 /**
- * What a name leads to that is asked for something else than addresses: a host name of which it is an alias, an address
- * (then it is none), or nothing that DNS can say. `placeFor` gives the place for a question of a type.
+ * Classifies a name that is queried for a non-address type: an alias of a host name, an IP address (so not an alias),
+ * or nothing that DNS can express. `placeFor` returns the address for a question type.
  */
 export function leadsTo(
   ask: Ask,
@@ -21,13 +21,13 @@ export function leadsTo(
   return isDomainName(first.host) && first.host.toLowerCase() !== ask.name.toLowerCase() ? first : 'nowhere'
 }
 
-/** Records of a followed name that a client without EDNS gets. */
+/** Maximum records of a followed name for a client without EDNS. */
 const maxPlainRecords = 5
 
 /**
- * What a host name used as an address leads to: CNAME, A and AAAA records. A name of the zone is answered from the
- * catalog, at most three of them in a row, with the TTL of what used it; another one by recursors, if there are any,
- * with the smaller TTL of the two, as the one that came with it says how long it is known to be right.
+ * Resolves a host name used as an address to CNAME, A and AAAA records. Names in the zone are resolved from the
+ * catalog, up to three levels deep, with the TTL of the referring record. Other names go to the recursors, if any, and
+ * get the smaller of that TTL and their own.
  */
 export function followHost(gathering: Gathering, ask: Ask, host: string, ttl: number): DnsRecord[] {
   const wanted = ask.type === recordType.A || ask.type === recordType.AAAA ? ask.type : recordType.ANY
@@ -40,7 +40,7 @@ export function followHost(gathering: Gathering, ask: Ask, host: string, ttl: nu
 function recordsOf(gathering: Gathering, ask: Ask, host: string, type: number, ttl: number): readonly DnsRecord[] {
   const set = ask.depth > 0 ? gathering.inside(gathering, host, type, ask.depth - 1) : undefined
   if (set !== undefined) {
-    // The records behind the name are shuffled here once, so the answer must not be cached for long.
+    // The target's records are shuffled only once, so the answer must not be cached for long.
     if (set.units.length > 1) gathering.keepFor(1000)
     const units = set.shuffled ? shuffled(set.units, gathering.random) : set.units
     return units
@@ -55,7 +55,7 @@ function recordsOf(gathering: Gathering, ask: Ask, host: string, type: number, t
   return withoutRepeats(found.flat()).map(record => ({ ...record, ttl: Math.min(ttl, record.ttl) }))
 }
 
-/** Both families are reached over the same aliases. */
+/** Removes duplicate CNAMEs, since the A and AAAA lookups follow the same aliases. */
 function withoutRepeats(records: readonly DnsRecord[]): DnsRecord[] {
   const aliases = new Set<string>()
   return records.filter(record => {

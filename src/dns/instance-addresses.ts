@@ -4,7 +4,7 @@ import { parseAddress } from '../common/address-bytes.js'
 import { addressToHex } from './addresses.js'
 import { recordType } from './protocol.js'
 
-/** Where something is: an address, or a host name that leads to one. */
+/** An IP address, or a host name that resolves to one. */
 export type Place = IpPlace | { readonly host: string }
 
 interface IpPlace {
@@ -13,25 +13,24 @@ interface IpPlace {
   readonly hex: string
 }
 
-/** A default address and those by family. */
+/** The default address and the per-family addresses. */
 type Choices = Readonly<Record<'any' | 'ipv4' | 'ipv6', Place | undefined>>
 
 /** Parsed addresses by catalog row. Rows are immutable, and a check change replaces neither nodes nor services. */
 const parsed = { lan: new WeakMap<Node | Service, Choices>(), wan: new WeakMap<Node | Service, Choices>() }
 
 /**
- * The place of a service's own address for a question of a type: `lan_ipv4` and `lan_ipv6` are taken for A and AAAA
- * when present, else the address, if it is of that family or a host name. `wan`: across datacenters with
- * `translate_wan_addrs` the WAN ones go first.
+ * Returns a service's own address for a question type. A and AAAA use `lan_ipv4` and `lan_ipv6` if set, otherwise the
+ * address if it is of that family or a host name. With `wan` (across datacenters with `translate_wan_addrs`), WAN
+ * addresses take precedence.
  */
 export const servicePlace = ({ service }: Instance, type: number, wan: boolean): Place | undefined =>
   place(choicesOf(service, wan), type)
 
-/** The same for a node. */
+/** Like {@link serviceDnsAddress}, for a node. */
 export const nodePlace = (node: Node, type: number, wan: boolean): Place | undefined =>
   place(choicesOf(node, wan), type)
 
-/** The port that an instance is reached at. */
 export function servicePort(instance: Instance, wan: boolean): number {
   return (wan ? remotePerspective : localPerspective).service(instance.service).port
 }

@@ -4,41 +4,37 @@ import { Orders } from './orders.js'
 import type { AnswerSet } from './records.js'
 import { serialAt, serialOf } from './serial.js'
 
-/**
- * Encoded variants of one answer, each with another order: so many, unless it takes more for each instance to be first
- * in one.
- */
+/** Target number of encoded orderings per answer. More are used if needed for each instance to come first in one. */
 const usualVariants = 16
-/** Bytes that the variants of one answer may take together; large answers have fewer variants. */
+/** Maximum total size of one answer's variants; large answers get fewer variants. */
 const maxBytes = 128 * 1024
 /**
- * A variant is given out so often before the next order takes its place; less often where the variants do not hold
- * every instance first.
+ * How often a variant is served before it is replaced. Lower if there are too few variants for each instance to come
+ * first.
  */
 const servesOfVariant = 64
 const servesOfFewVariants = 16
 /**
- * Milliseconds for which a variant is given out whatever the number: under load, writing orders would take more time
- * than sending them, and within so short a time nobody can tell them apart.
+ * Minimum lifetime of a variant in milliseconds. Under load, re-encoding would otherwise cost more than sending, and
+ * clients cannot notice over so short a time.
  */
 const minAge = 100
 
 /**
- * An answer set in encoded form, ready to be sent: several variants with different orders, made as they are needed and
- * given out at random. It is right while its topics stand still, its settings are the present ones and its time has not
- * passed.
+ * An encoded answer set, ready to send. Variants with different record orders are encoded on demand and served at
+ * random. It stays valid until its topics or the settings change, or it expires.
  */
 export class KeptAnswer {
   readonly #epoch: number
   readonly #expires: number
-  /** Right for any time. */
+  /** Never expires and contains no serial number. */
   readonly #isTimeless: boolean
   readonly #isDated: boolean
-  /** By the monotonic count: when the serial number in the variants is over. */
+  /** Monotonic time at which the serial number in the variants becomes stale. */
   #secondEnds = 0
   readonly #write: (order: readonly number[]) => Buffer
   readonly #random: () => number
-  /** The variant for the client that asked first. */
+  /** The variant for the first client. */
   readonly first: Buffer
   readonly #topics: readonly Topic[]
   readonly #indexes: readonly number[]
@@ -51,8 +47,8 @@ export class KeptAnswer {
   readonly #maxUses: number
 
   /**
-   * `write` encodes the set in an order. What it gave belongs to this object, which hands it out again and again:
-   * receivers may change its id and nothing else.
+   * `write` encodes the set in a given order. This object owns and reuses the buffers, so callers may change only the
+   * message ID.
    */
   constructor(
     set: AnswerSet,
@@ -82,7 +78,7 @@ export class KeptAnswer {
     this.#maxUses = count < this.#orders.rounds ? servesOfFewVariants : servesOfVariant
   }
 
-  /** Whether nothing that the answer rests on has changed, and its time has not passed. */
+  /** Whether the answer's dependencies are unchanged and it has not expired. */
   isCurrent(epoch: number): boolean {
     if (epoch !== this.#epoch) return false
     for (let at = 0; at < this.#topics.length; at++) {
@@ -94,7 +90,7 @@ export class KeptAnswer {
     return now < this.#expires
   }
 
-  /** The next packet to send, with an id of no meaning. */
+  /** Returns the next packet to send. The caller must set its ID. */
   take(): Buffer {
     if (this.#hasOneOrder) return this.first
     const at = this.#variants.length === 1 ? 0 : Math.floor(this.#random() * this.#variants.length)
@@ -114,14 +110,14 @@ export class KeptAnswer {
     return fresh
   }
 
-  /** Gives all variants the present serial number, which costs less than to write them again each second. */
+  /** Updates the serial number in all variants, which is cheaper than re-encoding them every second. */
   #date(now: number): void {
     const wall = this.#clock.now()
     this.#secondEnds = now + 1000 - (wall % 1000)
     for (const variant of this.#variants) if (variant !== undefined) writeSerial(variant, wall)
   }
 
-  /** Bytes that the variants take, or will take once all are made. */
+  /** Total size of the variants once all are encoded. */
   get bytes(): number {
     return this.#variants.length * this.first.length
   }
@@ -132,7 +128,7 @@ function writeSerial(packet: Buffer, now: number): void {
   if (at !== undefined) packet.writeUInt32BE(serialOf(now), at)
 }
 
-/** Whole rounds of orders where that is possible, so that each unit is first in equally many variants. */
+/** Prefers whole rounds of orders, so that each unit comes first in the same number of variants. */
 function variantCount(rounds: number, size: number): number {
   if (rounds === 1) return 1
   const affordable = Math.max(2, Math.floor(maxBytes / size))

@@ -1,11 +1,11 @@
 import packet, { type Answer, type RecordType } from 'dns-packet'
 import type { DnsServer } from './server.js'
 
-/** What a question was answered with, as people read it. */
+/** A DNS answer in human-readable form. */
 interface Found {
   /** `NOERROR`, `NXDOMAIN` and so on. */
   readonly code: string
-  /** The answer section, as zone files write it; `ttl` in seconds. */
+  /** The answer section in zone file notation; `ttl` is in seconds. */
   readonly records: readonly {
     readonly name: string
     readonly type: string
@@ -17,8 +17,8 @@ interface Found {
 const loopback = '127.0.0.1'
 
 /**
- * Asks a DNS server of this process, as a client of this machine would over TCP: the answer is whole, and no recursor
- * is asked for it.
+ * Queries the in-process DNS server as a local TCP client would. The answer is not truncated, and recursion is not
+ * requested.
  */
 export async function lookUp(server: Pick<DnsServer, 'answer'>, name: string, type: string): Promise<Found> {
   const question = packet.encode({ type: 'query', id: 1, questions: [{ name, type: type as RecordType, class: 'IN' }] })

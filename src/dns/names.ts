@@ -1,14 +1,14 @@
 import { recordType } from './protocol.js'
 
-/** Which domains the zone answers for, lower-case and without a dot at the end; `altDomain` '' is none. */
+/** The domains served, lowercase and without a trailing dot. `altDomain` is '' if not set. */
 export interface Zones {
   readonly domain: string
   readonly altDomain: string
 }
 
 /**
- * What a question's name asks for. Subjects are lower-case. `datacenter` '' is the local one; it is lower-case, and so
- * compared without regard to case. `zone` is the domain the name was asked in, for SOA and NS.
+ * A parsed question name. Subjects and `datacenter` are lowercase; '' is the local datacenter. `zone` is the queried
+ * domain, for SOA and NS records.
  */
 export type NamedQuestion =
   | {
@@ -26,10 +26,9 @@ export type NamedQuestion =
   | { readonly kind: 'outside' }
 
 /**
- * Reads a name as Consul 1.10 does: the zone is cut off, then labels are scanned from the right for the word that says
- * what the name is about; what stands right of that word may be one datacenter, what stands left of it is the subject.
- * `labels` are as they came, `type` is the question's type: SOA and NS are asked of the zone whatever stands before it,
- * and in SRV questions the word `service` may be left out (RFC 2782).
+ * Parses a name as Consul 1.10 does: strips the zone, then scans the labels from the right for a keyword such as
+ * `service`. An optional datacenter follows the keyword and the subject precedes it. `labels` are in their original
+ * case. SOA and NS questions refer to the zone whatever precedes it, and SRV questions may omit `service` (RFC 2782).
  */
 export function readName(labels: readonly string[], type: number, zones: Zones): NamedQuestion {
   const lower = labels.map(label => label.toLowerCase())
@@ -50,7 +49,7 @@ function zoneOf(lower: readonly string[], zones: Zones): string | undefined {
       && parts.every((part, at) => lower[lower.length - parts.length + at] === part)
     )
   })
-  // One domain may be part of the other, so try the longer one first.
+  // One domain may be a suffix of the other, so try the longer one first.
   return inside.sort((a, b) => b.length - a.length)[0]
 }
 
@@ -74,13 +73,13 @@ function readSubject(labels: readonly string[], type: number, zone: string): Nam
       return { kind: 'query', zone, query: subject.join('.'), datacenter }
     case 'addr':
       return subject.length === 1 ? { kind: 'address', zone, digits: subject[0] ?? '', datacenter } : unknown
-    // Names of the service mesh are valid but have no records.
+    // Service mesh names are valid but have no records.
     default:
       return unknown
   }
 }
 
-/** `_web._tcp` (any instance), `_web._v1` (with that tag), or `[tag.]web`, where a tag may hold dots. */
+/** Parses `_web._tcp` (any instance), `_web._v1` (with that tag), or `[tag.]web`, where the tag may contain dots. */
 function serviceAndTag(subject: readonly string[]): { service: string; tag: string } {
   const [first = '', second = ''] = subject
   if (subject.length === 2 && first.startsWith('_') && second.startsWith('_')) {
@@ -89,7 +88,7 @@ function serviceAndTag(subject: readonly string[]): { service: string; tag: stri
   return { service: subject.at(-1) ?? '', tag: subject.slice(0, -1).join('.') }
 }
 
-/** The address that a name under `in-addr.arpa` or `ip6.arpa` stands for, if it is a whole one. */
+/** Returns the address for a name under `in-addr.arpa` or `ip6.arpa`, if it is complete. */
 function reverseAddress(lower: readonly string[]): Uint8Array | undefined {
   const digits = lower.slice(0, -2).reverse()
   if (
@@ -106,8 +105,9 @@ function reverseAddress(lower: readonly string[]): Uint8Array | undefined {
 }
 
 /**
- * Whether a text can be a name in an answer: labels of 1 to 63 letters, digits, hyphens and underscores, 253 characters
- * in all. Catalogs hold node names and addresses that cannot; those have to be said in another way or left out.
+ * Whether a string is a valid name for an answer: labels of 1 to 63 letters, digits, hyphens and underscores, and at
+ * most 253 characters. Node names and addresses in the catalog may be invalid, and must then be encoded differently or
+ * omitted.
  */
 export const isDomainName = (text: string): boolean =>
   text.length <= 253 && /^[a-z0-9_-]{1,63}(?:\.[a-z0-9_-]{1,63})*$/i.test(text)

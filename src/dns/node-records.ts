@@ -10,8 +10,8 @@ import { recordType } from './protocol.js'
 import type { AnswerSet, DnsRecord } from './records.js'
 
 /**
- * The answer for `<node>.node`: its address whatever its health, and its metadata as texts. A node whose address is a
- * host name is an alias, and so has its CNAME record for every other type (RFC 1034, 3.6.2).
+ * Answers `<node>.node` with the node's address, regardless of health, and its metadata as TXT records. A node whose
+ * address is a host name is an alias, so its CNAME is returned for every other type (RFC 1034, 3.6.2).
  */
 export function answerNode(gathering: Gathering, ask: Ask, named: NamedQuestion & { kind: 'node' }): AnswerSet {
   const { A, AAAA, ANY, TXT } = recordType
@@ -43,8 +43,8 @@ function placeRecords(gathering: Gathering, ask: Ask, node: Node, wan: boolean):
 }
 
 /**
- * The answer for `<hex>.addr`: the address that the name itself says. Asked for the other family, it goes along as
- * additional. Answers are owned by the name in lower case, as Consul's are.
+ * Answers `<hex>.addr` with the address encoded in the name. If the question is for the other family, the record goes
+ * in the additional section. The owner name is lowercase, as in Consul.
  */
 export function answerAddress(gathering: Gathering, ask: Ask, named: NamedQuestion & { kind: 'address' }): AnswerSet {
   if (!gathering.isLocal(named.datacenter) && !gathering.isKnown(named.datacenter)) return noSuchName(gathering, ask)
@@ -57,8 +57,8 @@ export function answerAddress(gathering: Gathering, ask: Ask, named: NamedQuesti
 }
 
 /**
- * A node's metadata as TXT records, `key=value` each (RFC 1464); keys that begin with `rfc1035-` give their value
- * alone.
+ * Returns a node's metadata as `key=value` TXT records (RFC 1464). Keys that start with `rfc1035-` yield only their
+ * value.
  */
 export function metadataRecords(gathering: Gathering, node: Node, name: string, ttl: number): DnsRecord[] {
   return Object.entries(node.meta ?? {}).map(([key, value]) =>

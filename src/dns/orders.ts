@@ -1,9 +1,9 @@
 import { shuffled } from '../common/shuffled.js'
 
 /**
- * A never-ending row of orders for the units of an answer. Each round shuffles them afresh and then gives every
- * rotation of that order once, so over any whole number of rounds each unit has been at each place equally often:
- * first, and also behind the cut of an answer that does not hold them all.
+ * An endless sequence of orders for an answer's units. Each round shuffles the units and yields every rotation once, so
+ * over whole rounds each unit takes each position equally often, including the first and those cut from a truncated
+ * answer.
  */
 export class Orders {
   readonly #count: number
@@ -18,7 +18,7 @@ export class Orders {
     this.#random = random
   }
 
-  /** How many different orders a round has. */
+  /** Number of orders in a round. */
   get rounds(): number {
     return this.#fixed ? 1 : Math.max(1, this.#count)
   }

@@ -3,13 +3,13 @@ import type { Cutting } from './truncate.js'
 import type { Zones } from './names.js'
 
 /**
- * The settings that answers depend on, made ready for use: TTLs in whole seconds, service TTLs sorted. Rebuilt when
+ * The settings that answers depend on, preprocessed: TTLs in whole seconds and service TTLs sorted. Rebuilt when the
  * settings change.
  */
 export interface Profile extends Zones, Cutting {
   readonly datacenter: string
   readonly nodeTtl: number
-  /** TTL of a service's answers; the name is compared as it is given, in lower case. */
+  /** Returns the TTL for a lowercase service name. */
   readonly serviceTtl: (service: string) => number
   readonly onlyPassing: boolean
   readonly aRecordLimit: number
@@ -18,7 +18,6 @@ export interface Profile extends Zones, Cutting {
   readonly soa: Settings['dns']['soa']
 }
 
-/** Prepares settings for answering. */
 export function profileOf(settings: Settings): Profile {
   const { dns } = settings
   return {
@@ -40,11 +39,11 @@ export function profileOf(settings: Settings): Profile {
   }
 }
 
-/** Seconds as a record carries them; parts of a second are cut off. */
+/** Converts milliseconds to a record TTL in whole seconds, rounding down. */
 export const wholeSeconds = (milliseconds: number): number =>
   Math.min(0x7fffffff, Math.max(0, Math.floor(milliseconds / 1000)))
 
-/** By exact name, else the longest `prefix*` that fits, else 0; `*` is the prefix of no letters. */
+/** Matches the exact name, then the longest `prefix*`, and defaults to 0. `*` alone matches every name. */
 function serviceTtls(written: Settings['dns']['serviceTtl']): (service: string) => number {
   const exact = new Map<string, number>()
   const prefixes: { prefix: string; ttl: number }[] = []

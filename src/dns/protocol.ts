@@ -14,7 +14,7 @@ export const recordType = {
   ANY: 255,
 } as const
 
-/** Record classes. Everything in the zone is IN; a question may say ANY. */
+/** Record classes. All records in the zone are IN; a question may use ANY. */
 export const recordClass = { IN: 1, ANY: 255 } as const
 
 /** Response codes. BADVERS (16) needs an OPT record to carry its upper bits. */
@@ -30,14 +30,14 @@ export const headerFlag = {
   checkingDisabled: 0x0010,
 } as const
 
-/** The header's opcode bits; only 0, a standard query, is answered. */
+/** The header's opcode bits. Only 0, a standard query, is supported. */
 export const opcodeMask = 0x7800
 
 /** Bytes of a header. */
 export const headerSize = 12
 /** Bytes of an OPT record without options: root name, type, size, extended flags, length. */
 export const optSize = 11
-/** The largest UDP answer to a client that does not speak EDNS (RFC 1035). */
+/** The largest UDP answer to a client without EDNS (RFC 1035). */
 export const plainUdpSize = 512
 /** Option code of the EDNS client subnet (RFC 7871). */
 export const clientSubnetOption = 8

@@ -1,9 +1,6 @@
 import { clientSubnetOption, headerSize, opcodeMask, headerFlag, recordType } from './protocol.js'
 
-/**
- * EDNS as a client sent it: the size it can take, its DO bit, its version, and the client subnet option if there was
- * one.
- */
+/** A client's EDNS parameters: UDP payload size, version, DO bit and client subnet option. */
 export interface Edns {
   readonly udpSize: number
   readonly version: number
@@ -12,27 +9,26 @@ export interface Edns {
   readonly subnet: Uint8Array | undefined
 }
 
-/** A question as it came, with what an answer has to repeat. */
+/** A parsed query, including the parts that the answer must echo. */
 export interface Query {
   readonly id: number
   /** The header's second word. */
   readonly flags: number
-  /** Labels as spelled. */
+  /** Labels in their original case. */
   readonly labels: readonly string[]
-  /** Where in a packet the question's name and the names it ends in stand, for other names to point at. */
+  /** Packet offsets of the question name and its suffixes, for name compression. */
   readonly offsets: ReadonlyMap<string, number>
   readonly type: number
   readonly class: number
-  /** The question section's bytes, to be repeated in the answer. */
+  /** The raw question section, echoed in the answer. */
   readonly question: Buffer
   readonly edns: Edns | undefined
 }
 
 /**
- * Where the parts of a query lie, for a look into the answer cache without building anything. Reused from packet to
- * packet. `questionEnd` is behind the question; `optEnd` behind the OPT record's fixed part (or the question without
- * one), so bytes 2 to `optEnd` say everything that an answer depends on but for a client subnet, which lies from
- * `subnetStart` to `subnetEnd`.
+ * Offsets of a query's parts, for an answer cache lookup without parsing. Reused across packets. `questionEnd` is the
+ * end of the question; `optEnd` is the end of the OPT record's fixed part, or of the question if there is none. Bytes 2
+ * to `optEnd` determine the answer, together with the client subnet at `subnetStart` to `subnetEnd`.
  */
 export interface Layout {
   questionEnd: number
@@ -40,11 +36,11 @@ export interface Layout {
   optStart: number
   subnetStart: number
   subnetEnd: number
-  /** Whether the query is of the one shape that nearly all have: one question and at most an OPT record behind it. */
+  /** Whether the query has the common form: one question, followed by at most an OPT record. */
   usual: boolean
 }
 
-/** An empty layout to hand to {@link layOut}. */
+/** Returns an empty layout for {@link scanQuery}. */
 export const newLayout = (): Layout => ({
   questionEnd: 0,
   optEnd: 0,
@@ -55,8 +51,8 @@ export const newLayout = (): Layout => ({
 })
 
 /**
- * Finds the parts of a query. False for a packet that is not one well-formed question. Bytes behind the last record are
- * ignored.
+ * Fills in the layout of a query. Returns false unless the packet holds exactly one well-formed question. Trailing
+ * bytes are ignored.
  */
 export function layOut(packet: Buffer, layout: Layout): boolean {
   if (packet.length < headerSize + 5 || packet[4] !== 0 || packet[5] !== 1) return false
@@ -70,7 +66,7 @@ export function layOut(packet: Buffer, layout: Layout): boolean {
   const additional = packet.readUInt16BE(10)
   layout.usual = before === 0 && additional <= 1
   let at = layout.questionEnd
-  // A query carries two records besides its question at the very most (IXFR's SOA; OPT and a signature).
+  // Besides the question, a query has at most an IXFR's SOA record, an OPT record and a signature.
   if (before > 1 || additional > 2) return false
   for (let left = before + additional; left > 0; left--) {
     at = skipRecord(packet, at, left <= additional, layout)
@@ -80,8 +76,8 @@ export function layOut(packet: Buffer, layout: Layout): boolean {
 }
 
 /**
- * Behind the record at `at`, or -1. An OPT record is noted in `layout`; a second one makes the packet malformed (RFC
- * 6891).
+ * Returns the offset after the record at `at`, or -1. Records an OPT record in `layout`; a second one makes the packet
+ * malformed (RFC 6891).
  */
 function skipRecord(packet: Buffer, at: number, additional: boolean, layout: Layout): number {
   const nameEnd = endOfName(packet, at, true)
@@ -113,8 +109,8 @@ function findSubnet(packet: Buffer, start: number, end: number, layout: Layout):
 }
 
 /**
- * Behind the name at `at`; -1 when it runs out of the packet or is longer than 255 bytes. A pointer ends it, where one
- * is allowed.
+ * Returns the offset after the name at `start`, or -1 if it overruns the packet or exceeds 255 bytes. If `pointers` is
+ * set, a compression pointer ends the name.
  */
 export function endOfName(packet: Buffer, start: number, pointers: boolean): number {
   let at = start
@@ -128,10 +124,7 @@ export function endOfName(packet: Buffer, start: number, pointers: boolean): num
   return -1
 }
 
-/**
- * Reads a query whose parts were found. Nothing in it refers to the packet's memory, which is free for others
- * afterwards.
- */
+/** Parses a scanned query. The result does not reference the packet's memory, so the packet can be reused. */
 export function readQuery(packet: Buffer, layout: Layout): Query {
   const labels: string[] = []
   const starts: number[] = []
@@ -163,17 +156,16 @@ export function readQuery(packet: Buffer, layout: Layout): Query {
 }
 
 /**
- * Whether a packet is a query at all: a whole header without the response bit. Anything else gets no answer, lest two
- * servers chat.
+ * Whether a packet has a complete header without the response bit. Other packets get no answer, to prevent loops
+ * between servers.
  */
 export const isQuery = (packet: Buffer): boolean => packet.length >= headerSize && ((packet[2] ?? 0) & 0x80) === 0
 
 /**
- * Whether flags say a standard query. Answering a NOTIFY or an UPDATE as one would tell its sender that it was carried
- * out.
+ * Whether the opcode is a standard query. Answering a NOTIFY or UPDATE as one would tell the sender that it succeeded.
  */
 export const isStandardQuery = (flags: number): boolean => (flags & opcodeMask) === 0
 
-/** The flags of an answer that its query decides: opcode, recursion desired, checking disabled. */
+/** Returns the flags that an answer copies from its query: opcode, RD and CD. */
 export const repeatedFlags = (flags: number): number =>
   flags & (opcodeMask | headerFlag.recursionDesired | headerFlag.checkingDisabled)

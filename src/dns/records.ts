@@ -1,9 +1,8 @@
 import type { Topic } from '../catalog/index.js'
 
 /**
- * One resource record before it is encoded. Names are plain text without a dot at the end, TTLs are whole seconds,
- * addresses are 4 or 16 bytes. Records that belong to the same thing are the same object, so a set of them never holds
- * one twice.
+ * A resource record before encoding. Names have no trailing dot, TTLs are whole seconds, and addresses are 4 or 16
+ * bytes. Identical records share one object, so a Set deduplicates them.
  */
 export type DnsRecord =
   | { readonly type: 'A' | 'AAAA'; readonly name: string; readonly ttl: number; readonly address: Uint8Array }
@@ -30,12 +29,12 @@ export type DnsRecord =
       readonly minimum: number
     }
 
-/** Priority of every SRV record: instances of one service are equals, weights tell them apart. */
+/** Priority of every SRV record. Instances of a service differ only in weight. */
 export const srvPriority = 1
 
 /**
- * What one instance contributes: its answers, and the additional records that go with them. Units with the same `key`
- * say the same, and only the first of them in an answer's order is used.
+ * One instance's answer records and their additional records. Units with the same `key` are duplicates, and only the
+ * first in an answer is used.
  */
 export interface Unit {
   readonly key: string
@@ -44,39 +43,38 @@ export interface Unit {
 }
 
 /**
- * Everything there is to say to a question, before an order is chosen and before it is cut to a packet. It is right as
- * long as every topic in `sources` stays at its index and `maxAge` milliseconds have not passed (0: not to be kept at
- * all).
+ * The complete answer to a question, before ordering and truncation. It is valid while the index of every topic in
+ * `sources` is unchanged, for at most `maxAge` milliseconds (0: do not cache).
  */
 export interface AnswerSet {
   readonly rcode: number
   readonly authoritative: boolean
   readonly units: readonly Unit[]
-  /** Whether no two units have the same key, so that duplicates need not be looked for. */
+  /** Whether all unit keys are unique, so that deduplication can be skipped. */
   readonly distinct: boolean
-  /** Whether the units are equals, to be given in a new order each time. */
+  /** Whether the units are returned in a new random order each time. */
   readonly shuffled: boolean
-  /** Whether just the first unit is given: alternatives of a CNAME, of which a name can only have one. */
+  /** Whether only the first unit is returned, because a name can have only one CNAME. */
   readonly oneOf: boolean
-  /** Whether plain UDP clients get only so many: instances are alternatives, what is known of a node is not. */
-  readonly isCounted: boolean
   /**
-   * The most units to give, whatever the transport; 0: all. Leaving out more than these does not count as truncation.
+   * Whether the answer limit for plain UDP clients applies. It does for instances, which are alternatives, but not for
+   * a node's records.
    */
+  readonly isCounted: boolean
+  /** Maximum units on any transport; 0 means all. Applying this limit does not count as truncation. */
   readonly limit: number
   readonly authority: readonly DnsRecord[]
   readonly additional: readonly DnsRecord[]
   readonly sources: readonly Topic[]
   readonly maxAge: number
-  /** Whether a SOA record is in it, whose serial number changes with the time. */
+  /** Whether it contains a SOA record, whose serial number depends on the time. */
   readonly isDated: boolean
   /** EDNS client subnet scope: whether the answer depends on the client. */
   readonly perClient: boolean
 }
 
-/** A set of fixed records, each a unit of its own. */
+/** Wraps each record in its own unit. */
 export const unitsOf = (records: readonly DnsRecord[]): Unit[] =>
   records.map((record, at) => ({ key: String(at), answers: [record], additional: [] }))
 
-/** Whether a record carries an address. */
 export const isAddressRecord = (record: DnsRecord): boolean => record.type === 'A' || record.type === 'AAAA'

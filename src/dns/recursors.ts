@@ -14,14 +14,14 @@ import { RecursorAddress } from './recursor-address.js'
 import { isTruncated, udpSizeOf } from './truncate.js'
 import { exchange, type Upstream } from './upstream.js'
 
-/** Questions that may be under way to recursors at once; more fail at once rather than pile up sockets. */
+/** Maximum concurrent recursor queries. Further ones fail immediately instead of piling up sockets. */
 const maxInFlight = 512
-/** A recursor that fails is reported so often at most. */
+/** Minimum interval in ms between warnings about the same recursor. */
 const reportEvery = 10_000
-/** The size that muster's own questions to recursors allow for an answer; it passes every usual path whole. */
+/** EDNS payload size of muster's own recursor queries. It avoids fragmentation on common network paths. */
 const ownUdpSize = 1232
 
-/** Other servers that answer for names outside the zone. */
+/** Upstream servers that resolve names outside the zone. */
 export class Recursors {
   readonly #deps: { log: Logger; clock: Clock; random: () => number }
   #upstreams: readonly RecursorAddress[] = []
@@ -42,9 +42,9 @@ export class Recursors {
   }
 
   /**
-   * Hands a client's question on and gives back the first answer that says the name is there or is not, with the
-   * client's id. What is larger than the client or `udpAnswerSize` allow over UDP comes without its records, marked as
-   * cut. Undefined when no recursor gave one.
+   * Forwards a client's query and returns the first NOERROR or NXDOMAIN answer, with the client's ID. A UDP answer
+   * larger than the client or `udpAnswerSize` allows is returned without records and with TC set. Returns undefined if
+   * no recursor gave such an answer.
    */
   async forward(query: Query, transport: 'udp' | 'tcp', udpAnswerSize: number): Promise<Buffer | undefined> {
     const size = udpSizeOf(query, udpAnswerSize)
@@ -56,7 +56,7 @@ export class Recursors {
     return reply
   }
 
-  /** The addresses behind a name, and the names on the way there. Empty when no recursor knows the name. */
+  /** Resolves a name to its address records and the CNAMEs that lead to them. Empty if no recursor knows the name. */
   async lookUp(name: ExternalName, transport: 'udp' | 'tcp'): Promise<readonly DnsRecord[]> {
     const request = packet.encode({
       type: 'query',
@@ -117,7 +117,7 @@ export class Recursors {
     }
   }
 
-  /** An answer that was cut for UDP is asked for again over TCP; where that fails, the cut one is what there is. */
+  /** Retries a truncated UDP answer over TCP, and falls back to the truncated answer if that fails. */
   async #exchange(
     upstream: Upstream,
     transport: 'udp' | 'tcp',
@@ -139,8 +139,8 @@ export class Recursors {
 }
 
 /**
- * The client's question as muster sends it on, with `size` as the one it can take; its subnet goes along, other options
- * are between it and us.
+ * Builds the query to forward, advertising `size` as the payload size. The client subnet is passed on; other EDNS
+ * options are hop-by-hop.
  */
 function upstreamQuery(query: Query, size: number): Buffer {
   const header = Buffer.alloc(headerSize)
@@ -170,7 +170,7 @@ function upstreamQuery(query: Query, size: number): Buffer {
   return Buffer.concat([header, query.question, opt, ...option])
 }
 
-/** Header and question of an answer whose records are too many for the client, with the mark that says so. */
+/** Strips an oversized answer to its header and question, and sets TC. */
 function withoutRecords(answer: Buffer, query: Query): Buffer {
   const { edns } = query
   const opt =
@@ -184,10 +184,7 @@ function withoutRecords(answer: Buffer, query: Query): Buffer {
   return reply
 }
 
-/**
- * Whether a packet answers just this question: an answer for another one, or with another id, is a forgery or comes too
- * late.
- */
+/** Whether a packet answers this exact query. A different question or ID means a forged or late reply. */
 function isReplyTo(reply: Buffer, id: number, question: Buffer): boolean {
   return (
     reply.length >= headerSize + question.length
@@ -199,8 +196,8 @@ function isReplyTo(reply: Buffer, id: number, question: Buffer): boolean {
 }
 
 /**
- * Names may come back in other letters; lengths, type and class hold no byte that lower case would change into another
- * of them.
+ * Compares names case-insensitively, since a recursor may change the case. Lowercasing does not affect the length
+ * bytes.
  */
 const sameQuestion = (a: Buffer, b: Buffer): boolean =>
   a.equals(b)

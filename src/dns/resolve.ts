@@ -9,10 +9,10 @@ import type { AnswerSet } from './records.js'
 import { answerQuery, answerService } from './service-records.js'
 import { answerApex, answerReverse } from './zone-records.js'
 
-/** Names of the zone that may be followed from one to the next. */
+/** Maximum length of a chain of names followed inside the zone. */
 const deepest = 3
 
-/** An answer, or why recursors have to be asked: the name lies outside the zone, or an address has no name here. */
+/** An answer, or the reason to use the recursors: the name is outside the zone, or a reverse lookup found no name. */
 export type Resolution = AnswerSet | 'outside' | 'nameless'
 
 /** Answers a question from the catalog. */
@@ -31,11 +31,11 @@ export function resolve(gathering: Gathering, query: Query): Resolution {
   return gathering.unavailable && typeof resolution !== 'string' ? failure(gathering, rcode.SERVFAIL) : resolution
 }
 
-/** Answers a name of the zone that was found in place of an address; undefined for any other name. */
+/** Resolves a name in the zone that is used as an address; returns undefined for any other name. */
 export function resolveInside(gathering: Gathering, name: string, type: number, depth: number): AnswerSet | undefined {
   const named = readName(name.split('.'), type, gathering.profile)
   if (!('zone' in named)) return undefined
-  // The caller truncates the records behind a followed name, since it knows whether the client supports EDNS.
+  // The caller truncates the records of a followed name, since it knows whether the client supports EDNS.
   const resolution = answer(gathering, { name, zone: named.zone, type, edns: true, depth }, named)
   return typeof resolution === 'string' ? undefined : resolution
 }
@@ -65,8 +65,8 @@ function answer(gathering: Gathering, ask: Ask, named: NamedQuestion): Resolutio
   }
 }
 
-/** Prepared queries are those of the local datacenter; they fail over to others by themselves. */
+/** Only local prepared queries are served; they fail over to other datacenters themselves. */
 const isForeign = (gathering: Gathering, datacenter: string): boolean => !gathering.isLocal(datacenter)
 
-/** Whether a class is one that the zone has. */
+/** Whether the question class is IN or ANY. */
 export const isAnsweredClass = (question: number): boolean => question === 1 || question === recordType.ANY

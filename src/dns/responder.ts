@@ -21,18 +21,17 @@ import { isTruncated, limitsFor, maxAnswersOf, writeAnswer } from './truncate.js
 
 export type Transport = 'udp' | 'tcp'
 
-/** How new the catalog's view is, for `allow_stale` and `max_stale`. Not given: always as new as can be. */
+/** Staleness of the catalog, for `allow_stale` and `max_stale`. If absent, the catalog is always current. */
 export interface Freshness {
-  /** Passes when reads are as new as every write acknowledged before the call. */
+  /** Resolves once reads reflect every write acknowledged before the call. */
   barrier(): Promise<void>
-  /** Milliseconds since the view was known to be the newest. */
+  /** Milliseconds since the catalog was last known to be current. */
   age(): number
 }
 
-/** What answering needs. */
 export interface ResponderDeps {
   readonly sources: Sources
-  /** Whether the agent may answer from its state; asked for each query, so it has to be cheap. */
+  /** Whether the agent may answer from its state. Called for every query, so it must be cheap. */
   readonly ready: () => boolean
   readonly freshness?: Freshness
   readonly recursors: Recursors
@@ -49,15 +48,12 @@ interface Asked {
   readonly key: string | undefined
 }
 
-/** Rounds of asking elsewhere for one question: a name may lead to a query, whose instances lead to names. */
+/** Maximum fetch rounds for one question: a name may lead to a prepared query, whose instances lead to more names. */
 const maxRounds = 3
 
 const nothingLearned: Learned = { names: new Map(), queries: new Map(), views: new Map(), failed: false }
 
-/**
- * Turns packets into packets: from the cache of ready answers if it can, else from the catalog, else with the help of
- * recursors.
- */
+/** Answers DNS packets from the cache if possible, otherwise from the catalog or the recursors. */
 export class Responder {
   readonly #deps: ResponderDeps
   #profile: Profile
@@ -85,9 +81,9 @@ export class Responder {
   }
 
   /**
-   * The answer to a packet from `client` (an address); undefined when none is due. An answer that comes at once may be
-   * a ready one that is given out again at the next call, so it has to be sent or copied before that; with `copy` it is
-   * the receiver's own, as a ready answer may still be on its way out. Never throws and never rejects.
+   * Returns the answer to a packet from the address `client`, or undefined if it gets none. A synchronous answer may be
+   * a cached buffer that the next call reuses, so send or copy it before then. Set `copy` to get a private buffer, for
+   * when a cached one may still be queued for sending. Never throws or rejects.
    */
   respond(packet: Buffer, transport: Transport, client: string, copy = false): Buffer | undefined | Promise<Buffer> {
     const { counts } = this.#deps
@@ -121,10 +117,7 @@ export class Responder {
     return counts.timed(() => this.#attempt(asked))
   }
 
-  /**
-   * Nothing a stranger can send may take the process down, so whatever is thrown here becomes SERVFAIL and a line in
-   * the log.
-   */
+  /** Client input must never crash the process, so any exception is logged and becomes SERVFAIL. */
   #attempt(asked: Asked): Buffer | Promise<Buffer> {
     const failed = (thrown: unknown): Buffer => {
       if (thrown instanceof MusterError && thrown.code === 'ACL_NOT_FOUND') return this.#withoutToken(asked.query)
@@ -143,7 +136,7 @@ export class Responder {
     }
   }
 
-  /** Nothing is shown to the holder of a token that there is not, not even that a name is absent. */
+  /** Answers SERVFAIL: with an invalid token, DNS reveals nothing, not even that a name does not exist. */
   #withoutToken(query: Query): Buffer {
     this.#repeats.tell('warn', 'DNS queries are failing: the DNS token was deleted or has expired', '', {
       hint: 'run "muster acl agent-tokens", or "muster acl set-agent-token dns TOKEN"',
@@ -256,7 +249,7 @@ export class Responder {
     return this.#plain(query, rcode.REFUSED)
   }
 
-  /** An answer of nothing but a code. */
+  /** Encodes an answer with a response code and no records. */
   #plain(
     query: Query,
     code: number,
@@ -284,7 +277,7 @@ export class Responder {
     return freshness !== undefined && (!this.#settings.dns.allowStale || freshness.age() > this.#settings.dns.maxStale)
   }
 
-  /** One number for settings and permissions: both only count up. */
+  /** Combines the settings and permission epochs. The sum works because both only increase. */
   #currentEpoch(): number {
     return this.#epoch + (this.#deps.sources.access?.epoch ?? 0)
   }

@@ -5,20 +5,20 @@ import type { DnsAccess } from './gathering.js'
 
 type Holder = Pick<Caller, 'authorizer' | 'token'>
 
-/** Told of what is not shown for want of the right to read it, and of whose token that is; '' for none to name. */
+/** Called for each entry hidden by ACLs. `accessor` identifies the token, or is '' if there is none. */
 export type DnsRefused = (accessor: string, resource: 'node' | 'service', name: string) => void
 
 interface DnsRightsParts {
-  /** @throws MusterError for a token that there is not */
+  /** @throws MusterError if the token does not exist */
   readonly rights: { of(secret: string): Pick<Caller, 'authorizer' | 'token'> }
   readonly onRefused?: DnsRefused
-  /** The token that answers over DNS are filtered by; '' for none. */
+  /** Returns the token that filters DNS answers; '' for none. */
   readonly token: () => string
 }
 
 /**
- * What DNS may show. The token is looked up anew for each question, so that it counts at once that it has expired, was
- * deleted or may do something else. Where there is no such token nothing is answered.
+ * Filters DNS answers by the DNS token. The token is resolved for every query, so expiry, deletion and permission
+ * changes take effect immediately. If the token does not exist, queries fail.
  */
 export class DnsRights implements DnsAccess {
   readonly #parts: DnsRightsParts
@@ -83,8 +83,8 @@ export class DnsRights implements DnsAccess {
 }
 
 /**
- * Whether what a prepared query found may be shown: by the token of the query, or that of whoever asks where it has
- * none. Both throw ACL_NOT_FOUND for a token that there is not.
+ * Returns a filter for prepared query results that uses the query's token, or the caller's if the query has none.
+ * Throws ACL_NOT_FOUND if that token does not exist.
  */
 export const seesFound =
   (rights: DnsRightsParts['rights'], asker: () => string) =>

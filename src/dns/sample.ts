@@ -5,7 +5,7 @@ import type { Unit } from './records.js'
 
 /** Services with up to this many instances are never sampled. */
 const minSample = 256
-/** How long a response built from a sample is cached, in ms. Other instances get their turn after that. */
+/** How long an answer built from a sample is cached, in ms. A new sample is drawn after that. */
 const sampleLifetime = 250
 
 /**

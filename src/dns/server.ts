@@ -11,50 +11,45 @@ import { Responder, type Freshness, type Transport } from './responder.js'
 import { TcpListener } from './tcp.js'
 import { UdpListener } from './udp.js'
 
-/** What the DNS server is built on. */
 export interface DnsServerDeps {
   readonly settings: Settings
   readonly catalog: CatalogReads
   /**
-   * Whether the agent may answer from its state; until then everything in the zone is SERVFAIL. Asked for each query.
+   * Whether the agent may answer from its state. Until then, names in the zone get SERVFAIL. Called for every query.
    */
   readonly ready: () => boolean
   readonly log: Logger
   readonly metrics: DnsMetrics
   readonly clock: Clock
-  /** From 0 to below 1, for the order of answers. */
+  /** Returns a number in [0, 1), for shuffling answers. */
   readonly random: () => number
-  /** `<name>.query`; not given: none exists. */
+  /** Resolves `<name>.query`. If absent, no prepared queries exist. */
   readonly queries?: PreparedQueries
-  /** Other datacenters by lower-case name; not given: there are none. */
+  /** Returns another datacenter's catalog by lowercase name. If absent, there are no other datacenters. */
   readonly remote?: (datacenter: string) => CatalogReads | undefined
-  /**
-   * For catalogs that hold only what was asked about: a client agent's, and those of other datacenters. Not given: all
-   * of them are whole.
-   */
+  /** For partial catalogs: a client agent's, and those of other datacenters. If absent, all catalogs are complete. */
   readonly views?: DnsViews
-  /** What DNS may show; not given: everything. */
+  /** ACL filter for answers. If absent, everything is visible. */
   readonly access?: DnsAccess
-  /** For `allow_stale` and `max_stale`; not given: the catalog is never stale. */
+  /** For `allow_stale` and `max_stale`. If absent, the catalog is never stale. */
   readonly freshness?: Freshness
 }
 
-/** An address that is answered on, over UDP and TCP alike. */
+/** An address served over both UDP and TCP. */
 export interface DnsAddress {
   readonly address: string
   readonly port: number
 }
 
-/** The DNS server of an agent. */
 export interface DnsServer {
   /**
-   * Binds every address of `addresses.dns` to `ports.dns`, UDP and TCP on the same number; port 0 takes one that is
-   * free for all of them, -1 none. Rejects with DNS_LISTEN, and then nothing is bound.
+   * Binds every address in `addresses.dns` to `ports.dns`, for both UDP and TCP. Port 0 picks a port that is free on
+   * all of them; -1 disables DNS. Rejects with DNS_LISTEN, leaving nothing bound.
    */
   start(): Promise<void>
-  /** What is bound; empty before `start`. */
+  /** The bound addresses; empty before `start`. */
   readonly addresses: readonly DnsAddress[]
-  /** Takes over new settings at once; addresses and port stay as they were. */
+  /** Applies new settings immediately, except for the addresses and port. */
   update(settings: Settings): void
   /** Answers a query from within this process; undefined if it gets no response. */
   answer(packet: Buffer, transport: Transport, client: string): Buffer | undefined | Promise<Buffer>
@@ -62,7 +57,7 @@ export interface DnsServer {
   close(): Promise<void>
 }
 
-/** Makes a DNS server; it answers once it is started. */
+/** Creates a DNS server. Call `start` to begin listening. */
 export function createDnsServer(deps: DnsServerDeps): DnsServer {
   return new Listeners(deps)
 }
@@ -72,7 +67,7 @@ interface Listener {
   close(): Promise<void>
 }
 
-/** How often a free port is looked for that is free over UDP and TCP on every address. */
+/** Maximum attempts to find a port that is free for UDP and TCP on every address. */
 const maxAttempts = 20
 
 class Listeners implements DnsServer {
@@ -115,7 +110,7 @@ class Listeners implements DnsServer {
         this.#listeners = await this.#bindAll(addresses.dns, ports.dns)
       } catch (thrown) {
         if (!(thrown instanceof BindFailure)) throw thrown
-        // Another process may use the port of the other transport. Try another port only if none was configured.
+        // Another process may hold the port on the other transport. Retry only if no port was configured.
         if (ports.dns !== 0 || thrown.code !== 'EADDRINUSE' || attempt === maxAttempts) throw listenError(thrown)
       }
     }

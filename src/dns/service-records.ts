@@ -14,7 +14,7 @@ import { recordType } from './protocol.js'
 import type { AnswerSet, DnsRecord, Unit } from './records.js'
 import { sampleUnits } from './sample.js'
 
-/** What every instance of one answer shares. */
+/** Context shared by all instances in one answer. */
 interface Shared {
   readonly gathering: Gathering
   readonly ask: Ask
@@ -23,7 +23,7 @@ interface Shared {
   readonly wan: boolean
 }
 
-/** The answer for `<service>.service` and its longer forms. */
+/** Answers `<service>.service` and its longer forms. */
 export function answerService(gathering: Gathering, ask: Ask, named: NamedQuestion & { kind: 'service' }): AnswerSet {
   const { onlyPassing } = gathering.profile
   const healthy = gathering
@@ -39,7 +39,7 @@ export function answerService(gathering: Gathering, ask: Ask, named: NamedQuesti
   )
 }
 
-/** The answer for a prepared query, whose outcome may lie in another datacenter. */
+/** Answers a prepared query, whose result may come from another datacenter. */
 export function answerQuery(gathering: Gathering, ask: Ask, outcome: ResolvedQuery | undefined): AnswerSet {
   const service = outcome?.instances[0]?.service.name.toLowerCase() ?? ''
   const ttl = outcome?.ttl === undefined ? gathering.profile.serviceTtl(service) : wholeSeconds(outcome.ttl)
@@ -80,8 +80,7 @@ function answerInstances(
   const addresses = answersAddress(ask.type) ? unitsOf(instance => addressUnit(shared, instance)) : []
   if (addresses.length > 0)
     return answerSet(gathering, { ...parts, units: addresses, limit: gathering.profile.aRecordLimit })
-  // A name can have one CNAME and nothing beside it, so host names count only where there is no address, and then just
-  // one of them.
+  // A CNAME cannot coexist with other records, so use a host name only if there are no addresses, and use only one.
   const aliases = answersAddress(ask.type)
     ? unitsOf(instance => hostUnit(shared, instance))
     : instances.some(instance => targetOf(shared, instance) === 'address')
@@ -90,13 +89,12 @@ function answerInstances(
   return aliases.length === 0 ? noData(gathering, ask) : answerSet(gathering, { ...parts, units: aliases, oneOf: true })
 }
 
-/** TXT too: Consul 1.10 answers a question for TXT with a service's addresses too. */
+/** Includes TXT, because Consul 1.10 answers a TXT question for a service with its addresses. */
 const answersAddress = (type: number): boolean =>
   type === recordType.A || type === recordType.AAAA || type === recordType.ANY || type === recordType.TXT
 
 /**
- * For a type that instances have nothing of: the CNAME record of a service whose instances all are host names (RFC
- * 1034, 3.6.2).
+ * Returns the CNAME for a non-address question about a service whose instances all have host names (RFC 1034, 3.6.2).
  */
 function aliasUnit(shared: Shared, instance: Instance): Unit | undefined {
   const target = targetOf(shared, instance)
@@ -108,7 +106,7 @@ function aliasUnit(shared: Shared, instance: Instance): Unit | undefined {
 const targetOf = (shared: Shared, instance: Instance): ReturnType<typeof leadsTo> =>
   leadsTo(shared.ask, type => placeOf(shared, instance, type))
 
-/** Where an instance is, for a question of a type. */
+/** Returns an instance's address for a question type. */
 function placeOf({ ask, wan }: Shared, instance: Instance, type: number): Place | undefined {
   const own = servicePlace(instance, type, wan)
   const node = nodePlace(instance.node, type, wan)
@@ -167,7 +165,7 @@ function srvTarget(shared: Shared, instance: Instance): Target | undefined {
   const node = nodePlace(instance.node, recordType.ANY, wan)
   if (own === undefined || isItself(own, ask))
     return node === undefined ? undefined : nodeTarget(shared, instance, node)
-  // For clients on other machines a loopback address is useless, so give them the node's.
+  // A loopback address is useless to clients on other machines, so return the node's address.
   if ('ip' in own && isLoopback(own.ip) && node !== undefined && 'ip' in node && !isLoopback(node.ip))
     return nodeTarget(shared, instance, node)
   if ('ip' in own) return addressTarget(shared, own.ip)

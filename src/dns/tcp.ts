@@ -3,30 +3,26 @@ import { errorMessage } from '../common/errors.js'
 import type { Logger } from '../telemetry/index.js'
 import type { Responder } from './responder.js'
 
-/** Limits of what clients over TCP may take up. */
+/** Resource limits for TCP clients. */
 export interface TcpLimits {
   /**
-   * Connections to one listener; for one more the oldest is closed, so that no client can shut others out by holding
-   * many.
+   * Maximum connections per listener. A new one closes the oldest, so a client cannot lock others out by holding many.
    */
   readonly connections: number
-  /** Milliseconds that a connection may stay without a question or the taking of an answer. */
+  /** Idle timeout in milliseconds. */
   readonly idle: number
-  /** Answers that one connection may be waiting for; its next questions are read when they are done. */
+  /** Maximum pending answers per connection. Further queries are read once they complete. */
   readonly pending: number
   /**
-   * Questions of all connections that are answered before everything else the process does has its turn, questions over
-   * UDP first of all.
+   * Maximum queries answered per event loop turn across all connections, so that other work, especially UDP, is not
+   * starved.
    */
   readonly perTurn: number
 }
 
 const usualLimits: TcpLimits = { connections: 1024, idle: 10_000, pending: 64, perTurn: 32 }
 
-/**
- * Answers queries that come over connections, several in a row or at once; answers come in the order in which they are
- * ready.
- */
+/** Serves DNS over TCP, including pipelined queries. Answers are sent in completion order. */
 export class TcpListener {
   readonly #server: Server
   readonly #sockets: Set<Socket>
@@ -40,7 +36,7 @@ export class TcpListener {
     this.port = port
   }
 
-  /** Rejects with the system's error when the address cannot be bound. */
+  /** Rejects with the system error if the address cannot be bound. */
   static open(
     address: string,
     port: number,
@@ -85,7 +81,7 @@ export class TcpListener {
   }
 }
 
-/** Lets connections answer one question each in turn, a few in each round of the event loop. */
+/** Schedules connections round-robin, one query each, with a limit per event loop turn. */
 class Turns {
   readonly #perTurn: number
   readonly #waiting = new Set<Connection>()
@@ -106,7 +102,7 @@ class Turns {
   }
 
   #run(): void {
-    // A connection with more queries goes to the end of the queue, so that all get their turn.
+    // A connection with more queries goes to the back of the queue.
     let left = this.#perTurn
     for (const connection of this.#waiting) {
       if (left-- === 0) {
@@ -119,7 +115,7 @@ class Turns {
   }
 }
 
-/** One client: takes its stream apart into messages, and frames the answers. */
+/** One client connection: splits the stream into messages and frames the answers. */
 class Connection {
   readonly #socket: Socket
   readonly #responder: Responder
@@ -156,7 +152,7 @@ class Connection {
     })
   }
 
-  /** Answers the complete queries received so far, and reads no more until then. */
+  /** Pauses reading until the complete queries received so far are answered. */
   #work(): void {
     if (!this.#hasMessage()) {
       this.#socket.resume()
@@ -166,13 +162,13 @@ class Connection {
     if (this.#mayAnswer()) this.#turns.add(this)
   }
 
-  /** Answers one question, as far as the client keeps up with reading and nothing is in arrears. */
+  /** Answers one query, unless the socket has backpressure or too many answers are pending. */
   turn(): void {
     const message = this.#mayAnswer() ? this.#nextMessage() : undefined
     if (message === undefined) return
     const answer = this.#responder.respond(message, 'tcp', this.#client)
     if (answer === undefined) {
-      // Close the connection: a client that sends something else than queries does not speak DNS.
+      // Close the connection: a client that sends anything other than queries does not speak DNS.
       this.#socket.destroy()
       return
     }
@@ -208,7 +204,7 @@ class Connection {
   }
 
   #send(answer: Buffer): void {
-    // A copy with the length before it, as the stream keeps what it is given and the answer's bytes are used again.
+    // Copy the answer after its length prefix: the stream retains the buffer, and cached answers are reused.
     const framed = Buffer.allocUnsafe(2 + answer.length)
     framed.writeUInt16BE(answer.length)
     answer.copy(framed, 2)

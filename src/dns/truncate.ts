@@ -7,33 +7,30 @@ import { isAddressRecord, type AnswerSet, type DnsRecord, type Unit } from './re
 export interface Limits {
   readonly answers: number
   readonly bytes: number
-  /**
-   * Whether bytes are counted as if no name were compressed: for plain old clients, some of which unpack into 512
-   * bytes.
-   */
+  /** Whether to measure the uncompressed size, since some clients without EDNS unpack into 512 bytes. */
   readonly uncompressed: boolean
-  /** Whether answers that are fewer because of `answers` alone are marked as cut. */
+  /** Whether to set TC when records are dropped only because of the `answers` limit. */
   readonly marksFewerAnswers: boolean
-  /** Bytes that no packet may exceed, not even for the one answer that always stays. */
+  /** Hard size limit, which applies even to the one answer that is otherwise always included. */
   readonly maxBytes: number
 }
 
-/** Settings that decide how an answer is cut and written. */
+/** Settings that control how answers are truncated and encoded. */
 export interface Cutting {
   readonly udpAnswerLimit: number
-  /** The most bytes of a UDP answer, whatever the client says it can take. */
+  /** Maximum size of a UDP answer in bytes, regardless of what the client advertises. */
   readonly udpAnswerSize: number
   /**
-   * Whether a cut answer says so (TC). Not given: where answers did not fit, and in SRV answers also where
-   * `udpAnswerLimit` cut; there is no such mark on addresses that are fewer by that limit alone, because HAProxy takes
-   * it for a failure. True: in all of these. False: never.
+   * Whether to set TC on a truncated answer. By default it is set if answers did not fit, or if `udpAnswerLimit`
+   * dropped SRV records, but not if that limit only dropped addresses, because HAProxy treats TC as a failure. True
+   * sets it in all of these cases, false in none.
    */
   readonly enableTruncate: boolean | undefined
   readonly disableCompression: boolean
   readonly recursionAvailable: boolean
 }
 
-/** Plain UDP clients never get more answers than this, whatever `udp_answer_limit` says. */
+/** Upper bound on `udp_answer_limit` for UDP clients without EDNS. */
 const maxPlainUdpAnswers = 8
 /** Consul keeps this many bytes of a packet free. */
 const spare = 7
@@ -42,12 +39,11 @@ const maxUdpSize = 65_507
 /** 64 KiB less a header and the terminating byte, as Consul counts. */
 const maxTcpSize = 65_523
 
-/** The limits of a query's answer over a transport. */
+/** Returns the limits for the answer to a query on a transport. */
 export function limitsFor(query: Query, transport: 'udp' | 'tcp', cutting: Cutting): Limits {
   const isSrv = query.type === recordType.SRV
   if (transport === 'tcp') {
-    // More records than these never fit: an SRV record is never shorter than 1/1024 of the bytes, an A record than
-    // 1/4096.
+    // More records never fit: an SRV record takes at least 1/1024 of the maximum size, an A record 1/4096.
     return {
       answers: isSrv ? 1024 : 4096,
       bytes: maxTcpSize,
@@ -77,22 +73,25 @@ export function limitsFor(query: Query, transport: 'udp' | 'tcp', cutting: Cutti
   }
 }
 
-/** An upper bound on the instances in one response: none takes fewer bytes than an A record with a compressed name. */
+/**
+ * Returns an upper bound on the instances in one answer. Each takes at least the size of an A record with a compressed
+ * name.
+ */
 export const maxAnswersOf = ({ answers, bytes }: Limits): number => Math.min(answers, Math.ceil(bytes / 16))
 
 /**
- * Bytes of the largest UDP answer to a query: what the client says it can take, at least 512, and no more than
+ * Returns the maximum UDP answer size for a query: the client's advertised size, at least 512 and at most
  * `udp_answer_size`.
  */
 export const udpSizeOf = (query: Query, udpAnswerSize: number): number =>
   Math.min(Math.max(plainUdpSize, query.edns?.udpSize ?? 0), udpAnswerSize, maxUdpSize)
 
 /**
- * Writes an answer set in an order (positions of its units), cut to what the packet may hold: the authority section
- * goes first, then metadata texts, then answers from the end, each with its additional records. One answer stays even
- * when it alone is too big for the client, unless it is larger than any packet may be. TC says that an answer or its
- * address did not fit, so that the client asks again over TCP, see {@link Cutting}; for texts alone nobody has to (RFC
- * 2181, 9).
+ * Encodes an answer set in `order` (indexes of its units), truncated to fit. Drops the authority section first, then
+ * metadata TXT records, then answers from the end along with their additional records. One answer is always included,
+ * even if too large for the client, unless it exceeds the hard limit. TC is set if an answer or its address did not
+ * fit, so that the client retries over TCP (see {@link TruncationSettings}), but not for dropped TXT records (RFC 2181,
+ * 9).
  */
 export function writeAnswer(
   set: AnswerSet,
@@ -105,7 +104,7 @@ export function writeAnswer(
   const limits = set.isCounted ? limitsOfClient : { ...limitsOfClient, answers: Number.POSITIVE_INFINITY }
   const units = choose(set, order, limits.answers)
   const all: DnsRecord[] = []
-  // Plain loops here and below: an answer may have thousands of records, and is put together again for each order.
+  // Plain loops here and below for speed: an answer may have thousands of records and is rebuilt for each order.
   for (const unit of units) for (const record of unit.answers) all.push(record)
   const base: Message = {
     query,
@@ -126,16 +125,16 @@ export function writeAnswer(
     : { ...base, additional: additionalOf(units, all.length, set, true) }
   const packet = fitting(counted, limits, compress)
   if (packet !== undefined) return packet
-  // A negative answer is nothing but its SOA record, so authority goes only where there are answers.
+  // A negative answer needs its SOA record, so drop the authority section only if there are answers.
   const lean: Message = { ...base, authority: all.length === 0 ? base.authority : [] }
   return maxThatFits(lean, units, set, limits, cutting)
 }
 
-/** Whether the first `count` records are aliases whose addresses come later: without those they lead nowhere. */
+/** Whether the first `count` records are aliases whose addresses would be cut off. */
 const isCutShort = (records: readonly DnsRecord[], count: number): boolean =>
   count > 0 && records.some(isAddressRecord) && !records.slice(0, count).some(isAddressRecord)
 
-/** The packet with as many answers as fit, and the additional records of those. */
+/** Encodes as many answers as fit, with their additional records. */
 function maxThatFits(lean: Message, units: readonly Unit[], set: AnswerSet, limits: Limits, cutting: Cutting): Buffer {
   const compress = !cutting.disableCompression
   let count = estimate(lean, units, limits)
@@ -158,12 +157,12 @@ function maxThatFits(lean: Message, units: readonly Unit[], set: AnswerSet, limi
   }
 }
 
-/** Whether an encoded answer says that something was left out. */
+/** Whether an encoded answer has TC set. */
 export const isTruncated = (packet: Buffer): boolean => (packet.readUInt16BE(2) & headerFlag.truncated) !== 0
 
 /**
- * The units that an answer consists of: in order, each key once, no more than the set's own limit, and no more than it
- * takes to see that there are more answers than a packet may hold.
+ * Selects an answer's units in order, without duplicate keys. Stops at the set's limit, or once there are more than
+ * `maxAnswers`.
  */
 function choose(set: AnswerSet, order: readonly number[], maxAnswers: number): Unit[] {
   const chosen: Unit[] = []
@@ -179,9 +178,7 @@ function choose(set: AnswerSet, order: readonly number[], maxAnswers: number): U
   return chosen
 }
 
-/**
- * The packet, if the message fits. Where only one answer is there to be cut, what counts is the packet as it is sent.
- */
+/** Returns the encoded message if it fits. With a single answer, only the encoded size counts. */
 function fitting(message: Message, limits: Limits, compress: boolean): Buffer | undefined {
   if (limits.uncompressed && message.answers.length > 1 && uncompressedSize(message) > limits.bytes) return undefined
   // Skip the encoding when even the lower bound of the size is too large.
@@ -198,7 +195,7 @@ const minSize = (records: readonly DnsRecord[]): number => {
 
 const tells = ({ enableTruncate }: Cutting): boolean => enableTruncate !== false
 
-/** The message with its first `count` answers, marked as cut or not. */
+/** Returns the message with only its first `count` answers. */
 function cut(message: Message, units: readonly Unit[], count: number, set: AnswerSet, truncated: boolean): Message {
   return {
     ...message,
@@ -208,7 +205,7 @@ function cut(message: Message, units: readonly Unit[], count: number, set: Answe
   }
 }
 
-/** The additional records of the first `count` answers, each once. Of an answer that was cut, texts are left out. */
+/** Returns the deduplicated additional records of the first `count` answers. A truncated answer omits TXT records. */
 function additionalOf(units: readonly Unit[], count: number, set: AnswerSet, whole: boolean): DnsRecord[] {
   const records = new Set<DnsRecord>()
   let answers = 0
@@ -221,7 +218,7 @@ function additionalOf(units: readonly Unit[], count: number, set: AnswerSet, who
   return [...records]
 }
 
-/** How many answers may fit, at most: every record counted as small as it can be. */
+/** Returns an upper bound on the answers that fit, assuming the minimum size for each record. */
 function estimate(message: Message, units: readonly Unit[], limits: Limits): number {
   const sizeOf = limits.uncompressed ? recordSize : minRecord
   let bytes = headerSize + message.query.question.length + (message.query.edns === undefined ? 0 : optSize)
@@ -240,7 +237,7 @@ function estimate(message: Message, units: readonly Unit[], limits: Limits): num
   return Math.max(1, Math.min(count, message.answers.length, limits.answers))
 }
 
-/** Bytes of a record when its owner is a pointer and so is every name in it that may be one. */
+/** Returns the minimum size of a record in bytes, with all names compressed where allowed. */
 function minRecord(record: DnsRecord): number {
   switch (record.type) {
     case 'A':
@@ -253,7 +250,7 @@ function minRecord(record: DnsRecord): number {
   }
 }
 
-/** The next count to try after one that gave a packet too big: in proportion, and always less. */
+/** Returns the next answer count to try after an oversized packet: scaled down in proportion, and always smaller. */
 const fewer = (count: number, size: number, limits: Limits): number =>
   Math.max(
     1,

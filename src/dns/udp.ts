@@ -4,10 +4,10 @@ import { errorMessage } from '../common/errors.js'
 import type { Logger } from '../telemetry/index.js'
 import type { Responder } from './responder.js'
 
-/** Room for a burst of queries while the process is busy with something else; the system may grant less. */
+/** Absorbs bursts of queries while the process is busy. The kernel may grant less. */
 const receiveBuffer = 4 * 1024 * 1024
 
-/** Answers queries that come in packets of their own. */
+/** Serves DNS over UDP. */
 export class UdpListener {
   readonly #socket: Socket
   readonly address: string
@@ -19,14 +19,15 @@ export class UdpListener {
     this.port = port
   }
 
-  /** Rejects with the system's error when the address cannot be bound. */
+  /** Rejects with the system error if the address cannot be bound. */
   static open(address: string, port: number, responder: Responder, log: Logger): Promise<UdpListener> {
     return new Promise((resolve, reject) => {
       const family = isIPv6(address) ? 6 : 4
       const socket = createSocket({
         type: `udp${family}`,
         ipv6Only: family === 6,
-        // Replace the default `lookup`, which takes a tick even for addresses. Clients have one of the socket's family.
+        // Replace the default `lookup`, which takes a tick even for IP addresses. Clients always use the socket's
+        // family.
         lookup: (host, _options, found) => {
           found(null, host, family)
         },
@@ -70,7 +71,7 @@ function serve(socket: Socket, responder: Responder): void {
   socket.on('message', (packet, client) => {
     // No program can listen on port 0, so the sender is forged.
     if (client.port === 0) return
-    // The buffer of a kept answer is reused for the next query, so it must not change while a send is still queued.
+    // A cached answer's buffer is reused for the next query, so it must not change while a send is still queued.
     const busy = socket.getSendQueueCount() > 0
     const answer = responder.respond(packet, 'udp', client.address, busy)
     if (answer === undefined) return

@@ -4,7 +4,7 @@ import { End } from '../common/end-signal.js'
 import { errorMessage } from '../common/errors.js'
 import { withDeadline } from '../common/with-deadline.js'
 
-/** A server to ask. */
+/** A recursor's address. */
 export interface Upstream {
   readonly text: string
   readonly host: string
@@ -13,9 +13,9 @@ export interface Upstream {
 }
 
 /**
- * Sends one packet and waits for the one that `isReply` accepts, others being passed over. Gives back the reply, or why
- * there is none. Each exchange has its own connected socket on a random port: an attacker cannot guess the port, and
- * the kernel drops packets from other senders.
+ * Sends a request and waits for a packet that `isReply` accepts, ignoring others. Returns the reply, or the failure
+ * reason. Each exchange uses its own connected socket on a random port: an attacker cannot guess the port, and the
+ * kernel drops packets from other senders.
  */
 export async function exchange(
   upstream: Upstream,
@@ -30,7 +30,7 @@ export async function exchange(
   return ended instanceof Error ? errorMessage(ended) : `no answer within ${timeout / 1000} s`
 }
 
-/** Asks, and calls `done` with the reply or with what went wrong; what it gives back ends it. */
+/** Sends the request and calls `done` with the reply or an error. Returns a function that closes the socket. */
 type Ask = (
   upstream: Upstream,
   request: Buffer,

@@ -10,10 +10,10 @@ import { unitsOf, type AnswerSet, type DnsRecord } from './records.js'
 
 /** The service whose instances are the servers. */
 const serversService = 'consul'
-/** Name servers that an answer names. */
+/** Maximum name servers in an answer. */
 const maxNameServers = 3
 
-/** The answer for SOA and NS, the same whatever stands before the zone's name. */
+/** Answers SOA and NS questions, which get the same answer for any name in the zone. */
 export function answerApex(gathering: Gathering, ask: Ask): AnswerSet {
   const { servers, glue } = nameServers(gathering, ask)
   // The choice of three servers is random, so the answer must not be cached for long.
@@ -22,7 +22,7 @@ export function answerApex(gathering: Gathering, ask: Ask): AnswerSet {
     const soa = soaRecord(gathering, ask)
     return fixedAnswers(gathering, [soa], { authority: servers, additional: glue })
   }
-  // Servers that may not be seen are not said to be absent.
+  // Do not assert that there are no servers if ACLs may be hiding them.
   const authority = servers.length === 0 && !gathering.isFiltered ? [soaRecord(gathering, ask)] : []
   return answerSet(gathering, { units: unitsOf(servers), additional: glue, authority })
 }
@@ -44,7 +44,8 @@ function nameServers(gathering: Gathering, ask: Ask): { servers: DnsRecord[]; gl
 }
 
 /**
- * The name of a node or service with that address; undefined when there is none. The type asked for does not matter.
+ * Answers a reverse lookup with the node or service that has the address, regardless of the question type. Returns
+ * undefined if there is none.
  */
 export function answerReverse(gathering: Gathering, ask: Ask, address: Uint8Array | undefined): AnswerSet | undefined {
   if (address === undefined) return undefined

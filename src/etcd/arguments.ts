@@ -4,23 +4,23 @@ import type { EtcdProcessOptions } from './options.js'
 import { securityArguments, withoutSecurity, type PeerSecurity } from './peer-security.js'
 import type { EtcdStart } from './types.js'
 
-/**
- * The socket's name, in etcd's working directory: etcd 3.4 takes neither a path in a unix URL nor one without a port.
- */
+/** The socket's name in etcd's working directory. etcd 3.4 requires a unix URL to have a port and no path. */
 export const socketName = 'client:0'
 
-/** Where the member's data is. The path stands on etcd's command line too, by which a living one is found again. */
+/**
+ * Returns the member's data directory. The path appears on etcd's command line, which is how a running etcd is found.
+ */
 export const dataFolder = (directory: string): string => join(directory, 'data')
 
-/** `http://ip:port`, with brackets for IPv6, or `https://` where peers are to call it encrypted. */
+/** Returns `http://ip:port`, or `https://` if peer traffic is encrypted. IPv6 addresses are bracketed. */
 export const peerUrlOf = (address: string, port: number, encrypted: boolean): string =>
   `${encrypted ? 'https' : 'http'}://${hostPort(address, port)}`
 
 /**
- * Raft's heartbeat interval and election timeout in ms. A leader that dies is replaced after one to two election
- * timeouts, so the default multiplier 5 (800 ms) leaves 400 ms of the promised two seconds for the vote and for clients
- * to try again. An election timeout of eight heartbeats rides over a slow disk or a busy CPU; with heartbeats below
- * 50 ms, two small machines lose elections to their own scheduling.
+ * Returns Raft's heartbeat interval and election timeout in ms. A dead leader is replaced after one to two election
+ * timeouts, so the default multiplier 5 (800 ms) leaves 400 ms of the two-second failover target for the vote and
+ * client retries. An election timeout of eight heartbeats tolerates a slow disk or a busy CPU. With heartbeats below 50
+ * ms, scheduling delays on small machines trigger elections.
  */
 export const raftTiming = (multiplier: number): { readonly heartbeat: number; readonly election: number } => ({
   heartbeat: Math.max(50, 20 * multiplier),
@@ -28,15 +28,14 @@ export const raftTiming = (multiplier: number): { readonly heartbeat: number; re
 })
 
 /**
- * Bytes of the largest transaction. etcd 3.4 writes larger ones into its log as well, but when it starts again it
- * refuses a record of 10 MiB or more as damaged (`maxWALEntrySizeLimit` in its `wal/decoder.go`), and with it all of
- * its data.
+ * Maximum transaction size. etcd 3.4 writes larger ones to its WAL, but on restart it rejects a record of 10 MiB or
+ * more as corrupt (`maxWALEntrySizeLimit` in `wal/decoder.go`), which makes all of its data unusable.
  */
 const maxRequestBytes = 10 * 1024 * 1024 - 4096
 
 /**
- * What etcd is started with each time. A flag that is not here has etcd's default; in particular there is no TCP port
- * for clients and none for metrics. `formerUrls` are own peer addresses that others may still dial.
+ * Returns the flags for every etcd start. All other flags have etcd's defaults; there is no TCP port for clients or
+ * metrics. `formerUrls` are this member's previous peer URLs, which others may still dial.
  */
 export function steadyArguments(
   options: EtcdProcessOptions,
@@ -57,30 +56,32 @@ export function steadyArguments(
     ...securityArguments(security, version),
     `--heartbeat-interval=${heartbeat}`,
     `--election-timeout=${election}`,
-    // A member that was cut off must not depose a working leader when it comes back.
+    // A partitioned member must not depose a working leader when it reconnects.
     '--pre-vote',
     `--quota-backend-bytes=${quotaBytes}`,
-    // Watches that lag half an hour load afresh; no reader needs older revisions.
+    // A watch that lags by half an hour reloads; no reader needs older revisions.
     '--auto-compaction-mode=periodic',
     '--auto-compaction-retention=30m',
     // Group commit nests hundreds of transactions in one.
     '--max-txn-ops=100000',
     `--max-request-bytes=${maxRequestBytes}`,
-    // An entry holds a whole group. Those since the last snapshot, and 5,000 before it, are kept in memory and read at
-    // a restart.
+    // Each entry holds a whole batch. Entries since the last snapshot, plus 5,000 before it, stay in memory and are
+    // read on restart.
     '--snapshot-count=1000',
-    // With the strict check every voter must be connected for 5 s before the next may enter, which would slow down the
-    // forming of a cluster. muster gives the same protection: it promotes a learner only when it has caught up, and
-    // checks the quorum before a removal.
+    // The strict check requires every voter to be connected for 5 s before the next can join, which slows cluster
+    // formation. muster provides the same protection: it promotes a learner only once it has caught up, and checks the
+    // quorum before a removal.
     '--strict-reconfig-check=false',
-    // Log to stderr, which is redirected to a file, so that a panic of the Go runtime is in the same file.
+    // Log to stderr, which is redirected to a file, so that Go panics land in the same file.
     '--logger=zap',
     '--log-outputs=stderr',
     '--log-level=info',
   ]
 }
 
-/** What only the first start needs. `token` makes two clusters founded at one address different ones. */
+/**
+ * Returns the flags that only the first start needs. `token` distinguishes clusters bootstrapped at the same address.
+ */
 export function initialArguments(
   { name: ownName, advertiseAddress, port }: EtcdProcessOptions,
   { encrypted }: PeerSecurity,
@@ -97,7 +98,7 @@ export function initialArguments(
     case 'found':
       return [`--initial-cluster=${own}`, '--initial-cluster-state=new', `--initial-cluster-token=${token}`]
     case 'enter': {
-      // Members that have not started yet have no name. Any name will do, since etcd compares addresses only.
+      // Members that have not started yet have no name. Any name works, since etcd compares only addresses.
       const others = start.members.filter(({ name, peerUrl }) => name !== ownName && peerUrl !== url)
       return [
         `--initial-cluster=${[own, ...others.map(({ name, peerUrl }, at) => `${name === '' ? `unstarted-${at}` : name}=${peerUrl}`)].join(',')}`,
@@ -108,8 +109,8 @@ export function initialArguments(
 }
 
 /**
- * Whether an etcd that runs is what `wanted` would start; addresses listened on beside the first, and how its cluster
- * began, do not matter. How its connections are secured does not either: servers change that one after the other.
+ * Whether a running etcd matches the `wanted` flags. Ignores extra listen addresses, initial cluster flags and TLS
+ * flags; servers change their TLS settings one at a time.
  */
 export const isSameEtcd = (running: readonly string[], wanted: readonly string[]): boolean =>
   comparableArguments(running) === comparableArguments(wanted)
@@ -121,19 +122,19 @@ const comparableArguments = (args: readonly string[]): string =>
     .sort()
     .join('\n')
 
-/** The value of `--flag=value`, '' when it is not there. */
+/** Returns the value of `--flag=value`, or '' if the flag is absent. */
 export const flagValue = (args: readonly string[], flag: string): string =>
   args.find(arg => arg.startsWith(`${flag}=`))?.slice(flag.length + 1) ?? ''
 
-/** The machine that etcd runs on: `architecture` as Node.js names it, `cores` that this process may use. */
+/** The machine that etcd runs on: its `architecture` as Node.js names it, and the `cores` available to this process. */
 export interface EtcdMachine {
   readonly architecture: string
   readonly cores: number
 }
 
 /**
- * The environment that etcd gets. Its own variables would override what is set here, and a proxy for the machine's web
- * traffic is none for Raft.
+ * Returns etcd's environment. Drops `ETCD_*` variables, which would conflict with the flags, and web proxy variables,
+ * which must not apply to Raft.
  */
 export function etcdEnvironment(
   env: NodeJS.ProcessEnv,
@@ -146,8 +147,7 @@ export function etcdEnvironment(
     architecture
   ]
   return {
-    // Use half of the cores: etcd spreads small tasks over all threads it may use, and waking them costs more than the
-    // tasks.
+    // Use half of the cores: etcd spreads small tasks over all its threads, and waking them costs more than the tasks.
     GOMAXPROCS: String(Math.max(1, Math.floor(cores / 2))),
     ...Object.fromEntries(kept),
     ...(go !== undefined && { ETCD_UNSUPPORTED_ARCH: go }),

@@ -3,19 +3,17 @@ import https from 'node:https'
 import type { EtcdMember } from '../store/index.js'
 import type { PeerCallTls } from './peer-credentials.js'
 
-/** Bytes of an answer that are read. */
+/** Maximum response size. */
 const maxAnswerBytes = 1_000_000
 
-/** What a member tells every peer that asks, also while there is no quorum. */
+/** What a member reports on its peer port, even without a quorum. */
 export interface PeerAnswer {
-  /** Hexadecimal; '' when it does not say. */
+  /** The cluster ID in hex; '' if not reported. */
   readonly cluster: string
   readonly members: readonly EtcdMember[]
 }
 
-/**
- * Whether an etcd serves clients on a socket. While it waits for a quorum it takes connections, but answers nothing.
- */
+/** Whether etcd serves clients on a socket. While waiting for a quorum, it accepts connections but does not respond. */
 export const servesClients = async (socketPath: string, timeout: number): Promise<boolean> =>
   (await get({ socketPath, path: '/version', timeout })) !== undefined
 
@@ -26,8 +24,7 @@ export async function clusterVersion(socketPath: string, timeout: number): Promi
 }
 
 /**
- * Members as an etcd knows them, asked on its peer port; undefined while it does not answer. `tls` where that is
- * encrypted.
+ * Fetches the member list from etcd's peer port; undefined if it does not respond. Pass `tls` if the port is encrypted.
  */
 export async function askPeerPort(
   { host, port }: { readonly host: string; readonly port: number },
@@ -38,7 +35,7 @@ export async function askPeerPort(
   if (answer === undefined) return undefined
   const header = answer.headers['x-etcd-cluster-id']
   try {
-    // Ids have 64 bits, more than a number holds.
+    // IDs are 64-bit and do not fit in a number.
     const read: unknown = JSON.parse(answer.body.replace(/"id":(\d+)/g, '"id":"$1"'))
     return {
       cluster: typeof header === 'string' ? header : '',
@@ -75,7 +72,7 @@ function get(
         resolve(response.statusCode === 200 ? { headers: response.headers, body } : undefined)
       })
     }
-    // The authority says that it is a server of this cluster, whatever address its certificate names.
+    // Skip the host name check: the CA's signature proves that the peer is a server of this cluster.
     const request =
       tls === undefined
         ? http.get({ ...options, agent: false }, answered)

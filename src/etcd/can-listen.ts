@@ -1,8 +1,8 @@
 import net from 'node:net'
 
 /**
- * Which of some URLs this machine can listen on beside `first`, an `ip:port`: those with an address that it no longer
- * has, that another program has, or that stands there twice are left out.
+ * Returns the URLs in `others` that this machine can listen on in addition to `first`, an `ip:port`. Omits duplicates
+ * and addresses that are not local or are in use.
  */
 export async function listenable(first: string, others: readonly string[]): Promise<readonly string[]> {
   const held: net.Server[] = []

@@ -21,18 +21,17 @@ import { etcdVersion } from './version.js'
 /** A package upgrade can replace the program while the agent runs, so its version is cached only briefly. */
 const versionTtlMs = 5000
 
-/** What the actions of an etcd child are carried out with. */
 export interface ChildEffectsParts {
   readonly options: EtcdProcessOptions
   readonly questions: EtcdQuestions
   readonly held: HeldDirectory
   readonly renumbering: Renumbering
   readonly credentials: PeerCredentials
-  /** Called with each new state, after the metrics know it. */
+  /** Called with each new state, after the metrics are updated. */
   readonly stateChanged: (state: EtcdState) => void
 }
 
-/** The actions of an etcd child, carried out on this machine. */
+/** Performs the actions of the etcd child state machine. */
 export class EtcdChildEffects implements ChildEffects {
   readonly #parts: ChildEffectsParts
   readonly #reports: ChildReports
@@ -57,7 +56,7 @@ export class EtcdChildEffects implements ChildEffects {
     return hasEtcdData(this.#parts.options.directory)
   }
 
-  /** Of the program, since it was started first; '' before. */
+  /** The etcd version; '' before the first start. */
   get version(): string {
     return this.#version
   }

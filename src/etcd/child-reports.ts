@@ -4,10 +4,10 @@ import { Repeats, type Logger } from '../telemetry/index.js'
 import type { Report, StartFailure } from './child/actions.js'
 import { lineText, type EtcdLine } from './log-line.js'
 
-/** Lines of etcd's log that a crash is reported with. */
+/** Number of etcd log lines included in a crash report. */
 const maxReportedLines = 10
 
-/** Puts into the agent's log what becomes of its etcd. */
+/** Logs the lifecycle events of the agent's etcd. */
 export class ChildReports {
   readonly #log: Logger
   readonly #failures: Repeats
@@ -25,7 +25,7 @@ export class ChildReports {
         })
         return
       case 'removed':
-        // It may have been meant so: the agent warns where it was not.
+        // The removal may be intended; if not, the agent logs a warning elsewhere.
         this.#log.info('etcd exited because it was removed from its cluster')
         return
       case 'given-up': {
@@ -51,7 +51,7 @@ export class ChildReports {
   }
 }
 
-/** The error that a caller gets whose start of etcd failed. */
+/** Returns the error for a failed etcd start. */
 export function startError(failure: StartFailure, directory: string): unknown {
   switch (failure.why) {
     case 'error':

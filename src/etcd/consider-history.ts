@@ -1,12 +1,10 @@
 import type { EtcdStatus, Revision } from '../store/index.js'
 
-/**
- * What is done about the size of a database. `compact`: values that were replaced before this revision are forgotten.
- */
+/** A database maintenance step. `compact` discards values that were superseded before the revision. */
 export type HistoryStep =
   { readonly do: 'compact'; readonly revision: Revision } | { readonly do: 'defragment' } | { readonly do: 'disarm' }
 
-/** One look at etcd. `at`: monotonic milliseconds; `leads`: it is the leader's own process. */
+/** One sample of etcd's status. `at` is monotonic milliseconds; `leads` is whether this etcd is the Raft leader. */
 export interface HistoryLook extends Pick<EtcdStatus, 'revision' | 'size' | 'inUse' | 'alarms'> {
   readonly at: number
   readonly leads: boolean
@@ -15,34 +13,37 @@ export interface HistoryLook extends Pick<EtcdStatus, 'revision' | 'size' | 'inU
 interface Seen {
   readonly at: number
   readonly revision: Revision
-  /** Bytes that have come into use since the first look, whatever has become of them. */
+  /** Cumulative growth of the bytes in use since the first sample, ignoring any decreases. */
   readonly grown: number
 }
 
-/** What is remembered from look to look. */
+/** The state carried from sample to sample. */
 export interface HistoryState {
   readonly quota: number
   readonly inUse: number | undefined
-  /** Looks of the last seconds, the oldest first. */
+  /** Recent samples, oldest first. */
   readonly seen: readonly Seen[]
-  /** The look up to whose revision was compacted last, and when. */
+  /** The sample whose revision was last compacted to, and when that happened. */
   readonly compacted: (Seen & { readonly done: number }) | undefined
-  /** When it was defragmented last. */
+  /** Time of the last defragmentation. */
   readonly defragmented: number | undefined
 }
 
 /**
- * Parts of the quota at which it is compacted: what has grown, and what is in use. Beside the leader's agent, which may
- * be gone, others do it as well, but later.
+ * Compaction thresholds as fractions of the quota, for growth and for bytes in use. Followers use higher thresholds, as
+ * a fallback in case the leader's agent is down.
  */
 const leading = { grown: 1 / 16, urgent: 1 / 2 }
 const following = { grown: 1 / 8, urgent: 5 / 8 }
-/** Parts of the quota: in use, when rewriting is worth while; and of the file, when writes may go on. */
+/**
+ * Fractions of the quota: the bytes in use below which defragmenting pays off, and the file size below which writes may
+ * resume.
+ */
 const share = { worthDefragmenting: 2 / 3, safe: 3 / 4 }
-/** Milliseconds. A watch is seconds behind at most; one that is further loads afresh. */
+/** In milliseconds. A watch normally lags by seconds at most; one that lags further reloads. */
 const time = { margin: 10_000, urgentAgain: 10_000, defragmentAgain: 20_000 }
 
-/** Before the first look. */
+/** Returns the state before the first sample. */
 export const beginHistory = (quota: number): HistoryState => ({
   quota,
   inUse: undefined,
@@ -51,7 +52,7 @@ export const beginHistory = (quota: number): HistoryState => ({
   defragmented: undefined,
 })
 
-/** What a look at etcd calls for, and what to remember of it. */
+/** Returns the maintenance step that a sample calls for, if any, and the next state. */
 export function considerHistory(
   before: HistoryState,
   look: HistoryLook,
@@ -80,8 +81,9 @@ export function considerHistory(
     && (compacted === undefined || (at - compacted.done >= time.urgentAgain && revision > compacted.revision))
   )
     return compact(now)
-  // etcd updates the size in use only with the next write, and a full database accepts deletions only. So defragment a
-  // full one even if little seems to be free, once after each compaction: one that came before left what it freed.
+  // etcd updates the size in use only on the next write, and a full database accepts only deletions. So defragment a
+  // full database once after each compaction, even if little seems to be free: an earlier defragmentation could not
+  // reclaim what that compaction freed.
   const isWorth = inUse < quota * share.worthDefragmenting || (compacted?.done ?? 0) >= (defragmented ?? 0)
   if (isFull && isWorth && (defragmented === undefined || at - defragmented >= time.defragmentAgain))
     return { state: { ...state, defragmented: at }, step: { do: 'defragment' } }

@@ -4,7 +4,7 @@ import { flushFolderSync } from '../common/durable-files.js'
 import { dataFolder, socketName } from './arguments.js'
 import { forgetMembers } from './member-file.js'
 
-/** Whether an etcd directory holds a member's data: etcd itself goes by its write-ahead log. */
+/** Whether an etcd directory holds a member's data. Like etcd, this checks for a write-ahead log. */
 export function hasEtcdData(directory: string): boolean {
   try {
     return readdirSync(join(dataFolder(directory), 'member', 'wal')).some(name => name.endsWith('.wal'))
@@ -13,7 +13,7 @@ export function hasEtcdData(directory: string): boolean {
   }
 }
 
-/** Moves the data aside, to `former-<n>`; only the newest of these stays. */
+/** Moves the data to `former-<n>` and removes older such directories. */
 export function moveDataAside(directory: string): void {
   const former = readdirSync(directory).flatMap(name => (/^former-\d+$/.test(name) ? [Number(name.slice(7))] : []))
   const next = Math.max(0, ...former) + 1
@@ -25,7 +25,7 @@ export function moveDataAside(directory: string): void {
   for (const one of former) rmSync(join(directory, `former-${one}`), { recursive: true, force: true })
 }
 
-/** etcd 3.4 stumbles over the socket of one that was killed. Only while none runs. */
+/** Removes the socket left by a killed etcd, on which etcd 3.4 fails. Call only while no etcd runs. */
 export const removeSocket = (directory: string): void => {
   rmSync(join(directory, socketName), { force: true })
 }

@@ -4,9 +4,8 @@ import { MusterError, errorCode } from '../common/errors.js'
 import { readSmallFile } from '../common/small-files.js'
 import { becomeOwner, isHeld, parseOwner, release, systemProcesses } from '../store/index.js'
 
-/** A directory held by this process. */
 export interface DirectoryLock {
-  /** Whether the directory is still the one that was taken: neither removed nor moved away nor replaced. */
+  /** Whether the locked directory has not been removed, moved or replaced. */
   isInPlace(): boolean
   release(): void
 }
@@ -20,7 +19,7 @@ export function lockDirectory(directory: string): DirectoryLock {
   const owner = becomeOwner(systemProcesses)
   const own = `${file}.${process.pid}-${owner.token}`
   try {
-    // `link` fails if the lock exists, and the linked file is complete from the first moment.
+    // `link` fails if the lock exists, and makes the complete file appear atomically.
     writeFileSync(own, JSON.stringify(owner), { mode: 0o600 })
     while (!isLinked(own, file)) {
       const text = readOr(file, '')
@@ -70,7 +69,7 @@ function isLinked(from: string, to: string): boolean {
   }
 }
 
-/** Removes the record of a dead holder, unless another process has put its own there meanwhile. */
+/** Removes a dead holder's lock file, unless another process has replaced it in the meantime. */
 function discardStale(file: string, text: string, aside: string): void {
   try {
     renameSync(file, aside)

@@ -1,12 +1,12 @@
 import { statfsSync } from 'node:fs'
 
 /**
- * Bytes that etcd needs to write at all: a segment of its log is set aside as a whole (64 MB), and a broken one is
- * copied before it is mended.
+ * Free space that etcd needs to write at all: it preallocates whole WAL segments (64 MB) and copies a broken one before
+ * repairing it.
  */
 const minFreeBytes = 80_000_000
 
-/** Whether the disk of a directory has too little room for etcd to go on. False when that cannot be told. */
+/** Whether a directory's disk has too little free space for etcd. False if unknown. */
 export function lacksRoom(directory: string): boolean {
   try {
     const { bavail, bsize } = statfsSync(directory)

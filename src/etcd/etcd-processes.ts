@@ -4,8 +4,8 @@ import { systemProcesses } from '../store/index.js'
 import { dataFolder } from './arguments.js'
 
 /**
- * An etcd process of a directory, started by this agent or by one before. `started` tells it from a later process with
- * the same id.
+ * An etcd process that uses a directory, started by this agent or a previous one. `started` distinguishes it from a
+ * later process with the same PID.
  */
 export interface FoundEtcd {
   readonly pid: number
@@ -18,13 +18,13 @@ export interface FoundEtcd {
 /** Identifies a process: its pid may be reused. */
 type ProcessIdentity = Pick<FoundEtcd, 'pid' | 'started'>
 
-/** Milliseconds between two looks at a process that is not our child. */
+/** Poll interval for a process that is not our child. */
 const lookIntervalMs = 100
 
 /**
- * The etcd processes that work on a directory, found by their command lines. The system's own list is the truth: it
- * holds also one whose agent was killed right after starting it, and never a recycled process id. Empty where there is
- * no /proc. Only leaders of a process group count, as every etcd is started as one.
+ * Finds the etcd processes that use a directory by scanning command lines in /proc; empty without /proc. Unlike a PID
+ * file, this finds an etcd whose agent was killed right after starting it, and never matches a recycled PID. Only
+ * process group leaders count, since every etcd is started as one.
  */
 export function findEtcds(directory: string): readonly FoundEtcd[] {
   const flag = `--data-dir=${dataFolder(directory)}`
@@ -40,11 +40,11 @@ export function findEtcds(directory: string): readonly FoundEtcd[] {
     })
 }
 
-/** Whether that very process still runs. */
+/** Whether the same process is still running. */
 const isAlive = ({ pid, started }: ProcessIdentity): boolean =>
   systemProcesses.lives(pid) && (started === '' || systemProcesses.started(pid) === started)
 
-/** Resolves when that process is gone. */
+/** Resolves when the process has exited. */
 export const untilGone = (etcd: ProcessIdentity, clock: Clock): Promise<void> =>
   new Promise(resolve => {
     const look = (): void => {
@@ -54,13 +54,13 @@ export const untilGone = (etcd: ProcessIdentity, clock: Clock): Promise<void> =>
     look()
   })
 
-/** Sends a signal to the process and its children. Does nothing if it has ended. */
+/** Sends a signal to the process and its children. Does nothing if it has exited. */
 export function signalEtcd(etcd: ProcessIdentity, signal: NodeJS.Signals): void {
   if (!isAlive(etcd)) return
   try {
     process.kill(-etcd.pid, signal)
   } catch {
-    // The process ended in the meantime.
+    // The process exited in the meantime.
   }
 }
 
@@ -81,7 +81,7 @@ function read(file: string): string {
   try {
     return readFileSync(file, 'latin1')
   } catch {
-    // The process belongs to another user, or has ended.
+    // The process belongs to another user or has exited.
     return ''
   }
 }

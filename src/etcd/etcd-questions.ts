@@ -12,14 +12,13 @@ import type { EtcdProcessOptions } from './options.js'
 import type { PeerCredentials } from './peer-credentials.js'
 import type { Renumbering } from './renumbering.js'
 
-/** What asking etcd takes. */
 export interface EtcdQuestionsParts {
   readonly options: EtcdProcessOptions
-  /** Where others are to reach this member. */
+  /** Returns this member's advertised peer URL. */
   readonly peerUrl: () => string
-  /** Path of the socket for clients. */
+  /** Path of the client socket. */
   readonly socket: string
-  /** Answers within `askTimeoutMs` or fails. */
+  /** Calls time out after `probeTimeoutMs`. */
   readonly admin: EtcdAdmin
   readonly held: HeldDirectory
   readonly members: KnownMembers
@@ -28,7 +27,7 @@ export interface EtcdQuestionsParts {
   readonly history: History
 }
 
-/** The questions that an etcd child asks the etcd that it has started, and what it tells it. */
+/** Probes the supervised etcd and keeps its peer URL up to date. */
 export class EtcdQuestions {
   readonly #parts: EtcdQuestionsParts
 
@@ -36,7 +35,10 @@ export class EtcdQuestions {
     this.#parts = parts
   }
 
-  /** Whether peers or clients get answers. One that was started by an agent before has said so to that one. */
+  /**
+   * Whether etcd responds to peers or clients. An adopted process is queried, since it logged its readiness to the
+   * previous agent.
+   */
   async isUp({ isAdopted }: ChildProcess): Promise<boolean> {
     const hasPeers = isAdopted ? (await this.askPeerPort()) !== undefined : this.#parts.held.heard?.servesPeers === true
     return hasPeers || servesClients(this.#parts.socket, lookIntervalMs.starting)
@@ -47,8 +49,8 @@ export class EtcdQuestions {
   }
 
   /**
-   * Sees to it that the cluster knows this member's address, and remembers the members while `counts` holds. True when
-   * there is nothing left to do. Never rejects.
+   * Ensures that the cluster knows this member's address, and stores the members if `counts` still holds. Returns true
+   * if nothing is left to do. Never rejects.
    */
   async readMembers(counts: () => boolean): Promise<boolean> {
     const { admin, history, members, renumbering, options } = this.#parts
@@ -70,8 +72,8 @@ export class EtcdQuestions {
   }
 
   /**
-   * Without a quorum the peer port tells the members, which are remembered while `counts` holds. Whether this etcd was
-   * started without the means to reach some of them.
+   * Reads the members from the peer port, which needs no quorum, and stores them if `counts` still holds. Returns
+   * whether this etcd was started without the proxy needed to reach some of them.
    */
   async readPeers(counts: () => boolean): Promise<boolean> {
     const { members, renumbering } = this.#parts
@@ -84,7 +86,7 @@ export class EtcdQuestions {
     return renumbering.lacksBridge
   }
 
-  /** The etcd that is about to be ended may have a quorum still, which can note where this member will be. */
+  /** Records this member's new address through the etcd that is about to be stopped, which may still have a quorum. */
   async announce({ args }: FoundEtcd): Promise<void> {
     const { admin, options } = this.#parts
     const peerUrl = this.#parts.peerUrl()
@@ -98,7 +100,7 @@ export class EtcdQuestions {
     }
   }
 
-  /** The members as etcd tells its peers; undefined while it does not. */
+  /** Returns the members that etcd reports to its peers; undefined if it does not respond. */
   askPeerPort(): Promise<PeerAnswer | undefined> {
     const { bindAddress, advertiseAddress, port } = this.#parts.options
     const isWildcard = bindAddress === '0.0.0.0' || bindAddress === '::'

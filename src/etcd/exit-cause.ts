@@ -1,9 +1,9 @@
 import { lineText, type EtcdLine } from './log-line.js'
 
 /**
- * Why an etcd ended. `removed`: its cluster has removed it. `hopeless`: it would end the same way again until someone
- * acts. `crash`: starting it again may help. `damaged`: as hopeless, and its data is the reason. `reason` is for
- * people, `hint` what to do.
+ * Why etcd exited. `removed`: its cluster removed it. `hopeless`: it would fail the same way until an operator
+ * intervenes. `crash`: a restart may help. `damaged`: like `hopeless`, but caused by its data. `reason` and `hint` are
+ * for the operator.
  */
 export interface ExitCause {
   readonly kind: 'removed' | 'hopeless' | 'damaged' | 'crash'
@@ -12,8 +12,8 @@ export interface ExitCause {
 }
 
 /**
- * The agent has ended etcd because its directory was moved away or replaced: etcd would acknowledge writes to files
- * that are lost at the next start.
+ * The agent stopped etcd because its directory was moved or replaced: etcd would acknowledge writes that are lost at
+ * the next start.
  */
 export const displacedCause: ExitCause = {
   kind: 'hopeless',
@@ -28,13 +28,13 @@ interface Pattern {
   readonly hint: string
 }
 
-/** What etcd says when it has learned that its cluster has removed it. */
+/** What etcd logs when it learns that its cluster has removed it. */
 const removal =
   /data-dir used by this member must be removed|server error: the member has been permanently removed from the cluster/
 
 /**
- * Whether a line comes of the removal of its member, after which etcd ends one way or another: at times with a panic,
- * because it looks for itself among the members.
+ * Whether a line results from the member's removal. etcd then exits, sometimes with a panic because it cannot find
+ * itself in the member list.
  */
 export const tellsOfRemoval = (line: EtcdLine): boolean =>
   /permanently removed from the cluster|failed to find local ID in cluster members/.test(lineText(line))
@@ -46,7 +46,7 @@ const full: Pattern = {
   hint: 'free up space on the disk of the data directory; etcd restarts automatically',
 }
 
-/** The first that fits counts: a full disk is the cause also where a damaged file is the effect. */
+/** The first match wins, so a full disk is reported as the cause even if it also damaged a file. */
 const patterns: readonly Pattern[] = [
   full,
   {
@@ -101,12 +101,12 @@ const patterns: readonly Pattern[] = [
   },
 ]
 
-/** How many of the errors at the end are looked at. */
+/** Number of trailing error lines to examine. */
 const maxErrorLines = 5
 
 /**
- * Tells why etcd ended from its last lines and how it ended. `lacksRoom`: its disk is, or has just been, too full to
- * mend what a full disk has cut off.
+ * Determines why etcd exited from its last log lines and exit status. `lacksRoom` is whether the disk is, or just was,
+ * too full for etcd to repair a truncated write.
  */
 export function explainExit(
   lines: readonly EtcdLine[],
@@ -123,7 +123,7 @@ export function explainExit(
   // The Go runtime prints the error before its long list of goroutines.
   const saying = lines.find(({ message }) => /^(panic|fatal error):/.test(message)) ?? last
   const said = saying === undefined ? '' : `: ${lineText(saying).slice(0, 500)}`
-  // Ignore warnings, which never end the process: the warning of a lost connection reads like that of a damaged file.
+  // Ignore warnings, which are never fatal: a warning about a lost connection looks like one about a damaged file.
   const fatalLines = lines
     .filter(({ level, message }) => level === 'error' || message.startsWith('flag provided'))
     .slice(-maxErrorLines)

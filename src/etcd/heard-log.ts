@@ -5,10 +5,10 @@ import { parseLine, type EtcdLine } from './log-line.js'
 import { LogTail, readLog } from './log-tail.js'
 import { readRestored, type Restored } from './waiting-status.js'
 
-/** How many lines are kept to tell why etcd ended. */
+/** Number of lines retained to explain an exit. */
 const maxKeptLines = 200
 
-/** Follows etcd's log: copies it to the agent's log, and extracts facts that only the log has. */
+/** Tails etcd's log, copies it to the agent's log, and extracts facts that are available only there. */
 export class HeardLog {
   readonly #tail: LogTail
   readonly #log: Logger
@@ -16,7 +16,10 @@ export class HeardLog {
   #lines: EtcdLine[] = []
   #restored: Restored | undefined
   #servesPeers = false
-  /** Whether its cluster has removed it: then it ends, with much that sounds like a failure, and the agent says why. */
+  /**
+   * Whether the cluster removed this member. etcd then logs misleading errors as it exits, and the agent reports the
+   * real cause.
+   */
   #isRemoved = false
 
   constructor(directory: string, clock: Clock, log: Logger) {
@@ -27,24 +30,24 @@ export class HeardLog {
     })
   }
 
-  /** What this run of etcd said last, up to now. */
+  /** The latest lines of the current run. */
   get lines(): readonly EtcdLine[] {
     this.#tail.drain()
     return this.#lines
   }
 
-  /** How far its data went when it started. */
+  /** The position of its data at startup. */
   get restored(): Restored | undefined {
     return this.#restored
   }
 
-  /** Whether it has come so far that its peers get answers. */
+  /** Whether etcd has started serving its peers. */
   get servesPeers(): boolean {
     this.#tail.drain()
     return this.#servesPeers
   }
 
-  /** A new run begins, and none is under way. */
+  /** Resets for a new run. Call only while etcd is not running. */
   begin(): void {
     this.#tail.drain()
     this.#lines = []
@@ -53,7 +56,7 @@ export class HeardLog {
     this.#isRemoved = false
   }
 
-  /** Goes on with a run that another agent began. */
+  /** Resumes a run that a previous agent started. */
   resume(): void {
     this.#tail.drain()
     const lines = readLog(this.#directory)

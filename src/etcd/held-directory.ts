@@ -3,7 +3,7 @@ import type { Logger } from '../telemetry/index.js'
 import { lockDirectory, type DirectoryLock } from './directory-lock.js'
 import { HeardLog } from './heard-log.js'
 
-/** An etcd directory while this agent holds it: its lock, and its log as it grows. */
+/** An etcd directory locked by this agent, and the tail of its log. */
 export class HeldDirectory {
   readonly #directory: string
   readonly #clock: Clock
@@ -17,7 +17,7 @@ export class HeldDirectory {
     this.#log = log
   }
 
-  /** Etcd's log; undefined while the directory is not held. */
+  /** etcd's log; undefined while the directory is not locked. */
   get heard(): HeardLog | undefined {
     return this.#heard
   }

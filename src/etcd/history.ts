@@ -4,11 +4,10 @@ import type { EtcdAdmin, EtcdStatus } from '../store/index.js'
 import type { Counter, Metrics, Logger } from '../telemetry/index.js'
 import { beginHistory, considerHistory, type HistoryState, type HistoryStep } from './consider-history.js'
 
-/** What keeping etcd's history small takes. */
 export interface HistoryParts {
-  /** Asked for what may take longer than a look. */
+  /** Used for operations that may take longer than a probe. */
   readonly admin: EtcdAdmin
-  /** Of the database, in bytes. */
+  /** Database quota in bytes. */
   readonly quota: number
   readonly clock: Clock
   readonly log: Logger
@@ -16,9 +15,9 @@ export interface HistoryParts {
 }
 
 /**
- * Sees to it that former values do not fill the database of an etcd. Its own compaction goes by time alone, so that
- * half an hour of writes, which may be many gigabytes, would stop all further ones; what happened all the same is
- * mended as far as there is room.
+ * Keeps old revisions from filling etcd's database. etcd's own compaction is purely time-based, and half an hour of
+ * writes can be many gigabytes, which would block all further writes. If the quota is reached anyway, this recovers as
+ * far as space allows.
  */
 export class History {
   readonly #parts: HistoryParts
@@ -35,7 +34,7 @@ export class History {
     )
   }
 
-  /** Takes a look at etcd and begins what it calls for. Looks that come while something is under way are left out. */
+  /** Starts the maintenance step that a status sample calls for. Samples that arrive during a step are ignored. */
   look(status: EtcdStatus): void {
     if (this.#busy) return
     const { state, step } = considerHistory(this.#state, {
@@ -69,7 +68,7 @@ export class History {
           log.warn('etcd accepts writes again: its database has free space')
       }
     } catch (error) {
-      // The next look decides on it again.
+      // The next sample retries the step if it is still needed.
       log.debug('etcd database maintenance failed', { step: step.do, reason: errorMessage(error) })
     }
   }

@@ -4,20 +4,20 @@ import { readMembers, withFormer, writeMembers } from './member-file.js'
 import type { Renumbering } from './renumbering.js'
 import type { KnownPeer } from './types.js'
 
-/** What keeping the list of members takes. `own` is this member: its name and where others reach it. */
+/** `own` is this member's name and advertised peer URL. */
 export interface KnownMembersOptions {
   readonly directory: string
   readonly own: { readonly name: string; readonly peerUrl: () => string }
-  /** Told of every change. */
+  /** Notified of every change. */
   readonly renumbering: Renumbering
   readonly log: Logger
 }
 
-/** The members of the own cluster as last seen, kept in a file over restarts. */
+/** The last known members of the cluster, persisted across restarts. */
 export class KnownMembers {
   readonly #options: KnownMembersOptions
   #list: readonly KnownPeer[]
-  /** Whether the list could not be written when it changed last. */
+  /** Whether the last change failed to persist. */
   #isUnsaved = false
 
   constructor(options: KnownMembersOptions) {
@@ -30,13 +30,13 @@ export class KnownMembers {
     return this.#list
   }
 
-  /** The peer URLs that the cluster has, and had, for this member, the newest first. */
+  /** This member's current and previous peer URLs as known to the cluster, newest first. */
   get ownUrls(): readonly string[] {
     const own = this.#list.find(({ name }) => name === this.#options.own.name)
     return own === undefined ? [] : [...own.peerUrls, ...[...(own.formerUrls ?? [])].reverse()]
   }
 
-  /** Takes over the members as they are seen now, and writes them where they have changed. */
+  /** Updates the member list and persists it if it changed. */
   remember(members: readonly KnownPeer[]): void {
     const { directory, own, renumbering, log } = this.#options
     const seen = withFormer(this.#list, members, { name: own.name, peerUrl: own.peerUrl() })
@@ -53,7 +53,7 @@ export class KnownMembers {
     }
   }
 
-  /** The file was moved aside with the data. */
+  /** Clears the list after its file was moved aside with the data. */
   forget(): void {
     this.#list = []
     this.#options.renumbering.know([])

@@ -13,8 +13,8 @@ import type { EtcdStart } from './types.js'
 import { keepWholeLog } from './whole-log.js'
 
 /**
- * Starts etcd on a directory that is held and where none runs. Rejects ETCD_FAILED when it cannot be started, or has no
- * data to start from.
+ * Starts etcd on a locked directory that no etcd is using. Rejects with ETCD_FAILED if it cannot start or has no data
+ * to start from.
  */
 export async function launchEtcd(
   options: EtcdProcessOptions,

@@ -8,9 +8,8 @@ export interface EtcdLine {
 }
 
 /**
- * Warnings about what is meant so (the socket is open to this user only, etcd's users are not used, large requests are
- * allowed), and about connections that come and go with servers: that a server failed or returned is said once, by the
- * agent.
+ * Warnings that are expected (the socket is private to this user, etcd authentication is unused, large requests are
+ * allowed), or about peer connections: the agent itself logs once when a server fails or recovers.
  */
 const meant = new Set([
   'simple token is not cryptographically signed',
@@ -27,13 +26,13 @@ const meant = new Set([
   'prober found high clock drift',
 ])
 
-/** What a member says of another one that has left, and has not heard yet that it is none any more. */
+/** Matches what a member logs about a removed member that does not know of its removal yet. */
 const ofRemoved = /(?:from|of) removed member|remote peer because it was removed/
 
-/** Characters of one field that are kept; a whole state may stand in a warning about a slow request. */
+/** Maximum length of a field. A warning about a slow request may contain a whole state. */
 const maxFieldLength = 1000
 
-/** Reads a line: zap's JSON, or the bare text of the Go runtime. What etcd tells at `info` is detail here. */
+/** Parses a line of zap JSON or plain Go runtime output. etcd's `info` level maps to `debug`. */
 export function parseLine(text: string): EtcdLine {
   const record = readRecord(text)
   if (record === undefined) {
@@ -50,7 +49,7 @@ export function parseLine(text: string): EtcdLine {
   return isMeant ? { ...line, level: 'debug' } : line
 }
 
-/** What tells why etcd ended: the message and its `error`. */
+/** Returns the message with its `error` field, for explaining an exit. */
 export const lineText = ({ message, fields }: EtcdLine): string =>
   typeof fields.error === 'string' ? `${message}: ${fields.error}` : message
 

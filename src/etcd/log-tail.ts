@@ -4,22 +4,21 @@ import type { Clock, Timer } from '../common/clock.js'
 import { readSmallFile } from '../common/small-files.js'
 import { parseLine, type EtcdLine } from './log-line.js'
 
-/** Milliseconds between two reads of the file. */
 const readIntervalMs = 200
-/** Bytes: from when on the file is emptied when nothing is being written, and from when on in any case. */
+/** Sizes in bytes at which the file is truncated: when etcd is idle, and unconditionally. */
 const emptied = { whenIdle: 4 * 2 ** 20, always: 32 * 2 ** 20 }
-/** Bytes read at once, and the longest line. */
+/** Read size in bytes, and the maximum line length. */
 const chunkSize = 65_536
-/** Digits of the position, so that a new one covers the old one. */
+/** Fixed width of the saved position, so that each write fully overwrites the last. */
 const positionDigits = 15
 
 const logFile = (directory: string): string => join(directory, 'etcd.log')
 const positionFile = (directory: string): string => join(directory, 'etcd.log.position')
 
-/** A descriptor for etcd to write its log to: every write goes to the end, so that the file may be emptied under it. */
+/** Opens the descriptor that etcd logs to. Append mode lets the file be truncated while etcd has it open. */
 export const openLogForWriting = (directory: string): number => openSync(logFile(directory), 'a', 0o600)
 
-/** Everything that is in the file, read or not; '' when there is none. */
+/** Returns the whole log file; '' if it does not exist. */
 export function readLog(directory: string): string {
   try {
     return readFileSync(logFile(directory), 'utf8')
@@ -29,9 +28,9 @@ export function readLog(directory: string): string {
 }
 
 /**
- * Reads etcd's log as it grows. How far it has come is kept in a file beside, so that the next agent goes on there. The
- * file is emptied when it is large, in one go after its last line was read; in the microseconds in between etcd could
- * lose a line, so a calm moment is chosen.
+ * Tails etcd's log. The read position is saved in a sibling file, so that the next agent resumes there. A large log is
+ * truncated right after its last line is read. A line written in between would be lost, so truncation prefers an idle
+ * moment.
  */
 export class LogTail {
   readonly #file: number
@@ -52,12 +51,12 @@ export class LogTail {
     this.#clock = clock
     this.#onLine = onLine
     const stored = Number(readSmallFile(positionFile(directory))?.trim() ?? '0')
-    // Another program has truncated the file, or the agent did and was killed before it saved the position.
+    // Start over if the file was truncated by another process, or by an agent killed before it saved the position.
     this.#position = Number.isSafeInteger(stored) && stored <= fstatSync(this.#file).size ? stored : 0
     this.#plan()
   }
 
-  /** Reads what is there now. */
+  /** Reads all available lines. */
   drain(): void {
     if (this.#closed) return
     const before = this.#position
@@ -88,7 +87,7 @@ export class LogTail {
       this.#hand(bytes.subarray(from, end))
       from = end + 1
     }
-    // Limit the buffer: an endless line would be kept for ever.
+    // Bound the buffer in case a line never ends.
     if (bytes.length - from >= chunkSize) {
       this.#hand(bytes.subarray(from))
       from = bytes.length

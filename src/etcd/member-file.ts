@@ -7,10 +7,7 @@ import type { KnownPeer } from './types.js'
 
 const fileIn = (directory: string): string => join(directory, 'members.json')
 
-/**
- * The members of the own cluster as last seen, kept over restarts; none when there is no such file or it cannot be
- * read.
- */
+/** Reads the persisted member list; empty if the file is missing or unreadable. */
 export function readMembers(directory: string): readonly KnownPeer[] {
   try {
     const read: unknown = JSON.parse(readSmallFile(fileIn(directory)) ?? '[]')
@@ -24,17 +21,17 @@ export function readMembers(directory: string): readonly KnownPeer[] {
   }
 }
 
-/** Writes the file again, never in part. */
+/** Replaces the file atomically. */
 export function writeMembers(directory: string, members: readonly KnownPeer[]): void {
   replaceFileSync(fileIn(directory), `${JSON.stringify(members)}\n`)
 }
 
-/** How many former addresses of a member are kept. */
+/** Maximum previous URLs retained per member. */
 const maxFormerUrls = 4
 
 /**
- * Members as they are seen now, with where they were when they were seen before. `own` is where this one is, which the
- * others may know before it sees it.
+ * Returns the current members, each with its previous peer URLs. `own` is this member's current URL, which the others
+ * may learn before it appears in the list.
  */
 export function withFormer(
   before: readonly KnownPeer[],

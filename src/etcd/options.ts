@@ -2,39 +2,38 @@ import type { Clock } from '../common/clock.js'
 import type { Logger, Metrics } from '../telemetry/index.js'
 import type { EncryptionKey } from '../tls/index.js'
 
-/** What servers prove themselves to each other with, as it is at the moment. */
+/** The current keys with which servers authenticate to each other. */
 export interface PeerKeys {
-  /** The one in use first; the others are trusted too. */
+  /** The primary key first; the others are also trusted. */
   readonly keys: readonly EncryptionKey[]
-  /** Whether members are to call each other encrypted. */
+  /** Whether peer traffic must be encrypted. */
   readonly verifyOutgoing: boolean
 }
 
-/** How a member makes itself known. The names are for people who read certificates and logs. */
+/** A member's identity. The names are informational, for certificates and logs. */
 export interface MemberIdentity {
   readonly keyring: PeerKeys
   readonly node: string
   readonly datacenter: string
 }
 
-/** What an etcd child is built on. */
 export interface EtcdProcessOptions {
-  /** The program; a bare name is looked up on PATH. */
+  /** The etcd executable; a bare name is looked up on PATH. */
   readonly program: string
-  /** Absolute, its own: data, log and client socket lie in it. Made with mode 0700 where it is missing. */
+  /** Absolute path of a dedicated directory for the data, log and client socket. Created with mode 0700 if missing. */
   readonly directory: string
-  /** Name of the member: the node id. */
+  /** The member name, which is the node ID. */
   readonly name: string
-  /** Where peers are listened to; may be a wildcard. */
+  /** The peer listen address; may be a wildcard. */
   readonly bindAddress: string
-  /** Where the others reach it; never a wildcard. */
+  /** The address advertised to peers; never a wildcard. */
   readonly advertiseAddress: string
   readonly port: number
   /** Space quota in bytes. */
   readonly quotaBytes: number
-  /** Consul's `performance.raft_multiplier`, 1 to 10: how patient Raft is. */
+  /** Consul's `performance.raft_multiplier`, 1 to 10, which scales the Raft timeouts. */
   readonly raftMultiplier: number
-  /** Not given: members talk in clear text. */
+  /** If absent, peer traffic is plaintext. */
   readonly identity?: MemberIdentity
   readonly log: Logger
   readonly clock: Clock

@@ -8,24 +8,23 @@ import { createAgentCertificate, type EncryptionKey } from '../tls/index.js'
 import type { EtcdProcessOptions } from './options.js'
 import { inClear, isTrustFile, ownFile, securityOf, trustFileOf, type PeerSecurity } from './peer-security.js'
 
-/** What a call to another member's peer port takes where that is encrypted. */
+/** TLS options for requests to an encrypted peer port. */
 export interface PeerCallTls {
   readonly cert: string
   readonly key: string
   readonly ca: string
 }
 
-/** What {@link PeerCredentials} asks for. */
 export interface PeerCredentialParts {
   readonly options: Pick<
     EtcdProcessOptions,
     'directory' | 'identity' | 'name' | 'bindAddress' | 'advertiseAddress' | 'clock' | 'log'
   >
-  /** The peer URLs that the cluster has, and had, for this member, the newest first; empty before it was one. */
+  /** This member's current and previous peer URLs as known to the cluster, newest first; empty before it joined. */
   readonly ownUrls: () => readonly string[]
 }
 
-/** The own certificate: the key that it is of, and from when until when it is good, in wall-clock milliseconds. */
+/** This member's certificate: the ID of the key that signed it, and its validity in epoch milliseconds. */
 interface OwnCertificate {
   readonly proves: string
   readonly from: number
@@ -33,24 +32,24 @@ interface OwnCertificate {
 }
 
 /**
- * Shares of a certificate's life: it is renewed after half of it, and also when it seems to have hardly begun, for the
- * clock was set back then.
+ * Fractions of a certificate's lifetime. It is renewed after half, and also if it appears to have barely begun, which
+ * means that the clock was set back.
  */
 const life = { begun: 1 / 8, half: 1 / 2 } as const
 
-/** Milliseconds after which a certificate is tried again that could not be written. */
+/** Retry delay after a certificate could not be written. */
 const retryMs = 60_000
 
 /**
- * What an etcd member proves itself with and whom it trusts, as files in its directory. A member goes on as its
- * cluster knows it, over restarts too: what its keys call for beyond that is done step by step, when the others are
- * ready for it.
+ * An etcd member's certificate and trusted CAs, stored as files in its directory. Across restarts a member keeps the
+ * settings that its cluster knows. Changes required by the keyring are applied step by step, as the other members
+ * become ready.
  */
 export class PeerCredentials {
   readonly #parts: PeerCredentialParts
-  /** What the etcd that runs was started with; undefined while none was. */
+  /** The settings of the running etcd; undefined if none is running. */
   #started: Omit<PeerSecurity, 'proves'> | undefined
-  /** What the next start is to change. */
+  /** The settings planned for the next start. */
   #planned: Omit<PeerSecurity, 'proves'> | undefined
   #own: OwnCertificate | undefined
   #failedAt = -Infinity
@@ -59,12 +58,12 @@ export class PeerCredentials {
     this.#parts = parts
   }
 
-  /** As etcd has it, or will have it when it starts. */
+  /** The settings that etcd runs with, or will start with. */
   get now(): PeerSecurity {
     return { ...(this.#started ?? this.#atStart()), proves: this.#own?.proves ?? '' }
   }
 
-  /** As this server's keys would have it. */
+  /** The settings that this server's keyring calls for. */
   get wanted(): PeerSecurity {
     const [first] = this.#keys
     if (first === undefined) return inClear
@@ -75,12 +74,12 @@ export class PeerCredentials {
     }
   }
 
-  /** Whether the others are to know its address as an encrypted one. */
+  /** Whether the advertised peer URL should be https. */
   get isReachedEncrypted(): boolean {
     return (this.#planned ?? this.#started ?? this.#atStart()).encrypted
   }
 
-  /** What calls to peer ports take; undefined where there is no key. */
+  /** TLS options for requests to peer ports; undefined without a key. */
   get forCalls(): PeerCallTls | undefined {
     const trusts = this.#started?.trusts ?? []
     const own = this.#read(ownFile)
@@ -88,7 +87,10 @@ export class PeerCredentials {
     return own === undefined || ca === undefined ? undefined : { cert: own, key: own, ca }
   }
 
-  /** Writes the files for a start and says what it is to be started with. @throws the system's error */
+  /**
+   * Writes the files for a start and returns the settings to start with.
+   * @throws the system error
+   */
   prepare(): PeerSecurity {
     const next = this.#planned ?? this.#started ?? this.#atStart()
     this.#planned = undefined
@@ -107,35 +109,35 @@ export class PeerCredentials {
     return this.now
   }
 
-  /** Goes on with an etcd that an agent before has started. */
+  /** Takes over the settings of an etcd that a previous agent started. */
   adopt(args: readonly string[]): void {
     this.#started = securityOf(args)
     this.#own = this.#readOwn()
   }
 
-  /** No etcd runs any more. */
+  /** Called once no etcd is running. */
   release(): void {
     this.#started = undefined
     this.#planned = undefined
   }
 
-  /** The next start is to have this. */
+  /** Plans these settings for the next start. */
   plan({ encrypted, trusts }: Omit<PeerSecurity, 'proves'>): void {
     this.#planned = { encrypted, trusts }
   }
 
-  /** The next start is to have what this one has. */
+  /** Keeps the current settings for the next start. */
   cancelPlan(): void {
     this.#planned = undefined
   }
 
-  /** Proves itself by another key from the next connection on. Does nothing where it does not have that key. */
+  /** Uses a certificate signed by the given key for new connections. Does nothing if the key is not in the keyring. */
   proveBy(id: string): void {
     const key = this.#keys.find(one => one.id === id)
     if (key !== undefined) this.#prove(key)
   }
 
-  /** Makes another certificate when it is time. etcd reads it at each handshake. Never throws. */
+  /** Renews the certificate when due. etcd rereads it on each handshake. Never throws. */
   renew(): void {
     const { clock, log } = this.#parts.options
     const signer = this.#signer
@@ -154,19 +156,19 @@ export class PeerCredentials {
     }
   }
 
-  /** The key that the next certificate is of: the same as that of this one, as long as it is there. */
+  /** The key that signs the next certificate: the current signer, while it is in the keyring. */
   get #signer(): EncryptionKey | undefined {
     return this.#keys.find(({ id }) => id === this.#own?.proves) ?? this.#keys[0]
   }
 
-  /** Keys that certificates can be made with: a client agent's key cannot. */
+  /** The keys that can sign certificates, which a client agent's key cannot. */
   get #keys(): readonly EncryptionKey[] {
     return (this.#parts.options.identity?.keyring.keys ?? []).filter(({ servers }) => servers.issuer !== undefined)
   }
 
   /**
-   * What a first start has: the address as the cluster knows it, since the others call that, and the keys of now. With
-   * no key left, the files of the last run serve until the cluster has changed over.
+   * Returns the settings for a first start: the scheme of the URL that the cluster knows, since peers dial that, and
+   * the current keys. If no keys remain, the last run's files are used until the cluster has switched over.
    */
   #atStart(): Omit<PeerSecurity, 'proves'> {
     const { wanted } = this
@@ -176,7 +178,7 @@ export class PeerCredentials {
     return { encrypted: encrypted && trusts.length > 0, trusts }
   }
 
-  /** The keys that the files of the last run are of; none where they are not of use any more. */
+  /** Returns the key IDs in the last run's trust file; empty if those files are unusable. */
   #lastTrusted(): readonly string[] {
     const file = list(this.#parts.options.directory).find(isTrustFile)
     const own = this.#readOwn()
@@ -184,7 +186,7 @@ export class PeerCredentials {
     return securityOf([`--peer-trusted-ca-file=${file}`]).trusts
   }
 
-  /** The certificates of authorities: of the keys that there are, and else as the last run had them. */
+  /** Returns the CA certificates for the key IDs, from the keyring or else from the last run's files. */
   #authorities(trusts: readonly string[]): string {
     const former = list(this.#parts.options.directory)
       .filter(isTrustFile)
@@ -216,7 +218,10 @@ export class PeerCredentials {
     this.#own = this.#readOwn()
   }
 
-  /** Wherever others may dial it, which is what Go compares: former addresses too, until they know the new one. */
+  /**
+   * Returns every address that peers may dial, since Go verifies the dialed one. Includes previous addresses, until
+   * peers learn the new one.
+   */
   #addresses(): readonly string[] {
     const { bindAddress, advertiseAddress } = this.#parts.options
     const former = this.#parts.ownUrls().map(url => new URL(url).hostname.replace(/^\[|\]$/g, ''))

@@ -3,23 +3,22 @@ import net, { type AddressInfo } from 'node:net'
 import { pipeline, type Duplex } from 'node:stream'
 import { parseHostPort } from '../common/host-port.js'
 
-/** Milliseconds that connecting to a member may take. */
 const dialTimeoutMs = 5000
 
 /**
- * A proxy for etcd's calls to its peers while they have other addresses than etcd has stored: it forwards a call to the
- * stored address to the present one, and an encrypted connection as it is. It listens on the loopback interface and
- * reaches members only, so it opens no new way into the cluster.
+ * A proxy for etcd's peer traffic while members have addresses other than the ones etcd has stored. It forwards
+ * requests for a stored address to the current one, and tunnels encrypted connections unchanged. It listens on loopback
+ * and connects only to members, so it exposes nothing new.
  */
 export class PeerProxy {
   readonly #server: http.Server
   readonly #agent = new http.Agent({ keepAlive: true })
   readonly #tunnels = new Set<Duplex>()
-  /** From `host:port` as etcd knows it to where it is. */
+  /** Maps each `host:port` that etcd has stored to the current address. */
   #routes: ReadonlyMap<string, string> = new Map()
 
   private constructor() {
-    // Streams between members live for days, and etcd decides how long its connections do.
+    // Peer streams last for days, so leave connection timeouts to etcd.
     this.#server = http.createServer(
       { requestTimeout: 0, headersTimeout: 10_000, keepAliveTimeout: 0, noDelay: true },
       (request, response) => {
@@ -33,7 +32,7 @@ export class PeerProxy {
     this.#server.unref()
   }
 
-  /** Listens on a certain port, or with 0 on any. Rejects with the system's error. */
+  /** Listens on the port, or on any free port if it is 0. Rejects with the system error. */
   static open(port: number): Promise<PeerProxy> {
     const proxy = new PeerProxy()
     return new Promise((resolve, reject) => {
@@ -48,7 +47,7 @@ export class PeerProxy {
     return (this.#server.address() as AddressInfo).port
   }
 
-  /** Sets which addresses are reached, and where they are now. */
+  /** Replaces the routes from stored to current addresses. */
   route(routes: ReadonlyMap<string, string>): void {
     this.#routes = routes
   }
@@ -60,15 +59,15 @@ export class PeerProxy {
     this.#agent.destroy()
   }
 
-  /** Where a member is whose address etcd has stored; undefined for any other address. */
+  /** Returns the current address for a stored member address; undefined for any other address. */
   #placeOf(stored: string): { readonly host: string; readonly port: number } | undefined {
     const target = this.#routes.get(stored)
     return target === undefined ? undefined : parseHostPort(target, 0)
   }
 
-  /** Connects etcd with a member that it talks to encrypted. */
+  /** Tunnels an encrypted connection from etcd to a member. */
   #tunnel(stored: string, near: Duplex, first: Buffer): void {
-    // Nobody else hears of its errors.
+    // This socket has no other error listener.
     near.on('error', () => near.destroy())
     const place = this.#placeOf(stored)
     if (place === undefined) {
@@ -99,7 +98,7 @@ export class PeerProxy {
     const place = url === undefined ? undefined : this.#placeOf(`${url.hostname}:${url.port === '' ? '80' : url.port}`)
     if (url === undefined || place === undefined) {
       request.resume()
-      // Never answer 403 or 410: etcd would conclude that its cluster has removed it.
+      // Never respond with 403 or 410: etcd would conclude that its cluster has removed it.
       response.writeHead(502).end('not a member of the cluster\n')
       return
     }

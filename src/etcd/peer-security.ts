@@ -1,30 +1,27 @@
 import { isOlderMinor } from './version.js'
 
-/**
- * How a member's connections with the others are secured. Keys stand here by their ids, which tell nothing of them.
- */
+/** The TLS settings of a member's peer connections. Keys are referenced by ID, which reveals nothing about them. */
 export interface PeerSecurity {
-  /** Whether the others reach it encrypted. It can call those that are reached so in any case, once it has a key. */
+  /** Whether its own peer URL is https. With a key, it can connect to https peers either way. */
   readonly encrypted: boolean
-  /** The keys whose servers it trusts. */
+  /** IDs of the keys whose server certificates it trusts. */
   readonly trusts: readonly string[]
-  /** The key that its certificate is of; '' for none. */
+  /** ID of the key that signed its certificate; '' for none. */
   readonly proves: string
 }
 
-/** Connections without any protection. */
 export const inClear: PeerSecurity = { encrypted: false, trusts: [], proves: '' }
 
-/** In etcd's working directory: its certificate and the key of it, in one file, so that both change in one step. */
+/** The member's certificate and private key in etcd's working directory, in one file so that both change atomically. */
 export const ownFile = 'own.pem'
 
 /**
- * In etcd's working directory: the authorities that it trusts. etcd reads them when it starts and never again, so the
- * name says which keys they are of, and with that its command line does.
+ * Returns the name of the trusted CA file in etcd's working directory. etcd reads it only at startup, so the name lists
+ * the key IDs, which makes them visible on its command line.
  */
 export const trustFileOf = (trusts: readonly string[]): string => `trusted-${[...trusts].sort().join('-')}.pem`
 
-/** Whether a file in etcd's directory holds authorities. */
+/** Whether a file in etcd's directory is a trusted CA file. */
 export const isTrustFile = (name: string): boolean => /^trusted-[0-9a-f-]+\.pem$/.test(name)
 
 const trustFlag = '--peer-trusted-ca-file'
@@ -38,11 +35,11 @@ export const securityArguments = ({ trusts }: PeerSecurity, version: string): re
         `--peer-key-file=${ownFile}`,
         `${trustFlag}=${trustFileOf(trusts)}`,
         '--peer-client-cert-auth',
-        // Who calls may come from another address than it is reached at, through NAT or from a second interface.
+        // A peer may connect from an address other than its advertised one, through NAT or a second interface.
         `--${isOlderMinor(version, '3.6') ? 'experimental-' : ''}peer-skip-client-san-verification`,
       ]
 
-/** What an etcd was started with, from its command line. */
+/** Reads the TLS settings from an etcd command line. */
 export function securityOf(args: readonly string[]): Omit<PeerSecurity, 'proves'> {
   const file = args.find(arg => arg.startsWith(`${trustFlag}=`))?.slice(trustFlag.length + 1) ?? ''
   return {
@@ -51,7 +48,7 @@ export function securityOf(args: readonly string[]): Omit<PeerSecurity, 'proves'
   }
 }
 
-/** A command line without all that belongs to it. */
+/** Returns a command line without its TLS settings. */
 export const withoutSecurity = (args: readonly string[]): readonly string[] =>
   args
     .filter(arg => !/^--(?:peer-|experimental-peer-skip)/.test(arg))

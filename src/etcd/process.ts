@@ -27,15 +27,12 @@ import { answeringWhileWaiting } from './waiting-status.js'
 import type { EntryPlace } from './wal-records.js'
 import { lastEntry } from './whole-log.js'
 
-/**
- * Milliseconds that writes on their way are waited for before etcd is started again, and that others are held back for
- * at most.
- */
+/** Before a planned restart: how long to wait for in-flight writes, and the maximum time that new writes are paused. */
 const brakeMs = { arriving: 1000, held: 4000 } as const
 
 /**
- * An etcd child on a directory. Nothing runs yet.
- * @throws MusterError ETCD_FAILED when the directory cannot be used
+ * Creates the etcd supervisor for a directory without starting etcd.
+ * @throws MusterError ETCD_FAILED if the directory is unusable
  */
 export const openEtcdProcess = (options: EtcdProcessOptions): EtcdProcess => new EtcdChild(options)
 
@@ -53,7 +50,7 @@ class EtcdChild implements EtcdProcess {
   readonly #listeners: ((state: EtcdState) => void)[] = []
   #brake: Brake = () => Promise.resolve(() => undefined)
   #changing: Promise<void> | undefined
-  /** Lets writes go on that wait while etcd starts again. */
+  /** Resumes the writes that were paused for a restart. */
   #restarted: (() => void) | undefined
 
   constructor(options: EtcdProcessOptions) {
@@ -169,7 +166,7 @@ class EtcdChild implements EtcdProcess {
     const place = parseHostPort(address, 0)
     if (place === undefined) return false
     const { forCalls, now } = this.#credentials
-    // Anybody can answer in clear text, so that is asked only while the cluster still has a member that talks so.
+    // Anyone can respond in plaintext, so try that only while the cluster still has a plaintext member.
     const mayBeClear =
       !now.encrypted || this.lastMembers.some(({ peerUrls }) => peerUrls.some(url => url.startsWith('http:')))
     const answers = await Promise.all([
@@ -208,7 +205,9 @@ class EtcdChild implements EtcdProcess {
     this.#runner.give({ on: 'change-planned' })
   }
 
-  /** Until etcd serves again, or has ended for good. Those that wait too long go on, and hear what is wrong. */
+  /**
+   * Pauses writes until etcd serves again or has exited for good. After a timeout they resume and get the actual error.
+   */
   async #holdWritesBack(): Promise<void> {
     const { clock } = this.#options
     const held = this.#brake()

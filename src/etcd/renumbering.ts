@@ -3,29 +3,29 @@ import { listenable } from './can-listen.js'
 import { PeerProxy } from './peer-proxy.js'
 import type { KnownPeer } from './types.js'
 
-/** Of the own member: its name, and `host:port` where it listens and where others reach it. */
+/** This member's name, and its listen and advertised addresses as `host:port`. */
 export interface OwnAddress {
   readonly name: string
   readonly listens: string
   readonly reached: string
 }
 
-/** What a start needs so that members meet whose stored addresses are former ones. */
+/** What etcd must start with so that members with outdated stored addresses can connect. */
 export interface Bridge {
   readonly formerUrls: readonly string[]
   readonly proxyPort: number | undefined
 }
 
 /**
- * Helps members to a quorum that were all moved to other addresses: the stored ones are former ones, and only a quorum
- * can write the new ones. Each one listens on its former address as well, where the machine still has it, and calls its
- * peers through a proxy that knows where they are now. Two ways, as Go takes no proxy to loopback addresses, and other
- * addresses are hardly ever kept.
+ * Restores a quorum after all members moved to new addresses. The stored addresses are outdated, and only a quorum can
+ * update them. Each member also listens on its previous address, if the machine still has it, and reaches its peers
+ * through a proxy that knows their current addresses. Both are needed: Go bypasses proxies for loopback addresses, and
+ * machines rarely keep other addresses.
  */
 export class Renumbering {
   readonly #own: OwnAddress
   readonly #log: Logger
-  /** `host:port` as they are, by name. Whether peers are called encrypted is not a matter of addresses. */
+  /** Current `host:port` by member name, without a scheme since encryption is handled separately. */
   readonly #present = new Map<string, string>()
   #stored: readonly KnownPeer[] = []
   #proxy: PeerProxy | undefined
@@ -36,7 +36,7 @@ export class Renumbering {
     this.#present.set(own.name, own.reached)
   }
 
-  /** Whether some stored address is known not to be right. */
+  /** Whether any stored address is known to be outdated. */
   get isNeeded(): boolean {
     return this.#stored.some(({ name, peerUrls }) => {
       const present = this.#present.get(name)
@@ -44,24 +44,24 @@ export class Renumbering {
     })
   }
 
-  /** Whether help is needed that the etcd that was started last does not have. */
+  /** Whether the proxy is needed but etcd was started without it. */
   get lacksBridge(): boolean {
     return this.#proxy === undefined && this.isNeeded
   }
 
-  /** Takes over the members as the cluster has them. */
+  /** Sets the members as the cluster has stored them. */
   know(members: readonly KnownPeer[]): void {
     this.#stored = members
     this.#route()
   }
 
-  /** A member is at this address now. */
+  /** Records a member's current address. */
   move(name: string, address: string): void {
     this.#present.set(name, address)
     this.#route()
   }
 
-  /** Prepares a start. */
+  /** Opens the proxy and picks the previous URLs to listen on, if the next start needs them. */
   async prepare(): Promise<Bridge> {
     this.close()
     if (!this.isNeeded) return { formerUrls: [], proxyPort: undefined }
@@ -80,7 +80,7 @@ export class Renumbering {
     return { formerUrls, proxyPort: this.#proxy.port }
   }
 
-  /** Goes on for an etcd that an agent before started. False when its proxy's port is taken. */
+  /** Reopens the proxy for an adopted etcd. Returns false if its port is in use. */
   async adopt(proxyPort: number | undefined): Promise<boolean> {
     if (proxyPort === undefined) return true
     try {
@@ -99,17 +99,17 @@ export class Renumbering {
 
   #route(): void {
     const routes = new Map<string, string>()
-    // Former addresses first, so that present ones overwrite them in the map.
+    // Add previous addresses first, so that current ones overwrite them.
     for (const { name, formerUrls = [] } of this.#stored)
       for (const url of formerUrls) routes.set(hostOf(url), this.#present.get(name) ?? hostOf(url))
     for (const { name, peerUrls } of this.#stored) {
       for (const url of peerUrls) routes.set(hostOf(url), this.#present.get(name) ?? hostOf(url))
     }
-    // A present address routes to itself, unless it is the stored address of another member.
+    // A current address routes to itself, unless it is another member's stored address.
     for (const address of this.#present.values()) if (!routes.has(address)) routes.set(address, address)
     this.#proxy?.route(routes)
   }
 }
 
-/** `host:port` of a peer URL, as it is written there. */
+/** Returns the `host:port` of a peer URL, as written. */
 const hostOf = (url: string): string => url.replace(/^https?:\/\//, '')

@@ -6,8 +6,8 @@ import type { LaunchedProcess, ProcessExit } from './child/runner.js'
 import { openLogForWriting } from './log-tail.js'
 
 /**
- * Starts etcd so that it lives on without us: in a session of its own, which neither Ctrl-C nor the end of a terminal
- * reaches, and with a file instead of a pipe for what it says. Rejects ETCD_FAILED when it cannot be started.
+ * Starts etcd so that it outlives the agent: in its own session, out of reach of Ctrl-C and terminal hangups, and
+ * logging to a file instead of a pipe. Rejects with ETCD_FAILED if it cannot be started.
  */
 export function runEtcd(
   program: string,

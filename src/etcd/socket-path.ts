@@ -3,19 +3,19 @@ import { join } from 'node:path'
 import { MusterError } from '../common/errors.js'
 import { socketName } from './arguments.js'
 
-/** Bytes of the longest path that a unix socket's address holds, the closing zero left out. */
+/** Maximum length of a Unix socket path, excluding the terminating zero. */
 const maxPathBytes = 107
 
-/** The client socket as this process reaches it. */
+/** The path through which this process reaches the client socket. */
 export interface SocketPath {
   readonly path: string
   close(): void
 }
 
 /**
- * A path to the client socket that fits in a socket's address. Where the directory's own is too long it goes through an
- * open handle of the directory, which Linux offers as a short path; nothing is written anywhere.
- * @throws MusterError ETCD_FAILED where the path is too long and there is no such way
+ * Returns a path to the client socket that fits in a socket address. If the real path is too long, it goes through an
+ * open descriptor of the directory in /proc/self/fd; nothing is written.
+ * @throws MusterError ETCD_FAILED if the path is too long and /proc is unavailable
  */
 export function socketPath(directory: string): SocketPath {
   const path = join(directory, socketName)

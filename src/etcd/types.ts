@@ -2,23 +2,25 @@ import type { Brake, EtcdAdmin } from '../store/index.js'
 import type { PeerSecurity } from './peer-security.js'
 import type { EntryPlace } from './wal-records.js'
 
-/** How an etcd member comes into being. `again`: from its own data. */
+/**
+ * How to start an etcd member: `found` bootstraps a cluster, `enter` joins one, and `again` restarts from its own data.
+ */
 export type EtcdStart =
   | { readonly how: 'found' }
   | { readonly how: 'enter'; readonly members: readonly { readonly name: string; readonly peerUrl: string }[] }
   | { readonly how: 'again' }
   /**
-   * Its data becomes a cluster of this member alone, with every entry of its log: the last resort after the others are
-   * lost.
+   * Turns its data, including every log entry, into a single-member cluster. The last resort after the other members
+   * are lost.
    */
   | { readonly how: 'alone' }
 
-/** What an etcd child is doing. `removed`: its cluster has removed it for good. */
+/** The state of the etcd child. `removed` means that its cluster removed it permanently. */
 export type EtcdState = 'stopped' | 'starting' | 'running' | 'restarting' | 'removed' | 'failed'
 
 /**
- * The etcd process of a server agent: started, watched, restarted with back-off, adopted when the agent finds it
- * running, its log lines passed through the agent's log.
+ * Supervises a server's etcd process: starts, monitors and restarts it with backoff, adopts it if it is already
+ * running, and copies its log to the agent's.
  */
 export interface EtcdProcess {
   /** Whether the data directory holds a member's data already. */
@@ -26,14 +28,14 @@ export interface EtcdProcess {
   readonly state: EtcdState
   /** Whether it has failed because its data is damaged. */
   readonly isDamaged: boolean
-  /** `unix:///...`: where its clients connect. */
+  /** The `unix:///...` URL that clients connect to. */
   readonly endpoint: string
-  /** Peer URL that it tells others: `https` once they are to reach it encrypted. */
+  /** The advertised peer URL; `https` once peer traffic to it is encrypted. */
   readonly peerUrl: string
   readonly admin: EtcdAdmin
   /**
-   * Resolves when the process is up (it may still lack a quorum). Rejects ETCD_MISSING, ETCD_TOO_OLD, ETCD_FAILED, each
-   * with what to do.
+   * Resolves when the process is up, possibly still without a quorum. Rejects with ETCD_MISSING, ETCD_TOO_OLD or
+   * ETCD_FAILED, each with a hint.
    */
   start(start: EtcdStart): Promise<void>
   /** The version of the etcd program, such as `3.5.16`. Rejects ETCD_MISSING, ETCD_TOO_OLD or ETCD_FAILED. */
@@ -44,43 +46,39 @@ export interface EtcdProcess {
   onState(run: (state: EtcdState) => void): void
   stop(): Promise<void>
   /**
-   * Where another member is reached now, whatever its cluster knows of it: `name` is its node id, `address` `ip:port`
-   * of its Raft port. May be called at any time and again; only one that differs from the stored one has an effect, and
-   * only as long as there is no quorum that could be told.
+   * Records another member's current address: `name` is its node ID and `address` its Raft `ip:port`. Safe to call at
+   * any time. Has an effect only if the address differs from the stored one and there is no quorum to update it.
    */
   relocate(name: string, address: string): void
-  /** How its connections with the others are secured, and how its keys would have it. */
+  /** The current peer TLS settings, and those that the keyring calls for. */
   readonly security: { readonly now: PeerSecurity; readonly wanted: PeerSecurity }
   /**
-   * Changes how its connections with the others are secured. The certificate is another one from the next
-   * connection on; for anything else etcd is started again at once, and its cluster is told before. Writes wait
-   * meanwhile. Resolves when that has begun.
-   * Rejects with the reason when the cluster cannot be told: nothing has changed then.
+   * Changes the peer TLS settings. A new certificate applies to new connections. Any other change updates the cluster
+   * first and then restarts etcd, with writes paused. Resolves once the change has begun. Rejects, leaving the settings
+   * unchanged, if the cluster cannot be updated.
    */
   secure(next: PeerSecurity): Promise<void>
-  /** Takes the brake of the store that writes through it. */
+  /** Registers the function that pauses the store's writes during a restart. */
   takeBrake(brake: Brake): void
-  /** Whether the etcd at a Raft address `ip:port` answers other members. */
+  /** Whether the etcd at the Raft address `ip:port` responds to peers. */
   answersAt(address: string): Promise<boolean>
   /**
-   * The members as last seen, also before the start and without a quorum: names and stored peer URLs. Empty for a
-   * server that never was a member.
+   * The last known members with their stored peer URLs, available before the start and without a quorum. Empty if this
+   * server was never a member.
    */
   readonly lastMembers: readonly KnownPeer[]
-  /**
-   * The last entry of Raft's log on the disk, known to be committed or not; undefined when there is none that can be
-   * read.
-   */
+  /** Returns the last Raft log entry on disk, committed or not; undefined if none can be read. */
   lastEntry(): Promise<EntryPlace | undefined>
   /**
-   * Moves the member's data aside (one former copy is kept), so that it can enter a cluster afresh. Only when stopped.
+   * Moves the member's data aside, retaining one old copy, so that it can join a cluster as a new member. Call only
+   * while stopped.
    */
   discard(): void
 }
 
 /**
- * A member of the own cluster as last seen. `formerUrls`, the newest last: where it was before, which a member that has
- * been away, or was stopped before it had read its log, may still believe.
+ * A last known member of the cluster. `formerUrls` are its previous URLs, newest last, which a member that was down, or
+ * was stopped before replaying its log, may still use.
  */
 export interface KnownPeer {
   readonly name: string

@@ -1,14 +1,14 @@
 import { MusterError, errorCode } from '../common/errors.js'
 import { runProcess } from '../common/process.js'
 
-/** The first version with learners, which the way of entering a cluster rests on. */
+/** The first version with learners, which joining a cluster relies on. */
 const oldest = '3.4'
-/** How long the program may take to tell its version, from a cold disk too. */
+/** Timeout for `etcd --version`, long enough for a cold disk. */
 const versionTimeoutMs = 10_000
 
 /**
- * The version of an etcd program, `3.4.23`. Rejects ETCD_MISSING where there is none, ETCD_TOO_OLD, ETCD_FAILED for a
- * program that is not etcd.
+ * Returns the version of an etcd executable, e.g. `3.4.23`. Rejects with ETCD_MISSING, ETCD_TOO_OLD, or ETCD_FAILED if
+ * the executable is not etcd.
  */
 export async function etcdVersion(program: string): Promise<string> {
   const { how, output } = await runProcess([program, '--version'], {

@@ -4,7 +4,7 @@ import { revision, type EtcdAdmin, type EtcdStatus } from '../store/index.js'
 import { dataFolder } from './arguments.js'
 import type { PeerAnswer } from './ask-etcd.js'
 
-/** How far a member's log goes, as it says when it starts from its data. */
+/** A member's Raft log position, as it logs when starting from its data. */
 export interface Restored {
   readonly member: string
   readonly term: number
@@ -12,7 +12,7 @@ export interface Restored {
   readonly applied: number
 }
 
-/** Reads the line with which Raft begins; undefined for any other. */
+/** Parses Raft's `newRaft` startup line; undefined for any other line. */
 export function readRestored(message: string): Restored | undefined {
   const found =
     /^newRaft ([0-9a-f]+) \[.*\], term: (\d+), commit: \d+, applied: (\d+), lastindex: (\d+), lastterm: \d+\]/.exec(
@@ -23,7 +23,7 @@ export function readRestored(message: string): Restored | undefined {
     : { member: found[1] ?? '', term: Number(found[2]), applied: Number(found[3]), index: Number(found[4]) }
 }
 
-/** What is known of an etcd that does not serve clients. */
+/** Sources of information about an etcd that does not serve clients yet. */
 export interface Waiting {
   /** False as soon as it serves clients. */
   readonly isWaiting: () => boolean
@@ -34,9 +34,9 @@ export interface Waiting {
 }
 
 /**
- * An admin that answers `status` and `members(false)` also while etcd waits for a quorum after a start: it does not
- * serve clients then, but its peer port and its log say what is asked. Without a leader nothing moves, so that these
- * are still true.
+ * Wraps an admin so that `status` and `members(false)` also work while etcd waits for a quorum after starting. It
+ * serves no clients then, so the results come from its peer port and its log. They stay accurate, since nothing changes
+ * without a leader.
  */
 export function answeringWhileWaiting(admin: EtcdAdmin, waiting: Waiting): EtcdAdmin {
   return {

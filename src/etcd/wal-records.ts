@@ -1,44 +1,44 @@
 import { MalformedMessage, Reader, Writer } from '../common/protobuf.js'
 
 /*
- * etcd's write-ahead log as it is on the disk (3.4 to 3.6, `wal/encoder.go`, `walpb/record.proto`,
- * `raftpb/raft.proto`): records one after the other, each with a length in eight bytes and padded to a multiple of
- * eight, in files that are preallocated with zeros.
+ * The on-disk format of etcd's write-ahead log (3.4 to 3.6; see `wal/encoder.go`, `walpb/record.proto`,
+ * `raftpb/raft.proto`): a sequence of records, each with an eight-byte length and padded to a multiple of eight, in
+ * files preallocated with zeros.
  */
 
-/** Kinds of records (`wal.go`). A checksum record opens each file, with the sum that the one before ended with. */
+/** Record types (`wal.go`). Each file starts with a checksum record that holds the previous file's final checksum. */
 const kinds = { metadata: 1, entry: 2, state: 3, checksum: 4, snapshot: 5 } as const
 
-/** Where an entry is in Raft's log. */
+/** The position of an entry in the Raft log. */
 export interface EntryPlace {
   readonly term: number
   readonly index: number
 }
 
-/** What Raft has to remember of itself, `HardState`. `vote` is the id of a member: any 64 bits. */
+/** Raft's `HardState`. `vote` is a 64-bit member ID. */
 export interface RaftState {
   readonly term: bigint
   readonly vote: bigint
   readonly commit: bigint
 }
 
-/** What one file of the log says: the last of each. */
+/** The last record of each type in one WAL file. */
 export interface WalPart {
   readonly entry: EntryPlace | undefined
   /**
-   * The newest snapshot of those that are noted: of the own state, as taken now and then, or of another member's, which
-   * stands for all entries up to it.
+   * The newest snapshot recorded: a periodic local one, or one received from another member, which replaces all entries
+   * up to it.
    */
   readonly snapshot: EntryPlace | undefined
   readonly state: RaftState | undefined
-  /** Where the next record goes, and the sum that it goes on from. */
+  /** The offset of the next record, and the checksum that it continues from. */
   readonly end: number
   readonly checksum: number
-  /** Nothing but zeros stands behind the last record that can be read. */
+  /** Whether only zeros follow the last readable record. */
   readonly isClean: boolean
 }
 
-/** Reads one file of the log up to where it ends or cannot be read any more. */
+/** Reads one WAL file up to its end or the first unreadable record. */
 export function readWalPart(bytes: Buffer): WalPart {
   let entry: EntryPlace | undefined
   let snapshot: EntryPlace | undefined
@@ -50,7 +50,7 @@ export function readWalPart(bytes: Buffer): WalPart {
     const frame = readFrame(bytes, at)
     if (frame === undefined) return part(isZero(bytes.subarray(at)))
     const { kind, sum, data } = frame
-    // The first record only says from where the sums go on.
+    // The first record only seeds the checksum.
     const expected =
       kind === kinds.checksum && at === 0 ? sum : crc32c(checksum, kind === kinds.checksum ? noBytes : data)
     if (sum !== expected || kind < kinds.metadata || kind > kinds.snapshot) return part(false)
@@ -74,7 +74,7 @@ export function readWalPart(bytes: Buffer): WalPart {
 
 const zeros = Buffer.alloc(64 * 1024)
 
-/** Compares whole blocks, because a file ends with up to 64 MB of zeros: byte by byte that takes half a second. */
+/** Compares whole blocks: a file ends with up to 64 MB of zeros, which takes half a second byte by byte. */
 function isZero(bytes: Buffer): boolean {
   for (let at = 0; at < bytes.length; at += zeros.length) {
     const block = bytes.subarray(at, at + zeros.length)
@@ -83,7 +83,7 @@ function isZero(bytes: Buffer): boolean {
   return true
 }
 
-/** A record of Raft's state as it is appended to a file that ends with `checksum`. */
+/** Encodes a `HardState` record for appending to a file that ends with `checksum`. */
 export function stateRecord({ term, vote, commit }: RaftState, checksum: number): Buffer {
   const written = new Writer()
   written.unsigned(3, commit)
@@ -108,7 +108,7 @@ interface Frame {
   readonly end: number
 }
 
-/** Undefined: there is no whole record at this place. */
+/** Returns undefined if there is no complete record at this offset. */
 function readFrame(bytes: Buffer, at: number): Frame | undefined {
   const field = bytes.readBigUInt64LE(at)
   if (field === 0n) return undefined
@@ -129,8 +129,8 @@ interface Fields {
 }
 
 /**
- * The varints and byte strings of a protobuf message; these messages have no other fields. Undefined for bytes that are
- * not such a message.
+ * Parses the varint and bytes fields of a protobuf message, the only types that these messages use. Returns undefined
+ * for malformed input.
  */
 function readFields(message: Buffer): Fields | undefined {
   const numbers = new Map<number, bigint>()
@@ -154,7 +154,7 @@ function readFields(message: Buffer): Fields | undefined {
 
 const noBytes = Buffer.alloc(0)
 
-/** CRC-32 with Castagnoli's polynomial (RFC 3720, appendix B.4), going on from a former sum. */
+/** CRC-32C (RFC 3720, appendix B.4), continuing from a previous checksum. */
 export function crc32c(from: number, bytes: Uint8Array): number {
   let sum = ~from
   for (const byte of bytes) sum = (sum >>> 8) ^ (table[(sum ^ byte) & 0xff] ?? 0)

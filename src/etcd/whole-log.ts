@@ -18,15 +18,15 @@ interface Written {
 }
 
 /**
- * The last entry that a member has written, known to be committed or not; undefined when its log cannot be read. Also
- * while it runs.
+ * Returns the last entry that a member wrote, committed or not; undefined if its log is unreadable. Safe while etcd
+ * runs.
  * @param directory etcd's working directory
  */
 export async function lastEntry(directory: string): Promise<EntryPlace | undefined> {
   return (await readLog(directory))?.last
 }
 
-/** {@link commitWholeLog}, told in the log. Rejects ETCD_FAILED when the log can not be read or written. */
+/** Runs {@link commitWholeLog} and logs the result. Rejects with ETCD_FAILED if the WAL cannot be read or written. */
 export async function keepWholeLog(directory: string, version: string, log: Logger): Promise<void> {
   if (!testedVersions.test(version)) {
     log.warn(`not editing the WAL of etcd ${version}, which is untested; the last writes before the outage may be lost`)
@@ -81,7 +81,7 @@ async function backUp(file: string, directory: string): Promise<void> {
 
 async function readLog(directory: string): Promise<Written | undefined> {
   const folder = join(dataFolder(directory), 'member', 'wal')
-  // By name they are in order, `sequence-index.wal` in hexadecimal.
+  // The names, `sequence-index.wal` in hex, sort in log order.
   const names = (await readdir(folder))
     .filter(name => name.endsWith('.wal'))
     .sort()

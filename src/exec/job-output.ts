@@ -1,13 +1,13 @@
 import type { Clock } from '../common/clock.js'
 
-/** Bytes of one piece; of output that is buffered before the program is paused; of output that is sent in all. */
+/** Limits in bytes: one chunk, the buffered output at which the process is paused, and the total output sent. */
 const maxBytes = { piece: 16 * 1024, waiting: 64 * 1024, shown: 4 * 1024 * 1024 }
-/** Output within this many milliseconds after a first byte is sent in the same piece. */
+/** Output within this many milliseconds of the first byte is sent in the same chunk. */
 const gatherMs = 100
 
 /**
- * What a program prints, taken in pieces that end at a line's end where they can, else between two characters. Beyond 4
- * MiB it is counted and left out, so the program goes on.
+ * A job's output, read in chunks that end at a line break if possible, otherwise at a character boundary. Output beyond
+ * 4 MiB is counted and dropped, so that the process keeps running.
  */
 export class JobOutput {
   readonly #clock: Clock
@@ -21,7 +21,7 @@ export class JobOutput {
     this.#clock = clock
   }
 
-  /** Whether the program should wait until some is taken. */
+  /** Whether the process should be paused until output is read. */
   get full(): boolean {
     return this.#waiting.length >= maxBytes.waiting
   }
@@ -34,7 +34,7 @@ export class JobOutput {
     this.#wake()
   }
 
-  /** Nothing more comes. */
+  /** Marks the end of the output. */
   end(): void {
     if (this.#ended) return
     this.#ended = true
@@ -43,7 +43,7 @@ export class JobOutput {
     this.#wake()
   }
 
-  /** The next piece: an empty one after `ms` without any output, undefined once all have been taken. */
+  /** Returns the next chunk: an empty one after `ms` without output, and undefined after the last. */
   async next(ms: number): Promise<Buffer | undefined> {
     if (!this.#is('begun')) await this.#until('begun', ms)
     if (this.#waiting.length > 0) await this.#until('plenty', gatherMs)
@@ -78,13 +78,12 @@ export class JobOutput {
 }
 
 /**
- * Where a piece may end: after its last line when more follows anyway, else before a character of which only a part is
- * there.
+ * Returns where to end a chunk: after its last line if more output follows, otherwise before an incomplete character.
  */
 function cutBefore(piece: Buffer, full: boolean): number {
   const line = full ? piece.lastIndexOf(0x0a) + 1 : 0
   if (line > 0) return line
-  // A UTF-8 character has at most four bytes, and its first byte tells how many.
+  // A UTF-8 character has at most four bytes, and its first byte encodes the length.
   for (let back = 1; back <= Math.min(4, piece.length); back++) {
     const byte = piece[piece.length - back] ?? 0
     if ((byte & 0xc0) === 0x80) continue

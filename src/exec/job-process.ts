@@ -7,24 +7,24 @@ import { spawn, type ChildProcess } from '../common/spawn.js'
 import { JobOutput } from './job-output.js'
 import type { Work } from './job.js'
 
-/** The exit code of a program that could not be started, as Consul has it. */
+/** Consul's exit code for a process that could not be started. */
 const notStarted = 255
-/** What shells add to the number of the signal that ended a program. */
+/** Shells report death by signal as this plus the signal number. */
 const bySignal = 128
 
-/** A program that runs for someone elsewhere. */
+/** The process of a remote exec job. */
 export interface JobProcess {
-  /** The next piece of its output, see {@link JobOutput.next}. It waits while too little is taken. */
+  /** Returns the next output chunk; see {@link JobOutput.next}. The process is paused if output is read too slowly. */
   next(ms: number): Promise<Buffer | undefined>
-  /** Its exit code, once nothing more comes of it. */
+  /** Resolves with the exit code once all output has arrived. */
   readonly ended: Promise<number>
-  /** Ends it with everything that it has started, at once. Resolves when it is gone. */
+  /** Kills the process group immediately. Resolves when the process has exited. */
   kill(): Promise<void>
 }
 
 /**
- * Starts what a job asks for, with this process's environment, in a process group of its own. Never rejects: what
- * cannot be started says so in its output.
+ * Starts a job in its own process group, with this process's environment. Never rejects: a failure to start is reported
+ * in the output.
  */
 export async function startJob(work: Work, clock: Clock): Promise<JobProcess> {
   const output = new JobOutput(clock)
@@ -62,7 +62,7 @@ function running(child: ChildProcess, output: JobOutput, folder: string | undefi
       output.push(Buffer.from(`cannot be started: ${error.message}\n`))
       resolve(notStarted)
     })
-    // Wait for "close" instead of "exit": processes that the program left in the background still write to its output.
+    // Wait for "close" instead of "exit": background processes may still write to the output.
     child.once('close', (code, signal) => {
       resolve(code ?? bySignal + (signal === null ? 0 : os.constants.signals[signal]))
     })
@@ -80,14 +80,14 @@ function running(child: ChildProcess, output: JobOutput, folder: string | undefi
     kill: async () => {
       killGroup(child)
       await gone
-      // A process that left the group could keep the pipes open for ever.
+      // A process that left the group could keep the pipes open forever.
       for (const stream of streams) stream?.destroy()
       await ended
     },
   }
 }
 
-/** A script becomes a file in a folder of this user's alone. One without a `#!` line is the shell's. */
+/** Returns the command line. A script is written to a private directory; without a `#!` line, the shell runs it. */
 async function wordsOf(work: Work, folder: string): Promise<readonly string[]> {
   if (work.type === 'program') return work.args
   const { SHELL = '' } = process.env
@@ -106,6 +106,6 @@ function killGroup(child: ChildProcess): void {
   try {
     process.kill(-child.pid, 'SIGKILL')
   } catch {
-    // The process group has ended already.
+    // The process group has already exited.
   }
 }

@@ -3,7 +3,7 @@ import { MusterError, errorMessage } from '../common/errors.js'
 import type { JobPlace } from '../common/job-place.js'
 import { sameName } from '../common/same-name.js'
 
-/** The HTTP API of this agent from within its process. Rejects when `signal` is aborted. */
+/** In-process access to this agent's HTTP API. Rejects when `signal` is aborted. */
 export interface OwnApi {
   get(path: string, signal: AbortSignal): Promise<OwnAnswer>
   put(path: string, body: Buffer, signal: AbortSignal): Promise<OwnAnswer>
@@ -14,16 +14,16 @@ interface OwnAnswer {
   readonly body: string
 }
 
-/** Milliseconds: how long servers may be away while a job runs, and how soon they are asked again. */
+/** How long servers may be unavailable during a job, and the retry delay. */
 const timingMs = { away: 15_000, retry: 500 }
-/** Pieces of output that the five digits of their keys can count. */
+/** Maximum output chunks, limited by the five digits in their keys. */
 const maxPieces = 100_000
 
 /**
- * What this agent writes about a job, in the keys that Consul's agents use: `<prefix>/<session>/<node>/` and `ack`,
- * `out/00000`, `exit`. Each is taken for the session of the job, so that nothing is left of them when it ends. Methods
- * reject with EXEC_OVER when the session has ended, or when servers were away too long; with anything when `signal` is
- * aborted.
+ * Writes a job's progress to the keys that Consul agents use: `ack`, `out/00000` and `exit` under
+ * `<prefix>/<session>/<node>/`. Each key is acquired by the job's session, so it is deleted when the session ends.
+ * Methods reject with EXEC_OVER if the session has ended or the servers were unavailable for too long, and with any
+ * error if `signal` is aborted.
  */
 export class JobReports {
   readonly #api: OwnApi
@@ -53,7 +53,7 @@ export class JobReports {
     this.#signal = signal
   }
 
-  /** The value of the job's key; undefined when there is none, or the session does not hold it. */
+  /** Returns the value of the job key; undefined if it is missing or not held by the session. */
   async job(): Promise<Buffer | undefined> {
     const { status, body } = await this.#withRetries(() => this.#api.get(this.#path('job'), this.#signal))
     if (status !== 200) return undefined
@@ -67,7 +67,7 @@ export class JobReports {
     return this.#write('ack', Buffer.alloc(0))
   }
 
-  /** A piece of output; an empty one says that the program still runs. */
+  /** Writes an output chunk. An empty chunk is a heartbeat. */
   output(piece: Buffer): Promise<void> {
     const number = this.#pieces++
     if (number >= maxPieces) return Promise.reject(over('it produced too much output or ran for too long'))
@@ -90,7 +90,7 @@ export class JobReports {
     return `/v1/kv/${prefix}/${this.#place.session}/${key}`
   }
 
-  /** Asks again while servers are away. */
+  /** Retries while the servers are unavailable. */
   async #withRetries(ask: () => Promise<OwnAnswer>): Promise<OwnAnswer> {
     const until = this.#clock.monotonic() + timingMs.away
     for (;;) {
@@ -112,7 +112,7 @@ export class JobReports {
   }
 }
 
-/** Whether the same request may be answered otherwise in a moment. A session that has ended does not come back. */
+/** Whether a retry may succeed. An invalid session is permanent. */
 const mayPass = ({ status, body }: OwnAnswer): boolean =>
   (status >= 500 && !body.includes('invalid session')) || status === 429
 

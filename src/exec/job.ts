@@ -2,31 +2,31 @@ import type { JobPlace } from '../common/job-place.js'
 import { fieldsOf, type Fields } from '../common/plain-data.js'
 import { isUuid } from '../common/uuid.js'
 
-/** What is to be run: a command line for the shell, a program with arguments, or a script. */
+/** What to run: a shell command line, an executable with arguments, or a script. */
 export type Work =
   | { readonly type: 'command'; readonly line: string }
   | { readonly type: 'program'; readonly args: readonly string[] }
   | { readonly type: 'script'; readonly text: Buffer }
 
-/** Something to be run for someone elsewhere. */
+/** A remote exec job. */
 export interface Job {
   readonly work: Work
   /** Milliseconds without any output after which the caller gives up. */
   readonly wait: number
 }
 
-/** Waiting time of a job that names none, and the limits of one that does. Milliseconds. */
+/** The default for a job's `wait`, and its allowed range. */
 const defaultWaitMs = 2000
 const waitLimitsMs = { min: 500, max: 120_000 }
 
-/** The place of a job from an event's payload (base64); undefined if the payload is invalid. */
+/** Parses a job's KV location from a base64 event payload; undefined if the payload is invalid. */
 export function readJobPlace(payload: string): JobPlace | undefined {
   const { Prefix, Session } = parsedFields(Buffer.from(payload, 'base64').toString())
   if (typeof Prefix !== 'string' || typeof Session !== 'string' || Prefix === '' || !isUuid(Session)) return undefined
   return { prefix: Prefix, session: Session }
 }
 
-/** The job in the value of its key; undefined when there is nothing in it to run. Consul's names and units. */
+/** Parses the value of a job key, which uses Consul's names and units; undefined if it specifies nothing to run. */
 export function readJob(value: Buffer): Job | undefined {
   const { Command, Args, Script, Wait } = parsedFields(value.toString())
   const wait =

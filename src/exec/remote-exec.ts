@@ -9,7 +9,6 @@ import { startJob } from './job-process.js'
 import { JobReports, type OwnApi } from './job-reports.js'
 import { readJob, readJobPlace } from './job.js'
 
-/** What jobs of others are run with. */
 export interface RemoteExecParts {
   readonly api: OwnApi
   readonly node: string
@@ -17,14 +16,14 @@ export interface RemoteExecParts {
   readonly log: Logger
 }
 
-/** Jobs that run at once. */
+/** Maximum concurrent jobs. */
 const maxJobs = 16
-/** How many finished jobs are remembered, so that an event that comes twice runs nothing twice. */
+/** Number of recent jobs remembered, so that a duplicate event does not run a job twice. */
 const remembered = 256
 
 /**
- * Runs what `exec` asks for on other agents: a job from the KV store, its output and exit code written there. A job is
- * killed with everything it has started when its session ends, because then no program reads its output any more.
+ * Runs the jobs that `muster exec` submits: reads each from the KV store and writes its output and exit code back. When
+ * a job's session ends, its process group is killed, since nothing reads the output anymore.
  */
 export class RemoteExec {
   readonly #parts: RemoteExecParts
@@ -63,7 +62,7 @@ export class RemoteExec {
     )
   }
 
-  /** Kills what runs. */
+  /** Kills all running jobs. */
   async close(): Promise<void> {
     this.#closed.abort()
     await Promise.all(this.#running.values())
@@ -96,8 +95,8 @@ export class RemoteExec {
   }
 
   /**
-   * Writes what the program prints, and that it still runs while it prints nothing: twice within the time that the
-   * other side waits.
+   * Writes the process's output and exit code. While it is silent, sends a heartbeat twice per `wait` period of the
+   * caller.
    */
   async #follow(program: Awaited<ReturnType<typeof startJob>>, reports: JobReports, wait: number): Promise<number> {
     const { signal } = this.#closed

@@ -10,15 +10,14 @@ import type { Field, SelectorTree } from './selector-tree.js'
 
 type Predicate = (value: unknown) => boolean
 
-/** Characters of the regular expressions of one filter together: each is compiled at once. */
+/** Maximum total length of a filter's regular expressions, which are all compiled up front. */
 const maxRegexesLength = 1024
 
 /**
- * Turns a filter expression into a function that tells which items it keeps. Selectors, operators and values are
- * checked against the fields here, so that evaluating cannot fail, save for FILTER_TOO_COSTLY when `meter` says that it
- * is too much work.
- * @throws MusterError FILTER_INVALID with Consul's text for unknown selectors, and the place and what was expected for
- *   a parse error.
+ * Compiles a filter expression to a predicate. Selectors, operators and values are validated here, so evaluation can
+ * fail only with FILTER_TOO_COSTLY from `meter`.
+ * @throws MusterError FILTER_INVALID, with Consul's message for an unknown selector, or the position and expected token
+ * for a parse error
  */
 export function compileFilter(expression: string, tree: SelectorTree, meter: Meter): (item: unknown) => boolean {
   const parsed = parseFilter(expression)
@@ -59,9 +58,7 @@ function compile(expression: Expression, tree: SelectorTree, meter: Meter): Pred
   }
 }
 
-/**
- * What the comparison says of a value of a field, where the first `depth` parts of the selector have led to that field.
- */
+/** Compiles a comparison for the field that the first `depth` parts of its selector lead to. */
 function descend(field: Field, depth: number, comparison: Comparison, meter: Meter): Predicate {
   const name = comparison.selector[depth]
   if (name === undefined) return compare(field, comparison, meter)
@@ -95,7 +92,7 @@ function compare(field: Field, comparison: Comparison, meter: Meter): Predicate 
   }
 }
 
-/** The test before negation; undefined when the field cannot be tested so. */
+/** Returns the test before negation; undefined if the field does not support the operator. */
 function positive(field: Field, comparison: Comparison, meter: Meter): Predicate | undefined {
   const { test, value } = comparison
   if (field === 'string') {
@@ -128,7 +125,7 @@ function regexTest(source: string, meter: Meter): Predicate {
   }
 }
 
-/** A whole number in one of Go's notations: 80, -1, 0x50, 0o120, 0120, 0b1010000. */
+/** Parses an integer in one of Go's notations: 80, -1, 0x50, 0o120, 0120, 0b1010000. */
 function integer(comparison: Comparison): number {
   const [, sign = '', digits = ''] =
     /^([+-]?)(0[xX][0-9a-fA-F]+|0[bB][01]+|0[oO]?[0-7]+|[1-9][0-9]*|0)$/.exec(comparison.value) ?? []

@@ -1,13 +1,13 @@
 import { MusterError } from '../common/errors.js'
 
-/** An invalid filter. Consul answers 500 to these, and the text before the colon is what its clients show. */
+/** Error for an invalid filter. Consul responds with 500, and its clients show the text before the colon. */
 export const filterInvalid = (reason: string, hint?: string): MusterError =>
   new MusterError('FILTER_INVALID', `Failed to create boolean expression evaluator: ${reason}`, {
     status: 500,
     ...(hint !== undefined && { hint }),
   })
 
-/** A filter that would keep the agent from its other work. */
+/** Error for a filter that would block the agent for too long. */
 export const filterTooCostly = (): MusterError =>
   new MusterError('FILTER_TOO_COSTLY', 'the filter takes too much work', {
     status: 500,

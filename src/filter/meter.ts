@@ -1,18 +1,18 @@
 import { filterTooCostly } from './filter-errors.js'
 
 /**
- * Work on one item, in comparisons and {@link Regex.cost}: nothing else has its turn in the middle of it, so that it
- * has to end within some tens of milliseconds.
+ * Work limit per item, in comparisons and {@link Regex.cost}. Evaluating an item blocks the event loop, so it must
+ * finish within tens of milliseconds.
  */
 const maxPerItem = 100_000
-/** Work of one regular expression on one text, which cannot be ended once it has begun. */
+/** Work limit for one regular expression match, which cannot be interrupted. */
 const maxPerText = 20_000
 
-/** Counts the work that a filter does on one item, and ends it with FILTER_TOO_COSTLY where that is too much. */
+/** Counts a filter's work on one item and throws FILTER_TOO_COSTLY at the limit. */
 export class Meter {
   #spent = 0
 
-  /** Another item begins. */
+  /** Resets the count for the next item. */
   nextItem(): void {
     this.#spent = 0
   }
@@ -23,7 +23,10 @@ export class Meter {
     if (this.#spent > maxPerItem) throw filterTooCostly()
   }
 
-  /** Counts the matching of one text, before it is done. @throws MusterError FILTER_TOO_COSTLY */
+  /**
+   * Counts a regular expression match before it runs.
+   * @throws MusterError FILTER_TOO_COSTLY
+   */
   spendOnText(work: number): void {
     if (work > maxPerText) throw filterTooCostly()
     this.spend(work)

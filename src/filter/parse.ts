@@ -1,6 +1,6 @@
 import { filterInvalid } from './filter-errors.js'
 
-/** What a comparison asks of a value; each may be `negated`. */
+/** The operation of a comparison; each may be `negated`. */
 export type Test = 'equal' | 'in' | 'empty' | 'matches'
 
 export type Expression =
@@ -20,9 +20,9 @@ export interface Comparison {
   readonly operator: string
 }
 
-/** Bytes of an expression: more than any person writes, little enough to read at once. */
+/** Maximum expression length: more than anyone writes by hand, but quick to parse. */
 const maxExpressionLength = 8192
-/** Brackets and nots within each other; each costs stack. */
+/** Maximum nesting of parentheses and `not`, to bound the stack. */
 const deepest = 100
 
 interface Operator {
@@ -47,8 +47,8 @@ const operators: readonly Operator[] = [
 ]
 
 /**
- * A name, number or text of an expression. A name may be a selector or a bare value; so may a text that looks like a
- * JSON pointer.
+ * A name, number or string in an expression. A name may be a selector or a bare value, as may a string that looks like
+ * a JSON pointer.
  */
 interface Operand {
   readonly at: number
@@ -57,9 +57,9 @@ interface Operand {
 }
 
 /**
- * Reads a filter expression of go-bexpr's grammar: comparisons joined by `not`, `and`, `or` (binding in that order) and
- * brackets.
- * @throws MusterError FILTER_INVALID naming the place, what was found there and what was expected.
+ * Parses a filter expression in go-bexpr's grammar: comparisons combined with `not`, `and`, `or` (in order of
+ * precedence) and parentheses.
+ * @throws MusterError FILTER_INVALID with the position, what was expected and what was found
  */
 export function parseFilter(text: string): Expression {
   if (text.length > maxExpressionLength)
@@ -163,7 +163,7 @@ class Parser {
     }
   }
 
-  /** A text in double quotes, with Go's escapes, or between backticks, as it is. */
+  /** Parses a double-quoted string with Go's escapes, or a raw string in backticks. */
   #string(): string | undefined {
     const at = this.#at
     const raw = this.#take(/`[^`]*`/y)
@@ -194,7 +194,7 @@ class Parser {
   }
 }
 
-/** The path of a JSON pointer, the other way to write a selector; undefined for any other text. */
+/** Returns the path of a JSON pointer, the alternative selector syntax; undefined for any other string. */
 const pointerPath = (text: string): readonly string[] | undefined =>
   /^(?:\/[\p{L}\p{N}\-_.~|]+)+$/u.test(text)
     ? text

@@ -1,6 +1,6 @@
 /**
- * What a field of an item is, as far as filters are concerned. A field that an item leaves out counts as empty: '', 0,
- * false or without elements. `structs` is a list of objects: a comparison on it holds when it holds for any of them.
+ * The type of a field for filtering. A missing field counts as empty: '', 0, false or no elements. `structs` is a list
+ * of objects; a comparison on it holds if it holds for any element.
  */
 export type Field =
   | 'string'
@@ -11,5 +11,5 @@ export type Field =
   | { readonly struct: SelectorTree }
   | { readonly structs: SelectorTree }
 
-/** The fields of an item by the names that selectors use, which are those of its JSON. */
+/** An item's fields by selector name, which is the JSON field name. */
 export type SelectorTree = Readonly<Record<string, Field>>

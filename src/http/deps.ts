@@ -23,22 +23,21 @@ import type { Reads } from './reads/reads.js'
 import type { UnreadAnswers } from './answer/unread-answers.js'
 import type { Fragments } from './views/fragments.js'
 
-/** What the endpoints of access control work with. */
+/** Dependencies of the ACL endpoints. */
 export interface AclParts {
   readonly rights: TokenRights
   readonly logins: Logins
-  /** What the agents of the datacenter refused lately, to the token of an accessor or to all. */
+  /** Returns recent denials from the agents of the datacenter, for one accessor or for all. */
   readonly refused: (accessor: string | undefined) => Promise<GatheredRefusals>
-  /** What holds where no rule says anything, and while no server can be asked: for those who want to know. */
+  /** The default and down policies, for reporting only. */
   readonly defaultPolicy: string
   readonly downPolicy: string
 }
 
-/** What DNS answers to one question. */
 export interface DnsAnswer {
   /** `NOERROR`, `NXDOMAIN` and so on. */
   readonly code: string
-  /** The records of its answer section, as zone files write them; `ttl` in seconds. */
+  /** The answer section in zone file notation; `ttl` is in seconds. */
   readonly records: readonly {
     readonly name: string
     readonly type: string
@@ -47,31 +46,30 @@ export interface DnsAnswer {
   }[]
 }
 
-/** Asks this agent's DNS, without a packet on the network. `type`: one of `A`, `AAAA`, `SRV`, `TXT` and `ANY`. */
+/** Queries this agent's DNS server in process. `type` is `A`, `AAAA`, `SRV`, `TXT` or `ANY`. */
 export type LookUp = (name: string, type: string) => Promise<DnsAnswer>
 
-/** What endpoints are given that read the catalog and nothing else, which may be a view of one. */
+/** Dependencies of endpoints that only read the catalog, which may be a view. */
 export interface ReadDeps extends Pick<Deps, 'settings' | 'reads' | 'filterWork' | 'fragments' | 'remoteFragments'> {
   readonly catalog: CatalogReads
 }
 
-/** What route files are given. `settings` is asked on each use: a reload may have changed them. */
+/** Dependencies of the route handlers. Call `settings` on each use, since a reload may change them. */
 export interface Deps {
   readonly settings: () => Settings
   readonly agent: AgentApi
   readonly catalog: CatalogReads & CatalogWrites
   readonly membership: Membership
-  /** Undefined where access control is off. */
+  /** Undefined if ACLs are disabled. */
   readonly acl: AclParts | undefined
-  /** Whose requests are. */
   readonly callers: Callers
   readonly permissions: PermissionWatch
   readonly revocations: Revocations
-  /** Where agents are in the space of round trips; not given: nothing is measured. */
+  /** Network coordinates; undefined if none are measured. */
   readonly places: ServerCoordinates | undefined
-  /** Where prepared queries look that find nothing here; not given: there is no other datacenter. */
+  /** Failover targets for prepared queries; undefined if there are no other datacenters. */
   readonly others: RemoteDatacenters | undefined
-  /** The keys of all agents; undefined: calls between agents are in the clear. */
+  /** Operates on the keyrings of all agents; undefined if RPCs are plaintext. */
   readonly keyrings: KeyringOperator | undefined
   /** User events that this agent accepted. */
   readonly events: EventLog
@@ -84,21 +82,20 @@ export interface Deps {
   readonly reads: Reads
   readonly filterWork: FilterWork
   readonly fragments: Fragments
-  /** The same as agents of other datacenters see it that prefer WAN addresses. */
+  /** Like `fragments`, for agents in other datacenters that prefer WAN addresses. */
   readonly remoteFragments: Fragments
-  /** Milliseconds since this server last heard of a leader; 0 while it knows one. */
+  /** Milliseconds since this server last had contact with a leader; 0 while it has one. */
   readonly lastContact: () => number
-  /** Whether what is written would be answered, and whether the members are vouched for. */
+  /** Reports whether writes would succeed and whether member statuses are reliable. */
   readonly standing: StandingSource
   readonly forwarding: Forwarding
-  /** Large answers that clients have not read yet. */
   readonly unread: UnreadAnswers
-  /** The answer to a request by the same rules and endpoints as any other; rejects when `signal` is aborted. */
+  /** Handles an in-process request with the same routes and rules as any other. Rejects when `signal` is aborted. */
   readonly ask: (request: OwnRequest, signal: AbortSignal) => Promise<ApiAnswer>
-  /** What DNS answers to a question of this moment; undefined: DNS is off. */
+  /** Undefined if DNS is disabled. */
   readonly lookUp: LookUp | undefined
-  /** The web page; undefined: it is off. */
+  /** The web UI; undefined if it is disabled. */
   readonly page: Page | undefined
-  /** Aborted when the server closes: whatever waits ends. */
+  /** Aborted when the server closes, to end all waits. */
   readonly closing: AbortSignal
 }

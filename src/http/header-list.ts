@@ -1,4 +1,4 @@
-/** Header names and values in turn, as node's writeHead takes them. */
+/** Alternating header names and values, as `writeHead` accepts them. */
 export type HeaderList = readonly string[]
 
 /** The value of the first header with exactly this name. */

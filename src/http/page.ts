@@ -1,18 +1,18 @@
-/** One file of the web page. */
+/** One file of the web UI. */
 export interface PageFile {
   /** Its Content-Type. */
   readonly type: string
   readonly bytes: Buffer
-  /** The same, compressed; undefined where that was not done. */
+  /** The gzipped bytes, if precompressed. */
   readonly gzip?: Buffer | undefined
-  /** Its name has a hash of its contents, so it never changes. */
+  /** Whether its name contains a content hash, which makes it immutable. */
   readonly isHashed: boolean
 }
 
-/** The files of the web page that an agent serves. */
+/** The files of the web UI. */
 export interface Page {
-  /** By its path below the page's; undefined when there is none. */
+  /** Returns a file by its path relative to the UI root; undefined if it does not exist. */
   file(path: string): PageFile | undefined | Promise<PageFile | undefined>
-  /** It is not muster's own (`ui_config.dir`): what its scripts may do is its own business. */
+  /** Whether this is a custom UI (`ui_config.dir`), whose scripts muster does not restrict. */
   readonly isForeign: boolean
 }

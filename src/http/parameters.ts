@@ -1,13 +1,13 @@
-/** What parameters behind `?` do, by name, as the reference says it. */
+/** Descriptions of query parameters by name, for the API reference. */
 export type Parameters = Readonly<Record<string, string>>
 
-/** Those that every request may have. */
+/** Parameters that every request accepts. */
 export const common: Parameters = {
   token: 'ACL token, for clients that cannot send headers. Prefer `X-Consul-Token` or `Authorization: Bearer`.',
   pretty: 'Pretty-print the JSON response.',
 }
 
-/** How new an answer has to be; without any of them, as new as every acknowledged write. */
+/** Consistency modes. By default, a read reflects every acknowledged write. */
 export const freshness: Parameters = {
   stale: 'Any server may respond from its local state, even without a leader.',
   consistent: 'Confirm with a quorum of servers that this one is up to date before responding.',
@@ -15,32 +15,28 @@ export const freshness: Parameters = {
   leader: 'Reflect every acknowledged write, regardless of `discovery_max_stale`.',
 }
 
-/** Those of a read that can wait for a change. */
+/** Parameters of blocking queries. */
 export const waiting: Parameters = {
   index: 'Block until the data has changed since the response with this `X-Consul-Index`.',
   wait: 'Maximum time to block: a duration, `5m` by default and `10m` at most.',
   ...freshness,
 }
 
-/** Those of a read that a client agent answers from what it follows. */
+/** Parameters of reads that a client agent can serve from its cache. */
 export const cached: Parameters = {
   cached: 'The agent may respond from its cache; `X-Cache` and `Age` report the age of the data.',
 }
 
-/** Keeps entries by what they are. */
 export const filter: Parameters = {
   filter: 'Only entries that match this expression, such as `Meta.env == "production"`.',
 }
 
-/** Orders a list. */
 export const near: Parameters = {
   near: 'Sort by round-trip time from this node, nearest first; `_agent` is the node of the queried agent.',
 }
 
-/** Keeps entries by their node. */
 export const nodeMeta: Parameters = {
   'node-meta': 'Only nodes with this metadata, as `key:value`. May be repeated.',
 }
 
-/** Keeps instances by their tags. */
 export const tag: Parameters = { tag: 'Only instances with this tag. May be repeated.' }

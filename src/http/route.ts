@@ -7,7 +7,7 @@ import type { RequestNeeds } from './access/needs.js'
 import type { Parameters } from './parameters.js'
 import type { Query } from './request/query.js'
 
-/** A request that has passed the common rules. */
+/** A request that has passed the common checks. */
 export interface ApiRequest {
   readonly method: string
   /** Decoded path. */
@@ -15,80 +15,79 @@ export interface ApiRequest {
   /** The decoded part of the path that matches the `*` of the route; may contain slashes. */
   readonly rest: string
   readonly query: Query
-  /** The request line's target as it came, for the answer cache. */
+  /** The raw request target, for the response cache. */
   readonly url: string
-  /** The client's address; undefined on a unix socket and within the process. */
+  /** The client's address; undefined for Unix sockets and in-process requests. */
   readonly client: string | undefined
-  /** By lower-case name. */
+  /** Returns a header by lowercase name. */
   readonly header: (name: string) => string | undefined
   readonly body: Buffer
-  /** The body of an endpoint that takes uploads, in pieces as they come. */
+  /** Streams the body, for endpoints that accept uploads. */
   readonly upload: () => AsyncIterable<Buffer>
-  /** Of the endpoint that was asked. */
+  /** The reach of the matched endpoint. */
   readonly reach: Reach
-  /** What the answer is filtered by. */
+  /** The resources by which the response is filtered. */
   readonly shows: Shows
-  /** Whose request it is, and what they may do. */
+  /** The caller and its permissions. */
   readonly caller: Caller
   /**
-   * The same anew, after the request has waited: the token may be gone, or may do less.
+   * Resolves the token again after a blocking wait, since it may have been deleted or lost permissions.
    * @throws MusterError ACL_NOT_FOUND, ACL_DENIED (403)
    */
   readonly callerNow: () => Caller | Promise<Caller>
   readonly pretty: boolean
-  /** The view that the answer is taken from was asked for by this request: nothing was cached before. */
+  /** Whether this request created the view that serves it, so that nothing was cached before. */
   readonly viewIsNew?: boolean
-  /** Aborted when the client has gone or the server closes. Ask for it only to wait: it is made on first use. */
+  /** Aborted when the client disconnects or the server closes. Created lazily, so call it only in order to wait. */
   readonly gone: () => EndSignal
 }
 
 /**
- * Where requests for an endpoint may come from. `local`: only from clients of this agent's HTTP API, since the endpoint
- * is about this agent. `by-owner`: also from an agent of this datacenter that forwards a request about this agent's
- * node (`?node=`). `handed-on`: also from agents without a catalog, or of another datacenter, that forward requests.
- * Every endpoint must name one, so that none is exposed on the cluster ports by mistake.
+ * Where an endpoint accepts requests from. `local`: only this agent's HTTP API, since the endpoint concerns this agent.
+ * `by-owner`: also agents in this datacenter that forward a request about this agent's node (`?node=`). `handed-on`:
+ * also requests forwarded by client agents or from other datacenters. Every endpoint must specify one, so that none is
+ * exposed on the cluster ports by mistake.
  */
 export type Reach = 'local' | 'by-owner' | 'handed-on'
 
-/**
- * Whether requests for an endpoint are taken on a cluster port: from agents of the datacenter (`lan`), or of others
- * (`wan`).
- */
+/** Whether an endpoint accepts requests on the `lan` or `wan` cluster port. */
 export const isTakenOn = (reach: Reach, port: RpcPort): boolean =>
   reach === 'handed-on' || (reach === 'by-owner' && port === 'lan')
 
 export type Handler = (request: ApiRequest) => Answer | Promise<Answer>
 
-/** What the reference says of a request beside what follows from its terms. */
+/** An operation's documentation in the API reference, besides its access requirements. */
 export interface About {
-  /** What it is for, told as `List the nodes`. It is a heading, so it has nothing but words. */
+  /** The purpose, such as `List the nodes`. Used as a heading, so it contains only words. */
   readonly summary: string
-  /** What else its answer is, where nobody would expect it. */
+  /** Anything unexpected about the response. */
   readonly details?: string
-  /** Those behind `?` that it heeds beside `common` ones, and `dc` and `node`, which follow from {@link Reach}. */
+  /** Query parameters other than the `common` ones, and `dc` and `node`, which follow from {@link Reach}. */
   readonly parameters?: Parameters
-  /** What the body holds; left out where none is read. */
+  /** Describes the request body; omitted if there is none. */
   readonly body?: string
 }
 
-/** One method of an endpoint. It says what it needs and what it shows, so that none is open by being forgotten. */
+/**
+ * One method of an endpoint. `needs` and `shows` are mandatory, so that no operation is left unprotected by accident.
+ */
 export interface Operation extends About {
   readonly needs: RequestNeeds
   readonly shows: Shows
   readonly answer: Handler
   /**
-   * The datacenter that the request belongs to, whichever was asked; '' for this one. That one judges it, so it is
-   * handed on before anything is decided here.
-   * @throws MusterError when it belongs nowhere
+   * Returns the datacenter that must handle the request, whichever one received it; '' for this one. That datacenter
+   * authorizes it, so it is forwarded before any local check.
+   * @throws MusterError if no datacenter can handle it
    */
   readonly home?: (asked: Addressed) => string
 }
 
-/** What is known of a request when it is looked at where it belongs. */
+/** The parts of a request that determine its home datacenter. */
 export interface Addressed {
   readonly rest: string
   readonly body: Buffer
-  /** The token that it brings, '' for none. */
+  /** The request's token; '' for none. */
   readonly secret: string
 }
 
@@ -98,39 +97,34 @@ export const methods = ['GET', 'HEAD', 'POST', 'PUT', 'DELETE'] as const
 /** The methods of a path. Other methods get 405 with a list of these. */
 export interface Endpoint {
   readonly GET?: Operation
-  /** The same as `GET`, of which Node.js then sends the headers alone. Consul's API has it nowhere. */
+  /** The same operation as `GET`; Node.js sends only the headers. Consul's API does not support HEAD. */
   readonly HEAD?: Operation
   readonly POST?: Operation
   readonly PUT?: Operation
   readonly DELETE?: Operation
-  /** Answers although the agent is not ready: it reads nothing that has to be loaded. */
+  /** Responds even while the agent is not ready, because it needs no loaded state. */
   readonly whileNotReady?: true
-  /** Those that are not `handed-on` are about this agent and pay no heed to `?dc=`. */
+  /** Endpoints that are not `handed-on` concern this agent and ignore `?dc=`. */
   readonly reach: Reach
-  /**
-   * The datacenter that a body names, if it names one. Never throws: what is wrong with the body is the handler's to
-   * say.
-   */
+  /** Returns the datacenter named in a body, if any. Never throws; the handler reports invalid bodies. */
   readonly datacenterOf?: (body: Buffer) => string
-  /** The handler reads the body itself, in pieces: one that is too large to be held in memory. */
+  /** The handler streams the body itself, because it may be too large for memory. */
   readonly uploads?: true
-  /**
-   * What stands in the place of the `*` is a secret, or taken for one by people who mix them up: no log has it.
-   */
+  /** The part that matches `*` is a secret, or may be one by mistake, so it is never logged. */
   readonly secretRest?: true
-  /** Largest body in bytes; {@link defaultBodyLimit} without. */
+  /** Maximum body size in bytes; defaults to {@link defaultBodyLimit}. */
   readonly bodyLimit?: (settings: Settings) => number
 }
 
-/** One endpoint and its place. */
+/** An endpoint and its path. */
 export interface Route extends Endpoint {
-  /** `/v1/catalog/nodes`, or `/v1/catalog/node/*`: all that starts with it, the empty rest included. */
+  /** An exact path such as `/v1/catalog/nodes`, or a prefix such as `/v1/catalog/node/*`, where `*` may be empty. */
   readonly path: string
-  /** Endpoints of those paths below a `*` that end so: `/execute`. The ending is no part of the rest. */
+  /** Endpoints for paths under a `*` that end with a suffix such as `/execute`. The suffix is not part of `rest`. */
   readonly endings?: Readonly<Record<string, Endpoint>>
 }
 
-/** The endpoint for a path under a route, and the part that matches the route's `*`. */
+/** Returns a route's endpoint for a path, and the part that matches its `*`. */
 export function endpointAt(route: Route, path: string): { readonly endpoint: Endpoint; readonly rest: string } {
   const rest = route.path.endsWith('*') ? path.slice(route.path.length - 1) : ''
   if (route.endings !== undefined)
@@ -139,5 +133,5 @@ export function endpointAt(route: Route, path: string): { readonly endpoint: End
   return { endpoint: route, rest }
 }
 
-/** Far above any registration seen in practice, and little enough for 200 connections of one client. */
+/** Far above any real registration, yet small enough for 200 connections from one client. */
 export const defaultBodyLimit = 1024 * 1024

@@ -5,18 +5,18 @@ import type { Identity } from './identity.js'
 import { loginFailed } from './refusals.js'
 import { selects } from './selectors.js'
 
-/** What somebody gets who logs in. */
+/** The roles and identities that a login grants. */
 export interface Bindings {
-  /** Names of roles, whether they exist or not. */
+  /** Role names. The roles may not exist. */
   readonly roles: readonly string[]
   readonly serviceIdentities: readonly ServiceIdentity[]
   readonly nodeIdentities: readonly NodeIdentity[]
 }
 
 /**
- * What the binding rules of an auth method give to an identity: all of those rules whose selector is about it.
- * @param datacenter where the identities of nodes hold
- * @throws MusterError ACL_LOGIN_FAILED when a name comes to one that nothing can have
+ * Applies every binding rule whose selector matches the identity.
+ * @param datacenter the datacenter for node identities
+ * @throws MusterError ACL_LOGIN_FAILED if a bind name cannot be computed or is invalid
  */
 export function bindingsFor(
   identity: Identity,

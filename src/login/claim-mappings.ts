@@ -4,9 +4,8 @@ import type { Identity } from './identity.js'
 import { loginFailed } from './refusals.js'
 
 /**
- * Who the holder of a token is, by what the mappings of its auth method read from it. A claim that is missing is left
- * out.
- * @throws MusterError ACL_LOGIN_FAILED when a claim is there that is no text, number, boolean or list of those
+ * Builds an identity from the auth method's claim mappings. Skips missing claims.
+ * @throws MusterError ACL_LOGIN_FAILED if a claim is not a string, number, boolean or list of those
  */
 export function identityOfClaims(claims: Fields, config: Pick<JwtConfig, 'claims' | 'listClaims'>): Identity {
   const values = mapped(claims, config.claims, textOf)
@@ -32,7 +31,7 @@ function mapped<Value>(
   return found
 }
 
-/** A claim by its name, or by a JSON pointer: `/project/name`, `/groups/0`. */
+/** Looks up a claim by name or by JSON pointer: `/project/name`, `/groups/0`. */
 function claimAt(claims: Fields, claim: string): unknown {
   if (!claim.startsWith('/')) return own(claims, claim)
   return claim

@@ -6,9 +6,9 @@ type Leeways = Pick<JwtConfig, 'expirationLeeway' | 'notBeforeLeeway' | 'clockSk
 type Bounds = Leeways & Pick<JwtConfig, 'boundIssuer' | 'boundAudiences'>
 
 /**
- * Judges when and for whom a token is good, its signature being known to be.
- * @param now in ms since 1970
- * @throws MusterError ACL_LOGIN_FAILED in Consul's words
+ * Validates the times, issuer and audience of a token whose signature is already verified.
+ * @param now epoch milliseconds
+ * @throws MusterError ACL_LOGIN_FAILED with Consul's message
  */
 export function assertClaims(claims: Fields, bounds: Bounds, now: number): void {
   assertTimes(claims, bounds, now)
@@ -25,8 +25,8 @@ function assertTimes(claims: Fields, bounds: Omit<Bounds, 'boundAudiences'>, now
 }
 
 /**
- * The same for a token that an identity provider vouches for, which is found by its issuer.
- * @param issuer whose tokens they are
+ * Like {@link assertClaims}, for a token from an OIDC provider.
+ * @param issuer the provider's issuer, which `iss` must match
  * @throws MusterError ACL_LOGIN_FAILED
  */
 export function assertIssuedClaims(claims: Fields, bounds: Bounds, issuer: string, now: number): void {
@@ -44,7 +44,7 @@ interface Times {
   readonly expiry: number
 }
 
-/** Times of a token in ms since 1970; one that is missing is made from the others. */
+/** Returns the token's times in epoch milliseconds, deriving missing ones from the others. */
 function timesOf(claims: Fields, { expirationLeeway, notBeforeLeeway }: Leeways): Times {
   const [issuedAt, notBefore, expiry] = [timeOf(claims, 'iat'), timeOf(claims, 'nbf'), timeOf(claims, 'exp')]
   if (issuedAt === 0 && notBefore === 0 && expiry === 0)
@@ -54,7 +54,7 @@ function timesOf(claims: Fields, { expirationLeeway, notBeforeLeeway }: Leeways)
   return { issuedAt, notBefore: from, expiry: until }
 }
 
-/** Seconds since 1970, in ms; 0 where a token does not say. */
+/** Converts a time claim from seconds to milliseconds; 0 if it is absent. */
 function timeOf(claims: Fields, name: string): number {
   const value = claims[name] ?? 0
   if (typeof value !== 'number' || !Number.isFinite(value))

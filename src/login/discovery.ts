@@ -3,19 +3,18 @@ import type { Ask } from './fetch.js'
 import type { KeySetPlace } from './key-sets.js'
 import { noAnswer } from './refusals.js'
 
-/** What an identity provider says of itself. */
+/** OIDC provider metadata. */
 export interface Provider {
   readonly issuer: string
-  /** Where its keys lie. */
+  /** Location of the provider's JWKS. */
   readonly keys: KeySetPlace
 }
 
-/** Bytes of somebody's answer that are said again where it is not what it should be. */
+/** Maximum length of an unexpected response quoted in an error. */
 const maxShown = 1024
 
 /**
- * Asks an OpenID provider what it says of itself.
- * @param place its URL, which is also what it has to call itself
+ * Fetches an OIDC provider's discovery document. The issuer in it must equal `url`.
  * @throws MusterError ACL_LOGIN_UNANSWERED
  */
 export async function discover(ask: Ask, { url, caCert }: KeySetPlace, closing: AbortSignal): Promise<Provider> {

@@ -5,18 +5,18 @@ import { limitedSignal } from '../common/limited-signal.js'
 import { trustAnchors } from '../common/pem-certificates.js'
 import { noAnswer } from './refusals.js'
 
-/** A question to somebody who knows identities. */
+/** A request to an identity provider. */
 export interface Question {
   readonly url: string
-  /** Who may answer, as certificates in PEM; '' for those whom the machine trusts. */
+  /** Trusted CA certificates in PEM; '' uses the system trust store. */
   readonly caCert: string
-  /** What to send, as JSON; left out for a GET. */
+  /** JSON body; absent for a GET. */
   readonly body?: unknown
-  /** What to show who is asking; left out where nobody needs to know. */
+  /** Bearer token, if the provider requires authentication. */
   readonly bearer?: string
 }
 
-/** What came back, whatever its status. */
+/** A response with any status. */
 export interface Reply {
   readonly status: number
   /** `404 Not Found` */
@@ -25,17 +25,17 @@ export interface Reply {
 }
 
 /**
- * Asks others, over HTTP or HTTPS.
- * @throws MusterError ACL_LOGIN_UNANSWERED when nobody answers, in time and in few enough bytes
+ * Sends an HTTP or HTTPS request.
+ * @throws MusterError ACL_LOGIN_UNANSWERED on a connection failure, timeout or oversized response
  */
 export type Ask = (question: Question, closing: AbortSignal) => Promise<Reply>
 
-/** How long an answer may take as a whole: somebody waits for their login. */
+/** Total request timeout. A client is waiting for its login meanwhile. */
 const timeout = seconds(10)
-/** Largest answer in bytes. Key sets of real providers have some ten thousand. */
+/** Maximum response size. Real providers' key sets are tens of kilobytes. */
 const maxReplyBytes = 1024 * 1024
 
-/** Asks over real sockets, each time over a new one: logins are rare, and certificates may have changed. */
+/** Uses a new connection for each request, since logins are rare and certificates may have changed. */
 export const ask: Ask = async ({ url, caCert, body, bearer }, closing) => {
   const { Agent, request } = await import('../common/http-client.js')
   const agent = new Agent({ connect: caCert === '' ? {} : { ca: trustAnchors(caCert) } })
@@ -75,7 +75,7 @@ async function readText(body: AsyncIterable<Buffer>): Promise<string> {
   return Buffer.concat(chunks).toString('utf8')
 }
 
-/** Node says of failed connections only their code. */
+/** Node's connection errors may have a code but no message. */
 function reasonOf(error: unknown): string {
   const message = errorMessage(error)
   return message === '' ? (errorCode(error) ?? 'the connection failed') : message

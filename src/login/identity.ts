@@ -1,14 +1,14 @@
 import type { SelectorTree } from '../filter/index.js'
 
-/** Who somebody is, as an auth method found out. */
+/** An identity verified by an auth method. */
 export interface Identity {
-  /** What selectors of binding rules look at: `value.user`, `list.groups`, `serviceaccount.namespace`. */
+  /** Fields for binding rule selectors: `value.user`, `list.groups`, `serviceaccount.namespace`. */
   readonly selectable: Readonly<Record<string, unknown>>
-  /** What names of binding rules may hold, by variable: `value.user`. */
+  /** Variables for bind names, such as `value.user`. */
   readonly variables: ReadonlyMap<string, string>
 }
 
-/** What selectors may look at, by type of auth method. */
+/** The fields that selectors can use, by auth method type. */
 export const selectableFields = {
   jwt: { value: { map: 'string' }, list: { map: 'strings' } },
   kubernetes: { serviceaccount: { struct: { namespace: 'string', name: 'string', uid: 'string' } } },

@@ -9,11 +9,10 @@ import type { KeySets } from './key-sets.js'
 import { invalidForLogin, loginFailed } from './refusals.js'
 import { isSignedByOne, readSignedToken, type SignedToken } from './signature.js'
 
-/** What tokens are judged with. */
 export interface JwtParts {
   readonly ask: Ask
   readonly keySets: KeySets
-  /** In ms since 1970. */
+  /** Epoch milliseconds. */
   readonly now: () => number
   readonly closing: AbortSignal
 }
@@ -21,8 +20,8 @@ export interface JwtParts {
 type Remote = Exclude<KeySource, { from: 'config' }>
 
 /**
- * Who the holder of a signed token is.
- * @throws MusterError ACL_LOGIN_FAILED in Consul's words
+ * Verifies a JWT and returns its identity.
+ * @throws MusterError ACL_LOGIN_FAILED with Consul's message
  */
 export async function identifyByJwt(bearer: string, config: JwtConfig, parts: JwtParts): Promise<Identity> {
   if (bearer === '') throw loginFailed('missing jwt')
@@ -68,7 +67,7 @@ async function assertIssued(
 }
 
 /**
- * Finds out whether those answer whom a method relies on, as Consul does before it writes the method.
+ * Checks that the method's JWKS or discovery URL is reachable, as Consul does before saving an auth method.
  * @throws MusterError ACL_INVALID
  */
 export async function assertJwtSourceAnswers(

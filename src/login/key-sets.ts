@@ -7,30 +7,32 @@ import type { Ask } from './fetch.js'
 import { noAnswer } from './refusals.js'
 import { isSignedByOne, type SignedToken } from './signature.js'
 
-/** Where a set of keys lies. */
+/** Location of a JWKS. */
 export interface KeySetPlace {
   readonly url: string
   readonly caCert: string
 }
 
 interface KeySet {
-  /** Of the monotonic clock. */
+  /** Monotonic time. */
   readonly fetchedAt: number
   readonly keys: readonly { readonly id: string; readonly key: KeyObject }[]
 }
 
-/** How many key sets are kept. Clusters have a handful of auth methods. */
+/** Maximum cached key sets. A cluster has only a handful of auth methods. */
 const maxKeySets = 100
-/** Most keys of a set that are looked at. */
+/** Maximum keys read from one set. */
 const maxKeys = 100
-/** Strangers who send tokens of keys that do not exist have a key set fetched this often at most. */
+/** Limits how often tokens signed with unknown keys can trigger a fetch. */
 const leastInterval = seconds(1)
-/** Keys that were withdrawn count no longer than this, as long as the provider answers. */
+/** Revoked keys stay valid for at most this long, provided that the provider is reachable. */
 const maxAge = minutes(10)
-/** Bytes of somebody's answer that are said again where it is no key set. */
+/** Maximum length of an unexpected response quoted in an error. */
 const maxShown = 1024
 
-/** The public keys that identity providers publish: fetched when first needed, and again for keys not known yet. */
+/**
+ * Caches the public keys of identity providers. Fetches a set on first use, and again when a token uses an unknown key.
+ */
 export class KeySets {
   readonly #ask: Ask
   readonly #clock: Clock
@@ -43,12 +45,18 @@ export class KeySets {
     this.#closing = parts.closing
   }
 
-  /** Fetches the keys of a place. @throws MusterError ACL_LOGIN_UNANSWERED when that is impossible */
+  /**
+   * Fetches and caches a key set.
+   * @throws MusterError ACL_LOGIN_UNANSWERED
+   */
   async fetch(place: KeySetPlace): Promise<void> {
     await this.#fetched(place)
   }
 
-  /** Whether a token is signed with one of the keys of a place. @throws MusterError ACL_LOGIN_UNANSWERED */
+  /**
+   * Whether a key in the set signed the token.
+   * @throws MusterError ACL_LOGIN_UNANSWERED
+   */
   async isSigned(token: SignedToken, place: KeySetPlace): Promise<boolean> {
     const known = await this.#recent(place)
     if (await isSignedByOne(token, keysFor(token, known))) return true
@@ -56,7 +64,7 @@ export class KeySets {
     return isSignedByOne(token, keysFor(token, await this.#fetched(place)))
   }
 
-  /** The keys of a place, not too old; older ones where the provider does not answer now. */
+  /** Returns the key set, refreshing it after `maxAge`. Falls back to the stale set if the refresh fails. */
   async #recent(place: KeySetPlace): Promise<KeySet> {
     const kept = this.#sets.get(keyOf(place))
     if (kept === undefined) return this.#fetched(place)
@@ -65,7 +73,7 @@ export class KeySets {
     return this.#fetched(place).catch(() => known)
   }
 
-  /** Those who want the keys of one place at once share one question. A failure is not kept. */
+  /** Caches the pending fetch so that concurrent lookups share it. Failures are not cached. */
   #fetched(place: KeySetPlace): Promise<KeySet> {
     const key = keyOf(place)
     const before = this.#sets.get(key)
@@ -91,12 +99,12 @@ export class KeySets {
 
 const keyOf = ({ url, caCert }: KeySetPlace): string => `${url}\n${caCert}`
 
-/** Keys that a token may be signed with: the one that it names, or any. */
+/** Returns the key that the token names, or all keys if it names none. */
 function keysFor({ keyId }: SignedToken, { keys }: KeySet): readonly KeyObject[] {
   return keys.filter(({ id }) => keyId === '' || id === keyId).map(({ key }) => key)
 }
 
-/** The keys of a set that signatures can be checked with; keys of kinds that nobody knows are passed over. */
+/** Parses the signature verification keys of a JWKS, skipping unsupported key types. */
 function readKeySet(text: string): KeySet['keys'] {
   let set: unknown
   try {

@@ -6,19 +6,18 @@ import type { Identity } from './identity.js'
 import { loginFailed } from './refusals.js'
 import { readSignedToken } from './signature.js'
 
-/** The account of a pod, as its cluster knows it. */
 interface ServiceAccount {
   readonly namespace: string
   readonly name: string
   readonly uid: string
 }
 
-/** With this annotation an account says what its services are called. */
+/** The annotation that overrides a service account's service name. */
 const nameAnnotation = 'consul.hashicorp.com/service-name'
 
 /**
- * Asks a cluster of Kubernetes whose token this is: the service account, by the name that its annotation gives it.
- * @throws MusterError ACL_LOGIN_FAILED in Consul's words
+ * Resolves a token to its service account through the Kubernetes API, applying the name annotation.
+ * @throws MusterError ACL_LOGIN_FAILED with Consul's message
  */
 export async function identifyByKubernetes(
   bearer: string,
@@ -50,7 +49,7 @@ export async function identifyByKubernetes(
   }
 }
 
-/** The account that a review of a token names. */
+/** Extracts the service account from a TokenReview. */
 function reviewedAccount(review: Fields): ServiceAccount {
   const status = fieldsOf(review.status)
   if (typeof status.error === 'string' && status.error !== '') throw loginFailed(`lookup failed: ${status.error}`)
@@ -86,7 +85,7 @@ async function answerOf(ask: Ask, question: Question, what: string, closing: Abo
   )
 }
 
-/** Characters of the cluster's own words that are said again. */
+/** Maximum length of a Kubernetes error message quoted in an error. */
 const maxShown = 1024
 
 function readFields(text: string): Fields | undefined {

@@ -10,16 +10,14 @@ import { KeySets } from './key-sets.js'
 import { identifyByKubernetes } from './kubernetes.js'
 import { loginFailed } from './refusals.js'
 
-/** What somebody says who logs in. */
 export interface Credentials {
   /** Name of the auth method. */
   readonly method: string
   readonly bearer: string
-  /** What they want to have said of the token. */
+  /** Metadata to include in the token's description. */
   readonly meta: Readonly<Record<string, string>>
 }
 
-/** What logins are made from. */
 export interface LoginParts {
   readonly catalog: {
     readonly authMethods: { get(name: string): AuthMethod | undefined }
@@ -28,14 +26,14 @@ export interface LoginParts {
   readonly datacenter: string
   readonly ask: Ask
   readonly clock: Clock
-  /** Aborted when the agent stops: whoever is asked then needs not answer any more. */
+  /** Aborted on shutdown to cancel pending provider requests. */
   readonly closing: AbortSignal
 }
 
-/** Longest meta in characters of JSON. It becomes part of a description that a person reads. */
+/** Maximum length of the metadata as JSON. It becomes part of a human-readable description. */
 const maxMetaLength = 4096
 
-/** Logins: who somebody is, by the word of those whom an auth method trusts, and what they get. */
+/** Verifies bearer tokens with an auth method and applies its binding rules. */
 export class Logins {
   readonly #catalog: LoginParts['catalog']
   readonly #datacenter: string
@@ -48,8 +46,8 @@ export class Logins {
   }
 
   /**
-   * Finds out whether those answer whom an auth method relies on.
-   * @throws MusterError ACL_INVALID when they do not
+   * Checks that the auth method's identity provider is reachable.
+   * @throws MusterError ACL_INVALID
    */
   async assertAnswers({ type, config }: Pick<AuthMethod, 'type' | 'config'>): Promise<void> {
     const read = readAuthConfig(type, config)
@@ -57,9 +55,8 @@ export class Logins {
   }
 
   /**
-   * What a login is to write, if it gives anything at all.
-   * @throws MusterError ACL_NOT_FOUND (403) for an unknown auth method, ACL_LOGIN_FAILED (500) for all that is wrong
-   *   with what the caller brings
+   * Verifies the credentials and returns the token request to write. Its bindings may be empty.
+   * @throws MusterError ACL_NOT_FOUND (403) for an unknown auth method, ACL_LOGIN_FAILED (500) for invalid credentials
    */
   async login({ method: name, bearer, meta }: Credentials): Promise<LoginRequest> {
     const method = this.#catalog.authMethods.get(name)

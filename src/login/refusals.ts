@@ -1,13 +1,13 @@
 import { MusterError } from '../common/errors.js'
 
-/** A login that failed, with the status that Consul gives it: 500. */
+/** A failed login. The status is 500, as in Consul. */
 export const loginFailed = (message: string, options: { hint?: string; cause?: unknown } = {}): MusterError =>
   new MusterError('ACL_LOGIN_FAILED', message, options)
 
-/** A binding rule or an auth method that cannot be as it is written, with the status that Consul gives it: 500. */
+/** An invalid binding rule or auth method. The status is 500, as in Consul. */
 export const invalidForLogin = (message: string, options: { hint?: string; cause?: unknown } = {}): MusterError =>
   new MusterError('ACL_INVALID', message, options)
 
-/** Those who know identities gave no answer that can be used. Whoever asked says in their own words what for. */
+/** An identity provider returned no usable response. The caller adds context to the message. */
 export const noAnswer = (message: string, cause?: unknown): MusterError =>
   new MusterError('ACL_LOGIN_UNANSWERED', message, { cause })

@@ -4,12 +4,12 @@ import { compileFilter, Meter } from '../filter/index.js'
 import { selectableFields, type Identity } from './identity.js'
 import { invalidForLogin } from './refusals.js'
 
-/** What a filter's refusal begins with, which says nothing here. */
+/** The prefix of filter errors, which is stripped here. */
 const filterWords = 'Failed to create boolean expression evaluator: '
 
 /**
- * Judges the selector of a binding rule by the type of its auth method.
- * @throws MusterError ACL_INVALID when it cannot be read, or names what identities of that type do not have
+ * Validates a binding rule's selector against its auth method type.
+ * @throws MusterError ACL_INVALID if it does not parse or uses a field that the type lacks
  */
 export function assertSelector(selector: string, { type }: { readonly type: AuthMethodType }): void {
   try {
@@ -23,8 +23,8 @@ export function assertSelector(selector: string, { type }: { readonly type: Auth
 }
 
 /**
- * Whether a selector is about an identity; '' is about everybody. One that cannot be read, which only an older version
- * can have written, is about nobody.
+ * Whether a selector matches an identity. An empty selector matches all. An invalid one, which only an older version
+ * could have stored, matches none.
  * @throws MusterError FILTER_TOO_COSTLY
  */
 export function selects(selector: string, type: AuthMethodType, identity: Identity): boolean {

@@ -2,19 +2,19 @@ import type { KeyObject } from 'node:crypto'
 import { compactVerify, errors } from 'jose'
 import { isObject, type Fields } from '../common/plain-data.js'
 
-/** A bearer token as it was sent, its signature not looked at yet. */
+/** A parsed bearer token whose signature is not verified yet. */
 export interface SignedToken {
   readonly text: string
   readonly algorithm: string
-  /** Which of the signer's keys it is signed with; '' where it does not say. */
+  /** The `kid` header, or ''. */
   readonly keyId: string
   readonly claims: Fields
 }
 
-/** Longest bearer token in bytes. Those of real identity providers have up to some ten thousand. */
+/** Maximum bearer token size. Real providers' tokens reach tens of kilobytes. */
 const maxTokenBytes = 64 * 1024
 
-/** Reads a token of three parts. The result is what is wrong with it where it is none. */
+/** Parses a compact JWS. Returns an error message if it is malformed. */
 export function readSignedToken(text: string): SignedToken | string {
   if (text.length > maxTokenBytes) return `the token has ${text.length} bytes, at most ${maxTokenBytes} are allowed`
   const parts = text.trim().split('.')
@@ -43,7 +43,7 @@ const byCurve: Readonly<Record<string, readonly string[]>> = {
   secp521r1: ['ES512'],
 }
 
-/** Algorithms of signatures that a public key can be used for. Never one with a shared secret, and never `none`. */
+/** Returns the signature algorithms allowed for a public key; never HMAC or `none`. */
 function algorithmsOf(key: KeyObject): readonly string[] {
   switch (key.asymmetricKeyType) {
     case 'rsa':
@@ -57,7 +57,7 @@ function algorithmsOf(key: KeyObject): readonly string[] {
   }
 }
 
-/** Whether a token was signed with one of some keys. */
+/** Whether any of the keys signed the token. */
 export async function isSignedByOne(token: SignedToken, keys: readonly KeyObject[]): Promise<boolean> {
   for (const key of keys) {
     const algorithms = algorithmsOf(key)
@@ -66,7 +66,7 @@ export async function isSignedByOne(token: SignedToken, keys: readonly KeyObject
       await compactVerify(token.text, key, { algorithms: [...algorithms] })
       return true
     } catch (error) {
-      // Whatever else is wrong, e.g. a key that is too short: nothing is signed with that one.
+      // Treat other verification errors, such as a key that is too short, as a mismatch.
       if (!(error instanceof errors.JOSEError) && !(error instanceof TypeError)) throw error
     }
   }

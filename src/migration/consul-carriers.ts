@@ -31,22 +31,21 @@ import {
   tokenOf,
 } from './consul-objects.js'
 
-/** What decides about an object beside itself. */
 export interface CarryTerms {
-  /** Wall-clock ms, by which tokens expire. */
+  /** Wall-clock milliseconds, for token expiry. */
   readonly now: number
-  /** The datacenter that the objects are for; '' any. */
+  /** The target datacenter; '' for any. */
   readonly datacenter: string
-  /** The datacenter that they come from; '' where nothing tells. */
+  /** The source datacenter; '' if unknown. */
   readonly source: string
 }
 
-/** How records of one type are carried over. */
+/** Imports records of one type. */
 export interface Carrier {
-  /** What people call such an object. */
+  /** Human-readable name of the object type. */
   readonly what: string
   readonly nameOf: (fields: Fields) => string
-  /** What writes it; a text: why it is left out. */
+  /** Returns the command that writes the object, or the reason to skip it. */
   readonly carry: (fields: Fields, terms: CarryTerms) => Command<unknown> | string
   /** The language of the object's `Rules`, if it has any. */
   readonly rules?: 'current' | 'legacy'
@@ -54,7 +53,7 @@ export interface Carrier {
 
 const byName = ({ Name }: Fields): string => text(Name)
 
-/** Of the service mesh are all services but plain ones, which have no kind, or this one. */
+/** Plain services have an empty kind or `typical`; all others belong to the service mesh. */
 const isMesh = (kind: string): boolean => kind !== '' && kind !== 'typical'
 const ofMesh = 'of the service mesh, which muster does not have'
 
@@ -81,7 +80,7 @@ const keyName = (value: unknown): string => (Buffer.isBuffer(value) ? value.toSt
 const token: Carrier = {
   what: 'token',
   rules: 'legacy',
-  // Its accessor: the secret stays where it is.
+  // Use the accessor so that the secret is never printed.
   nameOf: ({ AccessorID }) => text(AccessorID),
   carry: (fields, { now, datacenter, source }) => {
     const read = tokenOf(fields)
@@ -101,7 +100,7 @@ const token: Carrier = {
   },
 }
 
-/** Carriers by the name of their type, in the order in which objects refer to one another. */
+/** Importers by record type, in dependency order. */
 export const carriers: ReadonlyMap<string, Carrier> = new Map<string, Carrier>([
   ['Register', registration],
   [
@@ -160,7 +159,7 @@ export const carriers: ReadonlyMap<string, Carrier> = new Map<string, Carrier>([
   ],
 ])
 
-/** Why records of other types are left out, by their names; types that are not named here come from later versions. */
+/** The reason to skip each known but unsupported record type. Unlisted types come from newer Consul versions. */
 export const leftOutTypes: ReadonlyMap<string, string> = new Map([
   ...['Intention', 'ConnectCA', 'ConnectCAProviderState', 'ConnectCAConfig', 'ConnectCALeaf', 'ConfigEntry'].map(
     type => [type, ofMesh] as const,

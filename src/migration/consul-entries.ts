@@ -14,22 +14,22 @@ import { carriers, leftOutTypes, type Carrier, type CarryTerms } from './consul-
 import { LeftOutList, leftOutLine, shortList, type LeftOut } from './left-out.js'
 import { unknownFields } from './unknown-fields.js'
 
-/** What a state of Consul is here. */
+/** A Consul snapshot converted to catalog entries. */
 export interface ConsulEntries {
   readonly entries: readonly SavedEntry[]
   readonly leftOut: readonly LeftOut[]
-  /** Whether it says anything of access control: a Consul without it has none of that. */
+  /** Whether the snapshot has ACL records. It has none if ACLs were disabled. */
   readonly hasAccess: boolean
-  /** Nodes that an agent of Consul looked after: without an agent of muster they do not stay. */
+  /** Nodes that a Consul agent managed. They are removed unless a muster agent takes them over. */
   readonly agentNodes: readonly string[]
 }
 
 /**
- * Turns the records of an archive of Consul into entries of a catalog. Each object goes through the command that writes
- * such objects otherwise, into a catalog in memory: so what comes out is what muster itself would have stored, and what
- * a command refuses is left out, with its reason.
- * @param datacenter the one that they are for; '' any
- * @throws MusterError SNAPSHOT_INVALID for a record that cannot be read
+ * Converts the records of a Consul snapshot to catalog entries. Runs each object through its regular write command
+ * against an in-memory catalog, so the result is what muster itself would store. Objects that a command rejects are
+ * skipped, with the reason.
+ * @param datacenter the target datacenter; '' for any
+ * @throws MusterError SNAPSHOT_INVALID for an unreadable record
  */
 export async function consulEntries(
   records: readonly ConsulRecord[],
@@ -57,7 +57,7 @@ export async function consulEntries(
   }
 }
 
-/** What somebody should know who restores such a state, a line each. */
+/** Returns notes for the operator who restores the snapshot, one per line. */
 export const restoreNotes = ({ leftOut, agentNodes, hasAccess }: ConsulEntries): readonly string[] => [
   ...(hasAccess ? ['the tokens of this datacenter were replaced with those in the Consul snapshot'] : []),
   ...(agentNodes.length === 0
@@ -71,7 +71,7 @@ export const restoreNotes = ({ leftOut, agentNodes, hasAccess }: ConsulEntries):
 const newer = 'unknown to this version of muster'
 const accessTypes = ['ACL', 'ACLToken', 'ACLPolicy', 'ACLRole', 'ACLAuthMethod', 'ACLBindingRule', 'ACLBootstrap']
 
-/** The datacenter that the nodes are in. */
+/** Returns the datacenter of the snapshot's nodes. */
 const sourceOf = ([first]: readonly ConsulRecord[]): string =>
   first === undefined ? '' : text(readRecord(first).Datacenter)
 
@@ -96,7 +96,7 @@ interface Carrying {
   readonly leftOut: LeftOutList
 }
 
-/** How many objects are carried over before others have their turn: an agent answers meanwhile. */
+/** Objects to import per event loop turn, so the agent stays responsive. */
 const together = 64
 
 async function carryAll({ type, carrier, records, terms, catalog, leftOut }: Carrying): Promise<void> {
@@ -124,14 +124,14 @@ function rulesError(rules: string, language: 'current' | 'legacy'): string | und
   }
 }
 
-/** Why an object belongs to somebody else than the datacenter as a whole; undefined where it does not. */
+/** Returns a skip reason if the object belongs to a peer, namespace or partition. */
 function tenantOf({ Namespace, Partition, PeerName }: Fields): string | undefined {
   if (text(PeerName) !== '') return 'of a peer of the service mesh, which muster does not have'
   const isOther = [Namespace, Partition].some(name => !['', 'default'].includes(text(name)))
   return isOther ? 'of a namespace or partition, which muster does not have' : undefined
 }
 
-/** Why a command did not write; undefined when it did. */
+/** Executes a command. Returns the reason if it was skipped or rejected. */
 async function refusalOf(catalog: Catalog, command: Command<unknown> | string): Promise<string | undefined> {
   if (typeof command === 'string') return command
   try {
@@ -144,8 +144,8 @@ async function refusalOf(catalog: Catalog, command: Command<unknown> | string): 
 }
 
 /**
- * What is builtin is as it is in muster, and nobody bootstraps a datacenter that has tokens: they would have power over
- * whoever holds one.
+ * Creates muster's built-in ACL objects, and disables ACL bootstrap if the datacenter had tokens. Otherwise anyone
+ * could bootstrap and take control from the token holders.
  */
 async function completeAccess(
   catalog: Catalog,

@@ -8,15 +8,15 @@ import { revision } from '../store/index.js'
 import { consulTime } from './consul-times.js'
 
 /*
- * Objects of Consul as the catalog takes them. The names of their fields are the same in its archives and in its API,
- * where times are texts and durations mostly too.
+ * Converts Consul objects to catalog types. Snapshots and the HTTP API use the same field names, but the API encodes
+ * times and most durations as strings.
  */
 
 const nanoseconds = (value: unknown): Duration => milliseconds(number(value, 0) / 1e6)
 const objects = (value: unknown): readonly Fields[] => (Array.isArray(value) ? value.filter(isObject) : [])
 const ids = (value: unknown): readonly string[] => objects(value).map(({ ID }) => text(ID))
 
-/** A node, and the service and the check on it that the record is about. */
+/** Converts a registration: a node with an optional service and check. */
 export function registrationOf(fields: Fields): RegisterRequest {
   const { Service: service, Check: check } = fields
   return {
@@ -30,7 +30,6 @@ export function registrationOf(fields: Fields): RegisterRequest {
   }
 }
 
-/** A service. */
 export function serviceOf(fields: Fields): RegisterService {
   const weights = fieldsOf(fields.Weights)
   return {
@@ -54,7 +53,6 @@ export function serviceOf(fields: Fields): RegisterService {
   }
 }
 
-/** A check. */
 export const checkOf = (fields: Fields): RegisterCheck => ({
   id: text(fields.CheckID),
   name: text(fields.Name),
@@ -68,7 +66,7 @@ export const checkOf = (fields: Fields): RegisterCheck => ({
   timeout: text(fields.Timeout),
 })
 
-/** A session; checks of services are objects with an id. */
+/** Service checks are objects with an `ID`. */
 export const sessionOf = (fields: Fields): SessionRequest => ({
   id: text(fields.ID),
   name: text(fields.Name),
@@ -81,7 +79,7 @@ export const sessionOf = (fields: Fields): SessionRequest => ({
   checks: list(fields.Checks),
 })
 
-/** A prepared query. Datacenters to fail over to are in one of two lists. */
+/** Failover datacenters come from either `Targets` or `Datacenters`. */
 export function queryOf(fields: Fields): QueryData {
   const [template, service] = [fieldsOf(fields.Template), fieldsOf(fields.Service)]
   const failover = fieldsOf(service.Failover)
@@ -116,10 +114,9 @@ export function queryOf(fields: Fields): QueryData {
 
 const listOrNull = (value: unknown): readonly string[] | null => (Array.isArray(value) ? list(value) : null)
 
-/** What was never written here. */
+/** Placeholder revisions for an object that has not been written yet. */
 const unwritten = { created: revision(1), modified: revision(1) }
 
-/** A policy. */
 export const policyOf = (fields: Fields): Policy => ({
   id: text(fields.ID),
   name: text(fields.Name),
@@ -129,7 +126,6 @@ export const policyOf = (fields: Fields): Policy => ({
   ...unwritten,
 })
 
-/** A role. */
 export const roleOf = (fields: Fields): Role => ({
   id: text(fields.ID),
   name: text(fields.Name),
@@ -155,7 +151,7 @@ const grantsOf = (fields: Fields) => ({
   })),
 })
 
-/** A token, with its secret. */
+/** Converts a token, including its secret. */
 export function tokenOf(fields: Fields): Token {
   const type = text(fields.Type)
   const expirationTime = consulTime(fields.ExpirationTime)
@@ -174,7 +170,6 @@ export function tokenOf(fields: Fields): Token {
   }
 }
 
-/** An auth method. */
 export const authMethodOf = (fields: Fields): AuthMethodRequest => ({
   name: text(fields.Name),
   type: text(fields.Type),
@@ -185,7 +180,6 @@ export const authMethodOf = (fields: Fields): AuthMethodRequest => ({
   config: fieldsOf(fields.Config),
 })
 
-/** A binding rule. */
 export const bindingRuleOf = (fields: Fields): BindingRuleRequest => ({
   id: text(fields.ID),
   authMethod: text(fields.AuthMethod),
@@ -195,7 +189,6 @@ export const bindingRuleOf = (fields: Fields): BindingRuleRequest => ({
   description: text(fields.Description),
 })
 
-/** Autopilot's configuration. */
 export const autopilotOf = (fields: Fields): AutopilotConfiguration => ({
   cleanupDeadServers: fields.CleanupDeadServers === true,
   lastContactThreshold: nanoseconds(fields.LastContactThreshold),

@@ -1,9 +1,9 @@
-/** Seconds from the year 1, where Go's times begin, to 1970. */
+/** Seconds from Go's zero time (year 1) to the Unix epoch. */
 const goEpoch = 62_135_596_800n
 
 /**
- * A time of a Consul archive in ms since 1970: Go's binary form (version, seconds, nanoseconds, zone), or MessagePack's
- * own. Undefined where there is none.
+ * Decodes a snapshot time to epoch milliseconds, from Go's binary format (version, seconds, nanoseconds, zone) or a
+ * MessagePack timestamp. Returns undefined if there is no time.
  */
 export function consulTime(value: unknown): number | undefined {
   if (!Buffer.isBuffer(value)) return undefined
@@ -25,9 +25,9 @@ export function consulTime(value: unknown): number | undefined {
   }
 }
 
-/** Type of MessagePack's extension for times, -1. */
+/** The MessagePack timestamp extension type, -1. */
 const timestamp = 0xff
 
-/** Undefined for the year 1, which is Go's way to say that there is no time. */
+/** Returns undefined for Go's zero time. */
 const inMilliseconds = (seconds: bigint, nanoseconds: number): number | undefined =>
   seconds === -goEpoch ? undefined : Number(seconds) * 1000 + Math.floor(nanoseconds / 1e6)

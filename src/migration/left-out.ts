@@ -1,23 +1,23 @@
-/** What is not carried over, of one sort and for one reason. */
+/** Objects of one type that were skipped for the same reason. */
 export interface LeftOut {
-  /** What people call it: `policy`. */
+  /** Human-readable type, such as `policy`. */
   readonly what: string
-  /** What goes with its name: `expired`, `of the service mesh`. */
+  /** The reason, such as `expired`. */
   readonly why: string
   readonly count: number
-  /** Some of them, where they have names. */
+  /** A sample of their names. */
   readonly names: readonly string[]
-  /** Whether there are more names than those. */
+  /** Whether `names` is truncated. */
   readonly hasMore: boolean
 }
 
-/** How many names are kept of one sort, and how many characters of each. */
+/** Limits on the number and length of names retained per group. */
 const maxNames = 5
 const maxNameLength = 60
-/** How many sorts are told apart: reasons may name what they are about. */
+/** Limits the number of groups, since a reason may include an object's name. */
 const maxSorts = 40
 
-/** Gathers what is left out. It grows with the reasons, and not with the objects. */
+/** Collects skipped objects. Memory grows with the number of reasons, not objects. */
 export class LeftOutList {
   readonly #sorts = new Map<string, { what: string; why: string; count: number; names: string[]; hasMore: boolean }>()
 
@@ -39,7 +39,7 @@ export class LeftOutList {
   }
 }
 
-/** For people: `2 tokens (a, b): expired`. */
+/** Formats a group as `2 tokens (a, b): expired`. */
 export function leftOutLine({ what, why, count, names, hasMore }: LeftOut): string {
   const shown = names.length === 0 ? '' : ` (${names.join(', ')}${hasMore ? ', ...' : ''})`
   return `${count} ${count === 1 ? what : plural(what)}${shown}: ${why}`
@@ -47,6 +47,6 @@ export function leftOutLine({ what, why, count, names, hasMore }: LeftOut): stri
 
 const plural = (what: string): string => (/[^aeiou]y$/.test(what) ? `${what.slice(0, -1)}ies` : `${what}s`)
 
-/** The first names of a list that may be long. */
+/** Joins the first few names of a list. */
 export const shortList = (names: readonly string[]): string =>
   names.slice(0, maxNames).join(', ') + (names.length > maxNames ? ', ...' : '')

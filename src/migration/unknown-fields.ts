@@ -1,9 +1,9 @@
 import { isObject, type Fields } from '../common/plain-data.js'
 
-/** Fields that objects of every kind have, and that say nothing to carry over. */
+/** Fields common to all object types that need no import. */
 const common = ['CreateIndex', 'ModifyIndex', 'Hash', 'Namespace', 'Partition', 'PeerName', 'Datacenter', 'Token']
 
-/** Fields that are carried over, or are the service mesh's, by type of record and by place in it. */
+/** Fields that are imported or belong to the service mesh, by record type and path. */
 const known: Readonly<Record<string, string>> = {
   'Register': 'ID Node Address TaggedAddresses NodeMeta SkipNodeUpdate Service Check Checks',
   'Register.Service':
@@ -26,7 +26,7 @@ const knownAt = new Map(
   Object.entries(known).map(([place, names]) => [place, new Set([...common, ...names.split(' ')])]),
 )
 
-/** Fields of a record that say something and are not carried over: those that later versions added. */
+/** Returns the non-empty fields of a record that are not imported because newer Consul versions added them. */
 export function unknownFields(type: string, fields: Fields): readonly string[] {
   const names = knownAt.get(type)
   if (names === undefined) return []

@@ -3,18 +3,15 @@ import { decodeReads, encodePart } from './gathered-format.js'
 import { readJson } from './read-json.js'
 import type { ApiReader, RpcPort, WholeAnswer } from './types.js'
 
-/** Bytes of a request for several reads. */
+/** Maximum size of a batch request, in bytes. */
 const bodyLimit = 1024 * 1024
-/**
- * The largest answer that travels with others, in bytes. What is larger gains little by it, and would have the others
- * wait.
- */
+/** Larger responses gain little from batching and would delay the others. */
 const maxTogether = 16 * 1024
 
 /**
- * Answers reads that another agent hands on together. Those that are ready in the same turn of the event loop share one
- * write; none waits for a slower one.
- * @throws MusterError for a request that cannot be read
+ * Serves a batch of forwarded reads. Responses that are ready in the same event loop turn share one write; none waits
+ * for a slower one.
+ * @throws MusterError for a malformed request
  */
 export async function answerGathered(
   request: IncomingMessage,
@@ -31,7 +28,7 @@ export async function answerGathered(
         answer => {
           answers.add(at, answer)
         },
-        // Whatever went wrong, it does so again when the read comes by itself, and is told as usual.
+        // The error recurs when the read is resent separately, and is reported then.
         () => {
           answers.add(at, undefined)
         },
@@ -40,7 +37,7 @@ export async function answerGathered(
   })
 }
 
-/** Writes answers in as few pieces as they can come in without waiting for each other. */
+/** Coalesces responses into as few writes as possible without delaying any. */
 class Answers {
   readonly #response: ServerResponse
   #ready = new Map<number, WholeAnswer | undefined>()

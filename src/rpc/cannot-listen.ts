@@ -3,7 +3,7 @@ import { hostPort } from '../common/host-port.js'
 import { listenRemedy } from '../common/listen-remedy.js'
 import type { RpcPort } from './types.js'
 
-/** The error for a cluster port that cannot be opened, with the keys that move it. */
+/** Returns the error for a cluster port that cannot be opened, with a hint that names the relevant config keys. */
 export function cannotListen(which: RpcPort, bind: string, port: number, cause: unknown): MusterError {
   const [addressKeys, portKey, name] =
     which === 'lan'

@@ -10,22 +10,21 @@ import { readLines } from './read-lines.js'
 import type { ApiAnswer, CallOptions, OwnRequest, ProxyOptions, RpcClient } from './types.js'
 import { unreachable } from './unreachable.js'
 
-/** What calls are made with. */
 export interface RpcClientOptions extends PoolsParts {
   /**
-   * What shows the servers of this one's cluster that a call comes from one of them; '' for nothing. Not given: this is
-   * no server.
+   * Returns the proof that an RPC comes from a server of this cluster, or '' for none. Absent unless this agent is a
+   * server.
    */
   readonly prove?: (method: string, body: unknown) => string
 }
 
 const defaultTimeout = 5000
-/** Calls that may take longer than this have connections of their own. */
+/** RPCs with a longer timeout use separate connections. */
 const longFrom = 10_000
-/** The largest answer of a call: a node's tens of thousands of entries. */
+/** Maximum RPC response size; enough for a node with tens of thousands of entries. */
 const maxAnswerSize = 64 * 1024 * 1024
 
-/** Connections to other agents, made as they are needed. */
+/** Creates an RPC client that connects to other agents on demand. */
 export const createRpcClient = (options: RpcClientOptions): RpcClient => new Calls(options)
 
 interface Asked {
@@ -36,7 +35,7 @@ interface Asked {
   readonly headers?: readonly string[]
   readonly errand: Errand
   readonly reserve?: OwnRequest['reserve']
-  /** ms; 0: as long as it takes. */
+  /** Milliseconds; 0 means no timeout. */
   readonly timeout: number
   readonly signal: AbortSignal | undefined
 }
@@ -50,7 +49,7 @@ interface Answered {
 class Calls implements RpcClient {
   readonly #pools: Pools
   readonly #gathered: GatheredReads
-  /** Those under way that may travel together. */
+  /** Number of batchable reads in flight. */
   #quickReads = 0
   readonly #clock: Clock
   readonly #prove: RpcClientOptions['prove']
@@ -90,7 +89,7 @@ class Calls implements RpcClient {
     options: ProxyOptions = {},
   ): Promise<boolean> {
     if (options.isQuick !== true || hasBody(request)) return proxy(this.#pools, address, request, response, options)
-    // One that comes while no other is under way has no company to wait for, and is handed on with less work as it is.
+    // With no other read in flight there is nothing to batch with, and direct forwarding is cheaper.
     const hasCompany = this.#quickReads > 0
     this.#quickReads++
     try {
@@ -156,7 +155,7 @@ class Calls implements RpcClient {
     this.#pools.close()
   }
 
-  /** Headers that say whose a call is. */
+  /** Returns the headers that identify the caller. */
   #credentials(method: string, body: unknown, token: string): readonly string[] {
     const proof = this.#prove?.(method, body) ?? ''
     return [
@@ -226,7 +225,7 @@ class Calls implements RpcClient {
 
 const isTooLarge = (error: Error): boolean => error instanceof MusterError && error.code.endsWith('_TOO_LARGE')
 
-/** Collects a whole answer. */
+/** Buffers a complete response. */
 class Collect implements Exchange {
   readonly #done: (answer: Answered) => void
   readonly #failed: (error: Error, sent: boolean) => void

@@ -1,18 +1,18 @@
 import type { Socket } from 'node:net'
 import type { Networks } from '../common/networks.js'
 
-/**
- * Decides about each connection as it comes: whether its address may connect, and how many connections one address may
- * have. Refused connections are reset.
- */
+/** Enforces the address allowlist and the per-address connection limit. Rejected connections are reset. */
 export class ConnectionLimit {
   readonly #allowed: Networks | undefined
   readonly #perClient: () => number
   readonly #counts = new Map<string, number>()
-  /** Connections refused since the start. */
+  /** Connections rejected since startup. */
   refused = 0
 
-  /** @param allowed undefined: all; @param perClient asked for each connection; 0 or less: no limit */
+  /**
+   * @param allowed undefined allows all addresses
+   * @param perClient called for each connection; 0 or less means unlimited
+   */
   constructor(allowed: Networks | undefined, perClient: () => number) {
     this.#allowed = allowed
     this.#perClient = perClient

@@ -5,44 +5,43 @@ import type { Clock } from '../common/clock.js'
 import { MusterError } from '../common/errors.js'
 import { TlsDoor, type AgentIdentity, type Peer, type Trusted } from '../tls/index.js'
 
-/** What a port is entered through. */
 export interface EntranceParts {
   readonly identity: AgentIdentity
-  /** Who may enter. */
+  /** Which peers may connect. */
   readonly trusted: Trusted
-  /** Milliseconds that a caller has for its first byte, and again for its handshake. */
+  /** Timeout for the first byte, and again for the handshake, in milliseconds. */
   readonly handshakeMs: number
-  /** Resets connections of which there are too many, before anything else is done for them. */
+  /** Runs first for each connection and resets it if it exceeds the limit. */
   readonly admit: (socket: Socket) => void
-  /** Told of each connection that was closed for what its caller showed, and why. */
+  /** Called for each connection that fails authentication. */
   readonly refused: (reason: MusterError, caller: string) => void
   readonly clock: Clock
 }
 
 /**
- * Milliseconds that connections have left whose key is taken no more: what is under way comes to its end, and callers,
- * whose own keys change in the same moment, have others by then.
+ * Grace period for connections whose key was removed, in milliseconds. It lets in-flight requests finish, and callers,
+ * whose keys change at the same time, open new connections.
  */
 export const lastUseMs = 10_000
 
 /**
- * Lets connections to a server only once their callers have proved that they belong to this agent's cluster. While a
- * cluster goes over to encryption, calls in the clear are let in as well.
+ * Passes a connection to the server only after the peer authenticates as a member of this cluster. Also accepts
+ * plaintext while a cluster migrates to encryption.
  */
 export class Entrance {
   readonly #parts: EntranceParts
-  /** Who is at the other end of each connection, and which key of this agent it was made with. */
+  /** The peer of each connection, and the local key that the connection uses. */
   readonly #peers = new Map<Socket, { readonly peer: Peer; readonly own: string | undefined }>()
   readonly #door: TlsDoor
-  /** All connections of the port, whether their handshake is done or not. */
+  /** All connections, including those still in the handshake. */
   readonly #open = new Set<Socket>()
   readonly #serve: (socket: Socket) => void
 
-  /** Takes over the port of a server that does not listen yet. */
+  /** Takes over connection handling for a server that is not listening yet. */
   constructor(server: Server, parts: EntranceParts) {
     this.#parts = parts
     const { identity, trusted, handshakeMs, admit, refused, clock } = parts
-    // The server's own listener, which reads requests, is given the connections behind the door in their place.
+    // Give the server's own listener, which parses requests, the accepted sockets instead of the raw ones.
     const listeners = server.listeners('connection')
     server.removeAllListeners('connection')
     this.#serve = socket => {
@@ -80,26 +79,26 @@ export class Entrance {
     })
   }
 
-  /** Who is at the other end of a connection; undefined where it showed nothing, or is in the clear. */
+  /** Returns the connection's peer; undefined if it presented no credentials or uses plaintext. */
   peerOf(socket: Socket): Peer | undefined {
     return this.#peers.get(socket)?.peer
   }
 
-  /** Ends the connections that have said nothing yet. */
+  /** Closes the connections that have not sent anything yet. */
   close(): void {
     this.#door.close()
   }
 
-  /** Ends all. */
+  /** Destroys all connections. */
   cut(): void {
     for (const socket of this.#open) socket.destroy()
   }
 
-  /** Whoever is still there has to prove itself anew. */
+  /** Closes connections that use a removed key, so their peers must authenticate again. */
   #cutUntrusted(): void {
     const taken = this.#parts.identity.keyring?.keys.map(({ id }) => id) ?? []
     const isGone = (key = ''): boolean => key !== '' && !taken.includes(key)
-    // Whoever showed a certificate from files has not shown a key.
+    // A peer with a file-based certificate has no key.
     for (const [socket, { peer, own }] of this.#peers)
       if (peer.key !== '' && (isGone(peer.key) || isGone(own))) socket.destroy()
   }

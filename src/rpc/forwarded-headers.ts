@@ -2,7 +2,7 @@ import type { IncomingMessage } from 'node:http'
 import { tokenHeader } from '../common/token-header.js'
 import { headers, protocolRange } from './protocol.js'
 
-/** Headers that are about one connection and never handed on. */
+/** Hop-by-hop headers, which are never forwarded. */
 const ofTheConnection = new Set([
   'connection',
   'keep-alive',
@@ -18,10 +18,10 @@ const ofTheConnection = new Set([
 ])
 const ours = new Set<string>([headers.protocol, headers.hops, headers.error, headers.proof])
 
-/** Headers that say whose a request is: whatever its connection is said to be, it stays with whoever sent it. */
+/** Headers that identify the caller. They are forwarded even if the Connection header lists them. */
 const ofTheCaller = new Set([tokenHeader, 'authorization'])
 
-/** Names that a Connection header adds to those that are not handed on. */
+/** Returns the additional hop-by-hop names that the Connection header lists. */
 function named(raw: readonly string[]): Set<string> {
   const names = new Set<string>()
   for (let i = 0; i < raw.length; i += 2) {
@@ -35,10 +35,9 @@ function named(raw: readonly string[]): Set<string> {
 }
 
 /**
- * Filters a flat list of header names and values: removes hop-by-hop headers and those of muster's own protocol.
- *
- * @param replaced names and values in turn that are sent beside them: headers of these names are removed as well, since
- *   the other side would take both for one
+ * Removes hop-by-hop and muster protocol headers from a flat list of names and values.
+ * @param replaced a flat list of headers that will be added; headers with these names are removed too, since the
+ * receiver would merge them
  */
 export function endToEnd(raw: readonly string[], replaced: readonly string[] = []): string[] {
   const gone = named(raw)
@@ -53,8 +52,8 @@ export function endToEnd(raw: readonly string[], replaced: readonly string[] = [
 }
 
 /**
- * The headers with which a read goes on that travels with others: as {@link forwardedHeaders}, with each name once, in
- * lower case, and without those that say how one request is sent.
+ * Like {@link forwardedHeaders}, for a batched read: names are unique and lowercase, and per-request transport headers
+ * are omitted.
  */
 export function headersOfRead(request: IncomingMessage, own: readonly string[]): string[] {
   const flat: string[] = []
@@ -65,14 +64,12 @@ export function headersOfRead(request: IncomingMessage, own: readonly string[]):
 
 const forwardedFor = 'x-forwarded-for'
 
-/** How many agents a request has come through before this one. */
+/** Number of agents that the request passed through before this one. */
 const hopsOf = (request: IncomingMessage): number => Number(request.headers[headers.hops] ?? 0) || 0
 
 /**
- * The headers with which a request goes on to the next agent: the client's address is added to X-Forwarded-For, one hop
- * is counted.
- *
- * @param own headers that this agent adds, names and values in turn; they count in place of the client's
+ * Returns the headers to forward. Adds the client's address to X-Forwarded-For and increments the hop count.
+ * @param own a flat list of headers that this agent adds, replacing the client's
  */
 export function forwardedHeaders(request: IncomingMessage, own: readonly string[]): string[] {
   const kept = endToEnd(request.rawHeaders, own)
@@ -85,7 +82,7 @@ export function forwardedHeaders(request: IncomingMessage, own: readonly string[
   return plain
 }
 
-/** The addresses that a request has come from, its client's first; '' where none is known. */
+/** Returns the X-Forwarded-For value, client first; '' if no address is known. */
 function chainOf(request: IncomingMessage): string {
   const before = request.headers[forwardedFor]
   const client = request.socket.remoteAddress

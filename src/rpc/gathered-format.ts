@@ -3,25 +3,22 @@ import { fieldsOf } from '../common/plain-data.js'
 import type { GatheredRead, WholeAnswer } from './types.js'
 
 /*
- * Reads that an agent hands on together travel as JSON, `[[target, headers], ...]`, and their answers come in parts, as
- * they are ready. A part is one line of JSON, `[{"at", "status", "headers", "length"}, ...]`, and the bodies behind it.
- * `at` is the place of the read in the request; where it stands alone, this read has to come by itself.
+ * Wire format for batched reads. The request is JSON: `[[target, headers], ...]`. Responses arrive in parts as they
+ * become ready. A part is one line of JSON, `[{"at", "status", "headers", "length"}, ...]`, followed by the bodies.
+ * `at` is the index of the read in the request; an entry with only `at` means that the read must be resent separately.
  */
 
-/** Takes one answer; undefined: the read has to come by itself. */
+/** Receives one response; undefined means that the read must be resent separately. */
 export type TakeAnswer = (at: number, answer: WholeAnswer | undefined) => void
 
 /**
- * Reads in one request, at most: more would gain nothing, and lose more when it breaks off. All are begun in one turn
- * of the event loop, so whoever sends thousands would have everybody else wait.
+ * Maximum reads per batch. Larger batches gain nothing and lose more on failure. All reads of a batch start in one
+ * event loop turn, so thousands would block other clients.
  */
 export const maxReads = 64
 
 const lineBreak = 0x0a
-/**
- * Bytes of a part's first line, and of one answer: far more than the headers of all answers come to, and than an answer
- * has that travels with others.
- */
+/** Maximum bytes for a part's header line and for one response; far above legitimate sizes. */
 const max = { line: 1024 * 1024, answer: 1024 * 1024 }
 
 const malformed = (what: string): MusterError =>
@@ -33,12 +30,12 @@ const malformed = (what: string): MusterError =>
 const areTexts = (value: unknown): value is readonly string[] =>
   Array.isArray(value) && value.every(one => typeof one === 'string')
 
-/** The body of a request for several reads. */
+/** Encodes the body of a batch request. */
 export const encodeReads = (reads: readonly GatheredRead[]): string =>
   JSON.stringify(reads.map(({ target, headers }) => [target, headers]))
 
 /**
- * The reads of such a request.
+ * Decodes a batch request.
  * @throws MusterError CLUSTER_MESSAGE (400)
  */
 export function decodeReads(body: unknown): readonly GatheredRead[] {
@@ -50,7 +47,6 @@ export function decodeReads(body: unknown): readonly GatheredRead[] {
   })
 }
 
-/** The bytes of one part. */
 export function encodePart(answers: ReadonlyMap<number, WholeAnswer | undefined>): Buffer {
   const heads = Array.from(answers, ([at, answer]) =>
     answer === undefined ? { at } : { at, status: answer.status, headers: answer.headers, length: answer.bytes.length },
@@ -63,24 +59,24 @@ const nothing = Buffer.alloc(0)
 
 interface Head {
   readonly at: number
-  /** Undefined: the read has to come by itself. */
+  /** Undefined if the read must be resent separately. */
   readonly given: Pick<WholeAnswer, 'status' | 'headers'> | undefined
   readonly length: number
 }
 
-/** Takes parts to pieces as their bytes come. */
+/** Parses response parts incrementally. */
 export class PartReader {
   readonly #take: TakeAnswer
   #chunks: Buffer[] = []
   #size = 0
-  /** With fewer bytes there is nothing to do. */
+  /** Bytes needed before parsing can continue. */
   #needed = 1
 
   constructor(take: TakeAnswer) {
     this.#take = take
   }
 
-  /** @throws MusterError CLUSTER_MESSAGE, and what taking an answer throws */
+  /** @throws MusterError CLUSTER_MESSAGE, or whatever the response handler throws */
   read(chunk: Buffer): void {
     this.#chunks.push(chunk)
     this.#size += chunk.length
@@ -91,7 +87,7 @@ export class PartReader {
     this.#size = bytes.length
   }
 
-  /** Gives the answers of the part that these bytes begin with, and its length; 0 while some of it is missing. */
+  /** Emits the responses of the first part in `bytes` and returns its length; 0 if it is incomplete. */
   #part(bytes: Buffer): number {
     const end = bytes.indexOf(lineBreak)
     if (end < 0) {

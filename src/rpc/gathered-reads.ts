@@ -9,15 +9,12 @@ import type { Exchange, Pools, UnderWay } from './pools.js'
 import { gatheredPath, headers, protocolRange } from './protocol.js'
 import type { GatheredRead, ProxyOptions, WholeAnswer } from './types.js'
 
-/** Characters of a read's target and headers together. One that brings more goes by itself. */
+/** Maximum combined length of a read's target and headers. Longer reads are sent separately. */
 const maxLength = 4096
-/** Targets of which is remembered that they have to come by themselves, and for how many milliseconds. */
+/** How many unbatchable targets to remember, and for how many milliseconds. */
 const alone = { targets: 1024, ms: 10_000 }
 
-/**
- * What became of a read: it has been answered; the agent could not be reached, and nothing is written; or it has to be
- * handed on by itself.
- */
+/** `unreachable` means that nothing was written; `alone` means that the read must be forwarded separately. */
 type Outcome = 'answered' | 'unreachable' | 'alone'
 
 interface Waiting {
@@ -32,8 +29,9 @@ interface Waiting {
 type Read = Waiting & GatheredRead
 
 /**
- * Hands reads on to other agents, those of one turn of the event loop in one request. Under load that takes a fraction
- * of the work, and with encryption still less: it is counted in pieces that are written and read, not in bytes.
+ * Forwards all reads of one event loop turn in a single request per agent. Under load this takes a fraction of the
+ * work, and even less with encryption, since the cost depends on the number of socket reads and writes rather than on
+ * bytes.
  */
 export class GatheredReads {
   readonly #pools: Pools
@@ -46,7 +44,7 @@ export class GatheredReads {
     this.#clock = clock
   }
 
-  /** Hands on a GET that has no body and waits for nothing, and writes its answer. */
+  /** Forwards a non-blocking GET without a body and writes its response. */
   send(
     address: string,
     request: IncomingMessage,
@@ -75,7 +73,7 @@ export class GatheredReads {
     for (const [address, waiting] of all) {
       const reads: Read[] = []
       for (const one of waiting) {
-        // A list of one takes more work than the read by itself.
+        // A batch of one costs more than a plain request.
         const headers = waiting.length === 1 ? undefined : headersFor(one)
         if (headers === undefined) one.settle('alone')
         else reads.push({ ...one, headers })
@@ -94,15 +92,15 @@ export class GatheredReads {
   }
 }
 
-/** The headers that a read travels with; undefined for one that brings too much. */
+/** Returns the headers for a batched read, or undefined if it is too large. */
 function headersFor({ target, request, requestHeaders }: Waiting): readonly string[] | undefined {
   const all = headersOfRead(request, requestHeaders)
   return all.reduce((sum, { length }) => sum + length, target.length) > maxLength ? undefined : all
 }
 
-/** Reads that travel together, and the answers to them. */
+/** One in-flight batch. */
 class Journey implements Exchange {
-  /** By their number in the request; undefined once they are over. */
+  /** Indexed by position in the request; undefined once settled. */
   readonly #reads: (Read | undefined)[]
   readonly #parts = new PartReader((at, answer) => {
     this.#take(at, answer)
@@ -113,7 +111,7 @@ class Journey implements Exchange {
   #present: number
   #underWay: UnderWay | undefined
 
-  /** @param wentAlone told of each read that has to come by itself */
+  /** @param wentAlone called for each read that must be resent separately */
   constructor(reads: readonly Read[], wentAlone: (target: string) => void) {
     this.#reads = [...reads]
     this.#present = reads.length
@@ -161,7 +159,7 @@ class Journey implements Exchange {
     this.#settle(read, answer !== undefined && write(read, answer) ? 'answered' : 'alone')
   }
 
-  /** All clients have gone, with their answers or without. */
+  /** Called once all clients have finished or disconnected. */
   #leave(): void {
     if (this.#reads.every(read => read === undefined)) return
     this.#settleRest('answered')
@@ -179,8 +177,8 @@ class Journey implements Exchange {
 }
 
 /**
- * Writes an answer to its client. False, with nothing written, for one that HTTP cannot carry: the client would wait
- * for it for ever, or take the rest of it for its next answer.
+ * Writes a response to its client. Returns false without writing if it is not valid HTTP, since the client would hang
+ * or mistake the excess for its next response.
  */
 function write({ response, answerHeaders }: Read, { status, headers: own, bytes }: WholeAnswer): boolean {
   if (response.destroyed) return true

@@ -13,21 +13,22 @@ import type { CallTerms, RpcClient, RpcServer } from './types.js'
 
 const method = 'agent/certificate'
 
-/** Largest encoded public key and certificate that are looked at, in bytes. */
+/** Maximum size of an encoded public key and certificate, in bytes. */
 const maxBytes = { key: 100, certificate: 4096 }
 
-/** What certificates for client agents are made with. */
 export interface HandingParts {
-  /** Who may have one. */
+  /** Access requirements for getting a certificate. */
   readonly needs: CallTerms['needs']
-  /** The one in use. */
+  /** Returns the primary encryption key. */
   readonly key: () => EncryptionKey
   readonly datacenter: string
   /** Wall-clock milliseconds. */
   readonly now: () => number
 }
 
-/** Answers client agents that have no certificate yet. It proves that they are such, and no servers. */
+/**
+ * Issues certificates to client agents that have none. Such a certificate identifies a client agent, never a server.
+ */
 export function handOutCertificates(
   server: Pick<RpcServer, 'handle'>,
   { needs, key, datacenter, now }: HandingParts,
@@ -48,8 +49,8 @@ export function handOutCertificates(
 }
 
 /**
- * Asks a server for a certificate of a new key.
- * @param token of the agent, which may write its node
+ * Generates a key pair and requests a certificate for it from a server.
+ * @param token the agent's token, which needs write access to its node
  * @throws MusterError as {@link RpcClient.call} does
  */
 export async function fetchCertificate(
@@ -77,7 +78,7 @@ function publicKey(der: Buffer): KeyObject {
     const key = createPublicKey({ key: der, type: 'spki', format: 'der' })
     if (key.asymmetricKeyType === 'ed25519') return key
   } catch {
-    // It is refused as one of another kind is.
+    // Reject it below, like a key of another type.
   }
   throw new MusterError('CLUSTER_MESSAGE', 'the request for a certificate has no Ed25519 key', { status: 400 })
 }

@@ -7,31 +7,31 @@ import { headers, pingPath, protocolRange } from './protocol.js'
 import { secureConnector, type Secured } from './secure-connector.js'
 
 /**
- * Short calls, those that may take long, and those that wait for a change have connections of their own: a thousand
- * blocked queries hold up neither a heartbeat nor a write.
+ * Short, long and blocking requests use separate connections, so a thousand blocking queries delay neither heartbeats
+ * nor writes.
  */
 export type Lane = 'short' | 'long' | 'waiting'
 
-/** The lane of a request of the API, by its target. */
+/** Selects the lane for an API request. */
 export const laneOf = (target: string): Lane => (/[?&]index=/.test(target) ? 'waiting' : 'long')
 
 /**
- * How long a request may take. `standing`: it takes long, and the caller always has one of its kind under way, so a new
- * one is no reason to ask soon whether the address lives.
+ * The expected duration of a request. `standing` is a long request that the caller always has in flight, so a new one
+ * does not trigger an early liveness ping.
  */
 export type Errand = Lane | 'standing'
 
-/** `guests`: connections for short calls that others may hold. */
+/** `guests` is the number of short-lane connections that long requests may borrow. */
 const max = { addresses: 4096, connections: { short: 16, long: 512, waiting: 1024 }, guests: 8, underWay: 4096 }
-/** Milliseconds. An address that is asked whether it lives is given up when it has not answered within `ping`. */
+/** Milliseconds. An address is dropped if it does not respond to a ping within `ping`. */
 const timingMs = { connect: 3000, idle: 30_000, ping: 4000, forget: 120_000 }
-/** How long an address may be silent at least and at most before it is asked whether it lives, in milliseconds. */
+/** Bounds on how long an address may be silent before it is pinged, in milliseconds. */
 const quietMs = { min: 3000, max: 15_000 }
 
 /**
- * How long an address may be silent, in milliseconds, where the newest request that may take long has waited for
- * `waited`. What has waited long is there to wait, as for events: thousands of agents do so at every server, and none
- * of them is to ask it every few seconds.
+ * Returns the allowed silence in milliseconds, given how long the newest long request has waited. Old requests are
+ * probably long polls, such as for events; thousands of agents hold them at every server and must not all ping it every
+ * few seconds.
  */
 const quietAfter = (waited: number): number => Math.min(quietMs.max, Math.max(quietMs.min, waited / 2))
 
@@ -44,14 +44,14 @@ interface Connections {
 
 interface Peer {
   readonly lanes: Map<Lane, Connections>
-  /** Connections that were made with other keys than those of now: they are given no more requests. */
+  /** Pools created with previous keys. They get no new requests. */
   readonly retired: Set<Pool>
-  /** Requests that may take long and were given a connection for short calls. */
+  /** Long requests that borrowed a short-lane connection. */
   guests: number
   underWay: number
   heard: number
   used: number
-  /** Requests under way that may take long, apart from those that are always there, and when the newest was sent. */
+  /** Long requests in flight, excluding `standing` ones, and when the newest was sent. */
   waiting: number
   waitingSince: number
   pinging: boolean
@@ -59,14 +59,13 @@ interface Peer {
 
 type Connect = NonNullable<Pool.Options['connect']>
 
-/** How connections are made. */
 export interface PoolsParts {
   readonly clock: Clock
-  /** Not given: in the clear. */
+  /** Absent for plaintext. */
   readonly secured?: Secured | undefined
 }
 
-/** A request to be sent. Its body is asked for nothing before there is a connection. */
+/** The body is not read until there is a connection. */
 export interface OutgoingRequest {
   readonly method: string
   readonly path: string
@@ -75,7 +74,7 @@ export interface OutgoingRequest {
 }
 
 /**
- * Callbacks on the progress of a request. `sent` of a failure: the request may have been sent, so its outcome is
+ * Progress callbacks for a request. In `failed`, `sent` means that the request may have been sent, so its outcome is
  * unknown.
  */
 export interface Exchange {
@@ -88,14 +87,13 @@ export interface Exchange {
 /** A pending request; `cut` aborts it without calling its exchange. */
 export interface UnderWay {
   cut(): void
-  /** Whether it has been given a connection. */
+  /** Whether the request has been assigned a connection. */
   readonly started: boolean
 }
 
 /**
- * Connections to other agents by address, opened when they are needed and closed when idle. While requests wait for an
- * address that has been silent for a while, it is asked whether it lives: a machine that went away without a word would
- * keep them waiting for a quarter of an hour.
+ * Connection pools to other agents, opened on demand and closed when idle. Pings an address that stays silent while
+ * requests are pending; otherwise a host that vanished would block them for about 15 minutes.
  */
 export class Pools {
   readonly #clock: Clock
@@ -120,7 +118,7 @@ export class Pools {
     })
   }
 
-  /** Sends one request. A full or closed pool fails it as not sent. */
+  /** Sends one request. If the pool is full or closed, the request fails as not sent. */
   async send(address: string, errand: Errand, request: OutgoingRequest, exchange: Exchange): Promise<UnderWay> {
     const lane = errand === 'standing' ? 'long' : errand
     const handler = new Handler(exchange, () => {
@@ -148,13 +146,13 @@ export class Pools {
     return handler
   }
 
-  /** A request was not answered in time: where others wait for the address, it is asked soon whether it lives. */
+  /** Reports a request timeout, so the address is pinged soon if other requests are pending. */
   doubt(address: string): void {
     const peer = this.#peers.get(address)
     if (peer !== undefined) peer.heard = Number.NEGATIVE_INFINITY
   }
 
-  /** Cuts every connection to an address: what is under way fails. */
+  /** Destroys all connections to an address, failing in-flight requests. */
   drop(address: string): void {
     const peer = this.#peers.get(address)
     if (peer === undefined) return
@@ -170,7 +168,7 @@ export class Pools {
     this.#peers.clear()
   }
 
-  /** What is under way comes to its end, and what comes next goes over new connections. */
+  /** Lets in-flight requests finish and sends later ones over new connections. */
   #retire(): void {
     for (const { lanes, retired } of this.#peers.values()) {
       for (const { pool } of lanes.values()) {
@@ -195,8 +193,8 @@ export class Pools {
   }
 
   /**
-   * Loaded with the first call: an agent on its own never needs it. What could not be loaded, as without a free
-   * descriptor, is tried again.
+   * Loads undici on first use, since a single server never needs it. Retries after a failed load, such as when file
+   * descriptors run out.
    */
   #library(): Promise<typeof HttpClient> {
     return (this.#undici ??= import('../common/http-client.js').catch((error: unknown) => {
@@ -287,8 +285,8 @@ function openPool(Pool: typeof HttpClient.Pool, address: string, lane: Lane, con
 }
 
 /**
- * Whose connections a request goes over. Heartbeats keep one open for short calls: after a rest, when there is no
- * other, a request that may take long goes over that one, and does not wait until another is made.
+ * Selects the lane to use. If the long lane has no idle connection, a long request borrows a short-lane one, which
+ * heartbeats hold open, rather than wait for a new one.
  */
 function laneFor({ lanes, guests }: Peer, lane: Lane): Lane {
   const isReady = (one: Lane): boolean => {
@@ -298,7 +296,7 @@ function laneFor({ lanes, guests }: Peer, lane: Lane): Lane {
   return lane === 'long' && guests < max.guests && !isReady('long') && isReady('short') ? 'short' : lane
 }
 
-/** Counts a request as under way until the function that is returned is called. */
+/** Counts a request as in flight until the returned function is called. */
 function count(peer: Peer, connections: Connections, guests: 0 | 1, waiting: 0 | 1): () => void {
   peer.underWay++
   peer.guests += guests
@@ -322,11 +320,11 @@ function destroy(pools: Iterable<Pool>, why: MusterError): void {
   for (const pool of pools) pool.destroy(why).catch(ignore)
 }
 
-/** One request as the pool sees it. */
+/** Adapts an {@link Exchange} to undici's handler interface. */
 class Handler implements Dispatcher.DispatchHandler, UnderWay {
   readonly #exchange: Exchange
   readonly #heard: () => void
-  /** Called once the request is over. */
+  /** Called when the request finishes. */
   settled: () => void = ignore
   #control: Dispatcher.DispatchController | undefined
   #over = false

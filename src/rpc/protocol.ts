@@ -3,45 +3,41 @@ import { fieldsOf } from '../common/plain-data.js'
 import { version } from '../common/version.js'
 
 /**
- * The protocol versions that this program speaks. New calls and optional fields need no new version. An incompatible
- * change raises `highest` and leaves `lowest` alone: the previous calls are still served, from src/compat.
+ * Supported protocol versions. New RPCs and optional fields need no new version. An incompatible change raises
+ * `highest` only, and src/compat serves the previous RPCs.
  */
 const supported = { lowest: 1, highest: 1 } as const
 
-/** Request and answer headers, lower-case as node gives them. */
+/** Request and response headers, in lowercase as Node reports them. */
 export const headers = {
-  /** `lowest-highest`, on every request and every answer. */
+  /** `lowest-highest`; sent on every request and response. */
   protocol: 'muster-protocol',
-  /** Marks an answer that carries an error of the other side. */
+  /** Marks a response that carries an encoded error. */
   error: 'muster-error',
-  /** How many agents a request of the HTTP API has come through. */
+  /** Number of agents that an HTTP API request has passed through. */
   hops: 'muster-hops',
-  /** Shows that a call comes from a server of the same cluster. */
+  /** Proves that an RPC comes from a server of the same cluster. */
   proof: 'muster-proof',
   /** The agent is stopping or has lost its etcd. It has done nothing, so the request can go to another one. */
   elsewhere: 'muster-elsewhere',
 } as const
 
-/** What {@link headers.protocol} says of this program. */
+/** This agent's value for {@link headers.protocol}. */
 export const protocolRange = `${supported.lowest}-${supported.highest}`
 
-/**
- * Where methods are: `POST /rpc/<area>/<verb>`; the path that answers 204 to say that the agent lives; and the one that
- * takes reads of the API which are handed on together.
- */
+/** Paths for RPCs (`POST /rpc/<area>/<verb>`), the liveness ping (204) and batched API reads. */
 export const methodPath = '/rpc/'
 export const pingPath = '/rpc/ping'
 export const gatheredPath = '/rpc/reads'
 
 /**
- * Agents that a request may come through: a client, a server, a server of another datacenter, and the owner of what it
- * is about.
+ * A request may pass through a client agent, a server, a server of another datacenter and the agent that owns the node.
  */
 export const maxHops = 4
 
 /**
- * Whether the other side's range has a version in common with ours.
- * @throws MusterError CLUSTER_PROTOCOL naming both ranges
+ * Checks that the peer's version range overlaps ours.
+ * @throws MusterError CLUSTER_PROTOCOL with both ranges
  */
 export function checkProtocol(range: string | undefined, who: string): void {
   const [, lowest, highest] = /^(\d{1,6})-(\d{1,6})$/.exec(range ?? '') ?? []
@@ -62,7 +58,6 @@ export function checkProtocol(range: string | undefined, who: string): void {
   )
 }
 
-/** An error as it travels. */
 interface ErrorOnTheWire {
   readonly code: string
   readonly status: number
@@ -70,7 +65,7 @@ interface ErrorOnTheWire {
   readonly hint?: string
 }
 
-/** The bytes of an error for the other side; anything but a MusterError becomes CLUSTER_INTERNAL with its message. */
+/** Encodes an error for the peer. Anything but a MusterError becomes CLUSTER_INTERNAL with its message. */
 export function encodeError(thrown: unknown): { readonly status: number; readonly json: string } {
   const error =
     thrown instanceof MusterError

@@ -8,10 +8,9 @@ import type { ProxyOptions } from './types.js'
 import { endAfterUpload, isUploading } from '../common/end-after-upload.js'
 
 /**
- * Hands a request on and streams the answer back. Resolves false while another agent can still be asked: nothing was
- * written, and either nothing was sent, or what was sent changes nothing (a GET without a body), or the agent has said
- * that it did nothing since it is stopping. Otherwise an answer has been given, or the connection to the client was cut
- * in the middle of one.
+ * Forwards a request and streams the response back. Resolves to false if it is safe to try another agent: nothing was
+ * written, and the request was not sent, has no effect (a GET without a body), or was rejected by an agent that is
+ * shutting down. Resolves to true if a response was written or the client connection was closed mid-response.
  */
 export function proxy(
   pools: Pools,
@@ -72,19 +71,19 @@ export function proxy(
   })
 }
 
-/** Whether a request announces a body. */
+/** Whether the request headers declare a body. */
 export const hasBody = (request: IncomingMessage): boolean =>
   request.headers['transfer-encoding'] !== undefined || Number(request.headers['content-length'] ?? 0) > 0
 
-/** Bytes of a body that are kept for the case that another agent has to be sent it as well. */
+/** Maximum body bytes buffered for a retry at another agent. */
 const maxKept = 1024 * 1024
 
-/** The bodies of requests of which some was sent already. */
+/** Request bodies that have been partly sent. */
 const begun = new WeakMap<IncomingMessage, Body>()
 
 const bodyOf = (request: IncomingMessage): Body => begun.get(request) ?? new Body(request)
 
-/** A request's body, taken only once there is a connection to send it over. */
+/** A replayable request body that is not read until there is a connection. */
 class Body {
   readonly #request: IncomingMessage
   readonly #kept: Buffer[] = []
@@ -95,7 +94,7 @@ class Body {
     this.#request = request
   }
 
-  /** Whether it cannot be sent once more. */
+  /** Whether the body is too large to replay. */
   get isLost(): boolean {
     return this.#size > maxKept
   }
@@ -114,16 +113,16 @@ class Body {
   }
 }
 
-/** `refused`: the agent is stopping and has done nothing. */
+/** `refused` means that the agent is shutting down and did not process the request. */
 type Done = (outcome: 'ended' | 'failed' | 'refused', failure?: { readonly sent: boolean }) => void
 
-/** Writes what comes back to the client, as fast as the client takes it. */
+/** Relays the response to the client, with backpressure. */
 class Relay implements Exchange {
   readonly #response: ServerResponse
   readonly #options: ProxyOptions
   readonly #done: Done
   #isRefused = false
-  /** Bytes that the body has; undefined: not known, or some have gone out. */
+  /** Body length; undefined if it is unknown or some of the body was already written. */
   #size: number | undefined
   #whole: Buffer | undefined
 
@@ -141,7 +140,7 @@ class Relay implements Exchange {
     const headers = [...(this.#options.answerHeaders ?? []), ...endToEnd(rawHeaders)]
     this.#response.writeHead(status, headers)
     const length = headers.findIndex((name, i) => i % 2 === 0 && name.toLowerCase() === 'content-length')
-    // Without a length it is a stream, whose first bytes may take long.
+    // A response without a length is a stream, whose first bytes may be delayed.
     if (length < 0) this.#response.flushHeaders()
     else this.#size = Number(headers[length + 1])
   }

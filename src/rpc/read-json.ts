@@ -3,12 +3,11 @@ import { announcedBytes, arrivedBody } from '../common/arrived-body.js'
 import { MusterError } from '../common/errors.js'
 
 /**
- * Reads a call's JSON body, at most `limit` bytes. An empty one is undefined.
- * @throws MusterError 413 CLUSTER_TOO_LARGE, 400 CLUSTER_BAD_CALL, and CLUSTER_ABORTED when the caller goes away in the
- *   middle
+ * Reads an RPC's JSON body of at most `limit` bytes. Returns undefined if it is empty.
+ * @throws MusterError 413 CLUSTER_TOO_LARGE, 400 CLUSTER_BAD_CALL, or CLUSTER_ABORTED if the caller disconnects
  */
 export async function readJson(request: IncomingMessage, limit: number): Promise<unknown> {
-  // A short body that came with its head has arrived by the next microtask.
+  // A short body sent with the headers has arrived by the next microtask.
   await Promise.resolve()
   const body =
     (announcedBytes(request) <= limit ? arrivedBody(request) : undefined) ?? (await readPieces(request, limit))

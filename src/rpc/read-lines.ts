@@ -3,10 +3,10 @@ import type { Exchange, OutgoingRequest, Pools, UnderWay } from './pools.js'
 import { decodeError, headers } from './protocol.js'
 import { unreachable } from './unreachable.js'
 
-/** The longest line, in characters: the largest service of a large cluster many times over. */
+/** Maximum line length in characters; many times the largest service of a large cluster. */
 const maxLineLength = 64 * 1024 * 1024
 
-/** Reads an answer of lines, see `write-lines.ts`. */
+/** Reads a line-delimited response; see `write-lines.ts`. */
 export function readLines(
   pools: Pools,
   address: string,

@@ -5,25 +5,22 @@ import { MusterError } from '../common/errors.js'
 import { hostPort } from '../common/host-port.js'
 import type { AgentIdentity, Trusted } from '../tls/index.js'
 
-/** Who calls, and whom: what is meant for servers gets to nobody else. */
+/** This agent's identity and the peers it accepts, so that requests for servers reach only servers. */
 export interface Secured {
   readonly identity: AgentIdentity
   readonly trusted: Trusted
 }
 
 interface SecureConnectorParts extends Secured {
-  /** Milliseconds until the other agent's machine has to answer. */
+  /** TCP connect timeout in milliseconds. */
   readonly timeout: number
   readonly clock: Clock
 }
 
-/**
- * Milliseconds for the handshake with a machine that has answered. One that is busy would only get more to do if
- * callers gave up early and began again.
- */
+/** TLS handshake timeout. It is generous because early retries would add load to a busy peer. */
 const handshakeTimeoutMs = 10_000
 
-/** Makes connections over which this agent and another one have proved themselves to each other. */
+/** Creates mutually authenticated TLS connections. */
 export const secureConnector =
   (parts: SecureConnectorParts): buildConnector.connector =>
   (to, callback) => {
@@ -58,9 +55,9 @@ function open(
     port: Number(port),
     secureContext: identity.context(trusted),
     ...(identity.callsFor !== undefined && { servername: identity.callsFor }),
-    // It is peerOf that takes the other agent or does not: it can say why.
+    // `peerOf` verifies the peer instead, because it can report why verification failed.
     rejectUnauthorized: false,
-    // An agent may be reached at other addresses than it knows of.
+    // An agent may be reachable at addresses that it does not know about.
     checkServerIdentity: () => undefined,
   })
   const failAfter = (ms: number, what: string): Timer =>
@@ -81,7 +78,7 @@ function open(
     try {
       identity.peerOf(socket, trusted, 'called')
     } catch (error) {
-      // What is under way still gets there: the other agent learns whom it had to do with, and can log it.
+      // Flush the rest of the handshake so that the peer can log who connected.
       socket.end(() => socket.destroy())
       fail(asError(error))
       return
@@ -96,8 +93,7 @@ function open(
 const asError = (error: unknown): Error => (error instanceof Error ? error : new Error(String(error)))
 
 /**
- * Codes with which a handshake ends where the other side answers in the clear, hangs up on what it cannot read, or has
- * no certificate.
+ * Matches the handshake errors seen when the peer responds in plaintext, disconnects on TLS data or has no certificate.
  */
 const isNoTls = ({ code = '', message }: NodeJS.ErrnoException): boolean =>
   ['ERR_SSL_WRONG_VERSION_NUMBER', 'ERR_SSL_SSLV3_ALERT_HANDSHAKE_FAILURE'].includes(code)

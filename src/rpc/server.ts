@@ -42,22 +42,24 @@ import type {
 import { writeLines } from './write-lines.js'
 import { headersTooLarge, isRejected, rejectConnection } from '../common/reject-connection.js'
 
-/** Where one of the two ports listens. Port 0: a free one; -1: not at all. `allowed` are CIDRs; empty: everyone. */
+/**
+ * Listen settings for the LAN or WAN port. Port 0 picks a free port and -1 disables it. `allowed` lists CIDRs; empty
+ * allows all.
+ */
 export interface RpcListen {
   readonly bind: string
   readonly port: number
   readonly allowed: readonly string[]
 }
 
-/** What the cluster port is built on. */
 export interface RpcServerOptions {
   readonly lan: RpcListen
   readonly wan: RpcListen
-  /** Most connections of one address to one port; 0: no limit. A blocked query takes one for as long as it waits. */
+  /** Maximum connections per address and port; 0 means unlimited. A blocking query holds one while it waits. */
   readonly connectionsPerClient: number
-  /** Says whose a call is, and whether they may make it. */
+  /** Identifies and authorizes callers. */
   readonly authority: CallAuthority
-  /** What this agent and its callers prove themselves with; not given: all calls are in the clear. */
+  /** TLS identity and settings; absent if all RPCs are plaintext. */
   readonly secured?: Pick<EntranceParts, 'identity' | 'handshakeMs'> | undefined
   readonly log: Logger
   readonly metrics: Metrics
@@ -65,24 +67,24 @@ export interface RpcServerOptions {
 }
 
 /**
- * Streams that one of Consul's multiplexed connections carries: each takes a connection of its own here, so limits
- * counted in those mean this many.
+ * Streams per multiplexed Consul connection. muster uses one connection per stream, so Consul's connection limits are
+ * multiplied by this.
  */
 export const streamsPerConnection = 20
 
 /**
- * Milliseconds. Idle connections outlive the callers' timingMs, so that callers end them and never meet one that is
- * being ended.
+ * Milliseconds. The idle timeout exceeds the callers', so they close idle connections first and never reuse one that is
+ * closing.
  */
 const timingMs = { headers: 10_000, request: 120_000, idle: 90_000, check: 2_000, drain: 2_000, look: 10 }
-/** The default of the HTTP API, whose requests are forwarded here, and room for the headers that agents add. */
+/** The HTTP API's default, since its requests are forwarded here, plus room for the headers that agents add. */
 const maxHeaderBytes = 1024 * 1024 + 16 * 1024
 const headerOverflow = headersTooLarge(maxHeaderBytes, 'requests between agents', [
   `${headers.protocol}: ${protocolRange}`,
 ])
 const defaultBodyLimit = 1024 * 1024
 
-/** Builds the cluster port and the WAN port; nothing listens before {@link RpcServer.start}. */
+/** Creates the server for the cluster and WAN ports. It does not listen until {@link RpcServer.start} is called. */
 export const createRpcServer = (options: RpcServerOptions): RpcServer => new ClusterPort(options)
 
 interface Method {
@@ -99,7 +101,7 @@ class ClusterPort implements RpcServer {
   #ports = { lan: 0, wan: 0 }
   #api: { readonly listener: ApiListener; readonly reader: ApiReader } | undefined
   #calls = 0
-  /** Requests under way that may change something. */
+  /** In-flight API requests that may write. */
   readonly #changes = new Set<ServerResponse>()
   #retired = false
   #diversion: Diversion | undefined
@@ -112,10 +114,7 @@ class ClusterPort implements RpcServer {
     options.metrics.counter('cluster.calls', 'RPCs received from other agents', () => this.#calls)
   }
 
-  /**
-   * Kept, as asking the system for them takes longer than all else that is done to name the leader, which every answer
-   * does.
-   */
+  /** Cached: every response looks up the leader, and querying the OS for the ports would dominate that lookup. */
   get ports(): { readonly lan: number; readonly wan: number } {
     return this.#ports
   }
@@ -236,7 +235,7 @@ class ClusterPort implements RpcServer {
     return new Entrance(server, {
       ...secured,
       clock: this.#options.clock,
-      // Only servers have anything to say to another datacenter.
+      // Only servers communicate across datacenters.
       trusted: which === 'wan' ? 'remote-servers' : 'agents',
       admit,
       refused: (reason, caller) => {
@@ -250,7 +249,7 @@ class ClusterPort implements RpcServer {
     this.#refusals.tell('warn', 'rejected agent connection', code, fields)
   }
 
-  /** Refuses to an agent without a certificate all but what anyone may ask for. */
+  /** Rejects an agent without a certificate, which may call only public methods. */
   #mustHaveProved(which: RpcPort, { socket }: IncomingMessage): void {
     if (this.#open.get(which)?.entrance?.peerOf(socket)?.kind !== 'applicant') return
     const reason = noCertificate()
@@ -382,7 +381,7 @@ function refuse(response: ServerResponse, error: unknown): void {
   answer(response, status, json)
 }
 
-/** A refusal in the HTTP API's format, since it reaches the client of the first agent. */
+/** Writes an error in the HTTP API's format, since it reaches the original client. */
 function refuseText(response: ServerResponse, error: unknown): void {
   const { status, hint } = error instanceof MusterError ? error : { status: 500, hint: undefined }
   const bytes = Buffer.from(hint === undefined ? errorMessage(error) : `${errorMessage(error)}\n${hint}`)

@@ -3,20 +3,24 @@ import { isObject } from '../common/plain-data.js'
 import { isPrintable, printable } from '../common/printable.js'
 
 /**
- * A JSON object of another agent, read field by field: what is missing or of another kind ends the call with its name.
+ * Reads and validates the fields of a JSON message from another agent. A missing or mistyped field throws an error that
+ * names it.
  */
 export class Shape {
   readonly #fields: Readonly<Record<string, unknown>>
   readonly #what: string
 
-  /** @throws MusterError CLUSTER_MESSAGE when `value` is no object */
+  /** @throws MusterError CLUSTER_MESSAGE if `value` is not an object */
   constructor(value: unknown, what: string) {
     if (!isObject(value)) throw malformed(what, 'is not an object')
     this.#fields = value
     this.#what = what
   }
 
-  /** A text of at most 512 characters and without control characters: it is shown, logged and compared as it came. */
+  /**
+   * Reads a string of at most 512 characters. Rejects control characters, since the value is displayed, logged and
+   * compared verbatim.
+   */
   text(name: string): string {
     const value = this.#fields[name]
     if (typeof value !== 'string' || value.length > 512) throw malformed(this.#what, `has no string '${name}'`)
@@ -28,7 +32,7 @@ export class Shape {
     return value
   }
 
-  /** Bytes in base64. */
+  /** Reads base64-encoded bytes. */
   bytes(name: string, max: number): Buffer {
     const value = this.#fields[name]
     if (typeof value !== 'string' || value.length > (max * 4) / 3 + 4)
@@ -40,7 +44,7 @@ export class Shape {
     return this.#fields[name] === undefined ? undefined : this.text(name)
   }
 
-  /** A finite number. */
+  /** Reads a finite number. */
   number(name: string): number {
     const value = this.#fields[name]
     if (typeof value !== 'number' || !Number.isFinite(value)) throw malformed(this.#what, `has no number '${name}'`)
@@ -61,7 +65,7 @@ export class Shape {
     return new Shape(this.#fields[name], `${this.#what}.${name}`)
   }
 
-  /** Each item of a list, of which at most `most` are looked at; none when the list is missing. */
+  /** Maps the first `maxItems` items of a list. A missing list is empty. */
   list<Item>(name: string, maxItems: number, read: (item: unknown) => Item): readonly Item[] {
     const value = this.#fields[name]
     if (value === undefined) return []

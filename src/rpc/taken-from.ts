@@ -2,20 +2,23 @@ import { MusterError } from '../common/errors.js'
 import type { Peer } from '../tls/index.js'
 import type { CallTerms } from './types.js'
 
-/** Whether a call is taken from who makes it. @param peer the caller; undefined: it has shown nothing */
+/**
+ * Whether this peer may call the method.
+ * @param peer undefined if the caller presented no credentials
+ */
 export function isTakenFrom(peer: Peer | undefined, { from }: CallTerms): boolean {
   if (from === 'proven servers') return peer?.kind === 'server' && peer.proven
   return from !== 'servers' || peer === undefined || peer.kind === 'server'
 }
 
-/** A call that only servers may make, from somebody else. */
+/** The error for a server-only RPC from another caller. */
 export const onlyServers = (method: string): MusterError =>
   new MusterError('CLUSTER_SERVERS_ONLY', `only servers may call ${method}, and the caller did not authenticate as one`, {
     status: 403,
     hint: 'a server needs the full key as "encrypt", not a join key; key changes require an encrypted connection',
   })
 
-/** Anything but the question for a certificate, from an agent that has none. */
+/** The error for an agent without a certificate that requests anything other than a certificate. */
 export const noCertificate = (): MusterError =>
   new MusterError('PEER_NO_CERTIFICATE', 'it showed no certificate', {
     status: 403,

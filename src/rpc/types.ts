@@ -2,27 +2,32 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Caller, Needs, Shows } from '../common/access.js'
 import type { EndSignal } from '../common/end-signal.js'
 
-/** The caller: the address that the connection comes from, and what it may do. */
+/** The source address and identity of an RPC's caller. */
 export interface RpcCaller {
   readonly address: string
   readonly aborted: EndSignal
   /**
-   * Whose call it is. To be asked again after the call has waited: the token may be gone, or may do less.
+   * Resolves and authorizes the caller. Call it again after a blocking wait, since the token may have been revoked or
+   * restricted.
    * @throws MusterError ACL_NOT_FOUND, ACL_DENIED (403)
    */
   readonly who: () => Caller | Promise<Caller>
-  /** Whether a server of this cluster calls, or none can show yet that it is one. */
+  /** True if the caller is a server of this cluster, or if servers cannot prove their identity yet. */
   readonly isServer: () => boolean
-  /** Whether the caller has proved to be a client agent: whatever it says, it is no server. */
+  /** Whether the caller authenticated as a client agent, which overrides any claim to be a server. */
   readonly isClient: boolean
 }
 
 /**
- * What a call needs and what its answer shows: each method says so, that none is open by being forgotten. `server`: to
- * be a server of this cluster, or operator:write. `decidedInside`: its handler asks who calls. `from`: who makes it;
- * where agents prove themselves, what comes from servers is taken from nobody else; `proven servers`: not in the clear
- * either; `anyone` need not have proved anything. `wan`: it may be called on the WAN port as well. `bodyLimit` in
- * bytes.
+ * Access requirements of an RPC method. Every method must declare them, so none is left open by accident.
+ *
+ * - `from`: the allowed peers. `servers` rejects peers that authenticated as anything else, `proven servers` also
+ * rejects plaintext, and `anyone` requires no authentication.
+ * - `needs`: `server` requires a server of this cluster or operator:write; with `decidedInside` the handler authorizes
+ * the caller.
+ * - `shows`: what the response reveals.
+ * - `wan`: also available on the WAN port.
+ * - `bodyLimit`: in bytes.
  */
 export interface CallTerms {
   readonly from: 'proven servers' | 'servers' | 'agents' | 'anyone'
@@ -43,46 +48,45 @@ export interface Failover {
   onActive(listener: () => void): void
 }
 
-/** A call as it is judged. `token` and `proof` are what it brings, '' for none. */
+/** An RPC to authorize. `token` and `proof` are '' if absent. */
 export interface JudgedCall {
   readonly method: string
   readonly body: unknown
   readonly token: string
-  /** What a server of this cluster shows that it is one with. */
+  /** Proves that the caller is a server of this cluster. */
   readonly proof: string
 }
 
-/** Says whose a call is. The one place where calls are allowed or refused. */
+/** Identifies callers. All RPC authorization goes through it. */
 export interface CallAuthority {
-  /** @throws MusterError ACL_NOT_FOUND for a token that there is not, ACL_DENIED for one that lacks what is needed */
+  /** @throws MusterError ACL_NOT_FOUND for an unknown token, ACL_DENIED for insufficient permissions */
   admit(call: JudgedCall, terms: Pick<CallTerms, 'needs' | 'shows'>): Caller | Promise<Caller>
   /** See {@link RpcCaller.isServer}. */
   isServer(call: JudgedCall): boolean
 }
 
-/** One of the two ports: that of the agents of the datacenter, and that of other datacenters. */
+/** The port for agents of this datacenter, or the one for other datacenters. */
 export type RpcPort = 'lan' | 'wan'
 
 /**
- * Answers a request of the API that came to a cluster port: from an agent, or from any other program that speaks the
- * protocol.
+ * Handles an API request on a cluster port. The sender may be an agent or any other process that speaks the protocol.
  */
 export type ApiListener = (request: IncomingMessage, response: ServerResponse, port: RpcPort) => void
 
-/** A read of the API that an agent hands on together with others. Headers: names, in lower case, and values in turn. */
+/** One read of a forwarded batch. `headers` is a flat list of lowercase names and values. */
 export interface GatheredRead {
   readonly target: string
   readonly headers: readonly string[]
 }
 
-/** Who hands a read on: the agent's address, the port that it called, and the answer that all of its reads share. */
+/** The sender of a batch: the port it called, its address and the response shared by all its reads. */
 export interface GatheredFrom {
   readonly port: RpcPort
   readonly address: string | undefined
   readonly response: ServerResponse
 }
 
-/** An answer of the API as it goes to its client, all of it. */
+/** A fully buffered API response, ready for the client. */
 export interface WholeAnswer {
   readonly status: number
   readonly headers: readonly string[]
@@ -90,68 +94,67 @@ export interface WholeAnswer {
 }
 
 /**
- * Answers a read that came together with others, as {@link ApiListener} would. Undefined: it has to come by itself,
- * since it is answered in pieces, or by somebody else.
+ * Handles a batched read as {@link ApiListener} would. Returns undefined if the read must be resent separately because
+ * it streams or needs further forwarding.
  */
 export type ApiReader = (
   read: GatheredRead,
   from: GatheredFrom,
 ) => WholeAnswer | undefined | Promise<WholeAnswer | undefined>
 
-/** Answers one method. What it throws as MusterError reaches the caller with its code, status, message and hint. */
+/** Handles one method. A thrown MusterError reaches the caller with its code, status, message and hint. */
 export type RpcHandler = (body: unknown, caller: RpcCaller) => Promise<unknown>
 
-/** Where an answer in pieces goes. */
+/** The destination of a streamed response. */
 export interface RpcSink {
   send(value: unknown): boolean
-  /** The same for what is a line already: bytes of JSON that end with the only line break in them. Not copied. */
+  /** Sends a pre-encoded line of JSON that ends with its only newline. The bytes are not copied. */
   sendLine(line: Uint8Array): boolean
   drained(): Promise<void>
 }
 
-/** Answers one method in pieces, until its promise settles or `caller.aborted`. */
+/** Streams the response of one method until its promise settles or `caller.aborted` fires. */
 export type RpcStreamHandler = (body: unknown, caller: RpcCaller, sink: RpcSink) => Promise<void>
 
 /**
- * The calls between agents: JSON in, JSON out, over HTTP on the cluster port (LAN) and the WAN port. Methods are named
- * `area/verb`. Each part of the cluster registers its own. A caller without a common protocol version is refused with
- * both versions named (CLUSTER_PROTOCOL).
+ * Serves RPCs between agents: JSON over HTTP on the cluster (LAN) and WAN ports. Methods are named `area/verb`, and
+ * each cluster component registers its own. A caller with no common protocol version gets CLUSTER_PROTOCOL, which names
+ * both versions.
  */
 export interface RpcServer {
-  /** Registers a method. */
   handle(method: string, terms: CallTerms, handler: RpcHandler): void
   /**
-   * Registers a method that answers in pieces: `send` hands one JSON value to the caller and tells whether it keeps up;
-   * when it does not, `drained` resolves once it has caught up. The answer ends when the handler's promise settles.
+   * Registers a streaming method. `send` writes one JSON value and returns false on backpressure; `drained` resolves
+   * once the caller has caught up. The stream ends when the handler's promise settles.
    */
   handleStream(method: string, terms: CallTerms, handler: RpcStreamHandler): void
   /**
-   * Hands on the requests for paths below /v1/, of both ports, unread: what may be asked there is for the listener to
-   * say. `reader` takes those that come together; without it they come one by one.
+   * Passes requests under /v1/ on either port to `listener`, unread; the listener decides what is allowed. `reader`
+   * handles batched reads; without it they are resent one by one.
    */
   serveApi(listener: ApiListener, reader?: ApiReader): void
   /** Rejects forwarded requests and `anyServer` calls while the failover is active. */
   divertBy(failover: Failover): void
   /**
-   * The agent is about to stop: it takes no requests for such paths any more, and those who hand them on ask another
-   * agent. Resolves when what was to change something is done, or has taken too long.
+   * Stops accepting API requests before shutdown, so that senders try another agent. Resolves when in-flight writes
+   * finish or time out.
    */
   retire(): Promise<void>
-  /**
-   * Takes over what may change while it listens: the connections that one address may have to each port, 0 for no
-   * limit. Those it has stay.
-   */
+  /** Updates the connection limit per address and port; 0 means unlimited. Existing connections stay open. */
   update(connectionsPerClient: number): void
-  /** Listens. @throws MusterError CLUSTER_LISTEN naming port, address and remedy. */
+  /**
+   * Starts listening.
+   * @throws MusterError CLUSTER_LISTEN with the port, the address and a hint
+   */
   start(): Promise<void>
-  /** Ports bound, once started; 0: not listening. */
+  /** The bound ports; 0 if not listening. */
   readonly ports: { readonly lan: number; readonly wan: number }
   close(): Promise<void>
 }
 
 /**
- * `timeout` in ms; 5000 unless given. `token`: whose call it is; never logged. `isStanding`: it waits for what may
- * come, again and again for as long as the agent runs.
+ * `timeout` is in milliseconds and defaults to 5000. `token` identifies the caller and is never logged. `isStanding`
+ * marks a long poll that is repeated for the life of the agent.
  */
 export interface CallOptions {
   readonly token?: string
@@ -161,9 +164,9 @@ export interface CallOptions {
 }
 
 /**
- * How a request of the API is handed on. `target` replaces its own, `body` is what was read of it already; headers
- * (names and values in turn) go with the request beside its own, and with the answer before its own. `isQuick`: a read
- * that waits for nothing, and may travel with others. `isDefaultRead`: such a read with default consistency.
+ * Options for forwarding an API request. `target` replaces the original target, and `body` is a body that was already
+ * read. Headers are flat lists of names and values, added to the request and prepended to the response. `isQuick` marks
+ * a non-blocking read that may be batched, and `isDefaultRead` such a read with default consistency.
  */
 export interface ProxyOptions {
   readonly isQuick?: boolean
@@ -175,20 +178,20 @@ export interface ProxyOptions {
 }
 
 /**
- * A request of the API that an agent makes on its own behalf. It may reach a second agent when the first one breaks
- * off, so a PUT has to be one that may be done twice.
+ * An API request that the agent itself makes. It may be retried at a second agent if the first fails, so a PUT must be
+ * idempotent.
  */
 export interface OwnRequest {
   readonly method: 'GET' | 'PUT'
   readonly target: string
   readonly body?: Buffer
-  /** Names and values in turn. */
+  /** A flat list of names and values. */
   readonly headers?: readonly string[]
   /** Called with the size of the response body before it is copied. Throws HTTP_TOO_LARGE to reject it. */
   readonly reserve?: ((bytes: number) => void) | undefined
 }
 
-/** An answer of the API; `index` is X-Consul-Index, '' for none; `hint`: what would help, where it was refused. */
+/** The response to an {@link InternalRequest}. `index` is X-Consul-Index or ''; `hint` accompanies an error. */
 export interface ApiAnswer {
   readonly status: number
   readonly index: string
@@ -197,38 +200,38 @@ export interface ApiAnswer {
 }
 
 /**
- * A way to hand requests of the API on to agents of which any may answer: the servers of a datacenter, or the owner of
- * a node alone. They are tried one after the other.
+ * Forwards API requests to a set of interchangeable agents, trying them in turn: the servers of a datacenter, or just
+ * the owner of a node.
  */
 export interface RequestRoute {
   /**
-   * False when none could be reached: then nothing was written, nothing of the request's body is gone, and the request
-   * may go elsewhere.
+   * Resolves to false if no agent is reachable. Nothing was written and the body is intact, so the request may go
+   * elsewhere.
    */
   proxy(request: IncomingMessage, response: ServerResponse, options?: ProxyOptions): Promise<boolean>
-  /** A request on behalf of this process; undefined when none could be reached. Rejects when `signal` is aborted. */
+  /**
+   * Sends this agent's own request. Resolves to undefined if no agent is reachable; rejects when `signal` is aborted.
+   */
   ask(request: OwnRequest, signal: AbortSignal): Promise<ApiAnswer | undefined>
 }
 
 /** Pooled connections to other agents' cluster ports. Addresses are `ip:port`, IPv6 in brackets. */
 export interface RpcClient {
   /**
-   * Rejects with CLUSTER_UNREACHABLE when there is no answer (nothing was done, or it is not known: `options.cause`
-   * says), or with the error the other side threw.
+   * Rejects with the peer's error, or with CLUSTER_UNREACHABLE if there is no response. That error's `cause` indicates
+   * whether the RPC may have run.
    */
   call(address: string, method: string, body: unknown, options?: CallOptions): Promise<unknown>
   /**
-   * Hands a request of the HTTP API on to another agent and streams the answer back, both ways unbuffered; the client's
-   * going away ends it there too. Resolves false, with nothing written and the request's body untouched, when the other
-   * could not be reached at all; true otherwise.
+   * Forwards an HTTP API request and streams the response back, unbuffered in both directions. A client disconnect
+   * cancels it. Resolves to false, with nothing written and the body untouched, if the agent is unreachable.
    */
   proxy(address: string, request: IncomingMessage, response: ServerResponse, options?: ProxyOptions): Promise<boolean>
-  /** A request of the API on another agent. */
+  /** Sends an API request to another agent. */
   ask(address: string, request: OwnRequest, signal: AbortSignal): Promise<ApiAnswer>
   /**
-   * A call whose answer comes in pieces for as long as both sides live: `on` is given each JSON value. Resolves when
-   * the other side ends it, rejects as {@link call} does, CLUSTER_UNREACHABLE too when it breaks off, CLUSTER_ABORTED
-   * after `signal`.
+   * Calls a streaming method and passes each JSON value to `on`. Resolves when the peer ends the stream. Rejects as
+   * {@link call} does, with CLUSTER_UNREACHABLE if the stream breaks, or with CLUSTER_ABORTED when `signal` is aborted.
    */
   stream(
     address: string,

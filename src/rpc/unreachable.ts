@@ -1,8 +1,8 @@
 import { MusterError, errorCode, errorMessage } from '../common/errors.js'
 
 /**
- * There was no answer. Its cause is a MusterError that says how far the call came: CLUSTER_NOT_SENT, nothing was done
- * there; CLUSTER_NO_ANSWER, whether it was done is not known.
+ * The error for an RPC without a response. Its cause is CLUSTER_NOT_SENT if the RPC had no effect, or CLUSTER_NO_ANSWER
+ * if the outcome is unknown.
  */
 export function unreachable(address: string, sent: boolean, reason: unknown): MusterError {
   const known = reason instanceof MusterError ? reason : undefined
@@ -24,11 +24,11 @@ export function unreachable(address: string, sent: boolean, reason: unknown): Mu
   )
 }
 
-/** Whether a failed call certainly did nothing, so that another server may be asked the same. */
+/** Whether a failed RPC definitely had no effect, so it can be retried at another server. */
 export function wasNotSent(thrown: unknown): boolean {
   return isUnreachable(thrown) && thrown.cause instanceof MusterError && thrown.cause.code === 'CLUSTER_NOT_SENT'
 }
 
-/** Whether there was no answer at all. */
+/** Whether the RPC got no response. */
 export const isUnreachable = (thrown: unknown): thrown is MusterError =>
   thrown instanceof MusterError && thrown.code === 'CLUSTER_UNREACHABLE'

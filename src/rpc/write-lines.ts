@@ -2,12 +2,12 @@ import type { ServerResponse } from 'node:http'
 import { encodeError } from './protocol.js'
 import type { RpcCaller, RpcStreamHandler } from './types.js'
 
-/** How often an empty line tells the caller that its stream lives, in milliseconds. */
+/** Interval of the empty keepalive lines, in milliseconds. */
 const pulse = 5000
 
 /**
- * Answers in lines: each value is one line of JSON, an empty line is a sign of life. An error after the first line ends
- * the answer with a line that begins with `!`; one before it is thrown.
+ * Streams one line of JSON per value, with empty lines as keepalives. An error before the first line is thrown; a later
+ * one ends the stream with a line that starts with `!`.
  */
 export async function writeLines(
   response: ServerResponse,

@@ -13,16 +13,15 @@ const compress = promisify(gzip)
 const names = { meta: 'meta.json', state: 'state.bin', sums: 'SHA256SUMS' } as const
 const formatVersion = 1
 
-/** A state without what follows from its records. */
+/** A snapshot without the derived metadata. */
 export interface Unsaved {
   readonly records: readonly SnapshotRecord[]
   readonly meta: Omit<SnapshotMeta, 'Size' | 'Version'>
 }
 
 /**
- * A state as an archive: a gzipped tar with `meta.json`, `state.bin` and the checksums of both, the form of Consul's
- * snapshots.
- * @param at wall-clock ms, for the times of the files in it
+ * Writes a snapshot in Consul's archive layout: a gzipped tar with `meta.json`, `state.bin` and their checksums.
+ * @param at wall-clock milliseconds for the file timestamps
  */
 export async function writeArchive({ meta, records }: Unsaved, at: number): Promise<Buffer> {
   const state = packRecords(records)
@@ -42,20 +41,17 @@ export async function writeArchive({ meta, records }: Unsaved, at: number): Prom
   )
 }
 
-/** What an archive is read from: pieces as they come, or all of it. */
 export type ArchiveSource = AsyncIterable<Uint8Array> | Uint8Array
 
-/** How an archive is read. */
 export interface ReadOptions {
-  /** Largest state in bytes once decompressed. */
+  /** Maximum decompressed state size in bytes. */
   readonly limit: number
-  /** Told after each piece how many bytes were decompressed so far. */
+  /** Called after each chunk with the total bytes decompressed. */
   readonly onInflated?: (bytes: number) => void
 }
 
 /**
- * Reads an archive of muster or of Consul whole and verifies it: nothing is given back of one that is cut off or was
- * altered anywhere.
+ * Reads and verifies a whole muster or Consul archive. Returns nothing from a truncated or modified one.
  * @throws MusterError SNAPSHOT_INVALID
  */
 export async function readArchive(source: ArchiveSource, options: ReadOptions): Promise<SavedState> {
@@ -69,13 +65,12 @@ export async function readArchive(source: ArchiveSource, options: ReadOptions): 
       foreign.push(record)
     },
   })
-  // A state of Consul without records is refused.
+  // A Consul state without records has already been rejected.
   return foreign.length > 0 ? { writer: 'consul', meta, records: foreign } : { writer: 'muster', meta, records: own }
 }
 
 /**
- * Verifies an archive while it arrives, and keeps nothing of it. Data that is not such an archive is refused at the
- * first byte that shows it, and nothing more is read.
+ * Verifies an archive as it streams in, retaining nothing. Stops reading at the first invalid byte.
  * @throws MusterError SNAPSHOT_INVALID
  */
 export const checkArchive = (source: ArchiveSource, options: ReadOptions): Promise<SnapshotMeta> =>
@@ -101,7 +96,7 @@ async function scanArchive(
   return meta
 }
 
-/** The three files in the order in which they are written: so the first that is another one ends it. */
+/** Reads the three files in their fixed order, and fails at the first unexpected one. */
 async function readFiles(bytes: ByteReader, limit: number, on: RecordReader): Promise<SnapshotMeta | undefined> {
   if (await bytes.atEnd()) return undefined
   const about = await stage('failed to read snapshot file', () => smallFile(bytes, names.meta))
@@ -134,7 +129,7 @@ async function fileSize(bytes: ByteReader, name: string, maxSize: number): Promi
   return header.size
 }
 
-/** Far above what the two small files need. */
+/** Far more than the two small files need. */
 const smallLimit = 64 * 1024
 
 async function smallFile(bytes: ByteReader, name: string): Promise<Buffer> {
@@ -161,7 +156,7 @@ async function stage<Result>(what: string, run: () => Promise<Result>): Promise<
   }
 }
 
-/** A line of SHA256SUMS, as sha256sum(1) writes and checks it. */
+/** Returns a SHA256SUMS line in sha256sum(1) format. */
 const sumLine = (name: string, data: Buffer): string => `${createHash('sha256').update(data).digest('hex')}  ${name}`
 
 const invalid = (message: string): MusterError =>

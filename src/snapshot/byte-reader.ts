@@ -1,21 +1,20 @@
 import type { Hash } from 'node:crypto'
 
-/** Takes exact numbers of bytes from pieces that come as they please. No more is asked for than was wanted. */
+/** Reads exact byte counts from a stream of arbitrary chunks, pulling no more chunks than needed. */
 export class ByteReader {
-  /** Given all bytes that are taken while it is set. */
+  /** While set, receives every byte that is read. */
   hash: Hash | undefined
   readonly #pieces: AsyncIterator<Buffer>
   readonly #onRead: ((bytes: number) => void) | undefined
   #piece: Buffer = Buffer.alloc(0)
   #read = 0
 
-  /** @param onRead told after each piece how many bytes have come so far */
+  /** @param onRead called after each chunk with the total bytes received */
   constructor(pieces: AsyncIterable<Buffer>, onRead?: (bytes: number) => void) {
     this.#pieces = pieces[Symbol.asyncIterator]()
     this.#onRead = onRead
   }
 
-  /** Whether there is nothing more to take. */
   async atEnd(): Promise<boolean> {
     while (this.#piece.length === 0) {
       const next = await this.#pieces.next()
@@ -27,7 +26,10 @@ export class ByteReader {
     return false
   }
 
-  /** The next `count` bytes. @throws Error when there are fewer */
+  /**
+   * Reads the next `count` bytes.
+   * @throws Error if the stream ends first
+   */
   async take(count: number): Promise<Buffer> {
     const parts: Buffer[] = []
     for (let left = count; left > 0;) {

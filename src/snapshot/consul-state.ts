@@ -3,17 +3,16 @@ import type { ByteReader } from './byte-reader.js'
 import { readValue, valueEnd } from './msgpack.js'
 import type { ConsulRecord } from './types.js'
 
-/** Bit of a type byte that allows older versions to pass over the record. */
+/** Flag in the type byte that lets older versions skip the record. */
 const mayBeSkipped = 0x80
-/** How much is read at a time. */
 const pieceBytes = 64 * 1024
-/** Largest record: above what Raft takes in one write, a key's value or the coordinates of all nodes. */
+/** Maximum record size; above any single Raft write, such as a KV value or the coordinates of all nodes. */
 const maxRecordBytes = 32 * 1024 * 1024
 
 /**
- * Reads the rest of a state of which `start` was read already, a record at a time.
- * @param left bytes that are still to come
- * @throws Error saying what is wrong with it
+ * Reads a Consul state one record at a time, after `start` has been consumed.
+ * @param left bytes remaining
+ * @throws Error if the state is malformed
  */
 export async function readConsulState(
   start: Buffer,
@@ -31,7 +30,7 @@ export async function readConsulState(
     missing -= count
   }
   let at = 0
-  /** The value at `at`, once all of it is there. */
+  /** Returns the value at `at`, reading until it is complete. */
   const value = async (): Promise<Buffer> => {
     for (;;) {
       const end = valueEnd(held, at)
@@ -47,7 +46,7 @@ export async function readConsulState(
   }
   if (!beginsMap(start) || !('LastIndex' in fieldsOf(readValue(await value(), binary))))
     throw new Error('its state was written by neither muster nor Consul')
-  // No state of Consul is without records: it always has those of its indexes.
+  // A Consul state always has at least its index records.
   do {
     if (at === held.length) {
       held = Buffer.alloc(0)
@@ -59,15 +58,15 @@ export async function readConsulState(
   } while (at < held.length || missing > 0)
 }
 
-/** Whether the first value is a map: all else is refused before more of it is read. */
+/** Whether the first value is a map. Anything else is rejected without further reading. */
 const beginsMap = ([code = 0]: Buffer): boolean => (code & 0xf0) === 0x80 || code === 0xde || code === 0xdf
 
-/** Keys whose values are bytes: of keys of the KV store, which need not be text either, hashes and times. */
+/** Fields that hold bytes: KV keys and values, which need not be text, hashes and times. */
 const binary: ReadonlySet<string> = new Set(['Key', 'Value', 'Hash', 'CreateTime', 'ExpirationTime'])
 
 /**
- * What a record says, under the names of the HTTP API; `Key`, `Value`, `Hash` and times are bytes.
- * @throws Error when it is no map
+ * Decodes a record into fields with the HTTP API's names. `Key`, `Value`, `Hash` and times are Buffers.
+ * @throws Error if the record is not a map
  */
 export function readConsulRecord({ value }: ConsulRecord): Fields {
   const fields = readValue(value, binary)
@@ -75,7 +74,7 @@ export function readConsulRecord({ value }: ConsulRecord): Fields {
   return fields
 }
 
-/** What records are about, as `consul snapshot inspect` names it, by the number of their type. */
+/** Record type names as in `consul snapshot inspect`, indexed by type number. */
 const types: readonly string[] = [
   ...['Register', 'Deregister', 'KVS', 'Session', 'ACL', 'Tombstone', 'CoordinateBatchUpdate', 'PreparedQuery', 'Txn'],
   ...['Autopilot', 'Area', 'ACLBootstrap', 'Intention', 'ConnectCA', 'ConnectCAProviderState', 'ConnectCAConfig'],
@@ -86,5 +85,5 @@ const types: readonly string[] = [
   ...['PeeringSecretsWrite', 'RaftLogVerifierCheckpoint', 'ResourceOperation', 'UpdateVirtualIP'],
 ]
 
-/** The name of a type; `Unknown(57)` for one that a later version added. */
+/** Returns a type's name, or `Unknown(57)` for one added by a newer Consul. */
 export const consulType = (type: number): string => types[type] ?? `Unknown(${type})`

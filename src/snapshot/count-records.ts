@@ -1,21 +1,21 @@
 import { consulType, readConsulRecord } from './consul-state.js'
 import type { SavedRecords } from './types.js'
 
-/** How many records of one type there are, and their bytes. */
+/** Count and total bytes of the records of one type. */
 export interface RecordCount {
   readonly type: string
   readonly count: number
   readonly size: number
 }
 
-/** Keys of the KV store below one prefix. */
+/** Count and total bytes of the KV entries under one prefix. */
 export interface KvPrefix {
   readonly prefix: string
   readonly count: number
   readonly size: number
 }
 
-/** Types as Consul's `snapshot inspect` names them, by table. */
+/** Maps tables to the type names of `consul snapshot inspect`. */
 const types: Readonly<Record<string, string>> = {
   'node': 'Register',
   'service': 'Register',
@@ -41,7 +41,7 @@ const types: Readonly<Record<string, string>> = {
   'acl-origin': 'ACLOrigin',
 }
 
-/** What is counted of a record: its type, its bytes, and its name where it is a key of the KV store. */
+/** `key` is set for KV entries. */
 interface Counted {
   readonly type: string
   readonly size: number
@@ -52,7 +52,7 @@ function* counted(saved: SavedRecords): Generator<Counted> {
   if (saved.writer === 'consul') {
     for (const record of saved.records) {
       const type = consulType(record.type)
-      // Its type takes one byte.
+      // Add one byte for the type.
       const size = record.value.length + 1
       yield type === 'KVS' ? { type, size, key: String(readConsulRecord(record).Key) } : { type, size }
     }
@@ -65,7 +65,7 @@ function* counted(saved: SavedRecords): Generator<Counted> {
   }
 }
 
-/** Types with their counts, the largest first. */
+/** Sums records by type, largest first. */
 export function countRecords(saved: SavedRecords): readonly RecordCount[] {
   const counts = new Map<string, { count: number; size: number }>()
   for (const { type, size } of counted(saved)) add(counts, type, size)
@@ -73,8 +73,8 @@ export function countRecords(saved: SavedRecords): readonly RecordCount[] {
 }
 
 /**
- * KV entries summed by the first `depth` parts of their names.
- * @param below only names that begin so
+ * Sums KV entries by the first `depth` segments of their keys.
+ * @param below count only keys with this prefix
  */
 export function countKv(saved: SavedRecords, depth: number, below: string): readonly KvPrefix[] {
   const counts = new Map<string, { count: number; size: number }>()

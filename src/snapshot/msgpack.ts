@@ -1,17 +1,16 @@
 /*
- * MessagePack as Consul writes it, and only as far as that: one `raw` type stands for texts and bytes, so whoever reads
- * a value says which keys hold bytes. Values can be passed over without being made, which is what becomes of most of
- * what an archive holds.
+ * Decodes the subset of MessagePack that Consul writes. A single `raw` type covers strings and bytes, so the caller
+ * specifies which keys hold bytes. Values can be skipped without decoding them, as most of an archive is.
  */
 
-/** What a value begins with: `size` counts bytes, items of a list, or pairs of a map, from `start` on. */
+/** A value's header. `size` counts the bytes, list items or map pairs from `start`. */
 interface Head {
   readonly kind: 'scalar' | 'raw' | 'extension' | 'list' | 'map'
   readonly size: number
   readonly start: number
 }
 
-/** Bytes that follow the codes 0xc0 to 0xdf: of the value itself, or of the number that says how long it is. */
+/** For codes 0xc0 to 0xdf, the number of bytes that follow: the value itself or its length field. */
 const layouts: readonly (readonly [Head['kind'], bytes: number] | undefined)[] = [
   ...([['scalar', 0], undefined, ['scalar', 0], ['scalar', 0], ['raw', 1], ['raw', 2], ['raw', 4]] as const),
   ...([
@@ -51,7 +50,10 @@ const layouts: readonly (readonly [Head['kind'], bytes: number] | undefined)[] =
   ] as const),
 ]
 
-/** Undefined when the bytes end before it is whole. @throws Error for a byte that begins no value */
+/**
+ * Returns undefined if the header is incomplete.
+ * @throws Error for an invalid type byte
+ */
 function headAt(bytes: Buffer, at: number): Head | undefined {
   const code = bytes[at]
   if (code === undefined) return undefined
@@ -65,15 +67,15 @@ function headAt(bytes: Buffer, at: number): Head | undefined {
   const [kind, count] = layout
   if (kind === 'scalar') return { kind, size: count, start }
   if (start + count > bytes.length) return undefined
-  // An extension has its type between its length and its bytes.
+  // An extension has a type byte between its length and its data.
   const size = bytes.readUIntBE(start, count) + (kind === 'extension' ? 1 : 0)
   return { kind, size, start: start + count }
 }
 
 /**
- * Where the value ends that begins at `at`; undefined while not all of it is there. Makes nothing, however deep or long
- * the value is.
- * @throws Error for bytes that are no MessagePack
+ * Returns the end offset of the value at `at`, or undefined if it is incomplete. Does not decode the value, whatever
+ * its depth or length.
+ * @throws Error for invalid MessagePack
  */
 export function valueEnd(bytes: Buffer, at: number): number | undefined {
   let end = at
@@ -89,13 +91,13 @@ export function valueEnd(bytes: Buffer, at: number): number | undefined {
   return end
 }
 
-/** Far above what any object of a catalog has: bounds what a few bytes can make of themselves. */
+/** Far above any catalog object. Bounds how much a small input can expand. */
 const limits = { depth: 32, values: 200_000 }
 
 /**
- * The value that begins the bytes, as plain data: objects for maps, texts for raw bytes but those of the keys in
- * `binary`, which stay bytes, as do extensions. Whole numbers above 2^53 are bigints.
- * @throws Error for bytes that are no such value, or one that is too deep or has too many parts
+ * Decodes the first value as plain data. Maps become objects. Raw bytes become strings, except under the keys in
+ * `binary`; those and extensions stay bytes. Integers above 2^53 become bigints.
+ * @throws Error if the value is malformed, too deep or has too many parts
  */
 export const readValue = (bytes: Buffer, binary: ReadonlySet<string>): unknown => new ValueReader(bytes, binary).read()
 

@@ -2,12 +2,12 @@ import type { ByteReader } from './byte-reader.js'
 import { readConsulState } from './consul-state.js'
 import type { ConsulRecord, SnapshotRecord } from './types.js'
 
-/** First bytes of the records, so that another program's are told from damaged ones. */
+/** Distinguishes muster's state from another program's or a corrupt one. */
 const magic = Buffer.from('MUSTER\x00\x01')
-/** Lengths of key and value, then the two revisions. */
+/** Key length, value length and the two revisions. */
 const headBytes = 4 + 4 + 8 + 8
 
-/** Records as bytes: a mark, then for each its lengths, revisions, key and value; numbers big-endian. */
+/** Encodes the magic bytes, then each record's lengths, revisions, key and value. Numbers are big-endian. */
 export function packRecords(records: readonly SnapshotRecord[]): Buffer {
   const keys = records.map(({ key }) => Buffer.from(key))
   const size = records.reduce(
@@ -29,18 +29,18 @@ export function packRecords(records: readonly SnapshotRecord[]): Buffer {
   return bytes
 }
 
-/** Largest key and value of a record: far above what any store here takes in one write. */
+/** Maximum key and value size; far above what any store accepts in one write. */
 const maxBytes = { key: 64 * 1024, value: 16 * 1024 * 1024 }
 
-/** Who is told of the records of a state, by who wrote it. */
+/** Record callbacks, by the program that wrote the snapshot. */
 export interface RecordReader {
   readonly muster: (record: SnapshotRecord) => void
   readonly consul: (record: ConsulRecord) => void
 }
 
 /**
- * Reads the `size` bytes of a state, one record at a time.
- * @throws Error saying what is wrong with them
+ * Reads a state of `size` bytes one record at a time.
+ * @throws Error if it is malformed
  */
 export async function readRecords(bytes: ByteReader, size: number, on: RecordReader): Promise<void> {
   const start = await bytes.take(Math.min(size, magic.length))

@@ -1,18 +1,17 @@
 import type { ByteReader } from './byte-reader.js'
 
-/** A file of an archive. */
 export interface TarFile {
   readonly name: string
   readonly data: Buffer
 }
 
-/** What a tar archive is made of, in bytes. */
+/** Tar block size in bytes. */
 export const block = 512
 const regular = 0x30
 
 /**
- * Files as a tar archive (POSIX.1-1988 ustar), readable for their owner alone. Names are ASCII of at most 100 bytes.
- * @param at modification time, Unix seconds
+ * Builds a POSIX.1-1988 ustar archive with owner-only file modes. Names must be ASCII of at most 100 bytes.
+ * @param at modification time in Unix seconds
  */
 export function packTar(files: readonly TarFile[], at: number): Buffer {
   const parts: Buffer[] = []
@@ -22,8 +21,8 @@ export function packTar(files: readonly TarFile[], at: number): Buffer {
 }
 
 /**
- * Name and size of the plain file that a header announces; undefined for what is none: a directory, a link, the end.
- * @throws Error for a block that is not a tar header
+ * Returns a regular file's name and size, or undefined for a directory, link or end marker.
+ * @throws Error if the block is not a tar header
  */
 export function readHeader(head: Buffer): { readonly name: string; readonly size: number } | undefined {
   if (isZero(head)) return undefined
@@ -34,10 +33,13 @@ export function readHeader(head: Buffer): { readonly name: string; readonly size
   return { name: head.toString('latin1', 0, Math.min(100, indexOrEnd(head.indexOf(0), 100))), size }
 }
 
-/** Blocks of zeros that programs write at the end: two, or as many as fill what they write at once. */
+/** Maximum trailing zero blocks. Writers emit two, or enough to fill their record size. */
 const maxEndBlocks = 128
 
-/** Reads the end of an archive, up to the last byte. @throws Error when it is missing or something else follows */
+/**
+ * Consumes the end-of-archive marker.
+ * @throws Error if it is missing or other data follows
+ */
 export async function readTarEnd(bytes: ByteReader): Promise<void> {
   for (let i = 0; i === 0 || !(await bytes.atEnd()); i++) {
     if (i === maxEndBlocks || !isZero(await bytes.take(block))) throw new Error('unexpected data after the last file')
@@ -61,7 +63,7 @@ function header(name: string, size: number, at: number): Buffer {
   return head
 }
 
-/** Bytes that fill up the last block of a file. */
+/** Returns the padding for a file's last block. */
 export const padding = (size: number): number => (block - (size % block)) % block
 
 const indexOrEnd = (index: number, end: number): number => (index < 0 ? end : index)
@@ -78,7 +80,7 @@ function octal(head: Buffer, at: number, length: number): number {
   return /^[0-7]+$/.test(text) ? Number.parseInt(text, 8) : Number.NaN
 }
 
-/** Sum of all bytes, those of the checksum itself taken as blanks. */
+/** Sums all bytes, counting the checksum field as spaces. */
 function checksum(head: Buffer): number {
   let sum = 0
   for (let i = 0; i < block; i++) sum += i >= 148 && i < 156 ? 0x20 : (head[i] ?? 0)

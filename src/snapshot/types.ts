@@ -1,4 +1,4 @@
-/** One entry of a saved state: a key of the store, its bytes, and the revisions that created and last changed it. */
+/** One store entry in a snapshot, with the revisions that created and last modified it. */
 export interface SnapshotRecord {
   readonly key: string
   readonly value: Uint8Array
@@ -6,35 +6,35 @@ export interface SnapshotRecord {
   readonly modified: number
 }
 
-/** What `meta.json` of an archive says. Names are those of Consul's archives, so that the same tools can show them. */
+/** The contents of `meta.json`. Field names match Consul's, so the same tools can display them. */
 export interface SnapshotMeta {
-  /** Of the form that the records are written in. */
+  /** The record format version. */
   readonly Version: number
   /** `<term>-<index>-<wall-clock ms>`. */
   readonly ID: string
-  /** Revision of the store at which everything in it was read. */
+  /** The store revision at which the snapshot was taken. */
   readonly Index: number
   readonly Term: number
-  /** Bytes of the records. */
+  /** Size of the records in bytes. */
   readonly Size: number
-  /** Version of muster that wrote it; '' for an archive of Consul. */
+  /** The muster version that wrote it; '' for a Consul archive. */
   readonly Build: string
-  /** '' for an archive of Consul. */
+  /** '' for a Consul archive. */
   readonly Datacenter: string
 }
 
-/** A record of a state that Consul has saved. */
+/** A record of a Consul snapshot. */
 export interface ConsulRecord {
-  /** What it is about: the number that `consulType` names. */
+  /** The type number; see `consulType`. */
   readonly type: number
-  /** Its value in MessagePack, as it stands in the archive. */
+  /** The raw MessagePack value. */
   readonly value: Buffer
 }
 
-/** The records of a saved state, by who wrote it. */
+/** A snapshot's records, tagged by the program that wrote them. */
 export type SavedRecords =
   | { readonly writer: 'muster'; readonly records: readonly SnapshotRecord[] }
   | { readonly writer: 'consul'; readonly records: readonly ConsulRecord[] }
 
-/** A state of the catalog that was saved at one revision. */
+/** A catalog snapshot at one revision. */
 export type SavedState = SavedRecords & { readonly meta: SnapshotMeta }

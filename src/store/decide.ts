@@ -6,52 +6,45 @@ import { revision as asRevision } from './store.js'
 import type { Change, Committed, Condition, LeaseId, Revision, Transaction, Write } from './store.js'
 import { transactionFault } from './transaction-fault.js'
 
-/**
- * What deciding a transaction needs to know of a key: when it was created and last changed, and which lease it hangs
- * on.
- */
+/** The key metadata needed to evaluate a transaction. */
 export interface KeyState {
   readonly created: Revision
   readonly modified: Revision
   readonly lease: LeaseId | undefined
 }
 
-/** The keys and leases as they stand before a group. */
 export interface Standing {
   readonly revision: Revision
   readonly key: (key: string) => KeyState | undefined
-  /** The keys that stand in [from, to), in order; an empty `to` is no end. */
+  /** Returns the existing keys in [from, to), in order. An empty `to` is unbounded. */
   readonly keysBetween: (from: string, to: string) => Iterable<string>
   readonly leaseLives: (lease: LeaseId) => boolean
   readonly keysOfLease: (lease: LeaseId) => Iterable<string>
 }
 
-/**
- * One thing to decide: a caller's transaction, or the end of a lease (which deletes the keys that hang on it at that
- * point).
- */
+/** A transaction, or the end of a lease, which deletes the keys attached to it at that point. */
 export type Request =
   | { readonly kind: 'transaction'; readonly transaction: Transaction }
   | { readonly kind: 'end-lease'; readonly lease: LeaseId }
 
-/** The state and value of a key after the last write of a group; undefined if deleted. */
+/** A key's state and value after the last write of a batch; undefined if it was deleted. */
 export type Final = { readonly state: KeyState; readonly value: Uint8Array } | undefined
 
-/** A decided group: an outcome for each request in order, and what they do together. */
+/** The outcome of each request in order, and their combined effect. */
 export interface Decision {
   readonly revision: Revision
   readonly outcomes: readonly (Committed | MusterError)[]
-  /** Every change of the group in order; several may concern one key. */
+  /** All changes in order. A key may appear more than once. */
   readonly changes: readonly Change[]
-  /** What to write: each changed key once. */
+  /** What to persist: one entry per changed key. */
   readonly finals: ReadonlyMap<string, Final>
   readonly endedLeases: ReadonlySet<LeaseId>
 }
 
 /**
- * Decides requests one after the other, each seeing what those before it did. Every request with at least one effective
- * write gets a revision of its own, as in etcd; one that fails its conditions, or breaks the contract, leaves no trace
- * and does not touch its neighbours.
+ * Evaluates requests in order, each seeing the effects of the previous ones. As in etcd, every request with an
+ * effective write gets its own revision. A request that is invalid or fails its conditions has no effect, including on
+ * the other requests.
  */
 export function decideGroup(requests: readonly Request[], standing: Standing): Decision {
   const group = new Group(standing)
@@ -99,7 +92,7 @@ class Group {
     return this.finals.has(key) ? this.finals.get(key)?.state : this.#standing.key(key)
   }
 
-  /** The keys in a range as those before left it, in order. */
+  /** Returns the keys in a range, in order, including earlier changes in this batch. */
   #keysBetween(from: string, to: string): string[] {
     const keys: string[] = []
     for (const key of this.#standing.keysBetween(from, to)) if (!this.finals.has(key)) keys.push(key)
@@ -127,7 +120,7 @@ class Group {
     }
   }
 
-  /** No two writes of a transaction concern one key, so none of them sees what another has done. */
+  /** A transaction never writes a key twice, so its writes are independent. */
   #apply(writes: readonly Write[]): void {
     const revision = asRevision(this.revision + 1)
     const before = this.changes.length

@@ -25,32 +25,29 @@ import type {
 import { defaultHistory, WatchHub } from './watch-hub.js'
 import type { HistoryLimits } from './watch-hub.js'
 
-/** A key as an engine found it when it was opened. */
+/** A key that the engine held when it was opened. */
 export interface KeyFound {
   readonly key: string
   readonly state: KeyState
 }
 
-/** What keeps the bytes of an embedded store. Calls never overlap with a write under way. */
+/** The storage backend of an embedded store. Calls never overlap with a write in progress. */
 export interface Engine {
   readonly name: 'memory' | 'lmdb'
-  /** All entries that were modified after a revision (0: all), in key order. */
+  /** Returns the entries modified after a revision (0 for all), in key order. */
   entries(modifiedAfter: number): Entry[]
-  /**
-   * Makes a group's writes and its revision durable, all or nothing. `ttlOf` gives the ttl of a lease that keys hang
-   * on.
-   */
+  /** Atomically persists a batch's writes and its revision. `ttlOf` returns the TTL of a lease with attached keys. */
   write(
     finals: ReadonlyMap<string, Final>,
     revision: Revision,
     ttlOf: (lease: LeaseId) => Duration | undefined,
   ): Promise<void>
-  /** Why it refuses all writes now; undefined while it takes them. */
+  /** Returns the error that currently blocks all writes, if any. */
   fault(): MusterError | undefined
   close(): Promise<void>
 }
 
-/** What an engine held when it was opened. */
+/** An engine and its contents when it was opened. */
 export interface Opened {
   readonly engine: Engine
   readonly revision: Revision
@@ -60,29 +57,28 @@ export interface Opened {
 
 export interface EmbeddedOptions {
   readonly clock?: Clock
-  /** How much of the past is kept for watches that start behind. */
+  /** How much history to retain for watches that start at an older revision. */
   readonly history?: HistoryLimits
   readonly newId?: () => string
 }
 
 /**
- * A load takes place between two groups, so a watch that follows it is one group behind at most. A history of thousands
- * would keep every change alive until only a full garbage collection frees it, and under load cause one each second.
+ * A load runs between batches, so the watch that follows is at most one batch behind. A history of thousands would
+ * retain changes until only a full GC can free them, causing one every second under load.
  */
 const shortHistory: HistoryLimits = { ...defaultHistory, changes: 256 }
 
-/** A key's state in the index. It is changed in place, so that a key that is written often leaves no old garbage. */
+/** A key's state in the index. Mutated in place so that frequently written keys create no old-generation garbage. */
 type Indexed = { -readonly [Field in keyof KeyState]: KeyState[Field] }
 
 /**
- * A store inside this process. All decisions are made here, in memory, on an index of each key's revisions; the engine
- * only keeps bytes. The index and the watchers advance after the engine made a group durable, so what is seen is never
- * lost.
+ * An in-process store. Evaluates transactions in memory against an index of key revisions; the engine only stores
+ * bytes. The index and watchers advance only after the engine persists a batch, so visible data is always durable.
  */
 export class EmbeddedStore implements Store {
   readonly #engine: Engine
   readonly #index = new Map<string, Indexed>()
-  /** The keys of the index in order, from the first time that a range is asked for. */
+  /** Sorted index keys, built on the first range request. */
   #sorted: SortedKeys | undefined
   readonly #hub: WatchHub
   readonly #leases: Leases
@@ -106,7 +102,7 @@ export class EmbeddedStore implements Store {
     return this.#groups.between(() => ({ revision: this.#hub.revision, entries: this.#engine.entries(0) }))
   }
 
-  /** @throws MusterError STORE_CLOSED, or STORE_COMPACTED when `after` is of a time whose deletions are forgotten. */
+  /** @throws MusterError STORE_CLOSED, or STORE_COMPACTED if deletions since `after` are not retained */
   watch(after: Revision, on: (batch: Batch) => void): Subscription {
     if (this.#closing !== undefined) throw storeClosed()
     const watcher = this.#hub.add(after, on)
@@ -179,7 +175,7 @@ export class EmbeddedStore implements Store {
     if (changes.length > 0) this.#hub.publish({ revision, changes })
   }
 
-  /** @param state undefined: the key is deleted */
+  /** @param state undefined deletes the key */
   #setState(key: string, state: KeyState | undefined): void {
     const indexed = this.#index.get(key)
     this.#leases.move(key, indexed?.lease, state?.lease)

@@ -1,20 +1,20 @@
 import { MusterError } from '../common/errors.js'
 
-/** The store was closed, or is closing. */
+/** The store is closed or closing. */
 export const storeClosed = (): MusterError =>
   new MusterError('STORE_CLOSED', 'the store is closed', {
     status: 503,
     hint: 'the agent is shutting down; try another server',
   })
 
-/** The lease ended (it was revoked, or not kept alive in time) before this call. */
+/** The lease was revoked or expired before this call. */
 export const leaseLost = (id: string): MusterError =>
   new MusterError('STORE_LEASE_LOST', `lease ${id} has ended`, { hint: 'create a new lease and write its keys again' })
 
-/** The caller broke a rule of the contract; nothing was applied. */
+/** The caller violated the store's contract; nothing was applied. */
 export const invalid = (message: string): MusterError => new MusterError('STORE_INVALID', message)
 
-/** A watch asked for changes from before everything the store remembers, deletions included. */
+/** A watch requested changes older than the retained history, which includes deletions. */
 export const compacted = (after: number, oldest: number): MusterError =>
   new MusterError(
     'STORE_COMPACTED',

@@ -3,10 +3,7 @@ import type { Duration } from '../common/duration.js'
 import { invalid, leaseLost } from './errors.js'
 import type { Lease, LeaseId } from './store.js'
 
-/**
- * How long after a failed deletion of a lapsed lease's keys it is tried again: as long as a full disk may take to be
- * noticed.
- */
+/** Milliseconds before retrying a failed deletion of an expired lease's keys, such as on a full disk. */
 const retryDelay = 1000
 
 interface Held {
@@ -17,9 +14,9 @@ interface Held {
 }
 
 /**
- * The leases of an embedded store: until when each is alive, and which keys hang on it. Kept in memory only; the store
- * says which keys are attached, and `end` must delete a lease's keys in one commit and then call {@link ended}. A lease
- * that is kept alive often costs one timer per ttl, not one per keep-alive.
+ * Tracks the deadlines and attached keys of an embedded store's leases, in memory only. The store reports which keys
+ * are attached. `end` must delete a lease's keys in one commit and then call {@link ended}. A frequently renewed lease
+ * costs one timer per TTL, not one per keep-alive.
  */
 export class Leases {
   readonly #held = new Map<LeaseId, Held>()
@@ -38,7 +35,10 @@ export class Leases {
     this.#end = deps.end
   }
 
-  /** A new lease that lapses `ttl` from now. @throws MusterError STORE_INVALID unless the ttl is above 0. */
+  /**
+   * Creates a lease that expires after `ttl`.
+   * @throws MusterError STORE_INVALID unless the TTL is positive
+   */
   grant(ttl: Duration): Lease {
     if (!(ttl > 0)) throw invalid(`a lease's ttl must be above 0, not ${ttl}ms`)
     const id = this.#newId() as LeaseId
@@ -46,7 +46,7 @@ export class Leases {
     return this.handle(id, ttl)
   }
 
-  /** Operations on a lease, for its holder or any process that knows its id. */
+  /** Returns a handle for a lease. Any caller that knows the ID may use it. */
   handle(id: LeaseId, ttl: Duration): Lease {
     return {
       id,
@@ -58,7 +58,7 @@ export class Leases {
     }
   }
 
-  /** Starts the ttl of a lease that is known from before (from disk, at open). */
+  /** Starts the TTL of an existing lease, such as one read from disk at open. */
   resume(id: LeaseId, ttl: Duration): void {
     if (this.#held.has(id)) return
     const deadline = this.#clock.monotonic() + ttl
@@ -69,7 +69,7 @@ export class Leases {
     return this.#held.has(id)
   }
 
-  /** The ttl a living lease was granted with. */
+  /** Returns the original TTL of a live lease. */
   ttl(id: LeaseId): Duration | undefined {
     return this.#held.get(id)?.ttl
   }
@@ -78,20 +78,20 @@ export class Leases {
     return this.#held.get(id)?.keys ?? []
   }
 
-  /** Moves a key from one lease to another; undefined for none. */
+  /** Moves a key between leases; undefined means no lease. */
   move(key: string, from: LeaseId | undefined, to: LeaseId | undefined): void {
     if (from === to) return
     if (from !== undefined) this.#held.get(from)?.keys.delete(key)
     if (to !== undefined) this.#held.get(to)?.keys.add(key)
   }
 
-  /** The lease's keys are gone: forget it. */
+  /** Forgets a lease whose keys have been deleted. */
   ended(id: LeaseId): void {
     this.#held.get(id)?.timer.cancel()
     this.#held.delete(id)
   }
 
-  /** Stops all timers; nothing lapses any more. */
+  /** Stops all timers, so no more leases expire. */
   close(): void {
     this.#closed = true
     for (const { timer } of this.#held.values()) timer.cancel()

@@ -1,16 +1,12 @@
 import { fstatSync, readFileSync, readdirSync, statSync } from 'node:fs'
 import { dataFile, lockFile } from './lmdb-file.js'
 
-/**
- * The flag of a descriptor in `/proc/self/fdinfo` that closes it in children: O_CLOEXEC, in the octal that stands
- * there.
- */
+/** O_CLOEXEC, in octal as `/proc/self/fdinfo` shows it. */
 const closeOnExec = 0o2000000
 
 /**
- * The descriptors through which LMDB has a store's files open in this process and which a program started by it would
- * inherit. LMDB opens the data file without asking for it to be closed there. Where the system does not tell its
- * descriptors' flags, all of LMDB's.
+ * Returns the LMDB file descriptors that a child process would inherit. LMDB opens the data file without O_CLOEXEC. If
+ * the OS does not expose descriptor flags, returns all of LMDB's descriptors.
  */
 export function inheritableDescriptors(directory: string): readonly number[] {
   const files = [dataFile(directory), lockFile(directory)].map(file => statSync(file, { throwIfNoEntry: false }))
@@ -26,7 +22,7 @@ export function inheritableDescriptors(directory: string): readonly number[] {
 
 const openDescriptors = (): readonly number[] => readdirSync('/dev/fd').map(Number)
 
-/** A descriptor of the list may be gone by the time it is looked at: the one that read the list is. */
+/** A listed descriptor may already be closed, as the one used for the listing always is. */
 function statOf(descriptor: number) {
   try {
     return fstatSync(descriptor)

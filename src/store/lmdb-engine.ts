@@ -22,39 +22,37 @@ import type { Owner } from './owner.js'
 import type { Entry, LeaseId, Revision } from './store.js'
 
 /**
- * Milliseconds between two looks at whether the data file is where it was: each write looks as well, but there may be
- * none.
+ * How often to check that the data file is still in place, in milliseconds. Writes check too, but there may be none.
  */
 const lookEvery = 5_000
 
-/** What the LMDB half of a store works with. */
 export interface LmdbParts {
   readonly database: Database
   readonly directory: string
-  /** The data file that is open. */
+  /** Identifies the open data file. */
   readonly identity: FileIdentity
-  /** This process, as it stands in the database. */
+  /** This process, as recorded in the database. */
   readonly owner: Owner
-  /** Called when its files are closed. */
+  /** Called after the files are closed. */
   readonly closed: () => void
-  /** Told when writes begin to fail, and (undefined) when they succeed again. */
+  /** Called when writes start failing, and with undefined when they succeed again. */
   readonly report: (fault: MusterError | undefined) => void
   readonly clock: Clock
 }
 
-/** The LMDB half of the durable store: bytes in, bytes out. */
+/** The LMDB storage backend of the durable store. */
 export const lmdbEngine = (parts: LmdbParts): Engine => new LmdbEngine(parts)
 
 class LmdbEngine implements Engine {
   readonly name = 'lmdb'
   readonly #parts: LmdbParts
-  /** Each write depends on this key being there. */
+  /** Every write is conditional on this key's existence. */
   readonly #claim: Buffer
-  /** Set by a failure after which nothing may be written any more. */
+  /** A permanent failure that blocks all further writes. */
   #failure: MusterError | undefined
-  /** What was last reported. */
+  /** The last reported error. */
   #reported: MusterError | undefined
-  /** The last write failed. */
+  /** Whether the last write failed. */
   #isFailing = false
   #timer: Timer | undefined
 
@@ -95,7 +93,7 @@ class LmdbEngine implements Engine {
     revision: Revision,
     ttlOf: (lease: LeaseId) => Duration | undefined,
   ): Promise<void> {
-    // What is written to a file that is lost is not kept: that ends when the file is back.
+    // Writes to a displaced file would be lost, so reject them until it is back.
     const fault = this.fault()
     if (fault !== undefined) throw this.#tell(fault)
     const { database } = this.#parts
@@ -107,7 +105,7 @@ class LmdbEngine implements Engine {
     }
     let isOwned: boolean
     try {
-      // A batch is one LMDB transaction. Nothing in it may throw, since the writes before would be committed.
+      // A batch is one LMDB transaction. The callback must not throw, or the preceding writes would be committed.
       const written = database.ifVersion(this.#claim, IF_EXISTS, () => {
         for (const { databaseKey, record } of writes) {
           if (record === undefined) void database.remove(databaseKey)
@@ -137,14 +135,14 @@ class LmdbEngine implements Engine {
         if (database.removeSync(this.#claim)) database.removeSync(ownerKey)
       })
     } catch {
-      // Ignore a full disk: the record then names a process that no longer runs, which counts as unlocked.
+      // Ignore a full disk: the record then names a dead process, which counts as unlocked.
     }
     await database.close()
     closed()
     release(owner)
   }
 
-  /** The error of a failed write of about so many bytes; finds out whether there can be another write. */
+  /** Returns the error for a failed write of about `bytes` bytes, and records whether the failure is permanent. */
   #failed(cause: unknown, bytes: number): MusterError {
     const { database, directory } = this.#parts
     const error = writeFailed(
@@ -152,7 +150,7 @@ class LmdbEngine implements Engine {
       isInputOutput(cause) ? (growthFault(directory, 2 * bytes + probeBytes) ?? cause) : cause,
     )
     try {
-      // LMDB begins no more transactions after a failed write of its meta pages.
+      // LMDB rejects all transactions after a failed write of its meta pages.
       database.transactionSync(() => ABORT)
     } catch {
       this.#failure = error
@@ -161,8 +159,8 @@ class LmdbEngine implements Engine {
   }
 
   /**
-   * A process in another container may have taken a directory that both see, where neither sees the other's processes.
-   * Two writers would destroy each other's revisions, so the earlier one stops.
+   * A process in another container may have taken over a shared directory, since neither can see the other's PID. Two
+   * writers would destroy each other's revisions, so the first one stops.
    */
   #dispossessed(): MusterError {
     const { database, directory, owner } = this.#parts
@@ -170,7 +168,7 @@ class LmdbEngine implements Engine {
     return this.#failure
   }
 
-  /** Reports a fault: the same one again is no news. */
+  /** Reports an error unless it repeats the last one. */
   #tell(fault: MusterError): MusterError {
     if (fault.message !== this.#reported?.message) this.#parts.report(fault)
     this.#reported = fault
@@ -179,7 +177,8 @@ class LmdbEngine implements Engine {
   }
 
   /**
-   * That it is over is told here, and not by the first write that succeeds: on a nearly full disk every other one may.
+   * Recovery is reported here rather than on the first successful write, since writes may alternately succeed and fail
+   * on a nearly full disk.
    */
   #lookLater(): void {
     this.#timer = this.#parts.clock.after(lookEvery, () => {
@@ -195,18 +194,18 @@ class LmdbEngine implements Engine {
 }
 
 /**
- * lmdb hands a batch to its thread in the next turn of the event loop, unless another one follows. The disk would be
- * idle until then, while the callers of the group before are answered; so an empty batch follows.
+ * lmdb hands a batch to its writer thread on the next event loop turn, unless another batch follows. Queue an empty one
+ * so that the disk is not idle while the previous batch's callers are resolved.
  */
 function beginNow(database: Database): void {
-  // It holds nothing to lose. Where it fails with the batch before it, the writer of that one reports it.
+  // The batch is empty. If it fails with the previous one, that batch's writer reports the error.
   database.batch(() => undefined).catch(causeOfRejection)
 }
 
-/** Room that a transaction may need beside its records, for the pages of the tree above them. */
+/** Extra space that a transaction may need for tree pages, beyond its records. */
 const probeBytes = 1024 * 1024
 
-/** First byte of the database keys that are in key order by themselves. */
+/** First byte of the database keys that already sort in key order. */
 const orderedPrefix = entryRange.start[0]
 
 const leaseTtl = (final: NonNullable<Final>, ttlOf: (lease: LeaseId) => Duration | undefined): Duration | undefined =>

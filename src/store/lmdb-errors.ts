@@ -1,26 +1,20 @@
 import { MusterError, errorMessage } from '../common/errors.js'
 
-/**
- * Codes (numbers from LMDB, names from Node) that mean: no room for the write. ENOSPC, EDQUOT, EFBIG, MDB_MAP_FULL,
- * MDB_TXN_FULL.
- */
+/** Out-of-space codes, as numbers from LMDB and names from Node: ENOSPC, EDQUOT, EFBIG, MDB_MAP_FULL, MDB_TXN_FULL. */
 const fullCodes = new Set<unknown>([28, 122, 27, -30792, -30788, 'ENOSPC', 'EDQUOT', 'EFBIG'])
 
-/**
- * LMDB says that the file is not one of its own, or that a page of it makes no sense: MDB_CORRUPTED, _PAGE_NOTFOUND,
- * _INVALID, _VERSION_MISMATCH.
- */
+/** LMDB codes for a foreign or corrupt file: MDB_CORRUPTED, MDB_PAGE_NOTFOUND, MDB_INVALID, MDB_VERSION_MISMATCH. */
 const brokenCodes = new Set<unknown>([-30796, -30797, -30793, -30794])
 
 const codeOf = (thrown: unknown): unknown =>
   typeof thrown === 'object' && thrown !== null && 'code' in thrown ? thrown.code : undefined
 
-/** Whether a failure is EIO, which LMDB also makes of a write that went in only partly. */
+/** Whether the error is EIO, which LMDB also returns for a partial write. */
 export const isInputOutput = (thrown: unknown): boolean => codeOf(thrown) === 5
 
 /**
- * The error behind a rejected LMDB write. The package rejects with a general message and keeps the cause in a promise
- * beside it, which must be looked at in any case, or its rejection counts as unhandled.
+ * Returns the cause of a rejected LMDB write. The package rejects with a generic message and puts the cause in a
+ * separate promise, which must always be awaited to avoid an unhandled rejection.
  */
 export async function causeOfRejection(rejection: unknown): Promise<unknown> {
   if (typeof rejection !== 'object' || rejection === null || !('commitError' in rejection)) return rejection
@@ -32,7 +26,7 @@ export async function causeOfRejection(rejection: unknown): Promise<unknown> {
   }
 }
 
-/** What a write failed with, as STORE_FULL (there was no room; later ones may succeed) or STORE_FAILED. */
+/** Converts a write error to STORE_FULL (later writes may succeed) or STORE_FAILED. */
 export function writeFailed(directory: string, cause: unknown): MusterError {
   if (fullCodes.has(codeOf(cause))) {
     return new MusterError('STORE_FULL', `no room to write to the store in ${directory}: ${errorMessage(cause)}`, {
@@ -48,7 +42,7 @@ export function writeFailed(directory: string, cause: unknown): MusterError {
   })
 }
 
-/** What opening a directory failed with. */
+/** Converts an error from opening the store. */
 export function openFailed(directory: string, cause: unknown): MusterError {
   if (cause instanceof MusterError) return cause
   const code = codeOf(cause)
@@ -60,17 +54,14 @@ export function openFailed(directory: string, cause: unknown): MusterError {
   })
 }
 
-/** The files are there but make no sense. */
+/** The store's files exist but are corrupt. */
 export const corrupt = (directory: string, what: string, cause?: unknown, more = ''): MusterError =>
   new MusterError('STORE_FAILED', `the store in ${directory} is damaged: ${what}`, {
     cause,
     hint: `replace ${directory} with a backup; or move it away, start the agent with an empty store, and restore the latest snapshot with "muster snapshot restore FILE"${more}`,
   })
 
-/**
- * The files that the store has open are not those that stand in its directory any more: what is written would be gone
- * at the next start.
- */
+/** The open files are not the ones in the store's directory, so writes would be lost on the next start. */
 export const displacedCode = 'STORE_DISPLACED'
 export const displaced = (directory: string, what: string): MusterError =>
   new MusterError(
@@ -81,7 +72,7 @@ export const displaced = (directory: string, what: string): MusterError =>
     },
   )
 
-/** The database was written by something else, or by a later version. */
+/** Another program or a newer version wrote the database. */
 export const unknownFormat = (directory: string, found: string, wanted: string): MusterError =>
   new MusterError('STORE_FORMAT', `the store in ${directory} has format ${found}, this version reads ${wanted}`, {
     hint: 'run the version of muster that wrote it, or use another data-dir',

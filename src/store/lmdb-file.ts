@@ -21,16 +21,15 @@ import { kindOf } from '../common/small-files.js'
 /** Fixed instead of the system's, so that files and key limits are the same everywhere. */
 export const pageSize = 4096
 
-/** LMDB's file in a store's directory. */
 export const dataFile = (directory: string): string => join(directory, 'data.mdb')
 
-/** LMDB's file beside it, through which processes keep out of each other's way. */
+/** LMDB's lock file, which coordinates processes. */
 export const lockFile = (directory: string): string => join(directory, 'lock.mdb')
 
 /**
- * What is wrong with a store's files at first sight, before anything reads them: undefined when both are plain files
- * with content, or when there is neither, as where there was no store yet. A new store's data file appears whole, see
- * {@link placeDataFile}, so an empty one was emptied.
+ * Checks a store's files before opening them. Returns undefined if they are regular files and the data file is not
+ * empty, or if neither exists. A new data file appears atomically (see {@link placeDataFile}), so an empty one was
+ * truncated.
  */
 export function fileFault(directory: string): string | undefined {
   const data = statSync(dataFile(directory), { throwIfNoEntry: false })
@@ -48,10 +47,10 @@ export function fileFault(directory: string): string | undefined {
 
 export const hasDataFile = (directory: string): boolean => existsSync(dataFile(directory))
 
-/** What the names of folders end with in which a new store is made. */
+/** Suffix of the temporary directories in which a new store is created. */
 export const unfinishedSuffix = '.new.tmp'
 
-/** Removes leftovers of a killed process from a store's directory. The caller must hold its lock. */
+/** Removes the temporary files of a killed process from a store's directory. The caller must hold its lock. */
 export function removeUnfinished(directory: string): void {
   removeTemporaries(directory)
   for (const name of readdirSync(directory)) {
@@ -59,13 +58,13 @@ export function removeUnfinished(directory: string): void {
   }
 }
 
-/** Puts a new store's data file in its place, unless another process was first. */
+/** Moves a new store's data file into place, unless another process created one first. */
 export function placeDataFile(from: string, directory: string): void {
   try {
     linkSync(dataFile(from), dataFile(directory))
   } catch (error) {
     if (errorCode(error) === 'EEXIST') return
-    // Not every file system has links.
+    // Not every file system supports hard links.
     renameSync(dataFile(from), dataFile(directory))
   }
   flushFolderSync(directory)
@@ -84,7 +83,7 @@ export function dataFileIdentity(directory: string): FileIdentity {
   return { path, dev, ino }
 }
 
-/** Why a data file that is open is no longer the one in the directory; undefined while it is. */
+/** Returns why the open data file is not the one in the directory, or undefined if it is. */
 export function displacement({ path, dev, ino }: FileIdentity): string | undefined {
   try {
     const now = statSync(path, { throwIfNoEntry: false })
@@ -95,13 +94,13 @@ export function displacement({ path, dev, ino }: FileIdentity): string | undefin
   }
 }
 
-/** LMDB's lock file has 8 KiB with its default number of readers; the rest is for what the file system needs itself. */
+/** LMDB's lock file is 8 KiB with the default number of readers; the rest covers file system overhead. */
 const roomForLocks = 64 * 1024
 
 /**
- * LMDB makes its lock file by stretching it and writes to it through memory, and a disk without room for that kills the
- * process. So where it is still to be made, room for it is tried first.
- * @throws the system's error, when there is none
+ * LMDB extends its lock file and writes to it through a memory map, which kills the process on a full disk. Checks for
+ * space first if the file does not exist yet.
+ * @throws the system error if there is no space
  */
 export function assertRoomForLocks(directory: string): void {
   if (existsSync(lockFile(directory))) return
@@ -114,8 +113,8 @@ export function assertRoomForLocks(directory: string): void {
 }
 
 /**
- * Reading a mapped page beyond the end of the file kills the process without a word. A file that was cut short is
- * therefore filled up with zeros as far as its newest transaction says it goes; LMDB recognises them as damage.
+ * Reading a mapped page past the end of the file kills the process silently. Pads a truncated file with zeros to the
+ * length that its latest transaction expects, so that LMDB reports corruption instead.
  */
 export function coverPages(directory: string, lastPage: number): void {
   const wanted = (lastPage + 1) * pageSize
@@ -123,9 +122,9 @@ export function coverPages(directory: string, lastPage: number): void {
 }
 
 /**
- * Why the data file cannot grow by `bytes`; undefined when it can. LMDB reports a write that went in only partly, as
- * happens first on a full disk, as an input/output error like any other; trying to append tells the one from the other.
- * What is appended for that is beyond the pages in use and is cut off again. No transaction may be under way.
+ * Returns the error that prevents the data file from growing by `bytes`, or undefined. LMDB reports a partial write,
+ * the first symptom of a full disk, as a generic I/O error; a trial append tells them apart. The appended bytes lie
+ * beyond the pages in use and are truncated again. No transaction may be in progress.
  */
 export function growthFault(directory: string, bytes: number): unknown {
   let file: number

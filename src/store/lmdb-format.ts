@@ -9,30 +9,29 @@ import type { Revision } from './store.js'
 
 export type Database = RootDatabase<Buffer, Buffer>
 
-/** Written into every database; a later layout gets another number. */
+/** Stored in every database. A new layout gets a new number. */
 export const format = 'muster-store-2'
-/** The format before: records and the revision without checksums. It is brought to this one when a store is opened. */
+/** The previous format, without checksums. It is upgraded when a store is opened. */
 const former = 'muster-store-1'
-/** Where the format stands. */
 export const formatKey = metaKey('format')
 
-/** Where the process stands that has the database open. */
+/** Records the process that has the database open. */
 export const ownerKey = metaKey('owner')
 
 /**
- * A key that is there as long as the process with this token is the owner. LMDB can make a write depend on whether a
- * key is there, but not on its value.
+ * A key that exists while the process with this token owns the database. LMDB can make a write conditional on a key's
+ * existence, but not on its value.
  */
 export const claimKey = (token: string): Buffer => metaKey(`claim/${token}`)
 
-/** Makes a process the owner in the place of any other, whose writes fail from then on; called within a transaction. */
+/** Takes ownership, which makes the previous owner's writes fail. Call within a transaction. */
 export function putOwner(database: Database, owner: Owner): void {
   for (const key of [...database.getKeys({ start: claimKey(''), end: claimKey('\u007f') })]) void database.remove(key)
   void database.put(claimKey(owner.token), Buffer.alloc(0))
   void database.put(ownerKey, Buffer.from(JSON.stringify(owner)))
 }
 
-/** Makes an empty database a store; called within a transaction. */
+/** Initializes an empty database. Call within a transaction. */
 export function initialise(database: Database): void {
   void database.put(formatKey, Buffer.from(format))
   // Revision 1 is the empty store, as in etcd: an index is never 0.
@@ -40,9 +39,8 @@ export function initialise(database: Database): void {
 }
 
 /**
- * Whether a database's records have the format before this one. One that is empty becomes a store; called within a
- * transaction.
- * @throws MusterError STORE_FORMAT when something else or a later version wrote it
+ * Whether the database has the previous format. Initializes an empty one. Call within a transaction.
+ * @throws MusterError STORE_FORMAT if another program or a newer version wrote it
  */
 export function hasFormerFormat(database: Database, directory: string): boolean {
   const found = database.get(formatKey)?.toString()
@@ -53,7 +51,7 @@ export function hasFormerFormat(database: Database, directory: string): boolean 
   return false
 }
 
-/** What is said of a database without a format that this version knows; undefined when it knows it. */
+/** Returns the error for an unknown format, or undefined if this version supports it. */
 function foreignFormat(directory: string, found: string | undefined): MusterError | undefined {
   return found === format || found === former
     ? undefined
@@ -67,10 +65,10 @@ export function revisionOf(database: Database, directory: string): Revision {
   return present
 }
 
-/** A file in a store's directory that asks for a start without the records that are damaged. */
+/** The marker file that tells the store to drop damaged records on start. */
 export const dropFile = (directory: string): string => join(directory, 'drop-damaged')
 
-/** A record is not what was written: names its key, as far as it can be shown. */
+/** The error for a record with a bad checksum. Names the key as far as possible. */
 export const damagedRecord = (directory: string, databaseKey: Buffer): MusterError =>
   corrupt(
     directory,
@@ -79,10 +77,7 @@ export const damagedRecord = (directory: string, databaseKey: Buffer): MusterErr
     `; or create the empty file ${dropFile(directory)} and restart to continue without the damaged records`,
   )
 
-/**
- * The key of a record in quotes, for messages. Clients choose keys, so control characters in them must not reach a
- * terminal.
- */
+/** Quotes a record's key for messages. Clients choose keys, so control characters must not reach a terminal. */
 export const recordName = (databaseKey: Buffer): string =>
   databaseKey[0] === 0x6b
     ? JSON.stringify(databaseKey.toString('utf8', 1, 200))

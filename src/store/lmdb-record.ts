@@ -7,16 +7,18 @@ import { revision } from './store.js'
 import type { LeaseId, Revision } from './store.js'
 
 /*
- * Layout of the LMDB database. Its keys begin with one byte that says what they are:
- *   m<name>         about the store itself: format, revision, owner and its claim
- *   k<key>          an entry whose key fits
- *   l<sha256(key)>  an entry whose key is longer than LMDB allows; the key stands in the record
- * A record is: kind and flags (1 byte), created (6), modified (6), with a lease its id (1 + n) and ttl (8), with a long
- * key the key (4 + n), then the value, and the CRC-32 of the database key and all that (4). Numbers are big-endian. The
- * store's revision ends with its own.
+ * Layout of the LMDB database. The first byte of a key is its type:
+ *
+ * - `m<name>`: store metadata (format, revision, owner and its claim)
+ * - `k<key>`: an entry whose key fits
+ * - `l<sha256(key)>`: an entry whose key is too long for LMDB; the record holds the key
+ *
+ * A record consists of kind and flags (1 byte), created (6), modified (6), the lease ID (1 + n) and TTL (8) if it has a
+ * lease, the key (4 + n) if it is long, the value, and a CRC-32 of the database key and all preceding bytes (4).
+ * Numbers are big-endian. The store's revision also ends with a CRC-32.
  */
 
-/** LMDB's own limit at pages of 4 KiB is 1978 bytes, the first of which is ours. */
+/** With 4 KiB pages, LMDB's limit is 1978 bytes, including the type byte. */
 const maxDirectKeyLength = 1900
 
 const recordKind = 0x20
@@ -28,10 +30,9 @@ const checksumPart = 4
 /** The range of database keys that hold entries. */
 export const entryRange = { start: Buffer.from('k'), end: Buffer.from('m') } as const
 
-/** The database key of something about the store itself. */
+/** Returns the database key for store metadata. */
 export const metaKey = (name: string): Buffer => Buffer.from(`m${name}`)
 
-/** Where the store's revision stands. */
 export const revisionKey = metaKey('revision')
 
 /** The database key of an entry. */
@@ -43,7 +44,7 @@ export function entryKey(key: string): Buffer {
 
 const isDirect = (databaseKey: Uint8Array): boolean => databaseKey[0] === 0x6b
 
-/** An entry's record as read back. `value` is a view of the bytes that were read. */
+/** `value` is a view into the bytes that were read. */
 export interface DecodedRecord {
   readonly key: string
   readonly state: KeyState
@@ -51,7 +52,7 @@ export interface DecodedRecord {
   readonly value: Uint8Array
 }
 
-/** The bytes of a record to store under {@link entryKey}. `ttl` is the lease's, where there is one. */
+/** Encodes the record to store under {@link entryKey}. `ttl` is the lease's TTL, if any. */
 export function encodeRecord(
   databaseKey: Buffer,
   key: string,
@@ -81,7 +82,7 @@ export function encodeRecord(
   return sealed(databaseKey, bytes)
 }
 
-/** Puts the checksum into the last bytes. */
+/** Writes the checksum into the last bytes. */
 export function sealed(databaseKey: Buffer, bytes: Buffer): Buffer {
   const end = bytes.length - checksumPart
   bytes.writeUInt32BE(crc32(bytes.subarray(0, end), crc32(databaseKey)), end)
@@ -93,11 +94,11 @@ const isSealed = (databaseKey: Buffer, bytes: Buffer): boolean => {
   return end >= 0 && bytes.readUInt32BE(end) === crc32(bytes.subarray(0, end), crc32(databaseKey))
 }
 
-/** When the record was last modified, without decoding the rest. */
+/** Reads the modified revision without decoding the rest. */
 export const recordModified = (bytes: Buffer): number =>
   bytes.length < fixedPart ? Number.NaN : bytes.readUIntBE(7, 6)
 
-/** Reads a record back; undefined when its bytes are not those that were written. */
+/** Returns undefined if the record is corrupt. */
 export function decodeRecord(databaseKey: Buffer, read: Buffer): DecodedRecord | undefined {
   if (!isSealed(databaseKey, read)) return undefined
   const bytes = read.subarray(0, read.length - checksumPart)
@@ -127,13 +128,12 @@ export function decodeRecord(databaseKey: Buffer, read: Buffer): DecodedRecord |
   return { key, state: { created, modified, lease }, ttl, value: bytes.subarray(at) }
 }
 
-/** The bytes of a store revision. */
 export function encodeRevision(of: Revision): Buffer {
   const bytes = Buffer.allocUnsafe(6 + checksumPart)
   bytes.writeUIntBE(of, 0, 6)
   return sealed(revisionKey, bytes)
 }
 
-/** Reads a store revision; undefined when the bytes are not one. */
+/** Returns undefined if the revision is missing or corrupt. */
 export const decodeRevision = (bytes: Buffer | undefined): Revision | undefined =>
   bytes?.length === 6 + checksumPart && isSealed(revisionKey, bytes) ? revision(bytes.readUIntBE(0, 6)) : undefined

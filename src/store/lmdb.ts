@@ -41,28 +41,26 @@ import { becomeOwner, isHeld, locked, parseOwner, release, systemProcesses } fro
 import type { Owner } from './owner.js'
 import type { LeaseId, Store } from './store.js'
 
-/**
- * Address space for the map to begin with, no memory and no disk: the map grows by itself, this only makes that rare.
- */
+/** Initial map size. It reserves only address space; the map grows automatically, and this makes growth rare. */
 const defaultMapSize = 256 * 1024 * 1024
 
 export interface LmdbOptions extends EmbeddedOptions {
-  /** Holds `data.mdb` and `lock.mdb`; made when it is missing. */
+  /** Holds `data.mdb` and `lock.mdb`. Created if missing. */
   readonly directory: string
-  /** Bytes of address space to begin with; grows as needed. */
+  /** Initial address space in bytes; grows as needed. */
   readonly mapSize?: number
-  /** Told when writes begin to fail, and (undefined) when they succeed again. */
+  /** Called when writes start failing, and with undefined when they succeed again. */
   readonly report?: (fault: MusterError | undefined) => void
-  /** Told the keys, for people, of damaged records that were dropped because the file `drop-damaged` asked for that. */
+  /** Called with the printable keys of the damaged records dropped because of the `drop-damaged` file. */
   readonly dropped?: (keys: readonly string[]) => void
 }
 
 /**
- * A durable store in a directory of this machine, for one agent at a time. Commits that come together are written in
- * one LMDB transaction and acknowledged after it was flushed to the disk. The bytes of a committed value belong to the
- * store: the caller must not change them afterwards.
- * @throws MusterError STORE_LOCKED naming the process that has the directory open, STORE_FORMAT when something else or
- *   a later version wrote it, STORE_FULL, or STORE_FAILED when it cannot be opened or is damaged.
+ * Opens a durable store in a local directory, for one agent at a time. Concurrent commits share one LMDB transaction
+ * and are acknowledged after it is flushed to disk. The store takes ownership of committed values; the caller must not
+ * modify them.
+ * @throws MusterError STORE_LOCKED with the process that has the directory open, STORE_FORMAT if another program or a
+ * newer version wrote it, STORE_FULL, or STORE_FAILED if it is damaged or cannot be opened
  */
 export async function openLmdbStore(options: LmdbOptions): Promise<Store> {
   const { directory } = options
@@ -97,10 +95,7 @@ async function prepareFiles(directory: string): Promise<void> {
   if (damage !== undefined) throw corrupt(directory, damage)
 }
 
-/**
- * Makes a store whose data file is there whole or not at all: an empty one then is a loss, and no start that was
- * interrupted.
- */
+/** Creates the data file atomically, so an empty one always indicates data loss rather than an interrupted start. */
 async function create(directory: string): Promise<void> {
   const unfinished = join(directory, `${randomUUID()}${unfinishedSuffix}`)
   try {
@@ -119,18 +114,17 @@ async function create(directory: string): Promise<void> {
 function openDatabase(directory: string, mapSize: number): Database {
   const database: Database = open({
     path: directory,
-    // Without this, lmdb takes a directory with a dot in its name for a file.
+    // Without this, lmdb treats a directory with a dot in its name as a file.
     noSubdir: false,
     encoding: 'binary',
     keyEncoding: 'binary',
     mapSize,
     pageSize,
-    // A commit is then durable as soon as it is acknowledged, and a failed flush fails the commit.
+    // Makes a commit durable when it is acknowledged, and makes a failed flush fail the commit.
     overlappingSync: false,
-    // Groups are gathered above; gathering again leaves a rejected promise behind that no code can handle when a write
-    // fails.
+    // The store already batches writes. lmdb's own batching leaves an unhandleable rejection when a write fails.
     eventTurnBatching: false,
-    // Also the smallest group may go to the disk at once. The package documents this option; its types leave it out.
+    // Write even the smallest batch immediately. The package documents this option, but its types omit it.
     ...{ txnStartThreshold: 1 },
   })
   coverPages(directory, (database.getStats() as { lastPageNumber: number }).lastPageNumber)
@@ -138,9 +132,9 @@ function openDatabase(directory: string, mapSize: number): Database {
 }
 
 /**
- * Takes the directory for this process, in one write transaction, which LMDB lets only one process at a time have. A
- * holder that has died, or an earlier process with the same pid, is replaced. Tells whether the records have the format
- * before.
+ * Takes ownership of the directory in a write transaction, which LMDB grants to one process at a time. Replaces an
+ * owner that is dead or was an earlier process with the same PID. Also returns whether the records have the previous
+ * format.
  */
 function takeOwnership(database: Database, directory: string): { readonly owner: Owner; readonly former: boolean } {
   const owner = becomeOwner(systemProcesses)
@@ -191,7 +185,9 @@ function readAll(database: Database, options: LmdbOptions, owner: Owner, closed:
   return { engine, revision: present, keys, leases }
 }
 
-/** @throws MusterError STORE_FAILED for damaged records, unless the operator has asked, once, to go on without them */
+/**
+ * @throws MusterError STORE_FAILED for damaged records, unless the operator created the one-time `drop-damaged` file
+ */
 function drop(database: Database, { directory, dropped }: LmdbOptions, damaged: readonly Buffer[]): void {
   const [first] = damaged
   if (!existsSync(dropFile(directory))) {

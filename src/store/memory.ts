@@ -5,8 +5,8 @@ import { revision } from './store.js'
 import type { Entry, Store } from './store.js'
 
 /**
- * A store in memory: `agent -dev`, and the twin that everyone else's tests run on. Nothing survives the process.
- * The bytes of a committed value belong to the store: the caller must not change them afterwards.
+ * Opens an in-memory store, used by `agent -dev` and in tests. The store takes ownership of committed values; the
+ * caller must not modify them.
  */
 export function openMemoryStore(options: EmbeddedOptions = {}): Store {
   // Revision 1 is the empty store, as in etcd: an index is never 0.

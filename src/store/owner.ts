@@ -3,27 +3,27 @@ import { MusterError } from '../common/errors.js'
 import { readableText } from '../common/readable-text.js'
 
 /**
- * The process that holds a data directory. `boot` and `started` tell a process from a later one with the same pid;
- * absent where the system does not say.
+ * The process that holds a data directory. `boot` and `started` distinguish it from a later process with the same PID;
+ * they are absent if the OS does not provide them.
  */
 export interface Owner {
   readonly pid: number
-  /** Different each time a directory is opened. */
+  /** Unique to each open of a directory. */
   readonly token: string
   readonly boot?: string
   readonly started?: string
 }
 
-/** What tells whether another process lives, replaced in tests. */
+/** Process liveness checks; replaced in tests. */
 export interface ProcessTable {
   readonly pid: number
   readonly boot: () => string | undefined
-  /** The start time of a living process in ticks since boot; undefined when the system does not say. */
+  /** A live process's start time in ticks since boot; undefined if the OS does not provide it. */
   readonly started: (pid: number) => string | undefined
   readonly lives: (pid: number) => boolean
 }
 
-/** This machine's processes: through /proc where there is one, else by a signal 0. */
+/** Uses /proc if available, otherwise signal 0. */
 export const systemProcesses: ProcessTable = {
   pid: process.pid,
   boot: () => readableText('/proc/sys/kernel/random/boot_id')?.trim(),
@@ -41,12 +41,12 @@ export const systemProcesses: ProcessTable = {
 }
 
 /**
- * Directories that this process holds open, by token: a record with our own pid and none of these tokens is of an
- * earlier process.
+ * Tokens of the directories that this process has open. A record with our PID but another token is from an earlier
+ * process.
  */
 const heldHere = new Set<string>()
 
-/** This process as an owner, until {@link release}. */
+/** Creates an owner record for this process, valid until {@link release}. */
 export function becomeOwner(processes: ProcessTable): Owner {
   const token = randomUUID()
   heldHere.add(token)
@@ -59,7 +59,7 @@ export function release(owner: Owner): void {
   heldHere.delete(owner.token)
 }
 
-/** Whether the process that wrote an owner record still runs. */
+/** Whether the process that wrote an owner record is still running. */
 export function isHeld(owner: Owner, processes: ProcessTable): boolean {
   if (heldHere.has(owner.token)) return true
   if (owner.pid === processes.pid) return false
@@ -70,7 +70,7 @@ export function isHeld(owner: Owner, processes: ProcessTable): boolean {
   return started === undefined || owner.started === undefined || started === owner.started
 }
 
-/** Reads an owner record; undefined for anything else. */
+/** Returns undefined for an invalid record. */
 export function parseOwner(text: string): Owner | undefined {
   try {
     const read: unknown = JSON.parse(text)
@@ -85,7 +85,7 @@ export function parseOwner(text: string): Owner | undefined {
   }
 }
 
-/** Another agent works on the directory. */
+/** Another agent is using the directory. */
 export const locked = (directory: string, owner: Owner): MusterError =>
   new MusterError('STORE_LOCKED', `the store in ${directory} is in use by process ${owner.pid}`, {
     hint: `stop that agent (pid ${owner.pid}) first, or give this one its own -data-dir`,
@@ -94,7 +94,7 @@ export const locked = (directory: string, owner: Owner): MusterError =>
 function processStat(pid: number): { readonly state: string; readonly started: string } | undefined {
   const text = readableText(`/proc/${pid}/stat`)
   if (text === undefined) return undefined
-  // The second field is the program's name in brackets and may hold blanks and brackets itself; the third follows the
+  // The second field is the executable name in parentheses and may contain spaces and parentheses, so split after the
   // last one.
   const fields = text.slice(text.lastIndexOf(')') + 2).split(' ')
   return { state: fields[0] ?? '', started: fields[19] ?? '' }

@@ -1,11 +1,11 @@
 import { MusterError } from '../common/errors.js'
 import type { Committed, Lease, Store } from './store.js'
 
-/** What all stores have in common that follow another one: nothing can be written to them. */
+/** Base class for replica stores; rejects all writes. */
 export class ReadOnlyStore implements Pick<Store, 'commit' | 'lease' | 'resumeLease'> {
   readonly #why: string
 
-  /** @param why said to who writes all the same */
+  /** @param why the error message for writes */
   constructor(why: string) {
     this.#why = why
   }

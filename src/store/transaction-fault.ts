@@ -3,7 +3,7 @@ import { invalid } from './errors.js'
 import { isEncodable, isKey, isWithin } from './key-order.js'
 import type { Condition, Transaction, Write } from './store.js'
 
-/** Which rule of the contract a transaction breaks by itself, whatever the store holds. */
+/** Returns the contract violation in a transaction, if any. Independent of the store's contents. */
 export function transactionFault({ when, then }: Transaction): MusterError | undefined {
   for (const condition of when) {
     const wrong = conditionFault(condition)

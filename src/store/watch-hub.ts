@@ -2,21 +2,20 @@ import { compacted } from './errors.js'
 import { revision } from './store.js'
 import type { Batch, Change, Entry, Revision, Subscription } from './store.js'
 
-/** How much of the past the hub keeps to replay it exactly; older watches get the difference instead. */
+/** Limits on the history retained for exact replay. Older watches get a difference instead. */
 export interface HistoryLimits {
   readonly changes: number
-  /** Bytes of values held only because they are history. */
+  /** Total size of the values in the history. */
   readonly bytes: number
   /**
-   * Deleted keys remembered by name, for differences. Without a key's deletion a difference would be wrong, not just
-   * coarse.
+   * Deleted keys retained for computing differences. A missing deletion would make a difference wrong, not just coarse.
    */
   readonly deletions: number
 }
 
 /**
- * A watcher is at most a load behind, which takes far less than 4,096 changes; 4 MiB bounds what large KV values may
- * pin.
+ * A watcher lags by at most one load, which spans far fewer than 4,096 changes. 4 MiB bounds the memory that large KV
+ * values can pin.
  */
 export const defaultHistory: HistoryLimits = { changes: 4096, bytes: 4 << 20, deletions: 50_000 }
 
@@ -24,25 +23,27 @@ interface Watcher {
   cursor: number
   readonly on: (batch: Batch) => void
   closed: boolean
-  /** A difference is being loaded for it; what comes meanwhile waits in the history. */
+  /** A difference is loading; new changes wait in the history. */
   loading: boolean
 }
 
-/** The entries modified after one revision, as they stood at another (the present one, where they come at once). */
+/**
+ * Returns the entries modified after `after`, as of revision `at`. A synchronous implementation returns the current
+ * entries.
+ */
 export type EntriesAfter = (after: number, at: Revision) => readonly Entry[] | Promise<readonly Entry[]>
 
-/** Milliseconds until a difference that could not be loaded is tried again. */
+/** Milliseconds before retrying a failed load of a difference. */
 const retryDelay = 250
 
-/** The revision a change belongs to. */
 export const changeRevision = (change: Change): Revision =>
   change.kind === 'put' ? change.entry.modified : change.revision
 
 /**
- * Delivers batches to watchers: each from its own starting point, in order, without a gap. A bounded history serves
- * watchers that start a little behind; watchers further behind get one batch with the difference, made of the entries
- * that `entriesAfter` gives and of the remembered deletions. A watcher that throws is a defect: the error surfaces as
- * an uncaught one, after the others were served.
+ * Delivers batches to each watcher from its own starting revision, in order and without gaps. A bounded history serves
+ * watchers that are slightly behind. Watchers further behind get one batch with the difference, built from
+ * `entriesAfter` and the retained deletions. A watcher that throws is a bug: the error is rethrown as uncaught after
+ * the other watchers are served.
  */
 export class WatchHub {
   revision: Revision
@@ -50,14 +51,14 @@ export class WatchHub {
   readonly #entriesAfter: EntriesAfter
   readonly #watchers = new Set<Watcher>()
   readonly #history: Batch[] = []
-  /** So many batches at the beginning of the history are dropped, with nothing left of them but their places. */
+  /** Number of leading history slots that hold only placeholders. */
   #dropped = 0
   #historyChanges = 0
   #historyBytes = 0
   /** The history holds every change after this revision. */
   #historyFrom: number
   readonly #deletions = new Map<string, Revision>()
-  /** The deletions of this revision and older ones may be forgotten. */
+  /** Deletions up to this revision may have been discarded. */
   #deletionsFrom: number
 
   constructor(revision: Revision, entriesAfter: EntriesAfter, limits: HistoryLimits = defaultHistory) {
@@ -69,9 +70,9 @@ export class WatchHub {
   }
 
   /**
-   * Adds a watcher. The caller must call `catchUp` of the result soon, at a moment when `entriesAfter` is consistent
-   * with `revision`; a publication before that serves the watcher just as well.
-   * @throws MusterError STORE_COMPACTED when deletions after `after` may have been forgotten.
+   * Adds a watcher. The caller must soon call `catchUp` on the result, at a time when `entriesAfter` is consistent with
+   * `revision`. An earlier `publish` also catches the watcher up.
+   * @throws MusterError STORE_COMPACTED if deletions after `after` may have been discarded
    */
   add(after: Revision, on: (batch: Batch) => void): Subscription & { readonly behind: boolean; catchUp(): void } {
     // Revision 1 is the empty store: a watcher that starts there has missed no deletions.
@@ -90,7 +91,7 @@ export class WatchHub {
     }
   }
 
-  /** Tells every watcher of a group's changes before it returns. */
+  /** Delivers a batch to all watchers synchronously. */
   publish(batch: Batch): void {
     const before = this.revision
     this.revision = batch.revision
@@ -102,7 +103,7 @@ export class WatchHub {
     this.#forget()
   }
 
-  /** When a key was deleted, where that is remembered and it was not put since. */
+  /** Returns the revision at which a key was deleted, if that is retained and the key was not put again. */
   deletedAt(key: string): Revision | undefined {
     return this.#deletions.get(key)
   }
@@ -175,7 +176,7 @@ export class WatchHub {
         this.#deletions.delete(change.entry.key)
         continue
       }
-      // Deleting first keeps the map in order of revisions, so that the oldest is the first.
+      // Delete first so that the map stays ordered by revision, oldest first.
       this.#deletions.delete(change.key)
       this.#deletions.set(change.key, change.revision)
     }
@@ -190,7 +191,7 @@ export class WatchHub {
       this.#historyFrom = oldest.revision
       this.#history[this.#dropped++] = nothing
     }
-    // To take out each by itself would move all others each time.
+    // Remove placeholders in bulk, since each removal shifts the whole array.
     if (this.#dropped > maxDropped) {
       this.#history.splice(0, this.#dropped)
       this.#dropped = 0
@@ -203,10 +204,10 @@ export class WatchHub {
   }
 }
 
-/** What stands in the place of a batch that was dropped: every watcher is beyond it. */
+/** Placeholder for a dropped batch. Every watcher is past revision 0. */
 const nothing: Batch = { revision: revision(0), changes: [] }
 
-/** Places of dropped batches that are kept at most. */
+/** Maximum placeholders before the history array is compacted. */
 const maxDropped = 1024
 
 const inOrder = (deletions: readonly Change[], entries: readonly Entry[]): Change[] =>

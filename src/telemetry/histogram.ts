@@ -1,18 +1,18 @@
-/** Upper bounds of buckets, in seconds: answers take from microseconds to seconds. */
+/** Bucket upper bounds in seconds. Response times range from microseconds to seconds. */
 export const secondsBounds = [0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10] as const
 
 /**
- * Events by size. Each costs an addition, where prom-client's histogram looks labels up; buckets are summed, and events
- * that were only counted are added, when somebody asks.
+ * A histogram in which an observation costs only an addition, unlike prom-client's, which looks up labels. Cumulative
+ * buckets and untimed events are computed at scrape time.
  */
 export class Histogram {
   readonly #bounds: readonly number[]
   readonly #atOnce: () => number
-  /** Events by bucket; the last one has no upper bound. */
+  /** Counts per bucket; the last bucket is unbounded. */
   readonly #counts: number[]
   #sum = 0
 
-  /** @param atOnce how many events there were besides that took no time worth measuring */
+  /** @param atOnce returns the number of additional events that were too fast to measure */
   constructor(bounds: readonly number[], atOnce: () => number) {
     this.#bounds = bounds
     this.#atOnce = atOnce
@@ -26,7 +26,7 @@ export class Histogram {
     this.#sum += value
   }
 
-  /** In Prometheus' text format 0.0.4. */
+  /** Renders the histogram in Prometheus text format 0.0.4. */
   text(name: string, help: string): string {
     let total = this.#atOnce()
     const buckets = this.#counts.map((count, i) => {

@@ -4,19 +4,19 @@ import type { Clock } from '../common/clock.js'
 import { errorCode, errorMessage, MusterError } from '../common/errors.js'
 import { ensureFolder } from '../common/folder.js'
 
-/** The rules of `log_file` and its companions. */
+/** The `log_file` and `log_rotate_*` settings. */
 export interface LogFileOptions {
-  /** `dir/app.log` writes `dir/app-<unix nanoseconds>.log`; `dir/` stands for `dir/consul.log`. */
+  /** `dir/app.log` writes `dir/app-<unix nanoseconds>.log`; `dir/` means `dir/consul.log`. */
   readonly path: string
-  /** A new file begins when this many bytes are in the old one; 0: never. */
+  /** Rotate at this size in bytes; 0 means never. */
   readonly rotateBytes: number
-  /** A new file begins when the old one is this many milliseconds old; 0: never. */
+  /** Rotate at this age in milliseconds; 0 means never. */
   readonly rotateDuration: number
-  /** Older files kept; 0: all, -1: none. */
+  /** Number of old files to retain; 0 retains all and -1 none. */
   readonly rotateMaxFiles: number
 }
 
-/** The log on disk. Each start and each rotation begins a file of its own. */
+/** A rotating log file. Each start and each rotation creates a new file. */
 export class LogFile {
   readonly #options: LogFileOptions
   readonly #clock: Clock
@@ -31,9 +31,9 @@ export class LogFile {
   #failing = false
 
   /**
-   * Opens the first file, and its directory where it is missing. Later failures (a full disk) go to `onError`, once
-   * until writing succeeds again; the lines in between are lost.
-   * @throws MusterError LOG_FILE when it cannot be opened.
+   * Opens the first file, creating its directory if needed. Later failures, such as a full disk, go to `onError` once
+   * until writing succeeds again; lines in between are lost.
+   * @throws MusterError LOG_FILE if the file cannot be opened
    */
   constructor(options: LogFileOptions, clock: Clock, onError: (message: string) => void) {
     this.#options = options
@@ -87,7 +87,7 @@ export class LogFile {
   }
 
   #open(): void {
-    // Names must differ, also for two files of one millisecond.
+    // Names must be unique, even within one millisecond.
     this.#lastStamp = Math.max(this.#clock.now(), this.#lastStamp + 1)
     const name = `${this.#stem}-${BigInt(Math.round(this.#lastStamp)) * 1_000_000n}${this.#extension}`
     this.#descriptor = openSync(join(this.#folder, name), 'a', 0o640)
@@ -95,7 +95,7 @@ export class LogFile {
     this.#openedAt = this.#clock.now()
   }
 
-  /** Removes the oldest files of this log, by the time in their names. */
+  /** Removes this log's oldest files, by the timestamps in their names. */
   #prune(): void {
     const { rotateMaxFiles } = this.#options
     if (rotateMaxFiles === 0) return

@@ -1,12 +1,10 @@
 import { printable } from '../common/printable.js'
 import type { LogLevel } from './types.js'
 
-/**
- * A line as pino has written it: `@level`, `@timestamp`, `@module` (absent for the root), `@message` and the fields.
- */
+/** A parsed pino line: `@level`, `@timestamp`, `@module` (absent for the root logger), `@message` and the fields. */
 export type LogRecord = Readonly<Record<string, unknown>>
 
-/** Severity as a number, rising. */
+/** Numeric severity; higher is more severe. */
 export const severity: Readonly<Record<LogLevel, number>> = { trace: 10, debug: 20, info: 30, warn: 40, error: 50 }
 
 const tags: Readonly<Record<LogLevel, string>> = {
@@ -24,14 +22,15 @@ const colors: Readonly<Record<LogLevel, string>> = {
   error: '\u001b[31m',
 }
 
-/** The level of a record; `info` for one that has none. */
+/** Defaults to `info`. */
 export function levelOf(record: LogRecord): LogLevel {
   const level = record['@level']
   return typeof level === 'string' && level in severity ? (level as LogLevel) : 'info'
 }
 
 /**
- * A line for people, in Consul's form: `2026-01-01T00:00:00.000Z [INFO]  agent: message: key=value other="two words"`.
+ * Formats a record in Consul's text format: `2026-01-01T00:00:00.000Z [INFO] agent: message: key=value other="two
+ * words"`.
  */
 export function formatText(record: LogRecord, colored = false): string {
   const { '@level': _level, '@timestamp': time, '@module': part, '@message': message, ...fields } = record

@@ -6,22 +6,21 @@ import { LogListener } from './log-listener.js'
 import { cleanFields, scrub } from './redact.js'
 import type { Logger, LogHub, LogLevel, LogLine } from './types.js'
 
-/** What a log is built from. */
 export interface LogHubOptions {
   readonly level: LogLevel
-  /** JSON lines instead of lines for people, on the stream and in the file. */
+  /** Write JSON instead of text, to both the stream and the file. */
   readonly json: boolean
-  /** Where lines go; its errors (a reader that went away) silence it and nothing else. */
+  /** The output stream. An error, such as a closed pipe, silences only this stream. */
   readonly stream: NodeJS.WritableStream
-  /** Colours the levels on the stream. */
+  /** Colorize levels on the stream. */
   readonly colors: boolean
   readonly file?: LogFileOptions
   readonly clock: Clock
 }
 
 /**
- * Opens the log of the process. Lines are written before the logging call returns.
- * @throws MusterError LOG_FILE when there is a log file and it cannot be opened.
+ * Opens the process log. Lines are written before the logging call returns.
+ * @throws MusterError LOG_FILE if a configured log file cannot be opened
  */
 export const createLogHub = (options: LogHubOptions): LogHub => new Hub(options)
 
@@ -96,7 +95,7 @@ class Hub implements LogHub {
     return Promise.resolve()
   }
 
-  /** Lets pino make only the lines that someone takes: the log itself or the most curious listener. */
+  /** Sets pino's level to the most verbose one that the log or any listener needs. */
   #listen(): void {
     this.#pino.level = [this.#level, ...this.#listeners.values()].reduce((a, b) => (severity[a] <= severity[b] ? a : b))
   }
@@ -129,7 +128,7 @@ const line = (record: LogRecord, json = JSON.stringify(record)): LogLine => ({
   json,
 })
 
-/** One pino logger serves all parts, so that a new level is one assignment. */
+/** All components share one pino logger, so changing the level is one assignment. */
 class PartLogger implements Logger {
   readonly #pino: pino.Logger
   readonly #part: string | undefined

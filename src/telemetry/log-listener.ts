@@ -1,12 +1,11 @@
 import type { LogLine } from './types.js'
 
-/** Lines that may wait for one listener; enough for the burst of a reload of thousands of files. */
+/** Maximum queued lines per listener; enough for the burst from reloading thousands of files. */
 const backlog = 1024
 
 /**
- * Hands lines to one listener, in order, after the code that logged them is done: so a listener can neither delay nor
- * break the code that logs, nor call itself. Beyond 1024 waiting lines the rest is counted, and the listener told how
- * many.
+ * Delivers lines to one listener asynchronously and in order, so the listener cannot delay or break the logging code,
+ * or recurse. Lines beyond the backlog are dropped, and the listener is told how many.
  */
 export class LogListener {
   readonly #on: (line: LogLine) => void
@@ -15,7 +14,7 @@ export class LogListener {
   #dropped = 0
   #scheduled: NodeJS.Immediate | undefined
 
-  /** `lost` makes the line that tells how many were left out. */
+  /** `lost` builds the line that reports the number of dropped lines. */
   constructor(on: (line: LogLine) => void, lost: (count: number) => LogLine) {
     this.#on = on
     this.#lost = lost

@@ -1,7 +1,7 @@
-/** Consul's interval: figures in its JSON are those of the last complete ten seconds. */
+/** Consul's interval: its JSON metrics cover the last complete ten seconds. */
 export const intervalMilliseconds = 10_000
 
-/** The figures that an interval's events come to. */
+/** Summary statistics of one interval. */
 export interface Aggregate {
   readonly Count: number
   readonly Rate: number
@@ -12,7 +12,7 @@ export interface Aggregate {
   readonly Stddev: number
 }
 
-/** The aggregate of a counter that rose by `sum` during `ms`: each thing counted is an event of weight one. */
+/** Aggregates a counter that increased by `sum` over `ms`, treating each increment as an event with value 1. */
 export const ofCounter = (sum: number, ms: number): Aggregate => ({
   Count: sum,
   Rate: perSecond(sum, ms),

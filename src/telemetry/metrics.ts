@@ -8,19 +8,18 @@ import { runtimeGauges } from './runtime-metrics.js'
 import type { GaugeFigure, IntervalFigures } from './statsd.js'
 import type { Counter, Distribution, Gauge, InfoGauge, Labelled, Metrics } from './types.js'
 
-/** What a registry is built from. */
 export interface MetricsOptions {
-  /** Before every name: `consul` gives `consul.dns.queries` and `consul_dns_queries`. */
+  /** Prefix of all names: `consul` gives `consul.dns.queries` and `consul_dns_queries`. */
   readonly prefix: string
   /**
-   * Put into the names of gauges in the JSON form, as Consul does unless `telemetry.disable_hostname`; never into
+   * Inserted into gauge names in the JSON format, as Consul does without `telemetry.disable_hostname`. Never used in
    * Prometheus names.
    */
   readonly hostname?: string
   readonly clock: Clock
-  /** Leaves out what prom-client and this module tell of the process itself. */
+  /** Omits the process and runtime metrics. */
   readonly withoutProcess?: boolean
-  /** Given the figures of each interval at its end. */
+  /** Called with each interval's metrics when it ends. */
   readonly onInterval?: (figures: IntervalFigures) => void
 }
 
@@ -31,10 +30,10 @@ interface Interval {
   readonly samples: Figures
 }
 
-/** Builds the metrics registry. `close` ends its clock; figures stay readable. */
+/** Creates the metrics registry. `close` stops its timer; values remain readable. */
 export const createMetrics = (options: MetricsOptions): Metrics & { close(): void } => new MetricsRegistry(options)
 
-/** Counting is adding to a number; everything else happens when someone asks or an interval ends. */
+/** Counting is a plain addition; all other work happens on a scrape or at the end of an interval. */
 class CountedNumber implements Counter {
   #value = 0
   atIntervalStart = 0
@@ -133,7 +132,7 @@ class MetricsRegistry implements Metrics {
       })
       return made
     })
-    // A part that was closed and created again replaces the gauge of the old one.
+    // A component that is recreated replaces its predecessor's callback.
     if (read !== undefined) gauge.read = read
     return gauge
   }
@@ -206,14 +205,17 @@ class MetricsRegistry implements Metrics {
     for (const close of this.#closers) close()
   }
 
-  /** Gauges as they stand. @param host what stands before their names: '' or `name.` */
+  /**
+   * Returns the current gauge values.
+   * @param host name prefix: '' or `name.`
+   */
   #gauges(host = ''): readonly GaugeFigure[] {
     return [...this.#instruments].flatMap(([name, made]) =>
       figuresOf(made).map(figure => ({ name: `${this.#options.prefix}.${host}${name}`, ...figure })),
     )
   }
 
-  /** Ends the interval: what was collected is what `json` shows for the next ten seconds. */
+  /** Schedules the end of the interval, whose metrics `json` then returns for the next ten seconds. */
   #tick(): void {
     this.#timer = this.#options.clock.after(intervalMilliseconds, () => {
       this.#last = this.#figures()
@@ -228,7 +230,7 @@ class MetricsRegistry implements Metrics {
     })
   }
 
-  /** The interval so far. Instruments that nothing happened to are left out, as in Consul. */
+  /** Aggregates the current interval. Omits instruments without activity, as Consul does. */
   #figures(): Interval {
     const took = this.#options.clock.now() - this.#intervalStart
     const counters: Record<string, Aggregate> = {}
@@ -247,7 +249,8 @@ class MetricsRegistry implements Metrics {
   }
 
   /**
-   * The instrument of that name, made if there is none yet. @throws MusterError METRIC_NAME when it is of another kind.
+   * Returns the instrument with this name, creating it if needed.
+   * @throws MusterError METRIC_NAME if it has another type
    */
   #once<Made extends Instrument>(name: string, kind: abstract new (...args: never[]) => Made, make: () => Made): Made {
     const known = this.#instruments.get(name)
@@ -260,7 +263,7 @@ class MetricsRegistry implements Metrics {
   }
 }
 
-/** What a gauge shows now; nothing for what is none. */
+/** Returns a gauge's current values; empty for other instruments. */
 function figuresOf(made: Instrument): readonly Pick<GaugeFigure, 'value' | 'labels'>[] {
   if (made instanceof LabelledNumbers) {
     const { label, read } = made.labelled
@@ -270,5 +273,5 @@ function figuresOf(made: Instrument): readonly Pick<GaugeFigure, 'value' | 'labe
   return Number.isNaN(value) ? [] : [{ value, labels: {} }]
 }
 
-/** `2026-01-01 00:00:10 +0000 UTC`, as Go prints a time. */
+/** Formats a time as Go does: `2026-01-01 00:00:10 +0000 UTC`. */
 const goTime = (ms: number): string => `${new Date(ms).toISOString().slice(0, 19).replace('T', ' ')} +0000 UTC`

@@ -1,13 +1,10 @@
 import type { Session } from 'node:inspector'
 import { MusterError } from '../common/errors.js'
 
-/**
- * What can be looked at: where time goes, where memory that is still held was taken, and what the engine does in which
- * order.
- */
+/** CPU time, allocation sites of live memory, or an engine event trace. */
 export type ProfileKind = 'cpu' | 'heap' | 'trace'
 
-/** How each is asked of V8's inspector. Samples of 1 ms, and one in 32 KiB of memory, cost some percent of the time. */
+/** V8 inspector commands for each kind. Sampling every 1 ms or every 32 KiB costs a few percent of CPU time. */
 const sampled = {
   cpu: { domain: 'Profiler', begin: 'Profiler.start', end: 'Profiler.stop', options: undefined },
   heap: {
@@ -21,9 +18,9 @@ const sampled = {
 const running = new Set<ProfileKind>()
 
 /**
- * Profiles this process until `until` settles, and resolves with what V8 found: JSON of a `.cpuprofile`, a
- * `.heapprofile` or a trace, which the developer tools of browsers open.
- * @throws MusterError PROFILE_BUSY while another one of the kind is taken: they would be the same one
+ * Profiles this process until `until` settles. Resolves to the JSON of a `.cpuprofile`, `.heapprofile` or trace, which
+ * browser developer tools can open.
+ * @throws MusterError PROFILE_BUSY if a profile of this kind is already running, since they would share state
  */
 export async function takeProfile(kind: ProfileKind, until: () => Promise<void>): Promise<unknown> {
   if (running.has(kind))
@@ -33,7 +30,7 @@ export async function takeProfile(kind: ProfileKind, until: () => Promise<void>)
     })
   running.add(kind)
   try {
-    // Loaded with the first profile, which most agents never see.
+    // Loaded lazily, since most agents are never profiled.
     const { Session } = await import('node:inspector')
     const session = new Session()
     session.connect()
@@ -52,10 +49,10 @@ export async function takeProfile(kind: ProfileKind, until: () => Promise<void>)
   }
 }
 
-/** Events kept of a trace; a minute of a busy agent has some ten thousand. */
+/** Maximum events per trace. A busy agent produces tens of thousands per minute. */
 const maxEvents = 200_000
 
-/** What V8 and Node.js did, as events with times: collections of memory, compiling, turns of the event loop. */
+/** Records timed V8 and Node.js events: garbage collection, compilation and event loop turns. */
 async function takeTrace(session: Session, until: () => Promise<void>): Promise<unknown> {
   const traceEvents: unknown[] = []
   let leftOut = 0
@@ -79,10 +76,7 @@ async function takeTrace(session: Session, until: () => Promise<void>): Promise<
   return { traceEvents, otherData: { leftOut } }
 }
 
-/**
- * What keeps the process busy or waiting, one kind a line with its number: sockets, timers, requests of the file
- * system.
- */
+/** Lists the active resources (sockets, timers, file system requests), one type per line with its count. */
 export function activeResources(): string {
   const counts = new Map<string, number>()
   for (const kind of process.getActiveResourcesInfo()) counts.set(kind, (counts.get(kind) ?? 0) + 1)

@@ -4,7 +4,7 @@ import { secretWords, withoutRequestSecrets } from '../common/secret-words.js'
 /** Replaces secrets in the log. */
 const hidden = '<hidden>'
 
-/** Accessors are no secrets. */
+/** Names of secret fields. Accessors, counts and TTLs are exempt. */
 const secretName = new RegExp(secretWords, 'i')
 const accessor = /accessor|_?count$|ttl$/i
 
@@ -19,8 +19,8 @@ export function scrub(text: string): string {
 }
 
 /**
- * Fields as they may be written: secrets hidden, errors as their message, nothing too deep, too long or impossible in
- * JSON.
+ * Sanitizes log fields: hides secrets, converts errors to messages, limits depth and length, and converts values that
+ * JSON cannot represent.
  */
 export function cleanFields(fields: Readonly<Record<string, unknown>>): Record<string, unknown> {
   return cleanObject(fields, deepest)
@@ -40,7 +40,7 @@ function cleanObject(object: object, depth: number): Record<string, unknown> {
   return clean
 }
 
-/** Whether a secret was configured at all is no secret: empty texts and booleans stay. */
+/** Whether a secret is configured is not itself secret, so empty strings and booleans stay visible. */
 const isSecret = (name: string, value: unknown): boolean =>
   secretName.test(name) && !accessor.test(name) && value !== '' && typeof value !== 'boolean'
 
@@ -73,7 +73,7 @@ function cleanArray(values: readonly unknown[], depth: number): unknown[] {
   return values.length > maxEntries ? [...clean, `... ${values.length - maxEntries} more`] : clean
 }
 
-/** An error and what caused it, in one line, with the system's code where the message does not tell it. */
+/** Formats an error and its causes on one line, adding system error codes that the messages lack. */
 function describe(error: Error): string {
   const parts: string[] = []
   for (let at: unknown = error; at instanceof Error && parts.length < deepest; at = at.cause) {

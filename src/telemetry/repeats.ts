@@ -2,11 +2,11 @@ import type { Clock } from '../common/clock.js'
 import { keepNewest } from '../common/keep-newest.js'
 import type { Logger, LogLevel } from './types.js'
 
-/** While a reason lasts it is said again this often, in milliseconds, with how often it was met meanwhile. */
+/** A recurring reason is logged again at this interval, with its count since the last line. */
 const repeatAfterMs = 60_000
 /**
- * How many reasons are remembered; beyond that the oldest is forgotten, and logged again when it recurs. A loop that
- * alternates between a few servers has a few reasons.
+ * Number of reasons to remember. Beyond that the oldest is evicted, and logged again if it recurs. A loop that
+ * alternates between a few servers has only a few.
  */
 const usualReasons = 16
 
@@ -16,8 +16,8 @@ interface Standing {
 }
 
 /**
- * For what is tried again and again: a reason is logged once in full, then counted, with one line a minute while it
- * lasts. A reason that is new is said at once.
+ * Deduplicates the log lines of retry loops. A new reason is logged immediately; repeats are counted and logged once a
+ * minute.
  */
 export class Repeats {
   readonly #log: Logger
@@ -25,14 +25,14 @@ export class Repeats {
   readonly #maxReasons: number
   readonly #reasons = new Map<string, Standing>()
 
-  /** @param maxReasons how many are remembered, where there may be more of them */
+  /** @param maxReasons number of reasons to remember, for callers that may have many */
   constructor(log: Logger, clock: Clock, maxReasons = usualReasons) {
     this.#maxReasons = maxReasons
     this.#log = log
     this.#clock = clock
   }
 
-  /** One more failure. `reason`: what makes two of them the same; numbers of attempts and times are no part of it. */
+  /** Records a failure. `reason` identifies duplicates, so it must not contain attempt numbers or times. */
   tell(level: LogLevel, message: string, reason: string, fields: Readonly<Record<string, unknown>> = {}): void {
     const now = this.#clock.monotonic()
     const key = `${message}\n${reason}`
@@ -54,7 +54,7 @@ export class Repeats {
     standing.times = 0
   }
 
-  /** It has gone well: whatever fails next is said in full. */
+  /** Resets after a success, so the next failure is logged in full. */
   over(): void {
     this.#reasons.clear()
   }

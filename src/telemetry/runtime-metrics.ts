@@ -2,11 +2,11 @@ import { monitorEventLoopDelay, performance } from 'node:perf_hooks'
 import type { Metrics } from './types.js'
 
 /**
- * Registers gauges of the process under Consul's names where there is an equivalent. Lag and utilization are those
- * since they were last read. Returns what stops measuring.
+ * Registers process gauges, under Consul's names where there is an equivalent. Lag and utilization cover the time since
+ * they were last read. Returns a function that stops measuring.
  */
 export function runtimeGauges(metrics: Metrics): () => void {
-  // Each sample wakes the process: twenty a second find any stall that a client would feel.
+  // Each sample wakes the process. Twenty per second catch any stall that a client would notice.
   const delay = monitorEventLoopDelay({ resolution: 50 })
   delay.enable()
   let before = performance.eventLoopUtilization()

@@ -3,16 +3,15 @@ import type { HostPort } from '../common/host-port.js'
 import { lookUpOne } from '../common/look-up.js'
 import type { Aggregate } from './metric-intervals.js'
 
-/** A gauge as it stands. */
 export interface GaugeFigure {
   readonly name: string
   readonly value: number
   readonly labels: Readonly<Record<string, string>>
 }
 
-/** What an interval came to, by names without a host's. */
+/** The metrics of one interval. Names do not include the hostname. */
 export interface IntervalFigures {
-  /** What all names begin with. */
+  /** The prefix of all names. */
   readonly prefix: string
   readonly gauges: readonly GaugeFigure[]
   readonly counters: Readonly<Record<string, Aggregate>>
@@ -20,20 +19,19 @@ export interface IntervalFigures {
   readonly samples: Readonly<Record<string, Aggregate>>
 }
 
-/** Where figures are sent, and in which dialect. */
 export interface StatsdTarget extends HostPort {
-  /** `dogstatsd` has tags; `statsd` gets labels as parts of the name. */
+  /** `dogstatsd` sends labels as tags; `statsd` appends them to the name. */
   readonly dialect: 'statsd' | 'dogstatsd'
-  /** `name:value`, with everything that is sent. */
+  /** `name:value` tags added to every metric. */
   readonly tags: readonly string[]
-  /** Stands before the names of gauges in the plain dialect; '' for none. */
+  /** Inserted into gauge names in the `statsd` dialect; '' for none. */
   readonly hostname: string
 }
 
-/** What fits into one packet on an ordinary network. */
+/** Fits in one packet on a typical network. */
 const maxPacketBytes = 1432
 
-/** The lines of an interval. Times go as one mean that stands for all, in ms, the only unit of the protocol. */
+/** Formats an interval. Timings are sent as one mean with a sample rate, in milliseconds, the protocol's only unit. */
 function statsdLines(figures: IntervalFigures, { dialect, tags, hostname }: StatsdTarget): readonly string[] {
   const line = (name: string, value: string, labels: Readonly<Record<string, string>> = {}): string => {
     const own = Object.entries(labels)
@@ -48,7 +46,7 @@ function statsdLines(figures: IntervalFigures, { dialect, tags, hostname }: Stat
   return [
     ...Object.entries(figures.counters).map(([name, { Sum }]) => line(name, `${Sum}|c`)),
     ...figures.gauges.flatMap(({ name, value, labels }) => [
-      // A sign means a change of the gauge, so one below 0 is set from there.
+      // A signed value means a delta, so reset the gauge to 0 before sending a negative value.
       ...(value < 0 ? [line(ofHost(name), '0|g', labels)] : []),
       line(ofHost(name), `${value}|g`, labels),
     ]),
@@ -58,7 +56,7 @@ function statsdLines(figures: IntervalFigures, { dialect, tags, hostname }: Stat
   ]
 }
 
-/** Sends the figures of each interval over UDP, which nobody acknowledges. */
+/** Sends each interval's metrics over UDP, without acknowledgment. */
 export class StatsdSink {
   readonly #target: StatsdTarget
   readonly #onFault: (error: Error) => void
@@ -69,8 +67,8 @@ export class StatsdSink {
   #isClosed = false
 
   /**
-   * @param onFault told of what the system refuses to send: a name that is not found, a network that is away
-   * @param findAddress looks up the host
+   * @param onFault called on send errors, such as an unknown host or an unreachable network
+   * @param findAddress resolves the host
    */
   constructor(target: StatsdTarget, onFault: (error: Error) => void, findAddress = lookUpOne) {
     this.#target = target
@@ -83,8 +81,8 @@ export class StatsdSink {
   }
 
   /**
-   * Sends an interval, unless the host is still being searched for the one before: a name server that does not answer
-   * holds up each search for seconds, and with it those of all others in this process.
+   * Sends an interval, unless the previous DNS lookup is still pending. With an unresponsive name server, each lookup
+   * blocks for seconds and delays all other lookups in this process.
    */
   send(figures: IntervalFigures): void {
     if (this.#isSearching) return
@@ -109,7 +107,7 @@ export class StatsdSink {
   }
 }
 
-/** As many lines in each as fit. */
+/** Packs as many lines as fit into each packet. */
 function packets(lines: readonly string[]): readonly string[] {
   const all: string[] = []
   let packet = ''

@@ -1,19 +1,21 @@
-/** Severity in rising order. */
+/** In ascending order of severity. */
 export type LogLevel = 'trace' | 'debug' | 'info' | 'warn' | 'error'
 
 /**
- * A part's logger. Warnings and errors have a fixed message with the variables as fields, so that they can be counted.
- * A function either handles an error or returns it; it never logs and rethrows. Durations in seconds.
+ * A component's logger. Warnings and errors use a fixed message with variables as fields, so they can be counted. A
+ * function either handles an error or returns it; it never logs and rethrows. Durations are in seconds.
  */
 export interface Logger {
-  /** Whether debug lines are written anywhere. Code that would log thousands of lines a second asks this first. */
+  /**
+   * Whether debug lines are written anywhere. Check this first in code that would log thousands of lines per second.
+   */
   readonly takesDebug: boolean
   trace(message: string, fields?: Readonly<Record<string, unknown>>): void
   debug(message: string, fields?: Readonly<Record<string, unknown>>): void
   info(message: string, fields?: Readonly<Record<string, unknown>>): void
   warn(message: string, fields?: Readonly<Record<string, unknown>>): void
   error(message: string, fields?: Readonly<Record<string, unknown>>): void
-  /** A logger whose lines carry the part's name: `log.child('dns')`. */
+  /** Returns a logger that adds the component's name: `log.child('dns')`. */
   child(part: string): Logger
 }
 
@@ -24,23 +26,23 @@ export interface LogLine {
   readonly json: string
 }
 
-/** The log of the process: levels can change while it runs, and others can listen in. */
+/** The process log. Supports level changes at runtime and subscribers. */
 export interface LogHub {
   readonly root: Logger
   setLevel(level: LogLevel): void
   /**
-   * Lines from now on, at `level` or above, whatever the log's own level. A slow listener loses lines and is told how
-   * many.
+   * Subscribes to future lines at `level` or above, regardless of the log's own level. A slow listener loses lines and
+   * is told how many.
    */
   subscribe(level: LogLevel, on: (line: LogLine) => void): { close(): void }
   close(): Promise<void>
 }
 
-/** A number that only rises. */
+/** A value that only increases. */
 export interface Counter {
   add(by?: number): void
 }
-/** A number that is what it is. */
+/** A value that can go up and down. */
 export interface Gauge {
   set(value: number): void
 }
@@ -49,7 +51,7 @@ export interface Distribution {
   observe(value: number): void
 }
 
-/** Figures of one metric by the values of a label, asked for at each collection. */
+/** A metric's values by label value, read at each collection. */
 export interface Labelled {
   readonly label: string
   readonly read: () => Readonly<Record<string, number>>
@@ -57,20 +59,20 @@ export interface Labelled {
 
 /** Metrics registry: Prometheus text and Consul's JSON from one set of instruments. Names are dotted: `dns.queries`. */
 export interface Metrics {
-  /** `read`, when given, is asked at each collection, and what is added here does not count. */
+  /** If given, `read` supplies the value at each collection, and `add` is ignored. */
   counter(name: string, help: string, read?: () => number): Counter
-  /** `read`, when given, is asked at each collection. NaN: there is no figure now, and none is shown. */
+  /** If given, `read` supplies the value at each collection. NaN omits the metric. */
   gauge(name: string, help: string, read?: () => number): Gauge
-  /** A gauge with a figure for each value of a label. */
+  /** Registers a gauge with one value per label value. */
   gauges(name: string, help: string, labelled: Labelled): void
   /**
-   * Seconds that something takes.
-   * @param atOnce how many there were besides that took no time worth measuring, asked for at each collection
+   * Registers a distribution of durations in seconds.
+   * @param atOnce returns the number of additional events that were too fast to measure; read at each collection
    */
   distribution(name: string, help: string, atOnce?: () => number): Distribution
-  /** Text format 0.0.4. */
+  /** Prometheus text format 0.0.4. */
   prometheus(extra?: readonly InfoGauge[]): Promise<string>
-  /** `{Timestamp,Gauges,Points,Counters,Samples}` as `/v1/agent/metrics` shows it. */
+  /** Returns `{Timestamp,Gauges,Points,Counters,Samples}` for `/v1/agent/metrics`. */
   json(extra?: readonly InfoGauge[]): Promise<Readonly<Record<string, unknown>>>
 }
 

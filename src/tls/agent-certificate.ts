@@ -2,34 +2,37 @@ import { randomBytes, type KeyObject } from 'node:crypto'
 import { createCertificate, type Issuer } from './certificate.js'
 import { newKey } from './new-key.js'
 
-/** Whose a certificate is. None of it decides about anything: the authority that signed does. */
+/** The subject of a certificate. It is informational; only the signing CA determines access. */
 export interface AgentNames {
   readonly node: string
   readonly nodeId: string
   readonly datacenter: string
-  /** IP addresses that the agent is reached at. */
+  /** The agent's IP addresses. */
   readonly addresses: readonly string[]
 }
 
-/** A certificate and its key, PEM. */
+/** A certificate and its key in PEM. */
 export interface AgentCertificate {
   readonly cert: string
   readonly key: string
-  /** When there should be another one, in wall-clock milliseconds: long before the end, for clocks that are ahead. */
+  /** When to renew, in wall-clock milliseconds. Well before expiry, to allow for peers whose clocks are ahead. */
   readonly renewAt: number
 }
 
 const hour = 3_600_000
 /**
- * Of an agent's certificate. Whose clock is wrong by up to a day, as with a wrong time zone, is still understood: by
- * those behind since it begins earlier, by those ahead since it is renewed in time.
+ * Tolerates clock errors of up to a day, as from a wrong time zone: backdating covers clocks that are behind, and early
+ * renewal covers those that are ahead.
  */
 const validity = { before: 24 * hour, after: 72 * hour, renew: 24 * hour } as const
 
-/** Most characters of a common name in RFC 5280. */
+/** Maximum common name length in RFC 5280. */
 const maxCommonName = 64
 
-/** Makes a new key and a certificate of it, for both ends of a connection. @param now wall-clock milliseconds */
+/**
+ * Creates a key and a certificate for both client and server use.
+ * @param now wall-clock milliseconds
+ */
 export function createAgentCertificate(issuer: Issuer, names: AgentNames, now: number): AgentCertificate {
   const privateKey = newKey('ed25519')
   const cert = signAgentCertificate(issuer, names, privateKey, now)
@@ -37,7 +40,10 @@ export function createAgentCertificate(issuer: Issuer, names: AgentNames, now: n
   return { cert, key, renewAt: now + validity.renew }
 }
 
-/** Makes the certificate alone, PEM, for a key that may be another agent's. @param now wall-clock milliseconds */
+/**
+ * Signs a PEM certificate for an existing key, which may be another agent's.
+ * @param now wall-clock milliseconds
+ */
 export const signAgentCertificate = (
   issuer: Issuer,
   { node, nodeId, datacenter, addresses }: AgentNames,

@@ -4,36 +4,36 @@ import type { HandshakeOptions } from './kept-certificates.js'
 import type { Keyring } from './keyring.js'
 
 /**
- * How an agent proves itself to other agents, and they to it. Whoever begins a handshake asks for {@link options} or
- * {@link context} anew: certificates are renewed with that.
+ * Mutual authentication between agents. Call {@link options} or {@link context} for every handshake, since that is what
+ * renews certificates.
  */
 export interface AgentIdentity {
-  /** The encryption keys, which may be changed while the agent runs; undefined where it has none. */
+  /** The encryption keys, which can change at runtime; undefined if there are none. */
   readonly keyring: Keyring | undefined
-  /** Whether connections in the clear are refused. */
+  /** Whether plaintext connections are rejected. */
   readonly verifyIncoming: boolean
-  /** Whether calls are made over TLS. */
+  /** Whether outgoing RPCs use TLS. */
   readonly verifyOutgoing: boolean
-  /** The name that calls ask for, where the called agent has to choose between its certificates by it. */
+  /** The SNI name to send, if the peer uses it to select a certificate. */
   readonly callsFor?: string | undefined
-  /** Called when the servers change their keys, where its certificate comes from these and it has none itself. */
+  /** Called when the servers change their keys, on an agent that has no keys and gets its certificate from them. */
   readonly keysChanged?: (() => void) | undefined
   /**
-   * Called before a connection to an address is made, which has to wait for what it gives: an agent may have to ask for
+   * Called before connecting to an address. The connection must wait for the result, since the agent may need to fetch
    * a certificate first.
    */
   readonly prepare?: (address: string) => Promise<void> | undefined
   /**
-   * What a connection is taken with: the same object until there is another. It lets every handshake come to its end:
-   * {@link peerOf} has to be asked before anything is read or written.
+   * Returns the TLS options for incoming connections; the same object until they change. They let every handshake
+   * complete, so call {@link peerOf} before reading or writing.
    */
   options(trusted: Trusted): HandshakeOptions
-  /** What a call is made with; {@link peerOf} has to be asked as well. */
+  /** Returns the TLS context for outgoing connections. These also require {@link peerOf}. */
   context(trusted: Trusted): SecureContext
   /**
-   * Who is at the other end of a connection whose handshake is done; undefined for a caller that showed nothing, where
-   * callers in the clear are taken too.
-   * @throws MusterError PEER_... that says why it is not taken; the connection has to be closed then
+   * Verifies the peer after the handshake. Returns undefined for a caller without a certificate if plaintext callers
+   * are accepted too.
+   * @throws MusterError PEER_... with the reason for rejection; the connection must then be closed
    */
   peerOf(socket: TLSSocket, trusted: Trusted, end: 'caller' | 'called'): Peer | undefined
 }

@@ -2,25 +2,24 @@ import { createHash, createPublicKey, sign, type KeyObject } from 'node:crypto'
 import { parseAddress } from '../common/address-bytes.js'
 import { bits, context, integer, namedBits, octets, oid, sequence, setOf, time, truth, utf8 } from './der.js'
 
-/** The names that a certificate is for. */
+/** Subject alternative names. */
 export interface AlternativeNames {
   readonly dns?: readonly string[]
   readonly ip?: readonly string[]
   readonly uri?: readonly string[]
 }
 
-/** Whose a certificate is: what stands under its signature as the issuer, and the key that signs. */
+/** The issuer name and signing key of a CA. */
 export interface Issuer {
-  /** The encoded name, from the authority's own certificate. */
+  /** The encoded subject of the CA's certificate. */
   readonly name: Uint8Array
   readonly keyId: Uint8Array
   readonly key: KeyObject
 }
 
-/** What a certificate says. */
 export interface CertificateContent {
   readonly commonName: string
-  /** The key that it is for; of a private key its public part. */
+  /** The subject key. For a private key, its public part is used. */
   readonly key: KeyObject
   /** A positive number. */
   readonly serial: Uint8Array
@@ -30,11 +29,11 @@ export interface CertificateContent {
   readonly kind: 'authority' | 'end'
   readonly names?: AlternativeNames
   readonly purposes?: readonly ('server' | 'client')[]
-  /** Of an authority: it may speak for names below these alone. */
+  /** Name constraints for a CA: it may issue only for names under these domains. */
   readonly permittedDomains?: readonly string[]
-  /** Not given: it is signed by its own key. */
+  /** Absent for a self-signed certificate. */
   readonly issuer?: Issuer
-  /** That of the same content, made before: whoever has it needs no private key to write the certificate again. */
+  /** A precomputed signature of the same content, which allows rebuilding the certificate without the private key. */
   readonly signature?: Uint8Array
 }
 
@@ -56,16 +55,16 @@ const extensions = {
 
 const purposeIds = { server: '1.3.6.1.5.5.7.3.1', client: '1.3.6.1.5.5.7.3.2' } as const
 
-/** Bits of the extension keyUsage. */
+/** Bits of the keyUsage extension. */
 const usages = { digitalSignature: 0, keyEncipherment: 2, keyCertSign: 5, crlSign: 6 } as const
 
-/** Tags of the kinds of names in RFC 5280. */
+/** GeneralName tags from RFC 5280. */
 const nameTags = { dns: 2, uri: 6, ip: 7 } as const
 
 /**
- * Writes and signs a certificate (X.509 version 3) and gives it as PEM. With keys whose signatures hold no random part
- * (Ed25519, RSA) the same content gives the same bytes.
- * @throws TypeError for a signing key of another kind than EC P-256, Ed25519 or RSA
+ * Creates a signed X.509 v3 certificate in PEM. With deterministic signatures (Ed25519, RSA), the same content yields
+ * the same bytes.
+ * @throws TypeError if the signing key is not EC P-256, Ed25519 or RSA
  */
 export function createCertificate(content: CertificateContent): string {
   const { commonName, key, issuer } = content
@@ -90,10 +89,10 @@ export function createCertificate(content: CertificateContent): string {
   return pem('CERTIFICATE', sequence(body, algorithmId, bits(signature)))
 }
 
-/** The id of a key by which certificates refer to it: SHA-256 over the public key as certificates hold it. */
+/** The key identifier: SHA-256 of the SubjectPublicKeyInfo. */
 export const keyIdOf = (key: KeyObject): Buffer => createHash('sha256').update(publicInfo(key)).digest()
 
-/** A name that consists of a common name, encoded. */
+/** Encodes a distinguished name that has only a common name. */
 const commonNameOf = (text: string): Buffer => sequence(setOf(sequence(oid('2.5.4.3'), utf8(text))))
 
 function algorithmOf(key: KeyObject): (typeof algorithms)[keyof typeof algorithms] {

@@ -9,38 +9,37 @@ import type { HandshakeOptions } from './kept-certificates.js'
 import type { Keyring, Keys } from './keyring.js'
 import { refusal } from './peer-refusal.js'
 
-/** What an agent shows that it is. */
+/** The role that an agent authenticates as. */
 export type AgentKind = 'server' | 'client'
 
-/** Whose certificates are taken: those of this datacenter's servers alone, of servers anywhere, or of all agents. */
+/** Whose certificates to accept: this datacenter's servers, servers of any datacenter, or all agents. */
 export type Trusted = 'servers' | 'remote-servers' | 'agents'
 
-/** What an agent showed in a handshake. An applicant showed nothing: it may ask for a certificate, and nothing else. */
+/** A peer's identity from the handshake. An applicant presented no certificate and may only request one. */
 export interface Peer {
   readonly kind: AgentKind | 'applicant'
-  /** {@link EncryptionKey.id} of the key that its certificate comes from; '' for one from files. */
+  /** The {@link EncryptionKey.id} that its certificate derives from; '' for a file-based certificate. */
   readonly key: string
-  /** Whether that is certain: without `verify_server_hostname` every certificate from files passes for a server's. */
+  /** Whether `kind` is verified. Without `verify_server_hostname`, any file-based certificate passes as a server's. */
   readonly proven: boolean
 }
 
-/** What an agent is known by to the others of its cluster. */
 export interface ClusterIdentityParts {
   readonly keyring: Keyring
-  /** Whether it shows that it is a server, which takes a full key. */
+  /** Authenticating as a server requires a full key. */
   readonly kind: AgentKind
   readonly names: AgentNames
-  /** Whether connections in the clear are refused. */
+  /** Whether plaintext connections are rejected. */
   readonly verifyIncoming: boolean
-  /** Whether calls are made over TLS. */
+  /** Whether outgoing RPCs use TLS. */
   readonly verifyOutgoing: boolean
   /** Wall-clock milliseconds. */
   readonly now: () => number
 }
 
 /**
- * How an agent proves itself to the others of its cluster, and they to it. Whoever begins a handshake asks for
- * {@link options} or {@link context}, which renew the agent's certificate in time.
+ * Mutual authentication between agents, based on the encryption key. Call {@link options} or {@link context} for every
+ * handshake; they renew the agent's certificate when it is due.
  */
 export class ClusterIdentity {
   readonly #parts: ClusterIdentityParts
@@ -58,7 +57,7 @@ export class ClusterIdentity {
     })
   }
 
-  /** Its keys, which may be changed while it runs. */
+  /** The keys can change at runtime. */
   get keyring(): Keyring {
     return this.#parts.keyring
   }
@@ -76,8 +75,8 @@ export class ClusterIdentity {
   }
 
   /**
-   * What a handshake is done with: the same object until there is another. It lets every handshake come to its end:
-   * {@link peerOf} has to be asked before anything is read or written.
+   * Returns the TLS options; the same object until they change. They let every handshake complete, so call
+   * {@link peerOf} before reading or writing.
    */
   options(trusted: Trusted): HandshakeOptions {
     if (this.#own === undefined || this.#parts.now() >= this.#own.renewAt) this.#renew()
@@ -99,7 +98,7 @@ export class ClusterIdentity {
     return options
   }
 
-  /** The same, ready for calls. */
+  /** Like {@link options}, as a context for outgoing connections. */
   context(trusted: Trusted): SecureContext {
     const options = this.options(trusted)
     const known = this.#contexts.get(trusted)
@@ -110,19 +109,20 @@ export class ClusterIdentity {
   }
 
   /**
-   * Who is at the other end of a connection whose handshake is done.
-   * @throws MusterError PEER_... that says why it is not taken; the connection has to be closed then
+   * Verifies the peer after the handshake.
+   * @throws MusterError PEER_... with the reason for rejection; the connection must then be closed
    */
   peerOf(socket: TLSSocket): Peer {
     return this.judge(socket, socket.getPeerX509Certificate())
   }
 
   /**
-   * The same of a certificate that was taken from the connection before: of a called agent Node.js gives it once.
+   * Like {@link peerOf}, for a certificate that was already retrieved. On outgoing connections Node.js returns it only
+   * once.
    * @throws MusterError PEER_...
    */
   judge(socket: Pick<TLSSocket, 'authorized' | 'authorizationError'>, certificate: X509Certificate | undefined): Peer {
-    // The authority may have signed others that sign: what they sign is nobody's.
+    // Require a direct signature by the CA; certificates from intermediate CAs are not accepted.
     const signer = certificate && this.#authorities.find(({ publicKey }) => certificate.verify(publicKey))
     if (socket.authorized && signer !== undefined) return { kind: signer.kind, key: signer.key, proven: true }
     throw this.#refusal(

@@ -1,6 +1,6 @@
 /*
- * Writes ASN.1 in its distinguished encoding (DER), as far as certificates need it. One value has one encoding only, so
- * that whoever writes the same certificate writes the same bytes.
+ * Encodes the subset of ASN.1 DER that certificates need. Each value has exactly one encoding, so the same certificate
+ * always yields the same bytes.
  */
 
 /** Tags of ITU-T X.690. */
@@ -31,28 +31,28 @@ export const octets = (bytes: Uint8Array): Buffer => tagged(tags.octets, bytes)
 export const utf8 = (text: string): Buffer => tagged(tags.utf8, Buffer.from(text))
 export const truth: Buffer = tagged(tags.boolean, Buffer.from([0xff]))
 
-/** A context-specific tag: `constructed` ones hold values, others bytes. */
+/** A context-specific tag. A `constructed` one holds encoded values; others hold raw bytes. */
 export const context = (number: number, content: Uint8Array, constructed = false): Buffer =>
   tagged((constructed ? 0xa0 : 0x80) | number, content)
 
-/** A number that is not negative, from its bytes. */
+/** Encodes a non-negative integer from big-endian bytes. */
 export function integer(bytes: Uint8Array): Buffer {
   const first = bytes.findIndex(byte => byte !== 0)
   const short = first < 0 ? Buffer.alloc(1) : Buffer.from(bytes.subarray(first))
-  // A first bit that is set would make it negative.
+  // A set high bit would make it negative.
   return (short[0] ?? 0) < 0x80 ? tagged(tags.integer, short) : tagged(tags.integer, Buffer.alloc(1), short)
 }
 
-/** Whole bytes as a string of bits. */
+/** Encodes whole bytes as a BIT STRING. */
 export const bits = (bytes: Uint8Array): Buffer => tagged(tags.bits, Buffer.alloc(1), bytes)
 
-/** Named bits, numbered from 0: those at the end that are not set are left out. */
+/** Encodes named bits, numbered from 0, omitting trailing zero bits. */
 export function namedBits(...numbers: readonly number[]): Buffer {
   const value = numbers.reduce((byte, number) => byte | (0x80 >> number), 0)
   return tagged(tags.bits, Buffer.from([7 - Math.max(...numbers), value]))
 }
 
-/** An object identifier from its dotted form. */
+/** Encodes an object identifier from its dotted form. */
 export function oid(dotted: string): Buffer {
   const [first = 0, second = 0, ...rest] = dotted.split('.').map(Number)
   return tagged(tags.oid, Buffer.from([first * 40 + second, ...rest.flatMap(base128)]))
@@ -64,7 +64,7 @@ function base128(number: number): readonly number[] {
   return bytes
 }
 
-/** A moment to the second, in the form that certificates must have it: of two digits for years up to 2049. */
+/** Encodes a time to the second. Certificates require UTCTime through 2049 and GeneralizedTime after that. */
 export function time(milliseconds: number): Buffer {
   const text = `${new Date(milliseconds).toISOString().slice(0, 19).replace(/[-:T]/g, '')}Z`
   return text < '2050'
@@ -76,11 +76,11 @@ export function time(milliseconds: number): Buffer {
 export interface Value {
   readonly tag: number
   readonly content: Buffer
-  /** With tag and length. */
+  /** Includes the tag and length. */
   readonly whole: Buffer
 }
 
-/** The values that stand one after the other in some bytes. Only for what a parser has found to be right before. */
+/** Splits bytes into consecutive values. Use only on input that a real parser has already validated. */
 export function valuesIn(bytes: Buffer): readonly Value[] {
   const values: Value[] = []
   for (let at = 0; at < bytes.length;) {

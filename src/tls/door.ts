@@ -2,29 +2,28 @@ import type { Socket } from 'node:net'
 import { createServer, type Server, type TLSSocket } from 'node:tls'
 import type { HandshakeOptions, KeptCertificates } from './kept-certificates.js'
 
-/** What stands behind a port that takes TLS. */
 export interface DoorParts {
   readonly certificates: Pick<KeptCertificates, 'options'>
-  /** Milliseconds that a client has for its first byte, and again for its handshake. */
+  /** Timeout for the first byte, and again for the handshake, in milliseconds. */
   readonly handshakeMs: number
-  /** Given each connection whose handshake is done. */
+  /** Receives each connection after its handshake. */
   readonly enter: (socket: TLSSocket) => void
-  /** Given connections that begin with anything but TLS, and their first bytes, which they have still to give. */
+  /** Receives non-TLS connections and their first bytes, which remain readable from the socket. */
   readonly clearText: (socket: Socket, first: Buffer) => void
-  /** Told of handshakes that failed. `reason`: OpenSSL's or Node's words or code. */
+  /** Called for failed handshakes. `reason` is the code or message from OpenSSL or Node. */
   readonly failed: (reason: string, client: string) => void
 }
 
-/** The first byte of every TLS connection: a record of a handshake. */
+/** The handshake record type, which is the first byte of every TLS connection. */
 const handshakeRecord = 0x16
 
 /**
- * Turns plain connections into TLS ones. The first byte tells what a client speaks, so that one that does not speak TLS
- * can be told so, and certificates are looked at anew for each handshake.
+ * Upgrades accepted connections to TLS. Sniffs the first byte so that plaintext clients can get a useful error, and
+ * checks for new certificates on each handshake.
  */
 export class TlsDoor {
   readonly #parts: DoorParts
-  /** Connections that have said nothing yet. */
+  /** Connections that have not sent anything yet. */
   readonly #silent = new Set<Socket>()
   #server: { readonly options: HandshakeOptions; readonly tls: Server } | undefined
 
@@ -32,9 +31,9 @@ export class TlsDoor {
     this.#parts = parts
   }
 
-  /** Takes a connection that was just accepted. */
+  /** Handles a newly accepted connection. */
   take(socket: Socket): void {
-    // HTTP servers leave connections half open. With TLS nothing would end one whose client has gone in its handshake.
+    // HTTP servers allow half-open connections. With TLS, one whose client left during the handshake would never close.
     socket.allowHalfOpen = false
     this.#silent.add(socket)
     socket.setTimeout(this.#parts.handshakeMs, () => {
@@ -55,18 +54,21 @@ export class TlsDoor {
       }
       socket.setTimeout(0)
       socket.unshift(first)
-      // The server takes connections that it did not accept itself by this event, as its documentation says.
+      // Emitting this event is the documented way to inject a connection into a server.
       if (first[0] === handshakeRecord) this.#current().emit('connection', socket)
       else this.#parts.clearText(socket, first)
     })
   }
 
-  /** Ends the connections that have said nothing yet, which a server that closes would wait for. */
+  /** Closes the connections that have not sent anything yet, which would block the server's shutdown. */
   close(): void {
     for (const socket of this.#silent) socket.destroy()
   }
 
-  /** A server of the newest certificates. Sessions of an earlier one are not resumed: clients show theirs again. */
+  /**
+   * Returns a TLS server with the latest certificates. Sessions of the previous one are not resumed, so clients
+   * authenticate again.
+   */
   #current(): Server {
     const { certificates, handshakeMs } = this.#parts
     const { options } = certificates
@@ -80,10 +82,10 @@ export class TlsDoor {
       this.#parts.enter,
     )
     tls.on('tlsClientError', (error: NodeJS.ErrnoException, socket: TLSSocket) => {
-      // Where the client's certificate is the reason, the error says only that the connection has ended.
+      // For a rejected client certificate, the error reports only that the connection closed.
       const reason = socket.authorizationError?.toString() ?? error.code ?? error.message
       this.#parts.failed(reason, socket.remoteAddress ?? '')
-      // One that took too long is still open.
+      // A connection that timed out is still open.
       socket.destroy()
     })
     this.#server = { options, tls }

@@ -5,41 +5,41 @@ import { createCertificate, type Issuer } from './certificate.js'
 import { readIssuer } from './issuer.js'
 
 /**
- * What an agent is known by, and knows others by: two authorities, which every holder of the key makes the same, byte
- * for byte. docs/transport-security.md has the format.
+ * Two CAs that every holder of the key derives identically, byte for byte. docs/transport-security.md specifies the
+ * format.
  */
 export interface EncryptionKey {
-  /** As it stands in `encrypt`. A secret: never logged. */
+  /** The value of `encrypt`. Secret; never logged. */
   readonly text: string
-  /** Tells keys apart in logs and names of certificates, and tells nothing of the key: eight hexadecimal digits. */
+  /** Eight hexadecimal digits that identify the key in logs and certificate names without revealing it. */
   readonly id: string
-  /** Of servers. Holders of a join key know it, and can sign nothing with it. */
+  /** The CA for servers. A join key can verify it but not sign with it. */
   readonly servers: { readonly certificate: string; readonly issuer: Issuer | undefined }
-  /** Of client agents. */
+  /** The CA for client agents. */
   readonly members: { readonly certificate: string; readonly issuer: Issuer }
-  /** What a client agent can be given instead: it proves client agents with it, and no servers. */
+  /** A restricted key for client agents, which cannot authenticate a server. */
   readonly joinKey: string
 }
 
-/** What all join keys begin with, and no other key can. */
+/** The prefix of join keys. No other key can start with it. */
 const joinPrefix = 'join1_'
 const salt = 'muster transport security 1'
-/** Bytes of the parts of a join key: the members' seed, and the servers' public key and signature under their name. */
+/** Sizes in bytes of a join key's parts: the members' seed, and the server CA's public key and self-signature. */
 const joinParts = { seed: 32, publicKey: 32, signature: 64 } as const
 const joinLength = joinParts.seed + joinParts.publicKey + joinParts.signature
 
-/** What stands before the 32 bytes of an Ed25519 key in PKCS #8 and in a certificate (RFC 8410). */
+/** The DER prefixes of a raw 32-byte Ed25519 key in PKCS #8 and SPKI (RFC 8410). */
 const before = {
   private: Buffer.from('302e020100300506032b657004220420', 'hex'),
   public: Buffer.from('302a300506032b6570032100', 'hex'),
 } as const
 
-/** 9999-12-31T23:59:59Z, with which RFC 5280 says that there is no end. */
+/** 9999-12-31T23:59:59Z, which means no expiry in RFC 5280. */
 const noEnd = Date.UTC(9999, 11, 31, 23, 59, 59)
 
 /**
- * Makes the authorities of a key: of 16, 24 or 32 bytes in base64, or of a join key.
- * @throws MusterError ENCRYPT_KEY_SIZE for a key of another size, ENCRYPT_KEY for any other text
+ * Derives the CAs from a base64 key of 16, 24 or 32 bytes, or from a join key.
+ * @throws MusterError ENCRYPT_KEY_SIZE for a key of another size, ENCRYPT_KEY for any other invalid string
  */
 export const readEncryptionKey = (text: string): EncryptionKey =>
   text.startsWith(joinPrefix) ? ofJoinKey(text) : ofFullKey(text)
@@ -75,7 +75,7 @@ function ofJoinKey(text: string): EncryptionKey {
   const serversKey = publicKey(bytes.subarray(joinParts.seed, signatureAt))
   const id = idOf(serversKey, membersKey)
   const servers = authority('servers', id, serversKey, bytes.subarray(signatureAt))
-  // The id in the signed name comes from both keys, so that one wrong letter anywhere is found here.
+  // The ID in the signed name derives from both keys, so this detects a wrong character anywhere.
   if (!new X509Certificate(servers).verify(serversKey)) throw damaged()
   const members = authority('members', id, membersKey)
   return {

@@ -11,15 +11,14 @@ import type { HandshakeOptions, KeptCertificates } from './kept-certificates.js'
 import type { Keyring } from './keyring.js'
 import { refusal } from './peer-refusal.js'
 
-/** What an agent with certificates from files is known by. */
 export interface FileIdentityParts {
   readonly files: Pick<KeptCertificates, 'options'>
-  /** What it can prove by its encryption key, or by that of the servers, where it has one. */
+  /** The identity derived from this agent's or the servers' encryption key, if any. */
   readonly byKey: KeyIdentity | undefined
   readonly rules: Pick<AgentTls, 'verifyIncoming' | 'verifyOutgoing' | 'verifyServerHostname'>
   /**
-   * `tls`: it proves itself by the certificate of its key, whatever its files hold. With either of the two other client
-   * agents may do so too, where callers have to show a certificate.
+   * With `tls`, the agent presents its key-derived certificate regardless of its files. Either flag lets other client
+   * agents do the same where a client certificate is required.
    */
   readonly autoEncrypt: { readonly tls: boolean; readonly allowTls: boolean }
   readonly datacenter: string
@@ -27,8 +26,8 @@ export interface FileIdentityParts {
 }
 
 /**
- * How an agent proves itself with certificates that people gave it, and others to it. Agents that prove themselves by
- * an encryption key are taken beside those with files, as far as the rules let them.
+ * Mutual authentication with operator-provided certificates. Also accepts agents that authenticate with an encryption
+ * key, where the rules allow it.
  */
 export class FileIdentity implements AgentIdentity {
   readonly #parts: FileIdentityParts
@@ -52,7 +51,7 @@ export class FileIdentity implements AgentIdentity {
     return this.#callsByFiles || this.#parts.byKey?.verifyOutgoing === true
   }
 
-  /** Agents that have a key as well show what comes from that to whoever asks for no name. */
+  /** An agent that also has a key presents its key-derived certificate to callers that send no SNI name. */
   get callsFor(): string | undefined {
     const { datacenter, domain } = this.#parts
     return this.#callsByFiles ? `server.${datacenter}.${domain}` : undefined
@@ -77,7 +76,7 @@ export class FileIdentity implements AgentIdentity {
     return remembered(this.#calling, trusted, sources, () =>
       createSecureContext({
         ...this.#own(sources),
-        // Nobody is a server by an encryption key here: client agents may have it as well.
+        // An encryption key does not prove a server here, since client agents may have it too.
         ca: [...authorities(sources.files), ...(trusted === 'agents' ? authorities(sources.byKey) : [])],
       }),
     )
@@ -131,13 +130,13 @@ export class FileIdentity implements AgentIdentity {
     }
   }
 
-  /** The certificate that it shows to who has files, and how it does TLS with them. */
+  /** Returns the certificate and TLS options to use with peers that have file-based certificates. */
   #own({ files, byKey }: Sources): HandshakeOptions {
     const isByKey = byKey !== undefined && (files.cert === undefined || this.#parts.autoEncrypt.tls)
     return isByKey ? { ...files, cert: byKey.cert, key: byKey.key } : files
   }
 
-  /** An agent that showed the certificate of its key. */
+  /** Verifies a peer that presented a key-derived certificate. */
   #peerByKey(trusted: Trusted, end: 'caller' | 'called', judge: () => Peer): Peer {
     const { rules, autoEncrypt } = this.#parts
     const demandsFiles = end === 'called' ? this.#callsByFiles : rules.verifyIncoming
@@ -147,7 +146,7 @@ export class FileIdentity implements AgentIdentity {
     throw keyAlone()
   }
 
-  /** Whether a certificate is one of a server, by its name. */
+  /** Whether the certificate has a server name. */
   #isServer(certificate: X509Certificate, trusted: Trusted): boolean {
     const { datacenter, domain } = this.#parts
     const datacenters = trusted === 'remote-servers' ? datacentersIn(certificate, domain) : [datacenter]
@@ -167,7 +166,7 @@ interface Sources {
   readonly byKey: HandshakeOptions | undefined
 }
 
-/** Something that was made from certificates, which is good as long as these are. */
+/** A cached value, valid while its source certificates are unchanged. */
 interface Made<T> {
   readonly from: Sources
   readonly value: T
@@ -181,12 +180,14 @@ function remembered<T>(made: Map<Trusted, Made<T>>, trusted: Trusted, from: Sour
   return value
 }
 
-/** Those that were named. Where none are, nobody is trusted: the machine's would vouch for half of the world. */
+/**
+ * Returns only the configured CAs. Never falls back to the system's, which would trust any publicly issued certificate.
+ */
 const authorities = (options: HandshakeOptions | undefined): readonly string[] => [options?.ca ?? []].flat().map(String)
 
 const isOfKey = ({ issuer }: X509Certificate): boolean => /^CN=muster (?:servers|members) [0-9a-f]{8}$/.test(issuer)
 
-/** Datacenters of which a certificate may be that of a server; whether it is has still to be checked. */
+/** Returns the candidate datacenters in a certificate's names. The caller must still verify the server name. */
 const datacentersIn = ({ subjectAltName = '' }: X509Certificate, domain: string): readonly string[] =>
   [...subjectAltName.matchAll(/DNS:[^.,]+\.([^.,]+)\.([^,]+)/g)]
     .filter(([, , rest]) => rest?.toLowerCase() === domain)

@@ -7,7 +7,7 @@ import type { ClusterIdentity, Peer } from './cluster-identity.js'
 import type { HandshakeOptions } from './kept-certificates.js'
 import { refusal } from './peer-refusal.js'
 
-/** A certificate that a server gave a client agent, and the authorities that its cluster's agents are known by. PEM. */
+/** A certificate that a server issued to a client agent, and the cluster's CAs, in PEM. */
 export interface HandedCertificate {
   readonly cert: string
   readonly key: string
@@ -15,17 +15,20 @@ export interface HandedCertificate {
   readonly members: string
 }
 
-/** What an agent can prove, and judge, by certificates that come from an encryption key. */
+/** An identity whose certificates derive from an encryption key. */
 export type KeyIdentity = Pick<ClusterIdentity, 'verifyIncoming' | 'verifyOutgoing' | 'options' | 'context' | 'judge'>
   & Pick<AgentIdentity, 'keyring' | 'prepare' | 'keysChanged'>
 
 /**
- * Milliseconds after which there should be another certificate, which is good for days, and the same after the servers
- * have changed their keys: by then all of them have.
+ * Renewal delays in milliseconds. `usual` is far below the certificate's lifetime of days. `change` follows a key
+ * change, and is long enough for all servers to apply it.
  */
 const renewAfter = { usual: 3_600_000, change: 5000 }
 
-/** How a client agent proves itself that has neither files nor a key: servers hand it a certificate before it calls. */
+/**
+ * The identity of a client agent with neither files nor a key. It fetches a certificate from a server before its first
+ * RPC.
+ */
 export class HandedIdentity implements KeyIdentity {
   readonly keyring = undefined
   readonly verifyIncoming = false
@@ -39,7 +42,7 @@ export class HandedIdentity implements KeyIdentity {
   #fetching: Promise<void> | undefined
 
   /**
-   * @param fetch asks the server at an address for a certificate
+   * @param fetch requests a certificate from the server at an address
    * @param now monotonic milliseconds
    */
   constructor(fetch: (address: string) => Promise<HandedCertificate>, now: () => number) {
@@ -84,7 +87,7 @@ export class HandedIdentity implements KeyIdentity {
       ]
       this.#renewAt = this.#now() + renewAfter.usual
     } catch (error) {
-      // The one that it has is good for longer, and another server may hand out the next.
+      // The current certificate is still valid, and another server may issue the next one.
       if (this.#options.cert !== undefined) return
       throw new MusterError('PEER_NO_CERTIFICATE', `it did not issue a certificate: ${errorMessage(error)}`, {
         cause: error,

@@ -3,12 +3,12 @@ import { MusterError } from '../common/errors.js'
 import { keyIdOf, type Issuer } from './certificate.js'
 import { oid, valuesIn } from './der.js'
 
-/** Where the name of its subject stands in a certificate that names its version, as all of version 3 do. */
+/** Index of the subject in a TBSCertificate with a version field, which all v3 certificates have. */
 const subjectPlace = 5
 
 /**
- * An authority that can sign, from its certificate and its key in PEM.
- * @throws MusterError TLS_AUTHORITY where they cannot be read, are no authority's, or do not belong together
+ * Reads a signing CA from its PEM certificate and key.
+ * @throws MusterError TLS_AUTHORITY if they are unreadable, not a CA's, or do not match
  */
 export function readIssuer(certificate: string, privateKey: string): Issuer {
   const cert = readAs('certificate', () => new X509Certificate(certificate))
@@ -29,7 +29,7 @@ function readAs<Read>(what: string, read: () => Read): Read {
   }
 }
 
-/** The id that an authority gives its own key, from the extensions of its certificate. */
+/** Extracts the subject key identifier from a certificate's extensions. */
 function subjectKeyId(extensions: Buffer | undefined): Buffer | undefined {
   if (extensions === undefined) return undefined
   const wanted = oid('2.5.29.14')

@@ -14,8 +14,8 @@ import { filesBelow, readTlsFiles } from './read-files.js'
 import { systemAuthorities } from './system-authorities.js'
 
 /**
- * What a handshake is done with, as Node.js takes it. Whether clients must show a certificate belongs to it, because
- * they may only be judged by the authorities that were named for that.
+ * Node.js TLS options for a handshake. They include whether client certificates are required, because those must be
+ * verified only against the CAs configured for that purpose.
  */
 export type HandshakeOptions = Readonly<
   Pick<SecureContextOptions, 'ca' | 'cert' | 'key' | 'minVersion' | 'ciphers' | 'honorCipherOrder'>
@@ -25,32 +25,32 @@ export type HandshakeOptions = Readonly<
 type Wanted = TlsSettings & Partial<ListenerTls>
 
 /**
- * The certificates of one listener, or of one kind of calls, as their files are now. Whoever begins a handshake asks
- * for {@link options}, which looks at the files: a renewed certificate is used by the next handshake. Files that cannot
- * be used leave the last good ones in use.
+ * The current certificates of one listener or kind of outgoing call. Read {@link options} for every handshake: it
+ * checks the files, so the next handshake uses a renewed certificate. If the files are invalid, the last good ones stay
+ * in use.
  */
 export class KeptCertificates {
   #settings: Wanted
-  /** How the files looked when they were last read. */
+  /** The files' fingerprint at the last read. */
   #seen: string
   #options: HandshakeOptions
   #context: SecureContext | undefined
   #fault: MusterError | undefined
 
-  /** @throws MusterError with a code of {@link fileFaults}, where the files cannot be used from the start */
+  /** @throws MusterError with a code from {@link tlsFileErrorCodes} if the files are invalid initially */
   constructor(settings: Wanted) {
     this.#settings = settings
     this.#seen = looksOf(settings)
     this.#options = optionsOf(settings)
   }
 
-  /** The newest good ones: the same object until there are others. */
+  /** The latest good options; the same object until they change. */
   get options(): HandshakeOptions {
     this.look()
     return this.#options
   }
 
-  /** From when until when the own certificate is valid, in wall-clock milliseconds; undefined where there is none. */
+  /** The validity period of the own certificate in wall-clock milliseconds; undefined if there is none. */
   get validity(): { readonly from: number; readonly until: number } | undefined {
     const { cert } = this.#options
     if (typeof cert !== 'string') return undefined
@@ -58,7 +58,7 @@ export class KeptCertificates {
     return { from: Date.parse(validFrom), until: Date.parse(validTo) }
   }
 
-  /** The same, ready for calls: these trust the machine's authorities where none are named. */
+  /** The context for outgoing connections. Trusts the system CAs if none are configured. */
   get context(): SecureContext {
     this.look()
     return (this.#context ??= createSecureContext({
@@ -67,18 +67,18 @@ export class KeptCertificates {
     }))
   }
 
-  /** Reads the files again if they look different. Gives what is wrong with them now, if anything is. */
+  /** Rereads the files if they changed. Returns their current error, if any. */
   look(): MusterError | undefined {
     return looksOf(this.#settings) === this.#seen ? this.#fault : this.#read(this.#settings)
   }
 
-  /** Takes over settings and what their files hold now. Where that is bad, all stays as it was, and it is said why. */
+  /** Applies new settings and reads their files. On failure, keeps the previous certificates and returns the error. */
   update(settings: Wanted): MusterError | undefined {
     return isDeepStrictEqual(settings, this.#settings) ? this.look() : this.#read(settings)
   }
 
   #read(settings: Wanted): MusterError | undefined {
-    // Taken first: what is written while the files are read makes them look different the next time.
+    // Fingerprint first, so that a write during the read is detected next time.
     const seen = looksOf(settings)
     try {
       this.#options = optionsOf(settings)
@@ -107,16 +107,16 @@ function optionsOf(settings: Wanted): HandshakeOptions {
   }
 }
 
-/** Those of TLS 1.3. Node.js offers that version only where they are named beside the others. */
+/** Node.js offers TLS 1.3 only if its suites are listed with the others. */
 const newSuites = ['TLS_AES_256_GCM_SHA384', 'TLS_CHACHA20_POLY1305_SHA256', 'TLS_AES_128_GCM_SHA256']
 
 function ciphersOf({ tlsMinVersion, tlsCipherSuites }: TlsSettings): string {
   const suites = tlsCipherSuites.length === 0 ? DEFAULT_CIPHERS : [...newSuites, ...tlsCipherSuites].join(':')
-  // Versions below 1.2 sign with SHA-1, which OpenSSL refuses at its usual level.
+  // Versions below 1.2 sign with SHA-1, which OpenSSL rejects at its default security level.
   return tlsMinVersion === tlsVersions.tls10 || tlsMinVersion === tlsVersions.tls11 ? `${suites}:@SECLEVEL=0` : suites
 }
 
-/** Whatever differs when one of the files has another content. */
+/** Returns a string that changes whenever one of the files does. */
 function looksOf({ caFile, caPath, certFile, keyFile }: TlsFiles): string {
   const authorities = caFile !== '' ? [caFile] : caPath !== '' ? listed(caPath) : []
   return [...authorities, certFile, keyFile].map(lookOf).join()
@@ -126,7 +126,7 @@ const listed = (folder: string): readonly string[] => {
   try {
     return filesBelow(folder)
   } catch {
-    // Reading them says why.
+    // Reading the files reports the error.
     return []
   }
 }

@@ -1,31 +1,30 @@
 import { MusterError } from '../common/errors.js'
 import { readEncryptionKey, type EncryptionKey } from './encryption-key.js'
 
-/** Keys of an agent, the one in use first. */
+/** An agent's keys, primary first. */
 export type Keys = readonly [EncryptionKey, ...EncryptionKey[]]
 
-/** What was done with a key. */
 export type KeyringChange = 'install' | 'use' | 'remove'
 
-/** More are not needed at once: a key is replaced by installing one, using it, and removing the other. */
+/** Rotation needs few keys at once: install the new key, use it, then remove the old one. */
 const maxKeys = 8
 
 /**
- * The keys of an agent: it proves itself with the first, and takes whoever has any of them. All change in one way: what
- * is kept first, then what is in use.
+ * An agent's keys. It authenticates with the primary key and accepts peers that have any of them. Every change is
+ * persisted before it takes effect.
  */
 export class Keyring {
   #keys: Keys
   readonly #keep: (texts: readonly string[]) => void
   readonly #listeners = new Set<(change: KeyringChange) => void>()
 
-  /** @param keep writes the keys down, as `encrypt` has them; what it throws leaves all as it was */
+  /** @param keep persists the keys in `encrypt` format; if it throws, nothing changes */
   constructor(keys: Keys, keep: (texts: readonly string[]) => void) {
     this.#keys = keys
     this.#keep = keep
   }
 
-  /** The same list until there is another. */
+  /** Returns the same array until the keys change. */
   get keys(): Keys {
     return this.#keys
   }
@@ -36,7 +35,7 @@ export class Keyring {
   }
 
   /**
-   * Has another key taken from now on. One that is there already is fine.
+   * Adds an accepted key. Does nothing if it is already installed.
    * @throws MusterError ENCRYPT_KEY, ENCRYPT_KEY_SIZE, KEYRING_FULL
    */
   install(text: string): void {
@@ -50,7 +49,7 @@ export class Keyring {
   }
 
   /**
-   * Has this agent prove itself with a key that it has.
+   * Makes an installed key the primary key.
    * @param id see {@link EncryptionKey.id}
    * @throws MusterError KEYRING_UNKNOWN
    */
@@ -60,7 +59,10 @@ export class Keyring {
     if (key !== this.#keys[0]) this.#set([key, ...this.#keys.filter(one => one !== key)], 'use')
   }
 
-  /** Has a key taken no more. One that is not there is fine. @throws MusterError KEYRING_IN_USE for the one in use */
+  /**
+   * Removes a key. Does nothing if it is not installed.
+   * @throws MusterError KEYRING_IN_USE for the primary key
+   */
   remove(id: string): void {
     const [first, ...others] = this.#keys
     if (first.id === id) throw keyInUse()
@@ -78,7 +80,7 @@ export class Keyring {
   }
 }
 
-/** Why an agent with these keys, the one in use first, would not use or remove one of them. */
+/** Returns the error that an agent with these keys, primary first, would give for a `use` or `remove`. */
 export function keyringRefusal(
   change: Exclude<KeyringChange, 'install'>,
   id: string,
@@ -88,6 +90,6 @@ export function keyringRefusal(
   return keys[0]?.id === id ? keyInUse() : undefined
 }
 
-// Both in Consul's words.
+// Both messages match Consul's.
 const unknownKey = (): MusterError => new MusterError('KEYRING_UNKNOWN', 'Requested key is not in the keyring')
 const keyInUse = (): MusterError => new MusterError('KEYRING_IN_USE', 'Removing the primary key is not allowed')

@@ -6,13 +6,13 @@ import { MusterError, errorCode, errorMessage } from '../common/errors.js'
 import { certificateChain, trustAnchors } from '../common/pem-certificates.js'
 import type { TlsFiles } from '../common/tls-settings.js'
 
-/** Authorities to trust and the own certificate with its key, PEM; undefined where no file is named. */
+/** The trusted CAs and the own certificate and key, in PEM; undefined if not configured. */
 export interface KeyMaterial {
   readonly ca: readonly string[] | undefined
   readonly pair: { readonly cert: string; readonly key: string } | undefined
 }
 
-/** Codes of files that cannot be used, by the setting that names them. */
+/** Maps the error codes for invalid files to the settings that name them. */
 export const fileFaults = {
   TLS_CA_FILE: 'ca_file',
   TLS_CA_PATH: 'ca_path',
@@ -22,7 +22,7 @@ export const fileFaults = {
 
 type FaultCode = keyof typeof fileFaults
 
-/** Makes the error of a file from the reason, which is Consul's to the letter where there is one. */
+/** Creates a file's error from a reason, which matches Consul's exactly where Consul has one. */
 type Fault = (reason: string, options?: { readonly hint?: string; readonly cause?: unknown }) => MusterError
 
 const faultOf =
@@ -31,8 +31,8 @@ const faultOf =
     new MusterError(code, `${before}: ${reason}`, options)
 
 /**
- * Reads the files that settings name. One of certificate and key without the other counts as none, as in Consul.
- * @throws MusterError with a code of {@link fileFaults}
+ * Reads the configured files. As in Consul, a certificate or key without the other is ignored.
+ * @throws MusterError with a code from {@link tlsFileErrorCodes}
  */
 export function readTlsFiles({ caFile, caPath, certFile, keyFile }: TlsFiles): KeyMaterial {
   return {
@@ -42,8 +42,9 @@ export function readTlsFiles({ caFile, caPath, certFile, keyFile }: TlsFiles): K
 }
 
 /**
- * Every file of a folder, those of its folders too. Names with two dots in front are left out: Kubernetes keeps there
- * what the links beside them lead to. @throws the system's error
+ * Lists the files in a directory recursively. Skips names that start with `..`, where Kubernetes stores the targets of
+ * the adjacent symlinks.
+ * @throws the system error
  */
 export const filesBelow = (folder: string): readonly string[] =>
   readdirSync(folder, { withFileTypes: true })
@@ -125,6 +126,6 @@ const reasons: Readonly<Record<string, string>> = {
   ENOTDIR: 'not a directory',
 }
 
-/** Why a file could not be opened, in the words that operators know from Go programs. */
+/** Formats an open error as Go programs do, which operators are used to. */
 const opening = (file: string, error: unknown): string =>
   `open ${file}: ${reasons[errorCode(error) ?? ''] ?? errorMessage(error)}`

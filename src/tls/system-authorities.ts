@@ -2,7 +2,7 @@ import { rootCertificates } from 'node:tls'
 import { trustAnchors } from '../common/pem-certificates.js'
 import { readableText } from '../common/readable-text.js'
 
-/** Where systems keep the authorities that they trust, as one PEM file. */
+/** Locations of the system CA bundle. */
 const systemFiles = [
   '/etc/ssl/certs/ca-certificates.crt', // Debian, Ubuntu, Arch, Gentoo
   '/etc/pki/tls/certs/ca-bundle.crt', // Fedora, RHEL
@@ -13,9 +13,9 @@ const systemFiles = [
 let known: readonly string[] | undefined
 
 /**
- * The authorities that this machine trusts, PEM. Node.js has a list of its own, which lacks what an operator has added
- * to the system's; it counts where the system has none. SSL_CERT_FILE names another file, as for OpenSSL and Go;
- * NODE_EXTRA_CA_CERTS one more, as for Node.js. Read once.
+ * Returns the system's trusted CAs in PEM, read once. Node's built-in list lacks CAs that the operator added, so it is
+ * only the fallback. SSL_CERT_FILE overrides the bundle, as in OpenSSL and Go, and NODE_EXTRA_CA_CERTS adds to it, as
+ * in Node.js.
  */
 export function systemAuthorities(): readonly string[] {
   if (known !== undefined) return known

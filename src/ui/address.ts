@@ -1,6 +1,6 @@
 import { computed, signal } from '@preact/signals'
 
-/** What the page shows, as its address has it: `#/services/web?dc=dc2`. */
+/** The current route, parsed from the URL fragment: `#/services/web?dc=dc2`. */
 export interface Address {
   /** Decoded: `['services', 'web']`. */
   readonly path: readonly string[]
@@ -13,7 +13,7 @@ addEventListener('hashchange', () => {
   hash.value = location.hash
 })
 
-/** Where the page is. Everything that can be chosen stands in it, so that it can be shared, kept, and gone back to. */
+/** The current route. It holds all selections, so they can be shared, bookmarked and restored with Back. */
 export const address = computed<Address>(() => {
   const [path = '', query = ''] = hash.value.replace(/^#\/?/, '').split(/\?(.*)/s)
   return { path: path.split('/').filter(Boolean).map(decoded), query: new URLSearchParams(query) }
@@ -27,12 +27,12 @@ function decoded(text: string): string {
   }
 }
 
-/** The datacenter that is looked at; '' for the agent's own. */
+/** The selected datacenter; '' for the agent's own. */
 export const datacenter = computed(() => address.value.query.get('dc') ?? '')
 
 type Query = Readonly<Record<string, string | undefined>>
 
-/** The link to a page. The datacenter stays unless another one is given. */
+/** Returns the link to a page. Preserves the datacenter unless `query` overrides it. */
 export function linkTo(path: readonly string[], query: Query = {}): string {
   const all = new URLSearchParams()
   for (const [name, value] of Object.entries({ dc: datacenter.value, ...query }))
@@ -41,15 +41,15 @@ export function linkTo(path: readonly string[], query: Query = {}): string {
   return `#/${path.map(encodeURIComponent).join('/')}${text === '' ? '' : `?${text}`}`
 }
 
-/** Goes to a page, as a link there would. */
+/** Navigates to a page. */
 export const goTo = (path: readonly string[], query: Query = {}): void => {
   location.hash = linkTo(path, query)
 }
 
-/** What the address says under a name; '' when it says nothing. */
+/** Returns a query parameter of the route, or ''. */
 export const chosen = (name: string): string => address.value.query.get(name) ?? ''
 
-/** Writes a choice into the address; '' takes it out. No step to go back to: a filter changes with each letter. */
+/** Sets a query parameter; '' removes it. Adds no history entry, since a filter changes on every keystroke. */
 export function choose(name: string, value: string): void {
   const { path, query } = address.peek()
   const next = linkTo(path, { ...Object.fromEntries(query), [name]: value })

@@ -1,13 +1,13 @@
 import { credentials } from './session.js'
 import { texts } from './texts.js'
 
-/** The API begins as many folders above the page as the agent says: a proxy may have put both below a path. */
+/** The agent specifies how many path segments above the UI the API is, since a proxy may serve both under a prefix. */
 const root = new URL('../'.repeat(Number(document.documentElement.dataset.depth ?? '1')), document.baseURI)
 
-/** Where a path of the API is. */
+/** Returns the URL of an API path. */
 export const urlOf = (path: string): string => new URL(path.slice(1), root).href
 
-/** A request that was refused or did not arrive. `hint`: what would help, by the agent's own words. */
+/** A request that was rejected or failed to send. `hint` comes from the agent. */
 export class Refusal extends Error {
   readonly status: number
   readonly hint: string
@@ -20,8 +20,8 @@ export class Refusal extends Error {
 }
 
 /**
- * Asks the API. Texts are sent as they are, anything else as JSON. `secret`: of a token other than the one in use.
- * @throws Refusal
+ * Calls the API. Sends a string body as is and anything else as JSON. `secret` overrides the current token.
+ * @throws ApiError
  */
 export async function request(method: string, path: string, body?: unknown, secret?: string): Promise<Response> {
   let answer: Response
@@ -39,10 +39,13 @@ export async function request(method: string, path: string, body?: unknown, secr
   throw new Refusal(message || answer.statusText, answer.status, answer.headers.get('X-Muster-Hint') ?? '')
 }
 
-/** What a GET answers with. @throws Refusal */
+/**
+ * GETs a path and parses the JSON response.
+ * @throws ApiError
+ */
 export const read = async <Data>(path: string): Promise<Data> => (await (await request('GET', path)).json()) as Data
 
-/** A path with parameters; those that are '' or undefined are left out. */
+/** Appends query parameters, omitting those that are '' or undefined. */
 export function withQuery(path: string, query: Readonly<Record<string, string | undefined>>): string {
   const given = Object.entries(query).filter((entry): entry is [string, string] => (entry[1] ?? '') !== '')
   const text = new URLSearchParams(given).toString()

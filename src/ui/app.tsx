@@ -20,7 +20,7 @@ import { Sessions } from './pages/sessions.js'
 
 type Page = (name: string) => ComponentChildren
 
-/** The pages by the first part of the address, in the order of the menu; `name` is the second part, '' for none. */
+/** Pages by first path segment, in menu order. `name` is the rest of the path, or ''. */
 const pages = {
   overview: () => <Overview />,
   services: name => (name === '' ? <Services /> : <ServicePage name={name} />),
@@ -36,7 +36,7 @@ const pages = {
 type PageName = keyof typeof pages
 const names = Object.keys(pages) as readonly PageName[]
 
-/** The whole page: the menu, what is wrong with the connection, and the page that the address names. */
+/** The root component: the menu, the connection notice and the current page. */
 export function App() {
   const { path } = address.value
   const current = names.find(name => name === path[0]) ?? 'overview'
@@ -71,13 +71,13 @@ export function App() {
   )
 }
 
-/** The address belongs to the pages, so this link moves the focus alone. */
+/** The URL fragment is used for routing, so this link only moves the focus. */
 function toContent(event: Event): void {
   event.preventDefault()
   document.getElementById('main')?.focus()
 }
 
-/** The API's answer to whoever asks for access control where it is off. */
+/** The status of ACL endpoints when ACLs are disabled. */
 const aclOff = 401
 
 function Menu({ current }: { readonly current: PageName }) {
@@ -85,7 +85,7 @@ function Menu({ current }: { readonly current: PageName }) {
   const hasAcl = self.state === 'ready' || (self.state === 'refused' && self.status !== aclOff)
   const shown = names.filter(name => name !== 'access' || hasAcl)
   const menu = useRef<HTMLElement>(null)
-  // In a narrow window the menu is longer than what can be seen of it.
+  // The menu overflows in a narrow window, so scroll the current item into view.
   useEffect(() => {
     const link = menu.current?.querySelector<HTMLElement>('[aria-current]')
     if (link) menu.current?.scrollTo({ left: link.offsetLeft - 60 })
@@ -105,12 +105,12 @@ function Menu({ current }: { readonly current: PageName }) {
   )
 }
 
-/** Leads to the same page of another datacenter, where there is one. */
+/** The datacenter selector. Hidden if there is only one datacenter. */
 function Datacenters() {
   const all = useLive<readonly string[]>('/v1/catalog/datacenters')
   const self = useLive<Self>('/v1/agent/self')
   const own = self.state === 'ready' ? self.data.Config.Datacenter : ''
-  // Links of Consul's name the datacenter always; the agent's own needs no name.
+  // Consul's links always name the datacenter; drop it if it is the agent's own.
   useEffect(() => {
     if (own !== '' && datacenter.value === own) choose('dc', '')
   }, [own, datacenter.value])

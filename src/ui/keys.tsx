@@ -3,10 +3,10 @@ import { goTo } from './address.js'
 import { Dialog } from './parts/action.js'
 import { texts } from './texts.js'
 
-/** Pages that `g` and a letter lead to. */
+/** Pages reachable with `g` followed by a letter. */
 const places: Readonly<Record<string, string>> = { o: '', s: 'services', n: 'nodes', k: 'kv', f: 'files' }
 
-/** Keys for those who prefer them to the mouse, and the list of them. */
+/** Handles keyboard shortcuts and shows their help dialog. */
 export function Keys() {
   const [isOpen, setOpen] = useState(false)
   useEffect(() => {
@@ -55,7 +55,7 @@ export function Keys() {
   )
 }
 
-/** Moves the focus among the entries of lists. Arrows do so only once it is there: before, they scroll. */
+/** Moves the focus between list rows. Arrow keys do so only when a row has focus; otherwise they scroll. */
 function step(by: 1 | -1, key: string, event: KeyboardEvent): void {
   const rows = [...document.querySelectorAll<HTMLElement>('main [data-row]')]
   const at = rows.findIndex(row => row === document.activeElement)

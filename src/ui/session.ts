@@ -2,7 +2,7 @@ import { signal } from '@preact/signals'
 
 const name = 'muster-token'
 
-/** The token that requests are made with; '' for none. It is forgotten with the tab. */
+/** The token for requests; '' for none. Stored per tab. */
 export const token = signal(sessionStorage.getItem(name) ?? '')
 
 /** Logs in with a token, or out with ''. */
@@ -12,6 +12,6 @@ export function logInWith(secret: string): void {
   token.value = secret
 }
 
-/** Headers that say whose requests are: of the one who has logged in, unless another token is given. */
+/** Returns the auth headers for the given token, or for the current one. */
 export const credentials = (secret = token.peek()): Record<string, string> =>
   secret === '' ? {} : { 'X-Consul-Token': secret }

@@ -1,5 +1,5 @@
 /*
- * Every text of the page. What the agent itself says (refusals, diagnostics, outputs) is shown as it comes.
+ * All strings of the web UI. Text from the agent (errors, diagnostics, check output) is shown verbatim.
  */
 
 const count = (number: number, one: string, many = `${one}s`): string =>

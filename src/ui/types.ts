@@ -1,5 +1,5 @@
 /*
- * What the page reads of the API's answers. The fields are the API's, docs/reference/http-api.md says more of them.
+ * The API response fields that the web UI uses. See docs/reference/http-api.md for details.
  */
 
 export type Status = 'passing' | 'warning' | 'critical'
@@ -43,7 +43,7 @@ export interface Node {
   readonly ID: string
   readonly Node: string
   readonly Address: string
-  /** The Consul that it is mirrored from. */
+  /** The Consul cluster that it is mirrored from. */
   readonly Origin?: string
   readonly Meta: Readonly<Record<string, string>> | null
 }
@@ -92,7 +92,7 @@ export interface Finding {
   readonly Message: string
   readonly Hint?: string
   readonly Other?: string
-  /** Of the last reload alone. */
+  /** Present only for the last reload. */
   readonly Since?: string
 }
 
@@ -137,7 +137,7 @@ export interface Configuration {
   }
 }
 
-/** `/v1/agent/self`, as far as the page goes by it. */
+/** The parts of `/v1/agent/self` that the web UI uses. */
 export interface Self {
   readonly Config: {
     readonly Datacenter: string

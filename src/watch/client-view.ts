@@ -1,10 +1,10 @@
 import { parseExactly, readUint64 } from '../common/big-numbers.js'
 import { fieldsOf, isObject } from '../common/plain-data.js'
 
-// Handlers of Consul's watches get what its client library read and wrote again: with the fields that the API leaves
-// out where there is nothing to say.
+// Consul's watch handlers get data that its client library decoded and re-encoded, so it includes the empty fields that
+// the API omits.
 
-/** An answer of the KV store as data, the flags of its entries as bigint. */
+/** Parses a KV response, with flags as bigints. */
 export function readEntries(text: string): unknown {
   const entries = parseExactly(text)
   return Array.isArray(entries)
@@ -12,7 +12,7 @@ export function readEntries(text: string): unknown {
     : entries
 }
 
-/** What a check's definition says where it was not declared. */
+/** Default values for a check definition. */
 const plainDefinition = {
   HTTP: '',
   Header: null,
@@ -26,7 +26,7 @@ const plainDefinition = {
   DeregisterCriticalServiceAfter: '0s',
 }
 
-/** Checks with whole definitions; anything else as it is. */
+/** Fills in each check's definition defaults. Returns other data unchanged. */
 export const wholeChecks = (checks: unknown): unknown =>
   Array.isArray(checks)
     ? checks.map((check: unknown) =>
@@ -34,7 +34,7 @@ export const wholeChecks = (checks: unknown): unknown =>
       )
     : checks
 
-/** Instances of a service, each with whole checks. */
+/** Fills in the check definition defaults of each service instance. */
 export const wholeInstances = (instances: unknown): unknown =>
   Array.isArray(instances)
     ? instances.map((instance: unknown) =>

@@ -7,15 +7,14 @@ import { runProcess } from '../common/process.js'
 import { afterRedirect, maxRedirects, target, type Hop } from '../common/redirect.js'
 import type { WatchHandler } from './types.js'
 
-/** Bytes of a handler's output that go to the log. */
+/** Bytes of handler output retained for the log. */
 const outputKept = 4096
-/** A handler may run long, but not for ever: then its whole process group is killed. */
+/** After this many milliseconds, the handler's whole process group is killed. */
 const scriptLimit = 3_600_000
 
 /**
- * Runs a watch's handler with its data as JSON and resolves with what it printed (the last 4 KiB).
- * @throws MusterError WATCH_HANDLER when it could not be run, exited with another code than 0, or answered other than
- *   2xx.
+ * Runs a watch handler with the data as JSON and resolves to the last 4 KiB of its output.
+ * @throws MusterError WATCH_HANDLER if it cannot run, exits with a non-zero code or returns a non-2xx status
  */
 export async function runHandler(
   handler: WatchHandler,
@@ -57,7 +56,7 @@ async function callUrl(
   index: string,
   signal: AbortSignal,
 ): Promise<string> {
-  // Log the host only: logs are passed on for diagnosis, and the path of a webhook often holds its secret.
+  // Log only the host: logs get shared for troubleshooting, and a webhook's path often contains its secret.
   const where = originOf(handler.url)
   const limited = limitedSignal(signal, handler.timeout)
   try {
@@ -80,13 +79,13 @@ async function callUrl(
   }
 }
 
-/** Makes the requests of a call until one is answered by something else than a redirect that may be followed. */
+/** Sends the request and follows permitted redirects. */
 async function follow(
   first: Hop,
   tlsSkipVerify: boolean,
   signal: AbortSignal,
 ): Promise<{ readonly status: number; readonly text: string }> {
-  // Loaded with the first call, because it takes several megabytes and most agents have no watch.
+  // Loaded lazily, because it takes several megabytes and most agents have no watches.
   const { Agent, request } = await import('../common/http-client.js')
   const agent = new Agent({ connect: { rejectUnauthorized: !tlsSkipVerify }, pipelining: 0, maxHeaderSize: 1 << 20 })
   try {
@@ -117,8 +116,8 @@ async function follow(
 }
 
 /**
- * The watch's own headers beside the usual ones, which they replace: names are the same in any case, and some, as Host,
- * take no list.
+ * Merges the watch's headers over the defaults, case-insensitively. A single value stays a string, since some headers,
+ * such as Host, cannot be a list.
  */
 function headersOf(
   { header, url }: Extract<WatchHandler, { type: 'http' }>,
@@ -129,7 +128,7 @@ function headersOf(
     ['x-consul-index', index],
   ])
   const { username, password } = target(url).url
-  // Consul's client does this, undici does not.
+  // Consul's client turns URL credentials into basic auth; undici does not.
   if (username !== '')
     headers.set(
       'authorization',

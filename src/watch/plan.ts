@@ -6,7 +6,7 @@ import type { DeclaredWatch, Origin } from '../config/index.js'
 import { readEntries, wholeChecks, wholeInstances } from './client-view.js'
 import type { WatchHandler, WatchPlan, WatchQuery } from './types.js'
 
-/** Keys of a watch as written; the schema has checked their types. */
+/** A watch as written in the config. The schema has already validated the types. */
 interface Written {
   readonly type?: string
   readonly datacenter?: string
@@ -33,8 +33,8 @@ interface Written {
 }
 
 /**
- * Makes a runnable plan of a declared watch.
- * @throws MusterError WATCH_INVALID with the texts Consul uses, and the place that declares it.
+ * Builds a runnable plan from a declared watch.
+ * @throws MusterError WATCH_INVALID with Consul's message and the declaration's position
  */
 export function watchPlan(declared: DeclaredWatch): WatchPlan {
   const written = declared.written as Written
@@ -64,7 +64,7 @@ type MakeQuery = (written: Written, refuse: Refuse) => WatchQuery
 
 const same: WatchQuery['pick'] = body => body
 
-/** One line a watch type. */
+/** Query builders by watch type. */
 const queries: Readonly<Record<string, MakeQuery>> = {
   key: (written, refuse) => ({
     path: `/v1/kv/${encodeKey(required(written.key, 'Must specify a single key to watch', refuse))}${search(written)}`,
@@ -109,7 +109,7 @@ const queries: Readonly<Record<string, MakeQuery>> = {
   },
 }
 
-/** Events that were not there before; undefined for none. */
+/** Returns the events that were not in `before`, or undefined if there are none. */
 function newEvents(before: unknown, data: unknown): unknown {
   const ids = (list: unknown): readonly unknown[] =>
     Array.isArray(list) ? list.map(event => (event as { readonly ID?: unknown } | null)?.ID) : []
@@ -160,10 +160,10 @@ function search(written: Written, ...more: readonly (readonly [string, string])[
   return text === '' ? '' : `?${text}`
 }
 
-/** Slashes stay: they are part of the key's path. */
+/** Preserves slashes, which are part of the key's path. */
 const encodeKey = (key: string): string => key.split('/').map(encodeURIComponent).join('/')
 
-/** The same object with its keys in order at every depth, so that equal content gives equal text. */
+/** Sorts object keys recursively, so equal content serializes identically. */
 function sorted(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(sorted)
   if (typeof value !== 'object' || value === null) return value

@@ -1,35 +1,38 @@
 import { fieldsOf } from '../common/plain-data.js'
 import type { WatchQuery } from './types.js'
 
-/** What a watch was given last: an index, or the hash of an answer. */
+/** The index or content hash of a watch's last response. */
 export interface Position {
   readonly by: 'index' | 'hash'
   readonly value: string
 }
 
-/** How long one question may wait for a change. */
+/** The `wait` time of each blocking query. */
 const questionWait = '5m'
 
-/** The JSON of an answer as data. @throws SyntaxError */
+/**
+ * Parses a response body.
+ * @throws SyntaxError
+ */
 export const answered = (query: WatchQuery, text: string): unknown =>
   text === '' ? null : (query.read ?? JSON.parse)(text)
 
-/** Where a watch stands after an answer; undefined when it does not say: then the next question does not wait. */
+/** Returns the position after a response. If it is undefined, the next query does not block. */
 export function nextPosition(query: WatchQuery, index: string, body: unknown): Position | undefined {
   if (query.byHash !== true) return index === '' ? undefined : { by: 'index', value: index }
   const { ContentHash } = fieldsOf(body)
   return typeof ContentHash === 'string' ? { by: 'hash', value: ContentHash } : undefined
 }
 
-/** The parameters of a question that waits for something else than there was. */
+/** Returns the blocking query parameters for a position. */
 export const waitParameters = (position: Position | undefined): Readonly<Record<string, string>> =>
   position === undefined ? {} : { [position.by]: position.value, wait: questionWait }
 
-/** The index that a handler is told of: 0 where there is none, as Consul has it. */
+/** Returns the index to pass to a handler. It is 0 for hash-based watches, as in Consul. */
 export const indexOf = (position: Position | undefined): string =>
   position === undefined ? '' : position.by === 'index' ? position.value : '0'
 
-/** A path with the parameters of a question that waits. */
+/** Appends the blocking query parameters to a path. */
 export function waiting(path: string, position: Position | undefined): string {
   const parameters = new URLSearchParams(waitParameters(position)).toString()
   return parameters === '' ? path : `${path}${path.includes('?') ? '&' : '?'}${parameters}`

@@ -8,20 +8,19 @@ import { answered, indexOf, nextPosition, waiting, type Position } from './posit
 import type { WatchPlan, WatchSource } from './types.js'
 import { PollPacer } from '../common/poll-pacer.js'
 
-/** What a running watch needs. */
 export interface WatchDependencies {
   readonly source: WatchSource
   readonly log: Logger
   readonly clock: Clock
 }
 
-/** Pause after a failed question: this times the failures squared, up to the limit. */
+/** The delay after a failed query is this many milliseconds times the failure count squared, up to the limit. */
 const retryBase = 5000
 const retryLimit = 180_000
 
 /**
- * Runs one watch until `signal` is aborted: asks, runs the handler when the data differs from what it was last given,
- * asks again. The handler runs alone; what changes meanwhile is seen once it has ended, so a slow one never piles up.
+ * Runs one watch until `signal` is aborted: queries, runs the handler if the data changed, and repeats. The next query
+ * starts only after the handler finishes, so runs of a slow handler never pile up.
  */
 export async function runWatch(
   plan: WatchPlan,

@@ -1,8 +1,8 @@
-/** A read of the agent's HTTP API as a watch makes it, in this process: no socket, the same answers. */
+/** In-process access to the agent's HTTP API, with the same responses but no socket. */
 export interface WatchSource {
   /**
-   * GETs a path and query under /v1/, blocking like any client (`index` and `wait` are in the query). Resolves with
-   * status, the X-Consul-Index and the body. Rejects when `signal` is aborted.
+   * GETs a path under /v1/, blocking if the query has `index` and `wait`. Resolves to the status, X-Consul-Index and
+   * body. Rejects when `signal` is aborted.
    */
   get(
     path: string,
@@ -10,27 +10,24 @@ export interface WatchSource {
   ): Promise<{ readonly status: number; readonly index: string; readonly body: string }>
 }
 
-/** What a watch looks at: where to ask, and how to turn the answer into the data its handler is given. */
+/** What a watch queries, and how it converts the response to handler data. */
 export interface WatchQuery {
   /** Path and query without index and wait: `/v1/health/service/web?passing=1`. */
   readonly path: string
-  /** Reads an answer's JSON where `JSON.parse` would lose something. */
+  /** A custom parser, for responses where `JSON.parse` would lose data. */
   read?(text: string): unknown
-  /** The handler's data from an answer's JSON; `present` is false for a 404. */
+  /** Extracts the handler data from the parsed response. `present` is false for a 404. */
   pick(body: unknown, present: boolean): unknown
-  /**
-   * It waits by the hash of the last answer (`?hash=`) rather than by its index, and what is absent is a failed
-   * question.
-   */
+  /** Blocks on the last response's hash (`?hash=`) instead of its index, and treats a 404 as a failure. */
   readonly byHash?: true
   /**
-   * For data of which only what is new matters: that part of `data`, given what there was before. Undefined when there
-   * is none: no handler runs.
+   * Returns the part of `data` that is new since `before`, for watches that report only additions. If undefined, the
+   * handler does not run.
    */
   news?(before: unknown, data: unknown): unknown
 }
 
-/** What a watch runs when its data changed. */
+/** What a watch runs when its data changes. */
 export type WatchHandler =
   | { readonly type: 'script'; readonly args: readonly string[] }
   | {

@@ -7,8 +7,8 @@ interface Running {
 }
 
 /**
- * The watches of an agent. Plans are told apart by content: one that stays across a reload keeps its query, its index
- * and what it last gave.
+ * An agent's running watches. Plans are identified by content, so a watch that is unchanged by a reload keeps its
+ * query, index and last data.
  */
 export class Watches {
   readonly #dependencies: WatchDependencies
@@ -18,12 +18,12 @@ export class Watches {
     this.#dependencies = dependencies
   }
 
-  /** How many run. */
+  /** Number of running watches. */
   get size(): number {
     return this.#running.size
   }
 
-  /** Starts what is new, stops what is gone, leaves the rest alone. The same plan twice runs twice. */
+  /** Starts new watches, stops removed ones and leaves the rest alone. Duplicate plans each run. */
   update(plans: readonly WatchPlan[]): void {
     const wanted = new Map<string, WatchPlan>()
     const seen = new Map<string, number>()
@@ -44,7 +44,7 @@ export class Watches {
     }
   }
 
-  /** Stops all of them, handlers included, and waits for their end. */
+  /** Stops all watches and their handlers, and waits for them to exit. */
   async close(): Promise<void> {
     const ending = [...this.#running.values()]
     this.#running.clear()

@@ -3,7 +3,7 @@ import { errorMessage } from '../../common/errors.js'
 import { certificateChain } from '../../common/pem-certificates.js'
 import { invalidConfig } from './config-reader.js'
 
-/** @throws MusterError ACL_INVALID when a text is not certificates in PEM; `key` is where it stands */
+/** @throws MusterError ACL_INVALID if `pem` is not a PEM certificate; the message names the config `key` */
 export function assertCertificates(key: string, pem: string): void {
   try {
     certificateChain(pem)
@@ -15,8 +15,8 @@ export function assertCertificates(key: string, pem: string): void {
 const keyTypes: ReadonlySet<string | undefined> = new Set(['rsa', 'ec', 'ed25519'])
 
 /**
- * The public key of a PEM text, which may be a certificate's.
- * @throws MusterError ACL_INVALID when it is none, or one of another type than RSA, EC and Ed25519
+ * Parses a PEM public key, or extracts it from a certificate.
+ * @throws MusterError ACL_INVALID if it is invalid or its type is not RSA, EC or Ed25519
  */
 export function readPublicKey(pem: string, position: number): KeyObject {
   let key: KeyObject

@@ -1,24 +1,21 @@
 import { milliseconds, type Duration } from '../../common/duration.js'
 import { MusterError } from '../../common/errors.js'
 
-/** The configuration of an auth method as somebody wrote it. */
+/** The unvalidated `Config` of an auth method. */
 export type WrittenConfig = Readonly<Record<string, unknown>>
 
-/** A refusal of an auth method's configuration, with the status that Consul gives it. */
+/** Creates the error for an invalid auth method config, with the same status as in Consul. */
 export const invalidConfig = (problem: string): MusterError =>
   new MusterError('ACL_INVALID', `Invalid Auth Method: ${problem}`)
 
-/** Longest configuration in bytes of JSON: some hundred keys. */
+/** Maximum config size in bytes of JSON. Enough for a few hundred keys. */
 const maxConfigBytes = 256 * 1024
 
-/**
- * Reads the keys of a configuration, which are known without regard to letter case. Keys that nobody knows are refused,
- * as are values of other types.
- */
+/** Reads config keys case-insensitively. Rejects unknown keys and values of the wrong type. */
 export class ConfigReader {
   readonly #values = new Map<string, readonly [key: string, value: unknown]>()
 
-  /** @throws MusterError ACL_INVALID when there is a key that is not `known`, or too much in all */
+  /** @throws MusterError ACL_INVALID if a key is not in `known` or the config is too large */
   constructor(config: WrittenConfig, known: readonly string[]) {
     const size = Buffer.byteLength(JSON.stringify(config))
     if (size > maxConfigBytes)
@@ -58,7 +55,7 @@ export class ConfigReader {
     )
   }
 
-  /** A whole number of nanoseconds; texts are refused. */
+  /** Reads an integer number of nanoseconds. Strings are rejected. */
   nanoseconds(key: string): Duration {
     const value = this.#value(key)
     if (value === undefined) return milliseconds(0)
@@ -66,7 +63,7 @@ export class ConfigReader {
     return milliseconds(value / 1e6)
   }
 
-  /** Null says nothing. */
+  /** Treats null as unset. */
   #value(key: string): NonNullable<unknown> | undefined {
     return this.#values.get(key.toLowerCase())?.[1] ?? undefined
   }

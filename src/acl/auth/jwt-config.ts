@@ -3,27 +3,27 @@ import { milliseconds, seconds, type Duration } from '../../common/duration.js'
 import { assertCertificates, readPublicKey } from './certificates.js'
 import { ConfigReader, invalidConfig, type WrittenConfig } from './config-reader.js'
 
-/** Where the keys come from that bearer tokens are signed with. `caCert` in PEM, '' for those of the machine. */
+/** Source of the keys that verify bearer tokens. `caCert` is PEM, or '' for the system's root CAs. */
 export type KeySource =
   | { readonly from: 'config'; readonly keys: readonly KeyObject[] }
   | { readonly from: 'jwks' | 'discovery'; readonly url: string; readonly caCert: string }
 
-/** How bearer tokens of a `jwt` method are judged, and what is read from them. */
+/** How a `jwt` auth method validates bearer tokens and maps their claims. */
 export interface JwtConfig {
   readonly type: 'jwt'
   readonly source: KeySource
   readonly boundAudiences: readonly string[]
-  /** '' for any. */
+  /** '' accepts any issuer. */
   readonly boundIssuer: string
   readonly algorithms: readonly string[]
-  /** Names of values by the claims that they come from. */
+  /** Maps claims to value names. */
   readonly claims: ReadonlyMap<string, string>
-  /** Names of lists by the claims that they come from. */
+  /** Maps claims to list names. */
   readonly listClaims: ReadonlyMap<string, string>
-  /** How long a token is good after it was issued that does not say itself, and how long before it expires. */
+  /** Used to derive the expiration and not-before times of a token that lacks them. */
   readonly expirationLeeway: Duration
   readonly notBeforeLeeway: Duration
-  /** How far clocks may be apart. */
+  /** Allowed clock skew. */
   readonly clockSkewLeeway: Duration
 }
 
@@ -50,8 +50,8 @@ const defaultLeeway = seconds(150)
 const defaultClockSkew = seconds(60)
 
 /**
- * The configuration of a `jwt` method, read without asking anybody: that its URLs answer is another matter.
- * @throws MusterError ACL_INVALID in Consul's words
+ * Parses the config of a `jwt` auth method. Does not check that its URLs are reachable.
+ * @throws MusterError ACL_INVALID with Consul's message
  */
 export function readJwtConfig(config: WrittenConfig): JwtConfig {
   const reader = new ConfigReader(config, keys)
@@ -95,7 +95,7 @@ function certificatesFor(reader: ConfigReader, url: string, key: string): string
   return pem
 }
 
-/** Two claims cannot be read into one name. */
+/** Rejects two claims that map to the same name. */
 function mappings(reader: ConfigReader, key: string): ReadonlyMap<string, string> {
   const map = reader.textMap(key)
   const names = [...map.values()]

@@ -1,18 +1,18 @@
 import { assertCertificates } from './certificates.js'
 import { ConfigReader, invalidConfig, type WrittenConfig } from './config-reader.js'
 
-/** Where a cluster of Kubernetes is asked who somebody is. */
+/** How to reach the Kubernetes API server that verifies bearer tokens. */
 export interface KubernetesConfig {
   readonly type: 'kubernetes'
   readonly host: string
   readonly caCert: string
-  /** What the questions are asked with. */
+  /** Authenticates requests to the API server. */
   readonly serviceAccountJwt: string
 }
 
 /**
- * The configuration of a `kubernetes` method.
- * @throws MusterError ACL_INVALID in Consul's words
+ * Parses the config of a `kubernetes` auth method.
+ * @throws MusterError ACL_INVALID with Consul's message
  */
 export function readKubernetesConfig(config: WrittenConfig): KubernetesConfig {
   const reader = new ConfigReader(config, ['Host', 'CACert', 'ServiceAccountJWT'])
@@ -30,7 +30,7 @@ function required(reader: ConfigReader, key: string): string {
   return value
 }
 
-/** Its form alone: the cluster says whether it is a good one. */
+/** Checks only the format. Kubernetes decides whether the token is valid. */
 function assertJwt(token: string): void {
   const invalid = 'Config.ServiceAccountJWT is not a valid JWT'
   const parts = token.split('.')

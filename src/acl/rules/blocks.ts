@@ -1,22 +1,22 @@
 import type { HclItem, HclValue } from '../../common/hcl/parser.js'
 
-/** A named block of rules: `key "a" { ... }`, and what JSON writes for it. */
+/** A named rule block: `key "a" { ... }` or its JSON equivalent. */
 export interface Block {
   readonly name: string
   readonly at: number
   readonly fields: readonly HclItem[]
 }
 
-/** What is not written as a block of rules has to be. */
+/** A structural error in a rule block. */
 export interface Misplaced {
   readonly at: number
   readonly problem: string
 }
 
 /**
- * The blocks that an item stands for. Names are labels in HCL, and keys in JSON: `"key": {"a": {...}}`, or a list of
- * such objects.
- * @throws via `refuse` where it is something else
+ * Returns the blocks in an item. Names are labels in HCL and keys in JSON: `"key": {"a": {...}}`, or a list of such
+ * objects.
+ * @throws via `refuse` if the item has any other form
  */
 export function blocksOf(item: HclItem, refuse: (misplaced: Misplaced) => never): readonly Block[] {
   const [label, surplus] = item.labels

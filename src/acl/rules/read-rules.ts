@@ -6,14 +6,14 @@ import { blocksOf, type Misplaced } from './blocks.js'
 import type { Level, Rule } from './types.js'
 import { legacyWords, ruleWords, type RuleWord } from './words.js'
 
-/** Longest text of rules, in bytes: it is written in one piece, and a store takes so much in any case. */
+/** Rules are stored in a single write, and every store accepts this size. */
 const maxRulesBytes = 512 * 1024
 
 /**
- * Reads rules, HCL or JSON: one for each statement, in the order in which Consul judges them, nothing merged. Words
- * that are not known are passed over, in blocks too.
- * @param language `legacy` for the rules of old tokens, where names are always beginnings
- * @throws MusterError ACL_RULES_INVALID, in Consul's words as far as programs compare them
+ * Parses HCL or JSON rules. Returns one unmerged rule per statement, in the order that Consul validates them. Unknown
+ * keywords are ignored, including inside blocks.
+ * @param language `legacy` for legacy token rules, where every name is a prefix
+ * @throws MusterError ACL_RULES_INVALID, with Consul's message where clients depend on it
  */
 export function readRules(text: string, language: 'current' | 'legacy' = 'current'): readonly Rule[] {
   const size = Buffer.byteLength(text)
@@ -97,7 +97,7 @@ class RuleReader {
     return first
   }
 
-  /** Undefined where nothing is said: by an empty text, or by JSON's null. */
+  /** Returns undefined for an empty string or JSON null. */
   #level(value: HclValue, what: string, mayList: boolean, where = ''): Level | undefined {
     if (value.type === 'null') return undefined
     if (value.type !== 'string' && value.type !== 'number')

@@ -1,6 +1,6 @@
 import type { Rule } from './types.js'
 
-/** A rule as one writes it, on one line. */
+/** Formats a rule as one line of HCL. */
 export function ruleText(rule: Rule): string {
   if (rule.match === 'whole') return `${rule.resource} = "${rule.level}"`
   const word = rule.match === 'prefix' ? `${rule.resource}_prefix` : rule.resource
@@ -8,5 +8,5 @@ export function ruleText(rule: Rule): string {
   return `${word} ${quoted(rule.name)} { policy = "${rule.level}"${intentions} }`
 }
 
-/** As a string of HCL, in which `${` would begin an expression that goes on behind the quote. */
+/** Quotes an HCL string. Escapes `${`, which would start an interpolation that runs past the closing quote. */
 const quoted = (name: string): string => JSON.stringify(name).replaceAll('${', '\\u0024{')

@@ -10,9 +10,9 @@ const renamed: ReadonlyMap<string, string> = new Map(
 )
 
 /**
- * The rules of an old token in the words of today: names that were beginnings without saying so say so. Written as HCL
- * in its usual form, with the comments; JSON becomes HCL.
- * @throws MusterError ACL_RULES_INVALID (400) when the text cannot be read
+ * Translates legacy token rules to the current syntax by making implicit prefixes explicit. Returns formatted HCL with
+ * comments preserved, even for JSON input.
+ * @throws MusterError ACL_RULES_INVALID (400) if the rules cannot be parsed
  */
 export function translateLegacyRules(text: string): string {
   const lines = new LineMap(text)
@@ -35,7 +35,7 @@ function inCurrentSyntax(item: HclItem): HclItem {
   return word === undefined ? item : { ...item, key: { ...item.key, text: word } }
 }
 
-/** JSON's `"key": {"a": {...}}` as blocks with a label, one for each name. */
+/** Converts JSON's `"key": {"a": {...}}` to one labeled block per name. */
 function flattened(item: HclItem): readonly HclItem[] {
   if (!item.assigned || !renamed.has(item.key.text.replace(/_prefix$/, ''))) return [item]
   const objects = item.value.type === 'list' ? item.value.elements : [item.value]
@@ -46,7 +46,7 @@ function flattened(item: HclItem): readonly HclItem[] {
 
 const plainKey = /^[\p{L}_][\p{L}\p{Nd}_.-]*$/u
 
-/** Writes items as HCL is usually written: two spaces for each level, an empty line between the outermost items. */
+/** Formats items as HCL, with two-space indentation and a blank line between top-level items. */
 class Printer {
   readonly #text: string
   readonly #lines: LineMap
@@ -65,7 +65,7 @@ class Printer {
     return [...parts, ...(rest.length > 0 ? [rest.join('\n')] : [])].join('\n\n')
   }
 
-  /** An item with the comments before it, and the one on its last line. */
+  /** Formats an item with its leading comments and trailing line comment. */
   #item(item: HclItem, indent: string, nextAt: number, width = 0): string {
     const before = this.#commentsBefore(item.key.at).map(comment => `${indent}${comment}\n`)
     const head = [this.#key(item.key.text), ...item.labels.map(({ text }) => JSON.stringify(text))].join(' ')

@@ -3,20 +3,20 @@ import type { Access, NamedResource, WholeResource } from '../../common/access.j
 /** What a rule grants. */
 export type Level = 'deny' | Access
 
-/** A rule about all there is of a resource. */
+/** A rule for a resource that has no names, such as `operator`. */
 export interface WholeRule {
   readonly match: 'whole'
   readonly resource: WholeResource
   readonly level: Level
 }
 
-/** A rule about one name, or about all names that begin with a text. */
+/** A rule for one name or for a prefix. */
 export interface NamedRule {
   readonly match: 'exact' | 'prefix'
   readonly resource: NamedResource
   readonly name: string
   readonly level: Level
-  /** What a rule of services says of intentions, where it does. */
+  /** The `intentions` level of a service rule, if set. */
   readonly intentions?: Level
 }
 

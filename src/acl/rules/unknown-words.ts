@@ -5,12 +5,12 @@ import { ruleWords } from './words.js'
 
 const known = ruleWords.map(({ word }) => word)
 
-/** Most words that are told one by one. */
+/** Maximum number of unknown keywords to report. */
 const maxTold = 5
 
 /**
- * What is wrong with rules that can be read: words that no rule begins with. They have no effect, so that a misspelled
- * rule grants and denies nothing. No fault, since Consul passes them over and its paid edition has more of them.
+ * Returns warnings for unknown rule keywords, since a misspelled rule silently has no effect. They are not errors
+ * because Consul ignores them and Consul Enterprise has additional keywords.
  */
 export function unknownRuleWords(text: string): readonly string[] {
   const lines = new LineMap(text)

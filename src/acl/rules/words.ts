@@ -1,6 +1,6 @@
 import type { NamedResource, WholeResource } from '../../common/access.js'
 
-/** What a word at the beginning of a rule stands for. */
+/** A rule keyword and what it matches. */
 export type RuleWord =
   | { readonly word: string; readonly match: 'whole'; readonly resource: WholeResource }
   | { readonly word: string; readonly match: 'exact' | 'prefix'; readonly resource: NamedResource }
@@ -12,7 +12,7 @@ const named = (resource: NamedResource): readonly RuleWord[] => [
   { word: `${resource}_prefix`, match: 'prefix', resource },
 ]
 
-/** The words of rules, in the order in which Consul judges them: of several faults the first one is told. */
+/** Rule keywords in the order that Consul validates them, which determines the error that is reported first. */
 export const ruleWords: readonly RuleWord[] = [
   whole('acl'),
   ...named('agent'),
@@ -27,10 +27,7 @@ export const ruleWords: readonly RuleWord[] = [
   whole('mesh'),
 ]
 
-/**
- * The words of the rules of old tokens: those that have names are about all names that begin so, and there are no
- * others.
- */
+/** Keywords of legacy token rules. Named resources always match by prefix. */
 export const legacyWords: readonly RuleWord[] = ruleWords.flatMap((rule): readonly RuleWord[] => {
   if (rule.match === 'exact') return [{ ...rule, match: 'prefix' }]
   return rule.word === 'keyring' || rule.word === 'operator' ? [rule] : []

@@ -20,11 +20,10 @@ import type {
   TokenData,
 } from './types.js'
 
-/** Bytes of a policy. */
 export const encodePolicy = ({ id, name, description, rules, datacenters }: PolicyData): Uint8Array =>
   bytes({ id, name, description, rules, datacenters })
 
-/** The policy of an entry. @throws MusterError CATALOG_UNREADABLE */
+/** @throws MusterError CATALOG_UNREADABLE */
 export function decodePolicy(entry: Entry): Policy {
   const fields = parse(entry)
   return {
@@ -37,11 +36,10 @@ export function decodePolicy(entry: Entry): Policy {
   }
 }
 
-/** Bytes of a role. */
 export const encodeRole = ({ id, name, description, ...grants }: RoleData): Uint8Array =>
   bytes({ id, name, description, ...grantsOf(grants) })
 
-/** The role of an entry. @throws MusterError CATALOG_UNREADABLE */
+/** @throws MusterError CATALOG_UNREADABLE */
 export function decodeRole(entry: Entry): Role {
   const fields = parse(entry)
   return {
@@ -53,14 +51,13 @@ export function decodeRole(entry: Entry): Role {
   }
 }
 
-/** Bytes of a token. */
 export function encodeToken(data: TokenData): Uint8Array {
   const { accessor, secret, description, roles, local, createTime, expirationTime, login, type, rules } = data
   const times = { createTime, expirationTime }
   return bytes({ accessor, secret, description, ...grantsOf(data), roles, local, ...times, login, type, rules })
 }
 
-/** The token of an entry. @throws MusterError CATALOG_UNREADABLE */
+/** @throws MusterError CATALOG_UNREADABLE */
 export function decodeToken(entry: Entry): Token {
   const fields = parse(entry)
   const login = isObject(fields.login) ? readLogin(fields.login) : undefined
@@ -80,13 +77,12 @@ export function decodeToken(entry: Entry): Token {
   }
 }
 
-/** Bytes of an auth method. */
 export function encodeAuthMethod(data: AuthMethodData): Uint8Array {
   const { name, type, displayName, description, maxTokenTtl, tokenLocality, config, instance } = data
   return bytes({ name, type, displayName, description, maxTokenTtl, tokenLocality, config, instance })
 }
 
-/** The auth method of an entry. @throws MusterError CATALOG_UNREADABLE */
+/** @throws MusterError CATALOG_UNREADABLE */
 export function decodeAuthMethod(entry: Entry): AuthMethod {
   const fields = parse(entry)
   const locality = fields.tokenLocality
@@ -103,13 +99,12 @@ export function decodeAuthMethod(entry: Entry): AuthMethod {
   }
 }
 
-/** Bytes of a binding rule. */
 export const encodeBindingRule = (data: BindingRuleData): Uint8Array => {
   const { id, authMethod, selector, bindType, bindName, description } = data
   return bytes({ id, authMethod, selector, bindType, bindName, description })
 }
 
-/** The binding rule of an entry. @throws MusterError CATALOG_UNREADABLE */
+/** @throws MusterError CATALOG_UNREADABLE */
 export function decodeBindingRule(entry: Entry): BindingRule {
   const fields = parse(entry)
   return {
@@ -123,11 +118,10 @@ export function decodeBindingRule(entry: Entry): BindingRule {
   }
 }
 
-/** Bytes of a note that an object is declared. */
 export const encodeAclOrigin = ({ kind, id, name, place, server }: AclOriginData): Uint8Array =>
   bytes({ kind, id, name, place, server })
 
-/** The note of an entry that an object is declared. @throws MusterError CATALOG_UNREADABLE */
+/** @throws MusterError CATALOG_UNREADABLE */
 export function decodeAclOrigin(entry: Entry): AclOrigin {
   const fields = parse(entry)
   const kind = accessKinds.find(known => known === fields.kind)

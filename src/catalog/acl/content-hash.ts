@@ -1,7 +1,10 @@
 import { createHash } from 'node:crypto'
 import type { Grants, PolicyData, RoleData, TokenData } from './types.js'
 
-/** A hash of the content of a policy, role or token, without its ids, revisions and times. 32 bytes in base64. */
+/**
+ * Hashes the content of a policy, role or token, excluding its own IDs, revisions and timestamps. Returns 32 bytes in
+ * base64.
+ */
 export function contentHash(data: PolicyData | RoleData | TokenData): string {
   const content =
     'accessor' in data

@@ -7,29 +7,29 @@ import type { CopiedKind } from './copy-state.js'
 import { isLive } from './live.js'
 import { managementPolicyId, type Policy, type Role, type Token, type TokenData } from './types.js'
 
-/** Objects of one kind, as they are read in one datacenter and written in another. */
+/** The object type of each replicated kind. */
 export interface CopiedObjects {
   readonly policies: Policy
   readonly roles: Role
   readonly tokens: Token
 }
 
-/** An object by its id, with a hash of all that it says: the same in every datacenter that has it so. */
+/** An object's ID and content hash. Equal objects have the same hash in every datacenter. */
 export type ListedObject = readonly [id: string, hash: string]
 
 type AclState = Pick<CatalogReads, 'policies' | 'roles' | 'tokens' | 'authMethods'>
 
-/** Objects of a kind on their way between datacenters. */
+/** How to replicate one kind of object. */
 interface Copying<Row> {
   readonly table: (state: AclState) => { all(): readonly Row[]; get(id: string): Row | undefined }
-  /** Whether an object is one of all datacenters, at a time in ms since 1970; all are unless given. */
+  /** Whether an object is replicated at time `now` (Unix milliseconds). Defaults to true. */
   readonly isCopied?: (row: Row, state: AclState, now: number) => boolean
   readonly idOf: (row: Row) => string
   readonly encode: (row: Row) => Uint8Array
   readonly decode: (entry: Entry) => Row
 }
 
-/** A token as other datacenters have it: they know nothing of the auth method that it comes from but its name. */
+/** Clears the auth method instance, since other datacenters know only the method's name. */
 const abroad = (token: Token): TokenData =>
   token.login === undefined ? token : { ...token, login: { ...token.login, instance: '' } }
 
@@ -45,12 +45,12 @@ const copying: { readonly [Kind in CopiedKind]: Copying<CopiedObjects[Kind]> } =
   },
 }
 
-/** Hashes of objects as long as they are in memory: an object in memory never changes. */
+/** Cached by object identity, since objects in memory are immutable. */
 const hashes = new WeakMap<object, string>()
 
 /**
- * All objects of a kind that belong to all datacenters, each with the hash of its content.
- * @param now in ms since 1970, by which tokens expire
+ * Lists the replicated objects of a kind with their content hashes.
+ * @param now Unix milliseconds, used to exclude expired tokens
  */
 export const listCopied = <Kind extends CopiedKind>(
   state: AclState,
@@ -76,10 +76,10 @@ function listed<Row extends object>(
   })
 }
 
-/** 128 bits, in characters of base64. */
+/** 128 bits in base64 characters. */
 const hashLength = 22
 
-/** The content of those objects that are there, as {@link readCopied} reads it. */
+/** Encodes the requested objects that exist, for {@link decodeReplicated}. */
 export const writeCopied = <Kind extends CopiedKind>(
   state: AclState,
   kind: Kind,
@@ -98,7 +98,10 @@ const written = <Row extends object>(
     .filter(row => isCopied(row, state, now))
     .map(row => Buffer.from(encode(row)).toString())
 
-/** Objects that another datacenter wrote. @throws MusterError ACL_COPY_UNREADABLE */
+/**
+ * Decodes objects from the primary datacenter.
+ * @throws MusterError ACL_COPY_UNREADABLE
+ */
 export const readCopied = <Kind extends CopiedKind>(kind: Kind, body: string): readonly CopiedObjects[Kind][] => {
   const { decode, idOf } = copying[kind]
   return readList(body).map(text => {
@@ -109,7 +112,10 @@ export const readCopied = <Kind extends CopiedKind>(kind: Kind, body: string): r
   })
 }
 
-/** A list that another datacenter made with {@link listCopied}. @throws MusterError ACL_COPY_UNREADABLE */
+/**
+ * Decodes the result of {@link listReplicated} from the primary datacenter.
+ * @throws MusterError ACL_COPY_UNREADABLE
+ */
 export const readListed = (body: string): readonly ListedObject[] =>
   readList(body).map(item => {
     const [id, hash] = (Array.isArray(item) ? item : []) as readonly unknown[]
@@ -122,7 +128,7 @@ function readList(body: string): readonly unknown[] {
   try {
     list = JSON.parse(body)
   } catch {
-    // The parser's own message quotes the text, which has secrets.
+    // The parser's message quotes the input, which contains secrets.
     throw unreadable()
   }
   if (!Array.isArray(list)) throw unreadable()
@@ -134,21 +140,25 @@ const unreadable = (): MusterError =>
     hint: 'run muster versions that are at most one apart in the two datacenters',
   })
 
-/** Whether there is anything to copy yet: what is builtin is written a moment after a datacenter has begun. */
+/**
+ * Whether the built-in ACL objects exist. They are written shortly after a datacenter starts, and there is nothing to
+ * replicate before that.
+ */
 export const isFounded = ({ policies }: Pick<CatalogReads, 'policies'>): boolean =>
   policies.get(managementPolicyId) !== undefined
 
-/** What has to be done so that one datacenter has what another has. */
+/** The changes that bring this datacenter in line with the primary. */
 export interface CopyDifference {
-  /** Objects that are missing or say something else, by id, each with its hashes here and there. */
+  /** Missing or different objects, by ID, each with its local and remote hash. */
   readonly wanted: ReadonlyMap<string, string>
-  /** Ids of what there should not be. */
+  /** IDs of objects to delete. */
   readonly surplus: readonly string[]
 }
 
 /**
- * The difference between the objects here and those of the primary datacenter: equal lists make none.
- * @param settled what still differed once it was copied, since neighbouring versions write it in different ways
+ * Compares the local objects with those of the primary datacenter.
+ * @param settled differences to ignore: they remained after replication because adjacent versions encode the object
+ * differently
  */
 export function copyDifference(
   here: readonly ListedObject[],

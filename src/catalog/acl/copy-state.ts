@@ -3,32 +3,27 @@ import type { Entry } from '../../store/index.js'
 import { bytes, number, parse, revisionsOf, text } from '../fields.js'
 import type { Revisions } from '../types.js'
 
-/** What the primary datacenter gives to the others: all of these but tokens that are valid there only. */
+/** The kinds of ACL objects replicated from the primary datacenter. Local tokens are excluded. */
 export const copiedKinds = ['policies', 'roles', 'tokens'] as const
 
-/** One of {@link copiedKinds}. */
 export type CopiedKind = (typeof copiedKinds)[number]
 
-/**
- * How the copying of access rules from another datacenter goes, for operators. Times are in ms since 1970, 0 for never.
- */
+/** ACL replication status for operators. Times are in Unix milliseconds; 0 means never. */
 export interface CopyStateData {
-  /** The datacenter that is copied. */
+  /** The source datacenter. */
   readonly source: string
-  /** Whether somebody is at it; false while that lacks something which an operator has to give. */
+  /** False while replication waits for the operator to supply something. */
   readonly isRunning: boolean
-  /** Up to which index of that datacenter there is a copy here; 0: none yet, or none is kept. */
+  /** The replicated index of the source for each kind; 0 if it is not replicated, or not yet. */
   readonly copiedTo: Readonly<Record<CopiedKind, number>>
   readonly lastSuccess: number
   readonly lastError: number
-  /** Why it failed last; '' for never. */
+  /** The last error message, or '' if there was none. */
   readonly reason: string
 }
 
-/** The same in the catalog's memory. */
 export interface CopyState extends CopyStateData, Revisions {}
 
-/** Before anything was copied. */
 export const nothingCopied = (source: string): CopyStateData => ({
   source,
   isRunning: false,
@@ -38,7 +33,6 @@ export const nothingCopied = (source: string): CopyStateData => ({
   reason: '',
 })
 
-/** Bytes of how it goes. */
 export const encodeCopyState = ({
   source,
   isRunning,
@@ -48,7 +42,7 @@ export const encodeCopyState = ({
   reason,
 }: CopyStateData): Uint8Array => bytes({ source, isRunning, copiedTo, lastSuccess, lastError, reason })
 
-/** What an entry says. @throws MusterError CATALOG_UNREADABLE */
+/** @throws MusterError CATALOG_UNREADABLE */
 export function decodeCopyState(entry: Entry): CopyState {
   const fields = parse(entry)
   const { policies, roles, tokens } = fieldsOf(fields.copiedTo)

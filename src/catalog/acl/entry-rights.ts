@@ -9,10 +9,10 @@ import { entryId } from '../entry-id.js'
 import { nodeNamed, nodeWithId } from '../named-node.js'
 
 /**
- * What a registration in the catalog needs: the node where that is new or would change, the service by its name and by
- * that of the one now behind its id, and for each check its service, or else the node. A service also needs the rights
- * on those of its name in other letter case, since questions for them are answered with it.
- * @throws MusterError ACL_DENIED (403), REGISTER_INVALID for a check of a service that there is not
+ * Authorizes a catalog registration. Requires write permission on the node if it is new or changed, on the service and
+ * any service that it replaces, and on each check's service or node. Also requires it on services whose names differ
+ * only in case, since lookups are case-insensitive.
+ * @throws MusterError ACL_DENIED (403), or REGISTER_INVALID for a check of an unknown service
  */
 export function checkRegisters(caller: Caller, state: DraftReads, request: RegisterRequest): void {
   const node = nodeNamed(state, request.node)
@@ -48,8 +48,8 @@ export function checkRegisters(caller: Caller, state: DraftReads, request: Regis
 }
 
 /**
- * The names of the nodes that a write of one changes: the one that has this name, as it is spelled there, and the one
- * that has this id, which gives up its name and what is on it.
+ * Returns the registered names of the nodes that a node write affects: the node with this name, and the node with this
+ * ID, which loses its name and entries.
  */
 export function nodesWritten(
   state: Pick<DraftReads, 'nodes'>,
@@ -60,8 +60,7 @@ export function nodesWritten(
 }
 
 /**
- * Unless the caller may do something with a node, which is asked about by its name as it is registered: that may be in
- * other letter case.
+ * Checks write permission using the node's registered name, which may differ in case.
  * @throws MusterError ACL_DENIED (403)
  */
 export const checkMayOnNode = (
@@ -91,7 +90,7 @@ function checkWritesCheckAt(
   checkMay(caller, 'service', 'write', { found: service.name, by: serviceId })
 }
 
-/** Of a service, or of the node where there is none. */
+/** Checks write permission on the check's service, or on the node for a node check. */
 function checkMayCheck(caller: Caller, node: string, serviceName: string, id: string): void {
   if (serviceName === '') checkMay(caller, 'node', 'write', node)
   else checkMay(caller, 'service', 'write', { found: serviceName, by: id })
@@ -109,8 +108,8 @@ function changesNode(node: NonNullable<ReturnType<DraftReads['nodes']['find']>>,
 }
 
 /**
- * What a removal from the catalog needs: the right on the node, or on the service of what goes.
- * @throws MusterError ACL_DENIED (403), DEREGISTER_INVALID for an entry that there is not
+ * Authorizes a catalog deregistration. Requires write permission on the node or on the affected service.
+ * @throws MusterError ACL_DENIED (403), or DEREGISTER_INVALID for an unknown entry
  */
 export function checkDeregisters(
   caller: Caller,

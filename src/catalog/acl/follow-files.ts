@@ -7,41 +7,39 @@ import { declareAccess, declaredId, withdrawAccess, type DeclaringParts } from '
 import { declaredKey } from '../keys.js'
 import type { AclOrigin } from './types.js'
 
-/** An object of access control with the place that declares it: `conf/acl.hcl:4`. */
+/** A declared ACL object and its position, such as `conf/acl.hcl:4`. */
 export interface PlacedAccess {
   readonly definition: DeclaredAccess
   readonly place: string
 }
 
-/** What the files of this server declare at the moment. */
+/** The ACL objects that this server's config files currently declare. */
 export interface DeclaredAccessSource {
   readonly entries: readonly PlacedAccess[]
-  /** Resolves when the files say something else than {@link entries}. */
+  /** Resolves when the files no longer match {@link entries}. */
   readonly changed: Promise<void>
 }
 
-/** What keeps objects of access control as files declare them. */
 export interface FollowFilesParts extends Omit<DeclaringParts, 'place' | 'now'> {
   readonly catalog: CatalogReads & Pick<CatalogWrites, 'execute'>
   readonly source: DeclaredAccessSource
   readonly clock: Clock
-  /** An object was written or deleted. */
+  /** Called when an object was written or deleted. */
   readonly onDone: (what: 'written' | 'deleted', object: PlacedAccess['definition'] | AclOrigin, place: string) => void
-  /** An object could not be made what its file says; it is tried again. */
+  /** Called when an object could not be reconciled. It will be retried. */
   readonly onFault: (object: PlacedAccess['definition'] | AclOrigin, place: string, error: unknown) => void
 }
 
-/** How long it is at least from one round to the next, in ms: each login changes the table of tokens. */
+/** Minimum milliseconds between rounds, since every login changes the token table. */
 const minWait = 200
-/** How often it is looked whether files with secrets have changed, in ms. */
+/** Poll interval for secret files, in milliseconds. */
 const maxWait = 60_000
-/** How soon it is tried again what failed, in ms: the file of a secret may come a moment later. */
+/** Retry delay in milliseconds. A secret file may appear shortly after its declaration. */
 const retryWait = 5000
 
 /**
- * Keeps the objects of access control that files declare as they say, by difference: at once, whenever the files
- * change, and whenever somebody else changes the objects. What was made over the API is left alone. Runs on the one
- * server that looks after the cluster, until `closed`.
+ * Keeps declared ACL objects in sync with the config files. Applies the difference at the start and whenever the files
+ * or the objects change. Objects created through the API are left alone. Runs on the leader until `closed`.
  */
 export async function followFiles(parts: FollowFilesParts, closed: AbortSignal): Promise<void> {
   while (!closed.aborted) {
@@ -57,7 +55,7 @@ export async function followFiles(parts: FollowFilesParts, closed: AbortSignal):
   }
 }
 
-/** Those of the declared objects that nobody has written yet. */
+/** Returns the declared objects that have not been written yet. */
 export const unwrittenAccess = (
   { aclOrigins }: Pick<CatalogReads, 'aclOrigins'>,
   entries: readonly PlacedAccess[],
@@ -68,7 +66,7 @@ const keyOf = (definition: DeclaredAccess): string => declaredKey({ kind: defini
 const topicsOf = ({ policies, roles, authMethods, bindingRules, tokens, aclOrigins }: CatalogReads): readonly Topic[] =>
   [policies, roles, authMethods, bindingRules, tokens, aclOrigins].map(({ topics }) => topics.all())
 
-/** Brings everything to what the files say. False when some of it failed. */
+/** Returns false if any write failed. */
 async function round(parts: FollowFilesParts, closed: AbortSignal): Promise<boolean> {
   const { catalog, source, clock } = parts
   const wanted = [...source.entries].sort((a, b) => rank(a.definition.kind) - rank(b.definition.kind))
@@ -97,7 +95,8 @@ async function round(parts: FollowFilesParts, closed: AbortSignal): Promise<bool
       await catalog.execute(withdrawAccess(noted))
       return 'deleted'
     })
-  // Tokens go first, since another may take over the secret, and the rest last: something may still refer to it.
+  // Delete tokens first, since another token may reuse the secret. Delete other objects last, since they may still be
+  // referenced.
   for (const noted of surplus) if (noted.kind === 'token') await withdraw(noted)
   for (const { definition, place } of wanted)
     await attempt(definition, place, async () => {
@@ -111,8 +110,8 @@ async function round(parts: FollowFilesParts, closed: AbortSignal): Promise<bool
 const rank = (kind: AccessKind): number => accessKinds.indexOf(kind)
 
 /**
- * Whether this server may delete what its files do not declare. One without such files leaves alone what others
- * declared: it may look after the cluster for a moment only.
+ * Whether this server may delete an object that its files do not declare. A server with no ACL declarations leaves
+ * those of other servers alone, since it may be the leader only briefly.
  */
 const isOurs = ({ server }: AclOrigin, parts: FollowFilesParts): boolean =>
   parts.source.entries.length > 0 || server === parts.server

@@ -16,47 +16,46 @@ import {
 } from './copies.js'
 import type { CopiedKind } from './copy-state.js'
 
-/** What another datacenter's API answers; `index` is X-Consul-Index. */
+/** An HTTP response from the primary datacenter. `index` is `X-Consul-Index`. */
 export interface PrimaryAnswer {
   readonly status: number
   readonly index: string
   readonly body: string
 }
 
-/** What copies the access rules of the primary datacenter to this one. */
 export interface FollowPrimaryParts {
   readonly catalog: CatalogReads & Pick<CatalogWrites, 'execute'>
   /** Name of the primary datacenter. */
   readonly source: string
   readonly kinds: readonly CopiedKind[]
   /**
-   * Asks the API there, with the replication token. Undefined when no server of it can be reached.
-   * @throws MusterError when that cannot even be tried
+   * Sends a request to the primary with the replication token. Resolves to undefined if no server is reachable.
+   * @throws MusterError if the request cannot be attempted
    */
   readonly ask: (target: string, signal: AbortSignal) => Promise<PrimaryAnswer | undefined>
   readonly clock: Clock
-  /** Objects were written or removed. */
+  /** Called when objects were written or removed. */
   readonly onCopied: (kind: CopiedKind, counts: { readonly written: number; readonly removed: number }) => void
-  /** A round failed; it is tried again. */
+  /** Called when a round failed. It will be retried. */
   readonly onFault: (kind: CopiedKind, error: unknown) => void
 }
 
-/** How long one question waits for a change there, in seconds: so old may the last success look. */
+/** Blocking query wait time, in seconds. The last success may appear this old. */
 const longestWait = 60
-/** What an answer may take beyond that, in ms. A primary that has vanished without a word is asked anew then. */
+/** Timeout in addition to the wait time. Detects a primary that disappeared without closing the connection. */
 const answerTimeoutMs = 30_000
-/** How long it is at least from one round to the next, in ms, as in Consul. */
+/** Minimum milliseconds between rounds, as in Consul. */
 const minWait = 1000
-/** How long it is until a round is tried again that failed, in ms. */
+/** Retry backoff, in milliseconds. */
 const retries = { min: 1000, max: 60_000 }
-/** Objects read and written at a time: a token is three keys, and an etcd of someone else takes 128. */
+/** A token takes three keys, and an external etcd allows 128 operations per transaction. */
 const maxTogether = 40
-/** How long it is from one such write to the next, in ms: a hundred objects a second, as in Consul. */
+/** Milliseconds between batches: 100 objects per second, as in Consul. */
 const writePause = 400
 
 /**
- * Keeps policies, roles and global tokens as they are in the primary datacenter, by difference, until `closed`. While
- * that is away everything stays as it is. Runs on the one server that looks after the cluster.
+ * Replicates policies, roles and global tokens from the primary datacenter. Nothing changes while the primary is
+ * unreachable. Runs on the leader until `closed`.
  */
 export async function followPrimary(parts: FollowPrimaryParts, closed: AbortSignal): Promise<void> {
   const follower = new Follower(parts, closed)
@@ -96,13 +95,13 @@ class Follower {
     }
   }
 
-  /** Tells every server how it goes. That it cannot be told changes nothing about the work. */
+  /** Publishes the replication status to all servers. Failures are ignored. */
   async note(news: CopyNews): Promise<void> {
     const { catalog, source } = this.#parts
     await catalog.execute(noteCopyState(source, news)).catch(() => undefined)
   }
 
-  /** All objects there, once they are others than at an index. */
+  /** Lists the primary's objects, blocking until they change after `index`. */
   async #list(
     kind: CopiedKind,
     index: number,
@@ -116,7 +115,7 @@ class Follower {
     const { wanted, surplus } = copyDifference(listCopied(catalog, kind, clock.now()), there, this.#settled.get(kind))
     if (wanted.size + surplus.length === 0) return
     const late: string[] = []
-    // What is too much goes first: it may have the name or the secret of what comes.
+    // Delete first, since a new object may reuse the name or secret of a deleted one.
     for (const ids of inParts(surplus)) await this.#write(kind, [], ids)
     for (const ids of inParts([...wanted.keys()])) {
       const { body } = await this.#ask(kind, ids.map(id => `id=${encodeURIComponent(id)}`).join('&'))
@@ -139,7 +138,7 @@ class Follower {
     return result
   }
 
-  /** @throws MusterError that says what is wrong, and what to do */
+  /** @throws MusterError with a hint for the operator */
   async #ask(kind: CopiedKind, query: string): Promise<PrimaryAnswer> {
     const { ask, source } = this.#parts
     const { signal, release } = limitedSignal(this.#closed, longestWait * 1000 + answerTimeoutMs)
@@ -153,7 +152,7 @@ class Follower {
   }
 }
 
-/** How many ids a message names. */
+/** Maximum IDs listed in a message. */
 const maxNamed = 3
 
 const taken = (source: string, kind: CopiedKind, ids: readonly string[]): MusterError =>
@@ -163,7 +162,7 @@ const taken = (source: string, kind: CopiedKind, ids: readonly string[]): Muster
     { hint: 'delete the local token, or create a different token in the primary datacenter' },
   )
 
-/** Why another datacenter gives nothing, in words that say what to do. */
+/** Creates the error for a failed replication request. */
 function refusalOf(source: string, kind: CopiedKind, answer: PrimaryAnswer | undefined): MusterError {
   const refused = (message: string, hint: string): MusterError => new MusterError('ACL_COPY_REFUSED', message, { hint })
   const right = kind === 'tokens' ? 'acl:write' : 'acl:read'

@@ -3,9 +3,9 @@ import { MusterError } from '../../common/errors.js'
 import type { CatalogReads, Command } from '../api.js'
 
 /**
- * A write whose caller's rights depend on the state. They are decided by the state that the write is planned from, and
- * again when it has to be planned again, so that nothing slips in between.
- * @param check throws MusterError when the caller may not do it
+ * Wraps a command in a permission check that depends on the state. The check runs on the same state as the plan, and
+ * again on every retry, so there is no race between them.
+ * @param check throws MusterError if the caller is not authorized
  */
 export const guarded = <Result>(
   caller: Caller,

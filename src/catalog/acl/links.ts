@@ -1,6 +1,6 @@
 /**
- * The policies or roles that ids link to, by the names that they have now; what was deleted is left out.
- * @param there the table that they are in
+ * Resolves policy or role IDs to their current names, omitting deleted ones.
+ * @param there the table to look them up in
  */
 export const linksOf = (
   ids: readonly string[],

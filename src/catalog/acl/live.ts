@@ -2,10 +2,10 @@ import type { CatalogReads } from '../api.js'
 import type { TokenData } from './types.js'
 
 /**
- * Whether a token still counts: it has not expired, and the auth method that it comes from is still the one it came
- * from. Those that do not are deleted a little later. A token of the primary datacenter's auth method is for that to
- * delete.
- * @param now in ms since 1970
+ * Whether a token is valid: it has not expired, and the auth method instance that issued it still exists. Invalid
+ * tokens are deleted shortly afterward. Tokens from an auth method of the primary datacenter are deleted by the
+ * primary.
+ * @param now Unix milliseconds
  */
 export const isLive = (
   { authMethods }: Pick<CatalogReads, 'authMethods'>,

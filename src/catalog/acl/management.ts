@@ -3,7 +3,7 @@ import type { PolicyData } from './types.js'
 
 const words = ['agent', 'event', 'key', 'node', 'query', 'service', 'session'] as const
 
-/** The policy that allows everything, as it is founded; its rules cannot be changed. */
+/** The initial `global-management` policy. Its rules cannot be changed. */
 export const managementPolicy: PolicyData = {
   id: managementPolicyId,
   name: 'global-management',

@@ -1,29 +1,29 @@
 import { isAclName, type NamedObject } from '../../acl/index.js'
 import { MusterError } from '../../common/errors.js'
 
-/** A refusal of something about access rules, with the status that Consul gives nearly all of them: 500. */
+/** Creates an ACL validation error. Consul returns status 500 for nearly all of these. */
 export const invalidAcl = (message: string, hint?: string): MusterError =>
   new MusterError('ACL_INVALID', message, hint === undefined ? {} : { hint })
 
-/** The missing object, in Consul's words. */
+/** Creates Consul's "ACL not found" error. */
 export const aclNotFound = (hint?: string): MusterError =>
   new MusterError('ACL_NOT_FOUND', 'ACL not found', { status: 403, ...(hint !== undefined && { hint }) })
 
-/** The refusal of whoever brings a secret that no token has, in the same words. */
+/** Creates the error for a secret that matches no token. */
 export const unknownSecret = (): MusterError =>
   aclNotFound('no token has the secret that was sent: it may be mistyped, or the token has expired or was deleted')
 
-/** A refusal for want of rights; `why` where Consul says more. */
+/** Creates a permission denied error. `why` is for cases where Consul adds a reason. */
 export const permissionDenied = (why = '', hint?: string): MusterError =>
   new MusterError('ACL_DENIED', `Permission denied${why === '' ? '' : `: ${why}`}`, {
     status: 403,
     ...(hint !== undefined && { hint }),
   })
 
-/** Longest description in characters: what a person reads. */
+/** In characters. */
 const maxDescriptionLength = 8192
 
-/** @throws MusterError ACL_INVALID when a policy, role or auth method may not have this name or description. */
+/** @throws MusterError ACL_INVALID if the name or description of a policy, role or auth method is invalid */
 export function assertNamed(what: NamedObject, name: string, description: string): void {
   if (name === '') throw invalidAcl(`Invalid ${what}: no Name is set`)
   if (!isAclName(what, name))
@@ -31,7 +31,7 @@ export function assertNamed(what: NamedObject, name: string, description: string
   assertDescription(what, description)
 }
 
-/** @throws MusterError ACL_INVALID when a description is too long. */
+/** @throws MusterError ACL_INVALID if the description is too long */
 export function assertDescription(what: string, description: string): void {
   if (description.length > maxDescriptionLength)
     throw invalidAcl(
@@ -41,5 +41,5 @@ export function assertDescription(what: string, description: string): void {
 
 const rootNames: ReadonlySet<string> = new Set(['allow', 'deny', 'manage'])
 
-/** Whether this is one of the names that stood for whole policies in the first ACL system: it cannot be a secret. */
+/** Whether this is the name of a root policy of the legacy ACL system, which cannot be used as a secret. */
 export const isRootName = (secret: string): boolean => rootNames.has(secret)

@@ -4,8 +4,9 @@ import type { CatalogReads, Command } from '../api.js'
 import { declaredKey } from '../keys.js'
 
 /**
- * Where a file declares an object of access control, `conf/acl.hcl:4`; undefined for what was made over the API.
- * @param id of a policy, role or binding rule, the accessor of a token, the name of an auth method
+ * Returns the position that declares an ACL object, such as `conf/acl.hcl:4`, or undefined if it was created through
+ * the API.
+ * @param id the ID of a policy, role or binding rule, the accessor ID of a token, or the name of an auth method
  */
 export const declaredPlace = (
   { aclOrigins }: Pick<CatalogReads, 'aclOrigins'>,
@@ -14,8 +15,8 @@ export const declaredPlace = (
 ): string | undefined => aclOrigins.get(declaredKey({ kind, id }))?.place
 
 /**
- * A write that somebody asks for over the API. Refused with ACL_DECLARED (409) where a file declares the object: the
- * file would have it back a moment later.
+ * Wraps an API write. Rejects it with ACL_DECLARED (409) if a config file declares the object, since the change would
+ * be reverted.
  */
 export const unlessDeclared =
   <Result>(kind: AccessKind, id: string, command: Command<Result>): Command<Result> =>

@@ -2,12 +2,12 @@ import { nodeRules, serviceRules, templateRules, type Part } from '../../acl/ind
 import type { CatalogReads } from '../api.js'
 import type { Grants, Policy, Token } from './types.js'
 
-/** What rights are read from. */
+/** The tables that determine permissions. */
 export type AclReads = Pick<CatalogReads, 'tokens' | 'policies' | 'roles' | 'authMethods'>
 
 /**
- * What makes up the rights of a token in a datacenter: its policies, identities and templates and those of its roles,
- * without what is gone or holds elsewhere.
+ * Returns the sources of a token's permissions: its policies, identities and templated policies, and those of its
+ * roles. Omits those that were deleted or do not apply in this datacenter.
  */
 export function partsOf(state: AclReads, token: Token, datacenter: string): readonly Part[] {
   const roles = token.roles.flatMap(id => state.roles.get(id) ?? [])

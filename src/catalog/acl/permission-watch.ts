@@ -6,16 +6,15 @@ import { nextTurn } from '../../common/next-turn.js'
 import { pause } from '../../common/pause.js'
 import type { CatalogReads } from '../api.js'
 
-/** Dependencies of a {@link PermissionWatch}. */
 export interface PermissionWatchOptions {
   /** Resolves a token. @throws MusterError ACL_NOT_FOUND for one that was deleted or has expired */
   readonly callerOf: (secret: string) => Caller | Promise<Caller>
-  /** Given on a server, where a change of an ACL table triggers a check at once. */
+  /** Set on a server, where a change to an ACL table triggers a check immediately. */
   readonly catalog?: Pick<CatalogReads, 'wait' | 'tokens' | 'policies' | 'roles'> | undefined
   readonly clock: Clock
 }
 
-/** Milliseconds between two checks. The poll notices expiry, and tokens that another agent resolves. */
+/** Milliseconds between checks. Polling detects expiry, and changes to tokens that another agent resolves. */
 const intervalMs = { min: 50, poll: 1000 }
 const tokensPerTurn = 100
 /** Stands in for the fingerprint of a token that no longer exists. */
@@ -82,7 +81,7 @@ export class PermissionWatch {
   async #checkAll(): Promise<void> {
     for (const [at, secret] of [...this.#listeners.keys()].entries()) {
       if ((at + 1) % tokensPerTurn === 0) await nextTurn()
-      // Not awaited: a token that takes a remote call must not delay the others.
+      // Not awaited: a token that needs an RPC must not delay the others.
       void this.#check(secret)
     }
   }

@@ -7,30 +7,28 @@ import { reapTokens } from '../commands/acl/token.js'
 import { isLive } from './live.js'
 import type { Token } from './types.js'
 
-/** Where the reaper logs tokens that could not be deleted. A logger of telemetry fits. */
+/** The subset of the telemetry logger that the reaper uses. */
 export interface TokenReaperLog {
   warn(message: string, fields: Readonly<Record<string, unknown>>): void
 }
 
-/** What a reaper works on. */
 export interface TokenReaperParts {
   readonly catalog: Pick<CatalogReads, 'tokens' | 'authMethods' | 'wait'> & Pick<CatalogWrites, 'execute'>
   readonly clock: Clock
   readonly log?: TokenReaperLog
 }
 
-/** How many tokens go in one transaction: each is three keys, and an etcd of someone else takes 128. */
+/** Tokens per transaction. Each takes three keys, and an external etcd allows 128 operations. */
 const maxTogether = 40
-/** How many go in one round, as in Consul: others want to write too. */
+/** Tokens per round, as in Consul, so that other writes are not starved. */
 const maxInRound = 4096
-/** How long it is at least from one round to the next, in ms: tokens may come in hundreds a second. */
+/** Minimum milliseconds between rounds, since hundreds of tokens may be created per second. */
 const minWait = 1000
-/** How long it is at most, in ms. */
+/** Maximum milliseconds between rounds. */
 const maxWait = 24 * 3_600_000
 
 /**
- * Deletes tokens that have expired, and those whose auth method is gone, within a second or so. Runs on one
- * server until closed.
+ * Deletes expired tokens and tokens whose auth method is gone, within about a second. Runs on one server until closed.
  */
 export const startTokenReaper = (parts: TokenReaperParts): { close(): void } =>
   untilClosed(closed => new TokenReaper(parts, closed).run())
@@ -38,7 +36,7 @@ export const startTokenReaper = (parts: TokenReaperParts): { close(): void } =>
 class TokenReaper {
   readonly #parts: TokenReaperParts
   readonly #end: AbortSignal
-  /** The auth methods as they were when tokens were last compared with them. */
+  /** Index of the auth method table at the last scan for orphaned tokens. */
   #methodsAt = 0
 
   constructor(parts: TokenReaperParts, end: AbortSignal) {
@@ -59,7 +57,7 @@ class TokenReaper {
     }
   }
 
-  /** Deletes what is over. False when that did not succeed. */
+  /** Deletes invalid tokens. Returns false on failure. */
   async #round(): Promise<boolean> {
     const { catalog, clock, log } = this.#parts
     try {

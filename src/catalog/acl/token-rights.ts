@@ -14,14 +14,14 @@ import { invalidAcl, isRootName, unknownSecret } from './names.js'
 import { partsOf, policiesOf, type AclReads } from './parts.js'
 import { anonymousSecret, type Policy, type Token } from './types.js'
 
-/** Whose request it is, and what they may do, with all that the catalog knows of it. */
+/** A caller with its full token and authorizer. */
 export interface Rights extends Caller {
-  /** Undefined for requests without a token, until the builtin tokens exist. */
+  /** Undefined for requests without a token, until the built-in tokens exist. */
   readonly token: Token | undefined
   readonly authorizer: Authorizer
 }
 
-/** What is known of a token as long as no policy and no role has changed. */
+/** Valid until any policy or role changes. */
 interface Known {
   readonly authorizer: Authorizer
   readonly policies: readonly Policy[]
@@ -33,8 +33,8 @@ interface Known {
 const changesPerSweep = 16
 
 /**
- * What the holders of tokens may do, by what the catalog holds at the moment. To ask again costs two look-ups until a
- * policy, a role or the token changes.
+ * Resolves tokens to permissions from the current catalog. Results are cached until a policy, a role or the token
+ * changes.
  */
 export class TokenRights {
   readonly #state: AclReads
@@ -46,7 +46,7 @@ export class TokenRights {
   #policiesAt: Revision | undefined
   #policyChanges = 0
 
-  /** @param parts `now` in ms since 1970, by which tokens expire */
+  /** @param parts `now` returns Unix milliseconds, for token expiry */
   constructor(parts: {
     readonly state: AclReads
     readonly datacenter: string
@@ -61,9 +61,9 @@ export class TokenRights {
   }
 
   /**
-   * The rights of a request with this secret; '' for a request without a token.
-   * @throws MusterError ACL_NOT_FOUND (403) for a token that is not there, has expired, or whose auth method is gone;
-   *   ACL_INVALID (500) for a name that cannot be a token's
+   * Resolves a secret, or '' for a request without a token.
+   * @throws MusterError ACL_NOT_FOUND (403) if the token does not exist, has expired or its auth method is gone;
+   * ACL_INVALID (500) for a legacy root policy name
    */
   of(secret: string): Rights {
     if (isRootName(secret)) throw invalidAcl('Cannot resolve root ACL')
@@ -73,14 +73,14 @@ export class TokenRights {
     return rightsOf(secret, token, this.#authorizerOf(token))
   }
 
-  /** Which rules would give a token the rights that it lacked. */
+  /** Returns the rules that would grant a token the permissions it was denied. */
   missing(token: Token, lacked: readonly LackedRight[]): MissingRules {
     return missingRules(lacked, partsOf(this.#state, token, this.#datacenter).map(readPart), this.#defaultPolicy)
   }
 
   /**
-   * What makes up the rights of a request with this secret, for another agent to decide as this one does.
-   * @throws as {@link TokenRights.of}
+   * Returns what another agent needs to make the same decisions for this secret.
+   * @throws as {@link TokenPermissions.of}
    */
   describe(secret: string) {
     const { token } = this.of(secret)

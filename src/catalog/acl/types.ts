@@ -10,12 +10,12 @@ import { reservedPrefix } from '../../common/access.js'
 import type { Duration } from '../../common/duration.js'
 import type { Revisions } from '../types.js'
 
-/** Id of the policy that allows everything. */
+/** ID of the `global-management` policy. */
 export const managementPolicyId = `${reservedPrefix}01`
 /** Secret of the anonymous token, which applies to requests without a token. */
 export const anonymousSecret = 'anonymous'
 
-/** A policy as a write gives it: rules under a name. No `datacenters`: it holds everywhere. */
+/** A policy without its revisions. An empty `datacenters` means all datacenters. */
 export interface PolicyData {
   readonly id: string
   readonly name: string
@@ -24,7 +24,7 @@ export interface PolicyData {
   readonly datacenters: readonly string[]
 }
 
-/** What a token or a role grants. Policies are named by id, whether they still exist or not. */
+/** What a token or role grants. Policy IDs may refer to deleted policies. */
 export interface Grants {
   readonly policies: readonly string[]
   readonly serviceIdentities: readonly ServiceIdentity[]
@@ -32,7 +32,7 @@ export interface Grants {
   readonly templatedPolicies: readonly TemplatedPolicy[]
 }
 
-/** Rights under a name, for tokens to link to. */
+/** A named set of permissions that tokens can link to. */
 export interface RoleData extends Grants {
   readonly id: string
   readonly name: string
@@ -40,8 +40,8 @@ export interface RoleData extends Grants {
 }
 
 /**
- * The auth method that a token comes from: its name, and which of those that had the name one after the other; '' for
- * one of the primary datacenter.
+ * The auth method that issued a token. `instance` distinguishes successive methods with the same name, and is '' for a
+ * method of the primary datacenter.
  */
 export interface LoginSource {
   readonly method: string
@@ -49,14 +49,14 @@ export interface LoginSource {
 }
 
 /**
- * A token as a write gives it. `accessor` is its public name, `secret` what its holder brings. Times are in ms since
- * 1970. `type` and `rules` are those of the first ACL system: `type` '' for a token of today's.
+ * A token without its revisions. `accessor` is its public ID and `secret` the credential. Times are in Unix
+ * milliseconds. `type` and `rules` belong to the legacy ACL system; `type` is '' for other tokens.
  */
 export interface TokenData extends Grants {
   readonly accessor: string
   readonly secret: string
   readonly description: string
-  /** Ids of roles, whether they still exist or not. */
+  /** Role IDs. May refer to deleted roles. */
   readonly roles: readonly string[]
   /** Valid in this datacenter only. */
   readonly local: boolean
@@ -76,45 +76,39 @@ export interface AuthMethodData {
   readonly type: AuthMethodType
   readonly displayName: string
   readonly description: string
-  /** How long tokens live; 0 for ever. */
+  /** Token lifetime; 0 means no expiry. */
   readonly maxTokenTtl: Duration
-  /** Whether tokens are valid here only, '' for the same as `local`. */
+  /** '' is the same as `local`. */
   readonly tokenLocality: '' | 'local' | 'global'
   readonly config: Readonly<Record<string, unknown>>
-  /** Tells it from others that had the name before, whose tokens are not this one's. */
+  /** Distinguishes this method, and its tokens, from deleted methods with the same name. */
   readonly instance: string
 }
 
-/** What a token gets that comes from an auth method. */
+/** Determines what a token issued by an auth method is granted. */
 export interface BindingRuleData extends BoundPattern {
   readonly id: string
   readonly authMethod: string
-  /** A filter over who it is; '' for all. */
+  /** A filter expression over the verified identity; '' matches all. */
   readonly selector: string
   readonly description: string
 }
 
-/** That an object of access control is declared in a file: then nobody changes it over the API. */
+/** Records that an ACL object is declared in a config file, which makes it read-only in the API. */
 export interface AclOriginData {
   readonly kind: AccessKind
-  /** Its id, accessor or name, whichever it is found by. */
+  /** The object's lookup key: its ID, accessor ID or name. */
   readonly id: string
   readonly name: string
-  /** Where it is declared: `conf/acl.hcl:4`. */
+  /** Position of the declaration, such as `conf/acl.hcl:4`. */
   readonly place: string
-  /** The server whose files say so, by node id. */
+  /** Node ID of the server whose files declare it. */
   readonly server: string
 }
 
-/** A policy in the catalog's memory. */
 export interface Policy extends PolicyData, Revisions {}
-/** A role in the catalog's memory. */
 export interface Role extends RoleData, Revisions {}
-/** A token in the catalog's memory. */
 export interface Token extends TokenData, Revisions {}
-/** An auth method in the catalog's memory. */
 export interface AuthMethod extends AuthMethodData, Revisions {}
-/** A binding rule in the catalog's memory. */
 export interface BindingRule extends BindingRuleData, Revisions {}
-/** That an object is declared in a file, in the catalog's memory. */
 export interface AclOrigin extends AclOriginData, Revisions {}

@@ -6,8 +6,8 @@ import type { AutopilotConfiguration } from '../../common/autopilot.js'
 import { drafted } from './draft.js'
 
 /**
- * Sets autopilot's configuration; with `cas` only if it was last changed at that revision (0: if there is none). The
- * result tells whether it stands now. Written only when it differs.
+ * Sets the autopilot configuration, writing only if it differs. With `cas`, it must have been last modified at that
+ * revision (0 if there is none). Returns false if that check fails.
  */
 export const setAutopilot =
   (configuration: AutopilotConfiguration, cas?: number): Command<boolean> =>
@@ -23,10 +23,7 @@ export const setAutopilot =
       return true
     })(state)
 
-/**
- * Sets autopilot's configuration if there is none yet, as the first server does. The result tells whether it was
- * written.
- */
+/** Sets the initial autopilot configuration unless there is one. Returns whether it was written. */
 export const foundAutopilot =
   (configuration: AutopilotConfiguration): Command<boolean> =>
   state =>

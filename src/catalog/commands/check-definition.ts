@@ -3,17 +3,14 @@ import { formatDuration, milliseconds, parseDuration } from '../../common/durati
 
 type Definition = Readonly<Record<string, unknown>>
 
-/**
- * Keys whose values are durations. Each may also come as `<key>Duration`, the same value under the name that Go's
- * client has for it.
- */
+/** Duration fields. Each may also appear as `<key>Duration`, its name in the Go client. */
 const durations = ['Interval', 'Timeout', 'DeregisterCriticalServiceAfter'] as const
 
 const nanoseconds = 1e6
 
 /**
- * A check definition as the catalog keeps it: durations as text in Go's spelling (`1h0m0s`, numbers count nanoseconds),
- * and nothing that says nothing (empty texts, lists and maps, zero, false, null). Other keys are kept as they came.
+ * Normalizes a check definition for storage. Durations become Go duration strings (`1h0m0s`; numbers are nanoseconds).
+ * Empty values (empty strings, lists and maps, zero, false, null) are dropped. Other keys are unchanged.
  */
 export function normaliseDefinition(given: Definition): Definition {
   const definition: Record<string, unknown> = {}
@@ -25,7 +22,7 @@ export function normaliseDefinition(given: Definition): Definition {
   return definition
 }
 
-/** A check's type word as its definition implies it, '' when it implies none. */
+/** Returns the check type that a definition implies, or '' if there is none. */
 export const checkType = (definition: Definition): string => impliedType(name => !isEmpty(definition[name]))
 
 function durationText(value: unknown): unknown {

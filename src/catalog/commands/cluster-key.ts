@@ -2,7 +2,7 @@ import type { Command } from '../api.js'
 import { clusterKeyKey } from '../keys.js'
 import { drafted } from './draft.js'
 
-/** Founds the secret that the servers of a cluster share, unless there is one. */
+/** Stores the secret that the servers of a cluster share, unless there is one. */
 export const foundClusterKey =
   (secret: string): Command<void> =>
   state =>

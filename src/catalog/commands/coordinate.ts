@@ -5,15 +5,14 @@ import { coordinateKey } from '../keys.js'
 import { encodeCoordinate } from '../tables/coordinates.js'
 import { drafted } from './draft.js'
 
-/** A node's new coordinate. */
 export interface CoordinateUpdate {
   readonly node: string
   readonly coordinate: Coordinate
 }
 
 /**
- * Writes the coordinates that differ from the stored ones. Coordinates of unknown nodes are left out. Of two for one
- * node the last counts. The result is how many were written. Refused with COORDINATE_INVALID when one of them is none.
+ * Writes the coordinates that changed and returns how many. Skips unknown nodes, and the last update for a node wins.
+ * Rejects with COORDINATE_INVALID if any coordinate is invalid.
  */
 export const updateCoordinates =
   (updates: readonly CoordinateUpdate[]): Command<number> =>

@@ -11,8 +11,8 @@ export interface DeregisterRequest {
 }
 
 /**
- * Removes a service with its checks, or else a check, or else the whole node. Nothing there is fine too; the result
- * tells how many entries went. Refused without a node (DEREGISTER_INVALID).
+ * Removes a service with its checks, or else a check, or else the whole node. A missing entry is not an error. Returns
+ * the number of writes. Rejects with DEREGISTER_INVALID if no node is given.
  */
 export const deregister = ({
   node,

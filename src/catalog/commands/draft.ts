@@ -22,20 +22,20 @@ import { endSession } from './end-session.js'
 import { KeyDraft } from './key-draft.js'
 
 /**
- * A write in the making of nodes, services and checks, with the sessions that end with them. It leaves out what would
- * change nothing. Conditions name only what was relied on: writers of different services of one node do not disturb
- * each other.
+ * Builds a transaction on nodes, services and checks, including the sessions that it invalidates. Omits writes that
+ * change nothing. Conditions cover only what the plan relied on, so writers of different services on one node do not
+ * conflict.
  */
 export class Draft extends KeyDraft {
   readonly #services = new Map<string, ServiceData>()
   #bytes = 0
 
-  /** About how many bytes of values of nodes, services and checks are written. */
+  /** Approximate size of the service and check values written. */
   get bytes(): number {
     return this.#bytes
   }
 
-  /** Writes a node if it differs from the stored one of its name. */
+  /** Writes a node if it differs from the stored node with that name. */
   putNode(data: NodeData): void {
     const standing = this.nodeNamed(data.node)
     const key = nodeKey(data.node)
@@ -53,21 +53,20 @@ export class Draft extends KeyDraft {
       this.aside.delete(nodeIdKey(data.id))
       return
     }
-    // Both servers write this guard when they give one id to different nodes at the same time, so one of them
-    // conflicts.
+    // If two servers give the same ID to different nodes concurrently, both write this guard and one conflicts.
     if (standing !== undefined) this.#freeId(standing)
     const guard = nodeIdKey(data.id)
     this.relyOnGuard(guard)
     this.aside.set(guard, { kind: 'put', key: guard, value: noValue })
   }
 
-  /** The node must still be there, however it looks by then. */
+  /** Requires that the node still exists at commit, even if modified. */
   requireNode(node: string): void {
     const key = nodeKey(node)
     if (!this.when.has(key)) this.when.set(key, { test: 'present', key })
   }
 
-  /** Writes a service when it differs. Its node must be there or be part of this draft. */
+  /** Writes a service if it differs. Its node must exist or be part of this draft. */
   putService(data: ServiceData): void {
     const key = serviceKey(data.node, data.id)
     this.#services.set(key, data)
@@ -76,8 +75,7 @@ export class Draft extends KeyDraft {
   }
 
   /**
-   * Writes a check when it differs, with name and tags of its service as they are in this draft, or else in the
-   * catalog.
+   * Writes a check if it differs, copying its service's name and tags from this draft or else from the catalog.
    * @throws MusterError CATALOG_MISSING_SERVICE
    */
   putCheck(data: CheckData): void {
@@ -86,7 +84,8 @@ export class Draft extends KeyDraft {
     const standing = this.state.checks.get(data.node, data.id)
     const since = standing?.status === data.status ? (standing.since ?? data.since) : data.since
     const ofService = { serviceName: owner?.service.name ?? '', serviceTags: owner?.service.tags ?? noTags }
-    // Not a spread: with fields after one, V8 gives each check a shape of its own, and all code that reads it is slow.
+    // Not a spread: with fields after a spread, V8 gives each check its own hidden class, which slows down every
+    // reader.
     const stored: StoredCheck = Object.assign({}, data, ofService, since === undefined ? undefined : { since })
     if (stored.status === 'critical') this.#endSessionsOf(data.node, data.id)
     const written = this.#place(key, standing, standing !== undefined && sameCheck(standing, stored), () =>
@@ -95,15 +94,15 @@ export class Draft extends KeyDraft {
     if (written && owner?.asSeen !== undefined) this.when.set(owner.key, owner.asSeen)
   }
 
-  /** The check was relied on as it stands. */
+  /** Requires that the check is unmodified at commit. */
   relyOn(check: Check): void {
     const key = checkKey(check.node, check.id)
     this.when.set(key, { test: 'unmodified', key, modified: check.modified })
   }
 
   /**
-   * Deletes a node, if it is still as it was seen, with its services, checks and sessions, those included that were
-   * added since.
+   * Deletes a node, provided it is unmodified, with its services, checks and sessions, including any added
+   * concurrently.
    */
   deleteNode(node: Node): void {
     const key = nodeKey(node.node)
@@ -113,7 +112,7 @@ export class Draft extends KeyDraft {
     this.deleteContents(node.node)
   }
 
-  /** Deletes whatever is registered on a node of that name, whether or not there is one. */
+  /** Deletes everything registered under a node name, whether or not the node exists. */
   deleteContents(node: string): void {
     const services = this.state.services.ofNode(node).map(({ id }) => serviceKey(node, id))
     const checks = this.state.checks.ofNode(node).map(({ id }) => checkKey(node, id))
@@ -126,7 +125,7 @@ export class Draft extends KeyDraft {
     this.relyOnQuiet(nodeSessionsRange(node))
   }
 
-  /** Deletes a service and those of its checks that `chosen` picks, all unless given. */
+  /** Deletes a service and the checks that `chosen` selects (all by default). */
   deleteService(service: Service, chosen: (check: Check) => boolean = () => true): void {
     this.delete(serviceKey(service.node, service.id))
     // Fail if another server adds a check to the service at the same time: it would refer to a deleted service.
@@ -135,18 +134,18 @@ export class Draft extends KeyDraft {
       if (chosen(check)) this.deleteCheck(check)
   }
 
-  /** Deletes a check and ends the sessions that depend on it. */
+  /** Deletes a check and invalidates the sessions that depend on it. */
   deleteCheck(check: Check): void {
     this.#endSessionsOf(check.node, check.id)
     this.delete(checkKey(check.node, check.id))
   }
 
-  /** The node of exactly this name, letter case aside; ids and their prefixes are no names. */
+  /** Looks up a node by name only (case-insensitive), never by ID or ID prefix. */
   nodeNamed(name: string): Node | undefined {
     return nodeNamed(this.state, name)
   }
 
-  /** The node with exactly this id. */
+  /** Looks up a node by its full ID. */
   nodeWithId(id: string): Node | undefined {
     return nodeWithId(this.state, id)
   }
@@ -156,7 +155,7 @@ export class Draft extends KeyDraft {
     if (id !== '' && this.state.guards.get(key) !== undefined) this.aside.set(key, { kind: 'delete', key })
   }
 
-  /** Whether it is to be written. */
+  /** Adds the write unless the entry is unchanged. Returns whether it was added. */
   #place(
     key: string,
     standing: { readonly modified: Revision } | undefined,
@@ -181,7 +180,7 @@ export class Draft extends KeyDraft {
     this.relyOnQuiet(nodeSessionsRange(node))
   }
 
-  /** The service of a check; `asSeen`: it is not written itself, and must still be as it is. */
+  /** Returns a check's service. If this draft does not write the service, `asSeen` requires that it is unmodified. */
   #ownerOf(check: CheckData): {
     readonly service: ServiceData
     readonly key: string
@@ -206,7 +205,10 @@ export class Draft extends KeyDraft {
 
 const noTags: readonly string[] = []
 
-/** A command from a function that fills a draft and returns the result; a MusterError that it throws is the refusal. */
+/**
+ * Creates a command from a function that fills a draft and returns the result. A MusterError thrown by the function
+ * rejects the command.
+ */
 export const drafted =
   <Result>(fill: (draft: Draft) => Result): Command<Result> =>
   state => {

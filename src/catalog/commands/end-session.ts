@@ -15,10 +15,10 @@ import type { KeyDraft } from './key-draft.js'
 import { releaseLock } from './kv-lock.js'
 import { endQueries } from './query-removal.js'
 
-/** Longest lock-delay that is applied, whatever a session asked for. */
+/** Upper limit on the lock delay, regardless of what the session requested. */
 const maxLockDelay = milliseconds(60_000)
 
-/** Releases the keys that a session holds, or deletes them, and blocks their acquisition for its lock-delay. */
+/** Releases or deletes the keys that a session holds, and blocks their acquisition for its lock delay. */
 function endLocks(draft: KeyDraft, { id, behavior, lockDelay }: Session): void {
   const delay = lockDelay < maxLockDelay ? lockDelay : maxLockDelay
   for (const key of draft.state.locks.heldBy(id)) {
@@ -40,13 +40,10 @@ function endLocks(draft: KeyDraft, { id, behavior, lockDelay }: Session): void {
   for (const guard of sessionGuardKeys(id)) if (draft.state.guards.get(guard) !== undefined) draft.delete(guard)
 }
 
-/**
- * Everything that is bound to a session and ends with it, in the same transaction. Another kind of thing is another
- * line here.
- */
+/** Cleanups for everything bound to a session. They run in the same transaction as its invalidation. */
 const bound: readonly ((draft: KeyDraft, session: Session) => void)[] = [endLocks, endQueries]
 
-/** Ends a session, and what is bound to it. */
+/** Invalidates a session and everything bound to it. */
 export function endSession(draft: KeyDraft, session: Session): void {
   const key = sessionKey(session.id)
   if (draft.deletes(key)) return

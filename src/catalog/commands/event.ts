@@ -4,18 +4,16 @@ import { encodeEvent } from '../events/event-codec.js'
 import type { EventData } from '../events/types.js'
 import { eventKey } from '../keys.js'
 
-/** How long an event is kept for agents that are disconnected. */
+/** How long an event is retained for disconnected agents. */
 const life = minutes(10)
-/** About how many events are kept: four times as many as an agent remembers. */
+/** Approximate number of events retained: four times an agent's buffer. */
 const maxWaiting = 1024
-/** How far the number may exceed that before every event removes old ones. */
+/** Beyond this many excess events, every new event prunes old ones. */
 const leeway = 1024
-/**
- * One in this many events removes old ones. If each did, concurrent events would delete the same keys and conflict.
- */
+/** One in this many events prunes old ones. If each did, concurrent events would delete the same keys and conflict. */
 const turn = 64
 
-/** Fires an event. The oldest give way when there are too many. */
+/** Fires an event, pruning the oldest when there are too many. */
 export const fireEvent =
   (event: EventData): Command<undefined> =>
   state => {

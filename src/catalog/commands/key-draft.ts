@@ -8,7 +8,7 @@ type Some<Table extends keyof CatalogReads, Reads extends keyof CatalogReads[Tab
   readonly [Name in Table]: Pick<CatalogReads[Name], Reads>
 }
 
-/** What a draft reads: a catalog, or one with some writes of the same transaction on top. */
+/** What a draft reads: the catalog, possibly overlaid with earlier writes of the same transaction. */
 export type DraftReads = Pick<CatalogReads, 'revision'>
   & Some<'nodes', 'find'>
   & Some<'services', 'get' | 'ofNode' | 'spellings'>
@@ -22,22 +22,19 @@ export type DraftReads = Pick<CatalogReads, 'revision'>
   & Pick<CatalogReads, 'mirror'>
 
 /**
- * How many entries that stand as they are wanted a write relies on: a registration is whole when it is answered. A sync
- * of more of them is put right by its agent's next comparison.
+ * Maximum unchanged entries that a write has conditions on, so that a registration is complete when it is acknowledged.
+ * Larger syncs skip these conditions and rely on the agent's next full sync.
  */
 const maxReliedOn = 100
 
-/**
- * A write in the making, key by key. It holds what is to be written and the conditions that protect what the plan
- * relied on.
- */
+/** Builds a transaction key by key: the writes, and the conditions that protect what the plan relied on. */
 export class KeyDraft {
   readonly state: DraftReads
   protected readonly when = new Map<string, Condition>()
   protected readonly writes: WriteSet
-  /** Written with others, as guards that conditions are about; they count for nothing by themselves. */
+  /** Auxiliary writes, such as guards. They are committed only along with other writes. */
   protected readonly aside = new Map<string, PlannedWrite>()
-  /** What is already as it is wanted. */
+  /** Conditions on entries that already have the desired value. */
   protected readonly unchanged = new Map<string, Condition>()
 
   constructor(state: DraftReads) {
@@ -45,22 +42,21 @@ export class KeyDraft {
     this.writes = new WriteSet(state.revision)
   }
 
-  /** How many entries are written. */
+  /** Number of entries written. */
   get size(): number {
     return this.writes.size
   }
 
-  /** Writes any key; with `ttl` it vanishes again that long after the commit, with `lease` when that lease ends. */
+  /** Writes a key. With `ttl` it is deleted that long after the commit, and with `lease` when the lease ends. */
   put(key: string, value: Uint8Array, life: { readonly ttl?: Duration; readonly lease?: LeaseId } = {}): void {
     this.writes.add({ kind: 'put', key, value, ...life })
   }
 
-  /** Deletes any key. */
   delete(key: string): void {
     this.writes.add({ kind: 'delete', key })
   }
 
-  /** Deletes all keys of a prefix, those included that are added until the commit. `keys` are those that are known. */
+  /** Deletes all keys in a range, including any added before the commit. `keys` lists the known ones. */
   deleteRange({ from, to }: KeyRange, keys: readonly string[]): void {
     this.writes.add({ kind: 'delete-range', from, to, keys })
   }
@@ -70,22 +66,22 @@ export class KeyDraft {
     return this.writes.deletes(key)
   }
 
-  /** What the plan relies on: the key is as it was seen, or not there when `modified` is undefined. */
+  /** Requires that the key is unmodified, or absent if `modified` is undefined. */
   relyOnKey(key: string, modified: Revision | undefined): void {
     this.when.set(key, modified === undefined ? { test: 'absent', key } : { test: 'unmodified', key, modified })
   }
 
-  /** What the plan relies on: nothing is put into the range until the commit. */
+  /** Requires that nothing is written to the range before the commit. */
   relyOnQuiet({ from, to }: KeyRange): void {
     this.when.set(`quiet ${from}`, { test: 'quiet', from, to, since: this.state.revision })
   }
 
-  /** Nothing came into the range that a guard stands for since it was read. */
+  /** Requires that nothing was added to the range that a guard key covers. */
   relyOnGuard(key: string): void {
     this.relyOnKey(key, this.state.guards.get(key))
   }
 
-  /** All that there is so far. */
+  /** The conditions and writes so far. */
   get parts(): { readonly when: readonly Condition[]; readonly then: readonly PlannedWrite[] } {
     const unchanged =
       this.unchanged.size > maxReliedOn ? [] : [...this.unchanged].filter(([key]) => !this.when.has(key))
@@ -93,7 +89,7 @@ export class KeyDraft {
     return { when, then: [...this.writes.list(), ...this.aside.values()] }
   }
 
-  /** What to commit. Without writes the conditions are left out too: nothing depends on them. */
+  /** Returns the plan. Without writes it has no conditions either. */
   plan<Result>(result: Result): Plan<Result> {
     if (this.writes.isEmpty) return { when: [], then: [], result }
     const { when, then } = this.parts

@@ -10,18 +10,17 @@ import type { Session } from '../sessions/types.js'
 import type { KeyDraft } from './key-draft.js'
 import { sameContent } from './kv-write.js'
 
-/** How an attempt to take a lock went. */
 export type LockOutcome = 'taken' | 'held by another' | 'delayed'
 
 /**
- * Writes an entry and locks it for a session. The holder just writes it. Relies on the session to live until the
- * commit.
- * @throws MusterError KV_SESSION for a session that is none
+ * Writes an entry and locks it for a session. If the session already holds the lock, only writes. Requires that the
+ * session still exists at commit.
+ * @throws MusterError KV_SESSION if the session is missing or invalid
  */
 export function acquireKv(draft: KeyDraft, data: KvData, sessionId: string): LockOutcome {
   const { key } = data
   assertKeyIsOwn(draft.state, key)
-  // Another server may begin to mirror the key at this moment.
+  // Another server may start mirroring the key concurrently.
   draft.relyOnKey(mirrorKey, draft.state.mirror.get()?.modified)
   if (draft.state.lockDelays.has(key)) return 'delayed'
   const session = livingSession(draft, sessionId)
@@ -42,8 +41,8 @@ export function acquireKv(draft: KeyDraft, data: KvData, sessionId: string): Loc
 }
 
 /**
- * Writes an entry and releases its lock. False when the session does not hold it.
- * @throws MusterError KV_SESSION without a session
+ * Writes an entry and releases its lock. Returns false if the session does not hold it.
+ * @throws MusterError KV_SESSION if no session is given
  */
 export function releaseKv(draft: KeyDraft, data: KvData, sessionId: string): boolean {
   if (sessionId === '') throw missingSession()
@@ -55,7 +54,7 @@ export function releaseKv(draft: KeyDraft, data: KvData, sessionId: string): boo
   return true
 }
 
-/** Writes the lock that an entry had in another catalog. It is free when its session is not here. */
+/** Copies an entry's lock from another catalog. The lock is left unheld if its session does not exist here. */
 export function copyLock(draft: KeyDraft, key: string, { session: id, lockIndex }: LockData): void {
   const session = draft.state.sessions.get(id)
   draft.relyOnKey(lockKey(key), draft.state.locks.get(key)?.modified)
@@ -65,7 +64,7 @@ export function copyLock(draft: KeyDraft, key: string, { session: id, lockIndex 
   draft.put(sessionGuardKey(session.id, key), noValue)
 }
 
-/** Frees the key. How often it was taken stays known. */
+/** Releases the lock and preserves its LockIndex. */
 export function releaseLock(draft: KeyDraft, key: string, lockIndex: number): void {
   if (lockIndex === 0) draft.delete(lockKey(key))
   else draft.put(lockKey(key), encodeLock({ session: '', lockIndex }))

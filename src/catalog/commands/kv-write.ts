@@ -11,14 +11,13 @@ import type { DraftReads, KeyDraft } from './key-draft.js'
 export const sameContent = (a: Pick<KvData, 'flags' | 'value'>, b: Pick<KvData, 'flags' | 'value'>): boolean =>
   a.flags === b.flags && Buffer.compare(a.value, b.value) === 0
 
-/** The write of an entry that was never locked, which relies on nothing; none where it stands so already. */
+/** Returns an unconditional write for an entry that was never locked, or no write if it is unchanged. */
 export const plainPut = (state: DraftReads, data: KvData): readonly PlannedWrite[] =>
   stands(state, data) ? [] : [{ kind: 'put', key: kvKey(data.key), value: encodeKv(data) }]
 
 /**
- * Writes an entry when it differs. A session that holds the entry keeps it, but its LockIndex begins again, as in
- * Consul 1.10. An entry that was never locked is written without any condition, so writers of one key do not disturb
- * each other.
+ * Writes an entry if it differs. As in Consul 1.10, a session keeps its lock but LockIndex is reset. An entry that was
+ * never locked is written unconditionally, so concurrent writers do not conflict.
  */
 export function setKv(draft: KeyDraft, data: KvData): void {
   assertKeyIsOwn(draft.state, data.key)
@@ -32,14 +31,16 @@ export function setKv(draft: KeyDraft, data: KvData): void {
   else draft.put(lockKey(data.key), encodeLock({ session: lock.session, lockIndex: 0 }))
 }
 
-/** As {@link setKv}, if the entry still has that ModifyIndex; 0: if there is none. False when not. */
+/**
+ * Like {@link setKv}, but only if the ModifyIndex matches (0 if the key must not exist). Returns whether it matched.
+ */
 export function casKv(draft: KeyDraft, data: KvData, index: number): boolean {
   if (!standsAt(draft, data.key, index)) return false
   setKv(draft, data)
   return true
 }
 
-/** Deletes an entry, whether a session holds it or not. */
+/** Deletes an entry, even if it is locked. */
 export function deleteKv(draft: KeyDraft, key: string): void {
   assertKeyIsOwn(draft.state, key)
   if (draft.state.kv.get(key) === undefined) return
@@ -49,7 +50,7 @@ export function deleteKv(draft: KeyDraft, key: string): void {
   draft.delete(lockKey(key))
 }
 
-/** Deletes an entry if it still has that ModifyIndex. False when it has another; nothing there is fine. */
+/** Deletes an entry if its ModifyIndex matches. Returns false on a mismatch, and true if the key does not exist. */
 export function deleteCasKv(draft: KeyDraft, key: string, index: number): boolean {
   if (draft.state.kv.get(key) === undefined) {
     draft.relyOnKey(kvKey(key), undefined)
@@ -60,10 +61,7 @@ export function deleteCasKv(draft: KeyDraft, key: string, index: number): boolea
   return true
 }
 
-/**
- * Deletes all entries below a prefix, whether sessions hold them or not, including entries that are written while this
- * is committed.
- */
+/** Deletes all entries under a prefix, even locked ones, including any written concurrently. */
 export function deleteTreeKv(draft: KeyDraft, prefix: string): void {
   assertKeyIsOwn(draft.state, prefix, true)
   const keys = [...draft.state.kv.keysBelow(prefix)]

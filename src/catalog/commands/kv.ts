@@ -6,12 +6,11 @@ import { drafted } from './draft.js'
 import { acquireKv, copyLock, releaseKv } from './kv-lock.js'
 import { casKv, deleteCasKv, deleteKv, deleteTreeKv, plainPut, setKv } from './kv-write.js'
 
-/** Writes a KV entry. Same flags, same bytes, nothing to be said about its lock: nothing is written. */
+/** Writes a KV entry, unless its flags, value and lock are all unchanged. */
 export const kvPut =
   (data: KvData): Command<true> =>
   state => {
-    // Few entries were ever locked. Other entries are written without a draft, which would take much of the time of a
-    // small write.
+    // Fast path for entries that were never locked. A draft would dominate the cost of a small write.
     if (state.locks.get(data.key) === undefined && isKvKey(data.key) && !state.mirror.covers(data.key))
       return { when: [], then: plainPut(state, data), result: true }
     return lockedPut(data)(state)
@@ -25,8 +24,8 @@ const lockedPut = (data: KvData): Command<true> =>
   })
 
 /**
- * Check-and-set: writes if the entry's ModifyIndex is `index`, or, with 0, if there is none. The result tells whether
- * it was.
+ * Check-and-set: writes if the ModifyIndex equals `index`, or with 0 if the key does not exist. Returns whether it
+ * matched.
  */
 export const kvCas = (data: KvData, index: number): Command<boolean> =>
   drafted(draft => {
@@ -35,8 +34,8 @@ export const kvCas = (data: KvData, index: number): Command<boolean> =>
   })
 
 /**
- * Writes and takes the lock. False when another session holds it, or its lock-delay has not passed. Refused without a
- * session (KV_SESSION).
+ * Writes an entry and acquires its lock. Returns false if another session holds it or its lock delay has not passed.
+ * Rejects with KV_SESSION without a valid session.
  */
 export const kvAcquire = (data: KvData, session: string): Command<boolean> =>
   drafted(draft => {
@@ -44,10 +43,7 @@ export const kvAcquire = (data: KvData, session: string): Command<boolean> =>
     return applied(() => acquireKv(draft, data, session)) === 'taken'
   })
 
-/**
- * Writes an entry of another catalog with the lock that it had there: how often it was taken, and the session that
- * holds it, if that is here as well.
- */
+/** Copies an entry from another catalog with its LockIndex, and with its lock holder if that session exists here. */
 export const kvCopy = (data: KvData, { session, lockIndex }: LockData): Command<true> =>
   drafted(draft => {
     assertKvKey(data.key)
@@ -56,32 +52,35 @@ export const kvCopy = (data: KvData, { session, lockIndex }: LockData): Command<
     return true
   })
 
-/** Writes and gives the lock back. False when the session does not hold it. Refused without a session (KV_SESSION). */
+/**
+ * Writes an entry and releases its lock. Returns false if the session does not hold it. Rejects with KV_SESSION without
+ * a session.
+ */
 export const kvRelease = (data: KvData, session: string): Command<boolean> =>
   drafted(draft => {
     assertKvKey(data.key)
     return applied(() => releaseKv(draft, data, session))
   })
 
-/** Deletes a KV entry; nothing there is fine. */
+/** Deletes a KV entry if it exists. */
 export const kvDelete = (key: string): Command<true> =>
   drafted(draft => {
     deleteKv(draft, key)
     return true
   })
 
-/** Deletes a KV entry if its ModifyIndex is `index`. False when it is another. */
+/** Deletes a KV entry if its ModifyIndex equals `index`. Returns false on a mismatch. */
 export const kvDeleteCas = (key: string, index: number): Command<boolean> =>
   drafted(draft => deleteCasKv(draft, key, index))
 
-/** Deletes all KV entries whose names begin with `prefix`, in one transaction. */
+/** Deletes all KV entries under `prefix` in one transaction. */
 export const kvDeleteTree = (prefix: string): Command<true> =>
   drafted(draft => {
     deleteTreeKv(draft, prefix)
     return true
   })
 
-/** Refusals of locks begin with these words where they do not stand in a transaction's list. */
+/** Adds the prefix that Consul puts on lock errors outside of transactions. */
 function applied<Result>(run: () => Result): Result {
   try {
     return run()

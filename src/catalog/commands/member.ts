@@ -14,17 +14,17 @@ import { drafted } from './draft.js'
 import type { Draft } from './draft.js'
 import { placeNode } from './place-node.js'
 
-/** A member that lives. */
+/** A member to mark as alive. */
 export interface MemberArrival {
   readonly info: AgentInfo
   readonly tags: Readonly<Record<string, string>>
-  /** The lease that keeps it alive from now on; without one that stays as it is. */
+  /** The lease that keeps the member alive. If omitted, the current lease is unchanged. */
   readonly mark?: LeaseMarkData
-  /** What a server is registered as. */
+  /** The `consul` service of a server. */
   readonly service?: Omit<ServiceData, 'node'>
-  /** Whether a member lives that has no lease, as a server on a store of its own. */
+  /** Whether a member without a lease counts as alive, such as a server with its own embedded store. */
   readonly countsAsAlive?: (id: string) => boolean
-  /** Wall-clock ms, since when its liveness check passes if it did not before. */
+  /** Unix milliseconds. Recorded as the status change time if the liveness check was not passing. */
   readonly now?: number
 }
 
@@ -37,17 +37,17 @@ const serfHealth = {
   definition: {},
 } as const
 
-/** What the liveness check of a member says. */
+/** The states of a member's liveness check. */
 const liveness = {
   passing: { ...serfHealth, status: 'passing', output: 'Agent alive and reachable' },
   critical: { ...serfHealth, status: 'critical', output: 'Agent not live or unreachable' },
 } as const
 
 /**
- * Makes a member alive, in one transaction: its record, its node, the liveness check, the lease. A member that comes
- * under a new name takes its entries' place; a name may be taken over from a member that left, or whose lease has
- * lapsed: what that one had goes. Writes only what differs; the result tells whether that was anything. Refused with
- * CLUSTER_NAME_TAKEN while the member of that name lives, CLUSTER_ID_TAKEN, and as {@link placeNode} does.
+ * Marks a member as alive in one transaction that covers its record, node, liveness check and lease. A new name renames
+ * the node. A member may take the name of one that left or whose lease has lapsed, whose entries are then removed.
+ * Writes only what differs and returns whether anything did. Rejects with CLUSTER_NAME_TAKEN if a live member has the
+ * name, with CLUSTER_ID_TAKEN, and like {@link upsertNode}.
  */
 export const memberAlive =
   (arrival: MemberArrival): Command<boolean> =>
@@ -85,7 +85,7 @@ export const memberAlive =
 /** A meta key that marks the "consul" service of a server. Declared services never have it. */
 const serverMark = 'raft_version'
 
-/** Whether a service stands for a server itself, and was put there by the cluster. */
+/** Whether this is the `consul` service that the cluster registered for a server. */
 export const standsForServer = ({ meta }: Pick<ServiceData, 'meta'>): boolean => meta !== null && serverMark in meta
 
 /** A service that a server declares under this id takes precedence over the generated one. */
@@ -93,11 +93,11 @@ const mayPlace = (service: Omit<ServiceData, 'node'>, there: ServiceData | undef
   there === undefined || !standsForServer(service) || standsForServer(there)
 
 /**
- * Marks members as failed whose leases have lapsed: their liveness checks turn critical, and what depends on them ends.
- * Those that live again, or are known to have failed or left, are passed over, but for a check that says something
- * else. The result is their names.
+ * Marks members whose leases have lapsed as failed, which turns their liveness checks critical and invalidates
+ * dependent sessions. Skips members that are alive again or have left, and only corrects the check of those already
+ * failed. Returns the names of the newly failed members.
  * @param reapAfter how long they stay listed
- * @param now wall-clock ms, since when their liveness checks are critical
+ * @param now Unix milliseconds, recorded as the time of the status change
  */
 export const membersFailed =
   (ids: readonly string[], reapAfter: Duration, now?: number): Command<readonly string[]> =>
@@ -124,8 +124,8 @@ export const membersFailed =
     })(state)
 
 /**
- * Takes the marks of members away that were silent for too long. One that has been marked anew since lives.
- * @param marks what the mark of each member was last modified at
+ * Deletes the alive markers of members that have been silent too long, unless a marker has been rewritten since.
+ * @param marks the last seen revision of each member's marker
  */
 export const marksEnded =
   (marks: ReadonlyMap<string, Revision>): Command<void> =>
@@ -139,9 +139,9 @@ export const marksEnded =
     })(state)
 
 /**
- * Takes a member out, in one transaction: its node goes with all services, checks and sessions, its lease as well, and
- * it is listed as left for a while. The result tells whether there was anything to do.
- * @param forgetAfter how long it stays listed; undefined: not at all
+ * Removes a member in one transaction: deletes its node with all services, checks and sessions, and its alive marker,
+ * and lists it as left. Returns whether anything changed.
+ * @param forgetAfter how long it stays listed; undefined removes it immediately
  */
 export const memberLeft =
   (id: string, forgetAfter: Duration | undefined): Command<boolean> =>
@@ -163,10 +163,7 @@ export const memberLeft =
       return draft.size > 0
     })(state)
 
-/**
- * Forgets a member that failed or left long ago, with the node that is still there. The result tells whether it was
- * time.
- */
+/** Removes a failed or left member whose reap time has passed, along with its node. Returns whether it did. */
 export const reapMember =
   (id: string): Command<boolean> =>
   state =>
@@ -185,7 +182,7 @@ export const reapMember =
       return true
     })(state)
 
-/** Makes this server the steward if there is none. The result tells whether it did. */
+/** Makes this server the leader if there is none. Returns whether it did. */
 export const becomeSteward =
   (mark: LeaseMarkData): Command<boolean> =>
   state =>
@@ -202,7 +199,7 @@ function putMember(draft: Draft, standing: MemberRecord | undefined, data: Membe
   draft.put(memberKey(info.id), encodeMember(data))
 }
 
-/** A member's own node: one of its name that belongs to another id is not touched. */
+/** Returns a member's node, ignoring a node with the same name but another ID. */
 function nodeOf(draft: Draft, info: AgentInfo): Node | undefined {
   const node = draft.nodeNamed(info.name)
   return node !== undefined && sameName(node.id, info.id) ? node : undefined
@@ -216,7 +213,10 @@ function forget(draft: Draft, state: CatalogReads, record: MemberRecord): void {
   if (node !== undefined) draft.deleteNode(node)
 }
 
-/** Writes the node unless id, name and address stand; what its agent has told of it stays while they do. */
+/**
+ * Writes the member's node if its ID, name or address changed. Keeps its meta, and its tagged addresses unless the
+ * address changed.
+ */
 function placeMember(draft: Draft, { id, name, address }: AgentInfo, takenOver: boolean): string {
   const own = draft.nodeWithId(id)
   const taggedAddresses = own?.address === address ? own.taggedAddresses : null

@@ -10,7 +10,7 @@ import { drafted } from './draft.js'
 import { sameContent } from './kv-write.js'
 import { syncNode, type SyncProgress, type SyncRequest } from './sync-node.js'
 
-/** Says what is mirrored from now on. A lock that is taken at this moment, anywhere, is refused or was there before. */
+/** Sets what is mirrored. A concurrent lock acquisition on any server either commits first or is rejected. */
 export const beginMirror =
   ({ address, prefixes }: MirrorData): Command<true> =>
   state =>
@@ -22,14 +22,14 @@ export const beginMirror =
       return true as const
     })(state)
 
-/** Whether a node is looked after here: by an agent, or by whoever registered it. */
+/** Whether a node belongs to this cluster: it has an agent here or was registered here. */
 export const isOwnNode = (state: CatalogReads, name: string): boolean => {
   if (state.members.named(name).some(member => member.state !== 'left')) return true
   const standing = state.nodes.find(name)
   return standing?.node.toLowerCase() === name.toLowerCase() && standing.origin === undefined
 }
 
-/** Makes a mirrored node what it is there, as {@link syncNode} does. One that is looked after here stays as it is. */
+/** Updates a mirrored node like {@link syncNode}. Leaves nodes that belong to this cluster unchanged. */
 export const mirrorNode =
   (request: SyncRequest): Command<SyncProgress> =>
   state =>
@@ -37,7 +37,7 @@ export const mirrorNode =
       ? { when: [], then: [], result: { writes: 0, complete: true, refused: [] } }
       : syncNode(request)(state)
 
-/** Copies keys, and deletes copies of keys that are gone there. The result is how many were written. */
+/** Copies keys and deletes mirrored keys that were removed at the source. Returns the number of writes. */
 export const mirrorKeys =
   ({ put, remove }: { readonly put: readonly KvData[]; readonly remove: readonly string[] }): Command<number> =>
   state =>
@@ -51,7 +51,7 @@ export const mirrorKeys =
       return draft.size
     })(state)
 
-/** Keys that are copies of an earlier mirror are of this cluster from now on, as they stand. */
+/** Converts mirrored keys to ordinary keys of this cluster, keeping their values. */
 export const ownKeys =
   (keys: readonly string[]): Command<true> =>
   state =>
@@ -66,8 +66,8 @@ export const ownKeys =
     })(state)
 
 /**
- * What becomes of a mirrored node when nothing is mirrored any more, or it is gone there: the node of an agent goes
- * with its agent, and any other stays as if it had been registered here, unless it is gone.
+ * Releases a mirrored node when mirroring stops or the node is gone at the source. Deletes it if it is gone or has an
+ * agent; otherwise keeps it as if it had been registered here.
  */
 export const releaseNode = (node: string, isGone = false): Command<boolean> =>
   drafted(draft => {
@@ -79,7 +79,7 @@ export const releaseNode = (node: string, isGone = false): Command<boolean> =>
     return true
   })
 
-/** Says that nothing is mirrored any more: keys may be written here, and locks taken. */
+/** Stops mirroring, which allows writes and locks on the mirrored prefixes. */
 export const endMirror: Command<true> = state =>
   drafted(draft => {
     if (state.mirror.get() !== undefined) draft.delete(mirrorKey)

@@ -1,6 +1,6 @@
 const groups = [8, 4, 4, 4, 12]
 
-/** What is wrong with a node id, in the words of Consul's UUID reader; undefined when it is a UUID. */
+/** Returns Consul's UUID parse error for a node ID, or undefined if it is valid. */
 export function nodeIdFault(id: string): string | undefined {
   if (Buffer.byteLength(id) !== 36) return 'uuid string is wrong length'
   const parts = id.split('-')

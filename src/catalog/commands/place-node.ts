@@ -5,10 +5,9 @@ import type { Node, NodeData } from '../types.js'
 import type { Draft } from './draft.js'
 
 /**
- * Writes a node under the rules of node identity: the id decides who a node is. A known id under a new name renames the
- * node, and what ran under the old name goes. A name that is in use by another id may be taken over when its owner is
- * down (serfHealth critical), has no agent (no serfHealth) or never had an id; else it is refused. A write without an
- * id says nothing about it, so a known one is kept.
+ * Writes a node, identifying it by ID. A known ID with a new name renames the node and removes everything under the old
+ * name. A name used by another ID can be taken over only if its owner is down (serfHealth critical), has no agent (no
+ * serfHealth) or has no ID. A write without an ID keeps the existing one.
  * @returns the spelling of the name to use for the node's services and checks
  * @throws MusterError CATALOG_NODE_NAME_TAKEN, CATALOG_NAME_TOO_LONG
  */
@@ -32,8 +31,7 @@ export function placeNode(draft: Draft, wanted: NodeData): string {
 function assertNameIsFree(draft: Draft, wanted: NodeData, holder: Node, renamed: boolean): void {
   if (holder.id === '' && !renamed) return
   const liveness = draft.state.checks.get(holder.node, serfHealthCheckId)
-  // A node without this check has no agent. It was registered by an external program, which often uses a fresh id for
-  // each registration.
+  // A node without this check has no agent. It was registered externally, often with a new ID each time.
   if (liveness === undefined) {
     draft.relyOnKey(checkKey(holder.node, serfHealthCheckId), undefined)
     return
@@ -53,7 +51,7 @@ function assertNameIsFree(draft: Draft, wanted: NodeData, holder: Node, renamed:
   )
 }
 
-/** Upper and lower case of a node's own name changed: what runs on it shows the new spelling. */
+/** Updates the node's services and checks after the case of its name changed. */
 function respell(draft: Draft, holder: Node, node: string): void {
   for (const service of draft.state.services.ofNode(holder.node)) draft.putService({ ...service, node })
   for (const check of draft.state.checks.ofNode(holder.node)) draft.putCheck({ ...check, node })

@@ -7,14 +7,15 @@ import { compileTemplate } from '../queries/template.js'
 import { isTemplate } from '../queries/types.js'
 import type { QueryData, ServiceQuery } from '../queries/types.js'
 
-/** What lists show in place of a token that is not for everyone. */
+/** Placeholder for a redacted token. */
 const hiddenToken = '<hidden>'
 
-/** A refusal of a prepared query, with the status that Consul gives them all: 500. */
+/** Creates a prepared query error. Consul returns status 500 for all of these. */
 export const invalidQuery = (message: string): MusterError => new MusterError('QUERY_INVALID', message)
 
 /**
- * @throws MusterError QUERY_INVALID, CATALOG_NAME_TOO_LONG: what is wrong with a query by itself, in Consul's words.
+ * Validates a query without consulting the catalog.
+ * @throws MusterError QUERY_INVALID or CATALOG_NAME_TOO_LONG, with Consul's message
  */
 export function assertQuery(data: QueryData): void {
   const { name, session, token, template, service, ttl } = data
@@ -48,7 +49,7 @@ function assertTtl(ttl: string): void {
   if (length < 0) throw invalid(`DNS TTL '${Math.round(length * 1e6)}', must be >=0`)
 }
 
-/** A trial with the shortest name that the template answers to. */
+/** Validates a template by rendering it for the shortest name that it matches. */
 function assertTemplate(data: QueryData): void {
   try {
     compileTemplate(data).fill(data.name)

@@ -11,10 +11,7 @@ import type { Draft } from './draft.js'
 import { assertQuery, invalidQuery } from './query-data.js'
 import { heldName, removeQuery } from './query-removal.js'
 
-/**
- * Creates a prepared query under a new id. The result is the id. Refused with QUERY_INVALID or
- * QUERY_TEMPLATE, in Consul's words.
- */
+/** Creates a prepared query and returns its ID. Rejects with QUERY_INVALID or QUERY_TEMPLATE and Consul's message. */
 export const createQuery =
   (data: QueryData): Command<string> =>
   state =>
@@ -26,8 +23,8 @@ export const createQuery =
     })(state)
 
 /**
- * Puts a prepared query in the place of the one with its id. Written only when it differs. Refused as {@link
- * createQuery} does, and when there is none.
+ * Replaces a prepared query. Writes only if it differs. Rejects like {@link createQuery}, and also if the query does
+ * not exist.
  */
 export const updateQuery =
   (data: QueryData): Command<true> =>
@@ -40,7 +37,7 @@ export const updateQuery =
       return true as const
     })(state)
 
-/** Deletes a prepared query. Refused when there is none. */
+/** Deletes a prepared query. Rejects if it does not exist. */
 export const deleteQuery =
   (id: string): Command<true> =>
   state =>
@@ -62,7 +59,7 @@ function place(draft: Draft, state: CatalogReads, data: QueryData, standing: Pre
   draft.put(queryKey(data.id), encodeQuery(data))
 }
 
-/** Names are unique, and no name is another query's id: it would be found in that one's place. */
+/** Names must be unique and must not equal another query's ID, since lookups accept both. */
 function takeName(draft: Draft, state: CatalogReads, data: QueryData, standing: PreparedQuery | undefined): void {
   const wanted = heldName(data)
   const held = standing === undefined ? undefined : heldName(standing)
@@ -88,9 +85,7 @@ function takeName(draft: Draft, state: CatalogReads, data: QueryData, standing: 
   if (held !== undefined) draft.delete(held)
 }
 
-/**
- * The session must live until the commit, and its guard is written, so that a concurrent end of the session conflicts.
- */
+/** Requires that the session exists at commit, and writes its guard so that a concurrent invalidation conflicts. */
 function bind(draft: Draft, { id: queryId, session: id }: QueryData): void {
   const session = draft.state.sessions.get(id)
   if (session === undefined) throw invalidQuery(`raft apply failed: invalid session ${JSON.stringify(id)}`)

@@ -11,9 +11,9 @@ import { nodeIdFault } from './node-id.js'
 import { placeNode } from './place-node.js'
 import { outputProblem, tagsProblem } from '../../common/entry-limits.js'
 
-/** A service as `PUT /v1/catalog/register` gives it; what is left out gets Consul's default. */
+/** A service in `PUT /v1/catalog/register`. Omitted fields get Consul's defaults. */
 export type RegisterService = Partial<Omit<ServiceData, 'node'>>
-/** A check as `PUT /v1/catalog/register` gives it. */
+/** A check in `PUT /v1/catalog/register`. */
 export type RegisterCheck = Partial<CheckData>
 
 /** Body of `PUT /v1/catalog/register`, with `Check` and `Checks` in one list. */
@@ -23,19 +23,19 @@ export interface RegisterRequest {
   readonly address?: string
   readonly taggedAddresses?: NodeAddresses | null
   readonly meta?: Readonly<Record<string, string>> | null
-  /** Leave the node as it is when there is one. */
+  /** Do not update an existing node. */
   readonly skipNodeUpdate?: boolean
   readonly service?: RegisterService
   readonly checks?: readonly RegisterCheck[]
 }
 
-/** Bytes that one registration may write. */
+/** Maximum bytes that one registration may write. */
 const maxStoredBytes = 32 * 1024 * 1024
 
 /**
- * Registers a node, and a service or checks on it, in one transaction. Writes only what differs; the result is how many
- * entries that was. Refusals have Consul's texts and statuses: REGISTER_INVALID for a bad request, and those of {@link
- * placeNode} and {@link Draft.putCheck}.
+ * Registers a node and optionally a service and checks in one transaction. Writes only what differs and returns the
+ * number of writes. Errors have Consul's messages and statuses: REGISTER_INVALID for a bad request, and those of
+ * {@link upsertNode} and {@link Draft.putCheck}.
  */
 export const register = (request: RegisterRequest): Command<{ readonly writes: number }> =>
   drafted(draft => {
@@ -73,12 +73,12 @@ function assertNode({ node, id = '', address = '', skipNodeUpdate }: RegisterReq
   if (fault !== undefined) throw invalid(`Bad node ID: ${fault}`)
 }
 
-/** What an SRV record can say. */
+/** The maximum weight of an SRV record. */
 const maxWeight = 65_535
 
 const anyAddress = new Set(['0.0.0.0', '::', '[::]'])
 
-/** Weights as DNS can use them: where one is out of its range, both are 1, as in Consul. */
+/** Returns the weights, or 1 for both if either is out of range, as in Consul. */
 function usableWeights(given: Weights | undefined): Weights {
   if (given === undefined) return { passing: 1, warning: 1 }
   const { passing, warning } = given
@@ -86,7 +86,10 @@ function usableWeights(given: Weights | undefined): Weights {
   return usable ? given : { passing: 1, warning: 1 }
 }
 
-/** A service of a catalog write as stored: id from its name, weights of 1. @throws MusterError REGISTER_INVALID */
+/**
+ * Fills in a service's defaults: the ID from its name, and weights of 1.
+ * @throws MusterError REGISTER_INVALID
+ */
 export function completeService(given: RegisterService): Omit<ServiceData, 'node'> {
   const { name = '', address = '' } = given
   const id = entryId(given)
@@ -110,7 +113,7 @@ export function completeService(given: RegisterService): Omit<ServiceData, 'node
   }
 }
 
-/** A check of a catalog write as stored: id from its name, critical without a status, its type from its definition. */
+/** Fills in a check's defaults: the ID from its name, a critical status, and the type from its definition. */
 export function completeCheck(given: RegisterCheck, requestNode: string): CheckData {
   const { name = '', serviceId = '' } = given
   const node = given.node === undefined || given.node === '' ? requestNode : given.node

@@ -2,9 +2,8 @@ import type { Command } from '../api.js'
 import { drafted } from './draft.js'
 
 /**
- * Removes a node with everything on it: an agent that left, or one that failed long ago. With `id`, only when the name
- * still belongs to the node of that id, so that a successor of the same name is safe. The result tells whether there
- * was such a node.
+ * Removes a node and everything on it, after its agent left or has been failed for a long time. With `id`, does so only
+ * if the node has that ID, which protects a successor with the same name. Returns whether the node was removed.
  */
 export const removeNode = (node: string, id?: string): Command<boolean> =>
   drafted(draft => {

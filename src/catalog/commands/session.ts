@@ -11,18 +11,18 @@ import type { SessionBehavior, SessionData } from '../sessions/types.js'
 import { drafted } from './draft.js'
 import { endSession } from './end-session.js'
 
-/** What a new session is to be. `behavior` is what the client wrote, '' for the default. */
+/** `behavior` is the client's unvalidated value, or '' for the default. */
 export interface SessionRequest extends Omit<SessionData, 'behavior'> {
   readonly behavior: string
 }
 
-/** Longest TTL of a session, as in Consul. */
+/** Maximum session TTL, as in Consul. */
 const maxTtl = milliseconds(24 * 3_600_000)
 
 /**
- * Creates a session on a node that is there, and on checks that are there and not critical. The result is its id.
- * Refused with SESSION_INVALID, in Consul's words.
- * @param minTtl what `session_ttl_min` says
+ * Creates a session and returns its ID. The node and checks must exist, and the checks must not be critical. Rejects
+ * with SESSION_INVALID and Consul's message.
+ * @param minTtl the `session_ttl_min` setting
  */
 export const createSession = (request: SessionRequest, minTtl: Duration): Command<string> =>
   drafted(draft => {
@@ -44,7 +44,7 @@ export const createSession = (request: SessionRequest, minTtl: Duration): Comman
     return session.id
   })
 
-/** Ends a session, if `still` says so when it comes to it. The result tells whether there was one. */
+/** Invalidates a session if `still` returns true at planning time. Returns whether it did. */
 export const destroySession = (id: string, still: () => boolean = () => true): Command<boolean> =>
   drafted(draft => {
     const session = draft.state.sessions.get(id)
@@ -53,7 +53,7 @@ export const destroySession = (id: string, still: () => boolean = () => true): C
     return true
   })
 
-/** @throws MusterError SESSION_INVALID when a text cannot be a session's id. */
+/** @throws MusterError SESSION_INVALID if the ID is malformed */
 export function assertSessionId(id: string): void {
   const fault = uuidFault(id)
   if (fault !== undefined) throw invalid(`failed session lookup: ${fault}`)

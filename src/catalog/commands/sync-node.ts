@@ -13,52 +13,50 @@ import { SyncPermits, type SyncRefusal } from './sync-permits.js'
 import { storedOutput } from '../../common/entry-limits.js'
 
 /**
- * What an agent tells the catalog about its own node. `put` holds what is to be as given, `remove` the ids of what is
- * to be gone; what is named in neither is left alone. An id in both is put. The `node` of services and checks is the
- * node's, whatever they say.
+ * An agent's changes to its own node. `put` holds entries to write and `remove` the IDs to delete; other entries are
+ * left alone. An ID in both is written. The `node` field of services and checks is ignored.
  */
 export interface SyncRequest {
   readonly node: NodeData
-  /** The node's own entry is left as it is where there is one. */
+  /** Do not update an existing node entry. */
   readonly skipNodeUpdate?: boolean
   readonly put: { readonly services: readonly ServiceData[]; readonly checks: readonly CheckData[] }
   readonly remove: { readonly services: readonly string[]; readonly checks: readonly string[] }
 }
 
 /**
- * Where an agent's entries are brought: the catalog of this process, or that of servers elsewhere. Both reject when it
- * cannot be reached, and with ACL_NOT_FOUND for a token that there is not; '' is none.
+ * Where an agent syncs to: the in-process catalog or remote servers. Both methods reject if it is unreachable, and with
+ * ACL_NOT_FOUND for an unknown token. An empty token means none.
  */
 export interface SyncTarget {
-  /** Entries that the holder of the token may not read are left out. */
+  /** Omits entries that the token cannot read. */
   read(node: string, token: string): Promise<NodeContents>
-  /** Resolves when the changes are committed and visible, with those that the holder of the token may not make. */
+  /** Resolves when the changes are committed and visible, to the changes that were denied. */
   write(changes: SyncRequest, token: string): Promise<readonly SyncRefusal[]>
 }
 
-/** How far one transaction of a sync got. */
+/** The result of one sync transaction. */
 export interface SyncProgress {
   readonly writes: number
-  /** False when the limit was reached: the same request again writes more of the rest. */
+  /** False if a limit was reached. Repeat the request to continue. */
   readonly complete: boolean
   readonly refused: readonly SyncRefusal[]
 }
 
-/** What one transaction of a sync is to hold at most; its last service may go beyond. */
+/** Limits for one sync transaction. Its last service may exceed them. */
 export interface SyncLimits {
   readonly writes: number
-  /** Of the values alone. */
+  /** Counts values only. */
   readonly bytes: number
 }
 
-/** All of a large agent at once, and still below what a store takes. */
+/** Enough for a large agent in one transaction, yet within the store's limits. */
 const defaultLimits: SyncLimits = { writes: 20_000, bytes: 4 * 1024 * 1024 }
 
 /**
- * Writes the entries that differ, in one transaction up to the limits. A service and its checks are always in one
- * transaction, and the node's own checks come before any service, so that no reader sees a service without the checks
- * that make it critical. A service whose name changes has it changed in its checks as well; its tags are in a check as
- * of that check's own last write, as in Consul.
+ * Writes the entries that differ in one transaction, up to the limits. A service and its checks are always written
+ * together, and node checks come first, so no reader sees a service without the checks that make it critical. Renaming
+ * a service updates its checks, but a check's copy of the tags changes only when the check is written, as in Consul.
  */
 export const syncNode = (request: SyncRequest, limits = defaultLimits, caller = everybody): Command<SyncProgress> =>
   drafted(draft => {
@@ -75,8 +73,8 @@ export const syncNode = (request: SyncRequest, limits = defaultLimits, caller = 
   })
 
 /**
- * Executes {@link syncNode} until all of the request is written, in smaller transactions where the store refuses one as
- * too large.
+ * Runs {@link syncNode} until the whole request is written. Halves the limits if the store rejects a transaction as too
+ * large.
  */
 export async function pushNode(
   catalog: CatalogWrites,
@@ -93,7 +91,7 @@ export async function pushNode(
     try {
       const { result, revision } = await catalog.execute(syncNode(request, now, caller))
       writes += result.writes
-      // The last transaction has looked at everything, and so it knows all that was refused.
+      // The last transaction covers the whole request, so it has all the denials.
       if (result.complete) return { writes, revision, refused: result.refused }
     } catch (error) {
       if (!(error instanceof MusterError) || error.code !== 'STORE_TOO_LARGE' || now.writes <= 1) throw error
@@ -103,8 +101,8 @@ export async function pushNode(
 }
 
 /**
- * The name that entries are written under, once the node's own entry is as it should be, or stays as it is; undefined
- * where there is no such node and the sender may not make it. A node of that name with another id is somebody else's.
+ * Writes the node entry if needed and permitted, and returns the node name to use for its entries. Returns undefined if
+ * the node does not exist and the caller may not create it. A node with the same name but another ID does not count.
  */
 function ownNode(draft: Draft, request: SyncRequest, permits: SyncPermits): string | undefined {
   const { node, skipNodeUpdate = false } = request
@@ -116,7 +114,7 @@ function ownNode(draft: Draft, request: SyncRequest, permits: SyncPermits): stri
   return standing.node
 }
 
-/** Where a node may not be made, nothing can be on it. */
+/** Extends a node's denial to all its services and checks. */
 const withTheirNode = ({ put }: SyncRequest, refused: readonly SyncRefusal[]): readonly SyncRefusal[] =>
   refused.flatMap(ofNode => [
     ofNode,
@@ -124,7 +122,7 @@ const withTheirNode = ({ put }: SyncRequest, refused: readonly SyncRefusal[]): r
     ...put.checks.map(({ id }) => ({ ...ofNode, kind: 'check' as const, id })),
   ])
 
-/** The parts of a sync that belong together, in the order in which they are safe to be seen. */
+/** Yields the atomic steps of a sync, in an order that is safe for readers to observe. */
 function* steps(draft: Draft, { put, remove }: SyncRequest, node: string, permits: SyncPermits): Iterable<() => void> {
   const putChecks = (checks: readonly CheckData[] = [], service?: ServiceData): void => {
     for (const check of checks) if (permits.check(node, check, service)) putCheck(draft, check, node)
@@ -157,7 +155,7 @@ function* steps(draft: Draft, { put, remove }: SyncRequest, node: string, permit
   for (const id of goneServices)
     yield () => {
       const service = draft.state.services.get(node, id)
-      // A check that moves to another service in this very sync stays.
+      // Keep a check that this sync moves to another service.
       if (service !== undefined && permits.removal(node, 'service', id))
         draft.deleteService(service, check => !putIds.has(check.id))
     }
@@ -181,7 +179,7 @@ function putCheck(draft: Draft, check: CheckData, node: string): void {
   draft.putCheck(onNode(output === check.output ? check : { ...check, output }, node))
 }
 
-/** An entry under the name of the node that it is written under, which is nearly always the one that it came with. */
+/** Sets an entry's node name. Avoids the copy in the usual case that it already matches. */
 const onNode = <Entry extends ServiceData | CheckData>(entry: Entry, node: string): Entry =>
   entry.node === node ? entry : { ...entry, node }
 

@@ -6,11 +6,11 @@ import type { CheckData, NodeData, ServiceData } from '../types.js'
 import type { DraftReads } from './key-draft.js'
 import type { RegisterRequest } from './register.js'
 
-/** An entry of a node that is not written or removed, since the sender's token lacks the right to. */
+/** An entry whose sync was denied by ACLs. */
 export interface SyncRefusal {
   readonly kind: 'node' | 'service' | 'check'
   readonly id: string
-  /** Whose token it is, what it lacks, and the rule that would grant it; never a secret. */
+  /** Describes the token, the missing permission and a rule that would grant it. Never contains a secret. */
   readonly reason: string
   /** The accessor of the token; '' for the anonymous token. Servers before 0.2.0 send none. */
   readonly accessor?: string
@@ -21,8 +21,8 @@ export interface SyncRefusal {
 }
 
 /**
- * Judges the entries of one sync one by one, as registrations and removals over HTTP are: one that is refused holds up
- * no other.
+ * Authorizes each entry of a sync like an HTTP registration or deregistration. A denied entry does not block the
+ * others.
  */
 export class SyncPermits {
   readonly refused: SyncRefusal[] = []
@@ -42,7 +42,7 @@ export class SyncPermits {
     return this.#registers('service', service.id, () => ({ node, skipNodeUpdate: true, service }))
   }
 
-  /** @param service that comes with the check, if one does */
+  /** @param service the service being synced with the check, if any */
   check(node: string, check: CheckData, service: ServiceData | undefined): boolean {
     if (this.#reportsHealth(node, check, service)) return true
     return this.#registers('check', check.id, () => ({
@@ -85,7 +85,7 @@ export class SyncPermits {
     }
   }
 
-  /** @param request made only where there is something to judge */
+  /** @param request called only if the caller is subject to ACLs */
   #registers(kind: SyncRefusal['kind'], id: string, request: () => RegisterRequest): boolean {
     return this.#permits(kind, id, () => {
       checkRegisters(this.#caller, this.#state, request())

@@ -6,19 +6,13 @@ import { assertId, wanServerKey } from '../keys.js'
 import { encodeWanServer } from '../members/member-codec.js'
 import type { AgentInfo } from '../members/types.js'
 
-/**
- * How a server of another datacenter is kept: for `ttl` from the write on, without one for ever. `renew`: written even
- * if nothing differs.
- */
+/** `ttl` counts from the write; without it the entry never expires. `renew` forces a write even if nothing changed. */
 export interface WanServerLife {
   readonly ttl?: Duration
   readonly renew?: boolean
 }
 
-/**
- * Keeps a server of another datacenter, in the place of what was known of it. Written only when it differs; the result
- * tells whether it was.
- */
+/** Stores or replaces a server of another datacenter. Writes only if it differs, and returns whether it wrote. */
 export const putWanServer =
   (info: AgentInfo, { ttl, renew = false }: WanServerLife = {}): Command<boolean> =>
   state => {
@@ -34,7 +28,7 @@ export const putWanServer =
     }
   }
 
-/** Forgets a server of another datacenter. The result tells whether it was known. */
+/** Removes a server of another datacenter. Returns whether it was known. */
 export const removeWanServer =
   (datacenter: string, id: string): Command<boolean> =>
   state =>

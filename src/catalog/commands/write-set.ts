@@ -5,9 +5,9 @@ import { inRange } from '../keys.js'
 type KeyWrite = Exclude<PlannedWrite, RangeDelete>
 
 /**
- * The writes of a plan: a key is written once at most, and none of a range that goes is written otherwise, as a store
- * wants it. Where something is put into a range that was to go as a whole, what was known of the range goes key by key,
- * on the condition that nothing was added to it since.
+ * The writes of a plan, in the form that stores require: each key is written at most once, and never inside a deleted
+ * range. A put into a deleted range replaces the range with deletions of its known keys, on the condition that nothing
+ * was added to it.
  */
 export class WriteSet {
   readonly #revision: Revision
@@ -15,24 +15,24 @@ export class WriteSet {
   readonly #ranges = new Map<string, RangeDelete>()
   readonly #quiet = new Map<string, Condition>()
 
-  /** @param revision of the state that the plan is made from */
+  /** @param revision the revision of the state that the plan is based on */
   constructor(revision: Revision) {
     this.#revision = revision
   }
 
-  /** How many keys are written, as far as it is known. */
+  /** Number of known keys written. */
   get size(): number {
     let size = this.#writes.size
     for (const { keys } of this.#ranges.values()) size += keys.length
     return size
   }
 
-  /** Whether nothing is to be committed; a range counts even where nothing is known to be in it. */
+  /** A range deletion counts as a write even if it has no known keys. */
   get isEmpty(): boolean {
     return this.#writes.size === 0 && this.#ranges.size === 0
   }
 
-  /** What this relies on by itself. */
+  /** Conditions from ranges that were split into single keys. */
   get conditions(): Iterable<Condition> {
     return this.#quiet.values()
   }
@@ -42,18 +42,17 @@ export class WriteSet {
     return [...this.#ranges.values(), ...this.#writes.values()]
   }
 
-  /** Whether a key is written, alone or with a range. */
+  /** Whether a key is written or deleted, directly or through a range. */
   has(key: string): boolean {
     return this.#writes.has(key) || this.#rangeOf(key) !== undefined
   }
 
-  /** Whether a key is deleted. */
   deletes(key: string): boolean {
     const write = this.#writes.get(key)
     return write === undefined ? this.#rangeOf(key) !== undefined : write.kind === 'delete'
   }
 
-  /** Adds a write in the place of an earlier one of the same key, or of all keys of the same range. */
+  /** Adds a write, replacing earlier writes to the same key or range. */
   add(write: PlannedWrite): void {
     if (write.kind === 'delete-range') {
       this.#addRange(write)
@@ -67,14 +66,14 @@ export class WriteSet {
     this.#writes.set(write.key, write)
   }
 
-  /** A key is not written after all. */
+  /** Removes the pending write for a key. */
   drop(key: string): void {
     this.#writes.delete(key)
   }
 
   /**
-   * Ranges are of prefixes, so of two that meet one is inside the other. Keys that were deleted before are kept with
-   * the range: the draft's reads no longer show them, and breaking the range up must not bring them back.
+   * Ranges are prefixes, so overlapping ranges are nested. Keys deleted earlier are recorded in the range: the draft's
+   * reads no longer show them, and splitting the range must not bring them back.
    */
   #addRange(range: RangeDelete): void {
     const outer = this.#rangeOf(range.from)

@@ -4,14 +4,13 @@ import { bytes, number, parse, text } from '../fields.js'
 import type { Revisions } from '../types.js'
 import type { EventData, UserEvent } from './types.js'
 
-/** Bytes of an event. */
 export const encodeEvent = ({ id, name, payload, nodeFilter, serviceFilter, tagFilter }: EventData): Uint8Array =>
   bytes({ id, name, payload, nodeFilter, serviceFilter, tagFilter })
 
-/** The event of an entry. @throws MusterError CATALOG_UNREADABLE */
+/** @throws MusterError CATALOG_UNREADABLE */
 export const decodeEvent = (entry: Entry): UserEvent => eventOf(parse(entry), entry)
 
-/** Events as a server sends them. Invalid ones are left out. */
+/** Decodes events from a server, skipping invalid ones. */
 export const readEvents = (value: unknown): readonly UserEvent[] =>
   Array.isArray(value)
     ? value

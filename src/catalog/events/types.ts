@@ -1,8 +1,8 @@
 import type { Revisions } from '../types.js'
 
 /**
- * A user event as it is fired. Filters are RE2 expressions that each agent looks at for itself; '' for none. `payload`
- * is base64, '' for none.
+ * A user event. Filters are RE2 expressions that each agent evaluates for itself, and `payload` is base64. '' means
+ * none.
  */
 export interface EventData {
   /** A UUID. */
@@ -14,5 +14,5 @@ export interface EventData {
   readonly tagFilter: string
 }
 
-/** A user event in the catalog's memory. The revision that created it is its place among all. */
+/** Events are ordered by the revision that created them. */
 export interface UserEvent extends EventData, Revisions {}

@@ -2,19 +2,18 @@ import type { Entry } from '../../store/index.js'
 import { asBuffer, unreadable } from '../fields.js'
 
 /*
- * A KV value in the store is one byte that says what follows, the flags (8 bytes, big-endian) where they are not 0, and
- * the bytes of the value as they came. The byte also says whether the entry is a copy of one of a mirrored Consul.
+ * A stored KV value is a header byte, the flags (8 bytes, big-endian) unless they are 0, and the raw value. The header
+ * indicates whether flags follow and whether the entry is mirrored from Consul.
  */
 const withFlags = 0x01
 const mirrored = 0x02
 
-/** Flags and bytes of a KV key. */
 export interface KvContent {
   readonly flags: bigint
   readonly value: Buffer
 }
 
-/** Bytes of a KV entry; a copy, so that nothing of a request's buffers is kept alive. */
+/** Encodes into a new buffer, so that request buffers are not retained. */
 export function encodeKv(
   { flags, value }: { readonly flags: bigint; readonly value: Uint8Array },
   isMirrored = false,
@@ -27,17 +26,20 @@ export function encodeKv(
   return bytes
 }
 
-/** Reads what {@link assertKv} has accepted. The value is a view of the bytes. */
+/** Decodes bytes that passed {@link assertKv}. The value shares their memory. */
 export function decodeKv(stored: Buffer): KvContent {
   return ((stored[0] ?? 0) & withFlags) === 0
     ? { flags: 0n, value: stored.subarray(1) }
     : { flags: stored.readBigUInt64BE(1), value: stored.subarray(9) }
 }
 
-/** Whether an entry is a copy of one of a mirrored Consul. */
+/** Whether an entry is mirrored from Consul. */
 export const isMirrored = (stored: Buffer): boolean => ((stored[0] ?? 0) & mirrored) !== 0
 
-/** The bytes of a KV entry as they stand in the store. @throws MusterError CATALOG_UNREADABLE when they are none */
+/**
+ * Validates and returns the stored bytes of a KV entry.
+ * @throws MusterError CATALOG_UNREADABLE
+ */
 export function assertKv({ key, value }: Entry): Buffer {
   const stored = asBuffer(value)
   const form = stored[0] ?? 0xff

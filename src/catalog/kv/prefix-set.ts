@@ -1,8 +1,8 @@
 import { SortedKeys } from '../../common/sorted-keys.js'
 
 /**
- * A set of prefixes that finds those which a text begins with, without trying every length: each knows the longest
- * other one that it begins with, so the matches of a text are one search and a walk.
+ * A set that finds all of its prefixes of a string without trying every length. Each member links to its own longest
+ * prefix in the set, so a lookup is one search and a walk up the links.
  */
 export class PrefixSet {
   readonly #order = new SortedKeys()
@@ -30,14 +30,14 @@ export class PrefixSet {
       if (this.#parents.get(longer) === prefix) this.#parents.set(longer, parent)
   }
 
-  /** The prefixes that `text` begins with, the longest first. */
+  /** Yields the prefixes of `text`, longest first. */
   *of(text: string): Iterable<string> {
     for (let prefix = this.#longest(text); prefix !== undefined; prefix = this.#parents.get(prefix)) yield prefix
   }
 
   /**
-   * Whatever stands between a prefix of `text` and `text` itself begins with that prefix too, so the nearest one leads
-   * to it.
+   * Any member that sorts between a prefix of `text` and `text` also has that prefix, so the links from the nearest
+   * member lead to it.
    */
   #longest(text: string): string | undefined {
     let prefix = this.#order.atMost(text)

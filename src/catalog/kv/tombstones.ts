@@ -2,16 +2,16 @@ import { revision } from '../../store/index.js'
 import type { Revision } from '../../store/index.js'
 
 /**
- * When keys were deleted, for the indexes of answers about keys that no longer exist. The number is limited: when there
- * are too many, the older half is replaced by one floor, which counts as the deletion of every key without a tombstone.
+ * Records when keys were deleted, to compute indexes for keys that no longer exist. Over the limit, the older half is
+ * replaced by a floor, which counts as the deletion revision of every key without a tombstone.
  */
 export class Tombstones {
   readonly #limit: number
   #floor = revision(1)
-  /** In the order of deletion. */
+  /** In deletion order. */
   readonly #gone = new Map<string, Revision>()
 
-  /** @param limit how many deletions are remembered one by one */
+  /** @param limit maximum number of tombstones */
   constructor(limit: number) {
     this.#limit = limit
   }
@@ -20,7 +20,7 @@ export class Tombstones {
     return this.#gone.size
   }
 
-  /** Starts at a revision; deletions before it are unknown. */
+  /** Sets the initial floor, since earlier deletions are unknown. */
   begin(at: Revision): void {
     this.#floor = at
   }
@@ -31,17 +31,17 @@ export class Tombstones {
     if (this.#gone.size > this.#limit) this.#dropOlderHalf()
   }
 
-  /** The key is there again: its own index says more. */
+  /** Removes the tombstone of a recreated key. */
   forget(key: string): void {
     this.#gone.delete(key)
   }
 
-  /** The index of a key that is not there. */
+  /** Returns the index of a missing key. */
   of(key: string): Revision {
     return this.#gone.get(key) ?? this.#floor
   }
 
-  /** The newest deletion below a prefix that can have been, the forgotten ones included. */
+  /** Returns the revision of the latest deletion under a prefix, or the floor if that is later. */
   below(prefix: string): Revision {
     let newest = this.#floor
     for (const [key, at] of this.#gone) if (at > newest && key.startsWith(prefix)) newest = at

@@ -15,11 +15,13 @@ import type {
   WanServer,
 } from './types.js'
 
-/** Bytes of a member's record. */
 export const encodeMember = ({ info, tags, state }: MemberData): Uint8Array =>
   bytes({ info: agentFields(info), tags, state })
 
-/** The member of an entry; an unknown state counts as failed. @throws MusterError CATALOG_UNREADABLE */
+/**
+ * An unknown state decodes as failed.
+ * @throws MusterError CATALOG_UNREADABLE
+ */
 export function decodeMember(entry: Entry): MemberRecord {
   const fields = parse(entry)
   const state = text(fields.state)
@@ -31,10 +33,9 @@ export function decodeMember(entry: Entry): MemberRecord {
   }
 }
 
-/** Bytes of a leased key. */
 export const encodeLeaseMark = ({ lease, ttl, holder }: LeaseMarkData): Uint8Array => bytes({ lease, ttl, holder })
 
-/** The leased key of an entry. @throws MusterError CATALOG_UNREADABLE */
+/** @throws MusterError CATALOG_UNREADABLE */
 export function decodeLeaseMark(entry: Entry): LeaseMark {
   const fields = parse(entry)
   return {
@@ -45,16 +46,15 @@ export function decodeLeaseMark(entry: Entry): LeaseMark {
   }
 }
 
-/** What is stored of autopilot's configuration. */
+/** The stored fields of the autopilot configuration. */
 const autopilotFields = [
   ...(['cleanupDeadServers', 'lastContactThreshold', 'maxTrailingLogs', 'minQuorum'] as const),
   ...(['serverStabilizationTime', 'redundancyZoneTag', 'disableUpgradeMigration', 'upgradeVersionTag'] as const),
 ]
 
-/** Bytes of autopilot's configuration. */
 export const encodeAutopilot = (data: AutopilotConfiguration): Uint8Array => bytes(picked(data, autopilotFields))
 
-/** Autopilot's configuration of an entry. @throws MusterError CATALOG_UNREADABLE */
+/** @throws MusterError CATALOG_UNREADABLE */
 export function decodeAutopilot(entry: Entry): AutopilotRecord {
   const fields = parse(entry)
   return {
@@ -72,10 +72,9 @@ export function decodeAutopilot(entry: Entry): AutopilotRecord {
   }
 }
 
-/** Bytes of a server of another datacenter. */
 export const encodeWanServer = (info: AgentInfo): Uint8Array => bytes(agentFields(info))
 
-/** The server of another datacenter of an entry. @throws MusterError CATALOG_UNREADABLE */
+/** @throws MusterError CATALOG_UNREADABLE */
 export const decodeWanServer = (entry: Entry): WanServer => ({
   info: agentOf(parse(entry)),
   ...revisionsOf(entry),

@@ -7,14 +7,13 @@ import type { Origin } from './near.js'
 import { select } from './select.js'
 import type { PreparedQuery, ServiceQuery } from './types.js'
 
-/** The other datacenters, for queries that find nothing in this one. */
+/** The other datacenters, for failover. */
 export interface RemoteDatacenters {
-  /** Their names, the nearest first. */
+  /** Returns their names, nearest first. */
   nearest(): readonly string[]
   /**
-   * What a query finds in another datacenter, in the order of the answer, at most `limit` (0: all). Undefined when no
-   * server there answers; the next datacenter is tried then. It shows what the holder of the token may see there. Never
-   * rejects.
+   * Runs a query in another datacenter with the token's permissions there. Returns at most `limit` instances (0 for
+   * all) in response order, or undefined if no server responds. Never rejects.
    */
   remote(
     datacenter: string,
@@ -24,23 +23,23 @@ export interface RemoteDatacenters {
   ): Promise<readonly Instance[] | undefined>
 }
 
-/** What queries run on. */
+/** Dependencies for executing prepared queries. */
 export interface QueryRunner {
   readonly catalog: CatalogReads
   readonly datacenter: string
-  /** From 0 to below 1. */
+  /** Returns a number in [0, 1). */
   readonly random: () => number
-  /** Not given: this is the only datacenter. */
+  /** Omitted if this is the only datacenter. */
   readonly others?: RemoteDatacenters
-  /** Whether whoever asks may see what a query found; not given: all of it. */
+  /** Whether the caller may read an instance. Defaults to true. */
   readonly sees?: (query: PreparedQuery, instance: Instance) => boolean
-  /** The token of whoever asks, for queries that have none of their own. */
+  /** The caller's token, for queries that have none of their own. */
   readonly token?: () => string
 }
 
 /**
- * One run of a query. `near` '' leaves it to the query; `limit` 0 gives all. `connect`: only instances of the service
- * mesh.
+ * Options for one execution. An empty `near` uses the query's own, `limit` 0 returns all, and `connect` selects only
+ * service mesh instances.
  */
 export interface QueryRun extends Origin {
   readonly near: string
@@ -48,21 +47,21 @@ export interface QueryRun extends Origin {
   readonly connect: boolean
 }
 
-/** What a query gave. `ordered`: the order means something, the nearest are first. */
+/** The result of a query. `ordered` means sorted nearest first. */
 export interface QueryOutcome {
-  /** As it was run: a template filled. */
+  /** The query as executed, with its template rendered. */
   readonly query: PreparedQuery
   readonly instances: readonly Instance[]
   readonly datacenter: string
-  /** How many other datacenters were asked. */
+  /** Number of other datacenters queried. */
   readonly failovers: number
   readonly ordered: boolean
 }
 
 /**
- * Looks a query up by id or name and runs it: in this datacenter, and where that gives nothing, in the datacenters that
- * it names, in turn. Undefined when there is no such query; a promise only when other datacenters have to be asked.
- * @throws MusterError of {@link lookUp}
+ * Executes a query by ID or name, failing over to other datacenters in turn if there are no local results. Returns
+ * undefined if the query does not exist, and a promise only on failover.
+ * @throws MusterError from {@link lookUp}
  */
 export function runQuery(
   runner: QueryRunner,
@@ -99,11 +98,11 @@ export function runQuery(
     : failOver(outcome, { others, targets, sees, token: query.token || token() }, wanted, run.limit)
 }
 
-/** What a query finds in this datacenter, in random order. */
+/** Returns a query's local results in random order. */
 export const selectForQuery = (catalog: CatalogReads, query: ServiceQuery, random: () => number): readonly Instance[] =>
   shuffled(select(catalog.health.instances(query.service), query), random)
 
-/** The datacenters to try, in order: the nearest so many, then those named; unknown names are passed over. */
+/** Returns the datacenters to try in order: the nearest N, then the named ones. Skips unknown names. */
 export function failoverTargets(
   { failover }: Pick<ServiceQuery, 'failover'>,
   nearest: readonly string[],

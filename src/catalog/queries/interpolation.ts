@@ -1,29 +1,28 @@
-/** What `${...}` can stand for while one name is looked up. */
+/** The values available in `${...}` for one lookup. */
 export interface Scope {
   /** `${name.full}`, `${name.prefix}`, `${name.suffix}`, `${agent.segment}`. */
   readonly variables: Readonly<Record<Variable, string>>
-  /** `${match(N)}`: group N of the template's expression, 0 the whole match, '' when there is none. */
+  /** `${match(N)}`: group N of the template's regular expression, 0 for the whole match, or '' if there is none. */
   readonly match: (group: number) => string
 }
 
 const variables = ['name.full', 'name.prefix', 'name.suffix', 'agent.segment'] as const
 
-/** Names that may stand in `${...}`. */
 export type Variable = (typeof variables)[number]
 
 type Expression = (scope: Scope) => string
 
-/** A text taken apart: what stands between `${...}`, and what to put in their places. */
+/** A parsed string with `${...}` placeholders. */
 export interface Interpolation {
-  /** How many `${...}` there are. */
+  /** Number of placeholders. */
   readonly places: number
   fill(scope: Scope): string
 }
 
 /**
- * Reads a text with `${...}` in it, each holding a variable, `match(N)`, a number or a text in quotes. `$${` stands for
- * `${` itself.
- * @throws Error with the reason and the place when something else stands there.
+ * Parses a string with `${...}` placeholders, each containing a variable, `match(N)`, a number or a quoted string.
+ * `$${` is a literal `${`.
+ * @throws Error with the reason and position on a syntax error
  */
 export function parseInterpolation(source: string): Interpolation {
   const parts: (string | Expression)[] = []
@@ -84,7 +83,7 @@ class Reader {
     return scope => scope.variables[variable]
   }
 
-  /** Takes the closing brace; gives the place behind it. */
+  /** Consumes the closing brace and returns the offset after it. */
   close(): number {
     this.#take(space)
     if (this.#peek() !== '}') throw this.#unexpected('"}"')
@@ -109,7 +108,7 @@ class Reader {
     return this.#source[this.#at] ?? ''
   }
 
-  /** Skips white space and takes what matches there. */
+  /** Skips whitespace and consumes a match of `pattern`. */
   #take(pattern: RegExp): string | undefined {
     space.lastIndex = this.#at
     space.test(this.#source)

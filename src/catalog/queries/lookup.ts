@@ -7,21 +7,21 @@ import { isTemplate } from './types.js'
 import type { PreparedQuery } from './types.js'
 
 /**
- * Longest name that is looked up, in characters; none longer can be stored. With it the work that a template makes is
- * bounded.
+ * Maximum name length for lookups, in characters. Longer names cannot be stored, and the limit bounds the cost of a
+ * template.
  */
 const maxLookup = 1024
 
-/** @throws MusterError QUERY_INVALID, in Consul's words, when a text cannot be the id of a prepared query. */
+/** @throws MusterError QUERY_INVALID with Consul's message if the ID is malformed */
 export function assertQueryId(text: string): void {
   const fault = uuidFault(text)
   if (fault !== undefined) throw new MusterError('QUERY_INVALID', `failed prepared query lookup: ${fault}`)
 }
 
 /**
- * The query that an id or a name means, ready to be run: by id, else by its exact name, else the template with the
- * longest beginning of the name, filled for it.
- * @throws MusterError QUERY_IS_TEMPLATE for a template's id: it says nothing without a name
+ * Resolves a query by ID, then by exact name, then as the template with the longest matching prefix. Templates are
+ * rendered for the name.
+ * @throws MusterError QUERY_IS_TEMPLATE for a template's ID, since rendering requires a name
  */
 export function lookUp(reads: Pick<CatalogReads, 'queries'>, idOrName: string): PreparedQuery | undefined {
   if (idOrName === '' || idOrName.length > maxLookup) return undefined

@@ -3,24 +3,23 @@ import type { CatalogReads } from '../api.js'
 
 /** The agent and the client of a query, for `_agent` and `_ip`. */
 export interface Origin {
-  /** Name of the node that was asked. */
+  /** Name of the node that received the query. */
   readonly agentNode: string
-  /** The client's address; '' when it is not known. */
+  /** The client's address, or '' if unknown. */
   readonly address: string
 }
 
-/** The node, in lower case, whose neighbours come first; '' when there is none, or none at the asking address. */
+/** Resolves `near` to a lowercase node name, or '' if it is unset or no node has the client's address. */
 export function originNode(reads: Pick<CatalogReads, 'nodes'>, near: string, { agentNode, address }: Origin): string {
   if (near === '_agent') return agentNode.toLowerCase()
   if (near !== '_ip') return near.toLowerCase()
-  // Over a dual-stack socket IPv4 clients have an IPv6 address.
+  // On a dual-stack socket, IPv4 clients have IPv4-mapped IPv6 addresses.
   return address === '' ? '' : (reads.nodes.at(address.replace(/^::ffff:(?=\d+\.)/i, ''))[0]?.node.toLowerCase() ?? '')
 }
 
 /**
- * Sorts by estimated round trip from a node (in lower case): items on that node first, then the others, then those
- * without a known coordinate. Items at the same distance stay in their order, and all items do when the node's own
- * coordinate is not known.
+ * Stable sort by estimated round-trip time from `origin` (lowercase). Items on that node come first and items without a
+ * coordinate last. If `origin` has no coordinate, the other items keep their order.
  */
 export function nearestFirst<Item>(
   items: readonly Item[],

@@ -6,8 +6,8 @@ import { runQuery } from './execute.js'
 import type { QueryOutcome, QueryRunner } from './execute.js'
 
 /**
- * The client of a DNS question: prepared queries with `Near: "_ip"` sort by its address. `subnet` is the address of the
- * client subnet option, if one was sent.
+ * The client of a DNS query. Prepared queries with `Near: "_ip"` sort by its address. `subnet` is from the EDNS client
+ * subnet option, if present.
  */
 export interface QueryClient {
   readonly address: string
@@ -15,9 +15,8 @@ export interface QueryClient {
 }
 
 /**
- * What a prepared query found. `instances` are those to answer with, their health already judged, in order; `ordered`
- * keeps that order (sorted by round trip), otherwise DNS shuffles them. `ttl` undefined: that of the service.
- * `datacenter` is where they are, undefined: here.
+ * A prepared query result for DNS. `instances` are already filtered by health. DNS shuffles them unless `ordered` (by
+ * round-trip time) is set. `ttl` defaults to the service TTL, and `datacenter` to the local one.
  */
 export interface ResolvedQuery {
   readonly instances: readonly Instance[]
@@ -26,7 +25,7 @@ export interface ResolvedQuery {
   readonly datacenter?: string
 }
 
-/** Prepared queries for DNS. `nodeName` is the node that is asked, which `_agent` stands for. */
+/** Resolves prepared queries for DNS. `nodeName` is the value of `_agent`. */
 export function preparedQueries(runner: QueryRunner & { readonly nodeName: string }) {
   const named = (outcome: QueryOutcome): ResolvedQuery => ({
     instances: outcome.instances,
@@ -47,7 +46,7 @@ export function preparedQueries(runner: QueryRunner & { readonly nodeName: strin
         const outcome = runQuery(runner, nameOrId, run)
         return outcome instanceof Promise ? outcome.then(named) : outcome && named(outcome)
       } catch (error) {
-        // DNS treats the id of a template as an unknown name.
+        // DNS treats a template's ID as an unknown name.
         if (error instanceof MusterError && error.code === 'QUERY_IS_TEMPLATE') return undefined
         throw error
       }

@@ -4,13 +4,12 @@ import { bytes, parse, revisionsOf, text } from '../fields.js'
 import { readServiceQuery } from './service-query.js'
 import type { PreparedQuery, QueryData } from './types.js'
 
-/** Bytes of a prepared query. */
 export function encodeQuery(data: QueryData): Uint8Array {
   const { id, name, session, token, template, service, ttl } = data
   return bytes({ id, name, session, token, template, service, ttl })
 }
 
-/** The prepared query of an entry. @throws MusterError CATALOG_UNREADABLE */
+/** @throws MusterError CATALOG_UNREADABLE */
 export function decodeQuery(entry: Entry): PreparedQuery {
   const fields = parse(entry)
   const template = isObject(fields.template) ? fields.template : {}

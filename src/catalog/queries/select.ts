@@ -3,13 +3,13 @@ import type { ServiceQuery } from './types.js'
 
 type Texts = Readonly<Record<string, string>>
 
-/** The conditions of a query on instances, without its datacenters and its order. */
+/** The fields of a query that filter instances. */
 export type Selection = Pick<
   ServiceQuery,
   'onlyPassing' | 'ignoreCheckIds' | 'tags' | 'nodeMeta' | 'serviceMeta' | 'connect'
 >
 
-/** The instances that a query keeps, in order. */
+/** Returns the matching instances, preserving their order. */
 export function select(instances: readonly Instance[], query: Selection): readonly Instance[] {
   // There is no service mesh, so no instance is connect-enabled.
   if (query.connect) return []
@@ -34,7 +34,7 @@ function hasAll(meta: Texts | null, wanted: Texts | null): boolean {
   )
 }
 
-/** Whether a list of tags has all that are wanted and none of those with `!`, in any case. */
+/** Returns a case-insensitive test that requires all plain tags and excludes those prefixed with `!`. */
 function tagTest(wanted: readonly string[]): (tags: readonly string[]) => boolean {
   if (wanted.length === 0) return () => true
   const lower = wanted.map(tag => tag.toLowerCase())

@@ -2,7 +2,7 @@ import { isObject } from '../../common/plain-data.js'
 import { list, number, text, texts } from '../fields.js'
 import type { ServiceQuery } from './types.js'
 
-/** What a prepared query looks for, from a value of the store or of another datacenter. */
+/** Decodes a service query from the store or from another datacenter. */
 export function readServiceQuery(value: unknown): ServiceQuery {
   const service = isObject(value) ? value : {}
   const failover = isObject(service.failover) ? service.failover : {}

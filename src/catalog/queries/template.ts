@@ -6,23 +6,23 @@ import type { Interpolation, Scope } from './interpolation.js'
 import { mapTexts } from './texts.js'
 import type { PreparedQuery, QueryData, ServiceQuery } from './types.js'
 
-/** Longest expression in characters. */
+/** In characters. */
 const maxRegexpLength = 4096
-/** Work that the longest name may make, in {@link Regex.cost}: the lookup of a name is not interrupted. */
+/** Maximum {@link Regex.cost} for the longest name, since a lookup blocks the event loop. */
 const maxWork = 20_000
-/** `${...}` in one template: each may put in as much as the longest name. */
+/** Maximum `${...}` placeholders per template. Each can expand to the length of the longest name. */
 const maxPlaces = 500
 
 type TemplateParts = Pick<QueryData, 'name' | 'template' | 'service'>
 
-/** A template ready to be filled for a name. */
 export interface CompiledTemplate {
   fill(name: string): ServiceQuery
 }
 
 /**
- * Takes a template apart.
- * @throws MusterError QUERY_TEMPLATE, in Consul's words, for an unknown type, a bad expression and bad `${...}`
+ * Parses and validates a template.
+ * @throws MusterError QUERY_TEMPLATE with Consul's message for an unknown type, an invalid regular expression or an
+ * invalid `${...}`
  */
 export function compileTemplate({ name: prefix, template, service }: TemplateParts): CompiledTemplate {
   if (template.type !== 'name_prefix_match')
@@ -46,7 +46,7 @@ export function compileTemplate({ name: prefix, template, service }: TemplatePar
 
 const compiled = new WeakMap<PreparedQuery, CompiledTemplate>()
 
-/** A template as a plain query for the name that was asked for. Each template is taken apart once. */
+/** Renders a template for the requested name. The compiled template is cached. */
 export function fillTemplate(query: PreparedQuery, name: string): PreparedQuery {
   let template = compiled.get(query)
   if (template === undefined) compiled.set(query, (template = compileTemplate(query)))
@@ -61,7 +61,7 @@ function scopeOf(name: string, prefix: string, regexp: Regex | undefined): Scope
       'name.full': name,
       'name.prefix': prefix,
       'name.suffix': begins ? name.slice(prefix.length) : name,
-      // Network segments do not exist here.
+      // Network segments are not supported.
       'agent.segment': '',
     },
     match: group => groups?.[group] ?? '',

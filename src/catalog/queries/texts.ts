@@ -1,9 +1,9 @@
 import type { ServiceQuery } from './types.js'
 
-/** Changes one text of a service query; `path` tells which: `.Service`, `.Tags[0]`, `.NodeMeta[rack]`. */
+/** Transforms one string of a service query. `path` identifies it: `.Service`, `.Tags[0]`, `.NodeMeta[rack]`. */
 type Change = (text: string, path: string) => string
 
-/** A service query with every text of it changed; keys of maps stay. Paths are in Consul's spelling. */
+/** Transforms every string in a service query except map keys. Paths use Consul's field names. */
 export function mapTexts(query: ServiceQuery, change: Change): ServiceQuery {
   return {
     ...query,

@@ -3,39 +3,38 @@ import type { Revisions } from '../types.js'
 type Texts = Readonly<Record<string, string>>
 
 /**
- * What a prepared query looks for. In a template every text of it may hold `${...}`. Lists and maps that a client left
- * out are null, which is shown as it is and asks for nothing.
+ * The selection criteria of a prepared query. In a template, any string may contain `${...}`. Omitted lists and maps
+ * are null, which is returned as is and filters nothing.
  */
 export interface ServiceQuery {
   readonly service: string
-  /** Where to look when there is nothing here: the nearest so many datacenters, then the named ones. */
+  /** Datacenters to try if there are no local results: the nearest N, then the named ones. */
   readonly failover: { readonly nearestN: number; readonly datacenters: readonly string[] | null }
-  /** Leave out instances with a warning, too. */
+  /** Also exclude instances with a warning. */
   readonly onlyPassing: boolean
-  /** Checks that do not count. */
+  /** Checks to ignore when filtering by health. */
   readonly ignoreCheckIds: readonly string[] | null
-  /** Node whose neighbours come first; `_agent` the one that was asked, `_ip` the one that asks; '' none. */
+  /**
+   * Sort by distance from this node. `_agent` is the queried agent, `_ip` the client's node, and '' disables sorting.
+   */
   readonly near: string
-  /** All of these; with `!` before it none of these. */
+  /** Required tags. A `!` prefix excludes the tag instead. */
   readonly tags: readonly string[] | null
   readonly nodeMeta: Texts | null
   readonly serviceMeta: Texts | null
-  /** Only instances of the service mesh, of which there are none here. */
+  /** Select only service mesh instances. There are none in muster. */
   readonly connect: boolean
 }
 
-/** Makes a query answer to more names than its own. `type` '' for a plain query. */
+/** Lets a query match other names than its own. `type` is '' for a plain query. */
 export interface QueryTemplate {
   readonly type: string
-  /** RE2 expression over the name asked for, whose groups `${match(N)}` gives; '' none. */
+  /** RE2 expression matched against the requested name, for `${match(N)}`. '' means none. */
   readonly regexp: string
   readonly removeEmptyTags: boolean
 }
 
-/**
- * A prepared query as a write gives it. `session` '' when it is bound to none; `ttl` in Go's duration syntax, '' for
- * the service's.
- */
+/** `session` is '' if the query is not bound to one. `ttl` is a Go duration, or '' for the service TTL. */
 export interface QueryData {
   readonly id: string
   readonly name: string
@@ -46,8 +45,6 @@ export interface QueryData {
   readonly ttl: string
 }
 
-/** A prepared query in the catalog's memory. */
 export interface PreparedQuery extends QueryData, Revisions {}
 
-/** Whether a query answers to more names than its own. */
 export const isTemplate = (query: Pick<QueryData, 'template'>): boolean => query.template.type !== ''

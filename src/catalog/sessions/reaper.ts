@@ -6,30 +6,26 @@ import type { Catalog } from '../catalog.js'
 import { destroySession } from '../commands/session.js'
 import type { Session } from './types.js'
 
-/** Where the reaper logs a session that could not be ended. A logger of telemetry fits. */
+/** The subset of the telemetry logger that the reaper uses. */
 export interface ReaperLog {
   warn(message: string, fields: Readonly<Record<string, unknown>>): void
 }
 
-/** What a reaper works on. */
 export interface ReaperParts {
   readonly catalog: Pick<Catalog, 'followSessions'> & Pick<CatalogWrites, 'execute'>
   readonly clock: Clock
   readonly log?: ReaperLog
 }
 
-/**
- * A session lives at least its TTL after its last renewal; Consul gives it twice that, and clients have come to rely on
- * it.
- */
+/** Consul expires a session after twice its TTL, and clients rely on that. */
 const grace = 2
 
-/** How long after a session could not be ended it is tried again, in ms. */
+/** Delay before retrying a failed invalidation, in milliseconds. */
 const retryDelay = 1000
 
 /**
- * Ends sessions whose TTL has passed: twice their TTL after they were created, renewed, or first seen by this process
- * (so a restart gives all of them their whole time again). Runs on one server until closed.
+ * Invalidates sessions at twice their TTL after they were created, renewed or first seen by this process, so a restart
+ * resets every TTL. Runs on one server until closed.
  */
 export function startSessionReaper(parts: ReaperParts): { close(): void } {
   const reaper = new SessionReaper(parts)
@@ -68,7 +64,7 @@ class SessionReaper {
     this.#due.delete(id)
   }
 
-  /** Costs no timer: the one that runs looks at the time when it fires. */
+  /** Does not reset the timer, which checks the deadline when it fires. */
   renewed(id: string): void {
     const due = this.#due.get(id)
     if (due !== undefined) due.at = this.#parts.clock.monotonic() + due.life

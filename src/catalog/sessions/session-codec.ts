@@ -3,13 +3,12 @@ import type { Entry } from '../../store/index.js'
 import { bytes, list, number, parse, revisionsOf, text } from '../fields.js'
 import type { Session, SessionData } from './types.js'
 
-/** Bytes of a session. */
 export function encodeSession(data: SessionData): Uint8Array {
   const { id, name, node, lockDelay, behavior, ttl, nodeChecks, serviceChecks, checks } = data
   return bytes({ id, name, node, lockDelay, behavior, ttl, nodeChecks, serviceChecks, checks })
 }
 
-/** The session of an entry. @throws MusterError CATALOG_UNREADABLE */
+/** @throws MusterError CATALOG_UNREADABLE */
 export function decodeSession(entry: Entry): Session {
   const fields = parse(entry)
   return {

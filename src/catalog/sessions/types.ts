@@ -1,13 +1,12 @@
 import type { Duration } from '../../common/duration.js'
 import type { Revisions } from '../types.js'
 
-/** What becomes of the keys that a session holds when it ends. */
+/** What happens to a session's locked keys when it is invalidated. */
 export type SessionBehavior = 'release' | 'delete'
 
 /**
- * A session as a write gives it, bound to a node. `ttl` is kept as it was written (`60s`), '' for none. `nodeChecks`,
- * `serviceChecks` and `checks` (an older form of the two) are ids of checks of the node that must not be critical;
- * `lockDelay` is shown as it was given, and applied up to a minute.
+ * `ttl` is stored as written (`60s`), or '' for none. `nodeChecks`, `serviceChecks` and the legacy `checks` are IDs of
+ * checks on the node that must not be critical. `lockDelay` is reported as given but capped at a minute when applied.
  */
 export interface SessionData {
   readonly id: string
@@ -21,18 +20,17 @@ export interface SessionData {
   readonly checks: readonly string[]
 }
 
-/** A session in the catalog's memory. It never changes: it comes and it goes. */
+/** Sessions are immutable. */
 export interface Session extends SessionData, Revisions {}
 
-/** Told of sessions as they come and go. */
+/** Listens for session creation, invalidation and renewal. */
 export interface SessionFollower {
   appeared(session: Session): void
   gone(id: string): void
-  /** A client renewed the session. */
   renewed(id: string): void
 }
 
-/** The ids of all checks that a session depends on. */
+/** Returns the IDs of all checks that a session depends on. */
 export const checksOf = ({
   nodeChecks,
   serviceChecks,

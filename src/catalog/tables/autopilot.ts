@@ -6,16 +6,14 @@ import type { Topic, Topics, Touched } from '../topics.js'
 import { RowStore } from './row-store.js'
 import type { Table } from './table.js'
 
-/** What operators have set. */
 export interface AutopilotReads {
-  /** Autopilot's configuration, undefined before the first time it is set. */
+  /** Returns undefined if the configuration was never set. */
   get(): AutopilotRecord | undefined
   readonly topics: {
     all(): Topic
   }
 }
 
-/** What operators have set: autopilot's configuration. */
 export class AutopilotTable implements Table<AutopilotReads>, AutopilotReads {
   readonly prefix = 'autopilot'
   readonly reads: AutopilotReads = this

@@ -9,18 +9,16 @@ import { RowStore } from './row-store.js'
 import type { ServiceTable } from './services.js'
 import type { Table } from './table.js'
 
-/** Checks of nodes and services. */
 export interface CheckReads {
   all(): readonly Check[]
   get(node: string, id: string): Check | undefined
   ofNode(node: string): readonly Check[]
-  /** Checks of one service instance, node checks left out; service id '' gives those of the node itself. */
+  /** Returns the checks of one service instance, without node checks. An empty service ID returns the node checks. */
   ofInstance(node: string, serviceId: string): readonly Check[]
-  /** Checks of a service's instances, node checks left out. */
+  /** Returns the checks of all instances of a service, without node checks. */
   ofService(service: string): readonly Check[]
-  /** Checks in a state; `any` gives all. */
+  /** `any` returns all checks. */
   inState(state: string): readonly Check[]
-  /** How many checks have a status. */
   count(status: string): number
   readonly topics: {
     ofService(service: string): Topic
@@ -28,7 +26,7 @@ export interface CheckReads {
   }
 }
 
-/** Checks by node, by the service instance they belong to, by service name and by state. */
+/** Checks, indexed by node, service instance, service name and state. */
 export class CheckTable implements Table<CheckReads>, CheckReads {
   readonly prefix = 'check'
   readonly reads: CheckReads = this
@@ -94,8 +92,7 @@ export class CheckTable implements Table<CheckReads>, CheckReads {
   }
 
   /**
-   * The service is looked up as it is now: when its own change is in the same batch, before or after this one, that
-   * change marks its names itself.
+   * Looks up the service in its current state. If the same batch changes the service, that change marks its own topics.
    */
   #touch(check: Check, touched: Touched): void {
     const node = check.node.toLowerCase()

@@ -3,13 +3,13 @@ import { clusterKeyKey } from '../keys.js'
 import { RowStore } from './row-store.js'
 import type { Table } from './table.js'
 
-/** What the servers of a cluster show each other that they are such with. */
+/** The shared secret that the servers of a cluster use to authenticate each other. */
 export interface ClusterKeyReads {
-  /** The secret; undefined before it is founded. Never logged or shown. */
+  /** Returns undefined before the secret is created. Never log or expose it. */
   get(): string | undefined
 }
 
-/** The secret that only servers know, since nobody else reads it from the catalog. Snapshots leave it out. */
+/** Only servers can read this secret from the catalog. Snapshots exclude it. */
 export class ClusterKeyTable implements Table<ClusterKeyReads>, ClusterKeyReads {
   readonly prefix = 'cluster-key'
   readonly reads: ClusterKeyReads = this

@@ -6,7 +6,7 @@ import type { Topic, Topics, TopicFamily, Touched } from '../topics.js'
 import { RowStore } from './row-store.js'
 import type { Table } from './table.js'
 
-/** Where a node is in the space of round trips. */
+/** A node's network coordinate. */
 export interface NodeCoordinate {
   readonly node: string
   readonly coordinate: Coordinate
@@ -14,11 +14,10 @@ export interface NodeCoordinate {
   readonly modified: Revision
 }
 
-/** Bytes of a node's coordinate. */
 export const encodeCoordinate = (node: string, { vec, error, adjustment, height }: Coordinate): Uint8Array =>
   bytes({ node, vec, error, adjustment, height })
 
-/** The coordinate of an entry. @throws MusterError CATALOG_UNREADABLE */
+/** @throws MusterError CATALOG_UNREADABLE */
 function decodeCoordinate(entry: Entry): NodeCoordinate {
   const fields = parse(entry)
   const coordinate = {
@@ -42,7 +41,6 @@ export interface CoordinateReads {
   }
 }
 
-/** Network coordinates by node. */
 export class CoordinateTable implements Table<CoordinateReads>, CoordinateReads {
   readonly prefix = 'coordinate'
   readonly reads: CoordinateReads = this

@@ -5,18 +5,17 @@ import type { Topic, Topics, Touched } from '../topics.js'
 import { RowStore } from './row-store.js'
 import type { Table } from './table.js'
 
-/** User events that are still delivered, the oldest first. */
+/** Retained user events, oldest first. */
 export interface EventReads {
   all(): readonly UserEvent[]
-  /** Those fired after a revision. */
+  /** Returns the events fired after a revision. */
   since(revision: Revision): readonly UserEvent[]
   readonly topics: {
-    /** Moves with each user event that is fired. */
+    /** Advances when an event is fired. */
     all(): Topic
   }
 }
 
-/** User events by when they were fired. */
 export class EventTable implements Table<EventReads>, EventReads {
   readonly prefix = 'event'
   readonly reads: EventReads = this

@@ -9,34 +9,31 @@ import type { LockTable } from './locks.js'
 import { changedKey } from './table.js'
 import type { Table } from './table.js'
 
-/** Changed in place: the garbage collector would keep a row that was replaced, with its bytes, until a full run. */
+/** Mutated in place, since a replaced row and its bytes would stay in memory until a full garbage collection. */
 interface Stored {
   bytes: Buffer
   created: Revision
   modified: Revision
 }
 
-/** How many deletions are remembered one by one. */
 const tombstoneLimit = 10_000
 
 const unlocked = { session: '', lockIndex: 0 } as const
 
-/** The KV store. */
 export interface KvReads {
-  /** The entry of exactly this name. */
   get(key: string): KvEntry | undefined
-  /** Entries whose names begin with `prefix`, in byte order. Read them before the next write. */
+  /** Yields the entries under `prefix` in byte order. Consume them before the next write. */
   below(prefix: string): Iterable<KvEntry>
-  /** The names of {@link below}, without the cost of the rest. */
+  /** Like {@link below}, but yields only keys, which is cheaper. */
   keysBelow(prefix: string): Iterable<string>
-  /** Names of the entries that a session holds, in order. */
+  /** Returns the keys that a session has locked, sorted. */
   heldBy(session: string): readonly string[]
-  /** Whether there is an entry of this name that is a copy of one of a mirrored Consul. */
+  /** Whether the key exists and is mirrored from Consul. */
   isMirrored(key: string): boolean
   readonly topics: {
-    /** The entry of exactly this name: its index is the entry's ModifyIndex while there is one. */
+    /** Covers one key. While the entry exists, the index is its ModifyIndex. */
     one(key: string): Topic
-    /** All entries whose names begin with `prefix`, deletions included. */
+    /** Covers all keys under `prefix`, including deletions. */
     below(prefix: string): Topic
   }
 }
@@ -122,12 +119,12 @@ export class KvTable implements Table<KvReads>, KvReads {
     this.#begun = true
   }
 
-  /** The index of a key: of its last change, its deletion included. */
+  /** Returns the revision of a key's last change or deletion. */
   #indexOf(key: string): Revision {
     return this.#rows.get(key)?.modified ?? this.#gone.of(key)
   }
 
-  /** The index of a prefix: of the last change of any key below it, deletions included. */
+  /** Returns the revision of the last change or deletion under a prefix. */
   #indexBelow(prefix: string): Revision {
     let newest = this.#gone.below(prefix)
     for (const key of this.#order.below(prefix)) {

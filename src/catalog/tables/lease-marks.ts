@@ -5,16 +5,16 @@ import type { Topic, Topics, Touched } from '../topics.js'
 import { RowStore } from './row-store.js'
 import type { Table } from './table.js'
 
-/** Marks that are there as long as their leases live, by what they mark: `Name` is empty where there is one only. */
+/** Markers that exist until their leases end. `Name` is empty for a singleton. */
 export interface LeaseMarkReads<Name extends readonly string[]> {
   get(...name: Name): LeaseMark | undefined
   readonly topics: {
-    /** Moves when the lease of a member, or of the steward, ends. */
+    /** Advances when the lease of a member or of the leader ends. */
     ends(): Topic
   }
 }
 
-/** Keys of one kind that are there as long as their leases live. Those that go move topic `lease-ends`. */
+/** Leased keys of one kind. A deletion advances the `lease-ends` topic. */
 export class LeaseMarkTable<Name extends readonly string[]>
   implements Table<LeaseMarkReads<Name>>, LeaseMarkReads<Name>
 {
@@ -25,7 +25,7 @@ export class LeaseMarkTable<Name extends readonly string[]>
   readonly #registry: Topics
   readonly #keyOf: (...name: Name) => string
 
-  /** @param keyOf the store key of a mark */
+  /** @param keyOf returns the store key of a marker */
   constructor(registry: Topics, prefix: string, keyOf: (...name: Name) => string) {
     this.#registry = registry
     this.prefix = prefix

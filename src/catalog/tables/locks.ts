@@ -5,18 +5,16 @@ import { compareText } from '../../common/text-order.js'
 import { changedKey } from './table.js'
 import type { Table } from './table.js'
 
-/** The locks on KV entries. */
 export interface LockReads {
-  /** Undefined when no session ever held the entry. */
+  /** Returns undefined if the entry was never locked. */
   get(key: string): Lock | undefined
-  /** Names of the entries that a session holds, in order. */
+  /** Returns the keys that a session has locked, sorted. */
   heldBy(session: string): readonly string[]
 }
 
 /**
- * Locks of KV keys, beside their values: a plain write of a value relies on nothing then, and writers of one key do not
- * wait for each other. A key that was never locked has none. Whatever changes a lock writes its key too, so locks have
- * no topics of their own.
+ * KV locks, stored separately from values so that plain writes need no conditions and do not wait for each other. A key
+ * that was never locked has no row. Every lock change also writes its KV key, so locks need no topics.
  */
 export class LockTable implements Table<LockReads>, LockReads {
   readonly prefix = 'lock'

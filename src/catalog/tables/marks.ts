@@ -2,21 +2,21 @@ import type { Change, Revision } from '../../store/index.js'
 import { changedKey } from './table.js'
 import type { Table } from './table.js'
 
-/** Marks of one kind, by what they mark. */
+/** Markers of one kind, by name. */
 export interface MarkReads {
   has(name: string): boolean
-  /** When a mark was last set; undefined when it is not there. */
+  /** Returns the revision at which a marker was last written, or undefined if it does not exist. */
   get(name: string): Revision | undefined
 }
 
-/** Keys that say all by being there, or by when they were last written. */
+/** Keys without values, where only presence or the last write revision matters. */
 export class MarkTable implements Table<MarkReads>, MarkReads {
   readonly prefix: string
   readonly reads: MarkReads = this
   readonly #marks = new Map<string, Revision>()
   readonly #keyOf: (name: string) => string
 
-  /** @param keyOf the store key of a mark */
+  /** @param keyOf returns the store key of a marker */
   constructor(prefix: string, keyOf: (name: string) => string) {
     this.prefix = prefix
     this.#keyOf = keyOf

@@ -10,22 +10,22 @@ import type { Table } from './table.js'
 
 /** Members of the datacenter. */
 export interface MemberReads {
-  /** All of them, those that failed or left included, by name. */
+  /** Sorted by name. Includes failed and left members. */
   all(): readonly MemberRecord[]
-  /** The servers among them, by name. */
+  /** Sorted by name. */
   servers(): readonly MemberRecord[]
-  /** How many there are: as `all().length`, without putting them in order. */
+  /** Equal to `all().length`, without the cost of sorting. */
   readonly count: number
-  /** The member with this node id. */
+  /** Looks up a member by node ID. */
   get(id: string): MemberRecord | undefined
-  /** Members of this name: one, and besides it those that had the name before and are not forgotten yet. */
+  /** Returns the member with this name, and previous holders of the name that have not been reaped yet. */
   named(name: string): readonly MemberRecord[]
   readonly topics: {
     all(): Topic
   }
 }
 
-/** Members of the datacenter by node id and by name. */
+/** Members, indexed by node ID and name. */
 export class MemberTable implements Table<MemberReads>, MemberReads {
   readonly prefix = 'member'
   readonly reads: MemberReads = this

@@ -5,31 +5,30 @@ import type { Topic, Topics, Touched } from '../topics.js'
 import { RowStore } from './row-store.js'
 import type { Table } from './table.js'
 
-/** What is mirrored, as it is written. */
+/** What is mirrored. */
 export interface MirrorData {
-  /** Where the API of the Consul is. */
+  /** HTTP API address of the Consul cluster. */
   readonly address: string
-  /** What the names of mirrored keys begin with; '' for all. */
+  /** Mirrored KV prefixes; '' matches all keys. */
   readonly prefixes: readonly string[]
 }
 
-/** What is mirrored, in the catalog's memory. */
 export interface MirrorRecord extends MirrorData {
   readonly modified: Revision
 }
 
-/** The Consul that is mirrored here. */
+/** The mirrored Consul cluster. */
 export interface MirrorReads {
-  /** Undefined while none is. */
+  /** Returns undefined if mirroring is off. */
   get(): MirrorRecord | undefined
-  /** Whether keys are mirrored that are, or lie below, a name: those may be written there alone. */
+  /** Whether a key, or with `below` any key under it, is mirrored and therefore read-only here. */
   covers(key: string, below?: boolean): boolean
   readonly topics: {
     all(): Topic
   }
 }
 
-/** The Consul that is mirrored here, of which there is one at most. */
+/** Holds at most one mirror source. */
 export class MirrorTable implements Table<MirrorReads>, MirrorReads {
   readonly prefix = 'mirror'
   readonly reads: MirrorReads = this

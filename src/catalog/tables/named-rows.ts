@@ -4,12 +4,12 @@ import type { Topic, Topics, TopicFamily, Touched } from '../topics.js'
 import { RowStore } from './row-store.js'
 import type { Table } from './table.js'
 
-/** Things with an id and a name of their own. */
+/** Objects with an ID and a unique name. */
 export interface NamedReads<Value> {
-  /** All of them, by id. */
+  /** Sorted by ID. */
   all(): readonly Value[]
   get(id: string): Value | undefined
-  /** The one of this name, letter case aside. */
+  /** Case-insensitive. */
   named(name: string): Value | undefined
   readonly topics: {
     all(): Topic
@@ -17,7 +17,6 @@ export interface NamedReads<Value> {
   }
 }
 
-/** How a table of named things is kept. */
 export interface NamedRowsOptions<Value> {
   readonly prefix: string
   /** The topic of the whole table. */
@@ -28,7 +27,7 @@ export interface NamedRowsOptions<Value> {
   readonly nameOf: (value: Value) => string
 }
 
-/** A table of things with an id and a name. Topics of single ones are `<prefix>:<id>`. */
+/** A table of objects with an ID and a name. Per-object topics are `<prefix>:<id>`. */
 export class NamedRows<Value> implements Table<NamedReads<Value>>, NamedReads<Value> {
   readonly prefix: string
   readonly reads: NamedReads<Value> = this

@@ -12,33 +12,32 @@ import { RowStore } from './row-store.js'
 import type { ServiceTable } from './services.js'
 import type { Table } from './table.js'
 
-/** Shortest prefix of a node id that is taken for one, in characters. */
+/** Minimum length of a node ID prefix in lookups. */
 const minIdPrefix = 2
 
-/** Of a whole node id, in characters. */
+/** Length of a full node ID. */
 const idLength = 36
 
-/** Whether a text could be a node id or the beginning of one. */
+/** Whether a string could be a node ID or ID prefix. */
 const looksLikeId = (text: string): boolean =>
   text.length <= idLength && text.replaceAll('-', '').length >= minIdPrefix && /^[0-9a-f-]+$/i.test(text)
 
-/** Nodes. */
 export interface NodeReads {
   all(): readonly Node[]
-  /** By name, full node id, or unique prefix (>= 2 hex digits) of a node id. */
+  /** Looks up a node by name, full ID or unique ID prefix (at least 2 hex digits). */
   find(nameOrId: string): Node | undefined
-  /** Nodes whose own address (`address` or one of the tagged ones) is this one, for PTR. */
+  /** Returns the nodes with this address or tagged address, for PTR queries. */
   at(address: string): readonly Node[]
   /** Nodes whose name ends in a dot and this domain. */
   below(domain: string): readonly Node[]
   readonly topics: {
     all(): Topic
-    /** One node with its services and checks. */
+    /** Covers one node with its services and checks. */
     one(nameOrId: string): Topic
   }
 }
 
-/** Nodes by name, by id and by address. */
+/** Nodes, indexed by name, ID and address. */
 export class NodeTable implements Table<NodeReads>, NodeReads {
   readonly prefix = 'node'
   readonly reads: NodeReads = this
@@ -50,9 +49,9 @@ export class NodeTable implements Table<NodeReads>, NodeReads {
   readonly #byId = new Index<Node>()
   readonly #byAddress = new Index<Node>()
   readonly #byDomain = new Index<Node>()
-  /** Nodes whose topic was asked for by id since they last changed, by name in lower case, with their ids. */
+  /** IDs, by lowercase name, of nodes whose topic was requested by ID since they last changed. */
   readonly #askedById = new Map<string, string>()
-  /** Lengths of the ids and prefixes that readers have asked for in vain; usually none. */
+  /** Lengths of requested IDs and prefixes that matched no single node. Usually empty. */
   readonly #missedLengths = new Set<number>()
   #ids: readonly string[] | undefined
   readonly #registry: Topics
@@ -66,7 +65,7 @@ export class NodeTable implements Table<NodeReads>, NodeReads {
   all(): readonly Node[] {
     return this.#rows.all()
   }
-  /** The node of exactly this name. */
+  /** Looks up a node by name only. */
   named(name: string): Node | undefined {
     return this.#rows.get(nodeKey(name))
   }
@@ -99,14 +98,14 @@ export class NodeTable implements Table<NodeReads>, NodeReads {
     }
     if (!looksLikeId(nameOrId)) return this.#registry.of(topics, nameOrId.toLowerCase())
     this.#missedLengths.add(nameOrId.length)
-    // Readers by id have seen the index of the node that had the id. Start above the last change of any node, so that
-    // the index never goes back.
+    // Readers by ID have seen the index of the node that had the ID. Start at the last change of any node, so that the
+    // index never goes backward.
     return this.#registry.of(topics, nameOrId.toLowerCase(), this.topics.all().index)
   }
 
   #identified(prefix: string): Node | undefined {
     const [exactly] = this.#byId.values(prefix)
-    // The ids in order are made afresh after every node that comes: not for an id that is given whole.
+    // The sorted ID list is rebuilt after every node change, so avoid it for full IDs.
     if (exactly !== undefined || prefix.length === idLength) return exactly
     this.#ids ??= [...this.#byId.names()].sort(compareText)
     const first = lowerBound(this.#ids, prefix)
@@ -140,13 +139,13 @@ export class NodeTable implements Table<NodeReads>, NodeReads {
       touched.add(this.#registry.tables, 'services-on-nodes')
     if (before?.id !== after?.id)
       for (const node of [before, after]) this.#touchId(node?.id.toLowerCase() ?? '', touched)
-    // Until a node named "db1" came, readers of that name were given the node whose id begins with it.
+    // Until a node named "db1" existed, that name resolved to the node with that ID prefix.
     if (before === undefined && looksLikeId(name))
       for (const [other, id] of this.#askedById)
         if (id.startsWith(name)) touched.add(this.#services.byNodeTopics, other)
   }
 
-  /** Marks the topics of readers who asked for an id, or a prefix of one, that no node or several nodes had. */
+  /** Marks the topics of readers waiting on an ID or prefix that matched no node or several. */
   #touchId(id: string, touched: Touched): void {
     for (const length of this.#missedLengths) {
       const prefix = id.slice(0, length)
@@ -166,7 +165,7 @@ const addressesOf = (node: Node): ReadonlySet<string> =>
       .map(canonicalAddress),
   )
 
-/** Where `text` is in the ordered list, or would be. */
+/** Returns the position of `text` in a sorted list, or its insertion point. */
 function lowerBound(ordered: readonly string[], text: string): number {
   let low = 0
   let high = ordered.length

@@ -8,16 +8,15 @@ import type { Topic, Topics, TopicFamily, Touched } from '../topics.js'
 import { RowStore } from './row-store.js'
 import type { Table } from './table.js'
 
-/** Prepared queries. */
 export interface QueryReads {
-  /** All of them, by id. */
+  /** Sorted by ID. */
   all(): readonly PreparedQuery[]
   get(id: string): PreparedQuery | undefined
-  /** The prepared query of exactly this name, a template or not. */
+  /** Looks up a query or template by its exact name. */
   named(name: string): PreparedQuery | undefined
-  /** The template whose name is the longest beginning of this one; the one without a name begins everything. */
+  /** Returns the template whose name is the longest prefix of `name`. The unnamed template matches everything. */
   templateFor(name: string): PreparedQuery | undefined
-  /** Prepared queries that are deleted with this session. */
+  /** Returns the queries bound to a session. */
   ofSession(session: string): readonly PreparedQuery[]
   readonly topics: {
     all(): Topic
@@ -25,7 +24,7 @@ export interface QueryReads {
   }
 }
 
-/** Prepared queries by id, by name, by session, and templates by the beginning of the names that they answer to. */
+/** Prepared queries, indexed by ID, name and session, and templates by prefix. */
 export class QueryTable implements Table<QueryReads>, QueryReads {
   readonly prefix = 'query'
   readonly reads: QueryReads = this
@@ -39,7 +38,7 @@ export class QueryTable implements Table<QueryReads>, QueryReads {
   readonly #byName = new Index<PreparedQuery>()
   readonly #bySession = new Index<PreparedQuery>()
   readonly #templates = new Index<PreparedQuery>()
-  /** How long the beginnings are that templates have, the longest first: no other length has to be looked up. */
+  /** The distinct lengths of template prefixes, longest first. Only these need to be looked up. */
   #lengths: readonly number[] | undefined
   readonly #registry: Topics
 

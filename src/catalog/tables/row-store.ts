@@ -2,7 +2,7 @@ import type { Change, Entry } from '../../store/index.js'
 import { Bucket, type Replaced, type Row } from '../bucket.js'
 import { changedKey } from './table.js'
 
-/** The rows of a table by store key: decodes what comes in and tells what it replaced. */
+/** The decoded rows of a table, by store key. */
 export class RowStore<Value> {
   readonly #decode: (entry: Entry) => Value
   readonly #order: (value: Value) => string
@@ -17,7 +17,7 @@ export class RowStore<Value> {
     return this.#rows.get(key)?.value
   }
 
-  /** All values in order: the same list until a row changes. */
+  /** Returns all values in order. The array is cached until a row changes. */
   all(): readonly Value[] {
     return this.#rows.values()
   }
@@ -27,8 +27,8 @@ export class RowStore<Value> {
   }
 
   /**
-   * Applies a change and hands what it replaced to `then`, an unreadable value included: it counts as deleted, and is
-   * thrown on.
+   * Applies a change and passes the old and new rows to `then`. An unreadable value is treated as a deletion, and its
+   * error is rethrown.
    */
   apply(change: Change, then: (replaced: Replaced<Value>) => void): void {
     const key = changedKey(change)
@@ -46,14 +46,14 @@ export class RowStore<Value> {
       then({ before, after: undefined })
       throw unreadable
     }
-    // The key that the maps hold already is found without comparing its characters.
+    // Reuse the existing key string, so that map lookups match by identity.
     const after = new StoredRow(before?.key ?? key, value, this.#order)
     this.#rows.set(after)
     then({ before, after })
   }
 }
 
-/** A row that works out what it sorts by when it is first listed: most rows never are. */
+/** A row that computes its sort key lazily, since most rows are never listed. */
 class StoredRow<Value> implements Row<Value> {
   readonly key: string
   readonly value: Value

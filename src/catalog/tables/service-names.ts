@@ -1,45 +1,45 @@
 import { compareText } from '../../common/text-order.js'
 import type { Service } from '../types.js'
 
-/** A service's name as registered, with all tags of its instances in order. */
+/** A service name as registered, with the sorted tags of all its instances. */
 export interface NamedTags {
   readonly name: string
   readonly tags: ReadonlySet<string>
 }
 
 /**
- * The instances of one name: how many, and how often each tag is there. Most names have one instance, whose own list
- * then says that.
+ * The instance count of a name and a count per tag. With one instance, the common case, `tags` is just that instance's
+ * list.
  */
 interface Use {
   instances: number
   tags: Map<string, number> | readonly string[]
 }
 
-/** Which names and tags are in use, counted, so that it is known without a search when one of them comes or goes. */
+/** Reference counts for service names and tags, to detect additions and removals without a scan. */
 export class ServiceNames {
   readonly #uses = new Map<string, Use>()
-  /** Made when they are asked for, which takes a set each. */
+  /** Built lazily, since each needs a Set. */
   readonly #shown = new Map<string, NamedTags>()
-  /** Names with upper-case letters, by their lower-case form. */
+  /** Names with uppercase letters, by their lowercase form. */
   readonly #mixedCase = new Map<string, readonly string[]>()
   /** Names that changed since the last {@link settle}: whether the name and each affected tag were in use then. */
   readonly #changed = new Map<string, { readonly existed: boolean; readonly tags: Map<string, boolean> }>()
   #list: readonly NamedTags[] | undefined
 
-  /** All names in use, in order. */
+  /** Returns all names in use, sorted. */
   list(): readonly NamedTags[] {
     this.#list ??= [...this.#uses.keys()].sort(compareText).map(name => this.#show(name))
     return this.#list
   }
 
-  /** The names in use that differ from this one in letter case at most. */
+  /** Returns the names in use that equal this one, ignoring case. */
   spellings(name: string): readonly string[] {
     const lower = name.toLowerCase()
     return [...(this.#uses.has(lower) ? [lower] : []), ...(this.#mixedCase.get(lower) ?? [])]
   }
 
-  /** Counts one instance out and another in. */
+  /** Updates the counts for a replaced instance. */
   replace(before: Service | undefined, after: Service | undefined): void {
     for (const service of [before, after]) if (service !== undefined) this.#remember(service)
     if (before !== undefined) this.#count(before, -1)
@@ -47,8 +47,7 @@ export class ServiceNames {
   }
 
   /**
-   * Whether names or tags are different from what they were at the last call: an instance that moved to another node
-   * changes neither.
+   * Returns whether the names or tags changed since the last call. Moving an instance to another node changes neither.
    */
   settle(): boolean {
     let different = false
@@ -59,7 +58,7 @@ export class ServiceNames {
     return different
   }
 
-  /** Looks at the instance's own tags only: a service may have as many distinct tags as instances. */
+  /** Visits only this instance's tags, since a service may have as many distinct tags as instances. */
   #remember({ name, tags }: Service): void {
     const before = this.#changed.get(name) ?? { existed: this.#uses.has(name), tags: new Map<string, boolean>() }
     this.#changed.set(name, before)
@@ -88,7 +87,7 @@ export class ServiceNames {
     return shown
   }
 
-  /** In order, each once; undefined for a name that is not in use. */
+  /** Returns the sorted, unique tags, or undefined if the name is not in use. */
   #tags(name: string): readonly string[] | undefined {
     const tags = this.#uses.get(name)?.tags
     return tags instanceof Map ? [...tags.keys()].sort(compareText) : tags && [...new Set(tags)].sort(compareText)

@@ -11,25 +11,24 @@ import { RowStore } from './row-store.js'
 import { ServiceNames, type NamedTags } from './service-names.js'
 import type { Table } from './table.js'
 
-/** Service instances. */
 export interface ServiceReads {
   get(node: string, id: string): Service | undefined
   ofNode(node: string): readonly Service[]
-  /** Services whose own address is this one, for PTR. */
+  /** Returns the services with this service address, for PTR queries. */
   at(address: string): readonly Service[]
-  /** Union of tags by registered service name, as `/v1/catalog/services` shows it. */
+  /** Returns the union of tags for each service name, as in `/v1/catalog/services`. */
   names(): readonly NamedTags[]
-  /** The names in use that DNS does not tell from this one: they differ in letter case at most. */
+  /** Returns the names in use that equal this one ignoring case, which DNS cannot distinguish. */
   spellings(name: string): readonly string[]
   readonly topics: {
     /** Names and tags of all services: `/v1/catalog/services`. */
     names(): Topic
-    /** Names and tags of services node by node, and the nodes' meta: `/v1/catalog/services?node-meta=`. */
+    /** Names and tags per node, and node meta: `/v1/catalog/services?node-meta=`. */
     namesOnNodes(): Topic
   }
 }
 
-/** Service instances, by node, by name and by address. */
+/** Service instances, indexed by node, name and address. */
 export class ServiceTable implements Table<ServiceReads>, ServiceReads {
   readonly prefix = 'service'
   readonly reads: ServiceReads = this
@@ -66,11 +65,11 @@ export class ServiceTable implements Table<ServiceReads>, ServiceReads {
   spellings(name: string): readonly string[] {
     return this.#names.spellings(name)
   }
-  /** Instances of a name in lower case. */
+  /** `name` must be lowercase. */
   named(name: string): readonly Service[] {
     return this.#byName.values(name)
   }
-  /** Whether anything runs on a node, whose name is in lower case. */
+  /** Whether a node has any services. `node` must be lowercase. */
   runsOn(node: string): boolean {
     return this.#byNode.has(node)
   }
@@ -78,7 +77,7 @@ export class ServiceTable implements Table<ServiceReads>, ServiceReads {
     return this.#byAddress.values(canonicalAddress(address))
   }
 
-  /** Marks each service that has an instance on the node: the node itself, or a check of it, changed. */
+  /** Marks every instance on a node after the node or a node check changed. */
   touchNode(node: string, touched: Touched): void {
     for (const service of this.#byNode.unordered(node)) this.touchHealth(service, touched)
   }

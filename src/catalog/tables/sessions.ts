@@ -9,13 +9,12 @@ import type { Topic, Topics, TopicFamily, Touched } from '../topics.js'
 import { RowStore } from './row-store.js'
 import type { Table } from './table.js'
 
-/** Sessions. */
 export interface SessionReads {
-  /** All of them, by id. */
+  /** Sorted by ID. */
   all(): readonly Session[]
   get(id: string): Session | undefined
   ofNode(node: string): readonly Session[]
-  /** Sessions that end when this check turns critical or goes. */
+  /** Returns the sessions that are invalidated if this check turns critical or is removed. */
   ofCheck(node: string, check: string): readonly Session[]
   readonly topics: {
     all(): Topic
@@ -24,7 +23,7 @@ export interface SessionReads {
   }
 }
 
-/** Sessions by id, by node and by the checks that they depend on. */
+/** Sessions, indexed by ID, node and check. */
 export class SessionTable implements Table<SessionReads>, SessionReads {
   readonly prefix = 'session'
   readonly reads: SessionReads = this
@@ -37,7 +36,6 @@ export class SessionTable implements Table<SessionReads>, SessionReads {
   readonly #byIdTopics: TopicFamily
   /** Topics `node-sessions:<node>`. */
   readonly #byNodeTopics: TopicFamily
-  /** Listeners for created and ended sessions. */
   readonly followers = new Set<SessionFollower>()
   readonly #rows = new RowStore<Session>(decodeSession, session => session.id)
   readonly #byNode = new Index<Session>()

@@ -7,13 +7,13 @@ import type { Topic, Topics, TopicFamily, Touched } from '../topics.js'
 import { RowStore } from './row-store.js'
 import type { Table } from './table.js'
 
-/** Tokens, those included that have expired and are about to be deleted. */
+/** Includes expired tokens that have not been reaped yet. */
 export interface TokenReads {
-  /** All of them, by accessor. */
+  /** Sorted by accessor ID. */
   all(): readonly Token[]
   get(accessor: string): Token | undefined
   withSecret(secret: string): Token | undefined
-  /** Those that expire, the first to expire first. */
+  /** Returns the tokens that have an expiration time, earliest first. */
   expiring(): readonly Token[]
   readonly topics: {
     all(): Topic
@@ -21,7 +21,7 @@ export interface TokenReads {
   }
 }
 
-/** Tokens by accessor, by secret, and by when they expire. */
+/** Tokens, indexed by accessor ID, secret and expiration time. */
 export class TokenTable implements Table<TokenReads>, TokenReads {
   readonly prefix = 'acl-token'
   readonly reads: TokenReads = this
@@ -47,7 +47,7 @@ export class TokenTable implements Table<TokenReads>, TokenReads {
   get(accessor: string): Token | undefined {
     return this.#rows.get(aclTokenKey(accessor))
   }
-  /** Found by a hash whose seed nobody knows, so the time that it takes tells nothing of secrets that there are. */
+  /** The Map's hash seed is secret, so lookup time reveals nothing about existing secrets. */
   withSecret(secret: string): Token | undefined {
     return this.#bySecret.get(secret)
   }

@@ -16,7 +16,7 @@ export interface WanServerReads {
   }
 }
 
-/** Servers of other datacenters, by datacenter and node id. */
+/** Servers of other datacenters, indexed by datacenter and node ID. */
 export class WanServerTable implements Table<WanServerReads>, WanServerReads {
   readonly prefix = 'wan'
   readonly reads: WanServerReads = this

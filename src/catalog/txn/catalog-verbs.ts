@@ -13,7 +13,10 @@ import { outputProblem, tagsProblem } from '../../common/entry-limits.js'
 
 const none: After = () => []
 
-/** Puts one operation on a node into a draft. @throws MusterError when it fails */
+/**
+ * Adds a node operation to a draft.
+ * @throws MusterError if it fails
+ */
 export function runNodeOp(draft: Draft, { verb, node: wanted, index }: NodeOp): After {
   const { node: name, id } = wanted
   if (verb === 'get') {
@@ -41,7 +44,10 @@ export function runNodeOp(draft: Draft, { verb, node: wanted, index }: NodeOp): 
   return state => node(state.nodes.find(placed))
 }
 
-/** Puts one operation on a service into a draft. @throws MusterError when it fails */
+/**
+ * Adds a service operation to a draft.
+ * @throws MusterError if it fails
+ */
 export function runServiceOp(draft: Draft, { verb, node: on, service: given, index }: ServiceOp): After {
   const id = entryId(given)
   const standing = draft.state.services.get(on, id)
@@ -76,7 +82,10 @@ export function runServiceOp(draft: Draft, { verb, node: on, service: given, ind
   return state => service(state.services.get(owner, complete.id))
 }
 
-/** Puts one operation on a check into a draft. @throws MusterError when it fails */
+/**
+ * Adds a check operation to a draft.
+ * @throws MusterError if it fails
+ */
 export function runCheckOp(draft: Draft, { verb, check: given, index }: CheckOp): After {
   const on = given.node ?? ''
   const id = entryId(given)
@@ -110,13 +119,13 @@ export function runCheckOp(draft: Draft, { verb, check: given, index }: CheckOp)
   if (serviceId !== '' && draft.state.services.get(owner, serviceId) === undefined)
     throw failure('Missing service registration')
   assertWithinLimit(outputProblem(given.output))
-  // Unlike a registration, a transaction stores the type as it was given.
+  // Unlike a registration, a transaction does not infer the check type.
   const complete = { ...completeCheck(given, on), type: given.type ?? '', node: owner }
   draft.putCheck(complete)
   return state => check(state.checks.get(owner, complete.id))
 }
 
-/** The registered spelling of a node's name; the node must be there when this is committed. */
+/** Returns a node's name as registered, and requires that the node exists at commit. */
 function ownerOf(draft: Draft, name: string): string {
   const found = draft.nodeNamed(name)
   if (found === undefined) throw failure('Missing node registration')
@@ -124,7 +133,7 @@ function ownerOf(draft: Draft, name: string): string {
   return found.node
 }
 
-/** Whether an entry was last changed at `index`; 0: whether there is none. The plan then relies on that. */
+/** Whether an entry was last modified at `index`, or with 0 does not exist. If so, adds that as a condition. */
 function matches(draft: Draft, key: string, standing: Node | Service | Check | undefined, index: number): boolean {
   if ((standing?.modified ?? 0) !== index) return false
   draft.relyOnKey(key, standing?.modified)

@@ -6,12 +6,11 @@ import type { KvEntry } from '../kv/types.js'
 import { failure, invalidOp, quoted } from './failure.js'
 import type { KvOp, TxnResult } from './types.js'
 
-/** What an operation gives back, worked out when its writes can be read. */
+/** Computes an operation's results once its writes are readable. */
 export type After = (state: DraftReads) => readonly TxnResult[]
 
 const none: After = () => []
 
-/** The verbs that write nothing. */
 const kvReadVerbs: ReadonlySet<string> = new Set([
   'get',
   'get-tree',
@@ -19,7 +18,6 @@ const kvReadVerbs: ReadonlySet<string> = new Set([
   'check-session',
   'check-not-exists',
 ])
-/** The verbs that write. */
 export const kvWriteVerbs: ReadonlySet<string> = new Set([
   'set',
   'cas',
@@ -30,7 +28,10 @@ export const kvWriteVerbs: ReadonlySet<string> = new Set([
   'delete-cas',
 ])
 
-/** Puts one KV operation into a draft. @throws MusterError when it fails */
+/**
+ * Adds a KV operation to a draft.
+ * @throws MusterError if it fails
+ */
 export function runKvOp(draft: KeyDraft, op: KvOp): After {
   const {
     data: { key },
@@ -76,8 +77,8 @@ function write(draft: KeyDraft, { verb, data, index, session }: KvOp): After {
 function read(draft: KeyDraft, { verb, data: { key }, index, session }: KvOp): After {
   if (verb === 'get-tree') {
     const entries = [...draft.state.kv.below(key)]
-    // Both conditions are needed: the one on the range fails for added and changed keys, the one on each key for
-    // deleted ones.
+    // Both conditions are needed: the range condition detects added and changed keys, and the per-key conditions detect
+    // deletions.
     draft.relyOnQuiet(prefixRange(kvKey(key)))
     for (const entry of entries) draft.relyOnKey(kvKey(entry.key), entry.modified)
     return () => entries.flatMap(entry => shown(entry, true))

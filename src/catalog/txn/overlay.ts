@@ -14,9 +14,7 @@ import { decodeSession } from '../sessions/session-codec.js'
 import type { Session } from '../sessions/types.js'
 import type { Check, Node, Service } from '../types.js'
 
-/**
- * Stands for the revision that the transaction will get. No client can have seen it, so no comparison with it holds.
- */
+/** Placeholder for the revision that the transaction will get. It never matches an index from a client. */
 export const pending = revision(-1)
 
 /** The values that the transaction has written, by key; undefined for deleted keys. */
@@ -24,7 +22,7 @@ type Layer<Value> = Map<string, Value | undefined>
 
 type KeyWrite = Exclude<PlannedWrite, RangeDelete>
 
-/** A catalog with the writes of a transaction's first operations on top, for the next one to read. */
+/** The catalog overlaid with the writes of a transaction's earlier operations. */
 export class Overlay implements DraftReads {
   readonly #base: DraftReads
   readonly #nodes: Layer<Node> = new Map()
@@ -61,7 +59,7 @@ export class Overlay implements DraftReads {
     ofInstance: (node, serviceId) => this.checks.ofNode(node).filter(check => check.serviceId === serviceId),
   }
 
-  // Transactions can end sessions but not create them.
+  // Transactions can invalidate sessions but not create them.
   readonly sessions: DraftReads['sessions'] = {
     get: id => layered(this.#sessions, sessionKey(id.toLowerCase()), () => this.#base.sessions.get(id)),
     ofNode: node => this.#base.sessions.ofNode(node).filter(one => this.sessions.get(one.id) !== undefined),
@@ -114,7 +112,7 @@ export class Overlay implements DraftReads {
     this.#base = base
   }
 
-  /** That of what lies below. */
+  /** The revision of the underlying catalog. */
   get revision(): Revision {
     return this.#base.revision
   }
@@ -125,7 +123,7 @@ export class Overlay implements DraftReads {
     return this.#base.mirror
   }
 
-  /** Puts writes on top. */
+  /** Applies writes to the overlay. */
   adopt(writes: readonly PlannedWrite[]): void {
     for (const write of writes.flatMap(eachKey)) {
       const { key } = write
@@ -203,7 +201,7 @@ function merged<Value>(
   return [...below.filter(value => !layer.has(keyOf(value))), ...own]
 }
 
-/** The entry with the revision that created what it replaces. */
+/** Preserves the create revision of the entry being replaced. */
 const since = <Value extends Node | Service | Check>(
   value: Value,
   standing: (value: Value) => { readonly created: Node['created'] } | undefined,

@@ -7,7 +7,7 @@ import { nodeNamed } from '../named-node.js'
 import { isWriteOp } from './transaction.js'
 import type { TxnOp, TxnResult } from './types.js'
 
-/** Whether a caller may run one operation of a transaction. What a read gives is filtered afterwards. */
+/** Whether a caller may run a transaction operation. Read results are filtered afterward. */
 export function permits({ authorizer, unrestricted }: Caller, op: TxnOp, state: CatalogReads): boolean {
   if (unrestricted) return true
   const writesService = (name: string): boolean =>
@@ -44,7 +44,7 @@ export function permits({ authorizer, unrestricted }: Caller, op: TxnOp, state: 
   }
 }
 
-/** Whether a caller may see what an operation gave. */
+/** Whether the caller may read an operation's result. */
 export function seesResult(result: TxnResult, sight: Sight): boolean {
   switch (result.kind) {
     case 'kv':

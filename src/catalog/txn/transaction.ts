@@ -10,10 +10,10 @@ import type { After } from './kv-verbs.js'
 import { Overlay, pending } from './overlay.js'
 import type { TxnError, TxnOp, TxnOutcome, TxnResult } from './types.js'
 
-/** Whether an operation may write; unknown verbs count as in Consul. */
+/** Whether an operation may write. Unknown verbs are classified as in Consul. */
 export const isWriteOp = (op: TxnOp): boolean => (op.kind === 'kv' ? kvWriteVerbs.has(op.verb) : op.verb !== 'get')
 
-/** Whether whoever asks for an operation may have it, by the state it is planned from. */
+/** Authorizes an operation against the state that it is planned from. */
 export type Permits = (op: TxnOp, state: CatalogReads) => boolean
 
 const everything: Permits = () => true
@@ -38,8 +38,8 @@ const tooLarge = (maxBytes: number): MusterError =>
   )
 
 /**
- * The operations, one after the other, each seeing what those before it wrote, committed as one transaction or not at
- * all. Results with revision {@link pending} were written by it.
+ * Plans the operations in order, each seeing the earlier writes, as one atomic transaction. Entries that it writes have
+ * revision {@link pending} in the results.
  */
 const transaction =
   (ops: readonly TxnOp[], permits: Permits, { maxBytes, sizeOf }: ResultLimit): Command<TxnOutcome> =>
@@ -77,15 +77,15 @@ const transaction =
         if (isInvalidOp(error)) invalid.push(told)
       }
     }
-    // As in Consul: where an operation could not be tried, none was, and nothing is said of how others would have done.
+    // As in Consul, if any operation is invalid, only the invalid ones are reported.
     if (invalid.length > 0) return { when: [], then: [], result: { errors: invalid } }
     if (errors.length > 0) return { when: [], then: [], result: { errors } }
     return { when: then.isEmpty ? [] : [...when.values(), ...then.conditions], then: then.list(), result: { results } }
   }
 
 /**
- * Runs a transaction. What it wrote is shown with the revision that it got.
- * @throws MusterError TXN_TOO_LARGE, or one of the store
+ * Runs a transaction. Results for written entries carry the commit revision.
+ * @throws MusterError TXN_TOO_LARGE, or a store error
  */
 export async function runTransaction(
   catalog: CatalogWrites,

@@ -2,7 +2,7 @@ import type { RegisterCheck, RegisterService } from '../commands/register.js'
 import type { KvData, KvEntry } from '../kv/types.js'
 import type { Check, Node, NodeData, Service } from '../types.js'
 
-/** An operation on a KV entry. `index` is the ModifyIndex that `cas` and the like compare with. */
+/** `index` is the ModifyIndex for `cas` and similar verbs. */
 export interface KvOp {
   readonly kind: 'kv'
   readonly verb: string
@@ -11,7 +11,6 @@ export interface KvOp {
   readonly session: string
 }
 
-/** An operation on a node. */
 export interface NodeOp {
   readonly kind: 'node'
   readonly verb: string
@@ -19,7 +18,6 @@ export interface NodeOp {
   readonly index: number
 }
 
-/** An operation on a service of a node. */
 export interface ServiceOp {
   readonly kind: 'service'
   readonly verb: string
@@ -28,7 +26,6 @@ export interface ServiceOp {
   readonly index: number
 }
 
-/** An operation on a check of a node. */
 export interface CheckOp {
   readonly kind: 'check'
   readonly verb: string
@@ -36,24 +33,21 @@ export interface CheckOp {
   readonly index: number
 }
 
-/** One operation of a transaction; its verb is as the client wrote it. */
+/** One operation of a transaction. The verb is not validated yet. */
 export type TxnOp = KvOp | NodeOp | ServiceOp | CheckOp
 
-/**
- * What an operation gives back: the entry as it is after it. `withValue` false: the bytes of a KV entry are not to be
- * shown.
- */
+/** The entry after an operation. If `withValue` is false, the KV value is omitted from the response. */
 export type TxnResult =
   | { readonly kind: 'kv'; readonly entry: KvEntry; readonly withValue: boolean }
   | { readonly kind: 'node'; readonly entry: Node }
   | { readonly kind: 'service'; readonly entry: Service }
   | { readonly kind: 'check'; readonly entry: Check }
 
-/** Why an operation failed, by its place in the list. */
+/** A failed operation, by its position in the transaction. */
 export interface TxnError {
   readonly opIndex: number
   readonly what: string
 }
 
-/** How a transaction ended: all of it is done, or nothing. Both lists are in the order of the operations. */
+/** The outcome of an atomic transaction. Both lists are in operation order. */
 export type TxnOutcome = { readonly results: readonly TxnResult[] } | { readonly errors: readonly TxnError[] }

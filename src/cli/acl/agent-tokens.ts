@@ -3,7 +3,7 @@ import { unmarkedAgentTokens } from '../../compat/unmarked-agent-tokens.js'
 import { unexpected, type Client } from '../client.js'
 import type { Links, Token } from './objects.js'
 
-/** What is known of the agent that is asked. */
+/** The part of `/v1/agent/self` that is used here. */
 interface Self {
   readonly Config: { readonly NodeName: string; readonly Datacenter: string }
 }
@@ -15,17 +15,17 @@ const filesPolicy = {
   Rules: 'service_prefix "" { policy = "write" }\n',
 }
 
-/** A token that an agent is to have for what it does itself. */
+/** A token that the agent needs for its own requests. */
 interface Wanted {
-  /** What the agent's API calls it. */
+  /** The token's name in the agent API. */
   readonly kind: 'agent' | 'config_file_service_registration' | 'dns'
   readonly description: string
   readonly rights: Links
-  /** What it may do, for people. */
+  /** Human-readable summary of its permissions. */
   readonly may: string
 }
 
-/** What was made and what was not, as lines; and whether the agent has all that it needs. */
+/** Output lines for each token, and whether the agent received all the tokens it needs. */
 export interface GivenTokens {
   readonly lines: readonly string[]
   readonly isComplete: boolean
@@ -99,7 +99,7 @@ function wantedTokens(node: string, datacenter: string): readonly Wanted[] {
   ]
 }
 
-/** What became of one: a line of the output, and what the agent warns of. */
+/** The outcome for one token: its output line and any warning from the agent. */
 interface Given {
   readonly line: string
   readonly isGiven: boolean
@@ -107,8 +107,8 @@ interface Given {
 }
 
 /**
- * Gives the agent a token, to keep over a restart, or takes it away with ''.
- * @returns what the agent warns of: it may be told not to keep any
+ * Sets and persists an agent token. An empty secret clears it.
+ * @returns the agent's warning, if any; for example, token persistence may be disabled
  */
 export async function setAgentToken(client: Client, kind: string, secret: string): Promise<string | undefined> {
   const { headers } = await client.put(`/v1/agent/token/${kind}`, secret === '' ? {} : { keep: '' }, { Token: secret })
@@ -124,7 +124,7 @@ async function give(client: Client, { kind, description, rights, may }: Wanted):
     const warning = await setAgentToken(client, kind, token.SecretID)
     return { line, isGiven: true, ...(warning !== undefined && { warning }) }
   } catch (error) {
-    // Nobody would know its secret.
+    // Delete the token, since its secret is never shown.
     await client.request('DELETE', `/v1/acl/token/${token.AccessorID}`)
     return { line: `   ${kind.padEnd(33)} not set, token deleted: ${errorMessage(error)}`, isGiven: false }
   }

@@ -7,7 +7,7 @@ import type { Io } from '../io.js'
 import { saidAlready } from './failing.js'
 import type { Policy } from './objects.js'
 
-/** Kinds of objects that have ids: how messages call them, and where they are listed. */
+/** For each kind of object with an ID: its name in messages, its list endpoint and its ID field. */
 const kinds = {
   token: { called: 'token', list: 'tokens', id: 'AccessorID' },
   policy: { called: 'policy', list: 'policies', id: 'ID' },
@@ -21,8 +21,8 @@ const listed = (kind: Kind): string =>
   `run "muster acl ${kind === 'rule' ? 'binding-rule' : kind} list" to list them`
 
 /**
- * The full id that a beginning stands for; a full one is taken as it is.
- * @throws MusterError CLI_ACL when it is the beginning of no id, or of several
+ * Resolves an ID prefix to the full ID. A full ID is returned unchanged.
+ * @throws MusterError CLI_ACL if the prefix matches no ID or more than one
  */
 export async function fullId(client: Client, kind: Kind, beginning: string): Promise<string> {
   if (isUuid(beginning)) return beginning
@@ -43,8 +43,8 @@ export async function fullId(client: Client, kind: Kind, beginning: string): Pro
 }
 
 /**
- * The id of the policy or role that the flags -id and -name say.
- * @throws MusterError CLI_ACL when neither does, or there is none
+ * Returns the ID of the policy or role selected by -id or -name.
+ * @throws MusterError CLI_ACL if neither flag is set or the object does not exist
  */
 export async function namedId(client: Client, kind: 'policy' | 'role', flags: ParsedFlags): Promise<string> {
   const [id = '', name = ''] = [flagValue(flags, 'id'), flagValue(flags, 'name')]
@@ -57,14 +57,20 @@ export async function namedId(client: Client, kind: 'policy' | 'role', flags: Pa
   return (JSON.parse(answer.body) as { readonly ID: string }).ID
 }
 
-/** The accessor of the token with a secret, as its holder is told. @throws MusterError CLI_ANSWER */
+/**
+ * Returns the accessor ID for a token secret.
+ * @throws MusterError CLI_ANSWER
+ */
 export async function accessorOf(client: Client, secret: string): Promise<string> {
   const answer = await client.request('GET', '/v1/acl/token/self', { token: secret })
   if (answer.status !== 200) throw unexpected(answer)
   return (JSON.parse(answer.body) as { readonly AccessorID: string }).AccessorID
 }
 
-/** GETs an object. @throws MusterError CLI_ACL with the words for one that is missing */
+/**
+ * GETs an object.
+ * @throws MusterError CLI_ACL with the message `missing` if it does not exist
+ */
 export async function readObject<Found>(
   client: Client,
   path: string,
@@ -82,8 +88,8 @@ export const putObject = async <Made>(client: Client, path: string, body: unknow
   JSON.parse((await client.put(path, {}, body)).body) as Made
 
 /**
- * PUTs a policy, and tells what the agent warns of: words in its rules that mean nothing. @throws MusterError
- * CLI_ANSWER
+ * PUTs a policy and prints the agent's warning about unrecognized words in its rules.
+ * @throws MusterError CLI_ANSWER
  */
 export async function putPolicy(client: Client, io: Io, path: string, policy: unknown): Promise<Policy> {
   const { headers, body } = await client.put(path, {}, policy)

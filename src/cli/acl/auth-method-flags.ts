@@ -8,7 +8,6 @@ import { saidAlready } from './failing.js'
 import { textFlag } from './flags.js'
 import type { AuthMethod } from './objects.js'
 
-/** Flags of what an auth method says. */
 export const authMethodFlags: readonly FlagSpec[] = [
   textFlag('name', 'NAME', 'name of the auth method (required)'),
   textFlag('display-name', 'TEXT', 'display name of the auth method'),

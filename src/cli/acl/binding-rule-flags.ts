@@ -1,7 +1,6 @@
 import { flagValue, type FlagSpec, type ParsedFlags } from '../../common/flags.js'
 import { textFlag } from './flags.js'
 
-/** Flags of what a binding rule says. */
 export const bindingRuleFlags: readonly FlagSpec[] = [
   textFlag('description', 'TEXT', 'description of the binding rule'),
   textFlag('selector', 'FILTER', 'identities that the rule matches, e.g. value.team == ops (default: all)'),

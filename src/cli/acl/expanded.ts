@@ -2,7 +2,7 @@ import type { Policy, Role, Token } from './objects.js'
 import { indented, lines } from './lines.js'
 import { tokenLines } from './shown.js'
 
-/** A token with everything that its rights come from, and what the agent adds. */
+/** A token with its resolved policies and roles, and the agent's ACL defaults. */
 export interface ExpandedToken extends Token {
   readonly ExpandedPolicies?: readonly Policy[]
   readonly ExpandedRoles?: readonly Role[]
@@ -11,7 +11,7 @@ export interface ExpandedToken extends Token {
   readonly ResolvedByAgent: string
 }
 
-/** A token, its policies and roles with their rules, and by what it is decided where these say nothing. */
+/** Formats a token, its policies with their rules, its roles, and the agent's default and down policies. */
 export function expandedLines(token: ExpandedToken, withMeta: boolean): readonly string[] {
   const { Policies: _policies, Roles: _roles, ...bare } = token
   return [

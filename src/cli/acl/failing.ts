@@ -3,15 +3,15 @@ import { errorLines } from '../error-lines.js'
 import type { Io } from '../io.js'
 
 /**
- * A failure that says by itself what was tried: nothing is printed before it.
- * @param hint what to do next; most such failures are about the command line
+ * Creates an error that is printed as is, without the prefix that `runWithErrorPrefix` adds.
+ * @param hint what to do next; the default suits command-line errors
  */
 export const saidAlready = (message: string, hint = '-h shows the options, with examples'): MusterError =>
   new MusterError('CLI_ACL', message, { hint })
 
 /**
- * Does what a command is for. What goes wrong is printed behind `tried`, which says what that was; the exit code is 1
- * then. Wrong usage is left to whoever runs the command.
+ * Runs a command body and returns the exit code. On failure, prints the error prefixed with `tried` and returns 1.
+ * Usage errors are rethrown.
  */
 export async function failingAs(io: Io, tried: string, run: () => Promise<void>): Promise<number> {
   try {

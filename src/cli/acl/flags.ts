@@ -3,13 +3,12 @@ import { clientFlags, serverFlags, tenancyFlags } from '../client-settings.js'
 import { formatFlag } from '../format.js'
 import { metaFlag } from './lines.js'
 
-/** Flags of all commands about access control: which agent is asked. */
+/** Connection flags shared by all ACL commands. */
 export const agentFlags: readonly FlagSpec[] = [...clientFlags, ...serverFlags, ...tenancyFlags]
 
-/** The same, of those that print objects. */
+/** Flags for ACL commands that print objects. */
 export const objectFlags: readonly FlagSpec[] = [metaFlag, formatFlag, ...agentFlags]
 
-/** A flag with a text. */
 export const textFlag = (name: string, placeholder: string, help: string): FlagSpec => ({
   name,
   type: 'string',
@@ -17,7 +16,6 @@ export const textFlag = (name: string, placeholder: string, help: string): FlagS
   help,
 })
 
-/** The flag that says which token is meant. */
 export const tokenIdFlag: FlagSpec = {
   name: 'id',
   aliases: ['accessor-id'],
@@ -26,12 +24,9 @@ export const tokenIdFlag: FlagSpec = {
   help: 'accessor ID of the token, or a unique prefix',
 }
 
-/** A flag that says yes. */
 export const yesFlag = (name: string, help: string): FlagSpec => ({ name, type: 'bool', help })
 
-/** The id of an object, or the beginning of it. */
 export const idFlag = (what: string): FlagSpec =>
   textFlag('id', 'ID', `ID of the ${what}, or a unique prefix`)
 
-/** The name of an object. */
 export const nameFlag = (what: string): FlagSpec => textFlag('name', 'NAME', `name of the ${what}`)

@@ -5,14 +5,13 @@ import { printJson, wantsJson } from '../format.js'
 import type { Io } from '../io.js'
 import type { Links, Meta } from './objects.js'
 
-/** The flag of commands that can show indexes and hashes too. */
 export const metaFlag: FlagSpec = { name: 'meta', type: 'bool', help: 'show indexes and hashes too' }
 
-/** Lines of a name and a value each, values below each other. */
+/** Formats name-value pairs, one per line, with the values aligned. */
 export const lines = (width: number, pairs: readonly (readonly [name: string, value: string])[]): readonly string[] =>
   pairs.map(([name, value]) => `${`${name}:`.padEnd(width)}${printable(value)}`)
 
-/** Which file declares an object, if one does, and what `-meta` shows. */
+/** Returns the file that declares an object, if any, and the fields that `-meta` adds. */
 export const metaPairs = (
   { Origin, Hash, CreateIndex, ModifyIndex }: Meta,
   withMeta: boolean,
@@ -27,7 +26,7 @@ export const metaPairs = (
     : []),
 ]
 
-/** Lines about where rights come from; kinds of which there are none are left out. */
+/** Formats linked policies, roles and identities. Empty sections are omitted. */
 export const linkLines = (links: Links): readonly string[] => [
   ...titled(
     'Policies',
@@ -60,10 +59,9 @@ const places = (datacenters: readonly string[] | undefined): string =>
 const titled = (title: string, items: readonly string[]): readonly string[] =>
   items.length === 0 ? [] : [`${title}:`, ...items.map(printable).map(indented)]
 
-/** A line that belongs to the one above. */
 export const indented = (line: string): string => `   ${line}`
 
-/** A time as Go's programs write it: `2026-12-01 00:07:37.08 +0000 UTC`. */
+/** Formats a time as Go does: `2026-12-01 00:07:37.08 +0000 UTC`. */
 export const shownTime = (time: string): string =>
   time.replace(
     /^([^T]+)T([^.Z]+)(\.\d+)?Z$/,
@@ -71,10 +69,7 @@ export const shownTime = (time: string): string =>
       `${day} ${clock}${(fraction ?? '').replace(/\.?0+$/, '')} +0000 UTC`,
   )
 
-/**
- * Prints objects: for people as `show` says, one after the other with `between`; for programs the whole as JSON,
- * indexes first.
- */
+/** Prints objects formatted by `show` and separated by `between`, or as JSON with the indexes first. */
 export function printObjects<Shown extends object>(
   io: Io,
   flags: ParsedFlags,

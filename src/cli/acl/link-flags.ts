@@ -12,7 +12,7 @@ import { fullId } from './api.js'
 import { saidAlready } from './failing.js'
 import type { Link, NodeIdentity, ServiceIdentity, TemplatedPolicy } from './objects.js'
 
-/** What flags say of where rights come from. */
+/** Policies, roles and identities specified by flags. */
 export interface GivenLinks {
   readonly Policies: readonly Link[]
   readonly Roles: readonly Link[]
@@ -21,7 +21,7 @@ export interface GivenLinks {
   readonly TemplatedPolicies: readonly TemplatedPolicy[]
 }
 
-/** The lists of {@link GivenLinks}. */
+/** The keys of {@link FlagLinks}. */
 export const linkLists = [
   'Policies',
   'Roles',
@@ -38,7 +38,7 @@ const many = (name: string, placeholder: string, help: string): FlagSpec => ({
   repeatable: true,
 })
 
-/** Flags for policies and identities, of tokens and of roles. */
+/** Policy and identity flags, shared by tokens and roles. */
 export const grantFlags: readonly FlagSpec[] = [
   many('policy-id', 'ID', 'ID of a policy, or a unique prefix'),
   many('policy-name', 'NAME', 'name of a policy'),
@@ -59,13 +59,13 @@ export const grantFlags: readonly FlagSpec[] = [
   },
 ]
 
-/** Flags for roles, of tokens. */
+/** Role flags, for tokens only. */
 export const roleFlags: readonly FlagSpec[] = [
   many('role-id', 'ID', 'ID of a role, or a unique prefix'),
   many('role-name', 'NAME', 'name of a role'),
 ]
 
-/** Reads the flags. Those of `prefix` are read in place of the plain ones: `append-policy-id`. */
+/** Reads the link flags. With a `prefix`, reads the prefixed variants instead, such as `append-policy-id`. */
 export async function givenLinks(client: Client, flags: ParsedFlags, io: Io, prefix = ''): Promise<GivenLinks> {
   const all = (name: string): readonly string[] => flags.values.get(prefix + name) ?? []
   const links = async (kind: 'policy' | 'role'): Promise<readonly Link[]> => [
@@ -81,7 +81,6 @@ export async function givenLinks(client: Client, flags: ParsedFlags, io: Io, pre
   }
 }
 
-/** Whether flags say anything of where rights come from. */
 export const saysNothing = (links: GivenLinks): boolean => linkLists.every(list => links[list].length === 0)
 
 function serviceIdentity(text: string): ServiceIdentity {

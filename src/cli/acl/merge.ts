@@ -1,12 +1,12 @@
 import { linkLists, type GivenLinks } from './link-flags.js'
 import type { Links } from './objects.js'
 
-/** Lists of links that an update says more of, or all. */
+/** The name of a link list that an update can append to or replace. */
 export type LinkList = keyof GivenLinks
 
 /**
- * Links after an update: what is given, behind what there was where that is kept. What is there twice then is joined by
- * the agent.
+ * Returns the links after an update: appends to the lists for which `isKept` is true and replaces the others. The agent
+ * removes duplicates.
  */
 export const mergedLinks = (before: Links, given: GivenLinks, isKept: (list: LinkList) => boolean): Links =>
   Object.fromEntries(

@@ -1,42 +1,38 @@
 /*
- * The objects of access control as the agent's API shows them.
+ * ACL objects as the HTTP API returns them.
  */
 
-/** Indexes of an object, the hash of its content where it has one, and where a file declares it. */
 export interface Meta {
-  /** `conf/acl.hcl:4`; not given for what was made over the API. */
+  /** The declaring file and line, such as `conf/acl.hcl:4`. Absent for objects created through the API. */
   readonly Origin?: string
   readonly Hash?: string
   readonly CreateIndex: number
   readonly ModifyIndex: number
 }
 
-/** A policy or role by id and name. */
+/** A reference to a policy or role. */
 export interface Link {
   readonly ID?: string
   readonly Name?: string
 }
 
-/** What a service gets. */
 export interface ServiceIdentity {
   readonly ServiceName: string
   readonly Datacenters?: readonly string[]
 }
 
-/** What the agent of a node gets. */
 export interface NodeIdentity {
   readonly NodeName: string
   readonly Datacenter: string
 }
 
-/** The use of a policy template. */
 export interface TemplatedPolicy {
   readonly TemplateName: string
   readonly TemplateVariables?: { readonly Name?: string }
   readonly Datacenters?: readonly string[]
 }
 
-/** Where rights come from. */
+/** The sources of a token's or role's permissions. */
 export interface Links {
   readonly Policies?: readonly Link[] | null
   readonly Roles?: readonly Link[] | null
@@ -45,7 +41,6 @@ export interface Links {
   readonly TemplatedPolicies?: readonly TemplatedPolicy[] | null
 }
 
-/** A token. */
 export interface Token extends Links, Meta {
   readonly AccessorID: string
   readonly SecretID: string
@@ -58,7 +53,6 @@ export interface Token extends Links, Meta {
   readonly Legacy?: boolean
 }
 
-/** A policy. */
 export interface Policy extends Meta {
   readonly ID: string
   readonly Name: string
@@ -67,14 +61,12 @@ export interface Policy extends Meta {
   readonly Datacenters?: readonly string[] | null
 }
 
-/** A role. */
 export interface Role extends Links, Meta {
   readonly ID: string
   readonly Name: string
   readonly Description: string
 }
 
-/** An auth method. */
 export interface AuthMethod extends Meta {
   readonly Name: string
   readonly Type: string
@@ -85,7 +77,6 @@ export interface AuthMethod extends Meta {
   readonly Config?: Readonly<Record<string, unknown>> | null
 }
 
-/** A binding rule. */
 export interface BindingRule extends Meta {
   readonly ID: string
   readonly AuthMethod: string
@@ -95,7 +86,6 @@ export interface BindingRule extends Meta {
   readonly Selector: string
 }
 
-/** A policy template. */
 export interface PolicyTemplate {
   readonly TemplateName: string
   readonly Schema: string

@@ -4,10 +4,10 @@ import type { Io } from '../io.js'
 import { indented, lines, linkLines, metaPairs, printObjects, shownTime } from './lines.js'
 
 /*
- * How commands show the objects of access control to people, each as lines.
+ * Formats ACL objects as lines of text. The `xxxEntry` functions format list entries.
  */
 
-/** A token, with its secret. */
+/** Formats a token, including its secret. */
 export const tokenLines = (token: Token, withMeta: boolean): readonly string[] => [
   ...lines(18, [
     ['AccessorID', token.AccessorID],
@@ -24,11 +24,9 @@ export const tokenLines = (token: Token, withMeta: boolean): readonly string[] =
   ...(token.Rules === undefined || token.Rules === '' ? [] : ['Rules:', token.Rules]),
 ]
 
-/** A token in a list. */
 export const tokenEntry = (token: Token, withMeta: boolean): readonly string[] =>
   tokenLines({ ...token, Legacy: token.Legacy ?? false }, withMeta)
 
-/** A policy with its rules. */
 const policyLines = (policy: Policy, withMeta: boolean): readonly string[] => [
   ...lines(14, [
     ['ID', policy.ID],
@@ -41,12 +39,14 @@ const policyLines = (policy: Policy, withMeta: boolean): readonly string[] => [
   policy.Rules,
 ]
 
-/** Prints a policy; for programs its datacenters are null where it is for all of them, which the API leaves out. */
+/**
+ * Prints a policy. In JSON, `Datacenters` is null for a policy that applies to all datacenters; the API omits the
+ * field.
+ */
 export const printPolicy = (io: Io, flags: ParsedFlags, policy: Policy): void => {
   printObjects(io, flags, { ...policy, Datacenters: policy.Datacenters ?? null }, policyLines)
 }
 
-/** A policy in a list. */
 export const policyEntry = (policy: Policy, withMeta: boolean): readonly string[] => [
   `${policy.Name}:`,
   ...lines(14, [
@@ -57,13 +57,11 @@ export const policyEntry = (policy: Policy, withMeta: boolean): readonly string[
   ]).map(indented),
 ]
 
-/** A role. */
 export const roleLines = (role: Role, withMeta: boolean): readonly string[] => [
   ...lines(14, [['ID', role.ID], ['Name', role.Name], ['Description', role.Description], ...metaPairs(role, withMeta)]),
   ...linkLines(role),
 ]
 
-/** A role in a list. */
 export const roleEntry = (role: Role, withMeta: boolean): readonly string[] => [
   `${role.Name}:`,
   ...[
@@ -72,7 +70,6 @@ export const roleEntry = (role: Role, withMeta: boolean): readonly string[] => [
   ].map(indented),
 ]
 
-/** An auth method with its configuration. */
 export const authMethodLines = (method: AuthMethod, withMeta: boolean): readonly string[] => [
   ...lines(15, [
     ['Name', method.Name],
@@ -87,7 +84,6 @@ export const authMethodLines = (method: AuthMethod, withMeta: boolean): readonly
   JSON.stringify(method.Config ?? {}, null, 2),
 ]
 
-/** An auth method in a list. */
 export const authMethodEntry = (method: AuthMethod, withMeta: boolean): readonly string[] => [
   `${method.Name}:`,
   ...lines(15, [
@@ -110,17 +106,14 @@ const rulePairs = (rule: BindingRule, withMeta: boolean): readonly (readonly [st
   ...metaPairs(rule, withMeta),
 ]
 
-/** A binding rule. */
 export const bindingRuleLines = (rule: BindingRule, withMeta: boolean): readonly string[] =>
   lines(14, [['ID', rule.ID], ...rulePairs(rule, withMeta)])
 
-/** A binding rule in a list. */
 export const bindingRuleEntry = (rule: BindingRule, withMeta: boolean): readonly string[] => [
   `${rule.ID}:`,
   ...lines(14, rulePairs(rule, withMeta)).map(indented),
 ]
 
-/** A policy template. */
 export const templateLines = (template: PolicyTemplate): readonly string[] => [
   ...lines(18, [
     ['Name', template.TemplateName],

@@ -4,7 +4,6 @@ import { agentFlags } from '../acl/flags.js'
 import { Client } from '../client.js'
 import type { Command } from '../command.js'
 
-/** `muster acl agent-tokens`. */
 export const command: Command = {
   usage: 'acl agent-tokens [options]',
   description:

@@ -10,7 +10,6 @@ import { Client } from '../client.js'
 import type { Command } from '../command.js'
 import { wantsJson } from '../format.js'
 
-/** `muster acl auth-method create`. */
 export const command: Command = {
   usage: 'acl auth-method create [options]',
   description: 'Creates an auth method, which verifies the identity of clients that log in.',

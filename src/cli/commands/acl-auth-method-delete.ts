@@ -5,7 +5,6 @@ import { agentFlags, nameFlag } from '../acl/flags.js'
 import { Client } from '../client.js'
 import type { Command } from '../command.js'
 
-/** `muster acl auth-method delete`. */
 export const command: Command = {
   usage: 'acl auth-method delete [options]',
   description: 'Deletes an auth method, its binding rules and the tokens created by logging in with it.',

@@ -7,7 +7,6 @@ import { Client } from '../client.js'
 import type { Command } from '../command.js'
 import { wantsJson } from '../format.js'
 
-/** `muster acl auth-method list`. */
 export const command: Command = {
   usage: 'acl auth-method list [options]',
   description: 'Lists all auth methods, without their configurations.',

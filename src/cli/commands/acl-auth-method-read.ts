@@ -9,7 +9,6 @@ import { Client } from '../client.js'
 import type { Command } from '../command.js'
 import { wantsJson } from '../format.js'
 
-/** `muster acl auth-method read`. */
 export const command: Command = {
   usage: 'acl auth-method read [options]',
   description: 'Shows an auth method with its configuration.',

@@ -11,7 +11,6 @@ import { Client } from '../client.js'
 import type { Command } from '../command.js'
 import { wantsJson } from '../format.js'
 
-/** `muster acl auth-method update`. */
 export const command: Command = {
   usage: 'acl auth-method update [options]',
   description: 'Updates an auth method. Fields that you do not specify are unchanged.',

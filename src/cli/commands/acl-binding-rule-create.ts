@@ -10,7 +10,6 @@ import { Client } from '../client.js'
 import type { Command } from '../command.js'
 import { wantsJson } from '../format.js'
 
-/** `muster acl binding-rule create`. */
 export const command: Command = {
   usage: 'acl binding-rule create [options]',
   description: 'Creates a binding rule, which grants a role or identity to clients that log in with an auth method.',

@@ -5,7 +5,6 @@ import { agentFlags, idFlag } from '../acl/flags.js'
 import { Client } from '../client.js'
 import type { Command } from '../command.js'
 
-/** `muster acl binding-rule delete`. */
 export const command: Command = {
   usage: 'acl binding-rule delete [options]',
   description: 'Deletes a binding rule. Existing tokens keep what the rule granted them.',

@@ -8,7 +8,6 @@ import { Client } from '../client.js'
 import type { Command } from '../command.js'
 import { wantsJson } from '../format.js'
 
-/** `muster acl binding-rule list`. */
 export const command: Command = {
   usage: 'acl binding-rule list [options]',
   description: 'Lists binding rules.',

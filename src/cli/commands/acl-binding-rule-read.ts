@@ -9,7 +9,6 @@ import { Client } from '../client.js'
 import type { Command } from '../command.js'
 import { wantsJson } from '../format.js'
 
-/** `muster acl binding-rule read`. */
 export const command: Command = {
   usage: 'acl binding-rule read [options]',
   description: 'Shows a binding rule.',

@@ -11,7 +11,6 @@ import { Client } from '../client.js'
 import type { Command } from '../command.js'
 import { wantsJson } from '../format.js'
 
-/** `muster acl binding-rule update`. */
 export const command: Command = {
   usage: 'acl binding-rule update [options]',
   description: 'Changes a binding rule: what is given takes the place of what there was, all else stays.',

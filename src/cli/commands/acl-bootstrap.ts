@@ -13,7 +13,6 @@ import { readDataText } from '../data-argument.js'
 import { wantsJson } from '../format.js'
 import type { Io } from '../io.js'
 
-/** `muster acl bootstrap`. */
 export const command: Command = {
   usage: 'acl bootstrap [options] [FILE]',
   description:
@@ -35,13 +34,16 @@ export const command: Command = {
       const token = await putObject<Token>(client, '/v1/acl/bootstrap', body)
       printObjects(io, flags, token, tokenLines)
       if (flagIsSet(flags, 'no-agent-tokens')) return
-      // A secret that is in a file need not stand on the screen once more.
+      // Avoid printing the secret again if it is in a file.
       const credential = file === undefined || file === '-' ? `-token ${token.SecretID}` : `-token-file ${file}`
       await showAgentTokens(client.holding(token.SecretID), credential, flags, io)
     }),
 }
 
-/** The first token is made, whatever becomes of these: what goes wrong is said beside it. Programs read it alone. */
+/**
+ * The management token already exists, so failures here are only reported. With JSON output, writes to stderr so that
+ * stdout contains only that token.
+ */
 async function showAgentTokens(client: Client, credential: string, flags: ParsedFlags, io: Io): Promise<void> {
   try {
     const { lines } = await giveAgentTokens(client)
@@ -53,7 +55,7 @@ async function showAgentTokens(client: Client, credential: string, flags: Parsed
   }
 }
 
-/** @param credential the flag that brings the first token */
+/** @param credential the flag that supplies the management token */
 const forOthers = (credential: string): readonly string[] => [
   '',
   'The same for each other agent, on its machine (or from here with -http-addr=ADDRESS:8500):',

@@ -7,7 +7,7 @@ import { Client } from '../client.js'
 import type { Command } from '../command.js'
 import { formatFlag, printJson, wantsJson } from '../format.js'
 
-/** What the agent says of a right. */
+/** The response of `/v1/acl/explain`. */
 interface Explained {
   readonly Resource: string
   readonly Segment: string
@@ -21,7 +21,6 @@ interface Explained {
   readonly GrantedBy: string
 }
 
-/** `muster acl explain`. */
 export const command: Command = {
   usage: 'acl explain [options] RESOURCE[:NAME] read|list|write',
   description:

@@ -15,7 +15,7 @@ interface Right {
   readonly Access: string
 }
 
-/** What the holder of a token was refused. */
+/** The denials recorded for one token. */
 interface Missing {
   readonly AccessorID: string
   readonly Description: string
@@ -24,13 +24,12 @@ interface Missing {
   readonly Denied: readonly (Right & { readonly Policy: string; readonly Rule: string })[]
 }
 
-/** What the agents of the datacenter refused, but for servers that did not say. */
+/** Denials across the datacenter. `Unanswered` lists the servers that did not respond. */
 interface Found {
   readonly Tokens: readonly Missing[]
   readonly Unanswered: readonly string[]
 }
 
-/** `muster acl missing`. */
 export const command: Command = {
   usage: 'acl missing [options]',
   description:

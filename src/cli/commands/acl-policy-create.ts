@@ -10,7 +10,6 @@ import { readDataText } from '../data-argument.js'
 import { wantsJson } from '../format.js'
 import type { Io } from '../io.js'
 
-/** `muster acl policy create`. */
 export const command: Command = {
   usage: 'acl policy create [options]',
   description: 'Creates a policy: a named set of rules that tokens and roles can link to.',

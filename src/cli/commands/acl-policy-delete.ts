@@ -5,7 +5,6 @@ import { agentFlags, idFlag, nameFlag } from '../acl/flags.js'
 import { Client } from '../client.js'
 import type { Command } from '../command.js'
 
-/** `muster acl policy delete`. */
 export const command: Command = {
   usage: 'acl policy delete [options]',
   description: 'Deletes a policy. Tokens and roles that link to it lose its permissions.',

@@ -7,7 +7,6 @@ import { Client } from '../client.js'
 import type { Command } from '../command.js'
 import { wantsJson } from '../format.js'
 
-/** `muster acl policy list`. */
 export const command: Command = {
   usage: 'acl policy list [options]',
   description: 'Lists all policies, without their rules.',

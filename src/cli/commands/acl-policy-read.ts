@@ -8,7 +8,6 @@ import { Client } from '../client.js'
 import type { Command } from '../command.js'
 import { wantsJson } from '../format.js'
 
-/** `muster acl policy read`. */
 export const command: Command = {
   usage: 'acl policy read [options]',
   description: 'Shows a policy with its rules.',

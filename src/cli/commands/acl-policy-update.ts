@@ -10,7 +10,6 @@ import type { Command } from '../command.js'
 import { readDataText } from '../data-argument.js'
 import { wantsJson } from '../format.js'
 
-/** `muster acl policy update`. */
 export const command: Command = {
   usage: 'acl policy update [options]',
   description: 'Updates a policy. Fields that you do not specify are unchanged.',

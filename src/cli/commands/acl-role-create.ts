@@ -10,7 +10,6 @@ import { Client } from '../client.js'
 import type { Command } from '../command.js'
 import { wantsJson } from '../format.js'
 
-/** `muster acl role create`. */
 export const command: Command = {
   usage: 'acl role create [options]',
   description: 'Creates a role: a named set of policies and identities that tokens can link to.',

@@ -5,7 +5,6 @@ import { agentFlags, idFlag, nameFlag } from '../acl/flags.js'
 import { Client } from '../client.js'
 import type { Command } from '../command.js'
 
-/** `muster acl role delete`. */
 export const command: Command = {
   usage: 'acl role delete [options]',
   description: 'Deletes a role. Tokens that link to it lose its permissions.',

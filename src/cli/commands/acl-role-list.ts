@@ -7,7 +7,6 @@ import { Client } from '../client.js'
 import type { Command } from '../command.js'
 import { wantsJson } from '../format.js'
 
-/** `muster acl role list`. */
 export const command: Command = {
   usage: 'acl role list [options]',
   description: 'Lists all roles.',

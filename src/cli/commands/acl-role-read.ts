@@ -9,7 +9,6 @@ import { Client } from '../client.js'
 import type { Command } from '../command.js'
 import { wantsJson } from '../format.js'
 
-/** `muster acl role read`. */
 export const command: Command = {
   usage: 'acl role read [options]',
   description: 'Shows a role.',

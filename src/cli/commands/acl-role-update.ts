@@ -12,7 +12,6 @@ import { Client } from '../client.js'
 import type { Command } from '../command.js'
 import { wantsJson } from '../format.js'
 
-/** `muster acl role update`. */
 export const command: Command = {
   usage: 'acl role update [options]',
   description:

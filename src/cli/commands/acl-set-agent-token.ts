@@ -5,7 +5,7 @@ import { Client } from '../client.js'
 import { clientFlags, serverFlags } from '../client-settings.js'
 import type { Command } from '../command.js'
 
-/** Tokens of an agent by the word that the command takes, with the agent's own name for them. */
+/** Maps the TYPE argument to the token's name in the agent API. */
 const kinds: ReadonlyMap<string, string> = new Map([
   ['default', 'default'],
   ['agent', 'agent'],
@@ -16,7 +16,6 @@ const kinds: ReadonlyMap<string, string> = new Map([
   ['dns', 'dns'],
 ])
 
-/** `muster acl set-agent-token`. */
 export const command: Command = {
   usage: 'acl set-agent-token [options] TYPE TOKEN',
   description: `Sets a token that the agent uses for its own requests. The token persists across restarts unless the agent has token persistence disabled. TYPE is one of ${[...kinds.keys()].join(', ')}. An empty TOKEN ("") clears it.`,

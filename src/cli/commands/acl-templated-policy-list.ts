@@ -5,7 +5,6 @@ import { Client } from '../client.js'
 import type { Command } from '../command.js'
 import { formatFlag, printJson, wantsJson } from '../format.js'
 
-/** `muster acl templated-policy list`. */
 export const command: Command = {
   usage: 'acl templated-policy list [options]',
   description: 'Lists the built-in policy templates.',

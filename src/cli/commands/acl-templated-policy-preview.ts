@@ -8,7 +8,6 @@ import { Client, unexpected } from '../client.js'
 import type { Command } from '../command.js'
 import { wantsJson } from '../format.js'
 
-/** `muster acl templated-policy preview`. */
 export const command: Command = {
   usage: 'acl templated-policy preview [options]',
   description: 'Shows the policy that a policy template generates.',

@@ -9,7 +9,6 @@ import { Client } from '../client.js'
 import type { Command } from '../command.js'
 import { formatFlag, wantsJson } from '../format.js'
 
-/** `muster acl templated-policy read`. */
 export const command: Command = {
   usage: 'acl templated-policy read [options]',
   description: 'Shows a policy template with its variables and rules.',

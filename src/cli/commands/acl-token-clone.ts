@@ -9,7 +9,6 @@ import { Client } from '../client.js'
 import type { Command } from '../command.js'
 import { wantsJson } from '../format.js'
 
-/** `muster acl token clone`. */
 export const command: Command = {
   usage: 'acl token clone [options]',
   description: 'Creates a token with the same permissions as an existing one, and shows it with its secret.',

@@ -10,7 +10,6 @@ import { Client } from '../client.js'
 import type { Command } from '../command.js'
 import { wantsJson } from '../format.js'
 
-/** `muster acl token create`. */
 export const command: Command = {
   usage: 'acl token create [options]',
   description: 'Creates a token with the specified policies, roles and identities, and shows it with its secret.',

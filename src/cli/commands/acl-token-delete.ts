@@ -5,7 +5,6 @@ import { agentFlags, idFlag } from '../acl/flags.js'
 import { Client } from '../client.js'
 import type { Command } from '../command.js'
 
-/** `muster acl token delete`. */
 export const command: Command = {
   usage: 'acl token delete [options]',
   description: 'Deletes a token. Further requests that use it are denied.',

@@ -7,7 +7,6 @@ import { Client } from '../client.js'
 import type { Command } from '../command.js'
 import { wantsJson } from '../format.js'
 
-/** `muster acl token list`. */
 export const command: Command = {
   usage: 'acl token list [options]',
   description: 'Lists all tokens. Secrets are shown only with acl:write permission.',

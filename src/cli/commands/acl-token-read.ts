@@ -9,7 +9,6 @@ import { Client } from '../client.js'
 import type { Command } from '../command.js'
 import { wantsJson } from '../format.js'
 
-/** `muster acl token read`. */
 export const command: Command = {
   usage: 'acl token read [options]',
   description: 'Shows a token, either by accessor ID or the one used for this request.',

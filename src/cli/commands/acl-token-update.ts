@@ -14,7 +14,7 @@ import type { Command } from '../command.js'
 import { wantsJson } from '../format.js'
 import type { Io } from '../io.js'
 
-/** Flags that keep what there was, by the list that they are about. */
+/** The flag that retains the existing entries of each link list. */
 const mergeFlags: Readonly<Record<LinkList, string>> = {
   Policies: 'merge-policies',
   Roles: 'merge-roles',
@@ -25,7 +25,6 @@ const mergeFlags: Readonly<Record<LinkList, string>> = {
 
 const appendable = ['policy-id', 'policy-name', 'role-id', 'role-name', 'service-identity', 'node-identity']
 
-/** `muster acl token update`. */
 export const command: Command = {
   usage: 'acl token update [options]',
   description:

@@ -8,7 +8,6 @@ import { Client, unexpected } from '../client.js'
 import type { Command } from '../command.js'
 import { readDataText } from '../data-argument.js'
 
-/** `muster acl translate-rules`. */
 export const command: Command = {
   usage: 'acl translate-rules [options] RULES',
   description:

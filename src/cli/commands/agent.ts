@@ -1,7 +1,6 @@
 import { agentFlags } from '../../config/index.js'
 import type { Command } from '../command.js'
 
-/** `muster agent`. */
 export const command: Command = {
   usage: 'agent [options]',
   description:

@@ -4,7 +4,6 @@ import type { Command } from '../command.js'
 import { formatFlag, printJson, wantsJson } from '../format.js'
 import { table } from '../table.js'
 
-/** `muster catalog datacenters`. */
 export const command: Command = {
   usage: 'catalog datacenters [options]',
   description: 'Lists the known datacenters, one per line, nearest first.',

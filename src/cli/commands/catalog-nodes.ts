@@ -13,16 +13,15 @@ interface Node {
   readonly Datacenter: string
   readonly TaggedAddresses: Readonly<Record<string, string>> | null
   readonly Meta: Readonly<Record<string, string>> | null
-  /** The Consul that it is mirrored from. */
+  /** The Consul cluster that the node is mirrored from. */
   readonly Origin?: string
 }
 
-/** An instance of a service shows its node's fields under other names. */
+/** A service instance has its node's metadata in `NodeMeta`. */
 interface Instance extends Node {
   readonly NodeMeta: Node['Meta']
 }
 
-/** `muster catalog nodes`. */
 export const command: Command = {
   usage: 'catalog nodes [options]',
   description: 'Lists the nodes in the catalog.',
@@ -72,7 +71,7 @@ export const command: Command = {
   },
 }
 
-/** One row a node, however many instances it runs. */
+/** Returns one row per node, even if it runs several instances. */
 const distinct = (instances: readonly Instance[]): Node[] => [
   ...new Map(instances.map(instance => [instance.Node, { ...instance, Meta: instance.NodeMeta }])).values(),
 ]
@@ -82,7 +81,7 @@ const standard = (nodes: readonly Node[]): string[][] => [
   ...nodes.map(node => [node.Node, node.ID.slice(0, 8), node.Address, node.Datacenter]),
 ]
 
-/** The last column is there only where nodes of a Consul are mirrored. */
+/** The Origin column appears only if some nodes are mirrored from Consul. */
 function detailed(nodes: readonly Node[]): string[][] {
   const isMirrored = nodes.some(({ Origin }) => Origin !== undefined)
   return [

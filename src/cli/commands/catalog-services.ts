@@ -6,7 +6,6 @@ import { formatFlag, printJson, wantsJson } from '../format.js'
 import { pairs } from '../pairs.js'
 import { table } from '../table.js'
 
-/** `muster catalog services`. */
 export const command: Command = {
   usage: 'catalog services [options]',
   description: 'Lists the names of all services in the catalog.',

@@ -12,7 +12,6 @@ import type { Command } from '../command.js'
 import { formatFlag, printJson, wantsJson } from '../format.js'
 import { table } from '../table.js'
 
-/** `muster check-config`. */
 export const command: Command = {
   usage: 'check-config [options] PATH...',
   description:
@@ -59,7 +58,7 @@ export const command: Command = {
   },
 }
 
-/** What needs somebody's hand comes first. */
+/** Keys that need action come first. */
 const fates = ['refused', 'respelled', 'idle', 'kept'] as const
 
 const headings: Readonly<Record<KeyFate, string>> = {
@@ -69,12 +68,12 @@ const headings: Readonly<Record<KeyFate, string>> = {
   kept: 'Works unchanged:',
 }
 
-/** What is to be known of keys that mean the same here. */
+/** Extra notes for keys that work unchanged. */
 const advice: Readonly<Record<string, string>> = {
   data_dir: "choose another folder: muster does not read Consul's data, and Consul needs it for a rollback",
 }
 
-/** The keys of a section, each with what is said of it once, however many files write it. */
+/** Formats one section. A key with the same note in several files is listed once. */
 function section(fate: KeyFate, keys: readonly JudgedKey[]): string {
   if (keys.length === 0) return ''
   const rows = [...grouped(keys, one => `${one.key}\n${noteOf(one)}`).values()].map(([first, ...more]) => {
@@ -86,7 +85,7 @@ function section(fate: KeyFate, keys: readonly JudgedKey[]): string {
   return `${headings[fate]}\n${table(rows)}\n`
 }
 
-/** What is said of a key, without what its heading says. */
+/** Returns the notes for a key, without the text that the heading already states. */
 const noteOf = ({ key, notes }: JudgedKey): string =>
   [...notes.map(note => diagnosticText(note).replace(idle, '')), advice[key] ?? ''].filter(Boolean).join('. ')
 

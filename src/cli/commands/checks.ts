@@ -12,7 +12,6 @@ import { statusLayout, table } from '../table.js'
 const severity: readonly string[] = ['critical', 'warning', 'passing']
 const statusColumn = 3
 
-/** `muster checks`. */
 export const command: Command = {
   usage: 'checks [options]',
   description:

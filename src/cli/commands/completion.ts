@@ -11,7 +11,10 @@ const scripts = new Map([
   ['fish', fishScript],
 ])
 
-/** `muster completion`, for the commands that there are: the list of them has this one in it, so that it cannot ask. */
+/**
+ * Creates `muster completion`. The command list is a parameter because it includes this command, so importing it would
+ * be circular.
+ */
 export const completionOf = (commands: readonly CommandEntry[]): Command => ({
   usage: 'completion bash|zsh|fish',
   description:

@@ -11,7 +11,6 @@ import { clientFlags } from '../client-settings.js'
 import type { Command } from '../command.js'
 import { capture, targets, type Target } from '../debug/capture.js'
 
-/** `muster debug`. */
 export const command: Command = {
   usage: 'debug [options]',
   description:
@@ -118,8 +117,8 @@ function atLeast(flags: ParsedFlags, name: string, otherwise: string, min: numbe
 }
 
 /**
- * Makes the archive or the directory, empty, so that minutes of gathering are not for nothing. @throws MusterError
- * CLI_DEBUG
+ * Creates the empty archive or directory up front, so that a bad path fails before the capture starts.
+ * @throws MusterError CLI_DEBUG
  */
 async function reserve(output: string, archive: boolean): Promise<void> {
   try {
@@ -135,7 +134,7 @@ async function reserve(output: string, archive: boolean): Promise<void> {
   }
 }
 
-/** Readable for the user alone. */
+/** Writes the files so that only their owner can read them. */
 async function write(output: string, archive: boolean, files: readonly TarFile[]): Promise<void> {
   if (archive) {
     const folder = path.basename(output, '.tar.gz')

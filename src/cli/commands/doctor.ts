@@ -16,7 +16,7 @@ import { formatFlag, printJson, wantsJson } from '../format.js'
 import type { Io } from '../io.js'
 import { styled, type Style } from '../style.js'
 
-/** Where the packages have the configuration. */
+/** The configuration directory that the packages use. */
 const usualPath = '/etc/muster'
 
 const examinations: readonly Examination[] = [
@@ -31,7 +31,6 @@ const examinations: readonly Examination[] = [
   examineClock,
 ]
 
-/** `muster doctor`. */
 export const command: Command = {
   usage: 'doctor [options] [PATH...]',
   description:

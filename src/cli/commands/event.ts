@@ -5,7 +5,6 @@ import { clientFlags, serverFlags } from '../client-settings.js'
 import type { Command } from '../command.js'
 import { formatFlag, printJson, wantsJson } from '../format.js'
 
-/** `muster event`. */
 export const command: Command = {
   usage: 'event [options] [PAYLOAD]',
   description:
@@ -47,7 +46,7 @@ export const command: Command = {
       })
     const json = wantsJson(flags)
     const client = await Client.connect(flags, io)
-    // As Consul's command does: whoever may not look at the agent is told so, and nothing is fired.
+    // As in Consul's CLI, fail before firing the event if the token cannot read the agent.
     await client.get('/v1/agent/self')
     const answer = await client.request('PUT', `/v1/event/fire/${encodeURIComponent(name)}`, filters, payload)
     if (answer.status !== 200) throw unexpected(answer)

@@ -14,7 +14,6 @@ import { commandClock } from '../../common/clock.js'
 import { pause } from '../../common/pause.js'
 import { printable } from '../../common/printable.js'
 
-/** `muster exec`. */
 export const command: Command = {
   usage: 'exec [options] COMMAND... | -',
   description:
@@ -139,7 +138,7 @@ interface Telling {
   readonly say: (line: string) => void
 }
 
-/** Shows reports until there is none for the waiting time, or for twice that while an acknowledged job still runs. */
+/** Prints reports until none arrives for `wait`, or for twice as long while an acknowledged job is still running. */
 async function follow(reports: Reports, wait: number, { io, say }: Telling): Promise<number> {
   const acknowledged = new Set<string>()
   const exits = new Map<string, number>()

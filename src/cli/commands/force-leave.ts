@@ -4,7 +4,6 @@ import { Client } from '../client.js'
 import { clientFlags } from '../client-settings.js'
 import type { Command } from '../command.js'
 
-/** `muster force-leave`. */
 export const command: Command = {
   usage: 'force-leave [options] NODE',
   description:

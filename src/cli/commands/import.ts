@@ -8,7 +8,6 @@ import { formatFlag, printJson, wantsJson } from '../format.js'
 import { importAll, type Outcome, type Report } from '../import/import.js'
 import type { Io } from '../io.js'
 
-/** `muster import`. */
 export const command: Command = {
   usage: 'import -from=ADDRESS [options]',
   description:
@@ -47,7 +46,10 @@ export const command: Command = {
   },
 }
 
-/** The flags as they would be for a command about the other cluster. @throws MusterError USAGE */
+/**
+ * Returns the flags for connecting to the source cluster.
+ * @throws MusterError USAGE
+ */
 function flagsOfSource(flags: ParsedFlags): ParsedFlags {
   const [from, token] = [flagValue(flags, 'from'), flagValue(flags, 'from-token')]
   if (from === undefined || from === '')
@@ -60,10 +62,9 @@ function flagsOfSource(flags: ParsedFlags): ParsedFlags {
   return { ...flags, values }
 }
 
-/** How many names are shown of one kind. */
+/** Maximum number of names listed for each kind. */
 const maxNames = 20
 
-/** What was written, or with -plan would be, and what was not. */
 const forPrograms = ({ outcomes, leftOut, faults, mayMiss }: Report): object => ({
   Kinds: outcomes.map(({ title, added, changed, same }) => ({
     Kind: title,

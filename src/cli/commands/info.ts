@@ -4,7 +4,6 @@ import { clientFlags } from '../client-settings.js'
 import type { Command } from '../command.js'
 import { formatFlag, printJson, wantsJson } from '../format.js'
 
-/** `muster info`. */
 export const command: Command = {
   usage: 'info [options]',
   description: 'Shows the status and statistics of the agent, by section.',

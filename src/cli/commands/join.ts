@@ -5,7 +5,6 @@ import { clientFlags } from '../client-settings.js'
 import type { Command } from '../command.js'
 import { errorLines } from '../error-lines.js'
 
-/** `muster join`. */
 export const command: Command = {
   usage: 'join [options] ADDRESS...',
   description:

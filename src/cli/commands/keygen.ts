@@ -5,7 +5,6 @@ import { readEncryptionKey } from '../../tls/index.js'
 import type { Command } from '../command.js'
 import { readDataText } from '../data-argument.js'
 
-/** `muster keygen`. */
 export const command: Command = {
   usage: 'keygen [-join KEY]',
   description:

@@ -13,14 +13,13 @@ interface Pool {
   readonly NumNodes: number
 }
 
-/** What changes the keys, with the method of the API and what is said before. */
+/** Keyring operations: flag, HTTP method and progress message. */
 const changes = [
   ['install', 'POST', 'Installing new gossip encryption key...'],
   ['use', 'PUT', 'Changing primary gossip encryption key...'],
   ['remove', 'DELETE', 'Removing gossip encryption key...'],
 ] as const
 
-/** `muster keyring`. */
 export const command: Command = {
   usage: 'keyring [options]',
   description:

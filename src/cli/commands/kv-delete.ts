@@ -4,7 +4,6 @@ import { clientFlags, serverFlags, tenancyFlags } from '../client-settings.js'
 import type { Command } from '../command.js'
 import { keyArgument, kvWrite } from '../kv.js'
 
-/** `muster kv delete`. */
 export const command: Command = {
   usage: 'kv delete [options] KEY_OR_PREFIX',
   description:
@@ -48,7 +47,7 @@ export const command: Command = {
 
 function usageFault(flags: ParsedFlags, key: string): string | undefined {
   const [cas, recurse, index] = [flagIsSet(flags, 'cas'), flagIsSet(flags, 'recurse'), flagValue(flags, 'modify-index')]
-  // An empty prefix is more likely an unset shell variable than the wish to delete every key.
+  // A missing prefix is more likely an unset shell variable than a request to delete every key.
   if (flags.positional.length === 0 || (key === '' && !recurse)) return 'Error! Missing KEY argument'
   if (flags.positional.length > 1) return `Error! Too many arguments (expected 1, got ${flags.positional.length})`
   if (cas && recurse) return 'Cannot specify both -cas and -recurse!'

@@ -3,7 +3,6 @@ import { clientFlags, serverFlags, tenancyFlags } from '../client-settings.js'
 import type { Command } from '../command.js'
 import { keyArgument, kvPairs } from '../kv.js'
 
-/** `muster kv export`. */
 export const command: Command = {
   usage: 'kv export [options] [PREFIX]',
   description:
@@ -19,7 +18,7 @@ export const command: Command = {
       return 1
     }
     const pairs = await kvPairs(await Client.connect(flags, io), keyArgument(flags.positional[0]), { recurse: '' })
-    // As text, since flags may be larger than a number of JavaScript.
+    // Build the JSON by hand because flags can exceed the range of a JavaScript number.
     const entries = pairs.map(
       ({ key, flags: number, value }) =>
         `\t{\n\t\t"key": ${JSON.stringify(key)},\n\t\t"flags": ${number},\n\t\t"value": "${value.toString('base64')}"\n\t}`,

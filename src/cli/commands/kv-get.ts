@@ -6,7 +6,6 @@ import type { Command } from '../command.js'
 import { formatFlag, printJson, wantsJson } from '../format.js'
 import { keyArgument, kvPairs, kvPath, type KvPair } from '../kv.js'
 
-/** `muster kv get`. */
 export const command: Command = {
   usage: 'kv get [options] KEY_OR_PREFIX',
   description: 'Prints the raw value of a key followed by a newline, or all keys with a prefix.',
@@ -59,7 +58,7 @@ export const command: Command = {
     }
     const value = (pair: KvPair): Buffer =>
       flagIsSet(flags, 'base64') ? Buffer.from(pair.value.toString('base64')) : pair.value
-    // A pipe gets `key:value` byte for byte.
+    // Piped output is not escaped.
     const label = ({ key }: KvPair): string => `${io.width === undefined ? key : printable(key)}:`
     pairs.forEach((pair, i) => {
       if (flagIsSet(flags, 'detailed'))
@@ -72,7 +71,7 @@ export const command: Command = {
 
 const newline = Buffer.from('\n')
 
-/** A key as the API shows it, with the value in base64. */
+/** Returns a key in the API's format, with the value in base64. */
 const forPrograms = (pair: KvPair): object => ({
   Key: pair.key,
   Value: pair.value.toString('base64'),
@@ -90,7 +89,7 @@ async function namesBelow(client: Client, prefix: string, separator: string): Pr
   return status === 404 ? [] : (JSON.parse(body) as readonly string[])
 }
 
-/** All lines, up to where the value stands. */
+/** Formats the metadata lines, ending with the `Value` label. */
 function details({ key, flags, lockIndex, session, createIndex, modifyIndex }: KvPair): string {
   const lines = [
     ['CreateIndex', createIndex],

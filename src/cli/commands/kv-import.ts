@@ -17,7 +17,6 @@ interface Exported {
   readonly value: Buffer
 }
 
-/** `muster kv import`. */
 export const command: Command = {
   usage: 'kv import [options] DATA',
   description:
@@ -58,7 +57,7 @@ export const command: Command = {
   },
 }
 
-/** @throws MusterError CLI_ANSWER, CLI_UNREACHABLE; those before this key are written then */
+/** @throws MusterError CLI_ANSWER, CLI_UNREACHABLE; the preceding keys remain written */
 async function write(client: Client, key: string, flags: bigint, value: Buffer): Promise<void> {
   try {
     await kvWrite(client, 'PUT', key, { flags: String(flags) }, value)
@@ -71,7 +70,7 @@ async function write(client: Client, key: string, flags: bigint, value: Buffer):
   }
 }
 
-/** @throws MusterError CLI_DATA naming what is wrong with which entry */
+/** @throws MusterError CLI_DATA naming the invalid entry */
 function readEntries(source: string, io: Io): readonly Exported[] {
   let read: unknown
   try {
@@ -107,7 +106,7 @@ function readEntries(source: string, io: Io): readonly Exported[] {
 /** Fields of the API's listings and of Consul's exports that an import does not restore. */
 const apiFields = new Set(['createindex', 'modifyindex', 'lockindex', 'session', 'namespace', 'partition'])
 
-/** An entry's fields in whatever case they are written: what the API lists can be imported as well. */
+/** Lowercases an entry's field names so that API output can be imported too. */
 const fields = (entry: unknown): Fields =>
   Object.fromEntries(Object.entries(fieldsOf(entry)).map(([name, value]) => [name.toLowerCase(), value]))
 

@@ -5,7 +5,6 @@ import type { Command } from '../command.js'
 import { unwrapBase64, readData, readDataText } from '../data-argument.js'
 import { keyArgument, kvWrite } from '../kv.js'
 
-/** `muster kv put`. */
 export const command: Command = {
   usage: 'kv put [options] KEY [DATA]',
   description:

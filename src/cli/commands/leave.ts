@@ -11,7 +11,6 @@ const probeTimeoutMs = 1000
 /** Far more than the default of `performance.leave_drain_time`. */
 const maxWaitMs = 30_000
 
-/** `muster leave`. */
 export const command: Command = {
   usage: 'leave [options]',
   description:

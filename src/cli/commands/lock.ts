@@ -14,21 +14,17 @@ import { createSession, type LockSession } from '../lock/session.js'
 import type { Lock } from '../lock/types.js'
 
 /**
- * Signals that tell the command to end. While the program runs they are its own as well, and what SIGHUP means is for
- * it to say.
+ * Signals that abort the wait for the lock. While the child runs they are forwarded to it, and it decides what SIGHUP
+ * means.
  */
 const endings = ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT'] as const
 
-/** What a timer of Node.js takes; a longer one would be over at once. It is 24 days. */
+/** The longest Node.js timer, about 24 days. A longer one would fire immediately. */
 const maxTimer = 2 ** 31 - 1
 
-/**
- * The least time for a lock, in ms: whoever gives less, even a nanosecond, wants to try once, and that takes some
- * requests.
- */
+/** Minimum timeout in milliseconds. A shorter timeout means "try once", which still takes several requests. */
 const oneTry = 1000
 
-/** `muster lock`. */
 export const command: Command = {
   usage: 'lock [options] PREFIX PROGRAM...',
   description:
@@ -78,7 +74,8 @@ export const command: Command = {
     const prefix = cleanPrefix(path)
     const limit = Number(flagValue(flags, 'n') ?? '1')
     if (limit < 1) throw new MusterError('USAGE', `Lock holder limit must be positive, found -n=${limit}`)
-    // A lone lock may be at the top of all keys; the keys of a semaphore's holders would be everybody's there.
+    // A mutex may use the root of the KV store. A semaphore may not, since every key would look like one of its
+    // contender keys.
     if (prefix === '' && limit > 1) throw new MusterError('USAGE', 'The key prefix must not be empty with -n')
     const retries = Number(flagValue(flags, 'monitor-retry') ?? '3')
     if (retries < 0) throw new MusterError('USAGE', `Number for 'monitor-retry' must be >= 0, found ${retries}`)
@@ -104,19 +101,22 @@ export const command: Command = {
   },
 }
 
-/** The prefix as Consul's tools clean it, so that all mean the same keys: `a//b/` and `a/x/../b` are `a/b`. */
+/** Normalizes the prefix as Consul's tools do, so that both use the same keys: `a//b/` and `a/x/../b` become `a/b`. */
 const cleanPrefix = (given: string): string => posix.normalize(`/${given}`).replace(/^\/+|\/+$/g, '')
 
 interface Waiting {
-  /** Aborted when the time to wait for the lock is over, or someone wants the command to end. */
+  /** Aborted on timeout or on a termination signal. */
   readonly signal: AbortSignal
-  /** The lock is held: there is time without end. */
+  /** Cancels the timeout once the lock is held. */
   held(): void
-  /** The command is over: from now on signals end the process as they end any other. */
+  /** Restores default signal handling when the command finishes. */
   release(): void
 }
 
-/** From here to the end no signal ends the process with the lock still held. */
+/**
+ * Starts the timeout and traps termination signals until `release`, so that they cannot kill the process while it holds
+ * the lock.
+ */
 function waitSignal(flags: ParsedFlags): Waiting {
   const text = flagValue(flags, 'timeout')
   const timeout = text === undefined ? undefined : parseDuration(text)
@@ -152,10 +152,10 @@ interface Run {
   readonly flags: ParsedFlags
   readonly io: Io
   readonly waiting: Waiting
-  /** How many may hold the lock. */
+  /** Maximum number of lock holders. */
   readonly limit: number
   readonly prefix: string
-  /** How often a lock that cannot be asked about is asked about again. */
+  /** Number of retries when monitoring the lock fails. */
   readonly retries: number
 }
 
@@ -174,8 +174,7 @@ async function runHolding(
   say('Attempting lock acquisition')
   const enough = AbortSignal.any([waiting.signal, session.lost])
   const taken = await acquired(lock, enough)
-  // The lock may be taken just after a signal to stop: do not start the program, since it would not receive that
-  // signal.
+  // The lock may be acquired just after a termination signal. Do not start the child, since it would miss that signal.
   if (!taken || enough.aborted) {
     if (taken) await lock.release()
     await cleanUp(lock, say)
@@ -204,7 +203,7 @@ async function runHolding(
   say('Child terminated, releasing lock')
   await lock.release()
   await cleanUp(lock, say)
-  // Whatever a program ends with that was told to end, it did not fail.
+  // A child that was signaled to stop does not count as failed, whatever its exit status.
   return failure !== undefined && !child.wasTold() && flagIsSet(flags, 'child-exit-code') ? 2 : 0
 }
 

@@ -12,7 +12,6 @@ import type { Command } from '../command.js'
 import type { Io } from '../io.js'
 import { pairs } from '../pairs.js'
 
-/** `muster login`. */
 export const command: Command = {
   usage: 'login [options]',
   description:

@@ -3,7 +3,6 @@ import { agentFlags } from '../acl/flags.js'
 import { Client, unexpected } from '../client.js'
 import type { Command } from '../command.js'
 
-/** `muster logout`. */
 export const command: Command = {
   usage: 'logout [options]',
   description: 'Deletes the current token, which must have been created by login.',

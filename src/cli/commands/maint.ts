@@ -14,7 +14,6 @@ interface Check {
   readonly Notes: string
 }
 
-/** `muster maint`. */
 export const command: Command = {
   usage: 'maint [options]',
   description:
@@ -45,7 +44,7 @@ export const command: Command = {
     if (json && (enable || disable))
       throw new MusterError('USAGE', '-format=json is for the list: leave out -enable and -disable')
     const client = await Client.connect(flags, io)
-    // As Consul's command does: it is for those who may look at the agent.
+    // As in Consul's CLI, fail if the token cannot read the agent.
     await client.get('/v1/agent/self')
     if (!enable && !disable) {
       const found = inMaintenance(Object.values(await client.get<Record<string, Check>>('/v1/agent/checks')))
@@ -64,10 +63,10 @@ export const command: Command = {
   },
 }
 
-/** A node, or one of its services, that is in maintenance. */
+/** A node or service in maintenance. */
 interface Maintained {
   readonly Node: string
-  /** '' for the node as a whole. */
+  /** '' for node maintenance. */
   readonly ServiceID: string
   readonly Reason: string
 }

@@ -4,7 +4,10 @@ import { MusterError } from '../../common/errors.js'
 import type { Command, CommandEntry } from '../command.js'
 import { manPages } from '../man-page.js'
 
-/** `muster man`, for the commands that there are: the list of them has this one in it, so that it cannot ask. */
+/**
+ * Creates `muster man`. The command list is a parameter because it includes this command, so importing it would be
+ * circular.
+ */
 export const manOf = (commands: readonly CommandEntry[]): Command => ({
   usage: 'man FOLDER',
   description:

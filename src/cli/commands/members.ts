@@ -15,13 +15,14 @@ interface Member {
   readonly Status: number
   readonly ProtocolCur: number
   readonly Tags: Readonly<Record<string, string>>
-  /** Since when the member was not heard of, if its status is unknown; '' for the whole run of the agent. */
+  /**
+   * Set if the member's status is unknown: the time of last contact, or '' if there was none since the agent started.
+   */
   readonly UnheardSince?: string
 }
 
 const statusNames = ['none', 'alive', 'leaving', 'left', 'failed']
 
-/** `muster members`. */
 export const command: Command = {
   usage: 'members [options]',
   description: 'Lists the members of the cluster that the agent belongs to.',
@@ -63,7 +64,7 @@ export const command: Command = {
   },
 }
 
-/** A note on members of unknown status: the agent has no leader, and shows their last known status. */
+/** Returns a note about members with unknown status. Without a leader, the agent shows their last known status. */
 export function unheard(members: readonly Pick<Member, 'Name' | 'UnheardSince'>[]): string {
   const bySince = new Map<string, string[]>()
   for (const { Name, UnheardSince } of members) if (UnheardSince !== undefined) addTo(bySince, UnheardSince, Name)

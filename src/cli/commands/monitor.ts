@@ -3,7 +3,6 @@ import { Client } from '../client.js'
 import { clientFlags } from '../client-settings.js'
 import type { Command } from '../command.js'
 
-/** `muster monitor`. */
 export const command: Command = {
   usage: 'monitor [options]',
   description:

@@ -4,7 +4,6 @@ import { clientFlags, serverFlags } from '../client-settings.js'
 import type { Command } from '../command.js'
 import { formatFlag, printJson, wantsJson } from '../format.js'
 
-/** `muster operator autopilot get-config`. */
 export const command: Command = {
   usage: 'operator autopilot get-config [options]',
   description:

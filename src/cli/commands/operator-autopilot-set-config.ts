@@ -4,7 +4,7 @@ import { Client } from '../client.js'
 import { clientFlags, serverFlags } from '../client-settings.js'
 import type { Command } from '../command.js'
 
-/** One flag a rule. */
+/** One flag per autopilot setting. */
 const rules: readonly (FlagSpec & { readonly key: keyof AutopilotConfiguration })[] = [
   {
     name: 'cleanup-dead-servers',
@@ -50,7 +50,6 @@ const rules: readonly (FlagSpec & { readonly key: keyof AutopilotConfiguration }
   },
 ]
 
-/** `muster operator autopilot set-config`. */
 export const command: Command = {
   usage: 'operator autopilot set-config [options]',
   description: 'Changes the autopilot configuration. Settings that you do not specify are unchanged.',

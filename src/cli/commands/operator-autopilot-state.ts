@@ -25,7 +25,6 @@ interface State {
   readonly Servers: Readonly<Record<string, Server>>
 }
 
-/** `muster operator autopilot state`. */
 export const command: Command = {
   usage: 'operator autopilot state [options]',
   description: 'Shows the health of the servers and how many more can fail before the cluster loses its leader.',

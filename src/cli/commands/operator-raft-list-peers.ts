@@ -15,7 +15,6 @@ interface Configuration {
   }[]
 }
 
-/** `muster operator raft list-peers`. */
 export const command: Command = {
   usage: 'operator raft list-peers [options]',
   description: 'Lists the servers in the Raft configuration, showing the leader and the voters.',

@@ -4,7 +4,6 @@ import { clientFlags, serverFlags } from '../client-settings.js'
 import type { Command } from '../command.js'
 import { errorLines } from '../error-lines.js'
 
-/** `muster operator raft remove-peer`. */
 export const command: Command = {
   usage: 'operator raft remove-peer [options]',
   description:

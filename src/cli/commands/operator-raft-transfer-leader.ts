@@ -4,7 +4,6 @@ import { clientFlags, serverFlags } from '../client-settings.js'
 import type { Command } from '../command.js'
 import { errorLines } from '../error-lines.js'
 
-/** `muster operator raft transfer-leader`. */
 export const command: Command = {
   usage: 'operator raft transfer-leader [options]',
   description: 'Transfers Raft leadership to another server, for example before maintenance on the leader.',

@@ -10,7 +10,6 @@ interface Usage {
   >
 }
 
-/** `muster operator usage instances`. */
 export const command: Command = {
   usage: 'operator usage instances [options]',
   description: 'Counts the nodes, the services and their instances in the catalog.',

@@ -6,7 +6,6 @@ import type { Command } from '../command.js'
 import { getOwn } from '../consul-agent.js'
 import { formatFlag, printJson, wantsJson } from '../format.js'
 
-/** `muster plan`. */
 export const command: Command = {
   usage: 'plan [options]',
   description:

@@ -11,7 +11,7 @@ import { consulVersion } from '../consul-agent.js'
 import { formatFlag, printJson, wantsJson } from '../format.js'
 import { denialWarnings, readDenials } from '../sync-denials.js'
 
-// Short enough that a start of a few hundred milliseconds is not rounded up, long enough to cost nothing.
+// Poll interval in milliseconds: precise enough for a startup of a few hundred milliseconds, at negligible cost.
 const pauseBetweenTries = 25
 
 /** The messages for an agent that has reached a level, and for one that has not. */
@@ -21,7 +21,6 @@ const levels: ReadonlyMap<string, { readonly yes: string; readonly no: string }>
   ['writable', { yes: 'is ready', no: 'is not ready' }],
 ])
 
-/** `muster ready`. */
 export const command: Command = {
   usage: 'ready [options]',
   description:
@@ -79,7 +78,7 @@ export const command: Command = {
   },
 }
 
-/** `ready`, or why not. */
+/** Returns `ready`, or the reason why the agent is not. */
 async function ask(client: Client, level: string): Promise<string> {
   try {
     const { status, body } = await client.request('GET', '/v1/agent/ready', { level })
@@ -91,10 +90,7 @@ async function ask(client: Client, level: string): Promise<string> {
   }
 }
 
-/**
- * Consul's agents have no answer to this: one that answers has started, and with a leader there is a server to register
- * with.
- */
+/** Consul agents have no readiness endpoint. One that responds has started, and one that has a leader is writable. */
 async function askConsul(client: Client, level: string): Promise<string> {
   if (level !== 'writable' || (await client.get<string>('/v1/status/leader')) !== '') return 'ready'
   return 'it is a Consul agent without a known leader'

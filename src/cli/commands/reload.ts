@@ -7,7 +7,6 @@ import type { Command } from '../command.js'
 import { formatFlag, printJson, wantsJson } from '../format.js'
 import { denialWarnings, readDenials } from '../sync-denials.js'
 
-/** `muster reload`. */
 export const command: Command = {
   usage: 'reload [options]',
   description:
@@ -23,7 +22,7 @@ export const command: Command = {
     const client = await Client.connect(flags, io)
     const answer = await client.request('PUT', '/v1/agent/reload', { format: 'json' })
     const { status, body } = answer
-    // Consul's agents send an empty answer.
+    // Consul agents return an empty body.
     if (status === 200 && body.trim() === '') {
       if (json) printJson(io, {})
       else io.out('Configuration reload triggered\n')

@@ -21,7 +21,6 @@ interface Self {
   readonly Config: { readonly NodeName: string; readonly Datacenter: string }
 }
 
-/** `muster rtt`. */
 export const command: Command = {
   usage: 'rtt [options] NODE1 [NODE2]',
   description:

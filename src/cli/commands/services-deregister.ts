@@ -8,7 +8,6 @@ import type { Io } from '../io.js'
 import { servicesInFiles } from '../service-files.js'
 import { serviceOwners, type ServiceOwner } from '../service-owners.js'
 
-/** `muster services deregister`. */
 export const command: Command = {
   usage: 'services deregister [options] [FILE...]',
   description:
@@ -50,7 +49,7 @@ export const command: Command = {
   },
 }
 
-/** Tells the agent that has it; `node` undefined: the agent that is asked. */
+/** Deregisters through the agent on `node`, or through the target agent if `node` is undefined. */
 async function deregister(client: Client, io: Io, id: string, node: string | undefined): Promise<true> {
   const { headers } = await client.put(`/v1/agent/service/deregister/${encodeURIComponent(id)}`, { node })
   io.out(`Deregistered service: ${id}\n`)
@@ -60,7 +59,10 @@ async function deregister(client: Client, io: Io, id: string, node: string | und
   return true
 }
 
-/** Finds out where the service is declared. False when that is ambiguous, or the owner cannot be told. */
+/**
+ * Finds the node that has the service and deregisters it there. Returns false if several nodes have it or the node's
+ * agent has failed.
+ */
 async function elsewhere(client: Client, io: Io, id: string, wanted: string | undefined): Promise<boolean> {
   const all = await serviceOwners(client, id)
   const owners = wanted === undefined ? all : all.filter(({ node }) => sameName(node, wanted))

@@ -14,13 +14,12 @@ interface Service {
   readonly Address: string
   readonly Port: number
   readonly Tags: readonly string[]
-  /** Consul's agents have none. */ readonly Origin?: string
+  /** Not set by Consul agents. */ readonly Origin?: string
 }
 
 const severity: readonly string[] = ['passing', 'warning', 'critical']
 const statusColumn = 3
 
-/** `muster services list`. */
 export const command: Command = {
   usage: 'services list [options]',
   description:
@@ -85,9 +84,8 @@ const deniedStatus = (denial: Denial | undefined): { readonly Status: string; re
   denial && { Status: 'denied', Reason: `requires ${denial.Permission}; fix: ${denial.Fix}` }
 
 /**
- * How a service stands, by its own checks and the node's: the worst of them, and the reason where that is not passing.
- * A maintenance comes before critical checks, because an operator has asked for it. A service without checks is
- * passing.
+ * Returns the worst status among the service's and the node's checks, with the reason if it is not passing. Maintenance
+ * outranks critical checks because an operator requested it. A service without checks is passing.
  */
 export function standingOf(
   id: string,

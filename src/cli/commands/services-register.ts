@@ -6,7 +6,6 @@ import type { Command } from '../command.js'
 import { pairs } from '../pairs.js'
 import { servicesInFiles, toApi } from '../service-files.js'
 
-/** `muster services register`. */
 export const command: Command = {
   usage: 'services register [options] [FILE...]',
   description:
@@ -63,7 +62,7 @@ function fromFlags(name: string, flags: ParsedFlags): { Name: string } & Record<
   }
 }
 
-/** `10.0.0.1:80` or `[::1]:80`; the port may be left out. */
+/** Parses `10.0.0.1:80` or `[::1]:80`. The port is optional. */
 function taggedAddress(text: string): { Address: string; Port: number } {
   const match = /^(?:\[(.+)\]|([^:]*))(?::(\d+))?$/.exec(text)
   if (match === null) throw new MusterError('USAGE', `-tagged-address: "${text}" is not address:port`)

@@ -7,7 +7,6 @@ import { formatFlag, printJson, wantsJson } from '../format.js'
 import { fileArgument, readFile, readSnapshot } from '../snapshot-file.js'
 import { table } from '../table.js'
 
-/** `muster snapshot inspect`. */
 export const command: Command = {
   usage: 'snapshot inspect [options] FILE',
   description:
@@ -39,7 +38,7 @@ export const command: Command = {
 }
 
 /**
- * What a restore of Consul's archive leaves out. Loaded here, since only such archives need it.
+ * Lists what restoring a Consul archive would skip. The module is imported lazily because only such archives need it.
  */
 async function leftOutOf(records: readonly ConsulRecord[]): Promise<readonly string[]> {
   const { consulEntries, leftOutLine } = await import('../../migration/index.js')
@@ -117,7 +116,7 @@ function counted(saved: SavedState, keys: Keys, notRestored: readonly string[] |
 
 const indent = ([first = '', ...rest]: readonly string[]): readonly string[] => [` ${first}`, ...rest]
 
-/** A size as people read it: `218B`, `3.3KB`. */
+/** Formats a size such as `218B` or `3.3KB`. */
 function readable(bytes: number): string {
   const units = ['B', 'KB', 'MB', 'GB']
   let size = bytes

@@ -3,7 +3,6 @@ import { clientFlags, serverFlags } from '../client-settings.js'
 import type { Command } from '../command.js'
 import { fileArgument, readFile, readSnapshot } from '../snapshot-file.js'
 
-/** `muster snapshot restore`. */
 export const command: Command = {
   usage: 'snapshot restore [options] FILE',
   description:

@@ -7,7 +7,6 @@ import { clientFlags, serverFlags } from '../client-settings.js'
 import type { Command } from '../command.js'
 import { fileArgument, verifySnapshot } from '../snapshot-file.js'
 
-/** `muster snapshot save`. */
 export const command: Command = {
   usage: 'snapshot save [options] FILE',
   description:
@@ -23,13 +22,13 @@ export const command: Command = {
     const { bytes } = await (await Client.connect(flags, io)).download('/v1/snapshot')
     const { Index: index, Build: build } = await saveVerified(file, bytes)
     io.out(`Saved and verified snapshot to index ${index}\n`)
-    // Consul's archives do not name their writer.
+    // Consul archives have no `Build` field.
     if (build === '') io.err('  note: this is a Consul archive; both Consul and muster can restore it\n')
     return 0
   },
 }
 
-/** What the archive says of itself, once it is on the disk. */
+/** Writes the archive, verifies it on disk and returns its metadata. */
 async function saveVerified(file: string, bytes: Buffer): Promise<SnapshotMeta> {
   try {
     return await replaceVerified(file, bytes, async temporary => verifySnapshot(await fs.readFile(temporary)))

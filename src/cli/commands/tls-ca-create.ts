@@ -6,7 +6,6 @@ import { daysFlag, domainFlag, newFileKey, randomSerial, refuseExisting, savePai
 
 const usualDays = 1825
 
-/** `muster tls ca create`. */
 export const command: Command = {
   usage: 'tls ca create [options]',
   description:

@@ -10,7 +10,6 @@ const usualDays = 365
 const kinds = ['server', 'client', 'cli'] as const
 type Kind = (typeof kinds)[number]
 
-/** `muster tls cert create`. */
 export const command: Command = {
   usage: 'tls cert create (-server | -client | -cli) [options]',
   description:
@@ -74,10 +73,13 @@ function kindOf(flags: ParsedFlags): Kind {
   return kind
 }
 
-/** What a certificate is for, as Consul's are: agents show theirs to each other, so they serve and call. */
+/**
+ * Returns a certificate's names and key usages, matching Consul's. Agents connect to each other, so theirs allow both
+ * server and client authentication.
+ */
 function namesFor(kind: Kind, zone: string, flags: ParsedFlags) {
   const commonName = `${kind}.${zone}`
-  // Consul drops further names of these, and asks nobody for the purpose of theirs.
+  // Consul ignores additional names for CLI certificates and sets no extended key usage on them.
   if (kind === 'cli') return { commonName, names: { dns: [commonName, 'localhost'] } }
   const given = (name: string): readonly string[] => flags.values.get(name) ?? []
   const addresses = given('additional-ipaddress')

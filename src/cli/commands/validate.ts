@@ -14,10 +14,9 @@ import {
 import type { Command } from '../command.js'
 import type { Io } from '../io.js'
 
-/** As for a file, in bytes; a stream without an end is not read for ever. */
+/** Maximum bytes read from stdin, the same as for a file. Guards against an endless stream. */
 const stdinLimit = 16 * 1024 * 1024
 
-/** `muster validate`. */
 export const command: Command = {
   usage: 'validate [options] PATH...',
   description:
@@ -64,7 +63,8 @@ export const command: Command = {
       diagnostics.every(({ severity }) => severity !== 'error')
       && !(flagIsSet(flags, 'strict') && diagnostics.length > 0)
     const sourceOf = (file: string): string | undefined => (file === stdinName ? stdin : readableText(file))
-    // Machine-readable formats always print a complete document. Text is left out without findings, or with -quiet.
+    // Machine-readable formats always print a complete document. Text is omitted if there are no diagnostics, or with
+    // -quiet if the files are valid.
     const silent = form === 'text' && (diagnostics.length === 0 || (valid && flagIsSet(flags, 'quiet')))
     if (!silent) {
       const text = report(form, { diagnostics, files, sourceOf })

@@ -2,7 +2,6 @@ import { consulCompatibility, version } from '../../common/version.js'
 import type { Command } from '../command.js'
 import { formatFlag, printJson, wantsJson } from '../format.js'
 
-/** `muster version`. */
 export const command: Command = {
   usage: 'version [options]',
   description: 'Shows the muster version and the Consul API version that it supports.',

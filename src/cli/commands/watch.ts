@@ -21,10 +21,9 @@ import { commandClock } from '../../common/clock.js'
 import { pause } from '../../common/pause.js'
 import { PollPacer } from '../../common/poll-pacer.js'
 
-/** Flags that a watch in a file has as keys. */
+/** String flags that map directly to keys of a watch definition. */
 const texts = ['type', 'key', 'prefix', 'service', 'state', 'name'] as const
 
-/** `muster watch`. */
 export const command: Command = {
   usage: 'watch [options] [PROGRAM...]',
   description:
@@ -111,7 +110,7 @@ function queryOf(flags: ParsedFlags): WatchQuery {
   }
 }
 
-/** Pause after a failed question: this times the failures squared, up to the limit. */
+/** Backoff after a failed request: this base times the square of the failure count, up to the limit. */
 const retryBase = 5000
 const retryLimit = 180_000
 
@@ -139,7 +138,7 @@ async function watch(client: Client, query: WatchQuery, flags: ParsedFlags, io: 
       if (answer.status !== 200 && (answer.status !== 404 || query.byHash === true)) throw unexpected(answer)
       failures = 0
     } catch (error) {
-      // Give up if the agent never answered, since the address is probably wrong. Otherwise it may come back.
+      // Give up if the agent never responded, since the address is probably wrong. Otherwise it may come back.
       if (given === undefined || io.interrupted.aborted) throw error
       io.err(`watch: ${errorMessage(error)}\n`)
       position = undefined

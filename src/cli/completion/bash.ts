@@ -1,6 +1,6 @@
 import { leadingWords, type Place } from './places.js'
 
-/** The script that has bash complete command lines of muster. Whatever has no candidates is completed as a file. */
+/** Returns the bash completion script. Falls back to file names where there are no candidates. */
 export const bashScript = (
   places: readonly Place[],
 ): string => `# Completion of muster for bash 4.3 or newer. In ~/.bashrc:  source <(muster completion bash)

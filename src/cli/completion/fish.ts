@@ -1,6 +1,6 @@
 import { leadingWords, type Candidate, type Place } from './places.js'
 
-/** The script that has fish complete command lines of muster. Whatever has no candidates is completed as a file. */
+/** Returns the fish completion script. Falls back to file names where there are no candidates. */
 export const fishScript = (
   places: readonly Place[],
 ): string => `# Completion of muster for fish. In ~/.config/fish/config.fish:  muster completion fish | source

@@ -1,27 +1,27 @@
 import type { FlagSpec } from '../../common/flags.js'
 import type { CommandEntry } from '../command.js'
 
-/** A word that may come next on a command line, with what it means. */
+/** A completion candidate with its description. */
 export interface Candidate {
   readonly word: string
   readonly help: string
 }
 
-/** An option; `values`: those that it may have, when they can be listed. */
+/** An option. `values` lists its allowed values if they can be enumerated. */
 export interface CandidateOption extends Candidate {
   readonly takesValue: boolean
   readonly values: readonly string[]
 }
 
-/** What may follow after some words of a command line. */
+/** The candidates that can follow a sequence of words. */
 export interface Place {
-  /** The words so far, each with a space behind it: `kv get `; '' right after `muster`. */
+  /** The preceding words, each followed by a space: `kv get `. '' directly after `muster`. */
   readonly after: string
   readonly words: readonly Candidate[]
   readonly options: readonly CandidateOption[]
 }
 
-/** Every place on a command line that has candidates, for scripts that complete it. */
+/** Returns every command-line position that has completion candidates. */
 export async function placesOf(commands: readonly CommandEntry[]): Promise<readonly Place[]> {
   const places = new Map<string, { words: Candidate[]; options: readonly CandidateOption[] }>()
   const at = (after: string): { words: Candidate[]; options: readonly CandidateOption[] } => {
@@ -45,7 +45,7 @@ export async function placesOf(commands: readonly CommandEntry[]): Promise<reado
   return [...places].map(([after, place]) => ({ after, ...place }))
 }
 
-/** The words that lead on to another place, as `kv` and `kv get` do. */
+/** Returns the word sequences that lead to another completion point, such as `kv` and `kv get`. */
 export const leadingWords = (places: readonly Place[]): readonly string[] =>
   places.map(({ after }) => after.trimEnd()).filter(words => words !== '')
 

@@ -1,6 +1,6 @@
 import { leadingWords, type Candidate, type Place } from './places.js'
 
-/** The script that has zsh complete command lines of muster: sourced, or as the file _muster of a folder in fpath. */
+/** Returns the zsh completion script. It can be sourced or installed as `_muster` in an fpath directory. */
 export const zshScript = (places: readonly Place[]): string => `#compdef muster
 # Completion of muster for zsh. In ~/.zshrc, after compinit:  source <(muster completion zsh)
 _muster() {

@@ -6,21 +6,21 @@ import { commandClock } from '../../common/clock.js'
 import { pause } from '../../common/pause.js'
 import { profiles } from './profiles.js'
 
-/** What a bundle is made of. */
+/** The parts of a debug bundle. */
 export const targets = ['metrics', 'logs', 'pprof', 'host', 'agent', 'cluster'] as const
 export type Target = (typeof targets)[number]
 
-/** How long and how often. Milliseconds. */
+/** Durations are in milliseconds. */
 export interface CapturePlan {
   readonly targets: readonly Target[]
   readonly duration: number
   readonly interval: number
 }
 
-/** Bytes of log lines that a bundle holds at most. */
+/** Maximum size of the log in a bundle, in bytes. */
 const maxLog = 64 * 1024 * 1024
 
-/** What is asked for once: target, path of the API, file of the bundle. */
+/** Data that is captured once: target, API path, and file name in the bundle. */
 const once: readonly (readonly [Target, string, string])[] = [
   ['agent', '/v1/agent/self', 'agent.json'],
   ['agent', '/v1/agent/config', 'config.json'],
@@ -30,9 +30,8 @@ const once: readonly (readonly [Target, string, string])[] = [
 ]
 
 /**
- * Gathers facts about a running agent, none of them a secret: what the API answers anyway, figures in intervals, and
- * the log of that time. Ends early when `signal` is aborted. A part that cannot be had is told of with `warn` and left
- * out.
+ * Captures a running agent's API responses, periodic metrics and logs, none of which contain secrets. Stops early if
+ * `signal` is aborted. A part that fails is reported with `warn` and skipped.
  */
 export async function capture(
   client: Client,

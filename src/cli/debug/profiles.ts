@@ -2,7 +2,7 @@ import { MusterError, errorMessage } from '../../common/errors.js'
 import type { TarFile } from '../../snapshot/index.js'
 import { unexpected, type Client } from '../client.js'
 
-/** Seconds that an agent takes a profile for, at most. */
+/** Maximum profile duration that an agent accepts, in seconds. */
 const maxSeconds = 300
 
 const kinds = [
@@ -11,8 +11,8 @@ const kinds = [
 ] as const
 
 /**
- * Profiles of an agent's time and memory, taken at once over `ms`. Undefined when it has none (`enable_debug`); one
- * that cannot be had for another reason is told of with `warn` and left out.
+ * Captures CPU and heap profiles concurrently for `ms`. Returns undefined if profiling is disabled (`enable_debug`). A
+ * profile that fails for another reason is reported with `warn` and skipped.
  */
 export async function profiles(
   client: Client,

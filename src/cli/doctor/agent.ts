@@ -4,7 +4,7 @@ import { version } from '../../common/version.js'
 import type { Client } from '../client.js'
 import type { Finding, Patient } from './types.js'
 
-/** Whether an agent answers, and why not. */
+/** Checks whether the agent responds, and returns a diagnostic if it does not. */
 export async function askAgent(client: Client): Promise<{ readonly answers: boolean; readonly finding?: Finding }> {
   try {
     await client.request('GET', '/v1/agent/ready', { level: 'started' })
@@ -15,7 +15,7 @@ export async function askAgent(client: Client): Promise<{ readonly answers: bool
   }
 }
 
-/** Whether a registration made now would be answered, and whether what runs is what is installed. */
+/** Checks that the agent is ready and runs the installed version. */
 export async function examineAgent({ client, answers }: Patient): Promise<readonly Finding[]> {
   if (!answers) return []
   const ready = await client.request('GET', '/v1/agent/ready')

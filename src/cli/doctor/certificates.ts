@@ -6,10 +6,10 @@ import type { Finding, Patient } from './types.js'
 
 const day = 86_400_000
 
-/** Days of a certificate that are few: renewing it may need somebody else. */
+/** Warn this many days before expiry, since renewal may involve other people. */
 const fewDays = 14
 
-/** Whether the certificates that settings name can be used, and for how long. */
+/** Checks that the configured certificates are usable and not about to expire. */
 export function examineCertificates({ settings: { tls } }: Patient): readonly Finding[] {
   const uses = [tls.https, tls.internalRpc].filter(({ certFile }) => certFile !== '')
   return [...new Map(uses.map(files => [files.certFile, files])).values()].map(examine)

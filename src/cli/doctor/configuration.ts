@@ -2,7 +2,7 @@ import { hostname } from 'node:os'
 import { ConfigSource, machineInterfaces, type Settings } from '../../config/index.js'
 import type { Finding } from './types.js'
 
-/** The settings of an agent that would start with these files now, and what is wrong in them. */
+/** Loads the files as an agent would at startup. Returns the settings and a summary of the diagnostics. */
 export function examineConfiguration(paths: readonly string[]): {
   readonly settings: Settings | undefined
   readonly finding: Finding

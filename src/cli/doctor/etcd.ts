@@ -2,7 +2,7 @@ import { MusterError, errorMessage } from '../../common/errors.js'
 import { etcdVersion } from '../../etcd/index.js'
 import type { Finding, Patient } from './types.js'
 
-/** Whether a server among several finds the etcd that it runs. Other agents need none. */
+/** Checks that the etcd executable is available. Only servers that use the etcd engine need it. */
 export async function examineEtcd({ settings }: Patient): Promise<readonly Finding[]> {
   if (settings.engine !== 'etcd') return []
   const { program } = settings.etcd

@@ -5,13 +5,16 @@ import { runProcess } from '../../common/process.js'
 import { readableText } from '../../common/readable-text.js'
 import type { Finding, Patient } from './types.js'
 
-/** Bytes below which a disk is nearly full: etcd alone may want as much for a while. */
+/** Free bytes below which the disk counts as nearly full. etcd alone can temporarily need this much. */
 const littleRoom = 1024 ** 3
 
-/** Files and sockets that a busy agent comes to: each waiting client is one. */
+/** File descriptors that a busy agent can need. Each waiting client uses one. */
 const fewFiles = 4096
 
-/** Whether the clock is kept right: certificates and expiries of tokens go by it. Silent where systemd does not say. */
+/**
+ * Checks that the clock is synchronized, since certificates and token expiry depend on it. Reports nothing if systemd
+ * gives no status.
+ */
 export async function examineClock(): Promise<readonly Finding[]> {
   const limits = { signal: new AbortController().signal, timeout: 5000, outputMaxSize: 1000 }
   const { output } = await runProcess(['timedatectl', 'show', '--property=NTPSynchronized', '--value'], limits)
@@ -32,7 +35,7 @@ export async function examineClock(): Promise<readonly Finding[]> {
   }
 }
 
-/** Whether there is room for what the agent keeps. */
+/** Checks the free space for the data directory. */
 export function examineDisk({ settings: { dataDir } }: Patient): readonly Finding[] {
   if (dataDir === '') return []
   try {
@@ -57,7 +60,7 @@ export function examineDisk({ settings: { dataDir } }: Patient): readonly Findin
 const nearestFolder = (folder: string): string =>
   fs.existsSync(folder) || folder === path.dirname(folder) ? folder : nearestFolder(path.dirname(folder))
 
-/** Whether the agents that run here may open enough files. Silent where there are none. */
+/** Checks the open file limit of agents on this machine. Reports nothing if none is running. */
 export function examineFileLimits(): readonly Finding[] {
   const agents = agentProcesses().flatMap(pid => {
     const limit = Number(/^Max open files +(\d+)/m.exec(readableText(`/proc/${pid}/limits`) ?? '')?.[1])
@@ -74,7 +77,7 @@ export function examineFileLimits(): readonly Finding[] {
   }))
 }
 
-/** 0 for a process of another user, which only root sees into. */
+/** Returns 0 for another user's process, which only root can inspect. */
 function openFiles(pid: string): number {
   try {
     return fs.readdirSync(`/proc/${pid}/fd`).length

@@ -5,10 +5,10 @@ import { machineInterfaces } from '../../config/index.js'
 import { agentListeners } from '../agent-listeners.js'
 import type { Finding, Patient } from './types.js'
 
-/** Milliseconds to wait for a name server, once. */
+/** Timeout for one DNS query, in milliseconds. */
 const timeout = 3000
 
-/** Whether the agent answers over DNS, and whether this machine's programs get to it when they ask for a name. */
+/** Checks that the agent answers DNS queries and that the system resolver forwards to it. */
 export async function examineNames(patient: Patient): Promise<readonly Finding[]> {
   const listener = patient.answers ? await dnsListener(patient) : undefined
   if (listener === undefined) return []
@@ -58,14 +58,14 @@ async function dnsListener({ client, settings }: Patient): Promise<(HostPort & {
 
 const isLoopback = (address: string): boolean => address === '::1' || address.startsWith('127.')
 
-/** `answered`, or the code of what went wrong. */
+/** Returns `answered` or the error code. */
 async function ask(resolver: Resolver, name: string): Promise<string> {
   try {
     await resolver.resolve4(name)
     return 'answered'
   } catch (error) {
     const code = errorCode(error) ?? 'no answer'
-    // The name exists, with an address of another kind.
+    // The name exists but has no IPv4 address.
     return code === 'ENODATA' ? 'answered' : code
   }
 }

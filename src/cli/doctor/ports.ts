@@ -14,7 +14,7 @@ interface Port {
   readonly isUdp?: true
 }
 
-/** Whether an agent that starts now could listen where its settings say. One that runs has its ports. */
+/** Checks that the configured ports can be bound. Skipped if an agent is running, since it holds them. */
 export async function examinePorts({ settings, answers }: Patient): Promise<readonly Finding[]> {
   if (answers) return []
   const findings: Finding[] = []
@@ -43,13 +43,13 @@ function portsOf({ addresses, ports, cluster, bindAddr, engine }: Settings): rea
     { key: 'ports.serf_wan', addressKeys: 'bind_addr', hosts: [cluster.wanBind], number: ports.serfWan },
     { key: 'ports.server', addressKeys: 'bind_addr', hosts: engine === 'etcd' ? [bindAddr] : [], number: ports.server },
   ]
-  // Zero is any free port, and below it none.
+  // Zero means any free port, and a negative number disables the listener.
   return all
     .filter(({ number }) => number > 0)
     .map(port => ({ ...port, hosts: port.hosts.filter(host => !host.startsWith('unix://')) }))
 }
 
-/** The system's error, or undefined when it works. */
+/** Returns the system error, or undefined on success. */
 async function tryListening(host: string, port: number, isUdp: boolean): Promise<unknown> {
   try {
     if (isUdp) {

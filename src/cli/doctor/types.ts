@@ -1,23 +1,23 @@
 import type { Settings } from '../../config/index.js'
 import type { Client } from '../client.js'
 
-/** What was looked at, how it is, and what to do about it. */
+/** The result of one examination, with a suggested fix. */
 export interface Finding {
-  /** `ports`, `disk`. */
+  /** For example `ports` or `disk`. */
   readonly topic: string
   readonly state: 'good' | 'warning' | 'bad'
   readonly found: string
   readonly remedy?: string
 }
 
-/** An agent with the machine that it is on, as far as they can be seen from here. */
+/** What the examinations know about the agent. */
 export interface Patient {
-  /** From the files, as an agent that starts now would have them. */
+  /** The settings that an agent would load from the files. */
   readonly settings: Settings
   readonly client: Client
-  /** Whether an agent answers the client. */
+  /** Whether an agent responds to the client. */
   readonly answers: boolean
 }
 
-/** Looks at one thing and changes nothing. What cannot be seen from here is left out. */
+/** Checks one aspect without changing anything. Omits what cannot be observed from this machine. */
 export type Examination = (patient: Patient) => Promise<readonly Finding[]> | readonly Finding[]

@@ -5,32 +5,35 @@ import { kvQuery, kvWrite } from '../kv.js'
 import { commandClock } from '../../common/clock.js'
 import { PollPacer } from '../../common/poll-pacer.js'
 
-/** What agents are asked to run. Agents read it from the KV store; the names of its keys are Consul's. */
+/** A remote exec job. Agents read it from the KV store. The field names are Consul's. */
 export interface Job {
   readonly Command: string
-  /** A script, base64; null for a command. */
+  /** A base64-encoded script, or null for a command. */
   readonly Script: string | null
-  /** Program and arguments, for a job without a shell. */
+  /** Executable and arguments, for a job without a shell. */
   readonly Args: readonly string[]
   /** Nanoseconds. */
   readonly Wait: number
 }
 
-/** Who shall run it: regular expressions, '' for all. */
+/** Regular expressions that select the agents to run the job. '' matches all. */
 export interface Receivers {
   readonly node: string
   readonly service: string
   readonly tag: string
 }
 
-/** Something that an agent has written about a job. */
+/** A job status update written by an agent. */
 export type Report =
   | { readonly kind: 'ack'; readonly node: string }
-  /** Empty output says that the program still runs. */
+  /** Empty output is a heartbeat. */
   | { readonly kind: 'output'; readonly node: string; readonly text: string }
   | { readonly kind: 'exit'; readonly node: string; readonly code: number }
 
-/** Writes the job, for agents to read once they are told of it. @throws MusterError CLI_ANSWER, CLI_UNREACHABLE */
+/**
+ * Writes the job for agents to read when they receive the event.
+ * @throws MusterError CLI_ANSWER, CLI_UNREACHABLE
+ */
 export async function writeJob(client: Client, { prefix, session }: JobPlace, job: Job): Promise<void> {
   if (
     !(await kvWrite(client, 'PUT', `${prefix}/${session}/job`, { acquire: session }, Buffer.from(JSON.stringify(job))))
@@ -40,8 +43,8 @@ export async function writeJob(client: Client, { prefix, session }: JobPlace, jo
 }
 
 /**
- * Tells agents of a job by an event, which names where it is, and resolves with the event's id. @throws MusterError
- * CLI_ANSWER, CLI_UNREACHABLE
+ * Fires the event that points agents to the job, and returns the event ID.
+ * @throws MusterError CLI_ANSWER, CLI_UNREACHABLE
  */
 export async function announceJob(client: Client, { prefix, session }: JobPlace, to: Receivers): Promise<string> {
   const query = Object.fromEntries(Object.entries(to).filter(([, pattern]) => pattern !== ''))
@@ -55,7 +58,7 @@ export async function announceJob(client: Client, { prefix, session }: JobPlace,
   return (JSON.parse(answer.body) as { ID: string }).ID
 }
 
-/** Reads what agents write about a job, each thing once. */
+/** Reads the agents' reports for a job, returning each once. */
 export class Reports {
   readonly #client: Client
   readonly #prefix: string
@@ -68,7 +71,7 @@ export class Reports {
     this.#prefix = `${prefix}/${session}/`
   }
 
-  /** What is new, output before exit codes, waiting for something until `signal` is aborted. Rejects when it is. */
+  /** Blocks for new reports and returns them, with exit codes last. Rejects if `signal` is aborted. */
   async next(signal: AbortSignal): Promise<readonly Report[]> {
     await this.#pacer.next(this.#index, signal)
     const { pairs, index } = await kvQuery(
@@ -85,7 +88,7 @@ export class Reports {
   }
 }
 
-/** `<node>/ack`, `<node>/out/00000` and `<node>/exit`; others are no reports. */
+/** Parses `<node>/ack`, `<node>/out/00000` and `<node>/exit`, and ignores other keys. */
 function reportIn(key: string, value: Buffer): readonly Report[] {
   const [node = '', what = '', chunk] = key.split('/')
   if (what === 'ack') return [{ kind: 'ack', node }]

@@ -8,20 +8,21 @@ import { contentOf, without } from './content.js'
 import type { Held, Kind, Reading } from './held.js'
 
 /*
- * The objects of access control. Links are by name: ids are given by each cluster. Tokens keep accessor and secret.
+ * Imports ACL objects. Links are by name because each cluster assigns its own IDs. Tokens keep their accessor and
+ * secret.
  */
 
 const rows = async (client: Client, path: string): Promise<readonly Fields[]> =>
   (await client.get<readonly Fields[] | null>(path)) ?? []
 
-/** Policies that every cluster has by itself. */
+/** Whether a policy is built into every cluster. */
 const isBuiltin = ({ ID, Name }: Fields): boolean =>
   text(ID).startsWith('00000000-0000-0000-0000-0000000000') || text(Name).startsWith('builtin/')
 
 const names = (links: unknown): readonly Fields[] =>
   Array.isArray(links) ? links.filter(isObject).map(({ Name }) => ({ Name })) : []
 
-/** An object with its links by name. */
+/** Returns an object with its links by name. */
 const linked = (fields: Fields): Fields =>
   contentOf({ ...fields, Policies: names(fields.Policies), Roles: names(fields.Roles) })
 
@@ -99,7 +100,7 @@ const bindingRules: Kind = {
   title: 'binding rules',
   read: async ({ client }) =>
     (await rows(client, '/v1/acl/binding-rules')).map(rule => ({
-      // They have no names: the same rule is one that says the same.
+      // Binding rules have no names, so they are matched by content.
       name: [rule.AuthMethod, rule.BindType, rule.BindName, rule.Selector].map(text).filter(Boolean).join(' '),
       id: text(rule.ID),
       content: contentOf(without(rule, 'ID')),
@@ -110,7 +111,7 @@ const bindingRules: Kind = {
   },
 }
 
-/** Why a token is of no use elsewhere; undefined where it is. */
+/** Returns why a token cannot be imported, or undefined if it can. */
 function whyLeft({ AuthMethod, ExpirationTime, Rules, Legacy }: Fields, now: number): string | undefined {
   if (text(AuthMethod) !== '') return 'created by login: its holder logs in again'
   if (text(ExpirationTime) !== '' && Date.parse(text(ExpirationTime)) <= now) return 'expired'
@@ -131,7 +132,7 @@ async function readTokens({ client, leftOut, now }: Reading): Promise<readonly H
     }
     if (text(token.SecretID) === '' || token.SecretID === '<hidden>') throw hiddenSecrets()
     const known = accessor === anonymousAccessor ? ['SecretID'] : []
-    // Clusters keep times with more digits or fewer.
+    // Normalize the time because clusters store it with different precision.
     const expires = text(token.ExpirationTime)
     const ExpirationTime = expires === '' ? undefined : new Date(expires).toISOString()
     held.push({
@@ -161,20 +162,20 @@ const tokens: Kind = {
     && ((isManagement(wanted) && isManagement(present))
       || sameData(without(wanted, 'AccessorID', 'Description'), without(present, 'AccessorID', 'Description'))),
   write: async (client, { name, content }, standing) => {
-    // It cannot be changed, not even by the digits that the other cluster leaves out; unsaid it stays.
+    // The expiration time is immutable, even in digits that the other cluster drops. Omitting it leaves it unchanged.
     const isKept = standing?.content.ExpirationTime === content.ExpirationTime
     const wanted = isKept ? without(content, 'ExpirationTime') : content
     await client.put(standing === undefined ? '/v1/acl/token' : `/v1/acl/token/${name}`, {}, wanted)
   },
 }
 
-/** In the order in which they refer to one another. */
+/** In dependency order. */
 export const accessKinds: readonly Kind[] = [policies, roles, authMethods, bindingRules, tokens]
 
-/** Whether a client's token may see all that there is. */
+/** Whether the client's token can read everything. */
 export async function seesAll(client: Client): Promise<boolean> {
   const answer = await client.request('GET', '/v1/acl/token/self')
-  // 401: there is no access control.
+  // 401 means that ACLs are disabled.
   if (answer.status !== 200) return answer.status === 401
   return isManagement(fieldsOf(JSON.parse(answer.body)))
 }

@@ -7,14 +7,14 @@ import { unexpected, type Client } from '../client.js'
 import { contentOf, without } from './content.js'
 import type { Held, Kind, Reading } from './held.js'
 
-/** A node that no agent looks after, as the catalog registers it. */
+/** An external node (one without an agent) with its services and checks. */
 interface Registered {
   readonly node: Fields
   readonly services: readonly Fields[]
   readonly checks: readonly Fields[]
 }
 
-/** Plain services have no kind, or this one. */
+/** Regular services have no kind or the kind `typical`. */
 const isMesh = ({ Kind: kind }: Fields): boolean => !['', 'typical'].includes(text(kind))
 
 async function readNodes({ client, leftOut }: Reading): Promise<readonly Held[]> {
@@ -36,7 +36,7 @@ async function readNodes({ client, leftOut }: Reading): Promise<readonly Held[]>
   return held
 }
 
-/** The node, and by their ids its services and checks: maps, since their order says nothing. */
+/** Keys the node's services and checks by ID so that their order does not affect comparison. */
 function heldNode({ node, services, checks }: Registered): Held {
   const ids = new Set(['', ...services.map(({ ID }) => text(ID))])
   const name = text(node.Node)
@@ -74,10 +74,10 @@ async function hasAgent(client: Client, node: string): Promise<boolean> {
   return checks.some(({ CheckID }) => CheckID === serfHealthCheckId)
 }
 
-/** Nodes that no agent looks after, with their services and checks. */
+/** External nodes with their services and checks. */
 export const nodes: Kind = { title: 'nodes without an agent', read: readNodes, write: writeNode }
 
-/** Prepared queries. Those without a name belong to sessions, which no other cluster has. */
+/** Prepared queries. Those bound to a session are skipped because the session does not exist in the destination. */
 export const queries: Kind = {
   title: 'prepared queries',
   read: async ({ client, leftOut }) =>
@@ -104,13 +104,13 @@ async function post(client: Client, path: string, body: Fields): Promise<void> {
   if (answer.status !== 200) throw unexpected(answer)
 }
 
-/** Config entries of the service mesh, which no list names without their kinds. */
+/** Kinds of service mesh config entries. The API lists entries only by kind. */
 const configKinds = [
   ...['service-defaults', 'proxy-defaults', 'service-router', 'service-splitter', 'service-resolver', 'mesh'],
   ...['ingress-gateway', 'terminating-gateway', 'api-gateway', 'http-route', 'tcp-route', 'exported-services'],
 ]
 
-/** Names what there is of the service mesh: none of it is copied. Clusters without one have no such paths. */
+/** Reports service mesh objects, none of which are copied. Clusters without a mesh lack these endpoints. */
 export async function reportMesh({ client, leftOut }: Reading): Promise<void> {
   const why = 'of the service mesh, which muster does not have'
   const read = async (path: string): Promise<readonly Fields[]> => {

@@ -1,11 +1,11 @@
 import { isObject, type Fields } from '../../common/plain-data.js'
 
-/** Fields that each cluster has its own of. */
+/** Fields whose values are specific to one cluster. */
 const own: ReadonlySet<string> = new Set(['CreateIndex', 'ModifyIndex', 'Hash', 'Origin'])
 
 /**
- * What an object says in any cluster: without indexes, and without values that say nothing, which versions leave out or
- * write as null, '' or an empty list as they please.
+ * Normalizes an object for comparison across clusters. Drops indexes and empty values, which different versions omit or
+ * write as null, '' or an empty list.
  */
 export const contentOf = (fields: Fields): Fields =>
   Object.fromEntries(
@@ -24,6 +24,6 @@ function shortened(value: unknown): unknown {
   return Object.keys(content).length === 0 ? undefined : content
 }
 
-/** Some fields of an object. */
+/** Returns a copy without the named fields. */
 export const without = (fields: Fields, ...names: readonly string[]): Fields =>
   Object.fromEntries(Object.entries(fields).filter(([name]) => !names.includes(name)))

@@ -1,33 +1,35 @@
 import type { Client } from '../client.js'
 import type { LeftOutList } from '../../migration/index.js'
 
-/** An object of a cluster, as another cluster can be given it. */
+/** An object in a form that can be written to another cluster. */
 export interface Held {
-  /** What it is found by in both clusters. */
+  /** Identifies the object in both clusters. */
   readonly name: string
-  /** What it says, without indexes and ids: equal in two clusters where nothing has to be done. */
+  /** The object without indexes and IDs. Equal content means that nothing needs to be written. */
   readonly content: Readonly<Record<string, unknown>>
-  /** What the cluster that holds it finds it by, where that is not the name. */
+  /** The object's ID in the cluster it was read from, or its name if it has no ID. */
   readonly id: string
 }
 
-/** What a kind of object is read with. */
 export interface Reading {
   readonly client: Client
-  /** Told of what the cluster holds and nobody can be given. */
+  /** Collects the objects that cannot be imported. */
   readonly leftOut: LeftOutList
-  /** Wall-clock ms. */
+  /** Wall-clock milliseconds. */
   readonly now: number
 }
 
-/** Objects that are read as a whole, compared, and written one by one. */
+/** A type of object. Objects are read all at once, compared, and written one by one. */
 export interface Kind {
-  /** In the plural, as a heading. */
+  /** Plural name, used as a heading. */
   readonly title: string
-  /** @throws MusterError CLI_ANSWER with the status of the refusal */
+  /** @throws MusterError CLI_ANSWER with the HTTP status */
   readonly read: (reading: Reading) => Promise<readonly Held[]>
   /** Whether an object with another name already serves as the wanted one. */
   readonly isEquivalent?: (wanted: Held, present: Held) => boolean
-  /** Writes one that is not there, or in the place of `standing`. @throws MusterError CLI_ANSWER */
+  /**
+   * Creates the object, or replaces `standing` if given.
+   * @throws MusterError CLI_ANSWER
+   */
   readonly write: (client: Client, wanted: Held, standing: Held | undefined) => Promise<void>
 }

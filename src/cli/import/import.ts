@@ -7,13 +7,13 @@ import { nodes, queries, reportMesh } from './catalog.js'
 import type { Held, Kind } from './held.js'
 import { compareKeys, writeKeys } from './keys.js'
 
-/** Two clusters: one that has what the other is to get. */
+/** The source and destination clusters. */
 export interface Sides {
   readonly from: Client
   readonly to: Client
 }
 
-/** What has to be written of one kind. */
+/** The pending writes for one kind. */
 interface Step {
   readonly kind: Kind
   readonly added: readonly Held[]
@@ -21,7 +21,7 @@ interface Step {
   readonly same: number
 }
 
-/** How an import went, or would go, for one kind. */
+/** The actual or planned result for one kind. */
 export interface Outcome {
   readonly title: string
   readonly added: readonly string[]
@@ -29,27 +29,26 @@ export interface Outcome {
   readonly same: number
 }
 
-/** A write that was refused. */
+/** A write that failed. */
 export interface Fault {
   readonly title: string
   readonly name: string
   readonly message: string
 }
 
-/** All that an import has to tell. */
 export interface Report {
   readonly outcomes: readonly Outcome[]
   readonly leftOut: LeftOutList
   readonly faults: readonly Fault[]
-  /** The token of the one that is read from may not see all. */
+  /** The source token may not be able to read everything. */
   readonly mayMiss: boolean
 }
 
 /**
- * Gives a cluster what another one has: what is missing is added, what differs is replaced, nothing is deleted. Done
- * again it writes only what has changed since. All but keys is read and compared before the first write.
+ * Copies data between clusters: adds missing objects, replaces those that differ and deletes nothing. A repeated run
+ * writes only what changed. Everything except KV keys is read and compared before the first write.
  * @param isTrial compare only
- * @throws MusterError CLI_ANSWER for what cannot be read, CLI_UNREACHABLE
+ * @throws MusterError CLI_ANSWER if a read fails, CLI_UNREACHABLE
  */
 export async function importAll(sides: Sides, isTrial: boolean): Promise<Report> {
   const leftOut = new LeftOutList()
@@ -73,7 +72,7 @@ export async function importAll(sides: Sides, isTrial: boolean): Promise<Report>
   return { outcomes, leftOut, faults, mayMiss }
 }
 
-/** Kinds of access control where both have it; else what is missing where is told. */
+/** Returns the ACL kinds if both clusters have ACLs enabled. If only the source does, reports them as skipped. */
 async function sharedAccess({ from, to }: Sides, leftOut: LeftOutList): Promise<readonly Kind[]> {
   const isOff = async (client: Client): Promise<boolean> =>
     (await client.request('GET', '/v1/acl/policies')).status === 401

@@ -1,7 +1,7 @@
 import { kvPairs, kvWrite, type KvPair } from '../kv.js'
 import { unexpected, type Client } from '../client.js'
 
-/** Keys of two clusters that lie in one folder. */
+/** The differences between two clusters for one group of keys. */
 export interface KeyDifference {
   readonly added: readonly KvPair[]
   readonly changed: readonly KvPair[]
@@ -9,7 +9,7 @@ export interface KeyDifference {
 }
 
 /**
- * Compares the KV stores of two clusters a folder at a time, so that no more than the largest is in memory.
+ * Compares the KV stores of two clusters one top-level folder at a time, to limit memory use.
  * @throws MusterError CLI_ANSWER, CLI_UNREACHABLE
  */
 export async function* compareKeys(from: Client, to: Client): AsyncGenerator<KeyDifference> {
@@ -41,10 +41,13 @@ function difference(wanted: readonly KvPair[], present: readonly KvPair[]): KeyD
   return { added, changed, same: wanted.length - added.length - changed.length }
 }
 
-/** How many keys are read or written at a time. */
+/** Number of keys read or written concurrently. */
 const together = 32
 
-/** Writes keys with their flags, several at a time. @param onFault told of each that is refused */
+/**
+ * Writes keys with their flags concurrently.
+ * @param onFault called for each write that fails
+ */
 export async function writeKeys(
   to: Client,
   pairs: readonly KvPair[],

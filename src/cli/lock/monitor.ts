@@ -6,13 +6,13 @@ import { pause } from '../../common/pause.js'
 import { answerTime, questionWait, type Lock } from './types.js'
 import { PollPacer } from '../../common/poll-pacer.js'
 
-/** How long things take, in ms. */
+/** All values are in milliseconds. */
 export interface MonitorTimes {
-  /** The pause after a question that could not be answered. */
+  /** Delay after a failed request. */
   readonly pause: number
-  /** How long an answer that is there at once may take. */
+  /** Timeout for a non-blocking query. */
   readonly answer: number
-  /** How long one that waits for a change may take: servers add up to a sixteenth. */
+  /** Timeout for a blocking query. Servers add up to 1/16 of the wait time as jitter. */
   readonly change: number
 }
 
@@ -23,8 +23,8 @@ const usual: MonitorTimes = {
 }
 
 /**
- * Resolves when a held lock is lost, or cannot be told to be held although it was asked for `retries` times more; or
- * when `signal` is aborted. True: it is lost.
+ * Monitors a held lock. Resolves with true if the lock is lost or cannot be confirmed after `retries` retries, and with
+ * false if `signal` is aborted.
  */
 export async function untilLost(
   lock: Pick<Lock, 'isHeld'>,

@@ -6,10 +6,10 @@ import { pause } from '../../common/pause.js'
 import { delayedRetry, overdue, questionWait, type Lock } from './types.js'
 import { PollPacer } from '../../common/poll-pacer.js'
 
-/** Marks a key as a lock, for every tool. */
+/** The KV flags value that identifies a lock key to all Consul tools. */
 const lockFlags = 3304740253564472344n
 
-/** A lock that one holds: the key belongs to its session. */
+/** An exclusive lock: the holder's session acquires the key. */
 export class Mutex implements Lock {
   readonly key: string
   readonly #client: Client
@@ -74,7 +74,7 @@ export class Mutex implements Lock {
     return kvWrite(this.#client, 'DELETE', this.key, { cas: String(pair.modifyIndex) }, undefined, overdue())
   }
 
-  /** The key as it is, or as it is once it differs from what it was at `index`. */
+  /** Reads the key. With an `index`, blocks until it changes. */
   async #look(index: string, signal: AbortSignal): Promise<{ pair: KvPair | undefined; now: string }> {
     const parameters = { consistent: '', ...(index !== '' && { index, wait: questionWait }) }
     const { pairs, index: now } = await kvQuery(this.#client, this.key, parameters, signal)

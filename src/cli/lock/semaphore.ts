@@ -6,10 +6,10 @@ import { pause } from '../../common/pause.js'
 import { delayedRetry, overdue, questionWait, type Lock } from './types.js'
 import { PollPacer } from '../../common/poll-pacer.js'
 
-/** Marks keys of a semaphore, for every tool. */
+/** The KV flags value that identifies semaphore keys to all Consul tools. */
 const semaphoreFlags = 16210313421097356768n
 
-/** The value of the coordination key: which sessions hold one of so many places. */
+/** The value of the coordination key: the slot limit and the sessions that hold a slot. */
 interface Places {
   readonly Limit: number
   readonly Holders: Readonly<Record<string, true>>
@@ -18,13 +18,16 @@ interface Places {
 interface Seen {
   readonly index: string
   readonly places: Places
-  /** 0: the coordination key does not exist. */
+  /** ModifyIndex of the coordination key, or 0 if it does not exist. */
   readonly modified: number
-  /** Sessions that wait or hold, each by a key of its own. */
+  /** Sessions that hold or wait for a slot, each with its own key. */
   readonly contenders: ReadonlySet<string>
 }
 
-/** A lock that several hold: each has a key of its own below the prefix, and one key says who is in. */
+/**
+ * A lock with several holders. Each contender has its own key under the prefix, and a coordination key lists the
+ * holders.
+ */
 export class Semaphore implements Lock {
   readonly key: string
   readonly #client: Client
@@ -116,7 +119,7 @@ export class Semaphore implements Lock {
       signal,
     )
     const pair = pairs.find(({ key }) => key === this.key)
-    // Any key that a session holds here proves that it is alive, since not every client uses a key of its own.
+    // Any key that a session holds under the prefix proves that it is alive, since not every client uses its own key.
     const contenders = new Set(pairs.filter(({ session }) => session !== '').map(({ session }) => session))
     return { index: now, places: this.#places(pair), modified: pair?.modifyIndex ?? 0, contenders }
   }
@@ -155,7 +158,7 @@ export class Semaphore implements Lock {
   }
 }
 
-/** Holders whose sessions still live: a key of theirs is gone when the session is. */
+/** Returns the holders whose sessions are alive. A contender key disappears with its session. */
 const living = ({ places, contenders }: Seen): string[] => Object.keys(places.Holders).filter(id => contenders.has(id))
 
 function placesIn(value: Buffer): Places | undefined {

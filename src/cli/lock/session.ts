@@ -5,10 +5,10 @@ import { pause } from '../../common/pause.js'
 import { sameName } from '../../common/same-name.js'
 import { overdue } from './types.js'
 
-/** Time to live of the session, in seconds. It is renewed twice as often. */
+/** Session TTL in seconds. The session is renewed every half TTL. */
 const ttl = 15
 
-/** A session that is kept alive until it is closed. `lost` is aborted when the servers do not know it any more. */
+/** A session that is renewed until it is closed. `lost` is aborted if the servers invalidate it. */
 export interface LockSession {
   readonly id: string
   readonly lost: AbortSignal
@@ -16,11 +16,10 @@ export interface LockSession {
 }
 
 /**
- * Creates one, in the datacenter that the client asks. `behavior` says what becomes of its keys when it ends: they are
- * released, or deleted.
- * @param enough aborted when the session is not wanted any more, so that the command does not wait for an agent that
- *   does not answer
- * @throws MusterError CLI_ANSWER, CLI_UNREACHABLE (also when `enough` was aborted), CLI_NO_SERVER
+ * Creates a session in the client's datacenter. `behavior` determines whether its keys are released or deleted when it
+ * is invalidated.
+ * @param enough aborts the creation, so that the command does not wait for an unresponsive agent
+ * @throws MusterError CLI_ANSWER, CLI_UNREACHABLE (also if `enough` is aborted), CLI_NO_SERVER
  */
 export async function createSession(
   client: Client,
@@ -48,8 +47,8 @@ export async function createSession(
 }
 
 /**
- * What a session of another datacenter is bound to: the agent's own node, the usual, is not known there, so a server is
- * taken in its place; and no check of that one, for it is the renewals that show that someone is there.
+ * Returns the node binding for a session in another datacenter, where the agent's own node is unknown. Binds to a
+ * server there, without node checks, because renewals already show that the holder is alive.
  */
 async function elsewhere(
   client: Client,
@@ -76,7 +75,7 @@ async function elsewhere(
   return { Node: server.Node.Node, NodeChecks: [] }
 }
 
-/** A renewal that fails is tried again each second: the session lives as long as one comes through in time. */
+/** Retries a failed renewal every second. The session survives if one succeeds within the TTL. */
 async function renew(client: Client, id: string, lost: AbortController, closing: AbortSignal): Promise<void> {
   for (let wait = ttl * 500; ;) {
     await pause(commandClock, wait, closing)

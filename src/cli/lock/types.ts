@@ -1,33 +1,30 @@
-/** Something that only so many may hold at a time, kept in the KV store in the form that Consul's own tools use. */
+/** A mutex or semaphore in the KV store, in the format that Consul's tools use. */
 export interface Lock {
   /** The key whose session holds the lock. */
   readonly key: string
   /**
-   * Waits until it is held; false when `signal` was aborted before. @throws MusterError LOCK_FOREIGN when the key is
-   * used for something else.
+   * Waits for the lock. Returns false if `signal` is aborted first.
+   * @throws MusterError LOCK_FOREIGN if the key is used for something else
    */
   acquire(signal: AbortSignal): Promise<boolean>
-  /** Whether it is held still; with the index of the last answer it waits for a change first. */
+  /** Checks whether the lock is still held. With the index of the last response, blocks until a change first. */
   isHeld(index: string, signal: AbortSignal): Promise<{ readonly held: boolean; readonly index: string }>
   release(): Promise<void>
-  /** Removes the key unless a session holds it; false when one does. */
+  /** Deletes the key unless a session holds it, in which case it returns false. */
   cleanup(): Promise<boolean>
 }
 
-/** How long one question waits for a change. */
+/** Wait time for blocking queries. */
 export const questionWait = '15s'
 
 /**
- * How long anything may take to be answered, in ms, the wait for a change aside: above the 7 s that servers without a
- * leader take to say so. An agent that hangs would otherwise keep a holder from ever learning that its session is over.
+ * Request timeout in milliseconds, excluding any blocking wait. It exceeds the 7 s that servers take to report a
+ * missing leader. Without it, a hung agent would keep the holder from noticing that its session expired.
  */
 export const answerTime = 10_000
 
-/** Aborted when an answer is overdue. */
+/** Returns a signal that aborts after the request timeout. */
 export const overdue = (): AbortSignal => AbortSignal.timeout(answerTime)
 
-/**
- * Pause before the next attempt at a lock that is free and yet refused: its last holder was lost, and it is kept from
- * all for a while.
- */
+/** Delay before retrying a lock that is free but cannot be acquired because of the lock delay. */
 export const delayedRetry = 1000

@@ -1,21 +1,20 @@
 import { errorCode } from '../../common/errors.js'
 import { trustFault } from '../../common/trust-fault.js'
 
-/** What the command line did TLS with. */
+/** The TLS settings that the CLI connected with. */
 export interface Shown {
-  /** Whether it was told whom to trust. */
+  /** Whether a CA was configured. */
   readonly authority: boolean
-  /** Whether it has a certificate to show. */
+  /** Whether a client certificate was configured. */
   readonly certificate: boolean
 }
 
-/** What is wrong, as a sentence about the agent at some place, and which flag helps. */
 export interface Explained {
   readonly message: string
   readonly hint: string
 }
 
-/** Alerts by which a server refuses a handshake, and what they mean, by the words that OpenSSL has for them. */
+/** Handshake alerts, matched by their OpenSSL messages, and their explanations. */
 const alerts: readonly (readonly [words: RegExp, explain: (at: string, shown: Shown) => Explained])[] = [
   [
     /alert certificate required|alert handshake failure/,
@@ -49,7 +48,7 @@ const alerts: readonly (readonly [words: RegExp, explain: (at: string, shown: Sh
 
 const accepted = 'use -client-cert and -client-key with a valid certificate signed by a CA in the "ca_file" of the agent'
 
-/** Why a TLS connection failed; undefined where TLS is not the reason. */
+/** Explains a failed TLS connection. Returns undefined if TLS is not the cause. */
 export function explainTls(error: Error, at: string, shown: Shown): Explained | undefined {
   const code = errorCode(error) ?? ''
   if (code === 'ERR_TLS_CERT_ALTNAME_INVALID') return wrongName(error, at)
@@ -66,7 +65,7 @@ export function explainTls(error: Error, at: string, shown: Shown): Explained | 
   }
   const refused = alerts.find(([words]) => words.test(error.message))
   if (refused !== undefined) return refused[1](at, shown)
-  // Node.js closes the connection to a client whose certificate it does not trust, without a word.
+  // Node.js closes the connection without an alert if it does not trust the client certificate.
   if (code === 'ECONNRESET' && shown.certificate)
     return { message: `the agent at ${at} closed the connection after receiving the client certificate`, hint: accepted }
   return undefined
@@ -81,7 +80,7 @@ function wrongName(error: Error, at: string): Explained {
   }
 }
 
-/** The names of the certificate that an error is about. */
+/** Returns the subject alternative names of the certificate attached to an error. */
 function namesIn(error: Error): readonly string[] {
   const { cert } = error as { readonly cert?: { readonly subjectaltname?: unknown } }
   const text = cert?.subjectaltname

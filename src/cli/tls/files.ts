@@ -7,17 +7,19 @@ import { flagValue, type FlagSpec, type ParsedFlags } from '../../common/flags.j
 import { newKey } from '../../tls/index.js'
 import type { Io } from '../io.js'
 
-/** Milliseconds of a day. */
+/** In milliseconds. */
 const day = 86_400_000
 
-/** How long a certificate is valid. */
 export const daysFlag = (usual: number): FlagSpec => ({
   name: 'days',
   type: 'int',
   help: `validity period in days (default ${usual})`,
 })
 
-/** From now on for the days that were given. @throws MusterError USAGE for less than one */
+/**
+ * Returns a validity period of -days, starting at the current time.
+ * @throws MusterError USAGE if it is less than one day
+ */
 export function validity(flags: ParsedFlags, usual: number): { readonly notBefore: number; readonly notAfter: number } {
   const days = Number(flagValue(flags, 'days') ?? usual)
   if (days < 1) throw new MusterError('USAGE', `-days must be at least 1, found ${days}`)
@@ -25,7 +27,6 @@ export function validity(flags: ParsedFlags, usual: number): { readonly notBefor
   return { notBefore, notAfter: notBefore + days * day }
 }
 
-/** The domain that certificates are made for. */
 export const domainFlag: FlagSpec = {
   name: 'domain',
   type: 'string',
@@ -33,31 +34,31 @@ export const domainFlag: FlagSpec = {
   help: 'the DNS domain of the agents (default consul)',
 }
 
-/** 128 random bits; the first one is not set, so that they stay 128. */
+/** Returns a random 128-bit serial number. The top bit is cleared so that its DER encoding stays 16 bytes. */
 export function randomSerial(): Buffer {
   const bytes = randomBytes(16)
   bytes[0] = (bytes[0] ?? 0) & 0x7f
   return bytes
 }
 
-/** A new key of the kind that Consul's have: EC P-256. */
+/** Generates an EC P-256 key, as Consul does. */
 export const newFileKey = (): KeyObject => newKey('P-256')
 
-/** A certificate and its key, by the name of their files without the ending. */
+/** A certificate and its key. `name` is the file name without the suffix. */
 export interface NamedPair {
   readonly name: string
   readonly certificate: string
   readonly key: KeyObject
 }
 
-/** @throws MusterError CLI_FILE where one of the files is there already */
+/** @throws MusterError CLI_FILE if either file already exists */
 export function refuseExisting(name: string, io: Io): void {
   const there = filesOf(name).find(file => existsSync(path.resolve(io.cwd, file)))
   if (there !== undefined)
     throw new MusterError('CLI_FILE', `${there} already exists.`, { hint: 'move it away, or work in another folder' })
 }
 
-/** The first name of a row that no files have yet. */
+/** Returns the first numbered name whose files do not exist. */
 export function freeName(nameOf: (number: number) => string, io: Io): string {
   for (let number = 0; ; number++) {
     const name = nameOf(number)
@@ -65,7 +66,7 @@ export function freeName(nameOf: (number: number) => string, io: Io): string {
   }
 }
 
-/** Writes both files and says so; only their owner can read the key. Never writes over a file. */
+/** Writes both files and prints their names. Only the owner can read the key. Never overwrites a file. */
 export function savePair({ name, certificate, key }: NamedPair, io: Io): void {
   const [certFile, keyFile] = filesOf(name)
   save(certFile, certificate, 0o666, io)
@@ -83,7 +84,7 @@ function save(file: string, content: string | Buffer, mode: number, io: Io): voi
   io.out(`==> Saved ${file}\n`)
 }
 
-/** @throws MusterError CLI_FILE that begins with `what` */
+/** @throws MusterError CLI_FILE with `what` as the message prefix */
 export function readText(file: string, what: string, io: Io): string {
   try {
     return decodeText(readFileSync(path.resolve(io.cwd, file)), file)

@@ -8,10 +8,9 @@ import { fieldsOf } from '../../common/plain-data.js'
 import type { Logger } from '../../telemetry/index.js'
 import type { RpcServer } from '../../rpc/index.js'
 
-/** The call by which an agent brings its coordinate to a server. */
+/** The RPC that an agent uses to send its coordinate to a server. */
 export const updateMethod = 'coordinate/update'
 
-/** What a server collects coordinates with. */
 export interface CoordinateBatchOptions {
   readonly catalog: CatalogReads & Pick<CatalogWrites, 'execute'>
   readonly server: RpcServer
@@ -19,14 +18,14 @@ export interface CoordinateBatchOptions {
   readonly log: Logger
 }
 
-/** Coordinates on their way into the catalog. */
+/** Coordinates waiting to be written to the catalog. */
 export interface CoordinateBatch {
   add(update: CoordinateUpdate): void
   close(): void
 }
 
 /**
- * Every 5 s at most five writes of 128 coordinates each, as in Consul; what is beyond comes again with the agent's next
+ * As in Consul, at most five writes of 128 coordinates every 5 s. Excess updates are dropped until the agent's next
  * report.
  */
 const period = 5000

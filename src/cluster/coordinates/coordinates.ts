@@ -13,47 +13,48 @@ import { Neighbours } from './neighbours.js'
 import { Place } from './place.js'
 import { movedEnough } from './moved-enough.js'
 
-/** What an agent measures with. */
 export interface CoordinatesOptions {
-  /** False: `disable_coordinates`. The others are still answered, and told that there is nothing to learn here. */
+  /** False with `disable_coordinates`. The agent still responds to pings, but without a coordinate. */
   readonly enabled: boolean
-  /** This agent's node id and name. */
+  /** This agent's node ID and name. */
   readonly id: string
   readonly node: string
-  /** Members of the datacenter, this agent included or not. */
+  /** Members of the datacenter. May include this agent. */
   readonly members: () => readonly Member[]
   readonly server: RpcServer
   readonly client: RpcClient
-  /** Brings this agent's coordinate to a server: on a server itself, into its batch. */
+  /** Sends this agent's coordinate to a server. On a server, adds it to the local batch. */
   readonly send: (update: CoordinateUpdate) => Promise<void>
   readonly clock: Clock
-  /** From 0 to below 1. */
+  /** Returns a value in [0, 1). */
   readonly random: () => number
   readonly log: Logger
 }
 
-/** This agent's place among the agents of its datacenter. */
+/** Maintains this agent's network coordinate within its datacenter. */
 export interface Coordinates {
-  /** Undefined when coordinates are off. */
+  /** Undefined if coordinates are disabled. */
   readonly own: Coordinate | undefined
-  /** Measures and reports from now on. */
+  /** Starts measuring and reporting. */
   start(): void
   close(): void
 }
 
-/** The call that is measured; it answers with the coordinate of the agent that is called, null when it has none. */
+/** The RPC whose round trip is measured. It returns the callee's coordinate, or null if it has none. */
 const pingMethod = 'coordinate/ping'
 
-/** Milliseconds. The first measures come quickly, so that a new agent has a place within a minute. */
-const pace = { first: 1000, firstMeasures: 30, usual: 5000, timeout: 3000 }
-/** From this many members on measures become rarer. */
-const plentiful = 128
 /**
- * A cluster as a whole sends this many coordinates a second, and an agent not more than one in 15 s: as Consul does.
+ * Times are in milliseconds. The first measurements are frequent so that a new agent has a coordinate within a minute.
  */
+const pace = { first: 1000, firstMeasures: 30, usual: 5000, timeout: 3000 }
+/** Above this many members, measurements become less frequent. */
+const plentiful = 128
+/** As in Consul, the whole cluster sends this many coordinates per second, and each agent at most one every 15 s. */
 const report = { perSecond: 64, minMs: 15_000, maxMs: 600_000 }
 
-/** Builds what measures; nothing happens before {@link Coordinates.start}, but others are answered at once. */
+/**
+ * Creates the coordinate tracker. It responds to pings immediately but measures only after {@link Coordinates.start}.
+ */
 export const createCoordinates = (options: CoordinatesOptions): Coordinates => new Measuring(options)
 
 class Measuring implements Coordinates {
@@ -63,7 +64,7 @@ class Measuring implements Coordinates {
   readonly #closed = closingController()
   #timers: { measure?: Timer; report?: Timer } = {}
   #measures = 0
-  /** How many members there were at the last measure: listing them takes long while thousands join. */
+  /** Member count at the last measurement. Cached because listing members is slow while thousands are joining. */
   #members = 1
   #sent: { readonly coordinate: Coordinate; readonly at: number } | undefined
 
@@ -79,7 +80,7 @@ class Measuring implements Coordinates {
         this.#place.forget(id)
       },
     })
-    // Who can reach this agent can measure the way to it as well.
+    // No permission is needed: anyone who can reach this agent can already measure the round trip.
     server.handle(pingMethod, { ...openCall, bodyLimit: 1024 }, () => Promise.resolve(this.own ?? null))
   }
 
@@ -123,7 +124,7 @@ class Measuring implements Coordinates {
         signal: this.#closed.signal,
       })
     try {
-      // The first call opens the connection, so it does not count as a measurement.
+      // The first ping opens the connection, so it does not count as a measurement.
       await ping()
       const before = clock.monotonic()
       const answer = await ping()

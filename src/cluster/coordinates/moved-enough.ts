@@ -1,11 +1,11 @@
 import { rawRoundTrip, type Coordinate } from '../../common/coordinate.js'
 
-/** Seconds that no sorting by nearness would notice. */
+/** A distance in seconds that is too small to affect sorting by proximity. */
 const unnoticed = 50e-6
 
 /**
- * Whether a coordinate differs from what was told of it by more than what measuring alone brings about: a fiftieth of
- * its distances, or 50 µs.
+ * Whether a coordinate differs from the last reported one by more than measurement noise: 2% of its magnitude, and at
+ * least 50 µs.
  */
 export function movedEnough(told: Coordinate, now: Coordinate): boolean {
   const way =

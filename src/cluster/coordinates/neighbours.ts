@@ -1,11 +1,11 @@
-/** What picks whom to measure. */
+/** A peer that can be measured. */
 interface Candidate {
   readonly id: string
 }
 
 /**
- * A few others to measure again and again, so that one bad moment does not count for much, of whom one gives way to
- * another from time to time, so that the whole cluster is seen.
+ * Selects the peers to measure. A small set is measured repeatedly so that outliers have little weight, and one is
+ * replaced periodically to cover the whole cluster.
  */
 export class Neighbours<Peer extends Candidate> {
   readonly #maxNeighbours: number
@@ -15,7 +15,7 @@ export class Neighbours<Peer extends Candidate> {
   #ids: string[] = []
   #turn = 0
 
-  /** @param lost called with each agent that has stopped being a neighbour */
+  /** @param lost called for each peer that is removed from the set */
   constructor({
     maxNeighbours,
     turnsPerChange,
@@ -33,7 +33,7 @@ export class Neighbours<Peer extends Candidate> {
     this.#lost = lost
   }
 
-  /** The next one to measure, among those there are; undefined when there are none. */
+  /** Returns the next peer to measure, or undefined if there are no candidates. */
   next(candidates: readonly Peer[]): Peer | undefined {
     const missing = new Set(this.#ids)
     const others = candidates.filter(({ id }) => !missing.delete(id))

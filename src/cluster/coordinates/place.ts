@@ -1,19 +1,16 @@
 import type { Coordinate } from '../../common/coordinate.js'
 import { isRoundTrip, moved, startPlacement } from './vivaldi.js'
 
-/**
- * How many round trips to one machine are looked at together: their median leaves out a single one that met a busy
- * moment.
- */
+/** Number of samples per peer in the median filter, which discards a single outlier. */
 const filterSize = 3
 
-/** This agent's place among others, from the round trips that it measures to them. */
+/** Estimates this agent's network coordinate from measured round-trip times. */
 export class Place {
   readonly #random: () => number
   readonly #recent = new Map<string, readonly number[]>()
   #placement = startPlacement
 
-  /** @param random from 0 to below 1 */
+  /** @param random returns a value in [0, 1) */
   constructor(random: () => number) {
     this.#random = random
   }
@@ -22,10 +19,7 @@ export class Place {
     return this.#placement.coordinate
   }
 
-  /**
-   * Takes in one measured round trip (seconds) to a machine that says it is at `other`. Invalid measurements are
-   * ignored.
-   */
+  /** Records a round-trip time in seconds to a peer whose coordinate is `other`. Ignores invalid measurements. */
   measured(peer: string, roundTrip: number, other: Coordinate): void {
     if (!isRoundTrip(roundTrip)) return
     const recent = [...(this.#recent.get(peer) ?? []), roundTrip].slice(-filterSize)
@@ -35,19 +29,19 @@ export class Place {
     this.#placement = next
   }
 
-  /** Seconds to a machine as measured recently; undefined when nothing was. */
+  /** Returns the recent median round-trip time to a peer in seconds, or undefined if there are no samples. */
   roundTripTo(peer: string): number | undefined {
     const recent = this.#recent.get(peer)
     return recent === undefined ? undefined : median(recent)
   }
 
-  /** Measures to this machine count no longer. */
+  /** Discards the samples for a peer. */
   forget(peer: string): void {
     this.#recent.delete(peer)
   }
 }
 
-/** The number in the middle; the lower one of two. Not a number where there is none. */
+/** Returns the median (the lower middle value for an even count), or NaN for an empty list. */
 export function median(numbers: readonly number[]): number {
   const sorted = [...numbers].sort((a, b) => a - b)
   return sorted[Math.floor((sorted.length - 1) / 2)] ?? Number.NaN

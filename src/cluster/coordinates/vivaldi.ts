@@ -8,38 +8,39 @@ import {
   type Coordinate,
 } from '../../common/coordinate.js'
 
-/** A machine's place and what corrects it: the newest errors of its estimates in seconds, the oldest first. */
+/**
+ * A node's coordinate and its recent estimation errors in seconds, oldest first, from which the adjustment is computed.
+ */
 export interface Placement {
   readonly coordinate: Coordinate
   readonly residues: readonly number[]
 }
 
-/** Where a machine begins. */
 export const startPlacement: Placement = { coordinate: startCoordinate, residues: [] }
 
 /**
- * How fast errors and places follow what is measured (the constants c_e and c_c of Vivaldi's paper, as Serf sets them).
+ * How quickly the error and the coordinate adapt to measurements: c_e and c_c in the Vivaldi paper, with Serf's values.
  */
 const errorGain = 0.25
 const forceGain = 0.25
-/** How many residues the adjustment is made from. */
+/** Number of residuals used to compute the adjustment. */
 const window = 20
-/** Pulls all places slowly towards the origin, so that the whole does not drift away. Seconds; larger pulls less. */
+/** Slowly pulls all coordinates toward the origin to prevent drift. In seconds; a larger value pulls less. */
 const gravity = 150
-/** Round trips above this are no measure of distance. Seconds. */
+/** Longer round trips do not reflect network distance. */
 const maxRoundTripSeconds = 10
-/** Differences below this are ignored. Seconds. */
+/** Differences below this many seconds are ignored. */
 const tiny = 1e-6
 
-/** Whether seconds can be a round trip. */
+/** Whether the value is a valid round-trip time. */
 export const isRoundTrip = (seconds: number): boolean =>
   Number.isFinite(seconds) && seconds >= 0 && seconds <= maxRoundTripSeconds
 
 /**
- * The place after one measured round trip (seconds) to a machine at `other`: it moves along the line between the two by
- * as much as the estimate was wrong, the more the less it is sure of itself. Undefined when the measure is none: not a
- * number, negative, above 10 s, or a bad coordinate.
- * @param random from 0 to below 1: the direction in which two machines at one place part
+ * Applies one round-trip measurement (in seconds) to a node at `other`. The coordinate moves along the line between the
+ * two in proportion to the estimation error and to its own uncertainty. Returns undefined for invalid input: NaN,
+ * negative, above 10 s, or a bad coordinate.
+ * @param random returns a value in [0, 1); chooses the direction if both coordinates coincide
  */
 export function moved(
   placement: Placement,
@@ -53,7 +54,7 @@ export function moved(
   const residues = [...placement.residues, measured - rawRoundTrip(pulled, other)].slice(-window)
   const adjustment = residues.reduce((sum, one) => sum + one, 0) / (2 * window)
   const coordinate = towardsOrigin({ ...pulled, adjustment }, random)
-  // Hostile peers can cause invalid numbers. Start again from the origin rather than keep them.
+  // Malicious peers can cause invalid values. Reset to the origin instead of keeping them.
   return coordinateFault(coordinate) === undefined ? { coordinate, residues } : startPlacement
 }
 
@@ -70,7 +71,9 @@ function towardsOrigin(own: Coordinate, random: () => number): Coordinate {
   return pushed(own, startCoordinate, -((distance / gravity) ** 2), random)
 }
 
-/** Moves a place by `force` seconds away from `from` (towards it when negative); its height takes its share. */
+/**
+ * Moves a coordinate `force` seconds away from `from` (toward it if negative) and adjusts its height proportionally.
+ */
 function pushed(own: Coordinate, from: Coordinate, force: number, random: () => number): Coordinate {
   const { direction, distance } = away(own.vec, from.vec, random)
   const vec = own.vec.map((one, i) => one + (direction[i] ?? 0) * force)
@@ -79,7 +82,7 @@ function pushed(own: Coordinate, from: Coordinate, force: number, random: () => 
   return { ...own, vec, height }
 }
 
-/** The direction from `b` to `a`, of length 1, any one when both are at one place; and how far they are apart. */
+/** Returns the unit vector from `b` to `a` (random if they coincide) and their distance. */
 function away(
   a: readonly number[],
   b: readonly number[],

@@ -3,28 +3,27 @@ import type { Clock } from '../../common/clock.js'
 import type { EndSignal } from '../../common/end-signal.js'
 import { acceptsEvent } from './filters.js'
 
-/** The events of a datacenter as they are fired, each once, from now on. */
+/** Delivers each event fired in the datacenter after subscription, once. */
 export interface EventFeed {
   follow(on: (event: UserEvent) => void): { close(): void }
 }
 
-/** What an agent's events are judged by. */
 export interface EventLogParts {
   readonly feed: EventFeed
   readonly node: () => string
   /** Services that run on this agent. */
   readonly services: () => Iterable<{ readonly id: string; readonly tags: readonly string[] }>
   readonly clock: Clock
-  /** Given the events of agents among themselves, whose names begin with `_`. */
+  /** Receives internal events, whose names start with `_`. */
   readonly internal?: (event: UserEvent) => void
 }
 
-/** How many events an agent remembers. */
+/** Maximum number of events that an agent retains. */
 const maxKept = 256
 
 /**
- * The events that this agent accepted, in memory: the newest 256. Those of agents among themselves are handed on and
- * never listed.
+ * Holds the latest 256 events that this agent accepted, in memory. Internal events are passed to `internal` and never
+ * listed.
  */
 export class EventLog {
   readonly #clock: Clock
@@ -45,21 +44,21 @@ export class EventLog {
     })
   }
 
-  /** Those of a name, or all, the oldest first. */
+  /** Returns the events with this name, or all for '', oldest first. */
   list(name: string): readonly UserEvent[] {
     return name === '' ? this.#events : this.#events.filter(event => event.name === name)
   }
 
   /**
-   * Where a list stands: the two halves of its last event's UUID, combined to one number of 64 bit; 1 for an empty one.
-   * Not ordered.
+   * Returns a list's index for blocking queries: the XOR of the two 64-bit halves of its last event's UUID, or 1 if it
+   * is empty. The index is not monotonic.
    */
   static index(events: readonly UserEvent[]): bigint {
     const hex = events.at(-1)?.id.replaceAll('-', '') ?? ''
     return /^[0-9a-f]{32}$/i.test(hex) ? BigInt(`0x${hex.slice(0, 16)}`) ^ BigInt(`0x${hex.slice(16)}`) : 1n
   }
 
-  /** The list once it no longer stands at `index`, or after `ms`, or when `signal` is aborted. */
+  /** Returns the list once its index differs from `index`, `ms` has elapsed or `signal` is aborted. */
   async wait(name: string, index: bigint, ms: number, signal: EndSignal): Promise<readonly UserEvent[]> {
     const until = this.#clock.monotonic() + ms
     for (;;) {

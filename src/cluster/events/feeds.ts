@@ -12,19 +12,17 @@ import type { RpcServer } from '../../rpc/index.js'
 import { delayToSlot } from '../slots.js'
 import type { EventFeed } from './event-log.js'
 
-/** The call by which a client agent gets events from a server, as soon as there are any. */
+/** The long-poll RPC that a client agent uses to get events from a server. */
 const sinceMethod = 'event/since'
 
-/**
- * Milliseconds: the duration of one long poll at a server; the retry delay after a failure, per failure and at most.
- */
+/** The long-poll duration, the retry delay added per failure, and the maximum retry delay. */
 const timingMs = { poll: 55_000, retry: 1000, maxRetry: 15_000 }
-/** How many event ids are remembered to detect repeated events. */
+/** Number of event IDs retained to detect duplicates. */
 const remembered = 2048
 
 type Reads = Pick<CatalogReads, 'loaded' | 'revision' | 'events' | 'topics' | 'wait'>
 
-/** Events on a server: those of its catalog. */
+/** The event feed of a server, read from its catalog. */
 export const catalogFeed = (catalog: Reads, clock: Clock): EventFeed => ({
   follow: on => untilClosed(closed => followCatalog(catalog, clock, on, closed)),
 })
@@ -41,7 +39,7 @@ async function followCatalog(
   }
   const topic = catalog.events.topics.all()
   for (let since = catalog.revision; !closed.aborted;) {
-    // Waits end at once on a closed catalog.
+    // Waits return immediately on a closed catalog.
     if (!(await catalog.wait(topic, since, timingMs.poll, closed))) await pause(clock, 100, closed)
     if (isAborted(closed)) return
     const events = catalog.events.since(since)
@@ -56,8 +54,8 @@ const isAborted = (signal: AbortSignal): boolean => signal.aborted
 const shownEvents = ['event'] as const
 
 /**
- * Has a server answer client agents that ask for events.
- * @param lost told of the node whose agent went away while it waited
+ * Registers the RPC that serves events to client agents.
+ * @param lost called with the node name if its agent disconnects during a long poll
  */
 export function serveEvents(
   server: RpcServer,
@@ -77,8 +75,8 @@ export function serveEvents(
     async (body, { aborted, who }) => {
       await who()
       const { since, node } = fieldsOf(body)
-      // Tell an agent that asks for the first time where to begin. Do the same if its revision is ahead of this store,
-      // which must then be a new one.
+      // On the first request, return only the revision to start from. Do the same if the agent's revision is ahead of
+      // this store, which must then be a new one.
       if (typeof since !== 'number' || !Number.isSafeInteger(since) || since > catalog.revision)
         return { revision: catalog.revision, events: [] }
       const from = revision(since)
@@ -95,9 +93,8 @@ export function serveEvents(
   )
 }
 
-/** What a client agent asks for events with. */
 export interface ServerFeedParts {
-  /** Calls a method of any server. */
+  /** Sends an RPC to any server. */
   readonly call: (
     method: string,
     body: unknown,
@@ -110,8 +107,8 @@ export interface ServerFeedParts {
 }
 
 /**
- * Events on a client agent: those of a server, asked for one question after the other. What was fired while no server
- * could be reached comes later.
+ * The event feed of a client agent, long-polled from a server. Events fired while no server was reachable are delivered
+ * later.
  */
 export const serverFeed = (parts: ServerFeedParts): EventFeed => ({
   follow: on => untilClosed(closed => followServer(parts, on, closed)),

@@ -3,15 +3,14 @@ import type { EventData } from '../../catalog/index.js'
 import { MusterError, errorMessage } from '../../common/errors.js'
 import { compileRegex } from '../../common/regex.js'
 
-/** Name, payload and filters of an event together, in bytes: events go to every agent. */
+/** Maximum combined size of an event's name, payload and filters. It is small because events go to every agent. */
 const maxEventBytes = 512
 /**
- * Work that one event may cost an agent, in {@link Regex.cost}: every ordinary expression over thousands of tags, in
- * some tens of milliseconds.
+ * Maximum filter cost of one event per agent, in {@link Regex.cost} units. Allows any ordinary expression over
+ * thousands of tags, which takes tens of milliseconds.
  */
 const maxWork = 200_000
 
-/** What is asked for when an event is fired. */
 export interface EventRequest {
   readonly name: string
   readonly payload: Buffer
@@ -20,7 +19,10 @@ export interface EventRequest {
   readonly tagFilter: string
 }
 
-/** The event to be fired. @throws MusterError EVENT_INVALID in Consul's words */
+/**
+ * Validates the request and creates the event.
+ * @throws MusterError EVENT_INVALID with Consul's messages
+ */
 export function newEvent({ name, payload, nodeFilter, serviceFilter, tagFilter }: EventRequest): EventData {
   if (name === '') throw new MusterError('EVENT_INVALID', 'Missing name', { status: 400 })
   if (tagFilter !== '' && serviceFilter === '') throw invalid('Cannot provide tag filter without service filter')
@@ -45,7 +47,7 @@ export function newEvent({ name, payload, nodeFilter, serviceFilter, tagFilter }
   return { id: randomUUID(), name, payload: payload.toString('base64'), nodeFilter, serviceFilter, tagFilter }
 }
 
-/** Whether an event is for this agent: its node matches, and one of its services does, with one of its tags. */
+/** Whether an event targets this agent: the node matches, and so does one of its services with one of its tags. */
 export function acceptsEvent(
   event: EventData,
   node: string,

@@ -2,64 +2,67 @@ import type { RecordChange } from './formation-record.js'
 import type { SurvivingServer } from './recovery-file.js'
 import type { ShownPhase } from './state.js'
 
-/** What takes its time. Each ends with one event, `failed` when it rejects. */
+/** An asynchronous action. Each completes with one event, which is `failed` if it rejects. */
 export type Job =
-  /** Finds out what there is to start from. */
+  /** Reads the persisted state. */
   | { readonly do: 'read-disk' }
-  /** Agrees with the servers that `raft/peers.json` lists who goes on alone. */
+  /** Agrees with the servers listed in `raft/peers.json` on which of them continues as the only member. */
   | { readonly do: 'recover'; readonly listed: readonly SurvivingServer[] }
-  /** Tells the others the new address. */
+  /** Notifies the other servers of the new address. */
   | { readonly do: 'announce-address' }
-  /** Starts etcd from its own data. */
+  /** Starts etcd from its existing data. */
   | { readonly do: 'resume' }
-  /** Greets the others and considers what they say. */
+  /** Handshakes with the known servers and decides whether to join or bootstrap. */
   | { readonly do: 'search' }
   | { readonly do: 'found' }
-  /** Asks a server, by its node id, for a place in its cluster, and waits for the vote. */
+  /** Requests Raft membership through the server with this node ID, and waits to become a voter. */
   | { readonly do: 'enter'; readonly through: string; readonly token: string }
   | { readonly do: 'await-vote' }
-  /** What a member does again and again. */
+  /** Runs a member's periodic upkeep. */
   | { readonly do: 'tend'; readonly since: number }
   | { readonly do: 'pause'; readonly ms: number }
   /** Stops etcd and moves its data aside. */
   | { readonly do: 'clear' }
-  /** Has itself taken out of Raft. */
+  /** Removes this server from Raft. */
   | { readonly do: 'depart' }
-  /** Has its place in Raft taken away, when it may have one: surely, or when the record says that it was entering. */
+  /** Releases any Raft membership: unconditionally, or only if the record shows that it was joining. */
   | { readonly do: 'give-back'; readonly when: 'always' | 'entering' }
   | { readonly do: 'say-farewell' }
-  /** Waits until etcd has stopped, whatever was starting it at last. */
+  /** Waits until etcd has stopped, even if a job started it again. */
   | { readonly do: 'stop-etcd' }
 
 export type JobName = Job['do']
 
-/** What is done at once, in order. Where one throws, the state stays what it was and the job that led to it failed. */
+/**
+ * A synchronous action. Steps run in order. If one throws, the state is unchanged and the preceding job counts as
+ * failed.
+ */
 export type Step =
   | { readonly do: 'record'; readonly change: RecordChange }
   | { readonly do: 'log'; readonly level: 'info' | 'warn'; readonly message: string; readonly fields?: LogFields }
-  /** A failure that is met again and again is logged now and then. */
+  /** Logs a failure, rate-limiting repeats. */
   | { readonly do: 'log-failure'; readonly phase: ShownPhase; readonly error: unknown }
-  /** Whatever fails next is news. */
+  /** Resets the rate limit so that the next failure is logged. */
   | { readonly do: 'forget-failures' }
-  /** The promises of the search are those on the disk. */
+  /** Reloads the search's bootstrap votes from the record on disk. */
   | { readonly do: 'reset-search' }
   | { readonly do: 'delete-recovery-file' }
-  /** Etcd is told where the other servers are now. */
+  /** Updates etcd with the current addresses of the other servers. */
   | { readonly do: 'tell-addresses' }
   | { readonly do: 'record-membership'; readonly cluster: string }
-  /** The store that this server kept alone is moved aside, if the cluster began with it. */
+  /** Moves the single-server store aside if the cluster was bootstrapped from it. */
   | { readonly do: 'finish-import' }
   | { readonly do: 'open-store' }
-  /** Callers that wait for the store are refused. */
+  /** Rejects callers that wait for the store. */
   | { readonly do: 'refuse-store' }
-  /** Ends what is under way, and answers no calls any more. */
+  /** Aborts the running job and stops serving RPCs. */
   | { readonly do: 'abort' }
-  /** Etcd begins to stop. */
+  /** Starts stopping etcd. */
   | { readonly do: 'begin-stop' }
-  /** Answers the caller that waits for the start, for leaving or for the end; with an error it has failed. */
+  /** Settles the pending start, leave or close call, rejecting it if `error` is set. */
   | { readonly do: 'answer'; readonly to: 'start' | 'leave' | 'close'; readonly error?: unknown }
 
-/** What follows from an event: steps, then at most one job. */
+/** An event leads to steps followed by at most one job. */
 export type Action = Step | { readonly do: 'run'; readonly job: Job }
 
 type LogFields = Readonly<Record<string, unknown>>

@@ -8,7 +8,6 @@ import type { Contacts } from './contacts.js'
 import { methods, type EnterAnswer } from '../server-messages.js'
 import { Shape } from '../../rpc/index.js'
 
-/** What a member needs to let others enter. */
 export interface AdmissionOptions {
   readonly admin: EtcdAdmin
   readonly contacts: Contacts
@@ -16,7 +15,7 @@ export interface AdmissionOptions {
   readonly log: Logger
 }
 
-/** A server that asks to enter: where its etcd will be, and the token of its attempt. */
+/** A server that requests to join, with its etcd peer URL and the token of this attempt. */
 export interface Entrant {
   readonly server: ServerInfo
   readonly peerUrl: string
@@ -24,8 +23,8 @@ export interface Entrant {
 }
 
 /**
- * Lets servers into the cluster: as learners, which count for nothing until they have caught up, and one at a time, as
- * etcd has it. Asking twice is as good as asking once: a place that was made is given again.
+ * Admits servers to the cluster one at a time, as etcd requires. They join as learners, which do not count toward the
+ * quorum until they catch up. Requests are idempotent: a repeated one returns the existing membership.
  */
 export class Admission {
   readonly #options: AdmissionOptions
@@ -36,8 +35,8 @@ export class Admission {
   }
 
   /**
-   * Whether a server that asks to enter is one that this cluster knows. It is asked back at the address where it is
-   * known, so that nobody else can pass for it.
+   * Whether a joining server is known to this cluster. Verifies the request by calling the server back at its known
+   * address, which prevents impersonation.
    */
   async isKnown(server: ServerInfo, token: string): Promise<boolean> {
     const known = this.#options.contacts.get(server.id)
@@ -53,7 +52,7 @@ export class Admission {
     }
   }
 
-  /** One request after the other. */
+  /** Processes requests serially. */
   enter(entrant: Entrant, cluster: string): Promise<EnterAnswer> {
     const turn = this.#last.then(() => this.#enter(entrant, cluster))
     this.#last = turn.catch(() => undefined)
@@ -77,14 +76,14 @@ export class Admission {
   }
 
   /**
-   * Takes out what a server, or another at its place, was before it lost its data. Returns why the entrant has to ask
-   * again.
+   * Removes the stale member that this server, or another at its address, had before losing its data. Returns why the
+   * joining server must retry.
    */
   async #clear(former: EtcdMember, { server, token }: Entrant): Promise<string> {
     const { admin, contacts, log } = this.#options
     if (former.name !== server.id && contacts.isReachable(former.name))
       return `its Raft address is still in use by server ${former.name}`
-    // The request may be outdated because the server has entered in the meantime, so ask it for its present state.
+    // The request may be outdated because the server has since joined, so check its current state.
     if (!(await this.#isEntering(server, token))) return 'it is no longer trying to join'
     await admin.remove(former.id)
     log.warn('a server returned without its data; removed its previous Raft membership', {
@@ -100,7 +99,10 @@ export class Admission {
   }
 }
 
-/** Members as the entrant's etcd has to be told of them: it knows only its own name for the place that has none yet. */
+/**
+ * Returns the member list for the joining server's etcd. Its own entry has no name yet, so it gets the server's node
+ * ID.
+ */
 const named = (
   members: readonly EtcdMember[],
   place: EtcdMember,

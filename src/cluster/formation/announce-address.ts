@@ -4,12 +4,12 @@ import { pause } from '../../common/pause.js'
 import type { MemberLife } from './member-life.js'
 import { methods } from '../server-messages.js'
 
-/** Milliseconds: how long the others are asked to note a new address before etcd starts with what it knows. */
+/** `announce` limits how long to try announcing a new address before etcd starts anyway. */
 const timingMs = { announce: 1500, call: 2000, retry: 200 }
 
 /**
- * A server starts at another address than the cluster knows it by: while the others have a quorum they can be told
- * before its etcd starts, which is then found at once. True when they know it now.
+ * Announces this server's changed address before its etcd starts, so that the others reach it immediately. Requires the
+ * others to have a quorum. Returns true on success.
  */
 export async function announceAddress({
   self,
@@ -45,7 +45,7 @@ export async function announceAddress({
   return false
 }
 
-/** Remembers the own address once Raft's list has it, which the own etcd's keeper sees to. */
+/** Persists this server's peer URL once the Raft member list has it. The etcd supervisor updates that list. */
 export function noteAddress({ process, member, record }: MemberLife): void {
   const own = member.members.find(({ id }) => id === member.status?.member)
   if (own?.peerUrls.includes(process.peerUrl) === true) record.set({ peerUrl: process.peerUrl })

@@ -7,56 +7,54 @@ import { lanAddress } from '../addresses.js'
 import type { Reachable } from './founding-promises.js'
 import { methods, maxServers, readHello, readHelloAnswer, type Hello, type HelloAnswer } from '../server-messages.js'
 
-/** What a server says of itself when it greets. */
+/** What a server reports about itself in a handshake. */
 export interface Introduction {
   readonly cluster: string | undefined
   readonly expect: number
   readonly carries: boolean
 }
 
-/** How the servers know each other. */
 export interface ContactsOptions {
   readonly self: ServerInfo
   readonly rpc: Pick<RpcClient, 'call'>
-  /** Reaches client agents as well. */
+  /** An RPC client that can also reach client agents. */
   readonly anyone: Pick<RpcClient, 'call'>
   readonly clock: Clock
   readonly log: Logger
   readonly introduction: () => Introduction
-  /** The set of known servers, or one's address, has changed. */
+  /** Called when the set of known servers or one of their addresses changes. */
   readonly onChange: () => void
 }
 
 /**
- * Milliseconds. A server counts as reachable for a while after it was heard; one that no other server reports is
- * forgotten in the end.
+ * A server counts as `reachable` for this long after the last contact, and is dropped after `forget` without contact.
  */
 const timingMs = { hello: 2000, reachable: 5000, forget: 3_600_000, ignoreForgotten: 120_000 }
-/** Former addresses tried when a server is silent at its newest. */
+/** Maximum number of alternative addresses to try if a server does not respond at its current one. */
 const maxAddresses = 4
 
 interface Contact {
   info: ServerInfo
-  /** Further addresses reported by other servers, tried in turn while the present one does not answer. */
+  /** Other reported addresses, tried in turn while the current one does not respond. */
   otherAddresses: ServerInfo[]
   expect: number
   carries: boolean
   cluster: string | undefined
-  /** Monotonic ms; undefined: never in this run. */
+  /** Time of the last contact in monotonic milliseconds, or undefined if there was none since startup. */
   heard: number | undefined
-  /** Whether it answered the last greeting. */
+  /** Whether it responded to the last handshake. */
   answering: boolean
   readonly since: number
 }
 
 /**
- * Servers of the datacenter that this one knows: greeted again and again, with what each said last. A server is known
- * by its node id; its newest address is the one that it answered from, and until it has answered, what others say.
+ * Tracks the known servers in the datacenter through periodic handshakes. Servers are identified by node ID. A server's
+ * address is the one it last responded from or, until it responds, the one that others report.
  */
 export class Contacts {
   readonly #options: ContactsOptions
   readonly #contacts = new Map<string, Contact>()
-  /** When servers were forgotten. */
+  /** When each server was forgotten. */
   readonly #forgotten = new Map<string, number>()
 
   constructor(options: ContactsOptions, known: readonly ServerInfo[]) {
@@ -64,7 +62,7 @@ export class Contacts {
     for (const info of known) if (info.id !== options.self.id) this.#contacts.set(info.id, this.#newContact(info))
   }
 
-  /** Every server known, this one first. */
+  /** Returns all known servers, this one first. */
   list(): readonly ServerInfo[] {
     return [this.#options.self, ...this.others()]
   }
@@ -77,21 +75,24 @@ export class Contacts {
     return id === this.#options.self.id ? this.#options.self : this.#contacts.get(id)?.info
   }
 
-  /** Whether it answered, or called, recently. */
+  /** Whether there was recent contact with the server, in either direction. */
   isReachable(id: string): boolean {
     if (id === this.#options.self.id) return true
     const heard = this.#contacts.get(id)?.heard
     return heard !== undefined && this.#options.clock.monotonic() - heard < timingMs.reachable
   }
 
-  /** Milliseconds since it answered last; since it has been known when it never did; undefined when it is not known. */
+  /**
+   * Returns the milliseconds since the last contact, or since the server became known if there was none. Returns
+   * undefined for an unknown server.
+   */
   silence(id: string): number | undefined {
     if (id === this.#options.self.id) return 0
     const contact = this.#contacts.get(id)
     return contact === undefined ? undefined : this.#options.clock.monotonic() - (contact.heard ?? contact.since)
   }
 
-  /** Servers that answered the last greeting. */
+  /** Returns the servers that responded to the last handshake. */
   answering(): readonly (Reachable & { readonly info: ServerInfo })[] {
     return [...this.#contacts.values()]
       .filter(({ answering }) => answering)
@@ -105,8 +106,8 @@ export class Contacts {
   }
 
   /**
-   * Forgets a server until it calls itself; what others say of it is not heard for a while, since they forget it at
-   * another moment.
+   * Forgets a server until it makes contact itself. Reports about it are ignored for a while, because other servers
+   * forget it at different times.
    */
   forget(id: string): void {
     const now = this.#options.clock.monotonic()
@@ -121,8 +122,10 @@ export class Contacts {
   }
 
   /**
-   * Answers `join/hello`. Only what a server of this cluster says is heeded, as soon as there is one; whoever else asks
-   * learns who is here. @throws MusterError CLUSTER_WRONG_DATACENTER, CLUSTER_ID_CONFLICT, CLUSTER_DIFFERENT */
+   * Handles `join/hello`. Once a cluster exists, only information from its servers is trusted; other callers just
+   * receive the server list.
+   * @throws MusterError CLUSTER_WRONG_DATACENTER, CLUSTER_ID_CONFLICT, CLUSTER_DIFFERENT
+   */
   readonly greeted = (body: unknown, isHeeded: boolean): HelloAnswer => {
     const { from, cluster, known } = readHello(body)
     const { self, introduction } = this.#options
@@ -144,12 +147,12 @@ export class Contacts {
     }
   }
 
-  /** A server that may enter is known from now on. */
+  /** Adds a server that is allowed to join. */
   welcome(server: ServerInfo): void {
     if (server.id !== this.#options.self.id) this.#hearOf(server, true)
   }
 
-  /** Greets a server by address. Rejects as the call does, or when the two do not belong together. */
+  /** Handshakes with the server at an address. Rejects if the RPC fails or the two are incompatible. */
   async hello(address: string, signal?: AbortSignal): Promise<HelloAnswer> {
     const { self, rpc } = this.#options
     const answer = await this.#introduce(rpc, address, signal)
@@ -157,7 +160,9 @@ export class Contacts {
     return answer
   }
 
-  /** Greets an agent of any kind by address. One that says it is a server is greeted as such, and has to prove it. */
+  /**
+   * Handshakes with any agent. If it claims to be a server, repeats the handshake so that it must authenticate as one.
+   */
   async greet(address: string, signal: AbortSignal): Promise<void> {
     const { self } = await this.#introduce(this.#options.anyone, address, signal)
     if (self.server) await this.hello(address, signal)
@@ -182,7 +187,7 @@ export class Contacts {
     return answer
   }
 
-  /** Greets every known server once. */
+  /** Handshakes with every known server once. */
   async round(signal: AbortSignal): Promise<void> {
     await Promise.all([...this.#contacts.values()].map(contact => this.#greet(contact, signal)))
     const now = this.#options.clock.monotonic()
@@ -203,7 +208,7 @@ export class Contacts {
           answers: self.name,
           address: lanAddress(candidate),
         })
-        // The server that answers at this address has replaced the former one, so forget that.
+        // The responding server has replaced the previous one at this address, so forget the previous one.
         if (candidates.length === 1 && self.server) {
           this.forget(id)
           return
@@ -227,7 +232,7 @@ export class Contacts {
     this.forget(contact.info.id)
   }
 
-  /** @throws MusterError when another agent and this one do not belong together */
+  /** @throws MusterError if the other agent's datacenter, node ID or cluster conflicts with this one's */
   #admit(other: AgentInfo, cluster: string | undefined): void {
     const { self, introduction } = this.#options
     if (other.datacenter !== self.datacenter) {
@@ -260,7 +265,7 @@ export class Contacts {
     }
   }
 
-  /** A server answered: its word about itself counts. */
+  /** Records a server's response, which overrides what others reported about it. */
   #heard(info: ServerInfo, { expect, carries, cluster }: HelloAnswer): void {
     const contact = this.#hearOf(info)
     if (contact === undefined) return
@@ -284,7 +289,7 @@ export class Contacts {
       this.#options.log.warn('servers disagree on bootstrap_expect', { server: info.name, its: expect, own })
   }
 
-  /** Someone else speaks of a server. */
+  /** Records a server reported by another one. */
   #learnFromOthers(info: ServerInfo): void {
     const { self, clock } = this.#options
     if (info.id === self.id || info.datacenter !== self.datacenter) return
@@ -304,7 +309,7 @@ export class Contacts {
     }
   }
 
-  /** `calling`: it calls us itself, so its address is news. */
+  /** `calling` means that the server contacted this one directly, so its address is current. */
   #hearOf(info: ServerInfo, calling = false): Contact | undefined {
     const known = this.#contacts.get(info.id)
     if (known === undefined) {

@@ -3,7 +3,7 @@ import { jobEffects } from './jobs.js'
 import type { Effects } from './runner.js'
 import { stepEffects } from './steps.js'
 
-/** How each action of the table is carried out. */
+/** Implements the actions of the state machine. */
 export function formationEffects(parts: EffectParts): Effects {
   const stop = { begun: Promise.resolve() }
   return { steps: stepEffects(parts, stop), jobs: jobEffects(parts, stop) }

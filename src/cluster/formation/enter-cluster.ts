@@ -7,15 +7,14 @@ import { methods, maxServers, readEnterAnswer } from '../server-messages.js'
 import { Shape } from '../../rpc/index.js'
 
 /**
- * Milliseconds: between two requests for a place, and how long a place, and then a vote, is waited for before looking
- * for another way.
+ * The delay between join requests, and how long to wait for membership and then for promotion before searching again.
  */
 const timingMs = { retry: 300, place: 30_000, vote: 120_000 }
 
 /**
- * Enters the cluster that a server belongs to: asks for a place, starts etcd there and waits until it votes. Resolves
- * with the cluster's id, or undefined when it came to nothing and has to begin again; what was begun stays, so that it
- * goes on where it was.
+ * Joins the cluster through one of its servers: requests Raft membership, starts etcd and waits to become a voter.
+ * Resolves with the cluster ID, or undefined if the attempt must be repeated. Progress is retained so that a retry
+ * continues from it.
  */
 export async function enterCluster(life: MemberLife, through: ServerInfo, token: string): Promise<string | undefined> {
   const { process, record, rpc, clock, log, signal, token: credentials } = life
@@ -48,7 +47,9 @@ export async function enterCluster(life: MemberLife, through: ServerInfo, token:
   return undefined
 }
 
-/** Waits until the own etcd, which has a place, votes. Undefined when that does not come. */
+/**
+ * Waits until the local etcd member is promoted to voter. Returns the cluster ID, or undefined if that does not happen.
+ */
 export async function becomeVoter(life: MemberLife): Promise<string | undefined> {
   const { process, member, record, log } = life
   member.start()
@@ -66,7 +67,7 @@ export async function becomeVoter(life: MemberLife): Promise<string | undefined>
   return cluster
 }
 
-/** Whether another server of the cluster knows a leader: the others go on without this one. */
+/** Whether another server in the cluster knows a leader, meaning that the cluster works without this one. */
 export async function othersHaveLeader(
   { contacts, rpc, log, signal }: MemberLife,
   cluster: string | undefined,

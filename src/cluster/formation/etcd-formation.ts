@@ -13,16 +13,13 @@ import { Runner } from './runner.js'
 import { clusterOf, shownPhase } from './state.js'
 import type { Formation, FormationState } from './types.js'
 
-/** Phases of a server that leaves or ends: the loss of its store may be noticed a while after that. */
+/** Phases in which a server is leaving or stopping. The loss of its store may be noticed some time later. */
 const ending: ReadonlySet<string> = new Set(['departing', 'leaving', 'left', 'closing', 'closed'])
 
-/**
- * A formation as it is opened: `started` resolves when etcd runs again, where this server was a member, and the first
- * joins are done.
- */
+/** `started` resolves once etcd is running again (if this server was a member) and the initial joins are done. */
 export type OpenedFormation = Formation & { readonly started: Promise<void> }
 
-/** A server among servers that run an etcd member each. */
+/** Cluster formation for servers that each run an etcd member. */
 export class EtcdFormation implements OpenedFormation {
   readonly store: Promise<Store>
   readonly started: Promise<void>

@@ -2,37 +2,37 @@ import type { JobName } from './action.js'
 import type { Position } from './position.js'
 import type { SurvivingServer } from './recovery-file.js'
 
-/** What a server finds when it starts. */
+/** The persisted state that a server finds at startup. */
 export interface Disk {
-  /** Whether there is the data of an etcd member. */
+  /** Whether etcd member data exists. */
   readonly hasData: boolean
-  /** The servers that `raft/peers.json` says are left; undefined without such a file. */
+  /** The surviving servers listed in `raft/peers.json`, or undefined if the file does not exist. */
   readonly listed: readonly SurvivingServer[] | undefined
-  /** The cluster that its record says it is a voter of. */
+  /** The cluster in which it is a voter, according to its record. */
   readonly cluster: string | undefined
-  /** It has enough promises to found a cluster. */
+  /** It has enough bootstrap votes to bootstrap a cluster. */
   readonly decided: boolean
-  /** The cluster knows it by another address than its present one. */
+  /** Its address differs from the one that the cluster knows. */
   readonly moved: boolean
 }
 
-/** What jobs come to. `at`: monotonic ms. */
+/** The result of a job. `at` is in monotonic milliseconds. */
 export type Outcome =
   | { readonly type: 'disk-read'; readonly disk: Disk }
-  /** It goes on after `raft/peers.json`: alone, or since there is a quorum. */
+  /** It continues after `raft/peers.json` recovery, either alone or because a quorum exists. */
   | { readonly type: 'recovered'; readonly cluster: string; readonly at: number }
-  /** Another server went on. */
+  /** Another server performed the recovery. */
   | { readonly type: 'superseded' }
   | { readonly type: 'address-announced' }
   | { readonly type: 'resumed'; readonly at: number }
-  /** It cannot go on as the member that it was. */
+  /** It cannot resume its previous membership. */
   | { readonly type: 'unusable'; readonly reason: string }
   | { readonly type: 'nothing-found' }
   | { readonly type: 'may-found' }
-  /** A server of a cluster answers. */
+  /** A server that belongs to a cluster responded. */
   | { readonly type: 'cluster-found'; readonly through: string; readonly token: string }
   | { readonly type: 'founded'; readonly cluster: string; readonly at: number }
-  /** It votes. */
+  /** It became a voter. */
   | { readonly type: 'entered'; readonly cluster: string; readonly at: number }
   | { readonly type: 'not-entered' }
   | { readonly type: 'tended'; readonly at: number }
@@ -44,7 +44,7 @@ export type Outcome =
   | { readonly type: 'etcd-stopped' }
   | { readonly type: 'failed'; readonly job: JobName; readonly error: unknown }
 
-/** What happens: jobs end or make progress; the agent tells the server to leave or to stop. */
+/** An input to the state machine: a job's outcome or progress, or a request to leave or stop. */
 export type Event =
   | Outcome
   | { readonly type: 'position-known'; readonly position: Position }

@@ -3,19 +3,28 @@ import path from 'node:path'
 import { removeFileSync, replaceFileSync } from '../../common/durable-files.js'
 import { readSmallFile } from '../../common/small-files.js'
 
-/** The data directory as far as the formation of servers uses it. Names are relative to it, with `/` between. */
+/** File access for cluster formation. Names are relative to the data directory and use `/` as the separator. */
 export interface FormationFiles {
-  /** Where a file is, for people. */
+  /** Returns a file's path, for messages. */
   path(name: string): string
-  /** Undefined when there is none. @throws when it cannot be read */
+  /**
+   * Returns undefined if the file does not exist.
+   * @throws if it cannot be read
+   */
   read(name: string): string | undefined
-  /** The whole new content is on the disk when this returns. @throws the system's error; then nothing was changed */
+  /**
+   * Replaces a file atomically and durably.
+   * @throws the system error, leaving the file unchanged
+   */
   replace(name: string, text: string): void
-  /** It is gone from the disk when this returns; one that is not there is no error. @throws the system's error */
+  /**
+   * Removes a file durably. A missing file is not an error.
+   * @throws the system error
+   */
   remove(name: string): void
 }
 
-/** The files of a directory, which is made when the first one is written. */
+/** Returns file access for a directory, which is created on the first write. */
 export function directoryFiles(directory: string): FormationFiles {
   const where = (name: string): string => path.join(directory, name)
   return {

@@ -15,21 +15,26 @@ import { RaftOperator } from './raft-operator.js'
 import { Search } from './search.js'
 import { SecureServers } from './secure-servers.js'
 
-/** What a server among servers is made of, beside the state that it is in. */
+/** The components of cluster formation, apart from its state. */
 export interface FormationParts {
   readonly group: Group
   readonly life: MemberLife
   readonly search: Search
   readonly raft: RaftOperator
   readonly duties: LeaderDuties
-  /** Tells etcd where the others are now, whatever Raft's list says, which cannot be changed without a quorum. */
+  /**
+   * Updates etcd with the other servers' current addresses. This overrides the Raft member list, which cannot change
+   * without a quorum.
+   */
   readonly tellAddresses: () => void
 }
 
-/** Milliseconds. */
 const callTimeoutMs = 2000
 
-/** `onLook` runs after each look at the own etcd. @throws MusterError CLUSTER_RECORD */
+/**
+ * `onLook` runs after each poll of the local etcd.
+ * @throws MusterError CLUSTER_RECORD
+ */
 export function makeParts(options: FormationOptions, onLook: () => void): FormationParts {
   const { process, clock } = options
   const tellAddresses = (): void => {
@@ -74,7 +79,7 @@ const makeLife = (options: FormationOptions, group: Group, member: OwnMember): M
   importDone: options.importDone,
 })
 
-/** What is done for the cluster as a whole: on the leader's server by itself, on others when an operator asks. */
+/** Builds the cluster-wide operations, which run automatically on the leader and at an operator's request elsewhere. */
 function leadership(options: FormationOptions, life: MemberLife): Pick<FormationParts, 'raft' | 'duties'> {
   const { configuration, holdTimeout, etcdAnswers = address => options.process.answersAt(address) } = options
   const { self, admin, member, contacts, rpc, clock, log } = life

@@ -5,37 +5,37 @@ import type { FoundingRecord } from './founding-promises.js'
 import { maxServers, readServer } from '../server-messages.js'
 import { Shape } from '../../rpc/index.js'
 
-/** What a server remembers about the servers of its datacenter, over restarts and crashes. */
+/** The formation state that a server persists across restarts and crashes. */
 export interface FormationFacts {
-  /** The cluster that it is, or was last, part of; undefined before and after. */
+  /** The cluster that it belongs to, or did when it last ran. Undefined before joining and after leaving. */
   readonly cluster?: string
   /** Peer URL that the cluster knows this server by. */
   readonly peerUrl?: string
   readonly founding: FoundingRecord
-  /** It has asked to enter a cluster and is no voter yet. */
+  /** It has requested to join a cluster and is not a voter yet. */
   readonly entering?: true
-  /** It was removed from a cluster that it has not entered again: it must not found another one. */
+  /** It was removed from a cluster and has not rejoined, so it must not bootstrap another. */
   readonly removed?: true
-  /** It left by itself: a later start begins afresh. */
+  /** It left voluntarily, so the next start begins from scratch. */
   readonly left?: true
   readonly known: readonly ServerInfo[]
 }
 
-/** What is to be remembered otherwise; a field given as undefined is forgotten. */
+/** A partial update. A field set to undefined is deleted. */
 export type RecordChange = { readonly [Name in keyof FormationFacts]?: FormationFacts[Name] | undefined }
 
-/** In the data directory. */
+/** Relative to the data directory. */
 const recordFile = 'servers.json'
 
-/** The cluster that a server is, or was when it ran last, a voter of. */
+/** Returns the cluster in which the server is a voter, or was when it last ran. */
 export const votedIn = ({ cluster, entering, left }: FormationFacts): string | undefined =>
   entering === true || left === true ? undefined : cluster
 
 const nothing: FormationFacts = { founding: {}, known: [] }
 
 /**
- * `<data-dir>/servers.json`. Written whole, to the disk, before {@link FormationRecord.set} returns, and only when
- * something changed: a promise must survive the power going out right after it was given.
+ * Manages `<data-dir>/servers.json`. {@link FormationRecord.set} durably rewrites the whole file before it returns, if
+ * anything changed, because a bootstrap vote must survive a power failure.
  */
 export class FormationRecord {
   readonly #files: FormationFiles
@@ -48,9 +48,7 @@ export class FormationRecord {
     this.#written = written
   }
 
-  /**
-   * @throws MusterError CLUSTER_RECORD when the file cannot be read: what was promised must not be forgotten silently
-   */
+  /** @throws MusterError CLUSTER_RECORD if the file cannot be read, since bootstrap votes must not be lost silently */
   static open(files: FormationFiles): FormationRecord {
     try {
       const text = files.read(recordFile)
@@ -66,8 +64,8 @@ export class FormationRecord {
   }
 
   /**
-   * Changes what is remembered; a field given as undefined is forgotten. @throws the system's error when it cannot be
-   * written: nothing was changed
+   * Updates the record. A field set to undefined is deleted.
+   * @throws the system error if the write fails, leaving the record unchanged
    */
   set(change: RecordChange): void {
     const merged = Object.fromEntries(

@@ -3,14 +3,13 @@ import { importSnapshot } from './import-catalog.js'
 import { startOver, watchUntil, type MemberLife } from './member-life.js'
 
 /**
- * Founds a cluster of this server alone, which the others enter. Until the record says that it is founded, no server
- * enters and no client reads, so an attempt that a crash broke off is thrown away and begun again. Resolves with the
- * cluster's id.
+ * Bootstraps a single-member cluster for the other servers to join, and resolves with its ID. No server joins and no
+ * client reads until the record marks it complete, so an attempt interrupted by a crash is discarded and repeated.
  */
 export async function foundCluster(life: MemberLife): Promise<string> {
   const { process, member, record, log, importFrom, importDone } = life
   if (process.hasData) {
-    // An etcd of a killed agent may still run. Take it over first, since only then can it be stopped.
+    // The etcd of a killed agent may still be running. Adopt it first, since only then can it be stopped.
     await process.start({ how: 'again' }).catch((error: unknown) => {
       log.debug('etcd failed to start from the interrupted bootstrap', { reason: errorMessage(error) })
     })

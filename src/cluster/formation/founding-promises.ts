@@ -1,33 +1,33 @@
 /**
- * Who founds the cluster: the rules by which servers that know each other, and of which none is part of a cluster, come
- * to exactly one founder. Pure: what happened goes in, what to do comes out.
+ * Elects exactly one bootstrap server among servers that know each other and belong to no cluster. The functions are
+ * pure: they take events and return actions.
  *
- * A server promises itself to one founder at a time and keeps the promise over restarts. A promise is made for a token;
- * only the founder can say that a token is no longer meant, and a token that was given up is never meant again. A
- * founder decides when it holds enough promises for its present token, its own among them, and never gives up a token
- * that it has decided on. So no promise can count for two foundings, whatever is lost, doubled or late.
+ * A server gives its bootstrap vote (`promise`) to one candidate at a time and persists it across restarts. A vote is
+ * for a token. Only the candidate can abandon its token, and an abandoned token is never valid again. A candidate
+ * decides once it holds enough votes for its current token, including its own, and never abandons a decided token. No
+ * vote can therefore count for two bootstraps, even if messages are lost, duplicated or delayed.
  */
 
-/** What a server must not forget. `promise.to` is a node id, its own while it gathers promises itself. */
+/** The persisted vote. `promise.to` is a node ID: the server's own while it is a candidate. */
 export interface FoundingRecord {
   readonly promise?: { readonly to: string; readonly token: string }
-  /** It holds enough promises and founds, or has founded, the cluster. */
+  /** It holds enough votes and is bootstrapping, or has bootstrapped, the cluster. */
   readonly decided?: true
 }
 
-/** What a server knows in one run. */
+/** A server's in-memory election state. */
 export interface Founding {
   readonly self: string
-  /** It has a catalog of its own that the cluster is to begin with. */
+  /** It has a single-server catalog to import into the cluster. */
   readonly carries: boolean
   readonly record: FoundingRecord
-  /** Who promised itself for the own present token. */
+  /** The servers that voted for this server's current token. */
   readonly granted: ReadonlySet<string>
 }
 
 /**
- * A server that answers at the moment. `cluster` when it is part of one; `expect` 0 when it only enters and never
- * founds.
+ * A server that currently responds. `cluster` is set if it belongs to one. `expect` is 0 if it only joins and never
+ * bootstraps.
  */
 export interface Reachable {
   readonly id: string
@@ -36,28 +36,28 @@ export interface Reachable {
   readonly cluster?: string
 }
 
-/** The surroundings at one moment. */
+/** A snapshot of the other servers. */
 export interface Surroundings {
   readonly expect: number
   readonly reachable: readonly Reachable[]
-  /** How many servers are known, this one included, reachable or not. */
+  /** Number of known servers, reachable or not, including this one. */
   readonly known: number
-  /** A token never used before. */
+  /** A fresh token. */
   readonly token: string
 }
 
-/** What to do next, after the record is on disk. */
+/** The next action, to be taken after the record is persisted. */
 export type FoundingAction =
   | { readonly do: 'ask'; readonly ids: readonly string[]; readonly token: string }
-  /** Asks the founder that this server has promised itself to whether it still means to found. */
+  /** Asks the candidate that this server voted for whether its token is still valid. */
   | { readonly do: 'verify'; readonly id: string; readonly token: string }
   | { readonly do: 'found' }
   | { readonly do: 'enter'; readonly id: string; readonly cluster: string }
 
-/** Answer to a request for a promise. */
+/** The response to a vote request. */
 export type PromiseAnswer = { readonly promised: true } | { readonly promised: false; readonly to: string }
 
-/** As a server starts from what it remembers. */
+/** Returns the initial state from the persisted record. */
 export const beginFounding = (self: string, carries: boolean, record: FoundingRecord): Founding => ({
   self,
   carries,
@@ -66,8 +66,8 @@ export const beginFounding = (self: string, carries: boolean, record: FoundingRe
 })
 
 /**
- * Whether a server comes before another as the founder: first the one that brings a catalog, then the one with the
- * lower node id.
+ * Whether one server takes precedence as the bootstrap server: first the one with a catalog to import, then the lower
+ * node ID.
  */
 const isBefore = (
   one: { readonly id: string; readonly carries: boolean },
@@ -75,12 +75,12 @@ const isBefore = (
 ): boolean => (one.carries === other.carries ? one.id < other.id : one.carries)
 
 /**
- * How many promises a founder needs, its own included: what is expected and, where more are known, more than half of
- * them.
+ * Returns the votes that a candidate needs, including its own: the greater of `expect` and a majority of the known
+ * servers.
  */
 export const promisesNeeded = (expect: number, known: number): number => Math.max(expect, Math.floor(known / 2) + 1)
 
-/** What to do as things stand; to be asked again and again. */
+/** Returns the next state and actions. Called periodically. */
 export function considerFounding(
   founding: Founding,
   around: Surroundings,
@@ -97,7 +97,7 @@ export function considerFounding(
   return gather(record.promise === undefined ? begin(founding, around.token) : founding, around)
 }
 
-/** Another server asks for a promise. The answer may be sent once the record is on disk. */
+/** Handles a vote request. The response may be sent only after the record is persisted. */
 export function askedToPromise(
   founding: Founding,
   asking: { readonly id: string; readonly carries: boolean },
@@ -116,18 +116,18 @@ export function askedToPromise(
   }
 }
 
-/** Another server has promised itself for a token. */
+/** Records another server's vote for a token. */
 export function promiseGranted(founding: Founding, by: string, token: string, around: Surroundings): Founding {
   const { self, record } = founding
   if (record.decided === true || record.promise?.to !== self || record.promise.token !== token) return founding
   return decide({ ...founding, granted: new Set([...founding.granted, by]) }, around)
 }
 
-/** Whether the founding with this token still goes on; the servers that promised themselves for it ask this. */
+/** Whether this server is still a candidate with this token. Servers that voted for it poll this. */
 export const isPromiseValid = (founding: Founding, token: string): boolean =>
   founding.record.promise?.to === founding.self && founding.record.promise.token === token
 
-/** The founder says that it no longer means the token: a promise made for it is void. */
+/** Withdraws this server's vote after the candidate has abandoned the token. */
 export function withoutPromise(founding: Founding, to: string, token: string): Founding {
   const { promise } = founding.record
   return promise?.to === to && promise.token === token && to !== founding.self
@@ -135,7 +135,7 @@ export function withoutPromise(founding: Founding, to: string, token: string): F
     : founding
 }
 
-/** Whether this server is the one to found: enough servers answer, and none of those that may found comes before it. */
+/** Whether this server should be the candidate: enough servers respond, and no eligible one takes precedence. */
 function isFounder({ self, carries }: Founding, { expect, reachable, known }: Surroundings): boolean {
   if (expect === 0 || reachable.length + 1 < promisesNeeded(expect, known)) return false
   return reachable.every(other => other.expect === 0 || isBefore({ id: self, carries }, other))

@@ -11,8 +11,7 @@ import { Shape, type CallTerms, type RpcHandler } from '../../rpc/index.js'
 import { amongServers, openCall } from '../call-terms.js'
 
 /**
- * The servers of the datacenter that know each other, whatever keeps their data: what is remembered of them, the
- * handshake, joining.
+ * Manages the known servers of the datacenter independently of the storage engine: persistence, handshakes and joining.
  */
 export class Group {
   readonly contacts: Contacts
@@ -58,7 +57,7 @@ export class Group {
     return this.#stopped.signal
   }
 
-  /** Registers a method; once the server stops it refuses. */
+  /** Registers an RPC handler that rejects requests once the server is stopping. */
   handle(method: string, terms: CallTerms, answer: RpcHandler): void {
     this.#options.server.handle(method, terms, (body, caller) => {
       if (this.signal.aborted)
@@ -76,7 +75,7 @@ export class Group {
     })
   }
 
-  /** Joins what the settings say: once, and again and again. Rejects when the former fails. */
+  /** Runs the configured joins: `startJoin` once and `retryJoin` in the background. Rejects if `startJoin` fails. */
   async joinAtStart(): Promise<void> {
     const { startJoin, retryJoin: retry, clock, log, onJoinExhausted } = this.#options
     if (retry.addresses.length > 0) {
@@ -104,7 +103,7 @@ export class Group {
       log.info('joined', { addresses: startJoin.join(', '), answered: await this.join(startJoin) })
   }
 
-  /** Tells the others that this server is gone for good. */
+  /** Notifies the other servers that this one has left permanently. */
   async farewell(): Promise<void> {
     const { client, self } = this.#options
     await Promise.allSettled(

@@ -3,14 +3,16 @@ import type { ServerHealth } from '../types.js'
 import { maxServers } from '../server-messages.js'
 import { Shape } from '../../rpc/index.js'
 
-/** The servers' health as a whole. */
 export interface ClusterHealth {
   readonly healthy: boolean
   readonly failureTolerance: number
   readonly servers: readonly ServerHealth[]
 }
 
-/** Reads the leader's answer. @throws MusterError CLUSTER_MESSAGE */
+/**
+ * Parses the leader's response.
+ * @throws MusterError CLUSTER_MESSAGE
+ */
 export function readHealth(body: unknown): ClusterHealth {
   const read = new Shape(body, 'the health of the servers')
   return {

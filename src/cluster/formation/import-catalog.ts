@@ -1,12 +1,11 @@
 import type { Snapshot, Store } from '../../store/index.js'
 
-/** Limits of one transaction while importing: well below what etcd takes. */
+/** Limits per import transaction, well below etcd's. */
 const maxPerTransaction = { writes: 100, bytes: 512 * 1024 }
 
 /**
- * Writes every entry of a snapshot into a store that holds nothing yet. Groups of keys go in one after the other: no
- * client reads the store before all of them are in, and an import that is interrupted begins again in a fresh store.
- * Resolves with the number of entries.
+ * Writes a snapshot into an empty store and resolves with the number of entries. It need not be atomic: no client reads
+ * the store until the import completes, and an interrupted import restarts in a fresh store.
  */
 export async function importSnapshot({ entries }: Snapshot, store: Store): Promise<number> {
   for (let at = 0; at < entries.length;) {

@@ -16,7 +16,7 @@ type StartJobs = Pick<Jobs, 'read-disk' | 'recover' | 'announce-address' | 'resu
 type MemberJobs = Pick<Jobs, 'search' | 'found' | 'enter' | 'await-vote' | 'tend' | 'pause' | 'clear'>
 type EndJobs = Pick<Jobs, 'depart' | 'give-back' | 'say-farewell' | 'stop-etcd'>
 
-/** How each job of the table is carried out. `stop.begun`: etcd has begun to stop. */
+/** Implements the jobs of the state machine. `stop.begun` is the pending stop of etcd. */
 export const jobEffects = (parts: EffectParts, stop: { readonly begun: Promise<void> }): Jobs => ({
   ...startJobs(parts),
   ...memberJobs(parts),

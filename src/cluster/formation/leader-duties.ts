@@ -3,7 +3,7 @@ import type { Learners } from './learners.js'
 import type { OwnMember } from './own-member.js'
 import type { SecureServers } from './secure-servers.js'
 
-/** What the leader's server does for the others, one round at a time. */
+/** Runs the leader tasks for Raft, one round at a time. */
 export class LeaderDuties {
   readonly #autopilot: Autopilot
   readonly #learners: Learners

@@ -3,27 +3,20 @@ import { errorMessage } from '../../common/errors.js'
 import type { EtcdAdmin, EtcdMember } from '../../store/index.js'
 import type { Logger } from '../../telemetry/index.js'
 
-/**
- * Milliseconds after which a place is taken away again: that of a server whose etcd never came, and that of one that
- * went silent before it was a voter.
- */
+/** Timeouts for removing a learner whose etcd never started, and one that went silent before its promotion. */
 const timingMs = { unstarted: 30_000, silent: 60_000 }
 
-/** What the leader's server does for those that enter. */
 export interface LearnersOptions {
   readonly admin: EtcdAdmin
   readonly clock: Clock
   readonly log: Logger
-  /** ms since a server was heard of, by node id. */
+  /** Returns the milliseconds since the last contact with a server, by node ID. */
   readonly silence: (id: string) => number | undefined
-  /** Whether a learner may become a voter by now. */
+  /** Whether a learner may be promoted yet. */
   readonly mayVote: (id: string) => boolean
 }
 
-/**
- * Makes voters of learners that have caught up, and removes learners that never start or that fall silent. Only the
- * leader's server does this.
- */
+/** Promotes learners that have caught up, and removes those that never start or go silent. Runs only on the leader. */
 export class Learners {
   readonly #options: LearnersOptions
   readonly #since = new Map<string, number>()

@@ -5,10 +5,9 @@ import { methods } from '../server-messages.js'
 import type { RaftOperator } from './raft-operator.js'
 
 /**
- * Takes this server's member out of Raft. Leadership goes to another server first, and that one removes this member:
- * were this one to count the votes about its own removal, it could be gone before the others know that it was decided,
- * and two servers would be one that waits for the other. Rejects with STORE_NO_LEADER without a quorum: the place in
- * Raft stays, and so must the data.
+ * Removes this server from Raft. A leader first transfers leadership and lets the new leader remove it. If it committed
+ * its own removal, it could stop before the others learn of the commit, and in a two-server cluster the other would
+ * wait forever. Rejects with STORE_NO_LEADER without a quorum; the membership then remains, and so must the data.
  */
 export async function leaveCluster(
   { self, member, contacts, rpc, log, admin }: MemberLife,
@@ -42,8 +41,8 @@ export async function leaveCluster(
 }
 
 /**
- * Gives back the place in Raft of a server that leaves before it was a member in its own eyes: in those of the others
- * it may vote already, and they would wait for it for ever. What cannot be told to any of them is logged.
+ * Releases the Raft membership of a server that leaves before it has finished joining. The others may already count it
+ * as a voter and would wait for it forever. Logs a warning if no server can be notified.
  */
 export async function giveBackPlace({
   self,

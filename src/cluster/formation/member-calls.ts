@@ -15,27 +15,27 @@ import { amongServers, openToServers } from '../call-terms.js'
 import type { ServerInfo } from '../types.js'
 import { unknownPeer } from './unknown-peer.js'
 
-/** What the calls of other servers are answered from. */
+/** Dependencies of the handlers for server-to-server RPCs. */
 export interface MemberCalls {
   readonly life: MemberLife
   readonly admission: Admission
   readonly operator: RaftOperator
-  /** The cluster that this server is a voter of. */
+  /** The cluster in which this server is a voter. */
   readonly cluster: () => string | undefined
   readonly founding: () => Founding
-  /** Keeps a changed promise on disk before it returns. */
+  /** Persists a changed bootstrap vote before it returns. */
   readonly keep: (founding: Founding) => void
   /** Reports why this server cannot join the server that would bootstrap the cluster. */
   readonly reportConflict: (error: MusterError) => void
-  /** Whether it may promise itself to anyone. */
+  /** Whether this server may cast a bootstrap vote. */
   readonly mayPromise: () => boolean
-  /** The token of the attempt to enter that is under way. */
+  /** The token of the join attempt in progress. */
   readonly entering: () => string | undefined
-  /** How far it has come, while raft/peers.json is being followed. */
+  /** This server's Raft position during `raft/peers.json` recovery. */
   readonly position: () => Position | undefined
 }
 
-/** Registers what servers ask of each other while and after they become a cluster. */
+/** Registers the RPCs that servers use during and after cluster formation. */
 export function answerServers(group: Group, calls: MemberCalls): void {
   answerFounders(group, calls)
   answerEntrants(group, calls)
@@ -114,8 +114,8 @@ function answerEntrants(group: Group, { life, admission, cluster, entering }: Me
 }
 
 /**
- * Whoever enters gets all that the catalog holds, secrets of tokens included. Servers that took part in founding, or
- * were members before, are known and need no token: they have none before access control was bootstrapped.
+ * A joining server receives the entire catalog, including token secrets. Known servers (bootstrap participants and
+ * previous members) need no token, because none exists before ACLs are bootstrapped.
  */
 export const entry: CallTerms = {
   from: 'servers',
@@ -165,7 +165,7 @@ function answerMembers(group: Group, { life, operator, cluster }: MemberCalls): 
   })
 }
 
-/** How this server stands at this moment. */
+/** Returns this server's current Raft status. */
 export async function standing({
   self,
   admin,

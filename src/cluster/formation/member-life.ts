@@ -10,7 +10,7 @@ import type { FormationFiles } from './files.js'
 import type { FormationRecord } from './formation-record.js'
 import type { OwnMember } from './own-member.js'
 
-/** What the ways into a cluster share. */
+/** Dependencies shared by bootstrapping, joining and recovery. */
 export interface MemberLife {
   readonly self: ServerInfo
   readonly files: FormationFiles
@@ -23,7 +23,7 @@ export interface MemberLife {
   readonly clock: Clock
   readonly log: Logger
   readonly signal: AbortSignal
-  /** What this server enters a cluster with that does not know it; '' for nothing. Never logged. */
+  /** The ACL token for joining a cluster that does not know this server, or ''. Never logged. */
   readonly token: () => string
   readonly newToken: () => string
   readonly openStore: () => Promise<Store>
@@ -31,7 +31,7 @@ export interface MemberLife {
   readonly importDone: (() => Promise<void>) | undefined
 }
 
-/** Looks at the own etcd until something holds; false when `signal` or `ms` ended it. */
+/** Polls the local etcd until `holds` is true. Returns false on abort or after `ms`. */
 export async function watchUntil(
   { member, clock, signal }: Pick<MemberLife, 'member' | 'clock' | 'signal'>,
   holds: () => boolean,
@@ -47,7 +47,7 @@ export async function watchUntil(
   return false
 }
 
-/** Stops the own etcd, if it runs, and moves its data aside. */
+/** Stops the local etcd, if it is running, and moves its data aside. */
 export async function startOver({ process, member }: Pick<MemberLife, 'process' | 'member'>): Promise<void> {
   member.stop()
   await process.stop()

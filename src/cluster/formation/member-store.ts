@@ -3,7 +3,7 @@ import type { Store } from '../../store/index.js'
 import type { Logger } from '../../telemetry/index.js'
 import { Deferred } from './deferred.js'
 
-/** The store on the own etcd: opened once, when this server is first a voter. */
+/** The store on the local etcd. It is opened once, when this server first becomes a voter. */
 export class MemberStore {
   readonly #store = new Deferred<Store>()
   readonly #open: () => Promise<Store>
@@ -34,7 +34,7 @@ export class MemberStore {
     )
   }
 
-  /** Rejects for the callers that wait for it. */
+  /** Rejects the callers that wait for the store. */
   refuse(): void {
     this.#store.reject(
       new MusterError('CLUSTER_CLOSED', 'the server stopped before it was part of a cluster', { status: 503 }),

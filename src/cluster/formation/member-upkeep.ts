@@ -4,10 +4,10 @@ import type { Outcome } from './event.js'
 import type { MemberLife } from './member-life.js'
 import { isReplaceable } from './resume.js'
 
-/** ms for which a silent server that is not a member is remembered. */
+/** How long a silent server that is not a member stays known. */
 const strangerTimeoutMs = 60_000
 
-/** What a member does again and again: it greets the others, and looks whether it is a member still. */
+/** Runs a member's periodic upkeep: handshakes with the other servers and checks that it is still a member. */
 export async function tend(life: MemberLife, since: number): Promise<Outcome> {
   const { contacts, member, clock, signal, process } = life
   await contacts.round(signal)
@@ -21,7 +21,7 @@ export async function tend(life: MemberLife, since: number): Promise<Outcome> {
   return { type: 'tended', at: clock.monotonic() }
 }
 
-/** Servers that are no members and have been silent for long are gone. */
+/** Forgets servers that are not members and have been silent for too long. */
 function forgetStrangers({ contacts, member }: Pick<MemberLife, 'contacts' | 'member'>): void {
   for (const { id } of contacts.others()) {
     const isMember = member.members.some(({ name }) => name === id)

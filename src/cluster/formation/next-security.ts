@@ -1,25 +1,25 @@
 import type { PeerSecurity } from '../../etcd/index.js'
 import { quorum } from './autopilot/index.js'
 
-/** How a server secures its connections with the others. */
+/** How a server secures its peer connections. */
 export interface ServerSecurity {
   readonly now: PeerSecurity
-  /** As its keys would have it. */
+  /** The target state according to its keys. */
   readonly wanted: PeerSecurity
 }
 
-/** A server of Raft as far as its connections are concerned. */
+/** A Raft server and the security state of its connections. */
 export interface SecuredServer {
   readonly id: string
   readonly voter: boolean
   readonly leader: boolean
-  /** Its etcd is in touch with the leader and has caught up. */
+  /** Its etcd is in contact with the leader and has caught up. */
   readonly healthy: boolean
-  /** Undefined while its agent does not answer. */
+  /** Undefined while its agent does not respond. */
   readonly security: ServerSecurity | undefined
 }
 
-/** What comes next: a server changes, or the leadership goes to one that is done before its server changes. */
+/** Either reconfigures a server, or transfers leadership to another server before the leader is reconfigured. */
 export type SecurityStep =
   | { readonly do: 'secure'; readonly server: string; readonly next: PeerSecurity }
   | { readonly do: 'hand-over'; readonly to: string }
@@ -27,16 +27,16 @@ export type SecurityStep =
 type Answering = SecuredServer & { readonly security: ServerSecurity }
 
 /**
- * The next step from how the servers talk to each other to how their keys would have it; undefined when there is
- * nothing to do, or when it has to wait. After each step all servers can still talk to each other:
+ * Returns the next step from the servers' current security state toward the one that their keys specify, or undefined
+ * if there is nothing to do or it must wait. All servers can still communicate after each step:
  *
- * - A server trusts a new key before anybody proves itself by it.
- * - It proves itself by another key once all trust that.
- * - It is reached encrypted once all can call it so. In clear text everybody can.
- * - It stops to trust a key when nobody proves itself by it any more.
+ * - A server trusts a new key before any server authenticates with it.
+ * - It authenticates with a new key once all servers trust that key.
+ * - It requires encryption once all servers can connect that way. Plaintext always works.
+ * - It stops trusting a key once no server authenticates with it.
  *
- * What etcd has to be started again for is done one server after the other, the leader last, and only where the others
- * have a majority without it.
+ * Changes that restart etcd are applied one server at a time, the leader last, and only if the others have a majority
+ * without it.
  */
 export function nextSecurityStep(servers: readonly SecuredServer[]): SecurityStep | undefined {
   const answering = servers.filter((server): server is Answering => server.security !== undefined)
@@ -58,7 +58,10 @@ export function nextSecurityStep(servers: readonly SecuredServer[]): SecuritySte
   return { do: 'secure', server: server.id, next }
 }
 
-/** How a server may secure its connections now. `all`: every server, where all answer. */
+/**
+ * Returns the security state that a server can safely move to. `all` is every server, or undefined if any does not
+ * respond.
+ */
 function nextSecurity(
   { id, security: { now, wanted } }: Answering,
   all: readonly Answering[] | undefined,
@@ -70,7 +73,7 @@ function nextSecurity(
   const isCallable = trusted(proves) && others?.every(other => now.trusts.includes(other.proves)) === true
   const encrypted = wanted.encrypted && (now.encrypted || isCallable)
   const trusts = [...wanted.trusts, ...now.trusts.filter(key => !wanted.trusts.includes(key))]
-  // Without a key of its own, what etcd was started with harms nobody once all talk in clear text.
+  // If the server has no key, the keys that etcd was started with are harmless once all servers use plaintext.
   const isNeeded =
     wanted.trusts.length === 0
     || others === undefined
@@ -78,12 +81,12 @@ function nextSecurity(
   return { proves, encrypted, trusts: isNeeded ? trusts : wanted.trusts }
 }
 
-/** Whether Raft goes on while a server's etcd starts again. One or two servers stand still for that moment. */
+/** Whether Raft stays available while this server's etcd restarts. A cluster of one or two servers pauses briefly. */
 function canMiss({ id, voter }: SecuredServer, servers: readonly SecuredServer[]): boolean {
   if (!voter) return true
   const voters = servers.filter(server => server.voter)
   const others = voters.filter(server => server.id !== id)
-  // One whose agent answers is on its way back, as after the step before this one.
+  // An unhealthy server whose agent responds is still restarting, for example from the previous step.
   const isSettled = others.every(({ healthy, security }) => healthy || security === undefined)
   return isSettled && others.filter(({ healthy }) => healthy).length >= Math.min(others.length, quorum(voters.length))
 }

@@ -37,13 +37,12 @@ const table: { readonly [Name in Phase]: Row<Name> } = {
   closed,
 }
 
-/** How every server begins. */
+/** The initial transition. */
 export const beginning: Transition = go({ phase: 'starting' }, run({ do: 'read-disk' }))
 
 /**
- * Where an event leads from a state. Pure: what has to be done is given back. In every phase but `left`, `halted` and
- * `closed` one job is under way, and each end of it leads to the next; while `departing` the job `depart` is under way
- * beside it.
+ * The pure transition function: returns the next state and the actions to run. In every phase except `left`, `halted`
+ * and `closed`, one job is running and its outcome starts the next. In `departing`, the `depart` job runs alongside it.
  */
 export function next(state: State, event: Event): Transition {
   // The compiler cannot relate the row of the phase to the type of the event.

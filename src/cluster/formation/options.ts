@@ -9,49 +9,48 @@ import type { MemberStatus, ServerInfo } from '../types.js'
 import type { FormationFiles } from './files.js'
 import type { RetryJoin } from '../join.js'
 
-/** Everything a server among servers is built on. */
 export interface FormationOptions {
   readonly self: ServerInfo
   readonly dataDir: string
-  /** The files in it, unless they are the system's. */
+  /** Overrides file access to the data directory. */
   readonly files?: FormationFiles
-  /** How many servers have to know each other before they found a cluster; 0: this one only enters. */
+  /** Number of servers that must know each other before they bootstrap a cluster. With 0, this server only joins. */
   readonly expect: number
   /** The etcd member of this server. */
   readonly process: EtcdProcess
   /** Opens the store over a connection to etcd. */
   readonly openStore: (connection: EtcdConnection) => Store | Promise<Store>
-  /** Joined once; when none of them answers, `started` rejects. */
+  /** Addresses to join once. `started` rejects if none responds. */
   readonly startJoin: readonly string[]
   readonly retryJoin: RetryJoin
-  /** The attempts of `retryJoin` are used up: the agent has to end with this error. */
+  /** Called when the `retryJoin` attempts are exhausted. The agent must exit with this error. */
   readonly onJoinExhausted: (error: MusterError) => void
-  /** Whether a server that left looks for its former fellows when it starts again. */
+  /** Whether a server that left contacts its previously known servers when it restarts. */
   readonly rejoinAfterLeave: boolean
-  /** What this server shows a cluster that does not know it, where access control is on; '' for nothing. */
+  /** The ACL token for joining a cluster that does not know this server, or ''. */
   readonly token?: () => string
   readonly server: Pick<RpcServer, 'handle'>
   readonly client: Pick<RpcClient, 'call'>
-  /** Reaches client agents as well, through which others can be joined; `client` unless given. */
+  /** An RPC client that can also reach client agents, to join through them. Defaults to `client`. */
   readonly anyone?: Pick<RpcClient, 'call'>
   readonly clock: Clock
   readonly log: Logger
   readonly configuration: ConfigurationStore
-  /** As membership sees a server; undefined while it does not know. */
+  /** Returns a server's membership status, or undefined if it is not known yet. */
   readonly memberStatus?: (id: string) => MemberStatus | undefined
-  /** Given when this server has kept a catalog alone until now: the founder writes it into the fresh cluster. */
+  /** Set if this server has a single-server catalog. The bootstrap server imports it into the new cluster. */
   readonly importFrom?: () => Promise<Snapshot | undefined>
   /**
-   * The catalog is in the cluster: what it came from may be moved aside. Called again after a crash; it may be gone
-   * already.
+   * Called after the import so that the source can be moved aside. Called again after a crash, when the source may
+   * already be gone.
    */
   readonly importDone?: () => Promise<void>
-  /** Whether the etcd at a Raft address `ip:port` answers; it is asked over the network unless given. */
+  /** Whether the etcd at a Raft address (`ip:port`) responds. Defaults to a network probe. */
   readonly etcdAnswers?: (address: string) => Promise<boolean>
-  /** ms that a request waits for a leader. */
+  /** How long a request waits for a leader, in milliseconds. */
   readonly holdTimeout: number
-  /** A text never used before. */
+  /** Returns a unique string. */
   readonly newToken?: () => string
-  /** IPs of a host name; the system's resolver unless given. */
+  /** Resolves a host name to IP addresses. Defaults to the system resolver. */
   readonly resolve?: (host: string) => Promise<readonly string[]>
 }

@@ -3,25 +3,21 @@ import type { EtcdAdmin, EtcdMember, EtcdStatus } from '../../store/index.js'
 import type { AgentInfo, RaftServer } from '../types.js'
 import { peerAddress, raftAddress } from '../addresses.js'
 
-/** What the view of a server's own etcd is built on. */
 export interface OwnMemberOptions {
   readonly admin: EtcdAdmin
   readonly clock: Clock
-  /** What is known of a server by its node id: its newest address and its name. */
+  /** Returns a server's name and latest address by node ID. */
   readonly known: (id: string) => AgentInfo | undefined
-  /** After each look: what is seen now. */
+  /** Called after each poll. */
   readonly onLook: () => void
 }
 
-/** Milliseconds between two looks: while something changes, and else. A change is watched for `settle`. */
+/** Poll intervals in milliseconds, during changes and otherwise. Fast polling continues for `settle` after a change. */
 const every = { changing: 250, calm: 1000, settle: 3000 }
-/** Looks after which the list of members is read although nothing seems to have changed. */
+/** The member list is read every this many polls even if nothing appears to have changed. */
 const readMembersEvery = 4
 
-/**
- * Raft as this server's own etcd sees it, looked at every second or, while something changes, every quarter of one;
- * between two looks everybody is answered from what was seen last.
- */
+/** Caches the Raft state as the local etcd sees it. Polls every second, or every 250 ms during changes. */
 export class OwnMember {
   readonly #options: OwnMemberOptions
   #timer: Timer | undefined
@@ -39,7 +35,7 @@ export class OwnMember {
     this.#options = options
   }
 
-  /** What etcd said last; undefined while it does not answer. */
+  /** The latest etcd status, or undefined while etcd does not respond. */
   get status(): EtcdStatus | undefined {
     return this.#status
   }
@@ -49,18 +45,18 @@ export class OwnMember {
   get leader(): { readonly address: string; readonly self: boolean } {
     return this.#leader
   }
-  /** Monotonic ms since when this server leads; undefined while it does not. */
+  /** When this server became leader, in monotonic milliseconds. Undefined if it is not the leader. */
   get leadingSince(): number | undefined {
     return this.#leadingSince
   }
 
-  /** Node id of the leader, '' while there is none or it has no name yet. */
+  /** The leader's node ID, or '' if there is no leader or it has no name yet. */
   get leaderNode(): string {
     const { leader } = this.#status ?? { leader: '' }
     return leader === '' ? '' : (this.#members.find(({ id }) => id === leader)?.name ?? '')
   }
 
-  /** ms since a leader was last seen, -1 never. */
+  /** Milliseconds since a leader was last seen, or -1 if never. */
   get lastContact(): number {
     if (this.#leader.address !== '') return 0
     return this.#leaderSeen === undefined ? -1 : this.#options.clock.monotonic() - this.#leaderSeen
@@ -71,7 +67,7 @@ export class OwnMember {
     return this.#members.filter(({ learner }) => !learner).map(member => this.#address(member))
   }
 
-  /** Voters and learners by name. */
+  /** Returns the voters and learners, sorted by name. */
   raftServers(): readonly RaftServer[] {
     return this.#members
       .map(member => ({
@@ -99,7 +95,7 @@ export class OwnMember {
     this.#leadingSince = undefined
   }
 
-  /** Something is about to change: looks come closer together for a while. */
+  /** Polls more often for a while because a change is expected. */
   soon(): void {
     this.#changedAt = this.#options.clock.monotonic()
     this.#timer?.cancel()
@@ -109,7 +105,7 @@ export class OwnMember {
       })
   }
 
-  /** Looks now. Resolves when done; never rejects. */
+  /** Polls immediately. Never rejects. */
   look(): Promise<void> {
     this.#looking ??= this.#look().finally(() => {
       this.#looking = undefined
@@ -177,7 +173,7 @@ export class OwnMember {
     return this.#options.clock.monotonic() - this.#changedAt < every.settle
   }
 
-  /** The newest Raft address: the server's own word, else what etcd has. */
+  /** Returns the latest Raft address: the one that the server reported, or else the one in etcd. */
   #address(member: EtcdMember): string {
     const known = member.name === '' ? undefined : this.#options.known(member.name)
     return known === undefined ? peerAddress(member.peerUrls[0] ?? '') : raftAddress(known)

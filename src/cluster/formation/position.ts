@@ -1,11 +1,11 @@
-/** How far a server that is left has come; the one that is furthest goes on alone. */
+/** A surviving server's Raft log position. The server that is furthest ahead continues as the only member. */
 export interface Position {
   readonly id: string
   readonly term: number
   readonly index: number
 }
 
-/** Whether the first has come further; of two that are equal, the one with the lower id. */
+/** Whether `one` is ahead of `other`. The lower ID wins a tie. */
 export const isFurther = (one: Position, other: Position): boolean =>
   one.term !== other.term
     ? one.term > other.term

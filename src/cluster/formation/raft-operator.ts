@@ -18,7 +18,6 @@ import type { OwnMember } from './own-member.js'
 import { readHealth, type ClusterHealth } from './health-message.js'
 import { unknownPeer } from './unknown-peer.js'
 
-/** What an operator's wishes are carried out with. */
 export interface RaftOperatorOptions {
   readonly self: string
   readonly admin: EtcdAdmin
@@ -28,13 +27,11 @@ export interface RaftOperatorOptions {
   readonly clock: Clock
   readonly autopilot: Autopilot
   readonly configuration: ConfigurationStore
-  /** ms that a request waits for a leader. */
+  /** How long a request waits for a leader, in milliseconds. */
   readonly holdTimeout: number
 }
 
-/**
- * Raft and autopilot of a cluster of servers with an etcd each. What only the leader's server can do is asked of it.
- */
+/** Implements the Raft and autopilot operator API on etcd. Leader-only operations are forwarded to the leader. */
 export class RaftOperator implements ClusterOperator {
   readonly #options: RaftOperatorOptions
 
@@ -61,7 +58,9 @@ export class RaftOperator implements ClusterOperator {
     await this.remove(peer.id)
   }
 
-  /** Takes a server's member out of Raft, leadership first when it has it. False when it is no member. */
+  /**
+   * Removes a server from Raft, transferring leadership first if it is the leader. Returns false if it is not a member.
+   */
   async remove(id: string): Promise<boolean> {
     const { member, admin } = this.#options
     await member.look()
@@ -98,7 +97,7 @@ export class RaftOperator implements ClusterOperator {
     await this.#until(() => member.leader.address !== '' && member.leaderNode !== before)
   }
 
-  /** Hands leadership over; only the leader's own etcd does so. */
+  /** Transfers leadership. Works only on the leader's etcd. */
   async moveLeader(to: string): Promise<void> {
     const { member, admin } = this.#options
     const target = member.members.find(({ name }) => name === to)
@@ -127,21 +126,24 @@ export class RaftOperator implements ClusterOperator {
       return readHealth(await this.#askLeader(methods.health, {}))
     } catch (error) {
       if (!isUnreachable(error)) throw error
-      // The leader's agent may be dead while its etcd leads. Operators look just then, so examine the servers from
-      // here.
+      // The leader's agent may be down while its etcd still leads. Operators need health most at that time, so check
+      // the servers from here.
       return autopilot.health()
     }
   }
 
-  /** Health as the leader's server answers others. @throws MusterError STORE_NO_LEADER when it does not lead */
+  /**
+   * Returns the health that the leader serves to other servers.
+   * @throws MusterError STORE_NO_LEADER if this server is not the leader
+   */
   ownHealth(): Promise<ClusterHealth> {
     if (!this.#options.member.leader.self) return Promise.reject(noLeader())
     return this.#options.autopilot.health()
   }
 
   /**
-   * Etcd's own check is off, as it would hold up forming: the voters that would be left must have a majority that
-   * answers.
+   * Requires a majority of the remaining voters to be reachable. The equivalent etcd check is disabled because it would
+   * delay cluster formation.
    */
   #requireMajority(left: readonly string[]): void {
     const { contacts, self } = this.#options
@@ -157,7 +159,7 @@ export class RaftOperator implements ClusterOperator {
     )
   }
 
-  /** A voter to lead next: the one asked for, else one that answers. */
+  /** Returns the next leader: the requested voter, or else preferably a reachable one. */
   #successor(id: string | undefined, leader: string): string {
     const { member, contacts, self } = this.#options
     const voters = member.members.filter(({ learner, name }) => !learner && name !== '')
@@ -182,7 +184,7 @@ export class RaftOperator implements ClusterOperator {
     return rpc.call(lanAddress(leader), method, body, { timeout: 10_000 })
   }
 
-  /** Waits for a leader as long as requests do. */
+  /** Waits for a leader for up to the hold timeout. */
   async #leader(): Promise<void> {
     const { member } = this.#options
     if (member.leader.address === '') await this.#until(() => member.leader.address !== '')

@@ -1,12 +1,12 @@
 import type { OwnMember } from './own-member.js'
 
-/** The servers of Raft as Consul's `info` writes them. */
+/** Formats the Raft servers as `consul info` does. */
 export const configurationText = (
   servers: readonly { readonly id: string; readonly address: string; readonly voter: boolean }[],
 ): string =>
   `[${servers.map(({ id, address, voter }) => `{Suffrage:${voter ? 'Voter' : 'Nonvoter'} ID:${id} Address:${address}}`).join(' ')}]`
 
-/** Section `raft` of `info`, with the keys that Consul has where etcd knows an answer. */
+/** Returns the `raft` section of `info`, using Consul's keys where etcd has an equivalent. */
 export function raftStats(member: OwnMember): Readonly<Record<string, string>> {
   const { status, leader, members, lastContact } = member
   if (status === undefined) return { state: 'Shutdown', num_peers: '0' }

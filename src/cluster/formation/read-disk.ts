@@ -2,7 +2,10 @@ import type { Disk } from './event.js'
 import type { MemberLife } from './member-life.js'
 import { survivors } from './recover-cluster.js'
 
-/** What a server finds when it starts. Rejects CLUSTER_RECOVERY_FILE when `raft/peers.json` cannot be followed. */
+/**
+ * Reads the persisted state at startup.
+ * @throws MusterError CLUSTER_RECOVERY_FILE if `raft/peers.json` is unusable
+ */
 export async function readDisk(life: Pick<MemberLife, 'files' | 'self' | 'process' | 'record'>): Promise<Disk> {
   const { process, record } = life
   // Let the caller register its handlers first.

@@ -9,12 +9,12 @@ import { isFurther, type Position } from './position.js'
 import { readSurvivors, type SurvivingServer } from './recovery-file.js'
 import { Shape } from '../../rpc/index.js'
 
-/** In the data directory. */
+/** Relative to the data directory. */
 const recoveryFile = 'raft/peers.json'
 
 /**
- * The servers that `raft/peers.json` says are left; undefined without such a file. @throws MusterError
- * CLUSTER_RECOVERY_FILE
+ * Returns the surviving servers listed in `raft/peers.json`, or undefined if the file does not exist.
+ * @throws MusterError CLUSTER_RECOVERY_FILE
  */
 export async function survivors({
   files,
@@ -43,15 +43,14 @@ export async function survivors({
   return listed
 }
 
-/** The file has done its work. */
 export const deleteRecoveryFile = ({ files }: Pick<MemberLife, 'files'>): void => {
   files.remove(recoveryFile)
 }
 
 /**
- * The last resort after a majority is lost. The servers that are left agree which of them has come furthest; that one
- * goes on as a cluster of its own, and the others, which are no members of it any more, enter afresh. Resolves with the
- * cluster's id where this server went on, undefined where another one did or there was no need.
+ * Recovers from the loss of a majority, as a last resort. The surviving servers agree on which has the most complete
+ * log. That one continues as a single-member cluster, and the others rejoin from scratch. Resolves with `alone` if this
+ * server continued, `superseded` if another did, or `quorum` if no recovery was needed.
  */
 export async function recover(
   life: MemberLife,
@@ -85,8 +84,8 @@ async function agree(
   await process.start({ how: 'again' })
   member.start()
   await watchUntil(life, () => member.status !== undefined)
-  // Fix the position once, so that all servers compare the same values. As in a Raft election, compare the last entry
-  // rather than the last known commit: if enough servers are left, one of their logs holds every acknowledged entry.
+  // Read the position once, so that all servers compare the same values. As in a Raft election, compare the last entry
+  // rather than the last known commit: if enough servers survive, one of their logs holds every acknowledged entry.
   const { term, index } = (await process.lastEntry()) ?? {
     term: member.status?.term ?? 0,
     index: member.status?.raftIndex ?? 0,
@@ -126,7 +125,7 @@ async function askPosition(
     const answer = new Shape(await rpc.call(address, methods.recovery, {}, { timeout: 1000, signal }), 'a position')
     return { id: answer.text('id'), term: answer.number('term'), index: answer.number('index') }
   } catch {
-    // The server is not up yet, or not recovering. Ask it again later.
+    // The server is not up yet, or not recovering. Retry later.
     return undefined
   }
 }

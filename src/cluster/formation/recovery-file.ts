@@ -3,7 +3,7 @@ import { MusterError } from '../../common/errors.js'
 import { parseHostPort } from '../../common/host-port.js'
 import { isObject } from '../../common/plain-data.js'
 
-/** A server that is left, as `raft/peers.json` names it. `id` is '' in the short form. */
+/** A server listed in `raft/peers.json`. `id` is '' in the short form. */
 export interface SurvivingServer {
   readonly id: string
   /** Raft address `ip:port`. */
@@ -11,9 +11,9 @@ export interface SurvivingServer {
 }
 
 /**
- * Reads `raft/peers.json`, the list of the servers that are left when the others are lost: `["10.0.1.8:8300"]`, or
- * objects `{"id": "<node id>", "address": "10.0.1.8:8300", "non_voter": false}`.
- * @throws MusterError CLUSTER_RECOVERY_FILE naming file, line and column
+ * Parses `raft/peers.json`, which lists the surviving servers: `["10.0.1.8:8300"]`, or objects `{"id": "<node id>",
+ * "address": "10.0.1.8:8300", "non_voter": false}`.
+ * @throws MusterError CLUSTER_RECOVERY_FILE with the file, line and column
  */
 export async function readSurvivors(file: string, text: string): Promise<readonly SurvivingServer[]> {
   // Loaded on demand, since recoveries are rare.

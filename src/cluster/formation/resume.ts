@@ -3,7 +3,7 @@ import { becomeVoter, othersHaveLeader, wasRemoved } from './enter-cluster.js'
 import type { Outcome } from './event.js'
 import type { MemberLife } from './member-life.js'
 
-/** Starts etcd as the member that it was. Rejects as etcd does when it does not start and its data is still needed. */
+/** Starts etcd as the existing member. Rejects with etcd's error if it fails to start and its data is still needed. */
 export async function resume(life: MemberLife): Promise<Outcome> {
   const { process, member, clock } = life
   try {
@@ -18,9 +18,7 @@ export async function resume(life: MemberLife): Promise<Outcome> {
   return { type: 'resumed', at: clock.monotonic() }
 }
 
-/**
- * Etcd has a place that was given before a crash: a vote is all that lacks, unless the place was taken away meanwhile.
- */
+/** Waits for the promotion of a learner that was added before a crash, unless it has since been removed. */
 export async function awaitVote(life: MemberLife): Promise<Outcome> {
   const { contacts, signal, member, clock } = life
   await contacts.round(signal)
@@ -32,7 +30,7 @@ export async function awaitVote(life: MemberLife): Promise<Outcome> {
   return { type: 'not-entered' }
 }
 
-/** Whether its data is damaged, and the others have all of it. */
+/** Whether the local data is damaged and can be replaced from the other servers. */
 export async function isReplaceable(life: MemberLife): Promise<boolean> {
   const { process, contacts, record, signal } = life
   if (!process.isDamaged) return false

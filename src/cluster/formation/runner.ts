@@ -4,13 +4,13 @@ import { beginning, next } from './next.js'
 import type { Transition } from './phases/transition.js'
 import type { State } from './state.js'
 
-/** How actions are carried out: each in its own way, so that one without a way does not compile. */
+/** The implementation of each action. The mapped types make a missing one a compile error. */
 export interface Effects {
   readonly steps: { readonly [Name in Step['do']]: (step: Extract<Step, { readonly do: Name }>) => void }
   readonly jobs: { readonly [Name in JobName]: (job: Extract<Job, { readonly do: Name }>) => Promise<Outcome> }
 }
 
-/** Carries out the actions of the transition table, and feeds their outcomes back. */
+/** Runs the actions of the state machine and feeds their outcomes back as events. */
 export class Runner {
   readonly #effects: Effects
   #state: State = beginning.state
@@ -24,12 +24,12 @@ export class Runner {
     return this.#state
   }
 
-  /** Something happened. */
+  /** Dispatches an event. */
   tell(event: Event): void {
     this.#follow(next(this.#state, event), undefined)
   }
 
-  /** `ended`: the job that led here, which has failed when a step cannot be done. */
+  /** `ended` is the job that led to this transition. It counts as failed if a step throws. */
   #follow({ state, actions }: Transition, ended: JobName | undefined): void {
     try {
       for (const action of actions) if (action.do !== 'run') this.#step(action)

@@ -14,18 +14,15 @@ import { methods } from '../server-messages.js'
 import { Repeats } from '../../telemetry/index.js'
 import { Shape } from '../../rpc/index.js'
 
-/** Rounds after which it is said again what is waited for. */
+/** Number of rounds between log messages about what the search is waiting for. */
 const explainEvery = 200
-/** Milliseconds. */
+/** In milliseconds. */
 const callTimeout = 2000
 
-/** What a search has come to: this server founds, or enters through another. */
+/** The result of a search: bootstrap a cluster, or join through another server. */
 export type Found = Extract<FoundingAction, { readonly do: 'found' | 'enter' }>
 
-/**
- * A server without a cluster looks for others, until one of them is part of one or enough of them have promised
- * themselves to a founder.
- */
+/** Searches for other servers until one of them belongs to a cluster or enough have voted for a bootstrap server. */
 export class Search {
   readonly #life: MemberLife
   readonly #expect: number
@@ -56,18 +53,18 @@ export class Search {
     this.#conflicts.tell('error', 'cannot bootstrap the cluster', message, { error: message, hint })
   }
 
-  /** Begins with what is on the disk. */
+  /** Resets the state from the persisted record. */
   begin(): void {
     this.#founding = this.#remembered()
   }
 
-  /** A changed record is on the disk when this returns. */
+  /** Updates the state, persisting a changed record before it returns. */
   keep(founding: Founding): void {
     if (founding.record !== this.#founding.record) this.#life.record.set({ founding: founding.record })
     this.#founding = founding
   }
 
-  /** Greets all and considers what they say. */
+  /** Handshakes with all known servers and decides what to do next. */
   async round(): Promise<Found | undefined> {
     const { contacts, signal, record, newToken } = this.#life
     await contacts.round(signal)

@@ -8,8 +8,8 @@ import { FormationRecord } from './formation-record.js'
 import { checkDatacenter, checkMayEnter, entry } from './member-calls.js'
 
 /**
- * Handles requests to enter the cluster on a server that runs no etcd member. The caller is told to retry once `admit`
- * has resolved, and receives its error otherwise.
+ * Handles join requests on a server that runs no etcd member. The caller is told to retry once `admit` resolves, and
+ * receives its error otherwise.
  */
 export function answerSecondServer(
   rpc: Pick<RpcServer, 'handle'>,
@@ -26,8 +26,8 @@ export function answerSecondServer(
 }
 
 /**
- * Records that this server bootstraps a cluster alone at its next start with etcd, whoever else it finds.
- * @throws the system's error when the record cannot be written
+ * Records that this server bootstraps a cluster by itself at its next start with etcd, regardless of other servers.
+ * @throws the system error if the record cannot be written
  */
 export function decideToBootstrap(dataDir: string, nodeId: string): void {
   FormationRecord.open(directoryFiles(dataDir)).set({

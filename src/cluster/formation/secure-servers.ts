@@ -5,25 +5,21 @@ import type { MemberLife } from './member-life.js'
 import { nextSecurityStep, type SecuredServer, type ServerSecurity } from './next-security.js'
 import { readServerSecurity } from './security-messages.js'
 
-/** What {@link SecureServers} works with. */
 export interface SecureServersParts {
   readonly life: Pick<MemberLife, 'self' | 'process' | 'member' | 'contacts' | 'rpc' | 'clock' | 'log' | 'signal'>
-  /** How a server stands; rejects when it does not answer. */
+  /** Fetches a server's Raft status. Rejects if the server does not respond. */
   readonly standing: (id: string) => Promise<ServerStanding>
-  /** Gives the leadership to another server. */
+  /** Transfers leadership to another server. */
   readonly moveLeader: (to: string) => Promise<void>
 }
 
-/** Milliseconds between two looks at the others, and for their answers. */
+/** The poll interval and the RPC timeout. */
 const timingMs = { look: 1000, call: 2000 }
 
-/** Entries of Raft's log by which a server may be behind and count as caught up. */
+/** Maximum number of Raft log entries that a server may lag behind and still count as caught up. */
 const maxBehind = 250
 
-/**
- * Sees to it that the servers secure their connections as their keys call for, after each change of keys, without an
- * outage. Only the leader's server does this.
- */
+/** Rolls out key changes to the servers' peer connections without an outage. Runs only on the leader. */
 export class SecureServers {
   readonly #parts: SecureServersParts
   #lookedAt = -Infinity
@@ -55,7 +51,7 @@ export class SecureServers {
     }
   }
 
-  /** Servers that have no key, and never had one, have nothing to change. */
+  /** There is nothing to change if the servers have never had a key. */
   #isOfUse(): boolean {
     const { process, member } = this.#parts.life
     const { now, wanted } = process.security

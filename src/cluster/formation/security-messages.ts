@@ -2,10 +2,13 @@ import type { PeerSecurity } from '../../etcd/index.js'
 import { Shape } from '../../rpc/index.js'
 import type { ServerSecurity } from './next-security.js'
 
-/** Most keys that a server has at a time: two while one takes the place of the other. */
+/** Upper bound for a server's keys. It normally has two during a rotation. */
 const maxKeys = 16
 
-/** How a server's connections are secured, as it answers the leader. @throws MusterError CLUSTER_MESSAGE */
+/**
+ * Parses a server's report of its peer security.
+ * @throws MusterError CLUSTER_MESSAGE
+ */
 export function readServerSecurity(body: unknown): ServerSecurity {
   const { now, wanted } = body as { readonly now?: unknown; readonly wanted?: unknown }
   return { now: readSecurity(now), wanted: readSecurity(wanted) }

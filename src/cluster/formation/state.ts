@@ -1,45 +1,45 @@
 import type { Position } from './position.js'
 
-/** Where a server stands on its way into a cluster, in it, and out of it. */
+/** A server's phase while it joins, belongs to and leaves a cluster. */
 export type State =
-  /** It reads what it finds on its disk. */
+  /** Reading the persisted state. */
   | { readonly phase: 'starting' }
-  /** It follows `raft/peers.json`; `position`: how far its own log goes, once that is known. */
+  /** Recovering from `raft/peers.json`. `position` is the end of the local log, once known. */
   | { readonly phase: 'recovering'; readonly position: Position | undefined }
-  /** It tells the others its new address, before its etcd starts. `cluster` as in `resuming`. */
+  /** Announcing a new address before etcd starts. `cluster` is as in `resuming`. */
   | { readonly phase: 'moving'; readonly cluster: string | undefined }
-  /** Its etcd starts from its own data. `cluster`: the one that it is a voter of; undefined: it has not voted yet. */
+  /** Starting etcd from existing data. `cluster` is the one it is a voter in, or undefined if it is not a voter yet. */
   | { readonly phase: 'resuming'; readonly cluster: string | undefined }
-  /** It looks for others. */
+  /** Searching for other servers. */
   | { readonly phase: 'searching' }
-  /** It founds a cluster: enough others have promised. */
+  /** Bootstrapping a cluster after receiving enough votes. */
   | { readonly phase: 'founding' }
-  /** It enters the cluster of another server. `token` stands for this attempt alone. */
+  /** Joining another server's cluster. `token` identifies this attempt. */
   | { readonly phase: 'entering'; readonly token: string }
-  /** It has had a place in Raft since before it was started, and no vote yet. */
+  /** Added to Raft before this start, and not yet promoted to voter. */
   | { readonly phase: 'awaiting-vote' }
   /**
-   * Its data is of no use any more and is moved aside. `atStart`: its start has not ended yet, which fails with this;
-   * `recovered`: this is what following `raft/peers.json` has come to.
+   * Moving unusable data aside. With `atStart`, the start is still pending and fails if this does. `recovered` means
+   * that this results from `raft/peers.json` recovery.
    */
   | { readonly phase: 'clearing'; readonly atStart: boolean; readonly recovered: boolean }
-  /** It is a voter, since `since` (monotonic ms). */
+  /** A voter since `since`, in monotonic milliseconds. */
   | { readonly phase: 'serving'; readonly cluster: string; readonly since: number }
-  /** It is a voter that asks to be taken out of Raft. */
+  /** A voter that has requested its removal from Raft. */
   | { readonly phase: 'departing'; readonly cluster: string; readonly since: number }
-  /** It leaves, step by step; `ending` until what was under way before has ended. */
+  /** Leaving. The step is `ending` until the previous job has finished. */
   | { readonly phase: 'leaving'; readonly step: 'ending' | 'giving-back' | 'saying-farewell' | 'clearing' }
   | { readonly phase: 'left' }
-  /** Its start has failed: it must not go on. */
+  /** The start failed, and the server must not continue. */
   | { readonly phase: 'halted' }
-  /** It stops, as what it was. First what was under way has to end, then etcd. */
+  /** Stopping from the state `was`. Waits for the running job, then for etcd. */
   | { readonly phase: 'closing'; readonly was: State; readonly awaits: 'job' | 'etcd' }
   | { readonly phase: 'closed'; readonly was: State }
 
 export type Phase = State['phase']
 export type StateOf<Name extends Phase> = Extract<State, { readonly phase: Name }>
 
-/** The phase as others are told of it, and as it is logged. */
+/** The phase as reported and logged. */
 export type ShownPhase = 'waiting' | 'forming' | 'entering' | 'member' | 'left'
 
 const shown = {
@@ -59,11 +59,11 @@ const shown = {
   'halted': 'waiting',
 } as const satisfies Record<Exclude<Phase, 'closing' | 'closed'>, ShownPhase>
 
-/** The state as others see it. A stopping server keeps its former state until it ends. */
+/** Returns the reported phase. A stopping server keeps its previous phase. */
 export const shownPhase = (state: State): ShownPhase =>
   state.phase === 'closing' || state.phase === 'closed' ? shownPhase(state.was) : shown[state.phase]
 
-/** The cluster that it is a voter of, undefined while it is none in its own eyes. */
+/** Returns the cluster in which this server considers itself a voter, if any. */
 export const clusterOf = (state: State): string | undefined =>
   state.phase === 'serving' || state.phase === 'departing'
     ? state.cluster

@@ -13,7 +13,7 @@ type RecordSteps = Pick<
 >
 type EndSteps = Pick<Steps, 'open-store' | 'refuse-store' | 'abort' | 'begin-stop' | 'answer'>
 
-/** How each step of the table is carried out. `stop` is told when etcd begins to stop. */
+/** Implements the steps of the state machine. Sets `stop.begun` when etcd starts stopping. */
 export const stepEffects = (parts: EffectParts, stop: { begun: Promise<void> }): Steps => ({
   ...logSteps(parts.life),
   ...recordSteps(parts),
@@ -80,7 +80,7 @@ function endSteps({ life, group, store, waiting }: EffectParts, stop: { begun: P
     'begin-stop': () => {
       member.stop()
       stop.begun = process.stop()
-      // Avoid an unhandled rejection: the job that waits for etcd's end awaits this later.
+      // Avoid an unhandled rejection: the `stop-etcd` job awaits this later.
       stop.begun.catch(() => undefined)
     },
     'answer': ({ to, error }) => {

@@ -2,7 +2,7 @@ import type { MusterError } from '../../common/errors.js'
 import type { Store } from '../../store/index.js'
 import type { ClusterOperator, ServerInfo } from '../types.js'
 
-/** Where a server stands: looking for enough others, becoming part of a cluster, or a member of one. */
+/** A server's formation status: waiting for enough servers, bootstrapping or joining, a member, or left. */
 export type FormationState =
   | {
       readonly phase: 'waiting'
@@ -15,40 +15,40 @@ export type FormationState =
   | { readonly phase: 'member'; readonly cluster: string }
   | { readonly phase: 'left' }
 
-/** A server agent among the servers of its datacenter, each of which runs an etcd member. */
+/** Cluster formation for a server in a datacenter where each server runs an etcd member. */
 export interface Formation {
   readonly state: FormationState
-  /** Whether it has been told to leave or to end, or has: its etcd ends then, and its store with that. */
+  /** Whether the server is leaving or stopping, or has done so. Its etcd and store stop with it. */
   readonly isLeaving: boolean
   /**
-   * The store, once this server is part of a cluster: at once after a restart (before there is a quorum), else when
-   * enough servers know each other.
+   * Resolves once this server belongs to a cluster: immediately after a restart, even without a quorum, and otherwise
+   * when enough servers know each other.
    */
   readonly store: Promise<Store>
-  /** Every server known, itself included, with the newest address. */
+  /** Returns all known servers, including this one, with their latest addresses. */
   servers(): readonly ServerInfo[]
-  /** Whether a known server answered recently; for members() while there is no catalog. */
+  /** Whether a known server responded recently. Used for the member list before the catalog is loaded. */
   isReachable(id: string): boolean
   /**
-   * Raft address `ip:port` of the leader, '' while there is none; and whether it is this server. Kept up to date, no
-   * waiting.
+   * The leader's Raft address (`ip:port`, or '' if there is none) and whether it is this server. Cached, so it never
+   * blocks.
    */
   readonly leader: { readonly address: string; readonly self: boolean }
   /** Raft addresses of the voters as last seen. */
   peers(): readonly string[]
   /**
-   * Resolves with how many of the addresses (`host[:port]`, hosts may resolve to several) answered. Rejects
-   * CLUSTER_JOIN_FAILED naming each failure.
+   * Resolves with the number of addresses that responded. Each is `host[:port]`, and a host may resolve to several.
+   * Rejects with CLUSTER_JOIN_FAILED, listing each failure.
    */
   join(addresses: readonly string[]): Promise<number>
-  /** Leaves the cluster for good; the others keep quorum. The data is moved aside. */
+  /** Leaves the cluster permanently and moves the data aside. The other servers keep their quorum. */
   leave(): Promise<void>
-  /** Takes another server's member out of Raft. False when it is no member. */
+  /** Removes another server from Raft. Returns false if it is not a member. */
   remove(nodeId: string): Promise<boolean>
   readonly operator: ClusterOperator
-  /** Facts for `info`, section raft. */
+  /** Returns the `raft` section of `info`. */
   stats(): Promise<Readonly<Record<string, string>>>
-  /** Bytes of the own etcd's database; undefined while it does not answer. */
+  /** Size of the local etcd database in bytes, or undefined while etcd does not respond. */
   readonly size: number | undefined
   close(): Promise<void>
 }

@@ -2,16 +2,19 @@ import type { RpcServer } from '../../rpc/index.js'
 import type { Keyring } from '../../tls/index.js'
 import { keyringMethods, keyringTerms, readChange, type HeldKeys, type KeyChange } from './keyring-messages.js'
 
-/** The keys of an agent as they are told to a server. */
+/** Returns an agent's keys as they are reported to a server. */
 export const heldKeys = ({ keys }: Keyring): HeldKeys => keys.map(({ id, text }) => ({ id, text }))
 
-/** Changes the keys of this agent. @throws MusterError that says why it cannot be done */
+/**
+ * Applies a change to this agent's keyring.
+ * @throws MusterError with the reason if it cannot
+ */
 export function changeKeyring(keyring: Keyring, change: KeyChange): void {
   if (change.change === 'install') keyring.install(change.key)
   else keyring[change.change](change.id)
 }
 
-/** Lets servers see and change the keys of this agent. */
+/** Registers the RPCs that let servers list and change this agent's keys. */
 export function answerKeyring(server: Pick<RpcServer, 'handle'>, keyring: Keyring): void {
   server.handle(keyringMethods.list, keyringTerms, () => Promise.resolve({ keys: heldKeys(keyring) }))
   server.handle(keyringMethods.change, keyringTerms, body => {
@@ -21,8 +24,8 @@ export function answerKeyring(server: Pick<RpcServer, 'handle'>, keyring: Keyrin
 }
 
 /**
- * The same of an agent that has no keys, and is given its certificates by servers.
- * @param changed called when others have changed theirs
+ * Registers the keyring RPCs for an agent that has no keys and gets its certificates from servers.
+ * @param changed called when the other agents change their keys
  */
 export function answerWithoutKeys(server: Pick<RpcServer, 'handle'>, changed: () => void): void {
   server.handle(keyringMethods.list, keyringTerms, () => Promise.resolve({ keys: [] }))

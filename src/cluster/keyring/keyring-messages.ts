@@ -2,8 +2,8 @@ import { MusterError } from '../../common/errors.js'
 import { Shape, type CallTerms } from '../../rpc/index.js'
 
 /**
- * `list`: an agent says which keys it has. `change`: it changes them. `datacenter`: a server has all agents of its
- * datacenter do one of the two.
+ * `list` returns an agent's keys, and `change` changes them. `datacenter` makes a server run either on all agents in
+ * its datacenter.
  */
 export const keyringMethods = {
   list: 'keyring/list',
@@ -11,7 +11,9 @@ export const keyringMethods = {
   datacenter: 'keyring/datacenter',
 } as const
 
-/** Whoever has proved to be a server has the keys of servers already: with them it could do all that tokens may. */
+/**
+ * No token is needed: an authenticated server already has the server keys, which allow everything that a token could.
+ */
 export const keyringTerms = {
   from: 'proven servers',
   needs: 'nothing',
@@ -19,25 +21,25 @@ export const keyringTerms = {
   bodyLimit: 4096,
 } as const satisfies CallTerms
 
-/** What is to be done with a key. `id`: see EncryptionKey; `key`: as `encrypt` has it. */
+/** A keyring operation. `id` is an EncryptionKey ID, and `key` is in the format of `encrypt`. */
 export type KeyChange =
   { readonly change: 'install'; readonly key: string } | { readonly change: 'use' | 'remove'; readonly id: string }
 
-/** The keys of an agent, the one in use first. */
+/** An agent's keys, with the primary key first. */
 export type HeldKeys = readonly { readonly id: string; readonly text: string }[]
 
-/** What one agent said, or why it did not do what was asked. */
+/** One agent's keys, or its error. */
 export type AgentAnswer = { readonly name: string; readonly server: boolean } & (
   { readonly keys: HeldKeys } | { readonly error: string }
 )
 
-/** What the agents of a datacenter said. */
+/** The responses of all agents in a datacenter. */
 export interface DatacenterAnswer {
   readonly datacenter: string
   readonly agents: readonly AgentAnswer[]
 }
 
-/** More than an agent keeps, and more than a datacenter has. */
+/** Message limits, above any real number of keys or agents. */
 const max = { keys: 64, agents: 100_000 }
 
 /** @throws MusterError CLUSTER_MESSAGE */

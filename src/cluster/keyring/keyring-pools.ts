@@ -2,12 +2,15 @@ import { MusterError } from '../../common/errors.js'
 import { keyringRefusal } from '../../tls/index.js'
 import type { AgentAnswer, DatacenterAnswer, HeldKeys, KeyChange } from './keyring-messages.js'
 
-/** What Consul shows of the keys of one pool: all agents of a datacenter, or the servers of all of them. */
+/**
+ * The keys of one pool, as Consul reports them. A pool is all agents in a datacenter, or the servers of all
+ * datacenters.
+ */
 export interface KeyringPool {
-  /** Whether it is the pool of servers. */
+  /** Whether this is the WAN pool of servers. */
   readonly wan: boolean
   readonly datacenter: string
-  /** How many have a key, and how many use it, by the keys as `encrypt` has them. */
+  /** Number of agents that have each key, and that use it as the primary key. Keys are in the format of `encrypt`. */
   readonly keys: Readonly<Record<string, number>>
   readonly primaryKeys: Readonly<Record<string, number>>
   readonly agents: number
@@ -19,7 +22,7 @@ interface Pool {
   readonly agents: readonly AgentAnswer[]
 }
 
-/** The pools of datacenters, the own one first. The pool of servers comes before them, unless only one is wanted. */
+/** Returns the WAN pool, unless `localOnly`, followed by the datacenter pools with the local one first. */
 export function poolsOf(answers: readonly DatacenterAnswer[], localOnly: boolean): readonly Pool[] {
   const local = answers.map(answer => ({ wan: false, ...answer }))
   if (localOnly) return local
@@ -29,7 +32,7 @@ export function poolsOf(answers: readonly DatacenterAnswer[], localOnly: boolean
   return [{ wan: true, datacenter: answers[0]?.datacenter ?? '', agents }, ...local]
 }
 
-/** Who has which key. Agents that did not answer count among all, and have none. */
+/** Counts the agents that have each key. Agents that did not respond count toward the total only. */
 export function shownPools(pools: readonly Pool[]): readonly KeyringPool[] {
   const texts = textsOf(pools.flatMap(({ agents }) => agents.flatMap(heldBy)))
   const counted = (keys: HeldKeys): Readonly<Record<string, number>> => {
@@ -50,7 +53,7 @@ export function shownPools(pools: readonly Pool[]): readonly KeyringPool[] {
 }
 
 /**
- * Refuses where an agent could not make a change. Agents that do not answer are no reason: they may be away for good.
+ * Throws if any agent would reject the change. Ignores agents that did not respond, since they may be gone permanently.
  * @throws MusterError KEYRING_FAILED
  */
 export function assertPossible(
@@ -70,7 +73,7 @@ export function assertPossible(
 }
 
 /**
- * Refuses where an agent did not do what was asked, in the words that Consul has for that.
+ * Throws if any agent reported a failure, using Consul's wording.
  * @throws MusterError KEYRING_FAILED
  */
 export function assertDone(answers: readonly DatacenterAnswer[]): void {
@@ -83,7 +86,7 @@ export function assertDone(answers: readonly DatacenterAnswer[]): void {
   if (faults.length > 0) throw keyringFailed(faults)
 }
 
-/** What Consul answers when something went wrong in several places. */
+/** Combines several failures in Consul's multi-error format. */
 export const keyringFailed = (faults: readonly string[]): MusterError =>
   new MusterError(
     'KEYRING_FAILED',
@@ -93,7 +96,7 @@ export const keyringFailed = (faults: readonly string[]): MusterError =>
 
 const heldBy = (agent: AgentAnswer): HeldKeys => ('keys' in agent ? agent.keys : [])
 
-/** Keys by their ids. Client agents may have join keys, which are shown as the keys that these were made from. */
+/** Maps key IDs to keys. A client agent's join key is shown as the key that it was derived from. */
 function textsOf(keys: HeldKeys): ReadonlyMap<string, string> {
   const texts = new Map<string, string>()
   for (const { id, text } of keys) if (!texts.has(id) || !text.startsWith('join')) texts.set(id, text)

@@ -21,41 +21,39 @@ import {
 import { assertDone, assertPossible, keyringFailed, poolsOf, shownPools, type KeyringPool } from './keyring-pools.js'
 import { raftIsWithout } from './raft-keys.js'
 
-/** What {@link Keyrings} works with. */
 export interface KeyringsParts {
-  /** Of this server. */
+  /** This server's keyring. */
   readonly keyring: Keyring
-  /** Whether calls are encrypted. */
+  /** Whether outgoing RPCs are encrypted. */
   readonly verifyOutgoing: boolean
   readonly self: () => ServerInfo
-  /** The agents of the datacenter, this server among them. */
+  /** The agents in the datacenter, including this server. */
   readonly members: () => readonly Member[]
-  /** The servers of the datacenter, as they wrote themselves down. */
+  /** The servers in the datacenter, as they registered themselves. */
   readonly servers: () => readonly ServerInfo[]
   readonly wan: Pick<Wan, 'datacenters' | 'servers'>
   readonly server: Pick<RpcServer, 'handle'>
-  /** Reaches servers of this datacenter alone. */
+  /** Reaches only servers in this datacenter. */
   readonly client: Pick<RpcClient, 'call'>
-  /** Reaches servers of the others alone. */
+  /** Reaches only servers in other datacenters. */
   readonly remote: Pick<RpcClient, 'call'>
   readonly anyone: Pick<RpcClient, 'call'>
   readonly clock: Clock
 }
 
 /**
- * Agents that are asked at once; ms that one has to answer, and that a datacenter has, whose servers may have to start
- * their etcds again first.
+ * The number of agents queried concurrently, and the timeouts in milliseconds for an agent and for a datacenter, whose
+ * servers may first have to restart etcd.
  */
 const max = { atOnce: 64, agent: 5000, datacenter: 240_000 }
 
-/** How an operator sees and changes the keys of all agents. */
 export type KeyringOperator = Pick<Keyrings, 'list' | 'change'>
 
-/** The keys of all agents, which any server can tell and change. */
+/** Lists and changes the keys of all agents. Works on any server. */
 export class Keyrings {
   readonly #parts: KeyringsParts
 
-  /** Answers servers of other datacenters from now on. */
+  /** Registers the RPC handler for servers in other datacenters. */
   constructor(parts: KeyringsParts) {
     this.#parts = parts
     parts.server.handle(keyringMethods.datacenter, { ...keyringTerms, wan: true }, body =>
@@ -63,17 +61,20 @@ export class Keyrings {
     )
   }
 
-  /** Who has which key. `localOnly`: in this datacenter alone. @throws MusterError KEYRING_CLEAR */
+  /**
+   * Lists the keys by pool. `localOnly` limits it to this datacenter.
+   * @throws MusterError KEYRING_CLEAR
+   */
   async list(localOnly: boolean): Promise<readonly KeyringPool[]> {
     this.#assertEncrypted()
     return shownPools(poolsOf(await this.#ask(undefined, localOnly), localOnly))
   }
 
   /**
-   * Has all agents of all datacenters change their keys. Nothing is changed where an agent says beforehand that it
-   * could not: when the others went on without it, it would be cut off.
-   * @param text the key as `encrypt` has it
-   * @throws MusterError KEYRING_CLEAR, and KEYRING_FAILED naming the agents that did not
+   * Changes the keys of all agents in all datacenters. Changes nothing if a preliminary check shows that an agent would
+   * reject it, since that agent would be cut off.
+   * @param text the key in the format of `encrypt`
+   * @throws MusterError KEYRING_CLEAR; KEYRING_FAILED naming the agents that failed
    */
   async change(kind: KeyChange['change'], text: string): Promise<void> {
     this.#assertEncrypted()
@@ -94,7 +95,7 @@ export class Keyrings {
     }
   }
 
-  /** Keys are secrets. */
+  /** Keys are secrets and must not be sent in plaintext. */
   #assertEncrypted(): void {
     if (this.#parts.verifyOutgoing) return
     throw new MusterError('KEYRING_CLEAR', 'keys would be sent in plaintext: encrypt_verify_outgoing is false', {
@@ -138,7 +139,7 @@ export class Keyrings {
     const agents = await queue.addAll(
       this.#living().map(member => () => this.#agent(member, ids.has(member.id), change)),
     )
-    // Who gets certificates from servers has no keys, and none to change.
+    // Omit agents that get their certificates from servers, since they have no keys.
     return { datacenter, agents: agents.filter(one => 'error' in one || one.keys.length > 0) }
   }
 
@@ -163,7 +164,7 @@ export class Keyrings {
         return { name, server, keys: heldKeys(keyring) }
       }
       const method = change === undefined ? keyringMethods.list : keyringMethods.change
-      // Only who has proved to be a server is given what makes servers.
+      // Only authenticated servers receive the full key. Client agents get the join key.
       const answer = await (server ? client : anyone).call(
         hostPort(address, port),
         method,

@@ -8,20 +8,20 @@ import { methods } from '../server-messages.js'
 import type { ServerInfo } from '../types.js'
 
 interface RaftKeysParts {
-  /** Those that are alive. */
+  /** Only the live servers. */
   readonly servers: () => readonly ServerInfo[]
   readonly client: Pick<RpcClient, 'call'>
   readonly clock: Clock
 }
 
-/** Milliseconds: how long servers may take to start their etcds again, one after the other, and between two looks. */
+/** The time allowed for a rolling restart of etcd on all servers, the poll interval, and the RPC timeout. */
 const timingMs = { change: 180_000, look: 500, call: 5000 }
 
 /**
- * Waits until no etcd of the datacenter proves itself by a key. A server that lost the key before that could not prove
- * itself to the others any more.
- * @param id see EncryptionKey
- * @throws MusterError KEYRING_RAFT where that takes too long
+ * Waits until no etcd in the datacenter authenticates with a key. A server that lost the key sooner could not
+ * authenticate to the others.
+ * @param id an EncryptionKey ID
+ * @throws MusterError KEYRING_RAFT on timeout
  */
 export async function raftIsWithout(id: string, parts: RaftKeysParts): Promise<void> {
   const { clock } = parts
@@ -38,7 +38,7 @@ async function isWithout(key: string, { servers, client }: RaftKeysParts): Promi
     servers().map(server =>
       client.call(lanAddress(server), methods.security, {}, { timeout: timingMs.call }).then(
         answer => readServerSecurity(answer).now.proves,
-        // Servers without an etcd have no such call.
+        // Servers without etcd do not have this RPC.
         (error: unknown) => (error instanceof MusterError && error.code === 'CLUSTER_UNKNOWN_METHOD' ? '' : key),
       ),
     ),

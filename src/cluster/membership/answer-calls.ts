@@ -12,24 +12,23 @@ import { readForceLeave, readHeartbeat, readId } from './membership-messages.js'
 import { notSteward } from './renewals.js'
 import { memberMethods, type HeartbeatAnswer, type MemberList } from './types.js'
 
-/** What a server's membership answers calls with. */
 export interface CallParts {
   readonly membership: Pick<Membership, 'servers' | 'leader' | 'peers' | 'datacenters' | 'forceLeave'>
-  /** What client agents are told, who keep it until the members change. */
+  /** The member list for client agents, which cache it until the members change. */
   readonly members: () => readonly Member[]
   readonly heartbeats: Heartbeats
   readonly catalog: Catalog
   readonly isSteward: () => boolean
-  /** Whether this server has left the cluster, though it still answers for a while. */
+  /** Whether this server has left the cluster. It keeps serving RPCs for a while afterward. */
   readonly hasLeft: () => boolean
   readonly self: () => ServerInfo
   readonly leave: (id: string) => Promise<void>
-  /** Whether `join/hello` is answered here; else another part does. */
+  /** Whether to handle `join/hello` here. Otherwise cluster formation handles it. */
   readonly hello: boolean
   readonly log: Logger
 }
 
-/** Each is about a member, whose node the caller has to have the right to write. */
+/** For RPCs about a member. The caller needs write permission on the member's node. */
 const aboutMember: CallTerms = {
   from: 'agents',
   needs: { decidedInside: 'the right is that on the node of the member, which the message names by id' },
@@ -43,14 +42,15 @@ const byOperators: CallTerms = {
   shows: 'nothing secret',
 }
 
-/** Registers what other agents may ask of a server's membership. */
+/** Registers a server's membership RPCs. */
 export function answerCalls(
   server: RpcServer,
   { membership, members, heartbeats, catalog, isSteward, hasLeft, self, leave, hello, log }: CallParts,
 ): void {
   const revision = (): number => catalog.members.topics.all().index
   const nodeOf = (id: string): string => catalog.members.get(id)?.info.name ?? ''
-  // What it knows of members is out of date, and what it is told gets to nobody: the caller has to ask another server.
+  // After leaving, this server's member list is stale and its updates reach nobody, so the caller must use another
+  // server.
   const mustBePresent = (): void => {
     if (hasLeft()) throw new MusterError('CLUSTER_UNREACHABLE', 'this server has left the cluster', { status: 503 })
   }
@@ -59,7 +59,7 @@ export function answerCalls(
     const beat = readHeartbeat(body, self().datacenter)
     const { id, name } = beat.info
     const caller = await who()
-    // A member that comes under another name takes the place of what it was.
+    // A renamed member replaces its previous node, so the caller needs permission on both names.
     for (const node of new Set([name, nodeOf(id) || name])) checkMay(caller, 'node', 'write', node)
     const ttl = await heartbeats.beat(beat)
     return {

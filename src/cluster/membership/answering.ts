@@ -4,10 +4,10 @@ import { methods } from '../server-messages.js'
 import type { AgentInfo } from '../types.js'
 import type { MembershipOptions } from './types.js'
 
-/** Milliseconds that an agent has to answer a greeting. */
+/** Handshake timeout in milliseconds. */
 const within = 2500
 
-/** Asks agents whether they are there: any answer says so, a refusal too. */
+/** Returns a function that probes whether an agent is alive. Any response counts, including an error. */
 export const answering =
   (calls: MembershipOptions['calls']) =>
   async (agent: AgentInfo): Promise<boolean> => {

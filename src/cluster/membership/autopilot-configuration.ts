@@ -2,7 +2,7 @@ import { foundAutopilot, setAutopilot, type Catalog } from '../../catalog/index.
 import type { ConfigurationStore } from '../formation/autopilot/index.js'
 import type { AutopilotConfiguration } from '../types.js'
 
-/** Autopilot's configuration as the catalog keeps it. `initial` is what the settings say. */
+/** Stores the autopilot configuration in the catalog. `initial` comes from the settings. */
 export const catalogConfiguration = (catalog: Catalog, initial: AutopilotConfiguration): ConfigurationStore => ({
   initial,
   read: async () => {

@@ -7,8 +7,8 @@ import { untilClosed } from '../../common/until-closed.js'
 import type { Member, Membership, MemberStatus } from '../types.js'
 
 /**
- * What has become of one member, as this agent sees it. `unknown`: it was not listed before; `forgotten`: it is not
- * listed any more.
+ * A change in a member's status, as this agent sees it. `unknown` means that it was not listed before, and `forgotten`
+ * that it was removed from the list.
  */
 export interface MemberChange {
   readonly node: string
@@ -20,8 +20,7 @@ export interface MemberChange {
 }
 
 /**
- * The leader of the servers, by Raft address; '' for none. `node` is the name of the new leader, or of the old one
- * where there is no new one.
+ * A leader change, by Raft address ('' for none). `node` names the new leader, or the old one if there is no new one.
  */
 export interface LeaderChange {
   readonly node: string
@@ -30,17 +29,20 @@ export interface LeaderChange {
   readonly reason: string
 }
 
-/** Milliseconds: how often the leader is looked at. */
+/** Leader poll interval in milliseconds. */
 const interval = 1000
 /**
- * Milliseconds for which changes of members are gathered: in a large cluster longer, since each look compares the lists
- * of all of them.
+ * Debounce time for member changes, in milliseconds. It grows with the cluster because each poll compares the full
+ * member lists.
  */
 const gather = { min: 100, perMember: 0.5, max: 1000 } as const
-/** Lines of one look; a count stands for the rest. An agent that joins thousands learns of all of them at once. */
+/**
+ * Maximum log lines per poll; the rest are only counted. An agent that joins a large cluster sees thousands of changes
+ * at once.
+ */
 const maxLines = 50
 
-/** The differences between two lists of members, in the order of the newer one. */
+/** Returns the differences between two member lists, in the order of the newer one. */
 export function memberChanges(before: readonly Member[], after: readonly Member[]): readonly MemberChange[] {
   if (before === after) return []
   const known = new Map(before.map(member => [member.id, member]))
@@ -80,7 +82,7 @@ function reasonOf(old: MemberChange['old'], now: MemberChange['new']): string {
   }
 }
 
-/** What has become of the leader; undefined when it is the same. `members`: where its name is looked for. */
+/** Describes a leader change, or returns undefined if there is none. `members` is used to look up the name. */
 export function leaderChange(old: string, now: string, members: readonly Member[]): LeaderChange | undefined {
   if (old === now) return undefined
   const nameOf = (raft: string): string =>
@@ -96,7 +98,7 @@ export function leaderChange(old: string, now: string, members: readonly Member[
 }
 
 interface ChangeLogParts {
-  /** The node id of this agent. */
+  /** This agent's node ID. */
   readonly self: string
   readonly membership: Pick<Membership, 'members' | 'leader'>
   readonly catalog: Pick<Catalog, 'loaded' | 'members' | 'wait'>
@@ -104,7 +106,7 @@ interface ChangeLogParts {
   readonly log: Logger
 }
 
-/** Logs each change of a member's status, and of the leader, that this agent sees from now on: one line each. */
+/** Logs one line for each change of a member's status or of the leader that this agent sees. */
 export const logChanges = (parts: ChangeLogParts): { close(): void } => untilClosed(closed => run(parts, closed))
 
 async function run({ self, membership, catalog, clock, log }: ChangeLogParts, signal: AbortSignal): Promise<void> {
@@ -115,13 +117,13 @@ async function run({ self, membership, catalog, clock, log }: ChangeLogParts, si
     const at = topic.index
     const [nextMembers, nextLeader] = [membership.members(), membership.leader()]
     tellMembers(memberChanges(members, nextMembers), log)
-    // Who has left knows no leader, and all is well.
+    // An agent that has left knows no leader, which is not worth a warning.
     if (nextMembers.find(({ id }) => id === self)?.status === 'left') return
     tellLeader(leaderChange(leader, nextLeader, nextMembers), log)
     members = nextMembers
     leader = nextLeader
     if (catalog.loaded) await catalog.wait(topic, at, interval, signal)
-    // Pause as well, since waits end at once on a closed catalog.
+    // Also pause, because waits return immediately on a closed catalog.
     await pause(clock, catalog.loaded ? gathering(members.length) : interval, signal)
   }
 }

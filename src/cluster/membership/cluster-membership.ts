@@ -31,8 +31,7 @@ import { Steward } from './steward.js'
 import type { MembershipOptions } from './types.js'
 
 /**
- * Membership of a server, whatever its store: the members are those of the catalog, each alive as long as a lease of
- * its own.
+ * A server's membership, for any store. The members are those in the catalog, and each is alive as long as its lease.
  */
 export class ClusterMembership implements Membership {
   readonly operator: ClusterOperator
@@ -43,7 +42,7 @@ export class ClusterMembership implements Membership {
   readonly #heartbeats: Heartbeats
   readonly #own: OwnHeartbeat
   readonly #refuted: RefutedLeaves
-  /** Since when heartbeats are taken, in monotonic ms. */
+  /** When this server started accepting heartbeats, in monotonic milliseconds. */
   #began = 0
   #status: Extract<MemberStatus, 'alive' | 'leaving' | 'left'> = 'alive'
   #listed: { readonly at: unknown; readonly status: MemberStatus; readonly members: readonly Member[] } | undefined
@@ -104,12 +103,12 @@ export class ClusterMembership implements Membership {
     if (options.calls !== undefined) this.#answer(options.calls.server)
   }
 
-  /** Whether this server does the work of which there is one in the cluster. */
+  /** Whether this server is the leader, which runs the leader tasks. */
   get isSteward(): boolean {
     return this.#steward.active
   }
 
-  /** The connection on which the agent of a node waited here for events has ended: it may have failed. */
+  /** Reports that a node's agent dropped its event long poll to this server, so it may have failed. */
   connectionLost(node: string): void {
     this.#heartbeats.connectionLost(node)
   }
@@ -185,10 +184,10 @@ export class ClusterMembership implements Membership {
       })
     }
     const { info, state } = record
-    // A living member would refute a forced leave, so do nothing.
+    // A live member would refute a forced leave, so do nothing.
     if (info.id === self().id || state === 'leaving') return
     if (state === 'alive') {
-      // Keep the status of servers, since other datacenters choose servers by it.
+      // Do not change a server's status, since other datacenters use it to choose servers.
       if (!info.server) this.#refuted.add(info.id)
       return
     }
@@ -269,7 +268,7 @@ export class ClusterMembership implements Membership {
     await this.#catalog.execute(memberLeft(id, forgetAfter))
   }
 
-  /** This server counts as alive, whatever the catalog says of it, because it answers this request. */
+  /** This server counts as alive regardless of the catalog, because it is serving this request. */
   #list(records: readonly MemberRecord[]): readonly Member[] {
     const self = this.#heartbeat()
     const shown = records.filter(
@@ -283,14 +282,14 @@ export class ClusterMembership implements Membership {
     ].sort(byName)
   }
 
-  /** How a server of this datacenter is, without making a list of all members; `alive` where it is none of them. */
+  /** Returns a server's status without building the full member list. An unknown ID counts as `alive`. */
   statusOf(id: string): MemberStatus {
     if (id === this.#options.self().id) return this.#status
     if (this.#catalog.loaded) return this.#catalog.members.get(id)?.state ?? 'alive'
     return this.#membersBeforeCatalog().find(member => member.id === id)?.status ?? 'alive'
   }
 
-  /** Who the members are, whatever is shown of them for a moment. */
+  /** Returns the actual members, without the temporary status of refuted leaves. */
   #current(): readonly Member[] {
     if (!this.#catalog.loaded) return this.#membersBeforeCatalog()
     const at = this.#catalog.members.all()
@@ -326,8 +325,8 @@ export class ClusterMembership implements Membership {
   }
 
   /**
-   * A store of its own has one server at a time, so another id that was its server is this one before its node id was
-   * lost or replaced. No other server would ever find it failed, and it would keep the name.
+   * A local store has only one server, so any other server ID in it is this server's previous node ID. No other server
+   * would ever mark that entry failed, and it would keep holding the name.
    */
   async #removeFormerSelves(): Promise<void> {
     const { self, log } = this.#options
@@ -364,6 +363,6 @@ function electionOf({ store, self, formation, catalog, clock, log }: MembershipO
   return raftElection(formation, catalog, self)
 }
 
-/** A member may be named as on the WAN. */
+/** Strips the datacenter suffix from a WAN member name. */
 const bareName = (name: string, datacenter: string): string =>
   name.endsWith(`.${datacenter}`) ? name.slice(0, -datacenter.length - 1) : name

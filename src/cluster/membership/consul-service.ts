@@ -2,7 +2,7 @@ import type { ServiceData } from '../../catalog/index.js'
 import { apiVersion } from '../../common/version.js'
 import type { AgentInfo } from '../types.js'
 
-/** What a server is registered as beside its node; undefined for a client agent. */
+/** Returns the `consul` service that a server registers, or undefined for a client agent. */
 export const consulService = ({
   server,
   ports,

@@ -13,21 +13,21 @@ import type { Formation } from '../formation/types.js'
 import type { ServerInfo } from '../types.js'
 import { PollPacer } from '../../common/poll-pacer.js'
 
-/** Elects the server that does the work that only one server of a cluster may do. */
+/** Elects the server that runs the leader tasks. */
 export interface Election {
-  /** Whether this server does. */
+  /** Whether this server is elected. */
   readonly self: boolean
-  /** Whether that never changes. */
+  /** Whether the result can never change. */
   readonly settled: boolean
-  /** Cluster port of the elected server, '' while there is none. */
+  /** Returns the elected server's cluster address, or '' if there is none. */
   address(): string
-  /** Raft address of the leading server, '' while there is none. */
+  /** Returns the leader's Raft address, or '' if there is none. */
   leader(): string
   start(): void
   close(): Promise<void>
 }
 
-/** A server on a store of its own leads itself. */
+/** A single server is always the leader. */
 export const ownElection = (self: () => ServerInfo): Election => ({
   self: true,
   settled: true,
@@ -38,8 +38,8 @@ export const ownElection = (self: () => ServerInfo): Election => ({
 })
 
 /**
- * Raft elects: the server whose etcd leads. An etcd outlives an agent that was killed and goes on leading; then the
- * first of the living servers, by node id, does the work in its place.
+ * Elects the server whose etcd is the Raft leader. If that agent is killed, its etcd keeps leading, and the live server
+ * with the lowest node ID takes over the leader tasks.
  */
 export function raftElection(formation: Formation, catalog: CatalogReads, self: () => ServerInfo): Election {
   const acting = (): ServerInfo | undefined => {
@@ -71,13 +71,9 @@ export function raftElection(formation: Formation, catalog: CatalogReads, self: 
   }
 }
 
-/**
- * ms that a cluster is without a leader at most after the leader is gone; the leader renews its lease three times as
- * often.
- */
+/** The leader's lease TTL, which bounds the time without a leader. The leader renews it three times per term. */
 const term = milliseconds(6000)
 
-/** What an election in the store takes. */
 export interface LeaseElectionParts {
   readonly self: () => ServerInfo
   readonly catalog: Catalog
@@ -85,16 +81,13 @@ export interface LeaseElectionParts {
   readonly log: Logger
 }
 
-/**
- * An election through a store that the servers share: the server that puts a leased key there first leads until its
- * lease lapses.
- */
+/** An election in a shared store. The first server to write a leased key is the leader until its lease expires. */
 export class LeaseElection implements Election {
   readonly settled = false
   readonly #parts: LeaseElectionParts
   readonly #closed = closingController()
   #lease: LeaseId | undefined
-  /** Until when the lease lives at least, in monotonic ms. */
+  /** The earliest time that the lease can expire, in monotonic milliseconds. */
   #until = 0
   #running: Promise<void> = Promise.resolve()
 
@@ -145,7 +138,7 @@ export class LeaseElection implements Election {
     const { signal } = this.#closed
     const pacer = new PollPacer(clock, term / 6)
     while (!signal.aborted) {
-      // Waits return at once on a closed catalog, and a lost election may not be visible yet.
+      // Waits return immediately on a closed catalog, and a lost election may not be visible yet.
       await pacer.next(String(catalog.steward.topics.ends().index), signal)
       if (this.#closed.signal.aborted) return
       const at = catalog.steward.topics.ends().index

@@ -20,33 +20,32 @@ import { heartbeatInterval, heartbeatJitter, leaseStays, leaseTtl } from './leas
 import { LostConnections } from './lost-connections.js'
 import type { Heartbeat } from './types.js'
 
-/** What heartbeats are written with. */
 export interface HeartbeatParts {
   readonly catalog: Catalog
-  /** Whether a member lives that has no lease. */
+  /** Whether a member counts as alive without a lease. */
   readonly countsAsAlive: (id: string) => boolean
-  /** The server that answers, for the records. */
+  /** The ID of this server, recorded as the lease holder. */
   readonly holder: string
-  /** Whether a client agent answers at its cluster port. */
+  /** Whether a client agent responds on its cluster port. */
   readonly answers: (agent: AgentInfo) => Promise<boolean>
   readonly log: Logger
   readonly clock: Clock
-  /** In [0, 1). */
+  /** Returns a value in [0, 1). */
   readonly random: () => number
 }
 
-/** Members that a datacenter has at most: more are a mistake, or an attack. */
+/** Maximum number of members in a datacenter. More indicates a mistake or an attack. */
 const maxMembers = 50_000
 
 /**
- * Keeps members alive: each heartbeat gives the member the time of a lease afresh, whichever server it comes to.
- * Servers have leases of their own, client agents share those of the server that they speak up at. Only what is new is
- * written: a member that comes, comes back, goes to another server, or has changed.
+ * Processes heartbeats. Each one renews the member's lease, whichever server receives it. Servers have their own
+ * leases, and client agents share the leases of the server they send heartbeats to. Only changes are written: a member
+ * joins, returns, moves to another server or changes its data.
  */
 export class Heartbeats {
   readonly #parts: HeartbeatParts
   readonly #underWay = new Map<string, Promise<Duration>>()
-  /** The revision at which a heartbeat had nothing to write, by the record that its member had then. */
+  /** For each member record, the revision at which a heartbeat last had nothing to write. */
   readonly #inLineAt = new WeakMap<MemberRecord, Revision>()
   readonly #groups: LeaseGroups
   readonly #lost: LostConnections
@@ -58,12 +57,12 @@ export class Heartbeats {
   }
 
   /**
-   * One heartbeat; resolves with how long the member may be silent now. Rejects as {@link memberAlive} refuses, and
-   * with the store's errors.
+   * Processes a heartbeat and resolves with the member's TTL. Rejects with the errors of {@link memberAlive} and of the
+   * store.
    */
   beat(beat: Heartbeat): Promise<Duration> {
     const { id } = beat.info
-    // A member sends another heartbeat when one takes long: answer both together.
+    // A member retries if a heartbeat is slow, so give both the same result.
     const before = this.#underWay.get(id)
     if (before !== undefined) return before
     const done = this.#beat(beat).finally(() => {
@@ -73,14 +72,14 @@ export class Heartbeats {
     return done
   }
 
-  /** Milliseconds until the next heartbeat of a client agent that may be silent for `ttl`. */
+  /** Returns the milliseconds until the next heartbeat of a client agent with this TTL. */
   dueIn(ttl: Duration): number {
     const { catalog, clock, random } = this.#parts
     const wanted = jittered(heartbeatInterval(ttl), heartbeatJitter, random())
     return delayToSlot(wanted, clock.monotonic(), catalog.members.count)
   }
 
-  /** A member that lives without a lease. */
+  /** Registers a member that is alive without a lease. */
   async arrive(beat: Heartbeat): Promise<void> {
     const { catalog } = this.#parts
     const known = catalog.members.get(beat.info.id)
@@ -88,12 +87,12 @@ export class Heartbeats {
     if (result) this.#announce(beat, known?.state)
   }
 
-  /** The connection on which the agent of a node waited here for events has ended. */
+  /** Reports that a node's agent dropped its event long poll to this server. */
   connectionLost(node: string): void {
     this.#lost.lost(node)
   }
 
-  /** Ends what is done for members that spoke up here; they have the rest of their lease to do so elsewhere. */
+  /** Stops tracking this server's members. They have the rest of their lease to reach another server. */
   close(): void {
     this.#lost.close()
     this.#groups.close()
@@ -123,7 +122,7 @@ export class Heartbeats {
       if (known !== undefined) this.#inLineAt.set(known, catalog.revision)
       return ttl
     }
-    // Let a refusal throw before a lease is granted.
+    // Throw any rejection before a lease is granted.
     if (kept || 'refusal' in plan) await catalog.execute(memberAlive(arrival))
     if (!kept) {
       if (beat.info.server) await this.#leaseAlone(arrival, ttl, known?.info.server === true ? mark : undefined)
@@ -133,7 +132,7 @@ export class Heartbeats {
     return ttl
   }
 
-  /** Whether the member, its record and its node are what they were at a heartbeat that had nothing to write. */
+  /** Whether the member, its record and its node are unchanged since a heartbeat that had nothing to write. */
   #isStillInLine({ info, tags }: Heartbeat): boolean {
     const { members, nodes } = this.#parts.catalog
     const record = members.get(info.id)
@@ -145,10 +144,10 @@ export class Heartbeats {
     )
   }
 
-  /** Whether the lease of a member's mark is one that this heartbeat can go on with. */
+  /** Renews the member's current lease. Resolves with false if this heartbeat cannot use it. */
   #keeps({ info }: Heartbeat, mark: LeaseMark, known: MemberRecord | undefined): Promise<boolean> {
     if (!info.server) return this.#groups.heard(info.id, mark)
-    // One that was a client agent until now is under a lease that others share.
+    // A server that was previously a client agent still has a shared lease.
     return known?.info.server === true ? this.#parts.catalog.keepAlive(mark.lease, mark.ttl) : Promise.resolve(false)
   }
 
@@ -158,7 +157,7 @@ export class Heartbeats {
     await catalog.execute(memberAlive({ ...arrival, mark: { lease, ttl, holder } }))
   }
 
-  /** @param mark that of the lease which the new one replaces */
+  /** @param mark the marker of the lease being replaced */
   async #leaseAlone(arrival: MemberArrival, ttl: Duration, mark: LeaseMark | undefined): Promise<void> {
     const { catalog, holder } = this.#parts
     const lease = await catalog.lease(ttl)

@@ -5,21 +5,20 @@ import { joinAddresses } from '../join.js'
 import { methods, readHelloAnswer } from '../server-messages.js'
 import type { AgentInfo } from '../types.js'
 
-/** What joining takes where servers do not form a cluster among themselves. */
+/** Dependencies for joining when the servers do not form their own Raft cluster. */
 export interface LanJoinParts {
   readonly self: AgentInfo
   readonly isMember: (id: string) => boolean
   readonly client: RpcClient | undefined
   /** Whether a server that has no cluster yet can join. */
   readonly acceptsServers?: boolean
-  /** Why an agent that is not a member cannot be joined. */
+  /** The error for joining an agent that is not a member. */
   readonly refusal: MusterError
 }
 
 /**
- * Joins from a server that is a member by its store already: it contacts itself and other members alone. A client agent
- * without servers learns of this server by that; other agents cannot become members this way. Rejects
- * CLUSTER_JOIN_FAILED.
+ * Joins from a server whose store already makes it a member. It may contact only itself, other members and agents
+ * without a cluster, which learn of this server that way. Rejects with CLUSTER_JOIN_FAILED.
  */
 export function joinMembers(
   addresses: readonly string[],
@@ -39,7 +38,7 @@ export function joinMembers(
           { hint: 'join other datacenters with -wan' },
         )
       }
-      // A server without a cluster asks to enter once it has been greeted.
+      // A server without a cluster requests to join after the handshake.
       const isFree = answer.self.server
         ? acceptsServers && answer.cluster === undefined
         : answer.servers.every(({ id }) => id === self.id)
@@ -48,13 +47,13 @@ export function joinMembers(
   })
 }
 
-/** A server on a store of its own has the only catalog there is. */
+/** The join error of a single server, whose catalog cannot be merged with another. */
 export const storeIsOwn = (): MusterError =>
   new MusterError('CLUSTER_JOIN_FAILED', 'it has its own catalog or belongs to another cluster', {
     hint: 'only one server may be started with -bootstrap; start the others with -server -retry-join on an empty data directory, and run `muster join` on an unconfigured agent itself',
   })
 
-/** Servers on one etcd are members of one cluster by that alone. */
+/** The join error of servers on an external etcd, where sharing that etcd defines the cluster. */
 export const storeIsShared = (): MusterError =>
   new MusterError('CLUSTER_JOIN_FAILED', 'it is not a member of this cluster', {
     hint: 'servers in a cluster must use the same etcd and prefix (store.etcd); client agents join a server, not the reverse',

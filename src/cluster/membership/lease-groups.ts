@@ -5,7 +5,6 @@ import { MusterError, errorMessage } from '../../common/errors.js'
 import type { LeaseId, Revision } from '../../store/index.js'
 import type { Logger } from '../../telemetry/index.js'
 
-/** What groups are kept with. */
 export interface LeaseGroupsParts {
   readonly catalog: Catalog
   readonly clock: Clock
@@ -13,10 +12,9 @@ export interface LeaseGroupsParts {
 }
 
 /**
- * Client agents that speak up at this server share a lease, one for each duration. The server renews it for all of
- * them, so that a heartbeat costs the store nothing, and takes the marks away of those that have been silent for that
- * long. When the server ends, so does the lease: by then its agents have gone to other servers, which have put them
- * under leases of theirs.
+ * Client agents that send heartbeats to this server share one lease per TTL. The server renews it for all of them, so a
+ * heartbeat costs no store operation, and deletes the liveness markers of agents that stay silent for the TTL. If the
+ * server stops, the lease expires, but by then its agents have moved to the leases of other servers.
  */
 export class LeaseGroups {
   readonly #parts: LeaseGroupsParts
@@ -29,14 +27,14 @@ export class LeaseGroups {
   }
 
   /**
-   * Whether a member is under a lease of this server, which it is for as long again from now on. Rejects while nobody
-   * knows whether the lease lives.
+   * Records a heartbeat. Returns false if the member is not under one of this server's leases. Rejects if the lease's
+   * state cannot be determined.
    */
   async heard(id: string, { lease }: LeaseMark): Promise<boolean> {
     return (await this.#open.get(lease)?.heard(id)) ?? false
   }
 
-  /** Counts a member among those under a lease of this duration, and gives that lease for its mark. */
+  /** Adds a member to the group for this TTL and returns the lease for its liveness marker. */
   async enter(id: string, ttl: Duration): Promise<LeaseId> {
     while (!this.#closed) {
       const group = await (this.#groups.get(ttl) ?? this.#begin(ttl))
@@ -45,17 +43,20 @@ export class LeaseGroups {
     throw new MusterError('CLUSTER_CLOSED', 'the server is closing', { status: 503 })
   }
 
-  /** When a member that is under a lease of this server was heard last, in ms that only compare with each other. */
+  /**
+   * Returns the time of the last heartbeat of a member under one of this server's leases. The milliseconds are
+   * comparable only with each other.
+   */
   heardAt(id: string): number | undefined {
     return this.#groupOf(id)?.heardAt(id)
   }
 
-  /** Takes a member's mark away before its time is up, because it is known to have ended. */
+  /** Deletes a member's liveness marker early because it is known to be down. */
   dismiss(id: string): void {
     this.#groupOf(id)?.dismiss(id)
   }
 
-  /** Members that spoke up here get the rest of their lease to do so elsewhere. */
+  /** Stops renewing. Members have the rest of their lease to reach another server. */
   close(): void {
     this.#closed = true
     for (const group of this.#open.values()) group.close()
@@ -85,38 +86,41 @@ export class LeaseGroups {
   }
 }
 
-/** A lease lives longer than its members may be silent, who have to find another server when theirs ends. */
+/** The lease outlives its members' TTL so that they have time to find another server if this one stops. */
 const lifeOf = (ttl: Duration): Duration => milliseconds(ttl * 1.25)
-/** A lease is renewed so many times within the time that its members may be silent. */
+/** Number of lease renewals per TTL. */
 const renewals = 8
-/** ms in which members that fall silent together are gathered. */
+/** Milliseconds to wait so that members that go silent together are handled in one batch. */
 const gather = 100
 /**
- * Heartbeats are answered as long as the last renewal is no older than this share of the time that members may be
- * silent. Whoever is refused then has time left to ask a server that is not cut off.
+ * Heartbeats succeed without a renewal while the last one is younger than this fraction of the TTL. An agent that is
+ * rejected after that still has time to reach a server that is not partitioned.
  */
 const certainShare = 1 / 4
-/** Members whose marks are taken away in one transaction. */
+/** Number of liveness markers deleted per transaction. */
 const batch = 32
 
-/** Members under one lease. */
+/** The members that share one lease. */
 class LeaseGroup {
   readonly lease: LeaseId
   readonly #parts: LeaseGroupsParts
   readonly #ttl: Duration
   readonly #ended: () => void
-  /** When each was heard last, in ms of {@link #listened}; whoever has been silent for longest stands first. */
+  /** Each member's last heartbeat, in {@link #uptime} milliseconds, oldest first. */
   readonly #heard = new Map<string, number>()
-  /** Marks to take away, by member: what they were last modified at. */
+  /** The liveness markers to delete: member ID to last modified revision. */
   readonly #silent = new Map<string, Revision>()
-  /** When the last renewal that was answered set out, in monotonic ms. */
+  /** When the last successful renewal was sent, in monotonic milliseconds. */
   #renewed: number
   #renewal: Promise<boolean> | undefined
-  /** ms in which nobody could be heard, because this server stood still or its store did not answer. */
+  /**
+   * Total milliseconds in which no heartbeat could be accepted because this server stalled or its store did not
+   * respond.
+   */
   #deaf = 0
   #timer: Timer | undefined
   #isLooking = false
-  /** Whether there are marks to take away soon. */
+  /** Whether markers are waiting to be deleted soon. */
   #isHurried = false
   #isOver = false
 
@@ -129,17 +133,17 @@ class LeaseGroup {
     this.#lookIn(ttl / renewals)
   }
 
-  /** False when the group has come to its end. */
+  /** Returns false if the group is closed. */
   enter(id: string): boolean {
     if (this.#isOver) return false
     this.#silent.delete(id)
-    // Deleted first, since a map keeps the order in which its keys came.
+    // Delete first to move the key to the end of the map's insertion order.
     this.#heard.delete(id)
     this.#heard.set(id, this.#listened())
     return true
   }
 
-  /** False when it is not, or no longer, one of these members. */
+  /** Records a heartbeat. Returns false if the member is not in this group. */
   async heard(id: string): Promise<boolean> {
     if (!this.#heard.has(id)) return false
     const certain = this.#parts.clock.monotonic() - this.#renewed < this.#ttl * certainShare
@@ -153,7 +157,7 @@ class LeaseGroup {
   dismiss(id: string): void {
     this.#fellSilent(id)
     this.#isHurried = true
-    // A look that is under way sees to the next one itself.
+    // A running check schedules the next one itself.
     if (!this.#isLooking) this.#lookIn(gather)
   }
 
@@ -194,7 +198,7 @@ class LeaseGroup {
     if (!this.#isOver) this.#lookIn(this.#isHurried ? gather : next)
   }
 
-  /** One renewal at a time, whoever waits for it. False when the lease has ended, with all that was under it. */
+  /** Concurrent callers share one renewal. Returns false if the lease has expired, along with all its markers. */
   #renew(): Promise<boolean> {
     return (this.#renewal ??= this.#renewNow().finally(() => {
       this.#renewal = undefined
@@ -223,7 +227,7 @@ class LeaseGroup {
   #fellSilent(id: string): void {
     this.#heard.delete(id)
     const mark = this.#parts.catalog.aliveMarks.get(id)
-    // One that spoke up elsewhere is under another lease by now.
+    // A member that moved to another server has a different lease.
     if (mark?.lease === this.lease) this.#silent.set(id, mark.modified)
   }
 
@@ -235,7 +239,7 @@ class LeaseGroup {
     }
   }
 
-  /** Nobody is left. */
+  /** Revokes the lease of an empty group. */
   async #end(): Promise<void> {
     this.#over()
     await this.#parts.catalog.revoke(this.lease, lifeOf(this.#ttl))

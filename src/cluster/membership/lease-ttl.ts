@@ -1,31 +1,31 @@
 import { milliseconds, type Duration } from '../../common/duration.js'
 
-/** How long a member of a small cluster may be silent. */
+/** The member TTL in a small cluster. */
 const minTtlMs = 8000
-/** Up to this many members heartbeats cost nothing that counts. */
+/** Up to this many members, the cost of heartbeats is negligible. */
 const plenty = 128
 
 /**
- * How long a member's lease lives without a heartbeat: longer in large clusters, by a step for each doubling, so that
- * the servers' work grows with the logarithm of the members and not with their number.
+ * Returns how long a member's lease lasts without a heartbeat. It grows by one step each time the cluster doubles, to
+ * limit the heartbeat load on the servers.
  */
 export const leaseTtl = (members: number): Duration =>
   milliseconds(members <= plenty ? minTtlMs : minTtlMs * (Math.ceil(Math.log2(members / plenty)) + 1))
 
-/** One in so many heartbeats takes another ttl that is due. */
+/** On average, one in this many heartbeats switches to a changed TTL. */
 const heartbeatsOfLease = 32
 
 /**
- * Whether a member's lease stays though the number of members asks for another ttl: as long as it is not off by more
- * than half, leases are replaced by and by. Were all of them at once, each doubling of a cluster that grows would cost
- * as much as its members' arrival.
- * @param random in [0, 1)
+ * Whether a member keeps its lease although the cluster size calls for another TTL. While the TTLs are within a factor
+ * of two, leases are replaced gradually. Replacing all at once would make each doubling of the cluster as expensive as
+ * joining all its members.
+ * @param random a value in [0, 1)
  */
 export const leaseStays = (ttl: Duration, due: Duration, random: number): boolean =>
   ttl === due || (ttl <= 2 * due && due <= 2 * ttl && random >= 1 / heartbeatsOfLease)
 
-/** How often a member speaks up: two heartbeats may get lost. */
+/** Returns the heartbeat interval, which tolerates two lost heartbeats. */
 export const heartbeatInterval = (ttl: Duration): Duration => milliseconds(ttl / 3)
 
-/** The share of that interval by which a heartbeat comes earlier or later at most. */
+/** Maximum jitter as a fraction of the heartbeat interval. */
 export const heartbeatJitter = 0.1

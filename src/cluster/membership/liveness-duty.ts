@@ -8,31 +8,30 @@ import { untilClosed } from '../../common/until-closed.js'
 import { leaseTtl } from './lease-ttl.js'
 import type { Duty } from './types.js'
 
-/** What the end of leases is followed with. */
 export interface LivenessParts {
   readonly catalog: Catalog
   readonly countsAsAlive: (id: string) => boolean
   readonly reconnectTimeout: Duration
-  /** Since when this server takes heartbeats, in monotonic ms. */
+  /** When this server started accepting heartbeats, in monotonic milliseconds. */
   readonly answeringSince: () => number
   readonly clock: Clock
   readonly log: Logger
 }
 
 /**
- * Members whose end is written in one transaction: a rack that goes dark is a few of them, and one that meets another
- * write is soon tried again.
+ * Number of members marked failed per transaction. A failed rack takes only a few transactions, and a conflicting one
+ * is quick to retry.
  */
 const batch = 32
-/** How long others may follow the first lease that ends, in ms. */
+/** Milliseconds to wait for more leases to expire after the first. */
 const gather = 100
-/** How often all members are looked at without a reason, in ms. */
+/** Interval of the full scan of all members, in milliseconds. */
 const sweep = 5000
 
 /**
- * What follows when leases lapse: a member failed, one that failed or left long ago is forgotten. A server that has
- * only just begun to take heartbeats gives every member the time of a lease first, because after a restart of all
- * servers no member has had a chance to send one.
+ * The leader task that handles expired leases: marks members as failed, and reaps those that failed or left long ago. A
+ * server that just started accepting heartbeats first waits one lease TTL, because after a restart of all servers no
+ * member has been able to send one.
  */
 export const livenessDuty =
   (parts: LivenessParts): Duty =>
@@ -48,7 +47,8 @@ async function run(parts: LivenessParts, signal: AbortSignal): Promise<void> {
     const at = topic.index
     await tend(parts, failures, signal)
     await catalog.wait(topic, at, sweep, signal)
-    // Pause, so that leases that end together are handled together. Also, waits end at once on a closed catalog.
+    // Pause so that leases that expire together are handled together. Also, waits return immediately on a closed
+    // catalog.
     await pause(clock, gather, signal)
   }
 }

@@ -12,21 +12,20 @@ import type {
   ServerInfo,
 } from '../types.js'
 
-/** What the servers of a cluster without a Raft of its own are shown from. */
 export interface LoneOperatorParts {
   readonly catalog: Catalog
   readonly configuration: ConfigurationStore
-  /** All servers, this one included, and what they are seen as. */
+  /** Returns all servers with their status, including this one. */
   readonly servers: () => readonly { readonly info: ServerInfo; readonly status: MemberStatus }[]
-  /** Raft address of the one that leads. */
+  /** Returns the leader's Raft address. */
   readonly leader: () => string
-  /** Wall-clock ms since which this server runs. */
+  /** When this server started, in wall-clock milliseconds. */
   readonly since: number
 }
 
 /**
- * What operators ask where no server runs Raft: a server on a store of its own, and servers on an etcd of someone
- * else's, whose members are not muster's to change.
+ * Implements the operator API where muster runs no Raft: on a single server, or on servers that use an external etcd
+ * whose members muster does not manage.
  */
 export class LoneOperator implements ClusterOperator {
   readonly #parts: LoneOperatorParts

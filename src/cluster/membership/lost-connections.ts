@@ -3,22 +3,21 @@ import type { Clock, Timer } from '../../common/clock.js'
 import type { LeaseGroups } from './lease-groups.js'
 import { leaseTtl } from './lease-ttl.js'
 
-/** What is done about connections that ended. */
 export interface LostConnectionsParts {
   readonly catalog: Catalog
   readonly groups: LeaseGroups
-  /** Whether an agent answers at its cluster port. */
+  /** Whether an agent responds on its cluster port. */
   readonly answers: (agent: AgentInfo) => Promise<boolean>
   readonly clock: Clock
 }
 
-/** How long an agent has to speak up after its connection ended: as long as one of a small cluster always has. */
+/** How long an agent has to send a heartbeat after losing its connection: the TTL of a small cluster. */
 const respite = leaseTtl(0)
 
 /**
- * Each client agent keeps a connection to its server open, on which it waits for events. It ends when the agent does,
- * which is noticed so long before the end of the long leases of a large cluster: an agent that lives speaks up at once,
- * at any server. One that has not, and does not answer either, has failed.
+ * Detects failed agents sooner than the long leases of a large cluster would. Each client agent holds an event long
+ * poll open to its server, which closes if the agent exits. A live agent then immediately sends a heartbeat to any
+ * server. One that sends none and does not respond to a probe has failed.
  */
 export class LostConnections {
   readonly #parts: LostConnectionsParts
@@ -28,14 +27,14 @@ export class LostConnections {
     this.#parts = parts
   }
 
-  /** The connection of the agent of this node has ended. */
+  /** Reports that the connection of a node's agent closed. */
   lost(node: string): void {
     const { catalog, groups, clock } = this.#parts
     const agent = catalog.members.named(node).find(({ state }) => state === 'alive')?.info
     if (agent === undefined || this.#suspected.has(agent.id)) return
     const heard = groups.heardAt(agent.id)
     const ttl = catalog.aliveMarks.get(agent.id)?.ttl ?? 0
-    // Those of other servers are theirs to judge.
+    // Agents under another server's lease are that server's responsibility.
     if (heard === undefined || ttl <= respite) return
     const timer = clock.after(respite, () => {
       void this.#judge(agent, heard)

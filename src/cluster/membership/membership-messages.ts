@@ -5,13 +5,13 @@ import { readAgent } from '../server-messages.js'
 import { Shape } from '../../rpc/index.js'
 import type { Heartbeat } from './types.js'
 
-/** Most tags of a member, and most characters of one: several times what an agent sends. */
+/** Limits for the number and length of a member's tags, several times what an agent sends. */
 const maxTags = 64
 const maxTagLength = 512
 
 /**
- * A client agent's heartbeat. @throws MusterError CLUSTER_MESSAGE; CLUSTER_DATACENTER for an agent of another
- * datacenter
+ * Parses a client agent's heartbeat.
+ * @throws MusterError CLUSTER_MESSAGE; CLUSTER_DATACENTER for an agent in another datacenter
  */
 export function readHeartbeat(body: unknown, datacenter: string): Heartbeat {
   const shape = new Shape(body, 'a heartbeat')
@@ -32,14 +32,20 @@ export function readHeartbeat(body: unknown, datacenter: string): Heartbeat {
   return { info: agent, tags: shape.has('tags') ? readTags(tags) : {} }
 }
 
-/** A message that names one member by id. @throws MusterError CLUSTER_MESSAGE */
+/**
+ * Parses a message that names one member by ID.
+ * @throws MusterError CLUSTER_MESSAGE
+ */
 export function readId(body: unknown): string {
   const id = new Shape(body, 'a message about a member').text('id')
   if (!isUuid(id)) throw refused(`${JSON.stringify(id)} is not a valid ID`)
   return id
 }
 
-/** `member/force-leave`. @throws MusterError CLUSTER_MESSAGE */
+/**
+ * Parses a `member/force-leave` request.
+ * @throws MusterError CLUSTER_MESSAGE
+ */
 export function readForceLeave(body: unknown): { readonly name: string; readonly prune: boolean } {
   const shape = new Shape(body, 'a message about a member')
   return { name: shape.text('name'), prune: shape.flag('prune') }

@@ -4,14 +4,13 @@ import { configurationText } from '../formation/raft-stats.js'
 import type { Formation } from '../formation/types.js'
 import type { Member, Membership, ServerInfo } from '../types.js'
 
-/** What `info` is told from. */
 export interface StatsParts {
   readonly membership: Pick<Membership, 'members' | 'wanMembers' | 'leader' | 'peers' | 'datacenters'>
   readonly catalog: CatalogReads
   readonly formation: Formation | undefined
   readonly self: ServerInfo
   readonly expect: number
-  /** Whether this server's catalog is its own, without others. */
+  /** The kind of store. `own` is a single server. */
   readonly store: 'own' | 'raft' | 'shared'
   readonly encrypted: boolean
 }
@@ -31,10 +30,10 @@ const raftVersions = {
   latest_configuration_index: '0',
 }
 
-/** A server on its own has led since it began. */
+/** A single server has been the leader since it started. */
 const aloneTerms = { term: '1', last_log_term: '1' }
 
-/** The sections of `info` that are about the cluster, with Consul's names where they mean the same. */
+/** Returns the cluster sections of `info`, using Consul's names where the meaning is the same. */
 export async function membershipStats({
   membership,
   catalog,

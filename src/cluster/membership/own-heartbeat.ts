@@ -6,7 +6,6 @@ import type { Logger } from '../../telemetry/index.js'
 import { pause } from '../../common/pause.js'
 import { heartbeatInterval } from './lease-ttl.js'
 
-/** What a server keeps itself alive with. */
 export interface OwnHeartbeatParts {
   readonly beat: () => Promise<Duration>
   readonly clock: Clock
@@ -14,10 +13,10 @@ export interface OwnHeartbeatParts {
   readonly log: Logger
 }
 
-/** ms after which a heartbeat that failed is tried again. */
+/** Delay before retrying a failed heartbeat, in milliseconds. */
 const retryDelay = 1000
 
-/** The heartbeats of a server itself: with it they end, and its lease lapses as anyone's. */
+/** Sends a server's own heartbeats. If the server stops, its lease expires like any member's. */
 export class OwnHeartbeat {
   readonly #parts: OwnHeartbeatParts
   readonly #closed = closingController()
@@ -32,7 +31,7 @@ export class OwnHeartbeat {
     this.#running = this.#run()
   }
 
-  /** Resolves when no heartbeat is under way any more. */
+  /** Resolves once no heartbeat is in flight. */
   async close(): Promise<void> {
     this.#closed.abort()
     await this.#running
@@ -47,7 +46,7 @@ export class OwnHeartbeat {
     }
   }
 
-  /** One heartbeat; resolves with the ms to the next one. */
+  /** Sends one heartbeat and resolves with the milliseconds until the next. */
   async #beat(): Promise<number> {
     try {
       const ttl = await this.#parts.beat()
@@ -59,7 +58,7 @@ export class OwnHeartbeat {
     }
   }
 
-  /** Logs a refusal once. A missing leader is logged elsewhere. */
+  /** Logs a repeated error only once. A missing leader is logged elsewhere. */
   #complain(error: unknown): void {
     const fault = errorMessage(error)
     if (fault === this.#lastFault || this.#closed.signal.aborted) return

@@ -2,18 +2,18 @@ import type { Clock } from '../../common/clock.js'
 import { closingController } from '../../common/closing-controller.js'
 import { pause } from '../../common/pause.js'
 
-/** Milliseconds between two questions. */
+/** Probe interval in milliseconds. */
 const interval = 1000
 
-/** What {@link Quorum} asks and measures with. */
 export interface QuorumParts {
-  /** Resolves when a majority has answered; may wait for one, or reject. */
+  /** Resolves when a majority has responded. May block or reject. */
   readonly ask: () => Promise<unknown>
   readonly clock: Clock
 }
 
 /**
- * When a majority of the servers answered last, asked once a second in the background, so that no request has to ask.
+ * Tracks when a majority of the servers last responded. Probes once a second in the background so that requests do not
+ * have to.
  */
 export class Quorum {
   readonly #parts: QuorumParts
@@ -24,7 +24,7 @@ export class Quorum {
     this.#parts = parts
   }
 
-  /** Milliseconds since then; undefined: never in this run. */
+  /** Milliseconds since the last response, or undefined if there was none since startup. */
   get silence(): number | undefined {
     return this.#heard === undefined ? undefined : this.#parts.clock.monotonic() - this.#heard
   }

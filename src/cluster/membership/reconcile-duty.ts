@@ -19,7 +19,6 @@ import { consulService } from './consul-service.js'
 import { leaseTtl } from './lease-ttl.js'
 import type { Duty } from './types.js'
 
-/** What members and catalog are compared with. */
 export interface ReconcileParts {
   readonly catalog: Catalog
   readonly countsAsAlive: (id: string) => boolean
@@ -31,15 +30,15 @@ export interface ReconcileParts {
 /** How long a member that left stays listed. */
 export const forgetAfter = hours(24)
 
-/** As Consul does. */
+/** The same interval as in Consul. */
 const interval = 60_000
 
-/** Members that are compared in one turn of the event loop, which takes a few ms. */
+/** Number of members reconciled per event loop turn, which takes a few milliseconds. */
 const membersPerTurn = 100
 
 /**
- * Once a minute the catalog is brought in line with the members: each has its node and liveness check, and nodes with
- * such a check that are not members are removed.
+ * The leader task that reconciles the catalog with the members once a minute. Each member gets its node and liveness
+ * check, and nodes that have such a check but are not members are removed.
  */
 export const reconcileDuty =
   (parts: ReconcileParts): Duty =>
@@ -67,7 +66,7 @@ async function run(parts: ReconcileParts, signal: AbortSignal): Promise<void> {
   }
 }
 
-/** One comparison. */
+/** Runs one reconciliation pass. */
 export async function reconcile(parts: ReconcileParts, signal: AbortSignal): Promise<void> {
   const { catalog, log } = parts
   for (const [at, { info }] of catalog.members.all().entries()) {
@@ -95,7 +94,7 @@ export async function reconcile(parts: ReconcileParts, signal: AbortSignal): Pro
   const strangers = [...catalog.nodes.all()].filter(
     ({ node, origin }) =>
       !names.has(node.toLowerCase())
-      // Agents of a mirrored Consul are members there.
+      // The agents of a mirrored Consul cluster are members of that cluster.
       && (origin === undefined || catalog.mirror.get() === undefined)
       && catalog.checks.get(node, serfHealthCheckId) !== undefined,
   )
@@ -122,7 +121,7 @@ async function bringInLine(
         now: clock.now(),
         ...(service !== undefined && { service }),
       })
-      // It may be leaving at this moment.
+      // The member may be leaving concurrently.
       const command: Command<boolean> = now =>
         now.members.get(info.id)?.state === 'alive' ? alive(now) : { when: [], then: [], result: false }
       const plan = command(catalog)

@@ -1,31 +1,28 @@
 import type { Clock } from '../../common/clock.js'
 import type { Member } from '../types.js'
 
-/**
- * How long Consul's agents take to tell each other that a member which was told to leave by force lives all the same,
- * in ms.
- */
+/** Milliseconds that Consul agents take to spread the refutation of a forced leave. */
 const refutedWithin = 500
 
 /**
- * Live client agents that were told to leave by force. None of them leaves, but tools wait to see that the order was
- * taken: as in Consul they are shown as leaving for a moment, by the server that was asked.
+ * Tracks live client agents that were the target of a force-leave. They do not leave, but tools wait to see the request
+ * take effect. As in Consul, the server that received it briefly shows them as leaving.
  */
 export class RefutedLeaves {
   readonly #clock: Clock
-  /** By node id until when, in monotonic ms. */
+  /** Expiry time by node ID, in monotonic milliseconds. */
   readonly #shown = new Map<string, number>()
 
   constructor(clock: Clock) {
     this.#clock = clock
   }
 
-  /** A member that lives was told to leave. */
+  /** Records a force-leave of a live member. */
   add(id: string): void {
     this.#shown.set(id, this.#clock.monotonic() + refutedWithin)
   }
 
-  /** The members as they are shown now. */
+  /** Returns the members with the temporary `leaving` status applied. */
   show(members: readonly Member[]): readonly Member[] {
     if (this.#shown.size === 0) return members
     const now = this.#clock.monotonic()

@@ -5,25 +5,24 @@ import type { RpcClient } from '../../rpc/index.js'
 import { pause } from '../../common/pause.js'
 import { memberMethods } from './types.js'
 
-/** What renewals are brought to the steward with. */
 export interface RenewalParts {
-  /** Whether this server is the steward. */
+  /** Whether this server is the leader. */
   readonly here: () => boolean
-  /** A session was renewed. */
+  /** Records the renewal of a session locally. */
   readonly renewed: (id: string) => void
-  /** Cluster port of the steward, '' while there is none. */
+  /** Returns the leader's cluster address, or '' if there is none. */
   readonly steward: () => string
   readonly client: RpcClient | undefined
   readonly holdTimeout: Duration
   readonly clock: Clock
 }
 
-/** ms between two attempts, and for one. */
+/** The delay between attempts and the timeout of each, in milliseconds. */
 const pace = { between: 200, attempt: 2000 }
 
 /**
- * Brings the renewal of a session to the server that ends sessions, whichever that is by then. Rejects with
- * STORE_NO_LEADER when there is none for too long.
+ * Forwards a session renewal to the current leader, which expires sessions. Rejects with STORE_NO_LEADER if there is no
+ * leader within the hold timeout.
  */
 export async function renewAtSteward(
   id: string,
@@ -54,6 +53,6 @@ export async function renewAtSteward(
   }
 }
 
-/** The answer of a server that is not the steward. */
+/** The error that a server returns if it is not the leader. */
 export const notSteward = (): MusterError =>
   new MusterError('CLUSTER_NOT_STEWARD', 'this server is not the leader')

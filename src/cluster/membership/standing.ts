@@ -3,34 +3,31 @@ import type { FormationState } from '../formation/types.js'
 import type { ClusterStanding, Unheard } from '../types.js'
 
 /**
- * Milliseconds that a majority may be silent before this server counts as cut off: two questions a second apart, and
- * time for their answers.
+ * How long a majority may be silent before this server counts as partitioned: two probes a second apart, plus time for
+ * their responses.
  */
 const maxSilenceMs = 4000
 
-/** What a server among others knows of its place at one moment. */
+/** A snapshot of a server's state in a multi-server cluster. */
 export interface ServerFacts {
-  /** Where it stands among servers that run an etcd each; undefined on an etcd of someone else's. */
+  /** The formation state, or undefined with an external etcd. */
   readonly state: FormationState | undefined
   /** Whether it knows a leader. */
   readonly led: boolean
-  /** Milliseconds since a majority answered it last; undefined: never in this run. */
+  /** Milliseconds since a majority last responded, or undefined if none has since startup. */
   readonly silence: number | undefined
   readonly loaded: boolean
-  /** Whether the etcd takes no writes because its space is used up. */
+  /** Whether etcd rejects writes because its space quota is exhausted. */
   readonly full: boolean
   /** Whether the disk of this server's own etcd is full. Called only while there is no leader. */
   readonly isDiskFull?: () => boolean
-  /** The wall clock, in ms. */
+  /** Wall-clock milliseconds. */
   readonly now: number
-  /** Ids of the agents that answered it directly within the last seconds. */
+  /** IDs of the agents that responded directly in the last few seconds. */
   readonly heard: readonly string[]
 }
 
-/**
- * How a server among others stands: whether what is written through it would be answered, and if not why, and what to
- * do.
- */
+/** Returns whether a server can serve writes and, if not, the reason and what to do. */
 export function serverStanding(facts: ServerFacts): ClusterStanding {
   const { state, loaded, full, heard, silence, now } = facts
   const at = {
@@ -91,7 +88,7 @@ export function serverStanding(facts: ServerFacts): ClusterStanding {
   return { writable: true }
 }
 
-/** Since when no majority was heard; undefined while one is. */
+/** Returns when contact with the majority was lost, or undefined while there is contact. */
 export function serverUnheard(facts: ServerFacts): Unheard | undefined {
   const { state, silence, now, heard } = facts
   if ((state !== undefined && state.phase !== 'member') || seesQuorum(facts)) return undefined
@@ -102,7 +99,10 @@ const seesQuorum = ({ led, silence }: ServerFacts): boolean => led && silence !=
 
 const timeOf = (ms: number): string => new Date(ms).toISOString()
 
-/** Reads a server's answer to `member/standing`. @throws MusterError CLUSTER_MESSAGE */
+/**
+ * Parses the response to `member/standing`.
+ * @throws MusterError CLUSTER_MESSAGE
+ */
 export function readStanding(body: unknown): ClusterStanding {
   const read = new Shape(body, 'the readiness of a server')
   if (read.flag('writable')) return { writable: true }

@@ -3,10 +3,10 @@ import type { Logger } from '../../telemetry/index.js'
 import type { Election } from './election.js'
 import type { Duty } from './types.js'
 
-/** How often it is looked whether this server is the steward, in ms: what a change of the leader costs at most. */
+/** Leadership poll interval in milliseconds, which bounds the delay after a leader change. */
 const interval = 250
 
-/** Begins the duties when this server becomes the steward and ends them when it is not any more. */
+/** Starts the leader tasks when this server becomes the leader, and stops them when it loses leadership. */
 export class Steward {
   readonly #election: Election
   readonly #duties: readonly Duty[]
@@ -16,7 +16,7 @@ export class Steward {
   #active: { close(): void }[] | undefined
   #timer: Timer | undefined
 
-  /** @param parts `ready`: whether there is a catalog to work on */
+  /** @param parts `ready` returns whether the catalog is loaded */
   constructor(parts: {
     readonly election: Election
     readonly duties: readonly Duty[]
@@ -31,7 +31,7 @@ export class Steward {
     this.#log = parts.log
   }
 
-  /** Whether the duties are this server's at the moment. */
+  /** Whether this server is currently running the leader tasks. */
   get active(): boolean {
     return this.#active !== undefined && this.#election.self
   }

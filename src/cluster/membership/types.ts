@@ -6,87 +6,85 @@ import type { RpcClient, RpcServer } from '../../rpc/index.js'
 import type { Formation } from '../formation/types.js'
 import type { AgentInfo, AutopilotConfiguration, Member, ServerInfo } from '../types.js'
 
-/** The WAN as membership passes it on. */
+/** The part of the WAN that membership exposes. */
 export interface WanPart {
-  /** Servers of all datacenters, `node.datacenter`. */
+  /** Returns the servers of all datacenters, named `node.datacenter`. */
   members(): readonly Member[]
-  /** This datacenter first. */
+  /** Returns the datacenters, this one first. */
   datacenters(): readonly string[]
   join(addresses: readonly string[]): Promise<number>
 }
 
-/** Work of which one server does all. Begun when this server becomes the steward, closed when it is not any more. */
+/** Work that only the leader does. Started when this server becomes the leader, and closed when it loses leadership. */
 export type Duty = () => { close(): void }
 
-/** What the membership of a server is made of. */
 export interface MembershipOptions {
-  /** This server, as it is reached. Asked again each time, since ports are known only once they are bound. */
+  /** Returns this server's addresses. A function because the ports are known only once they are bound. */
   readonly self: () => ServerInfo
-  /** How many servers are to found the cluster: 1 on a store of its own; 0 when it was not said. */
+  /** Number of servers needed to bootstrap the cluster: 1 for a single server, 0 if unset. */
   readonly expect: number
   /**
-   * `own`: a store in this process, so this server is alone and alive as long as it runs. `raft`: servers that run an
-   * etcd each, see `formation`. `shared`: an etcd that muster does not run, in which the servers also elect the one
-   * that does the common work.
+   * `own`: an in-process store, so this is a single server that is alive as long as it runs. `raft`: each server runs
+   * an etcd member; see `formation`. `shared`: an external etcd, in which the servers also elect the leader.
    */
   readonly store: 'own' | 'raft' | 'shared'
   readonly catalog: Catalog
-  /** With `raft`. */
+  /** Required with `raft`. */
   readonly formation?: Formation
   readonly wan?: WanPart
-  /** Calls of other agents, and calls to them. Without it there are no client agents. */
+  /** Incoming and outgoing RPCs. Without them there are no client agents. */
   readonly calls?: {
     readonly server: RpcServer
     readonly client: RpcClient
-    /** Reaches client agents as well; `client` unless given. */
+    /** An RPC client that can also reach client agents. Defaults to `client`. */
     readonly anyone?: RpcClient
   }
   /** How long a failed member stays listed. */
   readonly reconnectTimeout: Duration
-  /** How long renewals of sessions wait for a steward. */
+  /** How long a session renewal waits for a leader. */
   readonly holdTimeout: Duration
-  /** Autopilot's configuration until an operator sets one. */
+  /** The autopilot configuration to use until an operator sets one. */
   readonly autopilot: AutopilotConfiguration
-  /** Whether what agents say to each other is encrypted, for `info`. */
+  /** Whether traffic between agents is encrypted, for `info`. */
   readonly encrypted: boolean
   readonly duties?: readonly Duty[]
   readonly clock: Clock
-  /** From 0 to below 1. */
+  /** Returns a value in [0, 1). */
   readonly random: () => number
   readonly log: Logger
 }
 
-/** `member/heartbeat`: a client agent lives. */
+/** The `member/heartbeat` request of a client agent. */
 export interface Heartbeat {
   readonly info: AgentInfo
   readonly tags: Readonly<Record<string, string>>
 }
 
-/** Answer to `member/heartbeat`. Times in milliseconds. */
+/** The response to `member/heartbeat`. Times are in milliseconds. */
 export interface HeartbeatAnswer {
   /** How long the agent counts as alive without another heartbeat. */
   readonly ttl: number
-  /** How often heartbeats are due, on average. */
+  /** The average heartbeat interval. */
   readonly every: number
-  /** When the next one is due. Servers of earlier versions leave it to the agent. */
+  /** Time until the next heartbeat. If a server omits it, the agent chooses. */
   readonly dueIn?: number
   readonly servers: readonly ServerInfo[]
-  /** `address:port` of the leader's server port, '' for none or not told. */
+  /** The leader's `address:port` (server port), or '' if there is none or it is not reported. */
   readonly leader: string
   /** Server ports of all Raft peers, `address:port`. */
   readonly peers: readonly string[]
   readonly datacenters: readonly string[]
-  /** The revision that last changed one of the members. */
+  /** The revision of the last change to any member. */
   readonly membersRevision: number
 }
 
-/** Answer to `member/list`. */
+/** The response to `member/list`. */
 export interface MemberList {
   readonly revision: number
   readonly members: readonly Member[]
 }
 
-/** Names of the methods that membership answers. */
+/** The membership RPC methods. */
 export const memberMethods = {
   heartbeat: 'member/heartbeat',
   list: 'member/list',

@@ -4,7 +4,9 @@ import { fieldsOf } from '../../common/plain-data.js'
 import type { CallTerms, RpcServer } from '../../rpc/index.js'
 import { readRefusals, refusalMethods, sentRefusals } from './refusal-messages.js'
 
-/** Whoever has a token can be refused something with it here as well, so its word counts for that token alone. */
+/**
+ * A report counts only for the token that sends it. This is safe because its holder could cause the same denials here.
+ */
 const byHolder: CallTerms = {
   from: 'agents',
   needs: { decidedInside: 'only denials of the calling token are accepted' },
@@ -12,7 +14,7 @@ const byHolder: CallTerms = {
 }
 const byReaders: CallTerms = { from: 'servers', needs: { resource: 'acl', access: 'read' }, shows: 'nothing secret' }
 
-/** Has a server learn what client agents refuse, and tell other servers what it knows. */
+/** Registers the RPCs that receive denials from client agents and list them for other servers. */
 export function answerRefusals(server: RpcServer, refusals: Refusals, clock: Clock): void {
   server.handle(refusalMethods.report, byHolder, async (body, { who }) => {
     const { token } = await who()

@@ -5,30 +5,32 @@ import type { RpcClient } from '../../rpc/index.js'
 import { lanAddress } from '../addresses.js'
 import { readHolders, refusalMethods } from './refusal-messages.js'
 
-/** What the agents of a datacenter have refused in the last hour. */
+/** ACL denials on all agents of a datacenter in the last hour. */
 export interface GatheredRefusals {
   readonly refused: RefusalsByHolder
-  /** Names of the servers that did not say what they refused. */
+  /** Names of the servers that did not respond. */
   readonly unanswered: readonly string[]
 }
 
-/** What refusals are gathered with. */
 export interface GatherParts {
   readonly own: Pick<Refusals, 'recent'>
-  /** The servers of the datacenter, this one too, as they wrote themselves down: any agent may claim to be one. */
+  /**
+   * All servers of the datacenter, including this one, from the records they wrote themselves: any agent can claim to
+   * be a server.
+   */
   readonly servers: () => readonly Pick<MemberRecord, 'info' | 'state'>[]
-  /** This server's id. */
+  /** This server's ID. */
   readonly id: string
   readonly rpc: Pick<RpcClient, 'call'>
   readonly clock: Clock
 }
 
-/** ms that a server has to answer: somebody waits at a screen. */
+/** Per-server timeout in ms. Short because a user is waiting. */
 const timeoutMs = 2000
 
 /**
- * What all servers know, each of which has it from the client agents that report to it.
- * @param accessor of the token that is asked about; undefined: of all
+ * Merges the denials known to all servers, including those reported by their client agents.
+ * @param accessor the token to query, or undefined for all tokens
  */
 export async function gatherRefusals(
   { own, servers, id, rpc, clock }: GatherParts,
@@ -43,7 +45,7 @@ export async function gatherRefusals(
         return readHolders(answer, clock.now())
       }
     } catch {
-      // Why is of no use to who asks for rules: it is the same for all that is asked of that server.
+      // The caller does not need the cause: it affects every request to that server.
     }
     unanswered.push(info.name)
     return new Map()

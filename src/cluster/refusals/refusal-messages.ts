@@ -4,18 +4,23 @@ import { MusterError } from '../../common/errors.js'
 import { fieldsOf } from '../../common/plain-data.js'
 import { Shape } from '../../rpc/index.js'
 
-/** `report`: a client agent has refused something to the holder of the call's token. `list`: what a server knows. */
+/**
+ * `report`: a client agent reports denials for the calling token. `list`: returns the denials that a server knows of.
+ */
 export const refusalMethods = { report: 'refusals/report', list: 'refusals/list' } as const
 
-/** Holders of one answer: more than a server remembers. */
+/** Maximum tokens per response; more than a server tracks. */
 const maxHolders = 1000
-/** More than an agent refuses in an hour; a stranger's number must not spoil the sum. */
+/**
+ * Caps a reported count so that an untrusted peer cannot corrupt the total. No agent denies this many requests in an
+ * hour.
+ */
 const maxCount = 1e9
 
-/** A refusal on its way. `ago`: how long it is past, in ms, since clocks differ. */
+/** Wire format of a denial. `ago` is its age in ms, because clocks differ between agents. */
 type Sent = Omit<Refusal['lacked'], 'name'> & { readonly name?: string; readonly count: number; readonly ago: number }
 
-/** Refusals as they travel. */
+/** Converts denials to their wire format. */
 export const sentRefusals = (refused: readonly Refusal[], now: number): readonly Sent[] =>
   refused.map(({ lacked: { name, ...lacked }, count, last }) => ({
     ...lacked,
@@ -24,11 +29,17 @@ export const sentRefusals = (refused: readonly Refusal[], now: number): readonly
     ago: Math.max(0, now - last),
   }))
 
-/** What was refused to one holder, as another agent says. @throws MusterError CLUSTER_MESSAGE */
+/**
+ * Parses another agent's denials for one token.
+ * @throws MusterError CLUSTER_MESSAGE
+ */
 export const readRefusals = (body: unknown, now: number): readonly Refusal[] =>
   new Shape(body, 'a denial report').list('refused', maxRights, item => readRefusal(item, now))
 
-/** What a server answers to {@link refusalMethods.list}. @throws MusterError CLUSTER_MESSAGE */
+/**
+ * Parses the response to `denialMethods.list`.
+ * @throws MusterError CLUSTER_MESSAGE
+ */
 export const readHolders = (body: unknown, now: number): RefusalsByHolder =>
   new Map(
     new Shape(body, 'the denials of a server').list('holders', maxHolders, item => [
@@ -37,7 +48,7 @@ export const readHolders = (body: unknown, now: number): RefusalsByHolder =>
     ]),
   )
 
-/** Whatever one may be refused: the record makes sure that none is forgotten. */
+/** All ACL resources. The record type makes the list exhaustive. */
 const resources: Readonly<Record<Resource, true>> = {
   acl: true,
   agent: true,

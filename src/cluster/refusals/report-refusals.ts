@@ -5,31 +5,30 @@ import { isUnreachable } from '../../rpc/index.js'
 import type { ServerPool } from '../remote/server-pool.js'
 import { refusalMethods, sentRefusals } from './refusal-messages.js'
 
-/** What a client agent reports refusals with. */
 export interface RefusalReportsParts {
   readonly pool: Pick<ServerPool, 'call'>
-  /** The secret of a token that was brought here; undefined for one that is not known any more. */
+  /** Returns the secret of a token used on this agent, or undefined if it is not cached. */
   readonly secretOf: (accessor: string) => string | undefined
   readonly clock: Clock
 }
 
 /**
- * Milliseconds between two reports. The first one is soon there, for whoever looks why a program has just failed; where
- * thousands of agents refuse something again and again, each reports twice a minute.
+ * Delay between reports, in ms. The first is sent quickly, for an operator investigating a failure. With repeated
+ * denials, each of possibly thousands of agents backs off to two reports a minute.
  */
 const pauseMs = { min: 100, max: 30_000 }
-/** After so many pauses without a refusal the next one is reported soon again. */
+/** The backoff resets after this many intervals without a denial. */
 const quietPauses = 10
 
 /**
- * Tells a server what this agent has refused, so that one place knows of all refusals. Each report carries the very
- * token that was refused something, and has what is new since the one before.
+ * Reports this agent's ACL denials to a server, so that they can be queried centrally. Each report is sent with the
+ * denied token and contains the denials since the previous report.
  */
 export class RefusalReports {
   readonly #parts: RefusalReportsParts
   #waiting: RefusalMemory
   #timer: Timer | undefined
-  /** Reports since it was quiet, and when the last of them was due, by the monotonic clock. */
+  /** Reports since the last backoff reset, and the monotonic time at which the latest was due. */
   #reports = 0
   #last = -Infinity
   #closed = false
@@ -39,7 +38,7 @@ export class RefusalReports {
     this.#waiting = this.#empty()
   }
 
-  /** Has a refusal reported before long. */
+  /** Queues a denial for the next report. */
   readonly add = (accessor: string, refusal: Refusal): void => {
     this.#waiting.add(accessor, refusal)
     this.#schedule()
@@ -69,7 +68,7 @@ export class RefusalReports {
     })
   }
 
-  /** Reports what waits. What no server could be told goes on waiting. */
+  /** Sends the queued denials. They stay queued if no server is reachable. */
   async #report(): Promise<void> {
     const { pool, secretOf, clock } = this.#parts
     const waiting = this.#waiting.recent()
@@ -82,7 +81,7 @@ export class RefusalReports {
         const body = { refused: sentRefusals(refused, clock.now()) }
         if (isReached) await pool.call(refusalMethods.report, body, { token })
       } catch (error) {
-        // A server that has looked at it will not take it another time either.
+        // Do not retry a report that a server rejected.
         if (isUnreachable(error)) isReached = false
       }
       if (!isReached) for (const refusal of refused) this.#waiting.add(accessor, refusal)

@@ -26,51 +26,47 @@ import { Heartbeats } from './heartbeats.js'
 import { MemberList } from './member-list.js'
 import type { ServerPool } from './server-pool.js'
 
-/** What the membership of a client agent is built on. */
 export interface ClientMembershipOptions {
-  /** This agent as others reach it; asked on each use, since ports are known once they are bound. */
+  /** This agent's advertised identity. A function because ports are known only after binding. */
   readonly self: () => AgentInfo
   readonly pool: ServerPool
-  /** Calls agents of any kind. */
+  /** RPC client for any agent, server or client. */
   readonly anyone: Pick<RpcClient, 'call'>
-  /** Takes the greeting of agents that join through this one; registered at once, before it is started. */
+  /** Receives handshakes from agents that join through this one. The handler is registered in the constructor. */
   readonly server: RpcServer
-  /** The cluster port of addresses that are given without one. */
+  /** Default cluster port for addresses without one. */
   readonly port: number
   readonly startJoin: readonly string[]
   readonly retryJoin: readonly string[]
-  /** ms */
+  /** In milliseconds. */
   readonly retryInterval: number
-  /** 0: without end. */
+  /** 0 means unlimited. */
   readonly retryMax: number
-  /** A server takes this agent's heartbeats, after none did. */
+  /** Called when a heartbeat succeeds for the first time or after failures. */
   readonly onServers: () => void
-  /** `retry_join` has been tried as often as it may be: the agent ends with this error. */
+  /** Called when `retry_join` runs out of attempts. The agent exits with this error. */
   readonly onGivenUp: (error: MusterError) => void
   readonly clock: Clock
-  /** From 0 to below 1. */
+  /** Returns a number in [0, 1). */
   readonly random: () => number
   readonly log: Logger
 }
 
-/**
- * Heartbeats missed in a row after which the agents are looked for that could know new addresses of servers: some five
- * seconds.
- */
+/** Consecutive missed heartbeats (about five seconds) before asking other agents for new server addresses. */
 const lost = 4
-/** How long a server may take to say how it stands, in ms: it knows without asking anyone. */
+/** Timeout in ms for a server's status, which it reports from local state. */
 const standingWithin = 2000
 const byAnybody: CallTerms = {
   from: 'agents',
   needs: { decidedInside: 'anyone who can reach the port may send a handshake; the servers it names are accepted only with permission' },
   shows: 'nothing secret',
 }
-/** How long leaving may take before the agent goes all the same, in ms; servers count it as failed then. */
+/** Timeout in ms for a graceful leave. After it the agent exits anyway, and servers mark it as failed. */
 const leaveWithin = 5000
 
 /**
- * A client agent's view of the cluster: it knows servers, tells one of them that it lives, and has from it who the
- * members are.
+ * Cluster membership of a client agent: tracks the known servers, sends heartbeats to one and fetches the member list
+ * from it.
  */
 export class ClientMembership implements Membership, StandingSource {
   readonly operator: ClusterOperator | undefined = undefined
@@ -134,14 +130,14 @@ export class ClientMembership implements Membership, StandingSource {
     return this.#options.pool.servers()
   }
 
-  /** A server says how it stands: the one that would be given what is written through this agent. */
+  /** Returns the cluster status from the server that would receive this agent's writes. */
   async standing(): Promise<ClusterStanding> {
     const { pool, self } = this.#options
     const since = this.#heartbeats.lastAnswer
     try {
       return readStanding(await pool.call(memberMethods.standing, {}, { timeout: standingWithin, mayRepeat: true }))
     } catch (error) {
-      // A server of an earlier version does not answer this call, but it accepted a heartbeat, so it can write.
+      // An older server lacks this RPC, but it accepted a heartbeat, so it can write.
       if (error instanceof MusterError && error.code === 'CLUSTER_UNKNOWN_METHOD' && this.connected)
         return { writable: true }
       return {
@@ -161,7 +157,7 @@ export class ClientMembership implements Membership, StandingSource {
     return { ...(since !== undefined && { since }), heard: [this.#options.self().id] }
   }
 
-  /** Whether a server took the last heartbeat. */
+  /** Whether a server accepted the last heartbeat. */
   get connected(): boolean {
     return this.#heartbeats.connected
   }
@@ -194,8 +190,8 @@ export class ClientMembership implements Membership, StandingSource {
   }
 
   /**
-   * Begins to look for servers and to tell them of this agent. @throws MusterError with which a server refused it, or
-   * CLUSTER_JOIN_FAILED when no address of `startJoin` answered
+   * Joins the cluster and starts heartbeats.
+   * @throws MusterError a server's rejection of this agent, or CLUSTER_JOIN_FAILED if no `startJoin` address responded
    */
   async start(): Promise<void> {
     const { startJoin, log } = this.#options
@@ -234,7 +230,7 @@ export class ClientMembership implements Membership, StandingSource {
     pool.add([...answer.servers, ...asServer(answer.self)].filter(({ datacenter }) => datacenter === mine.datacenter))
   }
 
-  /** Another agent joins through this one. */
+  /** Handles the handshake of an agent that joins through this one. */
   #greeted(body: unknown, who: RpcCaller['who']): HelloAnswer {
     const { pool, self } = this.#options
     const mine = self()
@@ -251,8 +247,9 @@ export class ClientMembership implements Membership, StandingSource {
   }
 
   /**
-   * Takes servers in that somebody else names, if that may be trusted. Requests and tokens go there, so it takes the
-   * right to have this agent join others. One that knows no server and has none to look for can ask nobody about it.
+   * Adds servers named by another agent, if that agent is trusted. Requests and tokens are sent to these servers, so
+   * this requires the same permission as a join. An agent with no known or configured servers cannot resolve a token
+   * and accepts them unchecked.
    */
   #hearOf(servers: readonly ServerInfo[], who: RpcCaller['who']): void {
     const { pool, self, startJoin, retryJoin: configured } = this.#options
@@ -315,8 +312,8 @@ export class ClientMembership implements Membership, StandingSource {
   }
 
   /**
-   * Servers may have moved to other addresses while none could be reached: former members and the configured addresses
-   * may know where they are.
+   * Asks the last known members and the configured addresses for servers, which may have changed addresses while they
+   * were unreachable.
    */
   async #search(): Promise<void> {
     if (this.#searching) return
@@ -337,7 +334,7 @@ export class ClientMembership implements Membership, StandingSource {
   }
 }
 
-/** The agent, when it is a server, as one of those that may be asked. */
+/** Returns a list containing the agent if it is a server, otherwise an empty list. */
 export const asServer = (agent: AgentInfo): readonly ServerInfo[] => (agent.server ? [{ ...agent, server: true }] : [])
 
 const wrongDatacenter = (other: AgentInfo): MusterError =>
@@ -345,7 +342,7 @@ const wrongDatacenter = (other: AgentInfo): MusterError =>
     hint: 'a client agent belongs to the datacenter of its servers: set datacenter (-datacenter)',
   })
 
-/** An agent as a member that lives. */
+/** Converts an agent to a member with status `alive`. */
 const memberOf = ({ id, name, address, ports }: AgentInfo): Omit<Member, 'tags'> => ({
   id,
   name,

@@ -4,17 +4,17 @@ import { Shape } from '../../rpc/index.js'
 import { openCall } from '../call-terms.js'
 import { viewMethods } from './views/view-messages.js'
 
-/** More datacenters than are ever joined. */
+/** Far above any real federation. */
 const maxDatacenters = 1024
 
-/** Tells client agents which other datacenters they may ask for views of. */
+/** Registers the RPC that lists the other datacenters whose views client agents can request. */
 export function registerDatacenters(server: RpcServer, others: () => readonly string[]): void {
   server.handle(viewMethods.datacenters, openCall, () =>
     Promise.resolve({ datacenters: others().slice(0, maxDatacenters) }),
   )
 }
 
-/** The other datacenters that a server knows, in lower case. Rejects when none answers. */
+/** Returns the other datacenters known to a server, in lowercase. Rejects if no server responds. */
 export async function askDatacenters(pool: ServerPool): Promise<readonly string[]> {
   const answer = new Shape(
     await pool.call(viewMethods.datacenters, {}, { timeout: 2000, mayRepeat: true }),

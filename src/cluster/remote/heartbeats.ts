@@ -10,32 +10,28 @@ import { Shape } from '../../rpc/index.js'
 import type { AgentInfo } from '../types.js'
 import type { ServerPool } from './server-pool.js'
 
-/** What heartbeats need. */
 export interface HeartbeatsOptions {
   readonly pool: ServerPool
   readonly self: () => AgentInfo
   readonly tags: () => Readonly<Record<string, string>>
   readonly clock: Clock
-  /** From 0 to below 1. */
+  /** Returns a number in [0, 1). */
   readonly random: () => number
   readonly log: Logger
-  /** Each answer; `appeared`: the one before had failed, or there was none. */
+  /** Called for each response. `appeared` is true for the first one and after a failure. */
   readonly answered: (answer: HeartbeatAnswer, appeared: boolean) => void
-  /** No server answered, so often in a row. */
+  /** Called after each failure with the number of consecutive failures. */
   readonly missed: (times: number) => void
 }
 
-/**
- * A heartbeat must be answered within this time: a third of the shortest lease is the rhythm, so two more fit in.
- * Milliseconds.
- */
+/** Heartbeat timeout in ms. The interval is a third of the shortest lease, which leaves time for two more attempts. */
 const timeoutMs = 2500
-/** Between attempts while no server answers: at once after the first failure, then with some distance. */
+/** Backoff between attempts while no server responds. */
 const retryMs = { min: 250, max: 3000 }
 
 /**
- * Tells a server, again and again, that this agent lives. The first heartbeat also makes it a member and puts its node
- * into the catalog.
+ * Sends periodic heartbeats to a server. The first one also makes this agent a member and registers its node in the
+ * catalog.
  */
 export class Heartbeats {
   readonly #options: HeartbeatsOptions
@@ -53,42 +49,42 @@ export class Heartbeats {
     this.#failures = new Repeats(options.log, options.clock)
   }
 
-  /** Wall-clock ms of the last answer; undefined: none in this run. */
+  /** Wall-clock time of the last response in ms, or undefined if there was none since startup. */
   get lastAnswer(): number | undefined {
     return this.#answered
   }
 
-  /** Whether the last heartbeat was answered. */
+  /** Whether the last heartbeat succeeded. */
   get connected(): boolean {
     return this.#answers > 0 && this.#misses === 0
   }
 
   /**
-   * The first heartbeat, with the next ones to follow. Resolves when a server has answered it or none could.
-   * @throws MusterError with which a server refused this agent (its name or address is another's)
+   * Sends the first heartbeat and schedules the next. Resolves when it has succeeded or failed.
+   * @throws MusterError a server's rejection of this agent (its name or address belongs to another)
    */
   async start(): Promise<void> {
     const failed = await this.#beat()
     if (failed instanceof MusterError && isRefusal(failed)) throw failed
   }
 
-  /** A server has become known: no need to wait for the next attempt. */
+  /** Skips the retry delay. Call it after learning of a server. */
   sendSoon(): void {
     if (this.connected || this.#stopped) return
     this.#schedule(0)
   }
 
   /**
-   * A server went away, or the connection to it, by which it may have known this agent to live: tells it, or another,
-   * without waiting for the next turn. At some moment of a second, since a server that ends leaves thousands of agents.
+   * Sends an early heartbeat after losing a server or the connection to it, which the server may have used to track
+   * this agent's liveness. Jittered over one second, because a server that exits affects thousands of agents.
    */
   reassure(): void {
     if (this.#answers > 0) this.#schedule(this.#options.random() * 1000)
   }
 
   /**
-   * A server has become known, and a caller waits until this agent is a member: resolves when a server has answered the
-   * next heartbeat, or none could.
+   * Sends a heartbeat immediately unless connected, for a caller that waits for this agent to become a member. Resolves
+   * when it has succeeded or failed.
    */
   async now(): Promise<void> {
     if (this.connected || this.#stopped) return
@@ -98,7 +94,7 @@ export class Heartbeats {
     }))
   }
 
-  /** Ends them; resolves when the last one is done. */
+  /** Stops heartbeats and waits for the one in flight. */
   async stop(): Promise<void> {
     this.#stopped = true
     this.#timer?.cancel()
@@ -130,7 +126,7 @@ export class Heartbeats {
     const { missed, random } = this.#options
     this.#misses++
     const text = errorMessage(error)
-    // Who refuses it for want of rights says which rule the agent's token lacks.
+    // The hint of an ACL denial names the rule that the agent token lacks.
     const hint = error instanceof MusterError ? error.hint : undefined
     this.#failures.tell('warn', 'no server accepted the heartbeat of this agent', text, {
       error: text,
@@ -153,8 +149,8 @@ export class Heartbeats {
 }
 
 /**
- * One heartbeat: it makes the agent a member, or keeps it one. Rejects with what the server that has looked at the
- * agent says against it, or with why none could be asked.
+ * Sends one heartbeat, which creates or renews the agent's membership. Rejects if a server rejects the agent or none is
+ * reachable.
  */
 export async function heartbeat(
   pool: ServerPool,
@@ -172,8 +168,8 @@ export async function heartbeat(
 }
 
 /**
- * A server has looked at the agent and will not have it; all else may pass by itself. An agent may be given the token
- * that it lacks while it runs.
+ * Whether a server rejected the agent permanently. Other errors may be transient, including ACL errors: a running agent
+ * can be given a token.
  */
 export const isRefusal = ({ status, code }: MusterError): boolean =>
   status >= 400 && status < 500 && code !== 'CLUSTER_UNKNOWN_METHOD' && !code.startsWith('ACL_')

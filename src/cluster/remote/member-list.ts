@@ -15,8 +15,8 @@ const fetchIntervalMs = { perMember: 10, max: 10_000 }
 const maxMembers = 65_536
 
 /**
- * The members as a server told them last, fetched again when a heartbeat says that they have changed. Until then this
- * agent alone.
+ * Caches the member list from a server and refetches it when a heartbeat reports a change. Contains only this agent
+ * until the first fetch.
  */
 export class MemberList {
   readonly #pool: ServerPool
@@ -40,13 +40,13 @@ export class MemberList {
     return this.#members ?? [this.#self()]
   }
 
-  /** What a heartbeat's answer says: the revision of the newest change. */
+  /** Records the member list revision from a heartbeat response. */
   changed(revision: number): void {
     this.#wanted = revision
     this.#soon()
   }
 
-  /** Something was changed from here: the list is fetched whatever heartbeats say. */
+  /** Forces a refetch after a change made through this agent. */
   stale(): void {
     this.#revision = -1
     this.#soon()

@@ -8,7 +8,7 @@ import { Shape } from '../../rpc/index.js'
 
 const method = 'query/resolve'
 
-/** Most instances that one answer brings: more than any answer of DNS holds. */
+/** Maximum instances per response; more than fit in a DNS answer. */
 const maxInstances = 4096
 
 type LocalQueries = ReturnType<typeof preparedQueries>
@@ -23,8 +23,8 @@ const terms: CallTerms = {
 }
 
 /**
- * Runs prepared queries for client agents. `queriesOf` gives those as an agent of that node name asks them, where
- * `_agent` means that agent, and with what the caller may see.
+ * Runs prepared queries for client agents. `queriesOf` returns the queries with `_agent` bound to the given node and
+ * with results filtered for the caller.
  */
 export function registerQueryHandler(
   server: RpcServer,
@@ -50,8 +50,8 @@ export function registerQueryHandler(
 }
 
 /**
- * Prepared queries as a client agent's DNS asks them: of a server, each time. Rejects when none answers.
- * @param token whose questions they are
+ * Resolves prepared queries for a client agent's DNS server, with one RPC per lookup. Rejects if no server responds.
+ * @param token returns the token to run the queries with
  */
 export function remoteQueries(
   pool: ServerPool,
@@ -77,8 +77,8 @@ export function remoteQueries(
 }
 
 /**
- * An instance as a server of the same cluster gives it, which has read it from the store. @throws MusterError
- * CLUSTER_MESSAGE
+ * Checks only the outline: the instance comes from the store of a server in the same cluster.
+ * @throws MusterError CLUSTER_MESSAGE
  */
 function readInstance(value: unknown): Instance {
   const { node, service, checks } = value as Partial<Instance>

@@ -6,24 +6,22 @@ import { lanAddress } from '../addresses.js'
 import type { ServerInfo } from '../types.js'
 
 /**
- * How long a server that could not be reached is asked last, in milliseconds: long enough to let it come back, short
- * enough to spread load again.
+ * How long an unreachable server is tried last, in ms. Long enough for it to recover, short enough to rebalance load.
  */
 const failedPenaltyMs = 30_000
-/** Far above what a cluster has; a stranger's answer must not grow the pool. */
+/** Far above any real cluster. Keeps an untrusted response from growing the pool. */
 const maxServers = 64
 
-/** What a pool is built on. */
 export interface ServerPoolOptions {
-  /** This agent's node id: it decides which server is its first choice. */
+  /** This agent's node ID, which determines its preferred server. */
   readonly agentId: string
-  /** Servers known from before. */
+  /** Servers known at startup. */
   readonly initial: readonly ServerInfo[]
   readonly rpc: RpcClient
-  /** The agent's own token, for calls that bring no other; '' for none. */
+  /** Returns the agent token, or '' if there is none. Used for RPCs that specify no token. */
   readonly token?: () => string
   readonly clock: Clock
-  /** Told after each change of the servers, to remember them over a restart. */
+  /** Called when the servers change, so that they can be persisted. */
   readonly changed?: (servers: readonly ServerInfo[]) => void
 }
 
@@ -35,9 +33,9 @@ interface Known {
 }
 
 /**
- * The servers of the datacenter as a client agent knows them. Each agent has an order of its own, drawn from its id and
- * theirs: so thousands of agents spread evenly without agreeing on it, a new server gets its share at once, and the
- * loss of a server moves only its own agents.
+ * The datacenter's servers as known to a client agent. Each agent orders them by a hash of its ID and theirs
+ * (rendezvous hashing). Agents therefore spread evenly without coordination, a new server gets its share immediately,
+ * and losing a server moves only its own agents.
  */
 export class ServerPool {
   readonly #options: ServerPoolOptions
@@ -53,7 +51,7 @@ export class ServerPool {
     return [...this.#known.values()].map(({ info }) => info)
   }
 
-  /** Where to ask, the best first: those that failed a while ago stand at the end. */
+  /** Returns addresses in order of preference, with recently failed servers last. */
   addresses(): readonly string[] {
     const now = this.#options.clock.monotonic()
     const late = ({ failed }: Known): number => (now - failed < failedPenaltyMs ? failed : -Infinity)
@@ -67,18 +65,18 @@ export class ServerPool {
     if (servers.length > 0) this.#set(this.#rankAll(servers))
   }
 
-  /** Adds servers that another agent knows. */
+  /** Adds servers learned from another agent. */
   add(servers: readonly ServerInfo[]): void {
     if (servers.length > 0) this.#set(new Map([...this.#known, ...this.#rankAll(servers)].slice(-maxServers)))
   }
 
-  /** A server that could not be reached. */
+  /** Marks a server as unreachable. */
   failed(address: string): void {
     for (const one of this.#known.values()) if (one.address === address) one.failed = this.#options.clock.monotonic()
     this.#onFailure()
   }
 
-  /** Has `on` called whenever a server could not be reached, or went away before it had answered. */
+  /** Sets the callback for when a server is unreachable or disconnects before responding. */
   onFailure(on: () => void): void {
     this.#onFailure = on
   }
@@ -88,9 +86,9 @@ export class ServerPool {
   }
 
   /**
-   * Calls the first server that can be reached. Only what was certainly not done is tried at the next one, unless doing
-   * it twice is as good as once.
-   * @throws MusterError CLUSTER_NO_SERVERS, the last CLUSTER_UNREACHABLE, or what the server threw
+   * Calls the first reachable server. Fails over only if the request was definitely not sent, or if `mayRepeat` marks
+   * it as idempotent.
+   * @throws MusterError CLUSTER_NO_SERVERS, the last CLUSTER_UNREACHABLE, or the server's error
    */
   async call(
     method: string,
@@ -141,7 +139,7 @@ export class ServerPool {
 
 const compare = <Value extends string | number>(a: Value, b: Value): number => (a < b ? -1 : a > b ? 1 : 0)
 
-/** FNV-1a with a final mix, so that texts which differ in one character are far apart. */
+/** FNV-1a with a finalizer, so that similar strings get very different hashes. */
 function hash(text: string): number {
   let value = 0x811c9dc5
   for (let i = 0; i < text.length; i++) value = Math.imul(value ^ text.charCodeAt(i), 0x01000193)

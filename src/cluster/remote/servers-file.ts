@@ -7,20 +7,20 @@ import type { Logger } from '../../telemetry/index.js'
 import { readServer } from '../server-messages.js'
 import type { ServerInfo } from '../types.js'
 
-/** The servers that a client agent knew last, in its data directory, so that it finds them again after a restart. */
+/** Persists a client agent's known servers in its data directory, so that it can rejoin after a restart. */
 export interface ServersFile {
-  /** None when there is no file, or none that can be read, which is logged. */
+  /** Returns an empty list if the file is missing or unreadable. Read errors are logged. */
   read(): Promise<readonly ServerInfo[]>
-  /** Soon afterwards the file holds these; what cannot be written is logged and tried again. */
+  /** Writes in the background. Failures are logged and retried. */
   write(servers: readonly ServerInfo[]): void
-  /** Resolves when all is written. */
+  /** Waits for pending writes. */
   close(): Promise<void>
 }
 
-/** Milliseconds after which what could not be written is tried again. */
+/** Delay before retrying a failed write, in ms. */
 const retryAfter = 10_000
 
-/** The file `known-servers.json` in `directory`. */
+/** Uses `known-servers.json` in `directory`. */
 export function serversFile(directory: string, clock: Clock, log: Logger): ServersFile {
   const file = path.join(directory, 'known-servers.json')
   let writing: Promise<void> = Promise.resolve()
@@ -41,7 +41,7 @@ export function serversFile(directory: string, clock: Clock, log: Logger): Serve
           error: errorMessage(error),
         })
       isFailing = true
-      // Write the list that came in the meantime.
+      // A newer list, if one arrived meanwhile, replaces the retry.
       if (next === undefined)
         retry = clock.after(retryAfter, () => {
           write(servers)

@@ -16,11 +16,12 @@ import { Shape } from '../../rpc/index.js'
 
 export const syncMethods = { read: 'sync/read', write: 'sync/write' } as const
 
-/** Entries of one call: what a large agent has, with room. */
+/** Maximum entries per RPC; well above what a large agent has. */
 const maxEntries = 100_000
 
 /**
- * Changes as another agent sent them. Of maps and lists only the kind is looked at. @throws MusterError CLUSTER_MESSAGE
+ * Parses the changes sent by another agent. Maps and lists are only checked for their type.
+ * @throws MusterError CLUSTER_MESSAGE
  */
 export function readChanges(body: unknown): SyncRequest {
   const changes = new Shape(body, 'changes of a node')
@@ -39,8 +40,9 @@ export function readChanges(body: unknown): SyncRequest {
 }
 
 /**
- * The answer to `sync/read`, in which `node` is null for one that the catalog does not know. It comes from a server of
- * the same cluster and was checked when it was stored. @throws MusterError CLUSTER_MESSAGE
+ * Parses the response to `sync/read`; `node` is null if the catalog has no such node. The entries are not validated
+ * again, since they come from the store of a server in the same cluster.
+ * @throws MusterError CLUSTER_MESSAGE
  */
 export function readRemoteNode(body: unknown): NodeContents {
   const answer = new Shape(body, 'the entries of a node')
@@ -53,7 +55,10 @@ export function readRemoteNode(body: unknown): NodeContents {
   }
 }
 
-/** What of `sync/write` was refused, as a server says. @throws MusterError CLUSTER_MESSAGE */
+/**
+ * Parses the rejected entries in a `sync/write` response.
+ * @throws MusterError CLUSTER_MESSAGE
+ */
 export const readRefusals = (body: unknown): readonly SyncRefusal[] =>
   new Shape(body, 'a sync result').list('refused', maxEntries, item => item as SyncRefusal)
 
@@ -120,7 +125,10 @@ function assertMaps(maps: Readonly<Record<string, unknown>>): void {
   }
 }
 
-/** A text of any length: the body's limit bounds it. @throws MusterError CLUSTER_MESSAGE */
+/**
+ * Accepts a string of any length; the body limit bounds it.
+ * @throws MusterError CLUSTER_MESSAGE
+ */
 function text(value: unknown): string {
   if (typeof value === 'string') return value
   throw new MusterError('CLUSTER_MESSAGE', 'expected a string', { status: 400 })

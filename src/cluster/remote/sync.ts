@@ -15,25 +15,19 @@ import type { CallTerms, RpcServer } from '../../rpc/index.js'
 import { readChanges, readRefusals, readRemoteNode, syncMethods } from './sync-messages.js'
 import type { ServerPool } from './server-pool.js'
 
-/**
- * Entries of one call: enough that the way there does not count, little enough that a server has time for others in
- * between.
- */
+/** Entries per RPC: enough to amortize the round trip, few enough that the server can serve others in between. */
 const batchSize = 1000
 const writeLimit = 16 * 1024 * 1024
-/** Longer than a server waits for a leader. ms */
+/** In ms; longer than a server waits for a leader. */
 const timeoutMs = 15_000
 
-/**
- * The servers of a datacenter as the place where a client agent's entries are kept. Rejects with CLUSTER_NO_SERVERS
- * when none is known.
- */
+/** Syncs a client agent's entries to the datacenter's servers. Rejects with CLUSTER_NO_SERVERS if none is known. */
 export function remoteSyncTarget(pool: Pick<ServerPool, 'call'>): SyncTarget {
   return {
     read: async (node, token) =>
       readRemoteNode(await pool.call(syncMethods.read, { node }, { timeout: timeoutMs, mayRepeat: true, token })),
     write: async (changes, token) => {
-      // Write batches one after the other: each acknowledged batch is in the catalog even if a later one fails.
+      // Write batches sequentially: each acknowledged batch is in the catalog even if a later one fails.
       const refused: SyncRefusal[] = []
       for (const batch of batches(changes, batchSize))
         refused.push(
@@ -44,10 +38,10 @@ export function remoteSyncTarget(pool: Pick<ServerPool, 'call'>): SyncTarget {
   }
 }
 
-/** Outputs of checks can be long: each so many characters count as one more entry. */
+/** Check output can be long, so this many characters count as one extra entry. */
 const charactersPerEntry = 4096
 
-/** Services and checks that travel together, and how much they count. */
+/** Services and checks sent in one RPC, and their weight in entries. */
 class Portion {
   readonly services: ServiceData[] = []
   readonly checks: CheckData[] = []
@@ -70,8 +64,8 @@ class Portion {
 }
 
 /**
- * Changes in portions of about `size` entries. A service and its checks stay together, the node's own checks come first
- * and removals last, so that no reader sees a service without its checks.
+ * Splits changes into batches of about `size` entries. A service stays with its checks, node checks come first and
+ * removals last, so that no reader sees a service without its checks.
  */
 function* batches({ put, remove, ...ofNode }: SyncRequest, size: number): Iterable<SyncRequest> {
   const nothing = { services: [], checks: [] }
@@ -97,7 +91,9 @@ function* batches({ put, remove, ...ofNode }: SyncRequest, size: number): Iterab
   }
 }
 
-/** The node's own checks, then each service with its checks, then checks of services that are not among those. */
+/**
+ * Yields the node checks, then each service with its checks, then the checks of services that are not in the request.
+ */
 function* together({
   services,
   checks,
@@ -119,7 +115,7 @@ const readTerms: CallTerms = {
   anyServer: true,
 }
 
-/** Answers client agents that compare their entries with the catalog and bring them there. */
+/** Registers the anti-entropy RPCs with which client agents read and update their catalog entries. */
 export function registerSyncHandlers(
   server: Pick<RpcServer, 'handle'>,
   catalog: CatalogReads & CatalogWrites,

@@ -7,11 +7,11 @@ import { fieldsOf } from '../../common/plain-data.js'
 import { Shape, type CallTerms, type RpcServer } from '../../rpc/index.js'
 import type { ServerPool } from './server-pool.js'
 
-/** What a server says of the holder of a token: all that another agent needs to decide as the server does. */
+/** A server's description of a token, with everything another agent needs to make the same ACL decisions. */
 export interface DescribedToken {
-  /** Undefined for callers without a token, before there is anything builtin. */
+  /** Undefined for anonymous callers until the built-in ACL objects exist. */
   readonly accessor: string | undefined
-  /** In ms since 1970. */
+  /** Unix time in ms. */
   readonly expires?: number
   readonly defaultPolicy: DefaultPolicy
   readonly parts: readonly Part[]
@@ -24,46 +24,42 @@ const terms: CallTerms = {
   shows: 'nothing secret',
   anyServer: true,
 }
-/** More parts than any token has. */
+/** More policy parts than any token has. */
 const maxParts = 10_000
 
-/** Tells client agents what the token of the call may do. */
+/** Registers the RPC that returns the calling token's permissions to client agents. */
 export function registerTokenRights(server: RpcServer, describe: (secret: string) => unknown): void {
   server.handle(method, terms, async (_body, { who }) => describe((await who()).secret))
 }
 
-/** How an agent without a catalog knows what the holders of tokens may do. */
 export interface RemoteRightsParts {
   readonly pool: Pick<ServerPool, 'call'>
-  /** How long an answer counts, in ms; 0: it is asked for each time. */
+  /** Cache TTL in ms; 0 disables caching. */
   readonly ttl: number
-  /** What holds while no server answers. */
+  /** Applies while no server responds. */
   readonly downPolicy: 'allow' | 'deny' | 'extend-cache' | 'async-cache'
-  /** What holds where no server has ever said what a token may do. */
+  /** Applies to tokens that no server has resolved yet. */
   readonly defaultPolicy: DefaultPolicy
   readonly clock: Clock
 }
 
-/** What is known of a token: whose it is, or that there is none. */
+/** A cached resolution: the caller, or the error for an unknown token. */
 interface Known {
   readonly caller: Caller | MusterError
   readonly until: number
   readonly expires: number
 }
 
-/** Tokens that an agent remembers: the clients of one machine, with much room. */
+/** Maximum cached tokens; ample for the clients of one machine. */
 const maxTokens = 4096
-/** ms that a server has for the answer. */
+/** RPC timeout in ms. */
 const timeoutMs = 3000
-/** ms after which a token is looked for again that there was not: it may have been made since. */
+/** How long an unknown token is cached, in ms. Short because it may be created at any time. */
 const unknownFor = 1000
-/** ms between two questions for a token while no server answers. */
+/** Delay between lookups of a token while no server responds, in ms. */
 const retryMs = 1000
 
-/**
- * What the holders of tokens may do, asked of the servers and remembered for a while. However many requests bring a
- * token at once, it is asked for once.
- */
+/** Resolves tokens through the servers and caches the results. Concurrent lookups of a token share one RPC. */
 export class RemoteRights {
   readonly #parts: RemoteRightsParts
   readonly #known = new Map<string, Known>()
@@ -78,22 +74,22 @@ export class RemoteRights {
   }
 
   /**
-   * Whose a request with this secret is; '' for one without a token.
-   * @throws MusterError ACL_NOT_FOUND (403) for a token that there is not
+   * Resolves a secret to its caller; '' is the anonymous token.
+   * @throws MusterError ACL_NOT_FOUND (403) for an unknown token
    */
   readonly of = (secret: string): Caller | Promise<Caller> => {
     const known = this.#known.get(secret)
     if (known !== undefined && this.#counts(known)) return callerOf(known)
     if (this.#parts.downPolicy !== 'async-cache' || known === undefined || this.#hasExpired(known))
       return this.#ask(secret)
-    // The next request has the answer; a refusal of this one is nobody's.
+    // Refresh in the background for the next request. No caller is waiting for an error.
     this.#ask(secret).catch(() => undefined)
     return callerOf(known)
   }
 
   /**
-   * Sees to it that {@link RemoteRights.known} has an answer, be it that there is no such token. Undefined: it has one
-   * already.
+   * Ensures that {@link RemoteTokenResolver.known} has a result, which may be "not found". Returns undefined if it
+   * already has one.
    */
   lookUp(secret: string): Promise<void> | undefined {
     const settled = (): void => undefined
@@ -106,8 +102,8 @@ export class RemoteRights {
   }
 
   /**
-   * The same as it was known last, without asking anybody: for who has asked {@link RemoteRights.of} before.
-   * @throws MusterError ACL_NOT_FOUND (403) for a token that there is not; NOT_READY for one that was not asked for
+   * Returns the cached caller without an RPC. Call {@link RemoteTokenResolver.of} first.
+   * @throws MusterError ACL_NOT_FOUND (403) for an unknown token; NOT_READY if the token is not cached
    */
   known(secret: string): Caller {
     const known = this.#known.get(secret)
@@ -115,13 +111,13 @@ export class RemoteRights {
     return callerOf(known)
   }
 
-  /** What the holder of a token may do as it was known last; undefined where that is nothing, or not known. */
+  /** Returns the cached authorizer, or undefined if the token is unknown or not cached. */
   authorizerOf(secret: string): Caller['authorizer'] | undefined {
     const caller = this.#known.get(secret)?.caller
     return caller instanceof MusterError ? undefined : caller?.authorizer
   }
 
-  /** The secret of a token that was brought here, by its accessor; undefined for one that is remembered no more. */
+  /** Returns the secret of a cached token by its accessor, or undefined if it is not cached. */
   secretOf(accessor: string): string | undefined {
     for (const [secret, { caller }] of this.#known)
       if (!(caller instanceof MusterError) && caller.token?.accessor === accessor) return secret
@@ -156,7 +152,7 @@ export class RemoteRights {
     return known === undefined ? this.#whileDown(secret) : callerOf(known)
   }
 
-  /** Caches what a server says of a token; undefined when none responds. */
+  /** Fetches a token from a server and caches it. Returns undefined if no server responds. */
   async #fetch(secret: string): Promise<Known | undefined> {
     const { pool, ttl } = this.#parts
     try {
@@ -185,7 +181,7 @@ export class RemoteRights {
     return kept
   }
 
-  /** What holds while no server answers. It is asked again before long, and not for each request. */
+  /** Applies the down policy. The result is cached briefly, so that not every request tries the servers. */
   #whileDown(secret: string): Caller {
     const { downPolicy, defaultPolicy } = this.#parts
     const known = this.#known.get(secret)
@@ -199,13 +195,13 @@ export class RemoteRights {
   }
 }
 
-/** @throws MusterError what a server said of a token that there is not */
+/** @throws MusterError the server's error for an unknown token */
 function callerOf({ caller }: Pick<Known, 'caller'>): Caller {
   if (caller instanceof MusterError) throw caller
   return caller
 }
 
-/** Whether a server has looked at the token, and not only failed to. */
+/** Whether the error is a server's verdict on the token rather than a failed lookup. */
 const isAnswer = ({ code }: MusterError): boolean => code.startsWith('ACL_')
 
 /** @throws MusterError CLUSTER_MESSAGE */

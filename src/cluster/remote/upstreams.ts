@@ -3,20 +3,20 @@ import type { RequestRoute, RpcClient } from '../../rpc/index.js'
 import { isUnreachable } from '../../rpc/index.js'
 
 /**
- * Agents of which any may answer a request of the API. Addresses are `ip:port` of their LAN or WAN ports, the best
- * first, asked again for each request.
+ * Agents that can serve an API request. Addresses are the `ip:port` of their LAN or WAN ports, in order of preference,
+ * and are read again for each request.
  */
 export interface Candidates {
-  /** @param isDefaultRead whether the request is a read that waits for a barrier and nothing else */
+  /** @param isDefaultRead whether the request is a read that only waits for a barrier */
   addresses(isDefaultRead?: boolean): readonly string[]
-  /** Told of one that could not be reached. */
+  /** Called when an agent is unreachable. */
   failed?(address: string): void
 }
 
-/** Most agents that one request is offered to: each that is cut off costs the client seconds. */
+/** Maximum agents tried per request. Each unreachable one delays the client by seconds. */
 const maxTries = 5
 
-/** Hands requests to the first of the candidates that can be reached. */
+/** Forwards requests to the first reachable candidate. */
 export function upstreams(rpc: RpcClient, candidates: Candidates): RequestRoute {
   return {
     proxy: async (request, response, options) => {

@@ -6,13 +6,12 @@ import { untilClosed } from '../../common/until-closed.js'
 import type { ServerInfo } from '../types.js'
 import type { WanDirectory } from './types.js'
 
-/** Waits for changes this long at a time, in ms. */
+/** Duration of each blocking wait, in ms. */
 const waitMs = 600_000
 
 /**
- * The directory in the catalog.
- * @param life how long a record lasts that is not renewed: the time after which a server that does not answer is
- *   forgotten
+ * Stores the WAN directory in the catalog.
+ * @param life TTL of a record: an unresponsive server is forgotten after this time
  */
 export function catalogDirectory(catalog: CatalogReads & Pick<CatalogWrites, 'execute'>, life: Duration): WanDirectory {
   const ttl = milliseconds(Math.max(life, 60_000))
@@ -37,7 +36,7 @@ export function catalogDirectory(catalog: CatalogReads & Pick<CatalogWrites, 'ex
 
 const kept = new WeakMap<object, ServerInfo>()
 
-/** The same object for the same record, so that it can be told whether one was written. */
+/** Returns the same object for the same record, so that writes can be detected by identity. */
 function serverOf(info: Omit<ServerInfo, 'server'> & { readonly server: boolean }): ServerInfo {
   const known = kept.get(info)
   if (known !== undefined) return known
@@ -55,7 +54,7 @@ async function follow(catalog: CatalogReads, on: () => void, closed: AbortSignal
       seen = topic.index
       on()
     } else {
-      // Waits end at once on a closed catalog.
+      // Waits return immediately on a closed catalog.
       await pause(systemClock, 1000, closed)
     }
   }

@@ -5,28 +5,28 @@ import type { ServerInfo } from '../types.js'
 import type { KnownServer, KnownServers } from './known-servers.js'
 import type { WanDirectory } from './types.js'
 
-/** Milliseconds: writes that failed are tried again after this; there may be no leader for a while. */
+/** Delay in ms before retrying failed writes, for example while there is no leader. */
 const retryMs = 5000
 
 interface DirectoryParts {
   readonly directory: WanDirectory
   readonly known: KnownServers
-  /** Asks a server whether it lives. */
+  /** Checks whether a server is alive. */
   readonly confirm: (server: KnownServer) => Promise<boolean>
-  /** Whether a server belongs to another datacenter: own ones are members of this one and need no record. */
+  /** Whether a server belongs to another datacenter. Local servers are members and need no record. */
   readonly isForeign: (server: ServerInfo) => boolean
-  /** How often the record of a living server is renewed, in ms. */
+  /** Renewal interval for the record of a live server, in ms. */
   readonly renewEvery: number
   readonly clock: Clock
   readonly random: () => number
   readonly log: Logger
 }
 
-/** Keeps what is known of other datacenters' servers and the store's records of them alike. */
+/** Synchronizes the known servers of other datacenters with their records in the store. */
 export class DirectorySync {
   readonly #parts: DirectoryParts
   readonly #waiting = new Map<string, () => Promise<void>>()
-  /** When records were last seen or written, to renew them in time. */
+  /** When each record was last seen or written, for scheduling renewals. */
   readonly #fresh = new Map<string, number>()
   #recorded: ReadonlyMap<string, ServerInfo> | undefined
   #subscription: { close(): void } | undefined
@@ -51,32 +51,32 @@ export class DirectorySync {
     this.#timer?.cancel()
   }
 
-  /** Has a server kept. */
+  /** Persists a server's record. */
   keep(server: ServerInfo): void {
     if (this.#parts.isForeign(server)) this.#write(server.id, () => this.#parts.directory.put(server))
   }
 
-  /** Has a server forgotten. */
+  /** Deletes a server's record. */
   drop(server: ServerInfo): void {
     if (this.#parts.isForeign(server)) this.#write(server.id, () => this.#parts.directory.remove(server))
   }
 
-  /** Renews the records of living servers that have not been written for long. */
+  /** Renews the records of live servers that are due. */
   renew(): void {
     const { clock, directory, known, random, renewEvery } = this.#parts
     const now = clock.monotonic()
     for (const { info, status } of known.all()) {
       const since = this.#fresh.get(info.id)
       if (status !== 'alive' || since === undefined || now - since < renewEvery) continue
-      // One server of the datacenter writes this, and the others see the result.
+      // Jitter, so that one server of the datacenter renews the record and the others see the result.
       this.#fresh.set(info.id, now - (renewEvery * random()) / 2)
       this.#write(info.id, () => directory.renew(info))
     }
   }
 
   /**
-   * Takes in the records. One that is gone was taken out by another server of this datacenter: the server left, or did
-   * not answer that one for long.
+   * Loads the records. A missing one was removed by another local server, because the remote server left or was
+   * unresponsive for a long time.
    */
   #read(): void {
     const { clock, directory, known, isForeign, random, renewEvery } = this.#parts
@@ -88,7 +88,7 @@ export class DirectorySync {
         .map(server => [server.id, server]),
     )
     for (const server of recorded.values()) {
-      // After a start the age of these entries is unknown.
+      // At startup the age of the records is unknown.
       if (this.#recorded === undefined) this.#fresh.set(server.id, now - renewEvery * random())
       else if (this.#recorded.get(server.id) !== server) this.#fresh.set(server.id, now)
       known.learn(server, 'store', now)

@@ -9,7 +9,7 @@ interface JoiningParts {
     WanOptions,
     'self' | 'resolve' | 'startJoin' | 'retryJoin' | 'retryInterval' | 'retryMax' | 'gaveUp'
   >
-  /** Exchanges hellos with one address. Rejects when no server that can be joined answers there. */
+  /** Performs a handshake with one address. Rejects if no joinable server responds there. */
   readonly greet: (address: string) => Promise<void>
   readonly clock: Clock
   readonly log: Logger
@@ -27,7 +27,7 @@ export class Joining {
     this.#failures = new Repeats(parts.log, parts.clock)
   }
 
-  /** Joins what the settings say. Failures are logged, those of `retry_join_wan` tried again. */
+  /** Joins the configured addresses. Failures are logged, and `retry_join_wan` is retried. */
   start(): void {
     const {
       options: { startJoin, retryJoin },
@@ -57,7 +57,7 @@ export class Joining {
       greet,
       options: { self, resolve },
     } = this.#parts
-    // An address without a port means the port that this server has itself, as on the LAN.
+    // As on the LAN, the default port is this server's own.
     return joinAddresses(addresses, { port: self().ports.wan, greet, ...(resolve !== undefined && { resolve }) })
   }
 

@@ -4,37 +4,37 @@ import { sameName } from '../../common/same-name.js'
 import type { MemberStatus, ServerInfo } from '../types.js'
 import { maxServers } from './wan-messages.js'
 
-/** A server on the WAN as this one sees it. Times are the clock's monotonic ms. */
+/** This server's state for a WAN peer. Times are monotonic ms. */
 export interface KnownServer {
   info: ServerInfo
   status: Extract<MemberStatus, 'alive' | 'failed' | 'left'>
-  /** Since when it has the status. */
+  /** When the status last changed. */
   since: number
-  /** Pings in a row without an answer. */
+  /** Consecutive failed pings. */
   misses: number
-  /** When it is to be pinged next. */
+  /** When the next ping is due. */
   due: number
-  /** When it last answered; undefined: not yet. */
+  /** When it last responded; undefined if it never has. */
   heard: number | undefined
   coordinate: Coordinate | undefined
 }
 
-/** Where a server is called on the WAN. */
+/** Returns a server's WAN `ip:port`. */
 export const wanAddress = ({ wanAddress: address, ports }: ServerInfo): string => hostPort(address, ports.wan)
 
 /** Name of a server on the WAN. */
 export const wanName = ({ name, datacenter }: ServerInfo): string => `${name}.${datacenter}`
 
-/** How news of a server came: from itself, through another one, or out of the store. */
+/** The source of an update about a server: the server itself, another server, or the store. */
 export type NewsFrom = 'self' | 'other' | 'store'
 
 /**
- * The effect of news about a server. `new`: not known before; `changed`: another name or address, or back again;
- * `same`; `refused`: no room.
+ * The effect of an update. `new`: previously unknown. `changed`: a different name or address, or alive again.
+ * `refused`: the list is full.
  */
 export type Learned = 'new' | 'changed' | 'same' | 'refused'
 
-/** The servers of all datacenters but this server itself, by node id. */
+/** The servers of all datacenters except this server, by node ID. */
 export class KnownServers {
   readonly #servers = new Map<string, KnownServer>()
 
@@ -48,15 +48,15 @@ export class KnownServers {
     this.#servers.delete(id)
   }
 
-  /** Those of one datacenter. */
+  /** Returns the servers of one datacenter. */
   of(datacenter: string): readonly KnownServer[] {
     return this.all().filter(({ info }) => sameName(info.datacenter, datacenter))
   }
 
   /**
-   * Takes in news of a server. What it says of itself counts; what others or the store say of it counts only while it
-   * is not known to live where it was, so that old news never moves a living server. A server that left comes back only
-   * by its own word.
+   * Applies an update about a server. The server's own updates always apply. Those from other servers or the store
+   * apply only while it is failed, so that stale data never moves a live server. Only the server itself can rejoin
+   * after leaving.
    */
   learn(info: ServerInfo, from: NewsFrom, now: number): Learned {
     const known = this.#servers.get(info.id)
@@ -75,7 +75,7 @@ export class KnownServers {
     return 'changed'
   }
 
-  /** Gives a server another status. */
+  /** Sets a server's status. */
   mark(server: KnownServer, status: KnownServer['status'], now: number): void {
     if (server.status === status) return
     server.status = status
@@ -84,7 +84,7 @@ export class KnownServers {
 
   #add(info: ServerInfo, from: NewsFrom, now: number): Learned {
     if (this.#servers.size >= maxServers) return 'refused'
-    // A reinstalled server has a new id, so drop the entry with its old one.
+    // A reinstalled server has a new ID, so drop the entry with its old one.
     if (from === 'self')
       for (const { info: former, status } of this.of(info.datacenter)) {
         if (status !== 'alive' && sameName(former.name, info.name)) this.#servers.delete(former.id)
@@ -102,7 +102,7 @@ export class KnownServers {
   }
 }
 
-/** Whether nothing that others use of a server differs. */
+/** Compares the fields that other servers use. */
 const sameServer = (a: ServerInfo, b: ServerInfo): boolean =>
   a.name === b.name
   && a.datacenter === b.datacenter

@@ -9,29 +9,28 @@ import type { ServerInfo } from '../types.js'
 import { wanAddress, wanName, type KnownServer, type KnownServers } from './known-servers.js'
 import { methods, readPong } from './wan-messages.js'
 
-/** What pings are made with. */
 export interface PingsParts {
   readonly self: () => ServerInfo
   readonly known: KnownServers
   readonly place: Place
   readonly client: RpcClient
   readonly token: () => string
-  /** Called with a server's own data. */
+  /** Called with the description that a server gives of itself. */
   readonly heard: (info: ServerInfo) => void
   readonly clock: Clock
   readonly random: () => number
   readonly log: Logger
 }
 
-/** Milliseconds. A server that did not answer is asked again soon, and has failed after three times. */
+/** In milliseconds. A failed ping is retried quickly, and three in a row mark the server as failed. */
 const pace = { usual: 5000, failed: 10_000, retry: 1000, timeout: 3000, tick: 500 }
 const missesToFail = 3
-/** From this many servers on each is pinged more rarely, so that the pings of one server stay a few a second. */
+/** Above this many servers the ping interval grows, so that each server sends only a few pings a second. */
 const plentiful = 32
-/** An idle connection is closed after a while; a ping that had to open one is no measure. */
+/** Idle connections are closed after a while, and a ping that has to reconnect is not a valid RTT sample. */
 const warmFor = 20_000
 
-/** Asks all servers on the WAN in turn whether they live, and measures how far they are. */
+/** Pings all WAN servers periodically to check liveness and measure round-trip times. */
 export class Pings {
   readonly #parts: PingsParts
   readonly #underWay = new Map<string, Promise<void>>()
@@ -50,7 +49,7 @@ export class Pings {
     })
   }
 
-  /** Asks a server now. Resolves when it has answered, or has not. */
+  /** Pings a server immediately. Resolves when the ping succeeds or fails. */
   ask(server: KnownServer): Promise<void> {
     const { id } = server.info
     const asked =
@@ -62,7 +61,7 @@ export class Pings {
     return asked
   }
 
-  /** Ends all pings; resolves when none is under way. */
+  /** Aborts all pings and waits for them to finish. */
   async close(): Promise<void> {
     this.#closed.abort()
     this.#timer?.cancel()

@@ -18,18 +18,18 @@ interface RemoteQueriesParts {
   readonly client: RpcClient
   readonly routes: Routes
   readonly catalog: CatalogReads & { barrier(): Promise<void> }
-  /** Names of the other datacenters, the nearest first. */
+  /** Names of the other datacenters, nearest first. */
   readonly nearest: () => readonly string[]
   readonly random: () => number
   readonly log: Logger
 }
 
-/** Milliseconds for one datacenter: a client waits for all that are tried. */
+/** Timeout per datacenter in ms. The client waits for every datacenter that is tried. */
 const timeoutMs = 3000
 const queryLimit = 64 * 1024
 const shownByQueries = ['node', 'service'] as const
 
-/** Prepared queries across datacenters: answers those of others, and asks for those of this one. */
+/** Runs prepared queries across datacenters: serves requests from other datacenters and sends this one's. */
 export function remoteQueries({
   server,
   client,

@@ -8,17 +8,17 @@ import type { ServerInfo } from '../types.js'
 import { wanAddress, wanName, type KnownServer, type KnownServers } from './known-servers.js'
 
 /**
- * How long requests to a datacenter prefer the same servers, in ms: long enough that a client reads its own writes,
- * short enough that load spreads.
+ * How long requests to a datacenter prefer the same servers, in ms. Long enough for a client to read its own writes,
+ * short enough to spread load.
  */
 const steady = 120_000
-/** Most servers of one datacenter that are tried for one request. */
+/** Maximum servers of a datacenter tried per request. */
 const maxTries = 4
 
 interface RoutesParts {
   readonly known: KnownServers
   readonly client: RpcClient
-  /** Told of a server that could not be reached. */
+  /** Called when a server is unreachable. */
   readonly suspect: (server: KnownServer) => void
   readonly clock: Clock
   readonly random: () => number
@@ -26,7 +26,8 @@ interface RoutesParts {
 }
 
 /**
- * Ways to other datacenters: their servers in an order that stays for a while, the next one when one does not answer.
+ * Routes requests to other datacenters. Tries their servers in an order that is stable for a while, and fails over to
+ * the next.
  */
 export class Routes {
   readonly #parts: RoutesParts
@@ -36,7 +37,7 @@ export class Routes {
     this.#parts = parts
   }
 
-  /** Servers of a datacenter as they should be asked: living ones first, those that left not at all. */
+  /** Returns a datacenter's servers in order of preference: live ones first, without those that left. */
   servers(datacenter: string): readonly KnownServer[] {
     const candidates = this.#parts.known.of(datacenter).filter(({ status }) => status !== 'left')
     if (candidates.length === 0) {
@@ -65,7 +66,10 @@ export class Routes {
     }
   }
 
-  /** Asks the first server there that can be reached; undefined when none can. @throws what `ask` throws otherwise */
+  /**
+   * Calls `ask` on the first reachable server, or returns undefined if there is none.
+   * @throws any other error from `ask`
+   */
   async first<Result>(datacenter: string, ask: (address: string) => Promise<Result>): Promise<Result | undefined> {
     const { log, suspect } = this.#parts
     for (const server of this.servers(datacenter).slice(0, maxTries)) {
@@ -100,5 +104,4 @@ export class Routes {
   }
 }
 
-/** The info of servers that are known. */
 export const infoOf = ({ info }: KnownServer): ServerInfo => info

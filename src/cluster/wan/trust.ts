@@ -7,8 +7,8 @@ import type { ServerInfo } from '../types.js'
 import { wanAddress, wanName } from './known-servers.js'
 
 /**
- * Of what servers of different datacenters call each other with: everybody is answered, who may see a server hears of
- * it, and what a caller says of servers counts only from one that is trusted.
+ * Access requirements of WAN RPCs. Every caller gets a response, servers are listed only to callers that may read them,
+ * and server information is accepted only from trusted callers.
  */
 export const terms = {
   from: 'servers',
@@ -18,7 +18,7 @@ export const terms = {
   bodyLimit: 16 * 1024,
 } as const satisfies CallTerms
 
-/** Whose a call is; undefined for one whose token is not known in this datacenter. */
+/** Resolves the caller of an RPC. Returns undefined if its token is unknown in this datacenter. */
 export async function whoCalls({ who }: { readonly who: () => Caller | Promise<Caller> }): Promise<Caller | undefined> {
   try {
     return await who()
@@ -29,14 +29,14 @@ export async function whoCalls({ who }: { readonly who: () => Caller | Promise<C
 }
 
 /**
- * Whether what a caller says of servers counts. Requests go there with their tokens, so it has to be somebody who could
- * get at those anyway.
+ * Whether to accept server information from a caller. Requests are forwarded to those servers with their tokens, so the
+ * caller must already be able to obtain these tokens.
  */
 export const isTrusted = (caller: Caller | undefined): boolean =>
   caller !== undefined
   && (caller.unrestricted || caller.authorizer.allows('acl', 'write') || caller.authorizer.allows('operator', 'write'))
 
-/** Tells of servers that want to be known, and are not trusted. */
+/** Logs join attempts by untrusted servers. */
 export class StrangerLog {
   readonly #repeats: Repeats
 

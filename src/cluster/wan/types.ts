@@ -8,83 +8,82 @@ import type { DatacenterCoordinates } from '../coordinates/types.js'
 import type { RequestRoute, RpcClient, RpcServer } from '../../rpc/index.js'
 import type { Member, MemberStatus, ServerInfo } from '../types.js'
 
-/** The servers of other datacenters, kept where all servers of this one find them and a restart does. */
+/** Persists the servers of other datacenters, shared by all local servers and across restarts. */
 export interface WanDirectory {
   servers(): readonly ServerInfo[]
   /** Calls `on` after each change, until closed. */
   follow(on: () => void): { close(): void }
-  /** Keeps a server, in the place of what was known of it. */
+  /** Creates or replaces a server's record. */
   put(server: ServerInfo): Promise<void>
   /** Renews an unchanged record: records that are not renewed expire. */
   renew(server: ServerInfo): Promise<void>
   remove(server: ServerInfo): Promise<void>
 }
 
-/** What the WAN is built on. Servers only: client agents ask theirs. */
+/** Only servers take part in the WAN; client agents go through them. */
 export interface WanOptions {
-  /** This server, with the WAN port that it listens on (0: none, the WAN is off). Asked on each use. */
+  /** Returns this server, with its WAN port (0: the WAN is disabled). Called on each use. */
   readonly self: () => ServerInfo
-  /** Servers of this datacenter as members of it; this one may be among them. */
+  /** The member servers of this datacenter, possibly including this one. */
   readonly lanServers: () => readonly (ServerInfo & { readonly status?: MemberStatus })[]
   readonly server: RpcServer
   readonly client: RpcClient
-  /** What this server shows servers of other datacenters, where access control is on; '' for nothing. */
+  /** The token sent to servers of other datacenters if ACLs are enabled; '' for none. */
   readonly token?: () => string
   readonly catalog: CatalogReads & { barrier(): Promise<void> }
   readonly directory: WanDirectory
-  /** `start_join_wan`, tried once and logged; and `retry_join_wan`, tried until one answers. */
+  /** `start_join_wan` is tried once and logged; `retry_join_wan` is retried until an address responds. */
   readonly startJoin: readonly string[]
   readonly retryJoin: readonly string[]
   readonly retryInterval: Duration
-  /** 0: without end. */
+  /** 0 means unlimited. */
   readonly retryMax: number
   /**
-   * Told when `retry_join_wan` is given up: the agent ends then, as Consul does. Without it that is logged and nothing
-   * else.
+   * Called when `retry_join_wan` runs out of attempts, so that the agent can exit as Consul does. If omitted, the
+   * failure is only logged.
    */
   readonly gaveUp?: (error: MusterError) => void
   /** How long servers that failed or left stay listed (`reconnect_timeout_wan`). */
   readonly reconnectTimeout: Duration
-  /** The addresses of a host; the system's resolver unless given. */
+  /** Resolves a host name. Defaults to the system resolver. */
   readonly resolve?: (host: string) => Promise<readonly string[]>
   readonly clock: Clock
-  /** From 0 to below 1. */
+  /** Returns a number in [0, 1). */
   readonly random: () => number
   readonly log: Logger
 }
 
 /**
- * The datacenters that know each other through `join -wan`. Everything but `join` answers from memory, also while there
- * is no leader.
+ * The datacenters federated through `join -wan`. Everything except `join` is served from memory, even without a leader.
  */
 export interface Wan {
-  /** Begins to listen to what is known, to ping, and to join. */
+  /** Starts watching the directory, pinging and joining. */
   start(): void
   /** Servers of all datacenters, this one included: `node.datacenter` with WAN addresses and ports. */
   members(): readonly Member[]
-  /** All datacenters, this one first, then the nearest. */
+  /** All datacenters: this one first, then by distance. */
   datacenters(): readonly string[]
-  /** Their servers in the space of round trips between servers. */
+  /** The WAN coordinates of each datacenter's servers. */
   coordinates(): readonly DatacenterCoordinates[]
-  /** This server's place in that space. */
+  /** This server's WAN coordinate. */
   readonly own: Coordinate
   /**
-   * Resolves with how many of the addresses (`host[:port]`) answered. Rejects CLUSTER_JOIN_FAILED naming each failure
-   * when none did.
+   * Resolves to the number of addresses (`host[:port]`) that responded. If none did, rejects with CLUSTER_JOIN_FAILED,
+   * listing each failure.
    */
   join(addresses: readonly string[]): Promise<number>
-  /** The way to another datacenter; undefined for one that is not known. Names match without regard to case. */
+  /** Returns the route to another datacenter, or undefined if it is unknown. Names are case-insensitive. */
   route(datacenter: string): RequestRoute | undefined
-  /** Servers of a datacenter in the order in which they should be asked, those that did not answer recently last. */
+  /** Returns a datacenter's servers in order of preference, with recently unresponsive ones last. */
   servers(datacenter: string): readonly ServerInfo[]
-  /** For prepared queries that find nothing here. */
+  /** Failover for prepared queries with no local results. */
   readonly remote: RemoteDatacenters
   /**
-   * Counts `node.datacenter` as left when it has failed; with `prune` it is no longer listed. Resolves whether there is
-   * such a server.
+   * Marks a failed `node.datacenter` as left; `prune` also removes it from the list. Resolves to whether the server
+   * exists.
    */
   forceLeave(name: string, prune: boolean): Promise<boolean>
-  /** Tells all that this server leaves. */
+  /** Notifies all servers that this one is leaving. */
   leave(): Promise<void>
   close(): void
 }

@@ -3,31 +3,31 @@ import { readServer } from '../server-messages.js'
 import { Shape } from '../../rpc/index.js'
 import type { ServerInfo } from '../types.js'
 
-/** Most servers of all datacenters together that are kept. */
+/** Maximum known servers across all datacenters. */
 export const maxServers = 1024
 
-/** What servers call each other with on the WAN port. */
+/** RPC methods on the WAN port. */
 export const methods = {
-  /** Who we are and whom we know, both ways. */
+  /** Exchanges identities and lists of known servers. */
   hello: 'wan/hello',
-  /** Whether the other lives, where it is, and who it is by now. */
+  /** Checks liveness and returns the peer's current identity and coordinate. */
   ping: 'wan/ping',
-  /** The caller goes for good. */
+  /** The caller is leaving permanently. */
   leave: 'wan/leave',
-  /** What a prepared query finds in the other's datacenter. */
+  /** Runs a prepared query in the peer's datacenter. */
   query: 'wan/query',
 } as const
 
-/** Room for {@link maxServers}. */
+/** Body limit that fits {@link maxServers}. */
 export const helloLimit = maxServers * 1024
 
-/** The server that calls, or answers, and all servers of all datacenters that it knows. */
+/** A handshake request or response: the sender and the servers it knows in all datacenters. */
 export interface WanHello {
   readonly self: ServerInfo
   readonly servers: readonly ServerInfo[]
 }
 
-/** Answer to a ping. */
+/** Response to a ping. */
 export interface WanPong {
   readonly self: ServerInfo
   readonly coordinate: Coordinate | undefined
@@ -39,7 +39,10 @@ export function readWanHello(value: unknown): WanHello {
   return { self: readSelf(value), servers: hello.list('servers', maxServers, readServer) }
 }
 
-/** The server that calls. @throws MusterError CLUSTER_MESSAGE */
+/**
+ * Parses the sender of a message.
+ * @throws MusterError CLUSTER_MESSAGE
+ */
 export const readSelf = (value: unknown): ServerInfo =>
   readServer((value as { readonly self?: unknown } | null | undefined)?.self)
 

@@ -20,12 +20,12 @@ import type { RequestRoute } from '../../rpc/index.js'
 import type { Wan, WanOptions } from './types.js'
 
 /**
- * Milliseconds: how often what is known is compared with one server of each datacenter, how long a leaving server waits
- * for the others.
+ * In milliseconds. `compare`: interval for exchanging server lists with each datacenter. `look`: maintenance interval.
+ * `leave`: timeout for leave notifications.
  */
 const pace = { compare: 30_000, look: 1000, leave: 2000 }
 
-/** The WAN of a server; it answers calls from now on, and makes none before {@link Wan.start}. */
+/** Creates a server's WAN node. It handles RPCs immediately but sends none before {@link Wan.start}. */
 export const createWan = (options: WanOptions): Wan => new WanNode(options)
 
 class WanNode implements Wan {
@@ -171,7 +171,7 @@ class WanNode implements Wan {
   forceLeave(name: string, prune: boolean): Promise<boolean> {
     const found = this.#known.all().find(({ info }) => sameName(wanName(info), name))
     if (found === undefined) return Promise.resolve(false)
-    // A living server would refute this with its next ping, so do nothing.
+    // A live server would refute this with its next ping, so do nothing.
     if (found.status === 'alive') return Promise.resolve(true)
     this.#known.mark(found, 'left', this.#options.clock.monotonic())
     this.#directory.drop(found.info)
@@ -225,7 +225,7 @@ class WanNode implements Wan {
     return server.heard !== undefined && server.heard >= before
   }
 
-  /** Median of what is measured to the servers of a datacenter, estimated for those that were not measured yet. */
+  /** Returns the median round-trip time to a datacenter's servers, using estimates for those not yet measured. */
   #distance(datacenter: string): number {
     const ways = this.#known.of(datacenter).flatMap(({ info, coordinate }) => {
       const way =
@@ -243,8 +243,8 @@ class WanNode implements Wan {
   }
 
   /**
-   * Own datacenter's servers as its members are, those that are gone for long forgotten, and now and then a comparison
-   * with others.
+   * Periodic maintenance: syncs local servers with the LAN members, reaps servers that are long gone, and exchanges
+   * server lists when due.
    */
   #lookAround(): void {
     const { clock, lanServers, reconnectTimeout, self } = this.#options
@@ -254,7 +254,7 @@ class WanNode implements Wan {
         .filter(({ id, ports }) => id !== self().id && ports.wan > 0)
         .map(server => [server.id, server]),
     )
-    // Only this datacenter announces its own servers, so announce a new one at once.
+    // Only this datacenter announces its own servers, so announce a new one immediately.
     for (const { status: _status, ...info } of own.values())
       if (this.#known.learn(info, 'other', now) === 'new') this.#compared = -Infinity
     for (const known of this.#known.all()) {
@@ -341,7 +341,7 @@ class WanNode implements Wan {
     if (this.#leaving) throw new MusterError('CLUSTER_LEAVING', 'this server is leaving', { status: 503 })
   }
 
-  /** @throws MusterError CLUSTER_WRONG_DATACENTER for a server of a foreign datacenter that has this one's name */
+  /** @throws MusterError CLUSTER_WRONG_DATACENTER for a server of another datacenter with the same name as this one */
   #assertWelcome(other: ServerInfo): void {
     if (this.#isForeign(other) || this.#isOwn(other.id)) return
     throw new MusterError(
@@ -358,7 +358,7 @@ class WanNode implements Wan {
     return id === this.#options.self().id || this.#options.lanServers().some(one => one.id === id)
   }
 
-  /** What a server said of itself. */
+  /** Applies a server's description of itself. */
   #heard(info: ServerInfo): void {
     const { clock, log, self } = this.#options
     if (info.id === self().id || this.#leaving || info.ports.wan <= 0) return
@@ -374,7 +374,7 @@ class WanNode implements Wan {
     }
   }
 
-  /** What another server said of others. Servers of this datacenter are known from its members alone. */
+  /** Applies second-hand server information. Local servers are learned only from the LAN members. */
   #heardOf(servers: readonly ServerInfo[]): void {
     const now = this.#options.clock.monotonic()
     for (const info of servers) {
@@ -385,7 +385,7 @@ class WanNode implements Wan {
   }
 }
 
-/** Statuses counted for `info`, section serf_wan. */
+/** Member counts for the `serf_wan` section of `info`. */
 export function wanStats(members: readonly Member[]): Readonly<Record<string, string>> {
   const count = (status: MemberStatus): string => String(members.filter(one => one.status === status).length)
   return { members: String(members.length), failed: count('failed'), left: count('left') }

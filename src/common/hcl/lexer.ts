@@ -3,7 +3,7 @@ import type { LineMap } from '../syntax/line-map.js'
 import { isSpace } from '../syntax/space.js'
 import { readHclString, readHeredoc } from './strings.js'
 
-/** A token of HCL version 1. `text` is what stands in the file, `value` what it means. */
+/** An HCL 1 token. `text` is the source text and `value` the parsed value. */
 export type Token = { readonly at: number; readonly end: number } & (
   | { readonly type: 'punctuation'; readonly text: '{' | '}' | '[' | ']' | '=' | ',' | ':' }
   | { readonly type: 'word'; readonly text: string }
@@ -15,13 +15,13 @@ export type Token = { readonly at: number; readonly end: number } & (
 const word = /[\p{L}_][\p{L}\p{Nd}_.-]*/uy
 const numeric = /-?(?:\d|\.\d)(?:[eE][+-]\d+|[\w.:-])*/y
 
-/** A comment as it stands in the text, its sign included. */
+/** A comment's source text, including its delimiters. */
 export interface HclComment {
   readonly at: number
   readonly text: string
 }
 
-/** Splits HCL text into tokens, one at a time. Throws FaultError at what is none. */
+/** Splits HCL into tokens, one at a time. Throws on invalid input. */
 export class HclLexer {
   readonly #text: string
   readonly #lines: LineMap
@@ -30,24 +30,24 @@ export class HclLexer {
   #ahead: Token | undefined
   #taken = 0
 
-  /** @param comments takes in the comments that are passed over */
+  /** @param comments collects the skipped comments */
   constructor(text: string, lines: LineMap, comments?: HclComment[]) {
     this.#text = text
     this.#lines = lines
     this.#comments = comments
   }
 
-  /** The offset behind the token that was taken last. */
+  /** The end offset of the last consumed token. */
   get taken(): number {
     return this.#taken
   }
 
-  /** The next token without taking it. */
+  /** Returns the next token without consuming it. */
   peek(): Token {
     return (this.#ahead ??= this.#read())
   }
 
-  /** Takes the next token. */
+  /** Consumes the next token. */
   next(): Token {
     const token = this.peek()
     this.#ahead = undefined
@@ -138,7 +138,7 @@ export class HclLexer {
   }
 }
 
-/** Behind white space and comments; at the comment itself when it never closes. */
+/** Returns the offset after whitespace and comments. Stops at an unterminated comment. */
 function behindTrivia(text: string, from: number, comments: HclComment[] | undefined): number {
   for (let at = from; ;) {
     while (isSpace(text.charCodeAt(at))) at++
@@ -149,7 +149,7 @@ function behindTrivia(text: string, from: number, comments: HclComment[] | undef
   }
 }
 
-/** Behind the comment that begins at `at`; `at` itself where none does, or it never closes. */
+/** Returns the offset after the comment at `at`, or `at` if there is none or it is unterminated. */
 function behindComment(text: string, at: number): number {
   if (text[at] === '#' || text.startsWith('//', at)) {
     const end = text.indexOf('\n', at)

@@ -18,7 +18,7 @@ export interface HclItem {
   readonly labels: readonly HclKey[]
   readonly assigned: boolean
   readonly value: HclValue
-  /** The offset behind it. */
+  /** The end offset. */
   readonly end: number
 }
 
@@ -33,11 +33,10 @@ export type HclValue = { readonly at: number } & (
 )
 
 /**
- * Reads HCL version 1 (also the JSON that it allows: a text whose first letter is a brace) into items as they are
- * written: in order, blocks with their labels, nothing merged. Stricter than the usual parser in one thing: a comma
- * that is missing in JSON input, or a second one anywhere, is an error there and loses no setting.
- * @param comments takes in the comments, in order
- * @throws FaultError at the first thing that is wrong
+ * Parses HCL 1, including its JSON form (input that starts with a brace), into items as written: in order, with block
+ * labels, and nothing merged. Unlike the reference parser, it rejects a missing comma in JSON and a double comma
+ * anywhere, so that no setting is silently lost. Throws at the first syntax error.
+ * @param comments collects the comments, in order
  */
 export const parseHclItems = (text: string, lines: LineMap, comments?: HclComment[]): readonly HclItem[] =>
   new HclParser(text, lines, comments).file()
@@ -45,7 +44,7 @@ export const parseHclItems = (text: string, lines: LineMap, comments?: HclCommen
 class HclParser {
   readonly #lexer: HclLexer
   readonly #lines: LineMap
-  /** JSON's rules: `:` between key and value, commas between members. */
+  /** Whether JSON rules apply: `:` between key and value, commas between members. */
   #json = false
   #depth = 0
 
@@ -69,7 +68,7 @@ class HclParser {
     )
   }
 
-  /** Items up to the brace that closes `open`, or to the end of the file. */
+  /** Parses items up to the brace that closes `open`, or to the end of the file. */
   #items(open: Token | undefined): HclItem[] {
     const items: HclItem[] = []
     for (;;) {
@@ -85,7 +84,7 @@ class HclParser {
     }
   }
 
-  /** Between members of an object a comma is allowed, in JSON it must be there. */
+  /** A comma between object members is optional in HCL and required in JSON. */
   #separator(open: Token): void {
     const token = this.#lexer.peek()
     if (is(token, ',')) this.#lexer.next()

@@ -1,7 +1,7 @@
 import { endOf, FaultError, quoted } from '../syntax/fault.js'
 import type { LineMap } from '../syntax/line-map.js'
 
-/** A string's value and the offset behind it. */
+/** A string's value and its end offset. */
 interface Read {
   readonly value: string
   readonly end: number
@@ -20,10 +20,7 @@ const simpleEscapes: Readonly<Record<string, string>> = {
 }
 const codeEscape = /\\(?:u([0-9a-fA-F]{4})|U([0-9a-fA-F]{8})|x([0-9a-fA-F]{2})|([0-7]{3}))/y
 
-/**
- * Reads the quoted string that opens at `at`. What stands in `${...}` is kept as it is, quotes and backslashes
- * included.
- */
+/** Reads the quoted string at `at`. The contents of `${...}` are kept verbatim, including quotes and backslashes. */
 export function readHclString(text: string, at: number, lines: LineMap): Read {
   let value = ''
   let plain = at + 1
@@ -81,8 +78,8 @@ function behindInterpolation(text: string, at: number, lines: LineMap): number {
 const opening = /<<(-?)([\p{L}_][\p{L}\p{Nd}_.-]*)[ \t]*(\r?\n)/uy
 
 /**
- * Reads the text of several lines that `<<EOF` opens at `at`: the lines up to the one that holds only the mark, each
- * with its line break. After `<<-` the mark's own indentation is taken off every line, if every line has it.
+ * Reads the heredoc at `at`: all lines, with their line breaks, up to the one that contains only the delimiter. With
+ * `<<-`, the delimiter's indentation is removed if every line has it.
  */
 export function readHeredoc(text: string, at: number, lines: LineMap): Read {
   opening.lastIndex = at
@@ -117,7 +114,7 @@ export function readHeredoc(text: string, at: number, lines: LineMap): Read {
   })
 }
 
-/** Line breaks of Windows count as others do: a text is the same wherever its file was written. */
+/** Treats CRLF as LF, so that a value does not depend on the platform its file was written on. */
 const withoutReturn = (line: string): string => (line.endsWith('\r') ? line.slice(0, -1) : line)
 
 function joined(body: readonly string[], indent: string): string {

@@ -1,34 +1,33 @@
 import { isSpace } from '../syntax/space.js'
 import { depthLimit } from '../syntax/fault.js'
 
-/** What a text has to be written in, and how much of it its faults may repeat. */
+/** The syntax rules of a JSON dialect, and how much input its errors may quote. */
 export interface JsonDialect {
-  /** What messages call the text. */
+  /** What messages call the input. */
   readonly holder: string
-  /** What the outermost value has to be, as messages say it. */
+  /** The expected top-level value, as worded in messages. */
   readonly root: '"{"' | 'a value'
   /**
-   * Whether faults come with hints, and with the words that were found. Without, they repeat none of its words: a
-   * request may hold a secret, and what refuses it may be logged.
+   * Whether errors include hints and quote words from the input. Off for requests, which may contain secrets and whose
+   * errors may be logged.
    */
   readonly explains: boolean
   readonly isSpace: (unit: number) => boolean
   readonly hasComments: boolean
   readonly isQuote: (unit: number) => boolean
-  /** A key without quotes, from the place on; none when absent. */
+  /** Sticky pattern for an unquoted key. If omitted, keys must be quoted. */
   readonly bareKey?: RegExp
-  /** The whole of a number. */
+  /** Matches a complete number. */
   readonly number: RegExp
-  /** An escape in a string, from its backslash on. */
+  /** Matches an escape sequence, starting at its backslash. */
   readonly escape: RegExp
-  /** Whether control characters other than line ends may stand in a string as they are. */
+  /** Whether strings may contain unescaped control characters other than line breaks. */
   readonly hasControls: boolean
-  /** Whether a comma may stand behind the last member or element. */
   readonly hasTrailingCommas: boolean
   readonly maxDepth: number
 }
 
-/** A file of declarations: one object, in JSON5. */
+/** A config file: one JSON5 object. */
 export const json5File: JsonDialect = {
   holder: 'file',
   root: '"{"',
@@ -44,7 +43,7 @@ export const json5File: JsonDialect = {
   maxDepth: depthLimit,
 }
 
-/** The body of a request: any one value, in JSON as RFC 8259 has it. How deep it may nest is asked before. */
+/** A request body: any RFC 8259 JSON value. Nesting depth is checked beforehand. */
 export const jsonBody: JsonDialect = {
   holder: 'body',
   root: 'a value',

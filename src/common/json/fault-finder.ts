@@ -4,17 +4,16 @@ import type { JsonDialect } from './dialects.js'
 import { skipComment } from './skip.js'
 
 /**
- * What may stand next: `key` and `element` also allow the container's end, `member` is a key behind a comma that needs
- * one, `next` is behind a value, `done` behind the last one.
+ * What is expected next. `key` and `element` also allow the end of the container. `member` is a required key after a
+ * comma, `next` follows a value, and `done` follows the top-level value.
  */
 type State = 'root' | 'key' | 'member' | 'colon' | 'value' | 'element' | 'next' | 'done'
 
 const word = /[^\s,:;{}[\]"'/=#]+/y
 
 /**
- * Why a text is not written in a dialect of JSON: the first place where it goes wrong, what stands there, what may
- * stand there, and what to do. `empty` for a text of nothing but white space and comments, undefined when there is
- * nothing wrong with it. Takes no recursion, so no depth is too much for it.
+ * Finds the first syntax error in a JSON dialect, with what was found, what was expected, and a hint. Returns `empty`
+ * for input with only whitespace and comments, and undefined for valid input. Not recursive, so deep nesting is safe.
  */
 export function findJsonFault(text: string, dialect: JsonDialect): Fault | 'empty' | undefined {
   const fault = new FaultFinder(text, dialect).find()
@@ -27,7 +26,7 @@ class FaultFinder {
   readonly #lines: LineMap
   readonly #open: number[] = []
   #at = 0
-  /** The last key or value, as the text has it. */
+  /** Source text of the last key or value. */
   #last = ''
 
   constructor(text: string, dialect: JsonDialect) {
@@ -122,7 +121,7 @@ class FaultFinder {
     return this.#open.length === 0 ? 'done' : 'next'
   }
 
-  /** Steps over the string here, or says what is wrong in it. */
+  /** Skips the string at the current position, or returns its error. */
   #string(): Fault | undefined {
     const start = this.#at
     const quote = this.#text[start]
@@ -163,7 +162,7 @@ class FaultFinder {
     return this.#open.length === 0 ? 'done' : 'next'
   }
 
-  /** The brace that closes the innermost container. */
+  /** Returns the bracket that closes the innermost container. */
   #closer(): '}' | ']' {
     return this.#text[this.#open.at(-1) ?? 0] === '[' ? ']' : '}'
   }
@@ -264,7 +263,7 @@ class FaultFinder {
     return { at: this.#at, message: `expected the end of the ${this.#dialect.holder}, found ${this.#found()}`, hint }
   }
 
-  /** What stands here, quoted for a message. */
+  /** Returns the input at the current position, quoted for a message. */
   #found(): string {
     const character = String.fromCodePoint(this.#text.codePointAt(this.#at) ?? 0)
     if (!this.#dialect.explains) return JSON.stringify(character)

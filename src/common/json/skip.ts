@@ -1,14 +1,14 @@
 import { isSpace } from '../syntax/space.js'
 
-// How to step over the pieces of JSON5 text. Each function takes an offset and returns the one behind the piece.
+// Helpers that skip JSON5 tokens. Each takes an offset and returns the offset after the token.
 
 const slash = 47
 const star = 42
 
-/** Whether this opens a string. */
+/** Whether this character opens a string. */
 export const isQuote = (code: number): boolean => code === 34 || code === 39
 
-/** Behind the string that opens with the quote at `at`; the end of the text when it never closes. */
+/** Skips the string at `at`. Returns the end of the input if it is unterminated. */
 export function skipString(text: string, at: number): number {
   const quote = text[at] ?? ''
   for (let end = text.indexOf(quote, at + 1); end >= 0; end = text.indexOf(quote, end + 1)) {
@@ -19,7 +19,7 @@ export function skipString(text: string, at: number): number {
   return text.length
 }
 
-/** Behind the comment that starts at `at`; `at` itself when none does, -1 when it never closes. */
+/** Skips the comment at `at`. Returns `at` if there is none, and -1 if it is unterminated. */
 export function skipComment(text: string, at: number): number {
   if (text.charCodeAt(at) !== slash) return at
   const next = text.charCodeAt(at + 1)
@@ -35,7 +35,7 @@ export function skipComment(text: string, at: number): number {
   return text.length
 }
 
-/** Behind all white space and comments from `at` on; the end of the text when a comment never closes. */
+/** Skips whitespace and comments. Returns the end of the input if a comment is unterminated. */
 export function skipTrivia(text: string, at: number): number {
   for (let i = at; ;) {
     while (i < text.length && isSpace(text.charCodeAt(i))) i++

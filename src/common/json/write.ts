@@ -1,12 +1,12 @@
 import { isObject } from '../plain-data.js'
 
 /**
- * A value as JSON, as `JSON.stringify` writes it, and whole numbers of 64 bits (bigint) with all their digits.
- * @param indent of a line below another one; '' for everything in one line
+ * Like `JSON.stringify`, but also writes bigint values with all their digits.
+ * @param indent indentation per level; '' for a single line
  */
 export const jsonText = (value: unknown, indent = ''): string => written(value, indent, indent === '' ? '' : '\n')
 
-/** @param line the break before a line of this depth, with its indent */
+/** @param line the line break and indentation for this depth */
 function written(value: unknown, indent: string, line: string): string {
   if (typeof value === 'bigint') return String(value)
   if (!Array.isArray(value) && !isObject(value)) return JSON.stringify(value ?? null)

@@ -1,17 +1,17 @@
-/** One finding about a text, by offsets; a reader of files makes a diagnostic of it. */
+/** A problem in source text, located by offsets. File readers convert it to a diagnostic. */
 export interface Fault {
-  /** `syntax` when absent. */
+  /** Defaults to `syntax`. */
   readonly code?: string
   readonly at: number
   readonly message: string
   readonly hint?: string | undefined
-  /** Offset of the other place: an opening brace, the first of two equal keys. */
+  /** Offset of a related position, such as an opening brace or the first of two duplicate keys. */
   readonly other?: number | undefined
   /** Dotted path of the key. */
   readonly key?: string
 }
 
-/** Ends a parse at its first fault; never leaves a reader. */
+/** Aborts a parse at its first problem. Readers always catch it. */
 export class FaultError extends Error {
   readonly fault: Fault
 
@@ -21,15 +21,13 @@ export class FaultError extends Error {
   }
 }
 
-/**
- * Where a text that ends too early ends: behind its last letter, so that the line break an editor adds does not count.
- */
+/** Returns the offset at which to report an unexpected end of input, ignoring trailing whitespace. */
 export const endOf = (text: string): number => text.trimEnd().length
 
-/** How deep objects and lists may nest; real declarations stay below ten. */
+/** Maximum nesting of objects and lists. Real configurations stay below ten. */
 export const depthLimit = 64
 
-/** The refusal of what nests deeper than {@link depthLimit}. */
+/** Returns the error for nesting deeper than {@link depthLimit}. */
 export const tooDeep = (at: number): Fault => ({
   code: 'too-deep',
   at,
@@ -37,7 +35,7 @@ export const tooDeep = (at: number): Fault => ({
   hint: 'check for a missing closing brace',
 })
 
-/** A piece of the text as messages quote it, cut to what fits on a line. */
+/** Quotes a piece of source for a message, truncated to fit on a line. */
 export function quoted(piece: string): string {
   const line = piece.split(/[\r\n]/, 1)[0] ?? ''
   const text = line.length > 24 ? `${line.slice(0, 24)}…` : line

@@ -1,10 +1,10 @@
-/** A place in a text, both from 1. Columns count UTF-16 units, as editors do. */
+/** A 1-based position. Columns count UTF-16 units, as editors do. */
 export interface LineColumn {
   readonly line: number
   readonly column: number
 }
 
-/** Turns offsets of one text into lines and columns. Finds the line breaks at the first question only. */
+/** Converts offsets to lines and columns. Indexes the line breaks on first use. */
 export class LineMap {
   readonly #text: string
   #starts: number[] | undefined
@@ -13,7 +13,7 @@ export class LineMap {
     this.#text = text
   }
 
-  /** The place of an offset; one beyond the end is the end. */
+  /** Returns the position of an offset, clamped to the text. */
   place(offset: number): LineColumn {
     const starts = (this.#starts ??= lineStarts(this.#text))
     const at = Math.min(Math.max(offset, 0), this.#text.length)
@@ -32,7 +32,7 @@ export class LineMap {
     return ((this.#starts ??= lineStarts(this.#text))[line - 1] ?? this.#text.length) + column - 1
   }
 
-  /** The place as messages write it, `3:14`. */
+  /** Formats an offset for messages: `3:14`. */
   label(offset: number): string {
     const { line, column } = this.place(offset)
     return `${line}:${column}`

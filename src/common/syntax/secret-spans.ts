@@ -13,14 +13,14 @@ const misspelled = (word: string): string =>
     return `${before}[^]?${after}|${before}[^]${letter}${after}|${before}${after.charAt(0)}${letter}${after.slice(1)}`
   }).join('|')
 
-/** The keys of `acl.tokens` that are no other setting's name. They count even when the block around them is broken. */
+/** The keys of `acl.tokens` that no other setting shares. They match even if the enclosing block is broken. */
 const tokenKinds =
   '\\b(?:(?:agent_)?master|agent(?:_recovery)?|default|replication|initial_management|config_file_service_registration)\\b'
 const typos = ['token', 'secret', 'password', 'encrypt', 'authorization', 'cookie'].map(misspelled).join('|')
 /** Some English words are one letter away from "token". */
 const restOfKey = `[\\w.-]{0,64}(?![\\w.-])(?<!taken|broken|spoken)`
 const separator = `["']?\\s*[:=]\\s*`
-/** Excludes `--token=abc` and `?token=abc`, which end earlier than the value that they are part of. */
+/** Excludes `--token=abc` and `?token=abc`, which end before the value that contains them. */
 const notEmbedded = `(?!(?<=(?:[?&]|[\\s"']-)[\\w-]{1,80})(?:=[^\\s"']|["']\\s*,))`
 
 /** Keys that describe a secret and do not hold one. */
@@ -50,7 +50,7 @@ const valueEnds = {
   'bare': new RegExp(`(?<=[^\\s{[])["']?${afterValue}`, 'g'),
 } as const
 
-/** Values that are no secret: booleans, null, empty lists, and blocks, whose own keys decide. */
+/** Values that are not secrets: booleans, null, empty lists, and blocks, whose keys are checked separately. */
 const harmless = new RegExp(
   `(?:true|false|null|\\[\\s*\\]|\\{\\s*\\})${afterValue}|(?:\\[\\s*)?\\{\\s*(?:${comment}|${anyKey})`,
   'y',
@@ -106,11 +106,11 @@ function matchAt(source: string, pattern: RegExp, at: number): RegExpExecArray |
 
 function secretSpans(source: string): readonly Span[] {
   const spans: Span[] = []
-  // Each kind of end is searched for once per stretch of text, which keeps the scan linear.
+  // Each kind of terminator is searched for once per stretch of text, which keeps the scan linear.
   const lastEnds = new Map<string, number>()
   for (const start of valueStarts(source)) {
     if (start >= source.length || matchAt(source, harmless, start) !== null) continue
-    // Prose in a comment has no end of a value, and must not hide the lines after it.
+    // Prose in a comment has no value terminator, and must not hide the lines after it.
     const prose = matchAt(source, inCommentLine, start)?.[0]
     if (prose !== undefined) {
       if (/[:=]\s*$/.test(source.slice(Math.max(start - 20, 0), start))) spans.push([start, start + prose.length])
@@ -131,20 +131,20 @@ function secretSpans(source: string): readonly Span[] {
   return spans
 }
 
-/** The secrets in a piece of a configuration file. With `uuids`, every UUID counts as one. */
+/** Returns the secrets in a piece of a configuration file. With `uuids`, every UUID counts as one. */
 export const secretsIn = (source: string, { uuids }: { readonly uuids: boolean }): readonly string[] => [
   ...secretSpans(source).map(span => source.slice(...span)),
   ...(uuids ? (source.match(uuid) ?? []) : []),
 ]
 
-/** Line breaks and the punctuation of lists are preserved, so that the source reads as before. */
+/** Preserves line breaks and list punctuation, so that the source keeps its structure. */
 const stars = (secret: string): string =>
   secret.replace(
     /(^\s*["']|["']\s*,\s*["']|(?<!\\)["']\s*$|[\r\n])|[^]/g,
     (_all, preserved?: string) => preserved ?? '*',
   )
 
-/** A configuration file with stars in place of secrets and UUIDs. Lines and columns do not change. */
+/** Replaces secrets and UUIDs in a configuration file with asterisks. Lines and columns do not change. */
 export function withoutSecretValues(source: string): string {
   let masked = ''
   for (const [start, end] of secretSpans(source).toSorted(([a], [b]) => a - b)) {

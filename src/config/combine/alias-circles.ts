@@ -2,11 +2,11 @@ import { aliasCircles, circleText } from '../../common/alias-circles.js'
 import { addTo } from '../../common/grouped.js'
 import type { CheckDefinition, DeclaredEntries, Diagnostic, Origin } from '../types.js'
 
-/** The service that a check mirrors on its own node; undefined for any other check. */
+/** Returns the local service that an alias check mirrors, or undefined for any other check. */
 export const aliasTarget = ({ kind }: CheckDefinition): string | undefined =>
   kind.type === 'alias' && kind.node === '' && kind.service !== '' ? kind.service : undefined
 
-/** A warning for each circle of alias checks among what files declare, at the first of its services. */
+/** Returns a warning for each cycle of alias checks in the config files, positioned at its first service. */
 export function aliasCircleWarnings({ services, checks }: DeclaredEntries): readonly Diagnostic[] {
   const targets = new Map<string, string[]>()
   const note = (check: CheckDefinition): void => {
@@ -28,6 +28,6 @@ const circleWarning = (circle: readonly string[], at: Origin | undefined): Diagn
   hint: 'give one of them a check that tests something',
 })
 
-/** What is to be said about a circle, in files and over the API. */
+/** The message for a cycle, shared by config files and the API. */
 export const circleMessage = (circle: readonly string[]): string =>
   `the alias checks form a cycle: ${circleText(circle)}`

@@ -4,38 +4,38 @@ import type { Claim, Contribution } from './contribution.js'
 import { quote } from '../read/finding.js'
 import type { DeclaredCheck, DeclaredEntries, DeclaredService, DeclaredWatch, Diagnostic } from '../types.js'
 
-/** What declarations are judged by besides each other. */
+/** External context for validating declarations. */
 export interface Rules {
   readonly scriptsAllowed: boolean
   /**
-   * There are other files, which may declare the services and allow the scripts that are missed here: then that is a
-   * warning.
+   * Only some of the files are given. Unknown services and disabled scripts are then warnings, since other files may
+   * resolve them.
    */
   readonly partial?: boolean
-  /** Service ids that exist without being declared in a file. */
+  /** IDs of services that exist without being declared in a file. */
   readonly known: () => ReadonlySet<string>
-  /** Which of two files that declare one id had it first, if that is known. */
+  /** Returns which of two files declared an ID first, if known. */
   readonly owner: (kind: 'service' | 'check', id: string, files: readonly [string, string]) => string | undefined
 }
 
-/** Something about a file that is wrong only beside the others. */
+/** A problem that appears only when a file is combined with the others. */
 export interface Fault {
   readonly contribution: Contribution
   readonly kind: 'duplicate' | 'unknown-service' | 'scripts'
   readonly diagnostic: Diagnostic
 }
 
-/** Everything declared, by id. */
+/** All declarations, by ID. */
 export interface Combined {
   readonly declared: DeclaredEntries
   readonly faults: readonly Fault[]
-  /** Which file a check comes from, those of services included. */
+  /** Returns the file that declares a check, including checks inside services. */
   readonly checkFile: (id: string) => string | undefined
 }
 
 /**
- * Brings all files' declarations together. Of two entries with one id only the owner's is kept, and checks of unknown
- * services are left out. Scripts that are not allowed are reported, and left to the caller.
+ * Combines the declarations of all files. For a duplicate ID only the owner's entry is kept, and checks of unknown
+ * services are dropped. Disallowed scripts are reported but left for the caller to handle.
  */
 export function combine(contributions: readonly Contribution[], rules: Rules): Combined {
   const combiner = new Combiner(rules)
@@ -46,17 +46,17 @@ export function combine(contributions: readonly Contribution[], rules: Rules): C
   return { declared: { services, checks, watches }, faults, checkFile: fileOf(checkClaims) }
 }
 
-/** Holds on to nothing but names: it is asked long after the contents have changed. */
+/** The closure retains only names, because it outlives the file contents. */
 function fileOf(claims: ReadonlyMap<string, Claim>): Combined['checkFile'] {
   const files = new Map<string, string>()
   for (const [id, claim] of claims) files.set(id, claim.contribution.file)
   return id => files.get(id)
 }
 
-/** How many names are compared for suggestions in all: comparing thousands with thousands would take minutes. */
+/** Total limit on name comparisons for suggestions. Comparing thousands with thousands would take minutes. */
 const maxComparisons = 20_000
 
-/** The faults of one kind in one file; those beyond the first are counted. */
+/** The problems of one kind in one file. Those beyond the display limit are only counted. */
 interface FaultsOfKind {
   readonly contribution: Contribution
   readonly kind: Fault['kind']
@@ -102,7 +102,7 @@ class Combiner {
     }
   }
 
-  /** All that is wrong, as many of a file as are written out, and for the others of each kind one that counts them. */
+  /** Returns the problems up to each file's display limit, plus a count of the rest for each kind. */
   faults(): readonly Fault[] {
     return [...this.#faults.values()]
       .flat()
@@ -117,7 +117,7 @@ class Combiner {
       ])
   }
 
-  /** Notes a fault; it is put into words only when it is one of the first of its kind in the file. */
+  /** Records a problem. `describe` is called only within the display limit. */
   #fault({ contribution }: Claim, kind: Fault['kind'], describe: () => Diagnostic): void {
     const ofFile = this.#faults.get(contribution) ?? []
     if (ofFile.length === 0) this.#faults.set(contribution, ofFile)
@@ -127,13 +127,13 @@ class Combiner {
     else ofKind.hidden++
   }
 
-  /** All service ids, as long as few names were compared. */
+  /** Returns all service IDs, or undefined once the comparison limit is reached. */
   #suggestible(): readonly string[] | undefined {
     this.#compared += this.services.size + this.#rules.known().size
     return this.#compared <= maxComparisons ? [...this.services.keys(), ...this.#rules.known()] : undefined
   }
 
-  /** False when the id belongs to an earlier entry. */
+  /** Returns false if the ID belongs to an earlier entry. */
   #claim(kind: 'service' | 'check', claims: Map<string, Claim>, claim: Claim): boolean {
     const { id } = claim
     const before = claims.get(id)
@@ -146,7 +146,7 @@ class Combiner {
       claims.set(id, claim)
       return true
     }
-    // Services that are declared twice also have their checks twice; the error was already reported for the services.
+    // A duplicate service also duplicates its checks, and the error was already reported for the service.
     if (claim.serviceId !== '' && before.serviceId === claim.serviceId && before.contribution !== claim.contribution) {
       claims.set(id, claim)
       return true
@@ -163,7 +163,7 @@ class Combiner {
     if (!this.#rules.scriptsAllowed) this.#fault(claim, 'scripts', () => this.#inPart(scriptsDisabled(claim)))
   }
 
-  /** An error, or where only a part of the files is known a warning: the others may have what is missing. */
+  /** Downgrades an error to a warning if only some of the files are known. */
   #inPart(diagnostic: Diagnostic): Diagnostic {
     return this.#rules.partial === true ? { ...diagnostic, severity: 'warning' } : diagnostic
   }

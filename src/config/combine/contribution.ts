@@ -4,24 +4,24 @@ import type { Entries } from '../complete/entries.js'
 import type { Path } from '../read/keys.js'
 import type { DeclaredCheck, DeclaredService } from '../types.js'
 
-/** One id that a file lays claim to, and where. */
+/** An ID that a file declares, and its path in the file. */
 export interface Claim {
   readonly contribution: Contribution
   readonly id: string
   readonly path: Path
-  /** The service that a check stands in; '' for services themselves and checks outside of them. */
+  /** The service that a check is nested in; '' for services and top-level checks. */
   readonly serviceId: string
-  /** It runs a program on this machine. */
+  /** Whether the check runs a local executable. */
   readonly script: boolean
-  /** The file does not say it any more and it is only kept for a moment, so another claim to the id wins at once. */
+  /** The file has dropped this ID and it is only retained briefly, so any other claim wins immediately. */
   readonly held?: boolean
 }
 
-/** What one content of a file puts in, made once and kept while the file stays as it is. */
+/** The declarations of one version of a file. Cached until the file changes. */
 export interface Contribution {
   readonly file: string
   readonly content: Content
-  /** What there is beside services and checks. */
+  /** Everything other than services and checks. */
   readonly entries: Pick<Entries, 'ok' | 'watches' | 'diagnostics'>
   readonly services: readonly {
     readonly declared: DeclaredService
@@ -31,7 +31,7 @@ export interface Contribution {
   readonly checks: readonly { readonly declared: DeclaredCheck; readonly claim: Claim }[]
 }
 
-/** Lists what a file's declarations lay claim to. */
+/** Lists the IDs that a file's declarations claim. */
 export function contributionOf(file: string, content: Content, entries: Entries): Contribution {
   const { ok, watches, diagnostics } = entries
   const quiet = ok && watches.length === 0 && diagnostics.length === 0
@@ -71,15 +71,15 @@ export function contributionOf(file: string, content: Content, entries: Entries)
 const nothing: readonly never[] = Object.freeze([])
 const noEntries: Contribution['entries'] = Object.freeze({ ok: true, watches: nothing, diagnostics: nothing })
 
-/** Where a service's check stands: those of its list come before the single one. */
+/** Returns the path of a service's check. Entries of `checks` come before `check`. */
 function checkPath(content: Content, service: Path, index: number): Path {
   let value: unknown = content.written
   for (const step of service) value = (value as Readonly<Record<string | number, unknown>>)[step]
   const list = (value as { readonly checks?: readonly unknown[] }).checks ?? []
-  // `concat` instead of a list with `...service` in it, which would reserve room for 17 more steps.
+  // `concat` instead of spreading `service`, which would reserve room for 17 more elements.
   if (index < list.length) return service.concat('checks', index)
   return service.length === 1 ? onlyCheck : service.concat('check')
 }
 
-/** Of the one service in a file: one path for all such files. */
+/** Shared by all files with a single service. */
 const onlyCheck: Path = Object.freeze(['service', 'check'])

@@ -5,22 +5,22 @@ import type { Path } from '../read/keys.js'
 import { dotted, nodeAt } from '../read/keys.js'
 import type { Diagnostic, Origin } from '../types.js'
 
-/** One source of settings, with the way to find a key's place in it. */
+/** One source of settings, with a function that locates a key in it. */
 export interface Source {
   readonly value: Readonly<Record<string, unknown>>
   /** Undefined for the command line and for defaults. */
   readonly place?: (path: Path, what?: 'key' | 'value') => Origin
 }
 
-/** All sources laid over each other. */
+/** The result of merging all sources. */
 export interface Merged {
   readonly value: Readonly<Record<string, unknown>>
   /**
-   * Where the winning value of a dotted key stands; elements of lists as `recursors[1]`, and what is in them as
-   * `acl.declared.roles[1].name`. Undefined: not from a file.
+   * Returns the position of the winning value for a dotted key, such as `recursors[1]` or `acl.declared.roles[1].name`.
+   * Undefined if it did not come from a file.
    */
   origin(key: string, what?: 'key' | 'value'): Origin | undefined
-  /** Warnings for single values on which two files disagree. */
+  /** Warnings for scalar values on which two files conflict. */
   readonly disagreements: readonly Diagnostic[]
 }
 
@@ -34,8 +34,8 @@ interface State {
 }
 
 /**
- * Lays sources over each other, the later over the earlier: single values replace, lists are joined, objects and maps
- * are merged key by key. What a source does not name it does not change.
+ * Merges sources in order, with later ones taking precedence: scalars replace, lists are concatenated, and objects and
+ * maps are merged by key.
  */
 export function merge(sources: readonly Source[]): Merged {
   const state: State = { setters: new Map(), disagreements: [] }
@@ -51,7 +51,7 @@ export function merge(sources: readonly Source[]): Merged {
   }
 }
 
-/** What stands inside an element of a list comes from where the element does. */
+/** A value inside a list element has the same source as the element. */
 function insideElement(key: string, { setters }: State): Setter | undefined {
   const end = key.indexOf(']') + 1
   const element = setters.get(key.slice(0, end))
@@ -91,10 +91,7 @@ function mergeObject(
   }
 }
 
-/**
- * Only files disagree: a flag is there to win. Keys without effect (tokens and encryption keys are among them) are not
- * compared.
- */
+/** Only files can conflict, since flags are meant to override. Keys that have no effect are not compared. */
 function disagree(path: Path, before: unknown, value: unknown, source: Source, state: State): void {
   const key = dotted(path)
   const loser = state.setters.get(key)

@@ -3,18 +3,18 @@ import type { Contribution } from './contribution.js'
 import { ReplacedMap } from './replaced-map.js'
 import type { DeclaredEntries, DeclaredService } from '../types.js'
 
-/** A combination and the contents it was made from. */
+/** A combined result and its inputs. */
 export interface Combination extends Combined {
   readonly contributions: readonly Contribution[]
   readonly scriptsAllowed: boolean
 }
 
-/** How many files may differ; with more of them it is no work to combine all again. */
+/** Maximum changed files for an incremental update. Beyond it, everything is combined again. */
 const maxChanged = 50
 
 /**
- * What combining would give, made from the outcome before it when only the content of some files changed and not the
- * ids that they lay claim to, as in nearly every reload. Undefined when all must be looked at.
+ * Updates the previous result incrementally if the changed files still declare the same IDs, as in nearly every reload.
+ * Returns undefined if a full combine is needed.
  */
 export function recombine(
   before: Combination | undefined,
@@ -52,7 +52,7 @@ export function recombine(
   }
 }
 
-/** Whether checks belong to services that no file declares: such a service may have gone since. */
+/** Whether any check belongs to a service that no file declares. Such a service may have been removed since. */
 function dependsOnOthers({ services, checks }: DeclaredEntries): boolean {
   for (const {
     definition: { serviceId },
@@ -62,8 +62,8 @@ function dependsOnOthers({ services, checks }: DeclaredEntries): boolean {
 }
 
 /**
- * Whether two contents of a file claim the same ids in the same order, and neither has anything that rules of their own
- * apply to.
+ * Whether two versions of a file claim the same IDs in the same order, and neither has watches, top-level checks or
+ * scripts, which need further validation.
  */
 function claimTheSame(a: Contribution, b: Contribution): boolean {
   if (a.file !== b.file || a.entries.watches.length + b.entries.watches.length > 0) return false

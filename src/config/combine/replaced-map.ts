@@ -1,9 +1,9 @@
-/** How many replacements are laid over one map before a new one is made: few enough to copy with each change. */
+/** Maximum replacements over one base map before it is flattened. Few enough to copy on each change. */
 const maxReplaced = 100
 
 /**
- * A map in which some values stand in the place of earlier ones. It shares everything else with the map before it, so
- * that one change among thousands does not copy the thousands. Neither changes later.
+ * An immutable map that overlays some replaced values on a shared base map, so that one change does not copy thousands
+ * of entries.
  */
 export class ReplacedMap<Value> implements ReadonlyMap<string, Value> {
   readonly #base: ReadonlyMap<string, Value>
@@ -14,7 +14,7 @@ export class ReplacedMap<Value> implements ReadonlyMap<string, Value> {
     this.#replaced = replaced
   }
 
-  /** `map` with other values under keys that it has. */
+  /** Returns `map` with new values for some of its existing keys. */
   static of<Value>(
     map: ReadonlyMap<string, Value>,
     replacements: ReadonlyMap<string, Value>,

@@ -3,10 +3,7 @@ import { goDurationError } from '../../common/go-duration.js'
 import { isObject } from '../../common/plain-data.js'
 import { durationText } from './go-duration.js'
 
-/**
- * What a key's value must be. `any` is taken and not looked at; `free` is an object with whatever keys, kept as it
- * came.
- */
+/** The type of a field. `any` is not validated; `free` is an object with arbitrary keys, kept unchanged. */
 export type FieldType =
   | 'text'
   | 'flag'
@@ -21,16 +18,16 @@ export type FieldType =
   | { readonly list: Fields }
   | { readonly map: Fields }
 
-/** A key's place in the written form; '' for what is accepted and has no effect. */
+/** `to` is the field's key in the config file form; '' if it is accepted and ignored. */
 export interface Field {
   readonly to: string
   readonly type: FieldType
 }
 
-/** Keys in lower case, as HTTP bodies may spell them in any case. */
+/** Keyed in lowercase, because keys in HTTP bodies are case-insensitive. */
 export type Fields = ReadonlyMap<string, Field>
 
-/** Makes the table of an object: each entry lists the spellings of a key, and where it goes. */
+/** Builds a field table. Each row has the space-separated spellings of a key, its target key and its type. */
 export function fields(rows: readonly (readonly [spellings: string, to: string, type: FieldType])[]): Fields {
   return new Map(
     rows.flatMap(([spellings, to, type]) =>
@@ -40,8 +37,8 @@ export function fields(rows: readonly (readonly [spellings: string, to: string, 
 }
 
 /**
- * Reads the JSON of a request body by a table, as Go's decoder does: keys in any case, `null` for left out, unknown
- * keys refused.
+ * Decodes a JSON request body by a field table, as Go does: keys are case-insensitive, `null` means omitted, and
+ * unknown keys are rejected.
  * @throws MusterError 400 `Request decode failed: ...`
  */
 export function decodeObject(value: unknown, table: Fields, where = ''): Record<string, unknown> {
@@ -96,7 +93,7 @@ function duration(value: unknown, where: string): string {
   return written
 }
 
-/** `null` among texts is an empty one, as it is for Go. */
+/** As in Go, `null` decodes to an empty string. */
 const text = (value: unknown, where: string): string =>
   value === null ? '' : typeof value === 'string' ? value : refuse(where, 'a text', value)
 
@@ -105,7 +102,7 @@ const elements = (value: unknown, where: string): readonly unknown[] =>
 
 function mapOf<T>(value: unknown, where: string, read: (member: unknown, name: string) => T): Record<string, T> {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) return refuse(where, 'an object', value)
-  // From entries, so that a key `__proto__` is a key like any other.
+  // Built from entries, so that `__proto__` is an ordinary key.
   return Object.fromEntries(Object.entries(value).map(([name, member]) => [name, read(member, `${where}.${name}`)]))
 }
 

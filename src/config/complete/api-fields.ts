@@ -2,9 +2,9 @@ import { apiKeys } from '../../check-kinds/index.js'
 import { fields } from './api-decode.js'
 import type { Field, Fields } from './api-decode.js'
 
-// The spellings that HTTP takes: CamelCase in any case, and the few snake_case ones that Consul knows.
-// ProxyHTTP and ProxyGRPC belong to the service mesh and are accepted without effect. So is Token: what counts is the
-// token of the request.
+// The spellings that the HTTP API accepts: case-insensitive CamelCase, and the few snake_case ones that Consul
+// supports. The service mesh fields ProxyHTTP and ProxyGRPC are ignored. So is Token, because the request's token
+// applies.
 const work: Fields = fields([
   ['Name', 'name', 'text'],
   ['Status', 'status', 'text'],
@@ -13,7 +13,7 @@ const work: Fields = fields([
   ['ProxyHTTP ProxyGRPC', '', 'any'],
 ])
 
-/** The body of `PUT /v1/agent/check/register`. Go clients send an empty `CheckID` beside `ID`. */
+/** The body of `PUT /v1/agent/check/register`. Go clients send an empty `CheckID` along with `ID`. */
 export const checkFields: Fields = joined(
   work,
   fields([
@@ -24,7 +24,7 @@ export const checkFields: Fields = joined(
   ]),
 )
 
-/** A check inside a service's body: whose it is stands already there. */
+/** A check inside a service body, where the service is implied. */
 const innerCheckFields: Fields = joined(
   work,
   fields([

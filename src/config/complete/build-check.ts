@@ -7,13 +7,10 @@ import type { CheckDefinition } from '../types.js'
 import type { Limits } from './problem.js'
 import { apiSpelling } from './written-keys.js'
 
-/** Floor of `deregister_critical_service_after`, in milliseconds. */
+/** Minimum `deregister_critical_service_after`, in milliseconds. */
 export const minDeregister = 60_000
 
-/**
- * Who a check is, as far as that does not stand in its own text. `alone`: it was declared by itself and not inside its
- * service.
- */
+/** A check's resolved identity. `alone` means that it was declared at the top level rather than inside its service. */
 export interface CheckIdentity {
   readonly id: string
   readonly name: string
@@ -23,12 +20,12 @@ export interface CheckIdentity {
 }
 
 /**
- * What Consul shows of a check that was declared by itself without saying how often it runs; inside a service it shows
- * nothing then.
+ * What Consul reports for a top-level check without an interval or timeout. For a check inside a service it reports
+ * nothing.
  */
 const defaultTimes = { Interval: '0s', Timeout: '0s' }
 
-/** The definition of a check that was found to be right. */
+/** Builds the definition of a validated check. */
 export function buildCheck(
   written: WrittenCheck,
   kind: KindName,
@@ -59,8 +56,8 @@ export function buildCheck(
 }
 
 /**
- * Id and name, each in one piece because it is kept, of the check at `position` (from 0) of `count` in a service, where
- * its text gives none.
+ * Returns the identity of check `position` (0-based) of `count` in a service, with default ID and name. Uses `join` to
+ * get flat strings, because they are retained.
  */
 export function serviceCheckIdentity(
   written: WrittenCheck,

@@ -8,7 +8,7 @@ type TaggedAddresses = NonNullable<ServiceDefinition['taggedAddresses']>
 const noTags: readonly never[] = Object.freeze([])
 const noMeta: Readonly<Record<string, never>> = Object.freeze({})
 
-/** The definition of a service that was found to be right. */
+/** Builds the definition of a validated service. */
 export function buildService(written: WrittenService, checks: readonly CheckDefinition[]): ServiceDefinition {
   const { weights } = written
   return {
@@ -28,14 +28,14 @@ export function buildService(written: WrittenService, checks: readonly CheckDefi
   }
 }
 
-/** A service's id, which is its name unless something else was written. */
+/** Returns a service's ID, which defaults to its name. */
 export const serviceId = ({ id, name }: WrittenService): string => (filled(id) ? id : name)
 
-/** Whether an address is one of the wildcards, where no service can be found. */
+/** Whether an address is a wildcard, which is not valid for a service. */
 export const isWildcard = (address: string | undefined): boolean =>
   address === '0.0.0.0' || address === '::' || address === '[::]'
 
-/** What was written, and the address itself under the names of its family. */
+/** Returns the configured tagged addresses, plus `lan_` and `wan_` defaults for the service address's IP family. */
 function taggedAddresses({ tagged_addresses: tagged, address = '', port = 0 }: WrittenService): TaggedAddresses | null {
   const family = address === '' ? undefined : familyOf(address)
   const own = family === undefined ? undefined : { address, port }
@@ -51,7 +51,7 @@ function taggedAddresses({ tagged_addresses: tagged, address = '', port = 0 }: W
   return Object.keys(result).length === 0 ? null : result
 }
 
-/** The family of an IP address; an IPv4 one written as IPv6 is IPv4. */
+/** An IPv4-mapped IPv6 address counts as IPv4. */
 function familyOf(address: string): 'ipv4' | 'ipv6' | undefined {
   if (isIPv4(address)) return 'ipv4'
   if (!address.includes(':') || !isIPv6(address)) return undefined

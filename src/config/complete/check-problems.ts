@@ -7,12 +7,12 @@ import type { WrittenCheck } from '../../generated/types.js'
 import { minDeregister } from './build-check.js'
 import type { Problems } from './problem.js'
 
-/** How messages call a kind: by its keys in files. */
+/** Names a check kind in messages by its config keys. */
 const noun = (kind: KindName): string => kindNamed(kind).targets.join(' or ')
 
 /**
- * Judges a check in a file. Stricter than Consul, which starts with a check that can never run and says so in the log
- * only: what is missing or contradicts itself is an error here. Returns the kind when there is exactly one.
+ * Validates a check in a config file and returns its kind if it has exactly one. Missing or contradictory settings are
+ * errors. Consul instead starts with a check that can never run and only logs it.
  */
 export function judgeCheck(written: WrittenCheck, problems: Problems): KindName | undefined {
   const kinds = kindsOf(written)

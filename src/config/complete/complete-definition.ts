@@ -10,7 +10,7 @@ import { Problems } from './problem.js'
 import type { Limits, Problem } from './problem.js'
 import { judgeService } from './service-problems.js'
 
-/** A definition, unless one of the problems is an error. */
+/** `definition` is undefined if any problem is an error. */
 export interface Completed<Definition> {
   readonly definition: Definition | undefined
   readonly problems: readonly Problem[]
@@ -19,9 +19,9 @@ export interface Completed<Definition> {
 const noChecks: readonly never[] = Object.freeze([])
 
 /**
- * Makes the definition of a service that a file declares: ids, names and defaults filled in, everything judged in one
- * pass. Checks are numbered by position, those under `checks` first. The text was validated by the schema before; keys
- * are in the schema's spelling.
+ * Builds the definition of a service from a config file: fills in IDs, names and defaults, and validates everything in
+ * one pass. Checks are numbered by position, with `checks` first. The input must already be schema-validated, with
+ * canonical keys.
  */
 export function completeService(written: WrittenService, limits: Limits): Completed<ServiceDefinition> {
   const problems = new Problems()
@@ -53,7 +53,7 @@ export function completeService(written: WrittenService, limits: Limits): Comple
   return { definition: problems.fatal ? undefined : buildService(written, checks.slice()), problems: problems.list }
 }
 
-/** Makes the definition of a check that stands outside of a service. */
+/** Builds the definition of a top-level check. */
 export function completeCheck(written: WrittenCheck, limits: Limits): Completed<CheckDefinition> {
   const problems = new Problems()
   const id = filled(written.id) ? written.id : (written.name ?? '')

@@ -11,12 +11,12 @@ import { listedEntries } from '../read/listed-entries.js'
 import type { DeclaredCheck, DeclaredService, DeclaredWatch, Diagnostic } from '../types.js'
 import { watchFindings } from './watch-findings.js'
 
-/** What definitions depend on besides their own text. */
+/** Settings that definitions depend on. */
 export interface EntryLimits {
   readonly checkOutputMaxSize: number
 }
 
-/** Everything that one file declares, complete, and what is wrong with it on its own. */
+/** The complete definitions in one file, and the diagnostics for that file alone. */
 export interface Entries {
   readonly ok: boolean
   readonly services: readonly { readonly declared: DeclaredService; readonly path: Path }[]
@@ -26,8 +26,8 @@ export interface Entries {
 }
 
 /**
- * Completes the declarations of a file. Entries that the schemas have something against are left out, since that was
- * said already; the others are judged all the same, so that one pass finds everything.
+ * Completes the declarations of a file. Entries that failed schema validation are skipped, since they are already
+ * reported. The rest are still validated, so that one pass finds every problem.
  */
 export function entriesOf(content: Content, limits: EntryLimits): Entries {
   const { written, origins } = content

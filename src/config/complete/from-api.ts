@@ -16,17 +16,17 @@ import type { Limits } from './problem.js'
 import { tagsProblem } from '../../common/entry-limits.js'
 
 /**
- * The definition in the body of `PUT /v1/agent/service/register`. As lenient as Consul where files are judged more
- * strictly: existing clients must keep working. `Check` comes before `Checks` here, in files it is the other way round.
- * @param token of the request, which the service and its checks are registered with; '' for none
- * @throws MusterError 400, in Consul's words
+ * Parses the body of `PUT /v1/agent/service/register`. As lenient as Consul, unlike config files, so that existing
+ * clients keep working. `Check` comes before `Checks` here; in files it is the reverse.
+ * @param token the request's token, which the service and its checks are registered with; '' for none
+ * @throws MusterError 400 with Consul's message
  */
 export function serviceFromApi(body: unknown, limits: Limits, token = ''): ServiceDefinition {
   const given = decodeObject(body, serviceFields) as Partial<WrittenService>
   if (!isNamed(given)) throw refused('Missing service name')
   const { name, address, socket_path: socket, port = 0, meta } = given
   if (isWildcard(address)) throw refused('Invalid service address', "leave Address out for the node's own address")
-  // Set on the object that was just made: a copy would take longer than all the rest.
+  // Mutate the new object: copying it would take longer than everything else here.
   given.weights = weightsOf(given)
   given.token = token
   if (given.tagged_addresses !== undefined) given.tagged_addresses = withAddresses(given.tagged_addresses)
@@ -57,7 +57,7 @@ const isNamed = (given: Partial<WrittenService>): given is WrittenService => fil
 const checksOf = ({ check: one, checks: many = [] }: Partial<WrittenService>): readonly WrittenCheck[] =>
   one === undefined || isEmpty(one) ? many : [one, ...many]
 
-/** What is kept for a service mesh; undefined where that says nothing. */
+/** Returns the service mesh settings to retain, or undefined if they are empty. */
 function meshOf({ proxy, connect }: Partial<WrittenService>): ServiceDefinition['mesh'] {
   if (proxy === undefined && connect === undefined) return undefined
   const mesh = { ...(proxy !== undefined && { proxy }), ...(connect !== undefined && { connect }) }
@@ -65,10 +65,9 @@ function meshOf({ proxy, connect }: Partial<WrittenService>): ServiceDefinition[
 }
 
 /**
- * The definition in the body of `PUT /v1/agent/check/register`. Whether the service that it names exists is the agent's
- * to say.
- * @param token of the request, which the check is registered with; '' for none
- * @throws MusterError 400, in Consul's words
+ * Parses the body of `PUT /v1/agent/check/register`. The agent verifies that the service exists.
+ * @param token the request's token, which the check is registered with; '' for none
+ * @throws MusterError 400 with Consul's message
  */
 export function checkFromApi(body: unknown, limits: Limits, token = ''): CheckDefinition {
   const { check_id: otherId, ...written } = decodeObject(body, checkFields) as WrittenCheck & { check_id?: string }
@@ -88,7 +87,7 @@ export function checkFromApi(body: unknown, limits: Limits, token = ''): CheckDe
 }
 
 /**
- * The kind that Consul would run, after the rules that Consul has; where several are asked for, the first in its order.
+ * Validates by Consul's rules and returns the kind that Consul would run: the first in its order if several are given.
  */
 function kindOf(written: WrittenCheck): KindName {
   const text = checkFault(written)
@@ -102,7 +101,7 @@ function kindOf(written: WrittenCheck): KindName {
 function checkFault(written: WrittenCheck): string | undefined {
   const kinds = kindsOf(written)
   const alias = kinds.includes('alias')
-  // A container id alone declares no check; a program does, with or without a container.
+  // A container ID alone declares no check; a command does, with or without a container.
   const polled = kinds.some(kind => kindNamed(kind).polled)
   const interval = durationOf(written.interval) ?? 0
   const ttl = durationOf(written.ttl) ?? 0
@@ -116,7 +115,7 @@ function checkFault(written: WrittenCheck): string | undefined {
   return warning > critical ? "FailuresBeforeWarning can't be higher than FailuresBeforeCritical" : undefined
 }
 
-/** Weights as given: unlike in files, one that is left out of a given `Weights` is 0. */
+/** Unlike in config files, a field omitted from `Weights` is 0. */
 function weightsOf({ weights }: Partial<WrittenService>): { passing: number; warning: number } {
   if (weights === undefined) return { passing: 1, warning: 1 }
   const { passing = 0, warning = 0 } = weights
@@ -131,7 +130,7 @@ const withAddresses = (
 ): NonNullable<WrittenService['tagged_addresses']> =>
   Object.fromEntries(Object.entries(tagged).map(([name, { address = '', port = 0 }]) => [name, { address, port }]))
 
-/** Whether an object says nothing at all: `"Check": {}` is no check. */
+/** Whether all fields have zero values: `"Check": {}` is not a check. */
 const isEmpty = (object: object): boolean =>
   Object.values(object as Readonly<Record<string, unknown>>).every(
     value =>

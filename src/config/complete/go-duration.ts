@@ -1,4 +1,4 @@
 import { formatDuration, milliseconds } from '../../common/duration.js'
 
-/** A count of nanoseconds, as JSON numbers mean it over HTTP, in Go's syntax. */
+/** Formats nanoseconds, the unit of JSON numbers in the HTTP API, as a Go duration. */
 export const durationText = (nanoseconds: number): string => formatDuration(milliseconds(nanoseconds / 1e6))

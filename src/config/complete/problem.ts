@@ -1,6 +1,6 @@
-/** Something that a declaration says wrongly, by the path of the key inside the declaration. */
+/** An error or warning about a key in a declaration. */
 export interface Problem {
-  /** From the declaration on, e.g. `['checks', 0, 'interval']`; of a key that is missing, where it would stand. */
+  /** Relative to the declaration, e.g. `['checks', 0, 'interval']`. For a missing key, the path where it belongs. */
   readonly path: readonly (string | number)[]
   readonly severity: 'error' | 'warning'
   readonly code: string
@@ -8,15 +8,15 @@ export interface Problem {
   readonly hint?: string
 }
 
-/** What a definition depends on besides its own text: the agent's `check_output_max_size`, in bytes. */
+/** Settings that a definition depends on: the agent's `check_output_max_size`, in bytes. */
 export interface Limits {
   readonly checkOutputMaxSize: number
 }
 
-/** Most letters of a message: it may quote a value, and a value may be megabytes. */
+/** Messages are truncated because they may quote a value of several megabytes. */
 const maxMessageLength = 500
 
-/** Takes the problems of one declaration, or of one part of it. */
+/** Collects the problems of a declaration or a part of it. */
 export class Problems {
   readonly list: Problem[]
   readonly #base: readonly (string | number)[]
@@ -26,7 +26,7 @@ export class Problems {
     this.#base = base
   }
 
-  /** The same list, for the part at `path`. */
+  /** Returns a collector for the part at `path` that appends to the same list. */
   within(path: readonly (string | number)[]): Problems {
     return new Problems(this.list, [...this.#base, ...path])
   }
@@ -39,7 +39,7 @@ export class Problems {
     this.#add('warning', path, code, message, hint)
   }
 
-  /** Whether any of them forbids the declaration. */
+  /** Whether any problem is an error. */
   get fatal(): boolean {
     return this.list.some(problem => problem.severity === 'error')
   }

@@ -7,10 +7,10 @@ import { isWildcard } from './build-service.js'
 import type { Problems } from './problem.js'
 import { tagsProblem } from '../../common/entry-limits.js'
 
-/** Most letters in one label of a DNS name (RFC 1035). */
+/** Maximum length of a DNS label (RFC 1035). */
 const labelLimit = 63
 
-/** Judges a service in a file, its checks apart. */
+/** Validates a service in a config file, excluding its checks. */
 export function judgeService(written: WrittenService, problems: Problems): void {
   const { name, address, port = 0, socket_path: socket, meta } = written
   if (!filled(name)) problems.error([], 'missing-name', 'the service has no name', 'write name: "..."')

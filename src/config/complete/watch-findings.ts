@@ -6,10 +6,7 @@ import { alternatives, quote } from '../read/finding.js'
 import type { Finding } from '../read/finding.js'
 import type { Path } from '../read/keys.js'
 
-/**
- * What is wrong with a watch that has the right keys and types: parameters of another type, no handler, several
- * handlers.
- */
+/** Validates a watch that passed the schema: missing or inapplicable parameters, and a missing or ambiguous handler. */
 export function watchFindings(watch: WrittenWatch, path: Path): readonly Finding[] {
   const findings: Finding[] = []
   const add = (at: Path, what: 'key' | 'value', code: string, message: string, hint?: string): void => {

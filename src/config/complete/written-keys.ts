@@ -4,7 +4,7 @@ import type { WrittenCheck } from '../../generated/types.js'
 
 const durations: ReadonlySet<string> = new Set(apiKeys.filter(key => key.value === 'duration').map(key => key.name))
 
-/** What a check says about its work, spelled as the API does: CamelCase keys, durations as Go prints them. */
+/** Converts a check's settings to the API's format: CamelCase keys and Go duration strings. */
 export function apiSpelling(written: WrittenCheck): Readonly<Record<string, unknown>> {
   const result: Record<string, unknown> = {}
   for (const key in written) {

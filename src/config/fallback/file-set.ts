@@ -6,11 +6,11 @@ import { TrackedFile } from './tracked-file.js'
 import type { LoadTiming } from './tracked-file.js'
 import type { Diagnostic } from '../types.js'
 
-/** What of the file system can change what is declared. */
+/** The paths to watch for configuration changes. */
 export interface WatchTargets {
-  /** Folders in which any file may appear, change or go; also those that symbolic links lead to. */
+  /** Directories in which any file may be added, changed or removed, including those that symbolic links point into. */
   readonly folders: readonly string[]
-  /** Files named on their own: watch the folder that each is in, since editors replace files. */
+  /** Individually named files. Watch their directories, since editors replace files. */
   readonly files: readonly string[]
 }
 
@@ -20,9 +20,7 @@ interface Root {
   listing: Listing
 }
 
-/**
- * The configuration files that the command line's paths stand for, kept up to date with as little reading as possible.
- */
+/** Tracks the config files under the paths given on the command line, with as few reads as possible. */
 export class FileSet {
   readonly #roots: readonly Root[]
   readonly #format: ConfigFormat | undefined
@@ -33,7 +31,7 @@ export class FileSet {
   #files: readonly TrackedFile[] = []
   #listed = false
 
-  /** `stored` is what is remembered of files from an earlier process, by path. */
+  /** `stored` holds the file contents persisted by a previous process, by path. */
   constructor(paths: readonly string[], format: ConfigFormat | undefined, stored: ReadonlyMap<string, string>) {
     this.#roots = paths.map(given => ({
       given,
@@ -44,7 +42,7 @@ export class FileSet {
     this.#stored = new Map(stored)
   }
 
-  /** All files in the order in which they count, later ones winning. */
+  /** All files in merge order; later ones take precedence. */
   get files(): readonly TrackedFile[] {
     return this.#files
   }
@@ -57,12 +55,12 @@ export class FileSet {
     }
   }
 
-  /** Errors of the paths themselves; a folder that cannot be listed keeps the files that it had. */
+  /** Errors for the paths themselves. A directory that cannot be listed keeps its previous files. */
   get pathErrors(): readonly Diagnostic[] {
     return this.#roots.flatMap(root => root.listing.error ?? [])
   }
 
-  /** Warnings about folders in which nothing is declared. */
+  /** Warnings for directories without config files. */
   get pathWarnings(): readonly Diagnostic[] {
     return this.#roots.flatMap(({ given, listing }) =>
       listing.folder && listing.error === undefined && listing.files.length === 0 ? emptyFolderAt(given) : [],
@@ -70,10 +68,9 @@ export class FileSet {
   }
 
   /**
-   * Brings the files up to date: all that look different, or only those at `changed` when all of these are in places
-   * where nothing else can have changed with them. A folder that is away keeps its files, and so does one that another,
-   * empty one has taken the place of, unless all is to be settled at once. Returns warnings about names that are not
-   * read.
+   * Rereads the files whose metadata changed, or only those in `changed` if nothing else can be affected. A missing
+   * directory keeps its files. So does one that was replaced by an empty directory, unless `timing` is `at once`.
+   * Returns warnings for skipped file names.
    */
   refresh(changed: ReadonlySet<string> | undefined, timing: LoadTiming): readonly Diagnostic[] {
     const resolved = [...(changed ?? [])].map(file => path.resolve(file))
@@ -83,14 +80,14 @@ export class FileSet {
     const gone = new Set<string>()
     for (const file of few ? [...forced].flatMap(given => this.#tracked.get(given) ?? []) : this.#files) {
       const listing = this.#rootOf.get(file.path)?.listing
-      // Keep the files of a folder that cannot be listed: an error is no request to remove everything.
+      // Keep the files of a directory that cannot be listed: an error must not remove everything.
       if (listing?.folder === true && listing.error !== undefined) continue
       if (file.refresh(forced.has(file.path))) continue
       if (listing?.folder === true) gone.add(file.path)
       else file.vanish()
     }
     for (const root of new Set([...gone].flatMap(file => this.#rootOf.get(file) ?? []))) {
-      // Keep the files as well when the whole folder has disappeared.
+      // Also keep the files if the whole directory has disappeared.
       const error = this.#faultOf(root, listPath(root.given, this.#format), timing)
       if (error === undefined) continue
       root.listing = { ...root.listing, error }
@@ -104,7 +101,7 @@ export class FileSet {
     return this.#skippedNames(gone)
   }
 
-  /** Adds changed paths that are new to the listings; false when only a full listing can tell what they mean. */
+  /** Adds new paths to the listings. Returns false if a full listing is needed. */
   #narrow(changed: readonly string[]): boolean {
     if (!this.#listed || this.#roots.some(root => root.listing.error !== undefined)) return false
     let added = false
@@ -124,7 +121,7 @@ export class FileSet {
     return true
   }
 
-  /** An absolute path as the command line's paths make it, if it is in reach of one of these. */
+  /** Maps an absolute path to its form under a command-line path. Returns undefined if none covers it. */
   #givenPath(resolved: string): { readonly root: Root; readonly given: string } | undefined {
     const root = this.#roots.find(
       ({ listing, resolved: base }) => base === (listing.folder ? path.dirname(resolved) : resolved),
@@ -142,7 +139,7 @@ export class FileSet {
     this.#track()
   }
 
-  /** Why a root keeps the files that it had, although it is listed so now. */
+  /** Returns the reason to keep a root's previous files instead of using the new listing, if any. */
   #faultOf({ given, listing: before }: Root, now: Listing, timing: LoadTiming): Diagnostic | undefined {
     if (now.error !== undefined) return now.error
     const replaced = now.folder && now.files.length === 0 && before.files.length > 0 && now.identity !== before.identity
@@ -170,14 +167,14 @@ export class FileSet {
     this.#tracked = tracked
     this.#rootOf = rootOf
     this.#files = files
-    // Forget a removed file: a new file of the same name must not fall back to content that an earlier process read.
+    // Forget a removed file: a new file with the same name must not fall back to content from a previous process.
     if (this.#roots.every(({ listing }) => listing.error === undefined))
       for (const file of this.#stored.keys()) if (!tracked.has(file)) this.#stored.delete(file)
   }
 
   /**
-   * Also of links that lead to no file: these were listed, and turned out to be gone. Each name is looked at once,
-   * while it is there.
+   * Returns warnings for skipped names, including dangling links (`gone`). Each name is examined only once while it
+   * exists.
    */
   #skippedNames(gone: ReadonlySet<string>): readonly Diagnostic[] {
     const named = this.#roots.flatMap(root => root.listing.skipped.map(name => path.join(root.given, name)))

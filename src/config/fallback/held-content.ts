@@ -7,8 +7,8 @@ import type { Origin } from '../types.js'
 type Values = Readonly<Record<string, unknown>>
 
 /**
- * What a changed HCL file is taken to say while it may still be written: the new content, and what the content that
- * runs has beside it. Entries and settings that both have are the new content's.
+ * The effective content of a changed HCL file that may still be being written: the new content, plus whatever only the
+ * running content has. Where both define an entry or setting, the new one wins.
  */
 export class HeldContent implements Content {
   readonly ok = true
@@ -20,7 +20,7 @@ export class HeldContent implements Content {
   readonly named: Content['named']
   readonly origins: Content['origins']
 
-  /** How many contents from before are kept beside the new one. */
+  /** Number of previous versions retained along with the new one. */
   readonly depth: number
 
   constructor(
@@ -40,7 +40,7 @@ export class HeldContent implements Content {
     return this.now.file
   }
 
-  /** The text to come back to, which is the one from before until this is settled. */
+  /** The text to fall back to, which is the previous one until the file has settled. */
   get text(): string {
     return this.before.text
   }
@@ -60,8 +60,8 @@ export class HeldContent implements Content {
 }
 
 /**
- * The entries of the new content, and those of the one before whose ids it does not have: other files may take these at
- * any time.
+ * Returns the new entries, plus the previous entries whose IDs are missing from them. Other files may claim those IDs
+ * at any time.
  */
 export function heldContribution(content: HeldContent, now: Contribution, before: Contribution): Contribution {
   const services = new Set(now.services.map(({ claim }) => claim.id))
@@ -99,7 +99,7 @@ export function heldContribution(content: HeldContent, now: Contribution, before
   }
 }
 
-/** Whether one content has entries or settings that another has not, and that would be taken away with it. */
+/** Whether `now` lacks any entry or setting that `before` has. */
 export function takesAway(now: Contribution, before: Contribution): boolean {
   const ids = (list: Contribution['services'] | Contribution['checks']): ReadonlySet<string> =>
     new Set(list.map(({ claim }) => claim.id))
@@ -121,7 +121,7 @@ function lacks(now: Values, before: Values): boolean {
   })
 }
 
-/** Two objects as one, the first winning, objects in them likewise. */
+/** Deep-merges two objects; the first takes precedence. */
 function bothOf(now: Values, before: Values): Values {
   const both: Record<string, unknown> = { ...before, ...now }
   for (const [key, value] of Object.entries(before)) {

@@ -7,16 +7,15 @@ import { recombine } from '../combine/recombine.js'
 import type { Combination } from '../combine/recombine.js'
 import type { TrackedFile } from './tracked-file.js'
 
-/** Which of a file's contents is taken; none when nothing of it was ever good. */
+/** The version of a file that is used; undefined if it was never valid. */
 export interface Choice {
   readonly file: TrackedFile
   content: Content | undefined
 }
 
 /**
- * The newest content of each file that is right on its own, else what may stand in for it. Reuses `choices`, the list
- * of an earlier load: thousands of new objects with each load would stay in memory until the next full garbage
- * collection.
+ * Chooses each file's newest content if it is valid on its own, otherwise its fallback. Reuses `choices` from the
+ * previous load, because thousands of new objects per load would stay in memory until the next full garbage collection.
  */
 export function firstChoices(files: readonly TrackedFile[], limits: EntryLimits, choices: Choice[]): Choice[] {
   choices.length = Math.min(choices.length, files.length)
@@ -29,7 +28,7 @@ export function firstChoices(files: readonly TrackedFile[], limits: EntryLimits,
   return choices
 }
 
-/** Replaces the newest content of a file by its fallback. */
+/** Replaces a file's newest content with its fallback, or drops the file if it has none left. */
 export function giveUp(choice: Choice, limits: EntryLimits): void {
   const { file, content } = choice
   const fallback = content === file.candidate ? usableFallback(file, limits) : undefined
@@ -42,10 +41,11 @@ function usableFallback(file: TrackedFile, limits: EntryLimits): Content | undef
 }
 
 /**
- * Finds out which contents get along. A file that is at fault beside the others steps back to its earlier content, then
- * out, until no fault is left; choices only ever step down, so this ends. What runs already stays: of two files with
- * one id the one that had it is not at fault, and neither scripts that have been switched off meanwhile nor a service
- * that went away take a whole running file out. `before` is the outcome of the last load.
+ * Finds a set of file versions that do not conflict. A conflicting file falls back to its previous content and is then
+ * dropped, until no conflict remains. Choices only move down, so this terminates.
+ *
+ * Running configuration is preferred: for a duplicate ID the file that had it first wins, and a running file is not
+ * dropped because scripts were disabled or a service disappeared. `before` is the result of the previous load.
  */
 export function settle(
   choices: readonly Choice[],
@@ -77,7 +77,7 @@ function mustStepBack(
   return isRunning && kind !== 'duplicate' ? undefined : choice
 }
 
-/** Every fault between the newest contents, good and bad ones alike, so that one pass names them all. */
+/** Returns all conflicts between the newest contents, valid or not, so that one pass reports them all. */
 export const faultsBetween = (files: readonly TrackedFile[], limits: EntryLimits, rules: Rules): readonly Fault[] =>
   combine(
     files.map(file => file.contribution(file.candidate, limits)),

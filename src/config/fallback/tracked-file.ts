@@ -13,49 +13,47 @@ import { decodeFile, sizeLimit } from '../read/syntax/index.js'
 import type { ConfigFormat } from '../read/syntax/index.js'
 import type { Diagnostic } from '../types.js'
 
-/** The newest content, the one that runs, and the one of an earlier process. */
+/** The newest content, the running one, and the one from a previous process. */
 const keptContributions = 3
 
-/** Milliseconds for which an HCL file may still be in the writing: half of one is valid, too. */
+/** How long a changed HCL file may still be incomplete, in ms. A partly written HCL file can be valid. */
 const settleDelayMs = 2000
-/** Contents from before that a file which changes on and on keeps beside its newest one. */
+/** Maximum previous versions retained for a file that keeps changing. */
 const maxHeld = 16
 
 /**
- * How a load treats entries that a changed HCL file no longer declares. A number is the time of the load in monotonic
- * milliseconds: such entries are kept for a while. `at once`: they are removed now. `preview`: the result of `at once`,
- * without changing anything.
+ * How a load treats entries that were removed from a changed HCL file. A number is the monotonic time of the load in
+ * ms, and the entries are retained for a while. `at once` removes them immediately. `preview` gives the result of `at
+ * once` without changing any state.
  */
 export type LoadTiming = number | 'at once' | 'preview'
 
-/**
- * One configuration file over its lifetime: what it holds now, what of it runs, and what it held when it was last good.
- */
+/** Tracks one config file: its newest content, its running content, and its last valid content. */
 export class TrackedFile {
   readonly path: string
   readonly format: ConfigFormat
-  /** sha256 of the newest bytes, hex. */
+  /** Hex SHA-256 of the newest bytes. */
   hash = ''
-  /** The newest content as read, good or not. */
+  /** The newest content, valid or not. */
   newest: Content
   /**
-   * What the file is taken to say: the newest content, what ran before it if that is blank, or both for a while, see
+   * The effective content: the newest, the previous one if the newest is blank, or temporarily both. See
    * {@link decide}.
    */
   candidate: Content
-  /** The content that the latest load took from this file. */
+  /** The content that the latest load applied. */
   running: Content | undefined
   #signature: string | undefined
-  /** The newest content is one that no ordinary load (one with a time) has seen. */
+  /** Whether no timed load has seen the newest content yet. */
   #fresh = false
-  /** When what the newest content no longer says is taken away; monotonic milliseconds. */
+  /** When entries missing from the newest content are removed, in monotonic ms. */
   #settledAt: number | undefined
   #stored: string | undefined
   #storedContent: Content | undefined
-  /** Of the candidate and the fallback; the newest first. */
+  /** Cache for the candidate and the fallback, newest first. */
   #contributions: { readonly max: number; readonly contribution: Contribution }[] = []
 
-  /** `stored` is the file's content when an earlier process last took it. */
+  /** `stored` is the content that a previous process last applied. */
   constructor(path: string, format: ConfigFormat, stored: string | undefined) {
     this.path = path
     this.format = format
@@ -64,14 +62,14 @@ export class TrackedFile {
   }
 
   /**
-   * Reads the file if it looks different from the last time, or in any case when forced (a time stamp may be too
-   * coarse). False when the file is gone. The same bytes leave the content as it is.
+   * Reads the file if its metadata changed, or always with `force` (timestamps can be too coarse). Returns false if the
+   * file is gone. Identical bytes leave the content unchanged.
    */
   refresh(force: boolean): boolean {
     try {
       const stat = fs.statSync(this.path)
       if (!stat.isFile()) return this.fallback !== undefined && this.#dangles()
-      // Joined, not a template: that would be kept as a tree of its parts.
+      // `join` yields a flat string; V8 would retain a template literal as a tree of its parts.
       const signature = [stat.dev, stat.ino, stat.size, stat.mtimeMs, stat.ctimeMs].join(':')
       if (signature === this.#signature && !force) return true
       this.#signature = undefined
@@ -86,7 +84,7 @@ export class TrackedFile {
     return true
   }
 
-  /** Notes that the file is a link to nothing that can be read. False when it is no link. */
+  /** Records an error if the file is a dangling link. Returns false if it is not a link. */
   #dangles(): boolean {
     const finding = danglingAt(this.path)
     this.#signature = undefined
@@ -94,7 +92,7 @@ export class TrackedFile {
     return finding !== undefined
   }
 
-  /** Takes new bytes. */
+  /** Parses the bytes if they have changed. */
   update(bytes: Uint8Array): void {
     const hash = createHash('sha256').update(bytes).digest('hex')
     if (hash === this.hash) return
@@ -106,8 +104,8 @@ export class TrackedFile {
   }
 
   /**
-   * Settles what the file is taken to say. A blank one makes no statement, so what ran stays. What an HCL file no
-   * longer says is held for two seconds after its last change, in which its writer may add it.
+   * Chooses the effective content. A blank file leaves the running content in place. Entries removed from an HCL file
+   * are retained for two seconds after its last change, in case the write is incomplete.
    */
   decide(timing: LoadTiming, limits: EntryLimits): void {
     const { newest } = this
@@ -128,15 +126,12 @@ export class TrackedFile {
     this.#fresh = false
   }
 
-  /**
-   * When something that the file no longer says will be taken away, if it still does not say it then; monotonic
-   * milliseconds.
-   */
+  /** When the retained entries will be removed unless the file declares them again, in monotonic ms. */
   get settledAt(): number | undefined {
     return this.candidate instanceof HeldContent && this.candidate.now === this.newest ? this.#settledAt : undefined
   }
 
-  /** The newest content with what it would take away from what runs; itself when that is nothing. */
+  /** Returns the newest content plus any running entries that it would remove. */
   #held(limits: EntryLimits): Content {
     const { newest, running, format } = this
     const mayBeHalf = format === 'hcl' && newest.ok && !/^\s*\{/.test(newest.text)
@@ -149,7 +144,7 @@ export class TrackedFile {
     return new HeldContent(newest, !adds ? running.before : running.depth < maxHeld ? running : running.now)
   }
 
-  /** What may stand in for a broken candidate: what runs, or what an earlier process took last. */
+  /** The replacement for an invalid candidate: the running content, or what a previous process last applied. */
   get fallback(): Content | undefined {
     if (this.running !== undefined) return this.running
     if (this.#stored === undefined) return undefined
@@ -157,21 +152,21 @@ export class TrackedFile {
       this.#stored === this.newest.text ? this.newest : readContent(this.path, this.#stored, this.format))
   }
 
-  /** Whether this text is what is remembered of the file. */
+  /** Whether this text is the file's persisted content. */
   remembers(text: string): boolean {
     return this.#stored === text
   }
 
-  /** Notes what is remembered of the file from now on. */
+  /** Records the file's persisted content. */
   remember(text: string): void {
     this.#stored = text
     this.#storedContent = undefined
   }
 
-  /** The declarations in one of this file's contents. */
+  /** Returns the declarations in one version of this file. */
   contribution(content: Content, limits: EntryLimits): Contribution {
     const max = limits.checkOutputMaxSize
-    // Asked several times of each file in each load: a closure for each would be megabytes.
+    // A loop instead of `find`: this runs several times per file and load, and the closures would add up to megabytes.
     for (const known of this.#contributions)
       if (known.max === max && known.contribution.content === content) return known.contribution
     const contribution =
@@ -182,12 +177,12 @@ export class TrackedFile {
     return contribution
   }
 
-  /** Whether a content of this file has no error of its own. */
+  /** Whether a version of this file is valid on its own. */
   usable(content: Content, limits: EntryLimits): boolean {
     return content.ok && this.contribution(content, limits).entries.ok
   }
 
-  /** Notes that a file which should be there is not. */
+  /** Records that a required file is missing. */
   vanish(): void {
     this.#signature = undefined
     this.#fail(missingAt(this.path))

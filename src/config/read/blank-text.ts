@@ -1,9 +1,8 @@
 import type { ConfigFormat } from './syntax/index.js'
 
 /**
- * Whether a file's text says nothing at all: no character, or only white space and comments, as when a writer has
- * emptied it and not filled it yet. `{}` says something: that there is nothing. An unfinished comment is an error for
- * the parser to find.
+ * Whether a file contains only whitespace and comments, as when it has been truncated and not yet rewritten. `{}` is
+ * not blank: it explicitly declares nothing. An unterminated comment is left for the parser to report.
  */
 export function isBlankText(text: string, format: ConfigFormat): boolean {
   for (let at = 0; at < text.length;) {
@@ -14,7 +13,7 @@ export function isBlankText(text: string, format: ConfigFormat): boolean {
   return true
 }
 
-/** Behind the comment that starts at `at`; `at` itself when none does, or when it never ends. */
+/** Returns the offset after the comment at `at`, or `at` if there is none or it is unterminated. */
 function behindComment(text: string, at: number, format: ConfigFormat): number {
   if (text.startsWith('/*', at)) {
     const end = text.indexOf('*/', at + 2)

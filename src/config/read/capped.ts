@@ -1,18 +1,17 @@
 import type { Diagnostic } from '../types.js'
 
 /**
- * Most errors of one file that are written out, and most warnings; the others are counted, because a reader does not
- * mend more at a time.
+ * Maximum errors, and maximum warnings, shown per file. The rest are only counted, because nobody fixes more at once.
  */
 export const maxShown = 100
 
-/** How many findings are not written out. */
+/** Counts of omitted diagnostics. */
 export interface Hidden {
   readonly errors: number
   readonly warnings: number
 }
 
-/** The first errors and the first warnings of a list, in its order, and how many there are besides. */
+/** Returns the first errors and warnings in order, and counts of the rest. */
 export function firstOf<Item extends { readonly severity: 'error' | 'warning' }>(
   items: readonly Item[],
 ): { readonly shown: readonly Item[]; readonly hidden: Hidden } {
@@ -27,7 +26,7 @@ export function firstOf<Item extends { readonly severity: 'error' | 'warning' }>
 
 const nothingHidden: Hidden = Object.freeze({ errors: 0, warnings: 0 })
 
-/** A summary of the findings of `file` beyond the limit; none if all are listed. */
+/** Returns a summary of a file's omitted diagnostics, if there are any. */
 export function hiddenFindings(file: string, { errors, warnings }: Hidden): readonly Diagnostic[] {
   if (errors + warnings === 0) return []
   const counts = [counted(errors, 'error'), counted(warnings, 'warning')].filter(text => text !== '').join(' and ')
@@ -46,7 +45,7 @@ export function hiddenFindings(file: string, { errors, warnings }: Hidden): read
 const counted = (number: number, noun: string): string =>
   number === 0 ? '' : `${number.toLocaleString('en-US')} ${noun}${number === 1 ? '' : 's'}`
 
-/** The findings of one file by lines, as many as are written out; what was left out before is counted along. */
+/** Sorts a file's diagnostics by position and applies the display limit. The summary includes those omitted earlier. */
 export function capped(file: string, diagnostics: readonly Diagnostic[]): readonly Diagnostic[] {
   const written = diagnostics.filter(({ more }) => more === undefined).sort(byPlace)
   if (written.length === diagnostics.length && written.length <= maxShown) return written

@@ -14,31 +14,29 @@ import { parseDocument } from './syntax/index.js'
 import type { ConfigFormat, Document } from './syntax/index.js'
 import type { Diagnostic, Origin } from '../types.js'
 
-/** One file as read: its content in the schemas' spelling, and what is wrong with it on its own. */
+/** A parsed file: its content with canonical keys, and the diagnostics for that file alone. */
 export interface Content {
   readonly file: string
   readonly text: string
-  /** Whether it may be used: no finding so far is an error. */
+  /** Whether no diagnostic so far is an error. */
   readonly ok: boolean
-  /** The declarations and settings, as `partOf` names them, that the schemas have something against. */
+  /** The declarations and settings that failed schema validation, as named by `partOf`. */
   readonly faulty: ReadonlySet<string>
-  /** It says nothing at all, see {@link isBlankText}. */
+  /** See {@link isBlankText}. */
   readonly blank: boolean
-  /** Of the text alone: syntax, keys, types. Declarations are judged by `entriesOf`. */
+  /** Syntax, key and type diagnostics. `entriesOf` validates the declarations. */
   readonly diagnostics: readonly Diagnostic[]
-  /** Everything in it; `{}` when the text could not be parsed. Only as the schemas say where `ok`. */
+  /** The whole content; `{}` if it could not be parsed. Matches the schemas only if `ok`. */
   readonly written: WrittenConfig
-  /**
-   * The agent's settings in it, without those that the schemas have something against; undefined when there are none.
-   */
+  /** The agent settings that passed schema validation; undefined if there are none. */
   readonly settings: Readonly<Record<string, unknown>> | undefined
-  /** Files that it names. */
+  /** Files that it references. */
   readonly named: readonly { readonly path: Path; readonly file: string }[]
-  /** Where its services, checks and watches stand, in the order of {@link listedEntries}. */
+  /** Positions of its services, checks and watches, in the order of {@link listedEntries}. */
   readonly origins: readonly Origin[]
-  /** Where the key or value at a normalised path stands. */
+  /** Returns the position of the key or value at a normalized path. */
   place(path: Path, what?: 'key' | 'value'): Origin
-  /** A normalised path as the file itself spells it, dotted. */
+  /** Returns a normalized path in dotted form, as spelled in the file. */
   name(path: Path): string
 }
 
@@ -46,7 +44,7 @@ const nothing: readonly never[] = Object.freeze([])
 const noneFaulty: ReadonlySet<string> = new Set()
 const orNothing = <Item>(list: readonly Item[]): readonly Item[] => (list.length === 0 ? nothing : list)
 
-/** Reads the text of one file: parses it, levels the spelling of keys, and validates it. Never throws. */
+/** Parses a file, normalizes its keys and validates it. Never throws. */
 export function readContent(file: string, text: string, format: ConfigFormat): Content {
   const parsed = parseDocument(file, text, format, listKeys)
   if (!parsed.ok) return unreadable(file, text, parsed.diagnostics)
@@ -87,10 +85,7 @@ export function readContent(file: string, text: string, format: ConfigFormat): C
   })
 }
 
-/**
- * A file that says nothing declares nothing when it is new, and takes nothing away when it is not: its writer may not
- * be done.
- */
+/** A blank file declares nothing and removes nothing, because it may still be being written. */
 const emptyAt = (file: string, text: string): Diagnostic => ({
   severity: 'warning',
   code: 'empty-file',
@@ -108,8 +103,8 @@ type Parts = Pick<
 const recent = new RecentDocuments<Content>()
 
 /**
- * A file that could be parsed. Thousands of them stay in memory, so it keeps no map of the text: the place of anything
- * but an entry is asked for only when there is something to say about it, and the text is read once more then.
+ * A successfully parsed file. Thousands stay in memory, so it retains no source map. Positions other than those of
+ * entries are needed only for diagnostics, and the text is then parsed again.
  */
 class ParsedContent implements Content {
   readonly file: string
@@ -158,14 +153,14 @@ function originIn(file: string, document: Document | undefined, path: Path, what
   return { file, line, column }
 }
 
-/** A file whose text could not be had or parsed at all. */
+/** Returns the content of a file that could not be read or parsed. */
 export function unreadable(file: string, text: string, diagnostics: readonly Diagnostic[]): Content {
   return new UnreadableContent(file, text, diagnostics)
 }
 
 const nothingWritten: WrittenConfig = Object.freeze({})
 
-/** Each file begins with one, so it has nothing of its own that could be shared. */
+/** Every tracked file starts with one of these, so it shares all the fields it can. */
 class UnreadableContent implements Content {
   readonly ok = false
   readonly faulty = noneFaulty
@@ -189,7 +184,7 @@ class UnreadableContent implements Content {
   }
 }
 
-/** A finding with its place in the file and the key as it is spelled there. */
+/** Adds the position and the key as spelled in the file to a diagnostic. */
 export function diagnosticIn(places: Places, { path, what, severity, code, message, hint }: Finding): Diagnostic {
   return {
     severity,

@@ -1,10 +1,10 @@
 import type { Path } from './keys.js'
 
-/** One finding inside a file, before it is known at which line it stands. */
+/** A diagnostic located by key path, before its line is known. */
 export interface Finding {
-  /** From the root of the file, in normalised keys. */
+  /** Normalized keys from the root of the file. */
   readonly path: Path
-  /** Whether the key or the value is meant. */
+  /** Whether it points at the key or the value. */
   readonly what: 'key' | 'value'
   readonly severity: 'error' | 'warning'
   readonly code: string
@@ -14,11 +14,12 @@ export interface Finding {
 
 const secret = /token|encrypt|secret|password|master|recovery/
 
-/** Whether the value of a key never appears in a message. */
+/** Whether a key's value must never appear in a message. */
 export const isSecret = (key: string): boolean => secret.test(key)
 
 /**
- * A value as a message shows it: `the text "80"`, `the number 5`, `a list`. Long texts are cut, secret ones left out.
+ * Describes a value for a message: `the text "80"`, `the number 5`, `a list`. Long strings are truncated and secrets
+ * omitted.
  */
 export function describe(value: unknown, key = ''): string {
   if (typeof value === 'string') return isSecret(key) ? 'a text' : `the text ${quote(value)}`
@@ -28,10 +29,10 @@ export function describe(value: unknown, key = ''): string {
   return Array.isArray(value) ? 'a list' : 'an object'
 }
 
-/** A text in quotes, cut at 60 characters. */
+/** Quotes a string, truncated to 60 characters. */
 export const quote = (text: string): string => JSON.stringify(text.length > 60 ? `${text.slice(0, 57)}...` : text)
 
-/** `"a", "b" or "c"`. */
+/** Formats a list as `"a", "b" or "c"`. */
 export function alternatives(values: readonly string[]): string {
   const quoted = values.map(quote)
   return quoted.length < 2 ? quoted.join('') : `${quoted.slice(0, -1).join(', ')} or ${quoted.at(-1) ?? ''}`

@@ -8,14 +8,14 @@ import { dotted } from './keys.js'
 import { schemaFindings } from './schema-findings.js'
 import type { Diagnostic } from '../types.js'
 
-/** The command line as two sources of settings: what goes before the files, and what wins over them. */
+/** The command line as two sources of settings: one merged before the files, and one that overrides them. */
 export interface FlagSettings {
   readonly first: Readonly<Record<string, unknown>>
   readonly last: Readonly<Record<string, unknown>>
   readonly diagnostics: readonly Diagnostic[]
 }
 
-/** What -dev changes of the defaults; files and flags win over it. */
+/** The defaults of -dev; files and flags override them. */
 const devDefaults = {
   server: true,
   bind_addr: '127.0.0.1',
@@ -24,7 +24,7 @@ const devDefaults = {
   ui_config: { enabled: true },
 }
 
-/** Turns flags into settings, validated as files are; findings name the flag and have no place. */
+/** Converts flags to settings and validates them like files. Diagnostics name the flag and have no position. */
 export function flagSettings(flags: ParsedFlags): FlagSettings {
   const diagnostics: Diagnostic[] = []
   const lists: Record<string, unknown> = {}
@@ -58,7 +58,7 @@ export function flagSettings(flags: ParsedFlags): FlagSettings {
   return { first: withoutErrors(lists, findings[0]), last: withoutErrors(last, findings[1]), diagnostics }
 }
 
-/** What was said to be wrong is not judged a second time with the files. */
+/** Drops invalid settings, so that they are not reported again after merging with the files. */
 const withoutErrors = (
   value: Readonly<Record<string, unknown>>,
   findings: readonly Finding[] = [],
@@ -67,7 +67,7 @@ const withoutErrors = (
   return Object.fromEntries(Object.entries(value).filter(([key]) => !wrong.has(key)))
 }
 
-/** The settings that -dev begins with; none without it. */
+/** Returns the defaults of -dev, or nothing without it. */
 export const devSettings = (flags: ParsedFlags): Readonly<Record<string, unknown>> =>
   flagIsSet(flags, 'dev') ? devDefaults : {}
 

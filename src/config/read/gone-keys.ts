@@ -1,9 +1,9 @@
-/** What to do where Consul would ask a cloud for its machines: in a diagnostic, and in docs/consul.md. */
+/** The alternative to cloud auto-join, as given in diagnostics and in docs/consul.md. */
 export const insteadOfCloudJoin =
   'use a DNS name that resolves to the servers, list their addresses, or have a script write them to a file in this directory, '
   + 'as {"retry_join": [...]}'
 
-/** A key that is refused although some version of Consul knows it: what it was, and what to write now. */
+/** A key from another Consul version that muster rejects: why, and what to write instead. */
 export interface GoneKey {
   readonly why: string
   readonly hint: string
@@ -11,10 +11,7 @@ export interface GoneKey {
 
 const cloud: GoneKey = { why: 'cloud auto-join is not supported', hint: insteadOfCloudJoin }
 
-/**
- * Keys of a file that only Consul before 1.0 took. Those that are plain other spellings are aliases of the schemas
- * instead.
- */
+/** Top-level keys that only Consul before 1.0 accepted. Simple renames are schema aliases instead. */
 const ofFiles: ReadonlyMap<string, GoneKey> = new Map([
   ['retry_join_ec2', cloud],
   ['retry_join_gce', cloud],
@@ -30,7 +27,7 @@ const ofFiles: ReadonlyMap<string, GoneKey> = new Map([
   ['dogstatsd_tags', { why: 'Consul 1.0 moved it', hint: 'write it inside "telemetry"' }],
 ])
 
-/** Keys of a service that Consul after 1.21 takes. */
+/** Service keys added after Consul 1.21. */
 const ofServices: ReadonlyMap<string, GoneKey> = new Map([
   [
     'ports',
@@ -41,8 +38,6 @@ const ofServices: ReadonlyMap<string, GoneKey> = new Map([
   ],
 ])
 
-/**
- * What is to be said about an unknown key of the file, or of a service; undefined for one that no Consul knows either.
- */
+/** Explains an unknown top-level or service key. Returns undefined if no Consul version has it either. */
 export const goneKey = (holder: 'file' | 'service', key: string): GoneKey | undefined =>
   (holder === 'file' ? ofFiles : ofServices).get(key.toLowerCase())

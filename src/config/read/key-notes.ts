@@ -6,10 +6,10 @@ import type { Finding } from './finding.js'
 import { dotted, findKey, nodeAt } from './keys.js'
 import type { Path } from './keys.js'
 
-/** What is to be said about keys that are right but not what a reader may think. */
+/** Warnings about keys that are valid but may not do what the user expects. */
 export interface KeyNotes {
   readonly findings: readonly Finding[]
-  /** Texts that name a file which should exist. */
+  /** Values that name a file that should exist. */
   readonly files: readonly { readonly path: Path; readonly file: string }[]
 }
 
@@ -17,9 +17,9 @@ const nothingMade: ReadonlySet<string> = new Set()
 const none: KeyNotes = { findings: [], files: [] }
 
 /**
- * Warnings for keys of a normalised file that have no effect in this version (unless they ask for what happens anyway)
- * or that are deprecated, and the files that it names. `made` are the dotted paths that old spellings were moved to:
- * what is to be said of those is said where they are written.
+ * Returns warnings for deprecated keys and keys without effect (unless set to what happens anyway), and the files that
+ * a normalized config references. `made` lists the dotted paths that legacy keys were moved to; those are reported at
+ * their original position.
  */
 export function keyNotes(value: Readonly<Record<string, unknown>>, made: ReadonlySet<string> = nothingMade): KeyNotes {
   const notes = { findings: [] as Finding[], files: [] as { path: Path; file: string }[] }
@@ -62,8 +62,7 @@ function visit(value: unknown, node: KeyNode, path: Path, told: boolean, notes: 
 }
 
 /**
- * Why a value at a path from the root does nothing, unless it asks for exactly what happens anyway; undefined for one
- * that counts.
+ * Returns why the value at a path has no effect. Returns undefined if it has one, or if it matches what happens anyway.
  */
 export function effectless(path: Path, value: unknown): string | undefined {
   const nodes = path.map((_, i) => nodeAt(path.slice(0, i + 1)))
@@ -73,7 +72,7 @@ export function effectless(path: Path, value: unknown): string | undefined {
     : nodes.find(node => node?.noEffect !== undefined)?.noEffect
 }
 
-/** Whether a value asks for exactly what happens anyway. */
+/** Whether a value matches what happens anyway. */
 function isInert(value: unknown, node: KeyNode): boolean {
   if (node.keys !== undefined && isObject(value)) {
     return Object.entries(value).every(([key, member]) => {
@@ -87,7 +86,7 @@ function isInert(value: unknown, node: KeyNode): boolean {
   return node.default !== undefined && isDeepStrictEqual(value, node.default)
 }
 
-/** The warning for a key that does nothing. */
+/** Returns the warning for a key that has no effect. */
 export const withoutEffect = (path: Path, why: string): Finding => ({
   path,
   what: 'key',

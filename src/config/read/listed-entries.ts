@@ -1,7 +1,7 @@
 import type { WrittenConfig } from '../../generated/types.js'
 import type { Path } from './keys.js'
 
-/** One declaration as it is written, and the way to it. */
+/** A raw declaration and its path. */
 export interface ListedEntry {
   readonly kind: 'service' | 'check' | 'watch'
   readonly path: Path
@@ -12,8 +12,8 @@ const servicePath: Path = Object.freeze(['service'])
 const checkPath: Path = Object.freeze(['check'])
 
 /**
- * What a file declares, in order: services, checks, watches; of the former two the entries of the list come before the
- * single one.
+ * Lists a file's services, checks and watches, in that order. Entries of `services` and `checks` come before `service`
+ * and `check`.
  */
 export function listedEntries(written: WrittenConfig): readonly ListedEntry[] {
   const { service, services, check, checks, watches } = written as Readonly<Record<string, unknown>>

@@ -4,21 +4,20 @@ import { errorCode, errorMessage } from '../../common/errors.js'
 import type { ConfigFormat } from './syntax/index.js'
 import type { Diagnostic } from '../types.js'
 
-/** A file that is to be read. */
 export interface ListedFile {
   readonly path: string
   readonly format: ConfigFormat
 }
 
-/** What a path of the command line stands for now. */
+/** The current contents of a command-line path. */
 export interface Listing {
   readonly folder: boolean
   readonly files: readonly ListedFile[]
-  /** Folders elsewhere that symbolic links lead to. */
+  /** Other directories that symbolic links point into. */
   readonly linked: readonly string[]
-  /** Names that are not read and should perhaps have been. */
+  /** Skipped names that may have been meant as config files. */
   readonly skipped: readonly string[]
-  /** Which folder it is, whatever its name: another one in its place has another. */
+  /** Identifies the directory itself, to detect when it is replaced by another. */
   readonly identity?: string
   /** Why it could not be listed. */
   readonly error?: Diagnostic
@@ -26,25 +25,27 @@ export interface Listing {
 
 const formats: Readonly<Record<string, ConfigFormat>> = { '.json': 'json', '.json5': 'json', '.hcl': 'hcl' }
 
-/** Which language a file is in: what was asked for, or what its name ends in. */
+/** Returns the forced format, or else the one for the file's extension. */
 export const formatOf = (file: string, forced: ConfigFormat | undefined): ConfigFormat | undefined =>
   forced ?? formats[path.extname(file).toLowerCase()]
 
-/** Leftovers of editors and package managers: ignored silently. */
+/** Temporary and backup files of editors and package managers, which are ignored silently. */
 const leftovers = /^\.|~$|^#.*#$|\.(swp|swx|tmp|bak|orig|rej|rpmnew|rpmsave|dpkg-\w+)$|^sed[A-Za-z0-9]{6}$|^4913$/
 
-/** Whether a folder's entry of this name is no leftover of an editor or a package manager. */
+/** Whether a name is not a temporary or backup file of an editor or package manager. */
 export const isNoLeftover = (name: string): boolean => !leftovers.test(name)
 
-/** Whether a file of this name in a folder is one of ours, when its ending has to say which language it is in. */
+/** Whether a directory entry is a config file, based on its name and extension. */
 export const isConfigFile = (name: string): boolean => isNoLeftover(name) && formatOf(name, undefined) !== undefined
 
-/** Hidden, and yet called like a file of ours: Consul reads those. Not what Emacs, macOS and Kubernetes make. */
+/**
+ * Hidden files with a config extension, which Consul would read. Excludes those created by Emacs, macOS and Kubernetes.
+ */
 const hidden = /^\.(?![.#_]).*\.(json5?|hcl)$/i
 
 /**
- * Lists a path: a file is itself, a folder is every .json, .json5 and .hcl file directly inside in byte order of their
- * names. Symbolic links are followed, sub-folders and whatever is not a plain file are not read.
+ * Lists a file, or the .json, .json5 and .hcl files directly inside a directory, in byte order. Follows symbolic links.
+ * Skips subdirectories and anything that is not a regular file.
  */
 export function listPath(given: string, forced: ConfigFormat | undefined): Listing {
   try {
@@ -117,8 +118,8 @@ function holdsConfigFiles(folder: string): boolean {
 }
 
 /**
- * A folder's listing with one more name that has appeared, without reading the others again; undefined where that is
- * not enough, because the name is a link.
+ * Adds one name to a directory listing without rereading the others. Returns undefined if it is a link, which requires
+ * a full listing.
  */
 export function withName(
   listing: Listing,
@@ -145,7 +146,7 @@ export function withName(
   return { ...listing, files: listing.files.toSpliced(low, 0, { path: file, format }) }
 }
 
-/** Where links lead; a change there changes what is declared here. */
+/** Returns the directories that links point into, where changes affect the configuration too. */
 function linkedFolders(links: readonly string[]): readonly string[] {
   const folders = new Set<string>()
   for (const link of links) {
@@ -159,14 +160,14 @@ function linkedFolders(links: readonly string[]): readonly string[] {
   return [...folders]
 }
 
-/** JavaScript sorts by UTF-16 units, which is byte order except for characters beyond the basic plane. */
+/** JavaScript sorts by UTF-16 units, which matches byte order except for supplementary characters. */
 function inByteOrder(names: string[]): string[] {
   if (names.some(name => /[\ud800-\udfff]/.test(name)))
     return names.sort((a, b) => Buffer.compare(Buffer.from(a), Buffer.from(b)))
   return names.sort()
 }
 
-/** The finding for a file or folder that cannot be read. */
+/** Returns the error for an unreadable file or directory. */
 export const unreadableAt = (file: string, error: unknown): Diagnostic => ({
   severity: 'error',
   code: 'unreadable',
@@ -178,7 +179,9 @@ export const unreadableAt = (file: string, error: unknown): Diagnostic => ({
       : 'make it readable for the user that the agent runs as',
 })
 
-/** The finding for a file of more bytes than are read; told before it is read, so that it cannot fill the memory. */
+/**
+ * Returns the error for an oversized file. The size is checked before reading, so that the file cannot exhaust memory.
+ */
 export const tooLargeAt = (file: string, size: number, limit: number): Diagnostic => ({
   severity: 'error',
   code: 'too-large',
@@ -187,7 +190,7 @@ export const tooLargeAt = (file: string, size: number, limit: number): Diagnosti
   hint: 'split it into several files',
 })
 
-/** The warning for a name in a folder that is not read; undefined for one that is not there any more. */
+/** Returns the warning for a skipped directory entry, or undefined if it does not exist anymore. */
 export function skippedAt(file: string, forced: ConfigFormat | undefined): Diagnostic | undefined {
   const found = fs.lstatSync(file, { throwIfNoEntry: false })
   if (found === undefined) return undefined
@@ -216,8 +219,7 @@ export function skippedAt(file: string, forced: ConfigFormat | undefined): Diagn
 }
 
 /**
- * The finding for a symbolic link that leads to no file: its target may be back in a moment. Undefined when `file` is
- * not such a link.
+ * Returns the error for a dangling symbolic link, whose target may reappear shortly. Undefined if `file` is not a link.
  */
 export function danglingAt(file: string): Diagnostic | undefined {
   if (fs.lstatSync(file, { throwIfNoEntry: false })?.isSymbolicLink() !== true) return undefined
@@ -241,14 +243,14 @@ export function danglingAt(file: string): Diagnostic | undefined {
  */
 const identityOf = ({ dev, ino, birthtimeMs }: fs.Stats): string => `${dev}:${ino}:${birthtimeMs}`
 
-/** What something in the file system is, with its article. */
+/** Describes a file type for messages, with an article. */
 function kindOf(found: fs.Stats): string {
   if (found.isDirectory()) return 'a folder'
   if (found.isFIFO()) return 'a pipe'
   return found.isSocket() ? 'a socket' : found.isFile() ? 'a file' : 'a device'
 }
 
-/** The finding for a path of the command line that is neither a file nor a folder. */
+/** Returns the error for a command-line path that is neither a file nor a directory. */
 const strangeAt = (file: string, found: fs.Stats): Diagnostic => ({
   severity: 'error',
   code: 'not-a-file',
@@ -257,7 +259,7 @@ const strangeAt = (file: string, found: fs.Stats): Diagnostic => ({
   hint: 'name a file or a folder',
 })
 
-/** The warning for a folder without any file of configuration. */
+/** Returns the warning for a directory without config files. */
 export const emptyFolderAt = (folder: string): Diagnostic => ({
   severity: 'warning',
   code: 'empty-directory',
@@ -267,8 +269,8 @@ export const emptyFolderAt = (folder: string): Diagnostic => ({
 })
 
 /**
- * The finding for an empty folder that stands where another one with files was: as when that was unmounted, or is being
- * replaced.
+ * Returns the error for a directory with files that was replaced by an empty one, as after an unmount or during a
+ * deployment.
  */
 export const replacedAt = (folder: string): Diagnostic => ({
   severity: 'error',
@@ -278,7 +280,7 @@ export const replacedAt = (folder: string): Diagnostic => ({
   hint: 'restore the files, or run "muster reload" to drop the declarations',
 })
 
-/** The finding for a file or folder that the command line names and that does not exist. */
+/** Returns the error for a command-line path that does not exist. */
 export const missingAt = (file: string): Diagnostic => ({
   severity: 'error',
   code: 'missing',

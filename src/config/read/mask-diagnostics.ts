@@ -3,7 +3,9 @@ import { LineMap } from '../../common/syntax/line-map.js'
 import type { Diagnostic } from '../types.js'
 import { secretsIn } from '../../common/syntax/secret-spans.js'
 
-/** A diagnostic quotes the source at its own position, so secrets are searched this many characters around it. */
+/**
+ * A diagnostic quotes the source at its own position, so secrets are searched for within this many characters of it.
+ */
 const reach = 4096
 
 /** Messages truncate and escape what they quote, so any part of a secret of this length is masked. */

@@ -5,13 +5,13 @@ import { effectless, withoutEffect } from './key-notes.js'
 import { dotted, findKey } from './keys.js'
 import type { Path } from './keys.js'
 
-/** A file's content in the schemas' own spelling. */
+/** A file's content with canonical keys. */
 export interface Normalised {
   readonly value: Readonly<Record<string, unknown>>
   readonly findings: readonly Finding[]
-  /** Dotted paths that hold nothing but what stands under old spellings. */
+  /** Dotted paths that exist only because legacy keys were moved there. */
   readonly made: ReadonlySet<string>
-  /** The path in the file's own spelling of what stands at a normalised path. */
+  /** Maps a normalized path to its spelling in the file. */
   readonly written: (path: Path) => Path
 }
 
@@ -31,10 +31,10 @@ interface Walk {
 const join = (path: Path): string => path.join('\0')
 
 /**
- * Brings keys to the schemas' spelling: case is levelled, aliases take the name of what they mean (also where that is
- * nested: `acl_token` becomes `acl.tokens.default`). Where both are given, the newer spelling wins. A key that is null
- * is not there: programs write all their fields, and Consul takes null for unset. Unknown keys stay for the validator
- * to name. A value that needs nothing is returned as it is, so that thousands of plain files cost nothing.
+ * Converts keys to their canonical form: fixes case and moves aliases to their targets, which may be nested
+ * (`acl_token` becomes `acl.tokens.default`). If both are given, the newer key wins. Null values are removed, because
+ * generators write every field and Consul treats null as unset. Unknown keys are left for the validator. Unchanged
+ * values are not copied, which keeps thousands of plain files cheap.
  */
 export function normalise(value: Readonly<Record<string, unknown>>): Normalised {
   const walk: Walk = { renamed: new Map(), made: new Set(), moves: [], findings: [] }
@@ -48,7 +48,7 @@ export function normalise(value: Readonly<Record<string, unknown>>): Normalised 
   return { value: result, findings, made, written: renamed.size === 0 ? asItIs : path => original(path, renamed) }
 }
 
-/** One for all files in which every key is spelled as the schemas do it, which are nearly all. */
+/** Shared by all files whose keys are already canonical, which is nearly all. */
 const asItIs = (path: Path): Path => path
 
 function original(path: Path, renamed: ReadonlyMap<string, Path>): Path {
@@ -85,7 +85,7 @@ function walkValue(value: unknown, node: KeyNode, path: Path, written: Path, wal
 }
 
 /**
- * HCL's decoder made a list of every block, so Consul takes a list of one for its element wherever one value is wanted;
+ * HCL's decoder turns every block into a list, so Consul accepts a one-element list wherever it expects a single value,
  * in JSON too.
  */
 const isListOfOne = (value: readonly unknown[], { kind, types }: KeyNode): boolean =>
@@ -173,7 +173,7 @@ function applyMove(root: Readonly<Record<string, unknown>>, { from, written, nod
   walk.renamed.set(join(from), written)
 }
 
-/** Sets a switch that an old spelling implies, where the file says nothing about it. */
+/** Enables a setting that a legacy key implies, unless the file sets it. */
 function turnOn(root: Readonly<Record<string, unknown>>, path: Path, written: Path, { made, renamed }: Walk): void {
   const holder = containerOf(root, path, made)
   const name = String(path.at(-1))
@@ -183,14 +183,16 @@ function turnOn(root: Readonly<Record<string, unknown>>, path: Path, written: Pa
   renamed.set(join(path), written)
 }
 
-/** An alias may be one text where its target takes a list. */
+/** An alias may be a single string where its target is a list. */
 function asTarget(value: unknown, { aliasPrefix, aliasOf }: KeyNode): unknown {
   if (typeof value !== 'string') return value
   if (aliasPrefix !== undefined) return [...aliasPrefix, value]
   return aliasOf === 'recursors' ? [value] : value
 }
 
-/** The object that holds the end of a path; with `made` it is made where there is none, and noted there. */
+/**
+ * Returns the object that contains the last key of a path. With `made`, creates missing objects and records them there.
+ */
 function containerOf(
   root: Readonly<Record<string, unknown>>,
   path: Path,

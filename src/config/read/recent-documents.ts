@@ -1,16 +1,13 @@
 import type { Document } from './syntax/index.js'
 
-/**
- * Findings about two files that are at odds with each other go back and forth between them; more than a few at once
- * there never are.
- */
+/** Diagnostics for conflicting files alternate between them, but never between more than a few. */
 const maxKept = 4
 
-/** A small cache of parsed documents, since lookups in one file mostly follow each other. */
+/** A small cache of parsed documents, since lookups in one file are mostly consecutive. */
 export class RecentDocuments<Holder extends object> {
   #kept: readonly { readonly holder: Holder; readonly document: Document | undefined }[] = []
 
-  /** The document of `holder`, parsed by `parse` unless it is one of the latest. */
+  /** Returns the cached document of `holder`, or calls `parse`. */
   get(holder: Holder, parse: () => Document | undefined): Document | undefined {
     const known = this.#kept.find(entry => entry.holder === holder)
     if (known !== undefined) return known.document

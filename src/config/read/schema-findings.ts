@@ -11,21 +11,21 @@ import { goneKey } from './gone-keys.js'
 import { findKey, nodeAt, partOf } from './keys.js'
 import type { Path } from './keys.js'
 
-/** What the schemas have against a file. */
+/** The schema errors of a file. */
 export interface SchemaFindings {
-  /** The first ones, all errors. */
+  /** The errors up to the display limit. */
   readonly findings: readonly Finding[]
-  /** How many errors there are besides. */
+  /** Number of omitted errors. */
   readonly hidden: number
-  /** Which declarations and settings have errors, as {@link partOf} names them. */
+  /** The declarations and settings that have errors, as named by {@link partOf}. */
   readonly faulty: ReadonlySet<string>
 }
 
 const noFindings: SchemaFindings = Object.freeze({ findings: [], hidden: 0, faulty: new Set<string>() })
 
 /**
- * All that the schemas have against a normalised file, in one pass, in the words of the schemas' keys. Only the first
- * ones are put into words, since that costs more than finding them.
+ * Validates a normalized file against the schemas in one pass, using canonical key names. Only the errors up to the
+ * display limit are formatted, since that costs more than finding them.
  */
 export function schemaFindings(value: Readonly<Record<string, unknown>>): SchemaFindings {
   if (validateConfig(value)) return noFindings
@@ -45,7 +45,7 @@ export function schemaFindings(value: Readonly<Record<string, unknown>>): Schema
   }
 }
 
-/** A misspelled key is one mistake: that the key it was meant to be is missing follows from it. */
+/** Drops the "missing key" error that follows from misspelling that key. */
 function withoutConsequences(errors: readonly SchemaError[]): readonly SchemaError[] {
   const required = errors.filter(({ keyword }) => keyword === 'required')
   if (required.length === 0) return errors
@@ -66,7 +66,7 @@ function withoutConsequences(errors: readonly SchemaError[]): readonly SchemaErr
   )
 }
 
-/** The keys that a check alone has: what it tests, and how often. */
+/** Keys that only a check has: its target and its interval. */
 const testing: ReadonlySet<string> = new Set([...checkKinds.flatMap(kind => kind.targets), 'interval'])
 
 function isKindKey(key: string): boolean {
@@ -74,7 +74,7 @@ function isKindKey(key: string): boolean {
   return found !== undefined && testing.has(found.node.aliasOf ?? found.name.toLowerCase())
 }
 
-/** A file that holds the inside of a service or check, without saying so. */
+/** Detects a file that contains the body of a service or check without the enclosing key. */
 function bareDeclaration(
   value: Readonly<Record<string, unknown>>,
   errors: readonly SchemaError[],
@@ -177,7 +177,7 @@ function unknownKey(path: Path, node: KeyNode | undefined, key: string): Finding
   }
 }
 
-/** Where a key that is unknown here would be known. */
+/** Returns a hint if an unknown key would be valid in another block. */
 function elsewhere(key: string, path: Path): string | undefined {
   const lower = key.toLowerCase()
   const places = [
@@ -226,8 +226,8 @@ function wrongType(
 }
 
 /**
- * Whether a text may be a mistyped number, duration or word. Patterns are not tried on longer ones: one that repeats
- * can run out of stack on megabytes.
+ * Whether a string is short enough to be a mistyped number, duration or keyword. Longer ones are not matched, because a
+ * repeating pattern can overflow the stack on megabytes of input.
  */
 const isShort = (text: string): boolean => text.length <= 100
 
@@ -273,13 +273,13 @@ function range(node: KeyNode | undefined): string {
   return maximum === undefined ? `at least ${minimum}` : `from ${minimum} to ${maximum}`
 }
 
-/** The key that a message is about, in quotes; for a list's element the list's key with the index. */
+/** Returns the quoted key for a message; for a list element, the list's key and the index. */
 function nameOf(path: Path): string {
   const last = path.at(-1)
   return typeof last === 'number' ? `${quote(String(path.at(-2) ?? ''))}[${last}]` : quote(last ?? 'the file')
 }
 
-/** Follows a JSON pointer; a step into a list is a number. */
+/** Resolves a JSON pointer. List indexes become numbers. */
 function follow(root: unknown, pointer: string): { path: Path; value: unknown } {
   const path: (string | number)[] = []
   let value = root

@@ -1,7 +1,7 @@
 import { diagnosticText } from './line.js'
 import type { ReportInput } from './types.js'
 
-/** Findings as workflow commands, which GitHub shows beside the lines of a change. */
+/** Formats diagnostics as GitHub Actions workflow commands, which appear as line annotations. */
 export function githubReport({ diagnostics }: ReportInput): string {
   return diagnostics
     .map(diagnostic => {

@@ -9,7 +9,7 @@ export { diagnosticFields } from './json.js'
 export { diagnosticLine, diagnosticText, summary } from './line.js'
 export type { ReportInput } from './types.js'
 
-/** The forms in which findings can be written, by name. */
+/** Report formats by name. */
 export const reporters = {
   text: textReport,
   json: jsonReport,
@@ -18,8 +18,7 @@ export const reporters = {
   junit: junitReport,
 } as const
 
-/** The name of a form. */
 export type ReportFormat = keyof typeof reporters
 
-/** Findings in one of the forms, ending in a line break (github: nothing when there are none). */
+/** Formats diagnostics, with a trailing newline. The github format is empty if there are none. */
 export const report = (format: ReportFormat, input: ReportInput): string => reporters[format](input)

@@ -3,7 +3,7 @@ import { countFindings, summary } from './line.js'
 import type { Diagnostic } from '../types.js'
 import type { ReportInput } from './types.js'
 
-/** Findings for programs, with keys as in the answers of the API. */
+/** Formats diagnostics as JSON, with the same keys as API responses. */
 export function jsonReport({ diagnostics, files }: ReportInput): string {
   const { errors, warnings } = countFindings(diagnostics)
   const report = {
@@ -17,7 +17,7 @@ export function jsonReport({ diagnostics, files }: ReportInput): string {
   return `${JSON.stringify(withLegacyFields(report, { diagnostics }), null, 2)}\n`
 }
 
-/** A finding as programs get it, from the API too; keys without a value are left out of JSON. */
+/** Returns the JSON form of a diagnostic, which the API also uses. Undefined fields are omitted when serialized. */
 export const diagnosticFields = ({ severity, code, at, key, message, hint, other, more }: Diagnostic) => ({
   Severity: severity,
   Code: code,

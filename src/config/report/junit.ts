@@ -2,7 +2,9 @@ import { diagnosticLine } from './line.js'
 import type { Diagnostic } from '../types.js'
 import type { ReportInput } from './types.js'
 
-/** Findings as JUnit XML: a test case for each file that fails when it has an error; warnings go to its output. */
+/**
+ * Formats diagnostics as JUnit XML. Each file is a test case that fails if it has an error; warnings go to its output.
+ */
 export function junitReport({ diagnostics, files }: ReportInput): string {
   const names = [...new Set([...files, ...diagnostics.map(({ at }) => at?.file ?? commandLine)])]
   const errors = diagnostics.filter(({ severity }) => severity === 'error')
@@ -34,7 +36,7 @@ function testCase(name: string, diagnostics: readonly Diagnostic[]): string {
   return `    <testcase classname="muster" name="${escape(name)}">\n${failure}${output}    </testcase>\n`
 }
 
-/** XML 1.0 has no place at all for most control characters. */
+/** XML 1.0 cannot represent most control characters, even escaped. */
 const escape = (text: string): string =>
   text
     .replaceAll('&', '&amp;')

@@ -2,7 +2,8 @@ import { printable } from '../../common/printable.js'
 import type { Diagnostic } from '../types.js'
 
 /**
- * A finding in one line: `conf/web3.json:4:7 error unknown-key: "htpp" is not a key of a check. Did you mean "http"?`
+ * Formats a diagnostic as one line: `conf/web3.json:4:7 error unknown-key: "htpp" is not a key of a check. Did you mean
+ * "http"?`
  */
 export function diagnosticLine(diagnostic: Diagnostic): string {
   const { at, severity, code } = diagnostic
@@ -10,7 +11,7 @@ export function diagnosticLine(diagnostic: Diagnostic): string {
   return `${place}${severity} ${code}: ${diagnosticText(diagnostic)}`
 }
 
-/** The message of a finding and its hint, in one line. */
+/** Returns a diagnostic's message and hint as one line. */
 export function diagnosticText({ message, hint }: Diagnostic): string {
   const said = oneLine(message)
   if (hint === undefined) return said
@@ -18,7 +19,7 @@ export function diagnosticText({ message, hint }: Diagnostic): string {
   return `${said}${/[.!?]$/.test(said) ? '' : '.'} ${advice.charAt(0).toUpperCase()}${advice.slice(1)}`
 }
 
-/** Messages quote what files hold and are called, and end up in terminals. */
+/** Escapes control characters, because messages quote file names and contents and are printed to terminals. */
 const oneLine = (text: string): string =>
   printable(
     text
@@ -28,7 +29,7 @@ const oneLine = (text: string): string =>
       .join(' '),
   )
 
-/** How many errors and warnings there are, those that are only counted included. */
+/** Counts errors and warnings, including omitted ones. */
 export function countFindings(diagnostics: readonly Diagnostic[]): {
   readonly errors: number
   readonly warnings: number
@@ -41,7 +42,7 @@ export function countFindings(diagnostics: readonly Diagnostic[]): {
   return counts
 }
 
-/** `3 errors, 1 warning in 12 files`. */
+/** Returns a summary such as `3 errors, 1 warning in 12 files`. */
 export function summary(diagnostics: readonly Diagnostic[], files: number): string {
   const { errors, warnings } = countFindings(diagnostics)
   return `${count(errors, 'error')}, ${count(warnings, 'warning')} in ${count(files, 'file')}`

@@ -3,7 +3,7 @@ import { diagnosticText } from './line.js'
 import type { Diagnostic, Origin } from '../types.js'
 import type { ReportInput } from './types.js'
 
-/** Findings as a SARIF 2.1.0 log, which code scanners and editors read. */
+/** Formats diagnostics as a SARIF 2.1.0 log, for code scanners and editors. */
 export function sarifReport({ diagnostics, files }: ReportInput): string {
   const codes = [...new Set(diagnostics.map(({ code }) => code))].sort()
   return `${JSON.stringify(
@@ -46,7 +46,7 @@ const location = ({ file, line, column }: Origin): Readonly<Record<string, unkno
   physicalLocation: { artifactLocation: { uri: uri(file) }, region: { startLine: line, startColumn: column } },
 })
 
-/** A path as a URI reference; relative ones stay relative, absolute ones become file URIs. */
+/** Converts a path to a URI reference. Relative paths stay relative; absolute ones become file URIs. */
 function uri(file: string): string {
   const encoded = file.replaceAll('\\', '/').split('/').map(encodeURIComponent).join('/')
   return encoded.startsWith('/') ? `file://${encoded}` : encoded

@@ -4,7 +4,10 @@ import type { ReportInput } from './types.js'
 
 const tabWidth = 8
 
-/** Findings for people: one line each, below it the line of the file with a mark, and at the end a sum. */
+/**
+ * Formats diagnostics for a terminal: one line each, followed by the source line with a caret, and a summary at the
+ * end.
+ */
 export function textReport({ diagnostics, files, sourceOf }: ReportInput): string {
   const linesOf = latest((file: string) => withoutSecretValues(sourceOf?.(file) ?? '').split(/\r\n|[\n\r]/))
   const lines = diagnostics.flatMap(diagnostic => {
@@ -16,10 +19,10 @@ export function textReport({ diagnostics, files, sourceOf }: ReportInput): strin
   return `${[...lines, summary(diagnostics, files.length)].join('\n')}\n`
 }
 
-/** Findings about a file and not about a line of it. */
+/** Codes that apply to a whole file rather than a line. */
 const aboutTheWhole = new Set(['unreadable', 'missing', 'too-large', 'skipped-file', 'more-findings'])
 
-/** A function that keeps its latest answer: findings come file by file, and a file may have many. */
+/** Memoizes the last result. Diagnostics are grouped by file, and a file may have many. */
 function latest<Answer>(ask: (about: string) => Answer): (about: string) => Answer {
   let known: { readonly about: string; readonly answer: Answer } | undefined
   return about => {
@@ -28,11 +31,11 @@ function latest<Answer>(ask: (about: string) => Answer): (about: string) => Answ
   }
 }
 
-/** How much of a long line is shown, with the mark in the middle. */
+/** Maximum width of an excerpt, centered on the caret. */
 const widest = 100
 
 function excerpt(all: string, line: number, at: number): readonly string[] {
-  // A line may be as long as the file, so only this many characters around the mark are shown.
+  // A line may be as long as the file, so only the part around the caret is shown.
   const from = Math.max(0, at - 1 - widest)
   const source = all.slice(from, at + widest)
   const column = at - from
@@ -46,5 +49,5 @@ function excerpt(all: string, line: number, at: number): readonly string[] {
   ]
 }
 
-/** Terminals obey control characters, so each is shown as one mark: the caret below stays in its place. */
+/** Replaces each control character with a single placeholder, so that the caret stays aligned. */
 const printed = (text: string): string => text.replaceAll(/\p{Cc}/gu, '\ufffd')

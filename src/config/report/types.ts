@@ -1,10 +1,9 @@
 import type { Diagnostic } from '../types.js'
 
-/** What a report is made of. */
 export interface ReportInput {
   readonly diagnostics: readonly Diagnostic[]
-  /** All files that were looked at. */
+  /** All files that were validated. */
   readonly files: readonly string[]
-  /** The text of a file, for the lines that a text report quotes. */
+  /** Returns a file's contents, for the excerpts in a text report. */
   readonly sourceOf?: (file: string) => string | undefined
 }

@@ -4,7 +4,7 @@ import type { Reader } from './reader.js'
 
 const downPolicies = ['allow', 'deny', 'extend-cache', 'async-cache'] as const
 
-/** Who may do what: access control, and the tokens that the agent uses itself. */
+/** Resolves the ACL settings and the agent's own tokens. */
 export function resolveAcl(reader: Reader): Settings['acl'] {
   const written = reader.text('acl.down_policy')
   return {
@@ -28,8 +28,8 @@ export function resolveAcl(reader: Reader): Settings['acl'] {
 }
 
 /**
- * Servers say all at once what a token may do, so the shortest time counts. That of roles is 0s by default, which says
- * nothing about the others.
+ * Servers return a token's permissions in one response, so the shortest TTL applies. A role TTL of 0s, the default, is
+ * ignored.
  */
 function shortest(reader: Reader): Duration {
   const [token, policy, role] = [

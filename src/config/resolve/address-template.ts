@@ -5,7 +5,7 @@ import { compileTemplate } from './template/pipeline.js'
 import type { Template } from './template/pipeline.js'
 import { TemplateFault } from './template/steps.js'
 
-/** A text whose templates are replaced; `unknown` when that needs the network and it must not be asked. */
+/** The result of expanding templates. `unknown` if that needs the network interfaces and they may not be queried. */
 export type Expanded =
   | { readonly kind: 'text'; readonly text: string; readonly warning?: Problem }
   | { readonly kind: 'unknown' }
@@ -75,10 +75,10 @@ function compile(expression: string): Template | Extract<Expanded, { kind: 'erro
   }
 }
 
-/** IPv4 addresses of networks that are not routed on the internet (RFC 6890), without loopback and link-local ones. */
+/** Returns the private IPv4 addresses (RFC 6890), excluding loopback and link-local ones. */
 export const privateAddresses = (all: readonly InterfaceAddress[]): string[] => addresses(all).filter(isPrivate)
 
-/** IPv6 addresses that are routed on the internet. */
+/** Returns the globally routable IPv6 addresses. */
 export const publicIpv6Addresses = (all: readonly InterfaceAddress[]): string[] =>
   all.filter(({ family, address }) => family === 6 && /^[23]/.test(address)).map(({ address }) => address)
 

@@ -11,8 +11,8 @@ const loopback = '127.0.0.1'
 const wildcards = new Set(['0.0.0.0', '::'])
 
 /**
- * Listener and node addresses. `alone`: an agent that others need not reach. `interfaces` undefined: the network is not
- * asked, and 127.0.0.1 stands for what only it knows.
+ * Resolves listener and node addresses. `alone` means that no other agent needs to reach this one. Without
+ * `interfaces`, 127.0.0.1 substitutes for addresses that would have to be detected.
  */
 export function resolveAddresses(
   reader: Reader,
@@ -42,8 +42,8 @@ export function resolveAddresses(
 }
 
 /**
- * A server that is alone needs no network: without a word about addresses it binds to the loopback one, so that a first
- * start on a laptop with several networks does not fail over which of them to tell others about.
+ * A single server binds to loopback by default, so that a first start on a laptop with several networks does not fail
+ * over which address to advertise.
  */
 function resolveBind(reader: Reader, alone: boolean, interfaces: Interfaces): string {
   if (reader.written('bind_addr') === '')
@@ -96,7 +96,7 @@ function onlyOne(reader: Reader, found: readonly string[], kind: string, key: st
   return loopback
 }
 
-/** Keys that the agent fills in itself, from the advertise addresses. */
+/** Tagged addresses that the agent derives from the advertise addresses. */
 const derived = new Set(['lan', 'wan', 'lan_ipv4', 'lan_ipv6', 'wan_ipv4', 'wan_ipv6'])
 
 function resolveTagged(reader: Reader, interfaces: Interfaces): Settings['taggedAddresses'] {
@@ -132,7 +132,7 @@ function resolveTagged(reader: Reader, interfaces: Interfaces): Settings['tagged
   return tagged
 }
 
-/** One IP address under a key; undefined where nothing (or nothing right) stands there. */
+/** Returns the single IP address under a key, or undefined if it is unset or invalid. */
 export function singleAddress(reader: Reader, key: string, interfaces: Interfaces): string | undefined {
   const [first, second] = listenerAddresses(reader, key, interfaces, false)
   if (second !== undefined)
@@ -143,7 +143,10 @@ export function singleAddress(reader: Reader, key: string, interfaces: Interface
   return first
 }
 
-/** The addresses under a key, templates replaced, each an IP without brackets or `unix://` where that is allowed. */
+/**
+ * Returns the addresses under a key with templates expanded. Each is an IP without brackets, or a `unix://` address if
+ * `sockets` is set.
+ */
 function listenerAddresses(reader: Reader, key: string, interfaces: Interfaces, sockets: boolean): string[] {
   return expandAddress(reader, key, reader.text(key), interfaces)
     .split(/\s+/)
@@ -174,10 +177,7 @@ function listenerAddresses(reader: Reader, key: string, interfaces: Interfaces, 
     })
 }
 
-/**
- * A text with its address templates replaced; errors are reported under `key`. Empty where the network must not be
- * asked.
- */
+/** Expands address templates and reports errors under `key`. Returns '' if the interfaces may not be queried. */
 export function expandAddress(reader: Reader, key: string, text: string, interfaces: Interfaces): string {
   if (!text.includes('{{') && !text.includes('}}')) return text
   const expanded = expandTemplates(text, interfaces)
@@ -193,7 +193,7 @@ export function expandAddress(reader: Reader, key: string, text: string, interfa
   return expanded.text
 }
 
-/** `[::1]` without its brackets. */
+/** Removes the brackets from an IPv6 address such as `[::1]`. */
 export const stripBrackets = (text: string): string =>
   text.startsWith('[') && text.endsWith(']') && isIPv6(text.slice(1, -1)) ? text.slice(1, -1) : text
 

@@ -2,7 +2,7 @@ import { BlockList, isIP, isIPv6 } from 'node:net'
 import { quote } from '../read/finding.js'
 import type { Reader } from './reader.js'
 
-/** The networks under a key, each an address with the length of its prefix. */
+/** Returns and validates the CIDR list under a key. */
 export function networks(reader: Reader, key: string): readonly string[] {
   const list = reader.list(key)
   list.forEach((network, i) => {

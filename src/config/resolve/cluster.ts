@@ -12,10 +12,10 @@ import type { Reader } from './reader.js'
 
 type Interfaces = (() => readonly InterfaceAddress[]) | undefined
 
-/** A failed member is not forgotten sooner than this: a machine that is repaired overnight should find its place. */
+/** Minimum time before a failed member is reaped, so that a machine repaired overnight can rejoin. */
 const minReconnectTimeout = 8 * 3_600_000
 
-/** How this agent finds others, talks to them, and gives them up. */
+/** Resolves the settings for joining, contacting and reaping other agents. */
 export function resolveCluster(reader: Reader, bindAddr: string, interfaces: Interfaces): Settings['cluster'] {
   const disableRemoteExec = reader.flag('disable_remote_exec')
   if (!disableRemoteExec) {
@@ -54,7 +54,7 @@ export function resolveCluster(reader: Reader, bindAddr: string, interfaces: Int
   }
 }
 
-/** How often views are brought up to date. */
+/** Resolves the rate limit for view updates. */
 export function resolveCache(reader: Reader): Settings['cache'] {
   const positive = (key: string): number => {
     const value = reader.number(key)
@@ -90,7 +90,7 @@ function resolveAutopilot(reader: Reader): AutopilotConfiguration {
   }
 }
 
-/** A duration of at least `min` milliseconds. */
+/** Returns a duration, and reports an error if it is below `min` milliseconds. */
 function above(reader: Reader, key: string, min: number, text = '1ms'): Duration {
   const duration = reader.duration(key)
   if (duration < min)
@@ -101,7 +101,7 @@ function above(reader: Reader, key: string, min: number, text = '1ms'): Duration
   return duration
 }
 
-/** Agents to join: `host`, `host:port` or IPv6 in brackets, templates replaced. */
+/** Returns join addresses with templates expanded: `host`, `host:port` or bracketed IPv6. */
 function joinAddresses(reader: Reader, key: string, interfaces: Interfaces): readonly string[] {
   return reader.list(key).flatMap((text, i) => {
     const place = `${key}[${i}]`
@@ -128,7 +128,7 @@ function joinAddresses(reader: Reader, key: string, interfaces: Interfaces): rea
   })
 }
 
-/** Whether a text is `host`, `host:port`, `[v6]`, `[v6]:port` or a bare IPv6 address. */
+/** Whether a string is `host`, `host:port`, `[v6]`, `[v6]:port` or a bare IPv6 address. */
 export function isHostPort(text: string): boolean {
   if (isIPv6(text)) return true
   const match = /^(\[[0-9A-Fa-f:.]+\]|[A-Za-z0-9._-]+)(?::(\d{1,5}))?$/.exec(text)

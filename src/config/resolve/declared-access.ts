@@ -35,12 +35,12 @@ type Element<List extends keyof Written> = NonNullable<Written[List]>[number]
 type Grants = Pick<DeclaredRole, 'policies' | 'serviceIdentities' | 'nodeIdentities' | 'templatedPolicies'>
 
 const base = 'acl.declared'
-/** The policy that is there without being declared. */
+/** Exists without being declared. */
 const builtinPolicy = 'global-management'
 
 /**
- * The objects of access control that the files declare, each judged as the API would judge it; what is wrong is noted
- * in the reader.
+ * Resolves the ACL objects declared in config files and validates them as the API would. Problems are reported to the
+ * reader.
  */
 export function resolveDeclaredAccess(
   reader: Reader,
@@ -57,7 +57,7 @@ export function resolveDeclaredAccess(
       message: `${quote(base)} has no effect: ${why}`,
       ...(!acl.enabled && { hint: 'write "acl": {"enabled": true}' }),
     })
-  // The schema was checked file by file, and files that break it bring no settings.
+  // Each file was validated against the schema, and invalid ones contribute no settings.
   const written = found as Written
   const resolver = new AccessResolver(reader, written, settings)
   written.policies?.forEach((one, i) => {
@@ -84,7 +84,7 @@ class AccessResolver {
   readonly entries = new Map<string, DeclaredAccessEntry>()
   readonly #reader: Reader
   readonly #datacenter: string
-  /** The datacenter that policies, roles and global tokens come from; undefined for this one. */
+  /** The datacenter that policies, roles and global tokens are replicated from; undefined if this is the primary. */
   readonly #primary: string | undefined
   readonly #policies: readonly string[]
   readonly #roles: readonly string[]
@@ -216,7 +216,7 @@ class AccessResolver {
       )
   }
 
-  /** Rights of a role or token, whose lists have the same names in both. */
+  /** Resolves the policies and identities of a role or token, which use the same keys. */
   #grants(written: Element<'roles'>, holder: 'role' | 'token', isLocal: boolean, key: string): Grants {
     const { policies = [], service_identities: services = [], node_identities: nodes = [] } = written
     policies.forEach((policy, i) => {
@@ -300,5 +300,5 @@ class AccessResolver {
 const isOfAllDatacenters = (definition: DeclaredAccess): boolean =>
   definition.kind === 'policy' || definition.kind === 'role' || (definition.kind === 'token' && !definition.local)
 
-/** Names count without regard to letter case. */
+/** Names are case-insensitive. */
 const keyOf = (kind: DeclaredAccess['kind'], name: string): string => `${kind}/${name.toLowerCase()}`

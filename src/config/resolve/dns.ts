@@ -5,7 +5,6 @@ import type { InterfaceAddress } from './interface-address.js'
 import { expandAddress, stripBrackets } from './addresses.js'
 import type { Reader } from './reader.js'
 
-/** How DNS answers. */
 export function resolveDns(reader: Reader): Settings['dns'] {
   const key = (name: string): string => `dns_config.${name}`
   const serviceTtl = Object.entries(reader.map(key('service_ttl'))).map(

@@ -3,7 +3,7 @@ import { readEncryptionKey } from '../../tls/index.js'
 import type { Settings } from '../settings.js'
 import type { Reader } from './reader.js'
 
-/** How agents prove themselves to each other. */
+/** Resolves the settings with which agents authenticate each other. */
 export function resolveEncryption(reader: Reader, mode: Pick<Settings, 'server' | 'lone'>): Settings['encryption'] {
   const encrypt = reader.text('encrypt')
   if (encrypt !== '') checkKey(reader, encrypt, mode)
@@ -29,7 +29,7 @@ function checkKey(reader: Reader, text: string, { server, lone }: Parameters<typ
     if (!(error instanceof MusterError)) throw error
     const { code, message, hint } = error
     const problem = { code: 'bad-value', ...(hint !== undefined && { hint }) }
-    // Consul's validate takes a key of the wrong size.
+    // Consul's `validate` accepts a key of the wrong size.
     if (code === 'ENCRYPT_KEY_SIZE')
       reader.refuseStart('encrypt', { ...problem, message: `Failed to configure keyring: Invalid key: ${message}` })
     else reader.report('encrypt', { ...problem, message: `encrypt has invalid key: ${message}` })

@@ -5,13 +5,13 @@ import type { Reader } from './reader.js'
 
 const key = (name: string): string => `store.etcd.${name}`
 
-/** Keys that say how to reach an etcd of someone else, and mean nothing without one. */
+/** Keys that apply only to an external etcd. */
 const external = ['ca_file', 'cert_file', 'key_file', 'user', 'password']
 
-/** Keys about the etcd that the agent runs itself. */
+/** Keys that apply only to the etcd that the agent runs itself. */
 const own = ['program', 'quota']
 
-/** How to reach an etcd, or how to run one. */
+/** Resolves the settings for connecting to an external etcd or running one. */
 export function resolveEtcd(reader: Reader): Settings['etcd'] {
   const endpoints = reader.list(key('endpoints'))
   const text = (name: string): string => reader.text(key(name))

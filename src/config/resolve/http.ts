@@ -3,10 +3,9 @@ import { isAlone, type Settings } from '../settings.js'
 import { networks } from './cidr.js'
 import type { Reader } from './reader.js'
 
-/** What `max_header_bytes` 0 stands for. */
+/** Used when `max_header_bytes` is 0. */
 const defaultHeaderBytes = 1 << 20
 
-/** How the HTTP API answers. */
 export function resolveHttp(reader: Reader): Settings['http'] {
   reader.list('http_config.block_endpoints').forEach((path, i) => {
     if (!path.startsWith('/')) {
@@ -34,7 +33,7 @@ export function resolveHttp(reader: Reader): Settings['http'] {
   }
 }
 
-/** Names without a port and a scheme, since that is what people may write here. */
+/** Requires bare host names, since users may mistakenly add a scheme or port. */
 function resolveHosts(reader: Reader): readonly string[] {
   return reader.list('http_config.allowed_hosts').map((host, i) => {
     const name = host.trim().toLowerCase().replace(/\.$/, '')
@@ -50,8 +49,8 @@ function resolveHosts(reader: Reader): readonly string[] {
 }
 
 /**
- * The web page. Unless it is written otherwise, an agent has one that is alone and reached from its own machine only:
- * who tries muster finds it, and nobody else is shown anything.
+ * Resolves the web UI settings. By default it is enabled only on a single server whose HTTP API is local, so that
+ * someone trying muster finds it and nothing is exposed to others.
  */
 export function resolveUi(reader: Reader, settings: Pick<Settings, 'engine' | 'addresses'>): Settings['ui'] {
   const path = reader.text('ui_config.content_path')
@@ -71,6 +70,6 @@ export function resolveUi(reader: Reader, settings: Pick<Settings, 'engine' | 'a
   }
 }
 
-/** Whether only this machine reaches the HTTP API. */
+/** Whether the HTTP API is reachable only from this machine. */
 const isPrivate = ({ http, https }: Settings['addresses']): boolean =>
   [...http, ...https].every(address => address.startsWith('unix://') || address === '::1' || address.startsWith('127.'))

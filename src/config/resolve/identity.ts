@@ -10,7 +10,7 @@ type Identity = Pick<
   'datacenter' | 'primaryDatacenter' | 'nodeName' | 'nodeId' | 'disableHostNodeId' | 'nodeMeta' | 'domain' | 'altDomain'
 >
 
-/** Who this node is: datacenter, name, id, meta data, and the domains it answers for. */
+/** Resolves this node's datacenter, name, ID, metadata and DNS domains. */
 export function resolveIdentity(reader: Reader, hostname: string): Identity {
   const datacenter = datacenterName(reader, 'datacenter')
   return {
@@ -139,7 +139,6 @@ const levels: Readonly<Record<string, Settings['log']['level']>> = {
   ERROR: 'error',
 }
 
-/** How and where the agent logs. */
 export function resolveLog(reader: Reader): Settings['log'] {
   const text = reader.text('log_level').toUpperCase()
   const level = levels[text]

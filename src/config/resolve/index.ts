@@ -21,33 +21,31 @@ import { resolveEncryption } from './encryption.js'
 import { checkSecurity } from './security.js'
 import { resolveTls } from './tls.js'
 
-/** What resolving needs to know of the machine and the command line. */
+/** Facts about the machine and the command line that settings depend on. */
 export interface Environment {
   readonly hostname: string
   readonly dev: boolean
-  /** Undefined: the network is not to be asked. */
+  /** Undefined if the network interfaces must not be queried. */
   readonly interfaces: (() => readonly InterfaceAddress[]) | undefined
-  /** What stands at a path of the file system. */
+  /** Returns the type of the file system entry at a path. */
   readonly kindOf: (path: string) => 'file' | 'folder' | 'nothing'
-  /** What is read is a part of the files: other parts may say what is missing. */
+  /** Only some of the files are given, so others may supply what is missing. */
   readonly partial?: boolean
-  /** What the agent of a data directory was before; left out: nothing is known. */
+  /** Returns the agent's previous role from a data directory. If omitted, it is unknown. */
   readonly history?: (dataDir: string) => AgentHistory
 }
 
 const unknownHistory: AgentHistory = { etcd: false, role: undefined }
 
-/** Complete settings, or none when anything about them is an error. */
+/** `settings` is undefined if there is any error. */
 export interface Resolved {
   readonly settings: Settings | undefined
-  /** What the files declare of access control. */
+  /** The ACL objects declared in the files. */
   readonly access: Declared['access']
   readonly diagnostics: readonly Diagnostic[]
 }
 
-/**
- * Turns what was written into what the agent runs on: every default filled in, every rule between keys held, frozen.
- */
+/** Resolves the merged configuration into frozen runtime settings, applying defaults and cross-key validation. */
 export function resolve(merged: Merged, environment: Environment): Resolved {
   const { partial, interfaces } = environment
   const reader = new Reader(merged, { partial: partial === true, starts: interfaces !== undefined })
@@ -118,7 +116,7 @@ const resolveLimits = (reader: Reader): Settings['limits'] => ({
   rpcHandshakeTimeout: reader.duration('limits.rpc_handshake_timeout'),
 })
 
-/** A setting as it is written, else `otherwise`: its default differs between client agents and servers. */
+/** Returns a flag whose default differs between client agents and servers. */
 function byMode(reader: Reader, key: string, otherwise: boolean): boolean {
   const written = reader.written(key)
   return typeof written === 'boolean' ? written : otherwise

@@ -3,11 +3,11 @@ export interface InterfaceAddress {
   readonly name: string
   readonly address: string
   readonly family: 4 | 6
-  /** Bits of its network. Left out: as many as the address has. */
+  /** Network prefix length. Defaults to the full address length. */
   readonly prefix?: number
-  /** The kernel's flags of the interface (netdevice(7)). Left out: it is up. */
+  /** The interface's kernel flags (netdevice(7)). If omitted, it is assumed to be up. */
   readonly flags?: number
-  /** Whether what has no other way leaves through this interface. */
+  /** Whether the default route uses this interface. */
   readonly isDefault?: boolean
   /** The interface has no carrier. Templates see it; it is never advertised by default. */
   readonly isIdle?: boolean

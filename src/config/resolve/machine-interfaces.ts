@@ -4,8 +4,8 @@ import { idleInterfaces } from './idle-interfaces.js'
 import type { InterfaceAddress } from './interface-address.js'
 
 /**
- * The addresses of this machine's network interfaces, loopback included, with what the kernel says of them where it is
- * Linux.
+ * Returns the addresses of this machine's interfaces, including loopback. On Linux, adds the interface flags and the
+ * default route.
  */
 export function machineInterfaces(): readonly InterfaceAddress[] {
   const read = (file: string): string => readableText(`/proc/net/${file}`) ?? ''
@@ -24,10 +24,7 @@ export function machineInterfaces(): readonly InterfaceAddress[] {
   })
 }
 
-/**
- * The interface of the default route with the smallest metric, in the text of /proc/net/route; undefined where there is
- * none.
- */
+/** Parses /proc/net/route and returns the interface of the default route with the lowest metric, if any. */
 export function defaultInterface(routes: string): string | undefined {
   const found = routes
     .split('\n')

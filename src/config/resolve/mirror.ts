@@ -2,7 +2,7 @@ import { quote } from '../read/finding.js'
 import type { Settings } from '../settings.js'
 import type { Reader } from './reader.js'
 
-/** Which Consul is mirrored. */
+/** Resolves the settings for mirroring a Consul cluster. */
 export function resolveMirror(reader: Reader, { server }: Pick<Settings, 'server'>): Settings['mirror'] {
   const address = reader.text('mirror.address')
   if (address !== '' && !isApiAddress(address))

@@ -2,15 +2,15 @@ import { quote } from '../read/finding.js'
 import type { Settings } from '../settings.js'
 import type { Reader } from './reader.js'
 
-/** What an agent was before, as its data directory tells. */
+/** The agent's previous state, according to its data directory. */
 export interface AgentHistory {
-  /** The data directory holds the data of an etcd member: this was one of several servers. */
+  /** Whether the data directory has etcd member data, meaning that this was a server in a cluster. */
   readonly etcd: boolean
-  /** What it was told to be, by its settings or by being told to join others; undefined: nothing yet. */
+  /** The role assigned by its settings or by a join; undefined if it has none yet. */
   readonly role: 'server' | 'client' | undefined
 }
 
-/** What decides about the mode besides what was written. */
+/** Inputs to the mode other than the configuration. */
 export interface ModeFacts {
   readonly dev: boolean
   readonly history: AgentHistory
@@ -22,9 +22,9 @@ const single: Mode = { server: true, engine: 'lmdb', lone: false, bootstrap: tru
 const client: Mode = { server: false, engine: 'none', lone: false, bootstrap: false, bootstrapExpect: 0 }
 
 /**
- * What this agent is: a server alone, one of several, one on an etcd of someone else, or a client agent. Without a word
- * about servers or joining it is what it was told to be before, or a lone server, which may become a client agent
- * later. A server that has been one of several stays one.
+ * Determines whether this agent is a single server, a clustered server, a server on an external etcd, or a client
+ * agent. Without server or join settings it keeps its previous role, or starts as a single server that may later become
+ * a client agent. A clustered server stays clustered.
  */
 export function resolveMode(reader: Reader, { dev, history }: ModeFacts): Mode {
   const mode = chooseMode(reader, dev, history)
@@ -91,7 +91,7 @@ function checkBootstrap(reader: Reader): void {
     })
 }
 
-/** A -dev server keeps everything in its own memory, so it cannot be a part of anything on the LAN. */
+/** A -dev server keeps everything in memory, so it cannot be part of a LAN cluster. */
 function checkDev(reader: Reader): void {
   const join = lanJoin(reader)
   const hint = 'leave out -dev, and specify a directory with -data-dir'

@@ -2,7 +2,10 @@ import { isIPv6 } from 'node:net'
 import type { Settings } from '../settings.js'
 import type { Reader } from './reader.js'
 
-/** Ports of all listeners: negative ones are -1, off; 0 stays, any free port. gRPC is the mesh's, and not served. */
+/**
+ * Resolves listener ports. Any negative port becomes -1 (disabled), and 0 means any free port. gRPC is for the service
+ * mesh and always disabled.
+ */
 export function resolvePorts(reader: Reader): Settings['ports'] {
   for (const key of ['ports.dns', 'ports.http', 'ports.https'])
     if (reader.written(key) === 0 && reader.placeOf(key) !== undefined)
@@ -24,7 +27,7 @@ export function resolvePorts(reader: Reader): Settings['ports'] {
   }
 }
 
-/** Two listeners on one address and port, in the words that Consul has for it. */
+/** Reports two listeners on the same address and port, with Consul's message. */
 export function checkPortClashes(
   reader: Reader,
   settings: Pick<Settings, 'addresses' | 'advertiseAddr' | 'advertiseAddrWan' | 'ports'>,
@@ -52,10 +55,7 @@ export function checkPortClashes(
   claim('Serf Advertise WAN', 'ports.serf_wan', advertiseAddrWan, ports.serfWan)
 }
 
-/**
- * An agent that is not alone is reached by others: on its cluster port, and a server with an etcd of its own on its
- * Raft port.
- */
+/** A clustered agent needs its cluster port, and a server that runs its own etcd also needs its Raft port. */
 export function checkPortsOf(reader: Reader, { engine, ports }: Pick<Settings, 'engine' | 'ports'>): void {
   const refuse = (key: string, who: string): void => {
     reader.report(key, {

@@ -5,19 +5,19 @@ import { nodeAt } from '../read/keys.js'
 import type { Merged } from '../combine/merge.js'
 import type { Diagnostic, Origin } from '../types.js'
 
-/** What a resolver has to say about a setting. */
+/** An error or warning about a setting. */
 export interface SettingProblem {
   readonly severity?: 'error' | 'warning'
   readonly code: string
   readonly message: string
   readonly hint?: string
-  /** The other place, for duplicates. */
+  /** The position of the other occurrence of a duplicate. */
   readonly other?: Origin
 }
 
 /**
- * Reads merged settings by their dotted keys. Where nothing was written, the schemas' default is the value, so that no
- * default is written down twice. Collects what is wrong, with the place of the key.
+ * Reads merged settings by dotted key. Unset keys take the schema's default, so that defaults are defined only once.
+ * Collects diagnostics with the key's position.
  */
 export class Reader {
   readonly diagnostics: Diagnostic[] = []
@@ -25,7 +25,7 @@ export class Reader {
   readonly #partial: boolean
   readonly #starts: boolean
 
-  /** `starts`: an agent is to run on the settings; they are not only judged. */
+  /** `starts` is true if an agent will run on the settings, and false if they are only validated. */
   constructor(merged: Merged, { partial = false, starts = true } = {}) {
     this.#merged = merged
     this.#partial = partial
@@ -33,22 +33,19 @@ export class Reader {
   }
 
   /**
-   * Notes what keeps an agent from running on a setting: an error, or a warning where the files are only judged, since
-   * `validate` of Consul takes them.
+   * Reports a problem that prevents startup. It is only a warning during validation, because Consul's `validate`
+   * accepts it.
    */
   refuseStart(key: string, problem: SettingProblem): void {
     this.report(key, this.#starts ? problem : { ...problem, severity: 'warning' })
   }
 
-  /**
-   * Notes that a setting needs another one that is not set: an error, or a warning where the rest of the files is not
-   * known.
-   */
+  /** Reports that a setting requires another that is unset. It is only a warning if some of the files are not known. */
   misses(key: string, problem: SettingProblem): void {
     this.report(key, this.#partial ? { ...problem, severity: 'warning' } : problem)
   }
 
-  /** What was written under a dotted key, if anything. */
+  /** Returns the configured value of a dotted key, ignoring defaults. */
   written(key: string): unknown {
     let value: unknown = this.#merged.value
     for (const step of key.split('.')) {
@@ -58,7 +55,7 @@ export class Reader {
     return value
   }
 
-  /** A text, without white space around it. */
+  /** Returns a trimmed string. */
   text(key: string): string {
     const value = this.#value(key)
     return typeof value === 'string' ? value.trim() : ''
@@ -86,12 +83,12 @@ export class Reader {
     )
   }
 
-  /** A duration of at least 0; a negative one is an error. */
+  /** Returns a duration; a negative one is an error. */
   duration(key: string): Duration {
     return this.parsed(key, this.text(key))
   }
 
-  /** A duration that was found under `key`. */
+  /** Parses a duration and reports errors under `key`. */
   parsed(key: string, text: string): Duration {
     const duration = parseDuration(text)
     if (duration !== undefined && duration >= 0) return duration
@@ -102,7 +99,7 @@ export class Reader {
     return milliseconds(0)
   }
 
-  /** Notes a problem with what stands under `key`, a dotted key or a list's element. */
+  /** Reports a problem with `key`, a dotted key or a list element. */
   report(key: string, { severity = 'error', code, message, hint, other }: SettingProblem): void {
     const at = this.placeOf(key)
     this.diagnostics.push({
@@ -116,12 +113,12 @@ export class Reader {
     })
   }
 
-  /** Where a dotted key or a list's element is written; undefined where that is in no file. */
+  /** Returns the position of a dotted key or list element, or undefined if it is not set in a file. */
   placeOf(key: string): Origin | undefined {
     return this.#merged.origin(key)
   }
 
-  /** Whether there are other files, which may say what these do not. */
+  /** Whether other files may supply what these lack. */
   get isPartial(): boolean {
     return this.#partial
   }

@@ -5,7 +5,7 @@ import type { Reader } from './reader.js'
 
 type Facts = Pick<Settings, 'engine' | 'server' | 'lone' | 'tls' | 'autoEncrypt' | 'encryption'>
 
-/** Refuses, or warns of, what would leave someone believing in a protection between agents that is not there. */
+/** Rejects or warns about settings that suggest more protection between agents than they provide. */
 export function checkSecurity(reader: Reader, facts: Facts): void {
   const { engine, tls, encryption } = facts
   checkAutoEncrypt(reader, facts)
@@ -28,7 +28,7 @@ export function checkSecurity(reader: Reader, facts: Facts): void {
     })
 }
 
-/** Each asks for TLS between agents. */
+/** Settings that request TLS between agents. */
 const asksForTls = [
   ...['', 'tls.defaults.', 'tls.internal_rpc.'].flatMap(part =>
     ['verify_incoming', 'verify_outgoing', 'verify_server_hostname'].map(name => `${part}${name}`),
@@ -61,7 +61,7 @@ function isWholeKey(encrypt: string): boolean {
   try {
     return encrypt !== '' && readEncryptionKey(encrypt).servers.issuer !== undefined
   } catch {
-    // What is wrong with it has been said.
+    // The invalid key has already been reported.
     return false
   }
 }

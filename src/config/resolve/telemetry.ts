@@ -3,10 +3,10 @@ import { quote } from '../read/finding.js'
 import type { Settings } from '../settings.js'
 import type { Reader } from './reader.js'
 
-/** Port of StatsD and DogStatsD servers that is not written. */
+/** Default port of StatsD and DogStatsD servers. */
 export const statsdPort = 8125
 
-/** How metrics are called, and who is sent them. */
+/** Resolves metric naming and sinks. */
 export function resolveTelemetry(reader: Reader): Settings['telemetry'] {
   const address = (key: string): string => {
     const written = reader.text(key)

@@ -3,7 +3,7 @@ import { quote } from '../read/finding.js'
 import type { Settings } from '../settings.js'
 import type { Reader } from './reader.js'
 
-/** What the API over TLS, other agents and checks are talked to with. */
+/** Resolves the TLS settings for the HTTPS API, RPC between agents, and checks. */
 export function resolveTls(reader: Reader, nodeName: string): Settings['tls'] {
   const verifyServerHostname = reader.flag(placeOf(reader, 'internal_rpc', 'verify_server_hostname'))
   const settings = {
@@ -33,14 +33,14 @@ export function resolveTls(reader: Reader, nodeName: string): Settings['tls'] {
 
 type Listener = 'https' | 'internal_rpc'
 
-/** Every key that may say something for a listener, the one that counts first. */
+/** Returns the keys that can hold a listener's setting, in order of precedence. */
 const placesOf = (listener: Listener, name: string): readonly string[] => [
   `tls.${listener}.${name}`,
   `tls.defaults.${name}`,
   name,
 ]
 
-/** The key that says something for a listener; the flat one where none does, whose default counts then. */
+/** Returns the key that holds a listener's setting. Falls back to the top-level key, which has the default. */
 const placeOf = (reader: Reader, listener: Listener, name: string): string =>
   placesOf(listener, name).find(key => reader.written(key) !== undefined) ?? name
 
@@ -56,7 +56,7 @@ function resolveListener(reader: Reader, listener: Listener): TlsSettings {
   }
 }
 
-/** The flat keys that say it for one listener alone. */
+/** Top-level keys that set `verify_incoming` for one listener. */
 const verifyIncomingOf = { https: 'verify_incoming_https', internal_rpc: 'verify_incoming_rpc' } as const
 
 function verifiesCallers(reader: Reader, listener: Listener): boolean {
@@ -64,7 +64,7 @@ function verifiesCallers(reader: Reader, listener: Listener): boolean {
   return reader.flag(key) || (key === 'verify_incoming' && reader.flag(verifyIncomingOf[listener]))
 }
 
-/** `tls12`, or `TLSv1_2` as the blocks of `tls` have it; `TLS_AUTO` is the default. */
+/** Accepts `tls12`, or `TLSv1_2` as used in `tls` blocks. `TLS_AUTO` means the default. */
 function resolveVersion(reader: Reader, key: string): TlsVersion {
   const text = reader.text(key)
   const name = text.replace(/^TLSv1_([0-3])$/, 'tls1$1').replace(/^(TLS_AUTO)?$/, 'tls12')
@@ -92,7 +92,7 @@ function resolveSuites(reader: Reader, key: string): readonly string[] {
   return names.flatMap(name => cipherSuites[name] ?? [])
 }
 
-/** Others can only be asked for certificates by an agent that has one, and knows whose to take. */
+/** Verifying peers requires a CA, and verifying incoming connections also requires the agent's own certificate. */
 function checkVerification(
   reader: Reader,
   { https, internalRpc }: Pick<Settings['tls'], 'https' | 'internalRpc'>,
@@ -101,7 +101,7 @@ function checkVerification(
   const refuse = (listener: Listener, names: readonly string[], message: string, hint: string): void => {
     const keys = [...names.flatMap(name => placesOf(listener, name)), verifyIncomingOf[listener]]
     const key = keys.find(one => reader.written(one) === true) ?? names[0] ?? ''
-    // A flat key says it for both.
+    // A top-level key applies to both listeners, so report it only once.
     if (refused.has(key)) return
     refused.add(key)
     reader.refuseStart(key, { code: 'no-certificate', message, hint })

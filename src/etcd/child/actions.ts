@@ -4,44 +4,44 @@ import type { EtcdLine } from '../log-line.js'
 import type { EtcdStart } from '../types.js'
 import type { ChildProcess } from './phases.js'
 
-/** What an etcd child does. Each action that takes time is answered by one event. */
+/** Actions of the etcd child state machine. Each asynchronous action results in one event. */
 export type ChildAction =
-  /** Answered by `opened` or `failed`. */
+  /** Results in `opened` or `failed`. */
   | { readonly do: 'open' }
-  /** Answered by `adopted`, `not-adopted` or `failed`. */
+  /** Results in `adopted`, `not-adopted` or `failed`. */
   | { readonly do: 'adopt'; readonly found: FoundEtcd }
-  /** Answered by `announced`. */
+  /** Results in `announced`. */
   | { readonly do: 'announce'; readonly found: FoundEtcd }
-  /** Answered by `launched`, and later by `exited`; or by `failed`. */
+  /** Results in `launched` and later `exited`, or in `failed`. */
   | { readonly do: 'launch'; readonly start: EtcdStart }
-  /** For a process that is not our child. Answered by `exited`. */
+  /** For a process that is not our child. Results in `exited`. */
   | { readonly do: 'await-exit'; readonly child: ChildProcess }
   | { readonly do: 'signal'; readonly child: ChildProcess; readonly signal: 'SIGTERM' | 'SIGKILL' }
   | ({ readonly do: 'ask'; readonly question: number } & Question)
-  /** Answered by `timer`. Takes the place of a timer that was started before. */
+  /** Results in `timer`. Replaces any running timer. */
   | { readonly do: 'start-timer'; readonly ms: number }
   | { readonly do: 'cancel-timer' }
-  /** Gives up the lock, the log and what helps to reach servers that have moved. */
+  /** Releases the directory lock, the log tail and the proxy for servers that have moved. */
   | { readonly do: 'release' }
   | { readonly do: 'count-restart' }
   | { readonly do: 'report'; readonly report: Report }
-  /** Answers the caller that asked for a start. */
+  /** Settles the pending `start` call. */
   | { readonly do: 'answer-start'; readonly failure: StartFailure | undefined }
-  /** Answers all callers that asked for a stop. */
+  /** Resolves all pending `stop` calls. */
   | { readonly do: 'answer-stop' }
 
-/** A question to etcd. Its answer counts only as long as no other was asked after it. */
+/** A probe of etcd. Only the result of the latest probe counts. */
 export type Question =
-  /** Do its peers or clients get answers? Answered by `checked` or `check-failed`. */
+  /** Does it respond to peers or clients? Results in `checked` or `check-failed`. */
   | { readonly about: 'rising'; readonly child: ChildProcess }
-  /** Is its directory in place, and does it serve clients? Answered by `displaced` or `answered`. */
+  /** Is its directory in place, and does it serve clients? Results in `displaced` or `answered`. */
   | { readonly about: 'serving' }
-  /** Which members does the cluster have, and do they know this member's address? Answered by `looked`. */
+  /** What are the cluster's members, and does it know this member's address? Results in `looked`. */
   | { readonly about: 'members' }
-  /** Which members are there, as its peer port says? Answered by `peers-read`. */
+  /** Which members does its peer port list? Results in `peers-read`. */
   | { readonly about: 'peers' }
 
-/** What goes to the agent's log. */
+/** An event for the agent's log. */
 export type Report =
   | { readonly what: 'replaced'; readonly pid: number }
   | { readonly what: 'removed' }
@@ -54,7 +54,7 @@ export type Report =
     }
   | { readonly what: 'not-launched'; readonly error: unknown }
 
-/** Why a first start came to nothing. */
+/** Why the first start failed. */
 export type StartFailure =
   | { readonly why: 'exited'; readonly cause: ExitCause }
   | { readonly why: 'error'; readonly error: unknown }

@@ -3,8 +3,8 @@ import type { ExitFacts } from './events.js'
 import type { ChildState } from './phases.js'
 
 /**
- * Why a process has ended, and the state that remembers what the next end is judged by. What a full disk has cut off,
- * etcd mends once there is room: it gets one more start after that before its data counts as damaged.
+ * Returns why the process exited, and the state used to classify the next exit. etcd repairs writes cut off by a full
+ * disk once there is space, so it gets one more start before its data counts as damaged.
  */
 export function causeOfExit<State extends ChildState>(
   now: State,

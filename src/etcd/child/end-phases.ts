@@ -4,7 +4,7 @@ import { clear } from './start-phases.js'
 import { endFound, failStart, go, stay, toStopped, type Row, type StateIn, type Transition } from './transition.js'
 import { judge, relaunchChanged } from './up-phases.js'
 
-/** The phase of a process that was asked to end. */
+/** Transitions for a process that was signaled to exit. */
 export const ending: Row<'ending'> = {
   timer: now => stay(now, { do: 'signal', child: now.phase.child, signal: 'SIGKILL' }),
   exited: (now, facts) => afterEnd(now, facts),

@@ -21,12 +21,14 @@ const table: { readonly [Kind in Phase['kind']]: Row<Kind> } = {
   ended,
 }
 
-/** The transition for an event. Pure: the caller carries the actions out, and feeds their outcomes back as events. */
+/**
+ * Returns the transition for an event. Pure: the caller performs the actions and feeds their results back as events.
+ */
 export function next(state: ChildState, event: ChildEvent): Transition {
   // The compiler cannot relate the row's phase to the cell's event.
   const cell = table[state.phase.kind][event.on] as ((now: ChildState, event: ChildEvent) => Transition) | undefined
   return cell?.(state, event) ?? { state, actions: [] }
 }
 
-/** Whether a start may begin. */
+/** Whether etcd can be started in this phase. */
 export const mayStart = ({ kind }: Phase): boolean => kind === 'stopped' || kind === 'ended'

@@ -1,32 +1,32 @@
 import type { FoundEtcd } from '../etcd-processes.js'
 import type { EtcdStart, EtcdState } from '../types.js'
 
-/** An etcd process that the child is responsible for. `isAdopted`: an agent before has started it. */
+/** A supervised etcd process. `isAdopted` is whether a previous agent started it. */
 export interface ChildProcess {
   readonly pid: number
-  /** When the system started it; tells it from a later process with the same id. */
+  /** The process start time, which distinguishes it from a later process with the same PID. */
   readonly started: string
   readonly isAdopted: boolean
 }
 
 /**
- * What an etcd child is doing. A process of ours runs in `rising`, `up`, `parting` and `ending` only, and may come to
- * run in `launching`, `relaunching` and `cancelling`. `shown` is what others are told meanwhile.
+ * The phases of the etcd child. A supervised process runs only in `rising`, `up`, `parting` and `ending`, and may start
+ * in `launching`, `relaunching` and `cancelling`. `shown` is the state reported to callers.
  */
 export type Phase =
   /** No process runs and no directory is locked. `isDamaged` is kept from the previous run until the next start. */
   | { readonly kind: 'stopped'; readonly isDamaged: boolean }
-  /** First start: the program's version, the lock on the directory and its log are seen to. */
+  /** First start: checking the etcd version, locking the directory and opening the log. */
   | { readonly kind: 'opening'; readonly start: EtcdStart }
-  /** First start: an etcd that an agent before has left running may be what is wanted. */
+  /** First start: checking whether an etcd left running by a previous agent can be adopted. */
   | { readonly kind: 'adopting'; readonly start: EtcdStart; readonly found: FoundEtcd }
-  /** First start: the first of the etcds found is told the new address before it is ended. */
+  /** First start: giving the new address to the first etcd found, before stopping it. */
   | { readonly kind: 'announcing'; readonly start: EtcdStart; readonly found: readonly FoundEtcd[] }
   /** First start: the process is being started. */
   | { readonly kind: 'launching'; readonly start: EtcdStart }
-  /** First start: the process runs; its peers or clients do not get answers yet. */
+  /** First start: the process runs but does not respond to peers or clients yet. */
   | { readonly kind: 'rising'; readonly child: ChildProcess }
-  /** Started. `hasServed`: its clients have been served since. `since`: monotonic milliseconds. */
+  /** Started. `hasServed` is whether it has served clients since; `since` is monotonic milliseconds. */
   | {
       readonly kind: 'up'
       readonly child: ChildProcess
@@ -34,43 +34,42 @@ export type Phase =
       readonly since: number
       readonly backOffMs: number
     }
-  /** A stop was asked for; the members are read once more before the process is ended. */
+  /** A stop was requested; the members are read once more before the process is stopped. */
   | { readonly kind: 'parting'; readonly child: ChildProcess }
-  /** The process was asked to end, and is killed when it takes too long. */
+  /** The process was signaled to exit, and is killed if it takes too long. */
   | { readonly kind: 'ending'; readonly child: ChildProcess; readonly shown: EtcdState; readonly then: AfterEnd }
-  /** It has crashed or could not be started again, and the next attempt waits. */
+  /** Waiting to retry after a crash or a failed restart. */
   | { readonly kind: 'backing-off'; readonly shown: EtcdState; readonly backOffMs: number }
-  /** The process is being started again. */
+  /** The process is being restarted. */
   | { readonly kind: 'relaunching'; readonly shown: EtcdState; readonly backOffMs: number }
-  /** A stop was asked for while a step was under way that cannot be cut short; its outcome is waited for. */
+  /** A stop was requested during a step that cannot be interrupted; waiting for its result. */
   | {
       readonly kind: 'cancelling'
       readonly shown: EtcdState
       readonly isStarting: boolean
       readonly found: readonly FoundEtcd[]
     }
-  /** It has ended and is not started again by itself. */
+  /** The process exited and is not restarted automatically. */
   | { readonly kind: 'ended'; readonly as: 'failed' | 'removed'; readonly isDamaged: boolean }
 
-/** What follows once a process that was asked to end has ended. */
+/** What to do once a signaled process has exited. */
 export type AfterEnd =
-  /** `isStarting`: a caller waits for a start, which has failed. `found`: other processes that are to be ended. */
+  /** `isStarting` is whether a pending start must fail. `found` lists other processes to stop. */
   | { readonly do: 'stop'; readonly isStarting: boolean; readonly found: readonly FoundEtcd[] }
-  /** The first start goes on; `found`: other processes that have to end before. */
+  /** Continue the first start. `found` lists other processes to stop first. */
   | { readonly do: 'clear'; readonly start: EtcdStart; readonly found: readonly FoundEtcd[] }
-  /** The first start has failed for this reason. */
+  /** Fail the first start with this error. */
   | { readonly do: 'fail-start'; readonly error: unknown }
-  /** It is started again at once, with what has changed. */
+  /** Restart immediately with the changed settings. */
   | { readonly do: 'relaunch'; readonly since: number; readonly backOffMs: number }
-  /** As though it had ended by itself. */
+  /** Handle the exit as if the process had exited on its own. */
   | { readonly do: 'judge'; readonly since: number; readonly backOffMs: number }
 
-/** Everything that decides what an etcd child does next. */
 export interface ChildState {
   readonly phase: Phase
-  /** How many questions were asked; only the answer to the last one counts. */
+  /** Number of probes sent; only the result of the last one counts. */
   readonly questions: number
-  /** Whether the disk was too full when etcd ended last. */
+  /** Whether the disk was full when etcd last exited. */
   readonly diskLackedRoom: boolean
 }
 
@@ -80,7 +79,7 @@ export const initialState: ChildState = {
   diskLackedRoom: false,
 }
 
-/** The child's state as others see it. */
+/** Returns the state reported to callers. */
 export function shownState(phase: Phase): EtcdState {
   switch (phase.kind) {
     case 'stopped':

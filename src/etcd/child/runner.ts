@@ -6,39 +6,43 @@ import type { ChildEvent, ExitFacts } from './events.js'
 import { next } from './next.js'
 import { initialState, shownState, type ChildProcess, type Phase } from './phases.js'
 
-/** How a process of ours has ended; nothing is known of one that was adopted. */
+/** How a process exited. Both fields are unknown for an adopted process. */
 export interface ProcessExit {
   readonly code?: number
   readonly signal?: string
 }
 
-/** A process that was started, and its end. */
 export interface LaunchedProcess extends ChildProcess {
   readonly ended: Promise<ProcessExit>
 }
 
-/** How the actions of an etcd child are carried out. Methods neither reject nor throw unless documented. */
+/** Performs the actions of the etcd child. Methods neither reject nor throw unless documented. */
 export interface ChildEffects {
   readonly hasData: boolean
-  /** Checks the program, takes the directory and finds the etcds that work on it. Rejects with what to do. */
+  /** Checks the executable, locks the directory and finds the etcd processes that use it. Rejects with a hint. */
   open(): Promise<readonly FoundEtcd[]>
-  /** Whether an etcd that was found is what is wanted, and all is prepared to go on with it. May reject. */
+  /** Adopts a running etcd if it matches the wanted configuration, and returns whether it did. May reject. */
   adopt(found: FoundEtcd): Promise<boolean>
   announce(found: FoundEtcd): Promise<void>
-  /** Rejects when nothing was started. */
+  /** Rejects if nothing was started. */
   launch(start: EtcdStart): Promise<LaunchedProcess>
-  /** Resolves when a process that is not our child is gone. */
+  /** Resolves when a process that is not our child has exited. */
   untilGone(child: ChildProcess): Promise<void>
   signal(child: ChildProcess, signal: NodeJS.Signals): void
   exitFacts(exit: ProcessExit): ExitFacts
-  /** Whether its peers or clients get answers. May reject. */
+  /** Whether etcd responds to peers or clients. May reject. */
   isUp(child: ChildProcess): Promise<boolean>
-  /** Whether the directory is the one that was taken. */
+  /** Whether the directory is still the one that was locked. */
   isInPlace(): boolean
   servesClients(): Promise<boolean>
-  /** Reads the members, and keeps them while `counts` holds. Whether nothing is left to be told to the cluster. */
+  /**
+   * Reads the members and stores them if `counts` still holds. Returns whether the cluster needs no further updates.
+   */
   readMembers(counts: () => boolean): Promise<boolean>
-  /** The same by the peer port, without a quorum. Whether some members are reached only with help. */
+  /**
+   * Like `readMembers`, but uses the peer port, which needs no quorum. Returns whether some members are reachable only
+   * through the proxy.
+   */
   readPeers(counts: () => boolean): Promise<boolean>
   release(): void
   countRestart(): void
@@ -54,12 +58,12 @@ interface StartCall {
   readonly reject: (error: unknown) => void
 }
 
-/** Carries out what `next` decides, and gives the outcomes back to it as events, one after the other. */
+/** Performs the actions that `next` returns and feeds their results back as events, one at a time. */
 export class ChildRunner {
   readonly #effects: ChildEffects
   readonly #clock: Clock
   #state = initialState
-  /** Events that came while another one is being dealt with. */
+  /** Events queued while another is being handled. */
   readonly #events: ChildEvent[] = []
   #isBusy = false
   #timer: Timer | undefined
@@ -75,7 +79,7 @@ export class ChildRunner {
     return this.#state.phase
   }
 
-  /** Only while `mayStart` holds for the phase. Rejects with what the effects make of the failure. */
+  /** Call only if `mayStart` holds for the phase. Rejects with the error from `ChildEffects.startError`. */
   start(start: EtcdStart): Promise<void> {
     if (this.phase.kind === 'ended') this.give({ on: 'stop' })
     return new Promise((resolve, reject) => {
@@ -84,7 +88,7 @@ export class ChildRunner {
     })
   }
 
-  /** Resolves when no process runs and nothing is held any more. */
+  /** Resolves once no process runs and all resources are released. */
   stop(): Promise<void> {
     return new Promise(resolve => {
       this.#stopCalls.push(resolve)
@@ -92,7 +96,7 @@ export class ChildRunner {
     })
   }
 
-  /** Deals with an event, after those that came before it. */
+  /** Handles an event after any that are already queued. */
   give(event: ChildEvent): void {
     this.#events.push(event)
     if (this.#isBusy) return

@@ -16,7 +16,7 @@ import {
   type Transition,
 } from './transition.js'
 
-/** The phases of a first start, from nothing to an etcd whose peers or clients get answers. */
+/** The phases of the first start, from no process to an etcd that responds to peers or clients. */
 
 export const stopped: Row<'stopped'> = {
   start: (now, { start }) => go(now, { kind: 'opening', start }, { do: 'open' }),
@@ -84,7 +84,7 @@ export const rising: Row<'rising'> = {
   'stop': now => end(now, now.phase.child, 'starting', { do: 'stop', isStarting: true, found: [] }),
 }
 
-/** A stop was asked for while a step was under way; whatever comes of the step is ended. */
+/** A stop was requested during a step; any process that the step yields is stopped. */
 export const cancelling: Row<'cancelling'> = {
   'opened': (now, { found }) => cancelled(now, found),
   'adopted': now => cancelled(now, now.phase.found),
@@ -95,7 +95,7 @@ export const cancelling: Row<'cancelling'> = {
   'failed': now => cancelled(now, now.phase.found),
 }
 
-/** Ends the etcds found, one after the other, and then starts one. */
+/** Stops the etcd processes found, one at a time, then starts a new one. */
 export function clear(now: ChildState, start: EtcdStart, found: readonly FoundEtcd[]): Transition {
   const [first] = found
   return first === undefined

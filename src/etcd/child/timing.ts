@@ -1,21 +1,17 @@
-/**
- * Milliseconds between two looks at etcd: until it serves clients, until its cluster knows its present address, and
- * from then on.
- */
+/** Poll intervals: until etcd serves clients, until its cluster knows its current address, and afterward. */
 export const lookIntervalMs = { starting: 50, settling: 300, settled: 2000 } as const
 
 /**
- * Milliseconds before an etcd that has crashed is started again: the first wait, the longest one (also after a start
- * that failed), and how long it has to be up so that its crash counts as the first one.
+ * Restart backoff after a crash: the initial delay, the maximum delay (also used after a failed start), and the uptime
+ * after which the backoff resets.
  */
 export const backOff = { firstMs: 100, maxMs: 10_000, forgottenAfterMs: 60_000 } as const
 
-/** Milliseconds that one question to etcd may take, and the last look before it is stopped. */
+/** Timeout for one probe of etcd, including the last one before it is stopped. */
 export const askTimeoutMs = 1000
 
 /**
- * Milliseconds that an etcd gets to end by itself. Handing the leadership over takes less than one election timeout
- * where it succeeds; where all servers stop together it would wait nearly 7 s for it. Ending it then costs nothing:
- * what it has acknowledged is on the disk.
+ * Grace period before etcd is killed. A successful leadership transfer takes less than one election timeout, but if all
+ * servers stop together etcd would wait nearly 7 s for one. Killing it is safe, since acknowledged writes are on disk.
  */
 export const endTimeoutMs = 3000

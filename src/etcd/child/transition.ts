@@ -11,26 +11,26 @@ export interface Transition {
   readonly actions: readonly ChildAction[]
 }
 
-/** The state in phases of a kind. */
+/** The state, narrowed to one kind of phase. */
 export type StateIn<Kind extends Phase['kind']> = ChildState & {
   readonly phase: Extract<Phase, { readonly kind: Kind }>
 }
 
-/** What each event leads to in phases of a kind; one that is not listed has no effect there. */
+/** The transitions of one kind of phase, by event. Unlisted events are ignored. */
 export type Row<Kind extends Phase['kind']> = {
   readonly [On in ChildEvent['on']]?: (now: StateIn<Kind>, event: EventOf<On>) => Transition
 }
 
-/** Goes to a phase. */
+/** Moves to a phase. */
 export const go = (now: ChildState, phase: Phase, ...actions: readonly ChildAction[]): Transition => ({
   state: { ...now, phase },
   actions,
 })
 
-/** Stays where it is. */
+/** Stays in the current phase. */
 export const stay = (now: ChildState, ...actions: readonly ChildAction[]): Transition => ({ state: now, actions })
 
-/** Goes to a phase, or stays, and asks etcd something; answers to earlier questions do not count any more. */
+/** Moves to a phase and probes etcd, invalidating the results of earlier probes. */
 export function ask(now: ChildState, phase: Phase, question: Question, ...before: readonly ChildAction[]): Transition {
   const questions = now.questions + 1
   return {
@@ -39,7 +39,7 @@ export function ask(now: ChildState, phase: Phase, question: Question, ...before
   }
 }
 
-/** Ends a process, gently first. */
+/** Stops a process with SIGTERM and starts the timer for SIGKILL. */
 export const end = (now: ChildState, child: ChildProcess, shown: EtcdState, then: AfterEnd): Transition =>
   go(
     now,
@@ -48,17 +48,14 @@ export const end = (now: ChildState, child: ChildProcess, shown: EtcdState, then
     { do: 'start-timer', ms: endTimeoutMs },
   )
 
-/** Ends a process that an agent before has started and that was not adopted. */
+/** Stops a process that a previous agent started and that was not adopted. */
 export function endFound(now: ChildState, { pid, started }: FoundEtcd, shown: EtcdState, then: AfterEnd): Transition {
   const child = { pid, started, isAdopted: true }
   const { state, actions } = end(now, child, shown, then)
   return { state, actions: [...actions, { do: 'await-exit', child }] }
 }
 
-/**
- * The callers that asked for a stop are answered, and no process runs. `failure`: why a start that was under way
- * failed.
- */
+/** Moves to `stopped` and resolves the pending stop calls. `failure` is why a pending start failed. */
 export const toStopped = (now: ChildState, failure?: StartFailure): Transition =>
   go(
     now,
@@ -69,7 +66,7 @@ export const toStopped = (now: ChildState, failure?: StartFailure): Transition =
     { do: 'answer-stop' },
   )
 
-/** The first start has failed. */
+/** Fails the first start. */
 export const failStart = (now: ChildState, failure: StartFailure): Transition =>
   go(
     now,

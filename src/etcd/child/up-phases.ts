@@ -4,7 +4,7 @@ import { shownState, type ChildState } from './phases.js'
 import { askTimeoutMs, backOff, lookIntervalMs } from './timing.js'
 import { ask, end, go, stay, toStopped, type Row, type StateIn, type Transition } from './transition.js'
 
-/** The phases of an etcd that was started: it is looked at, ends, and is started again. */
+/** The phases of a started etcd: polling, exit and restart. */
 
 export const up: Row<'up'> = {
   'answered': (now, { question, serves }) => {
@@ -66,15 +66,15 @@ export const ended: Row<'ended'> = {
   stop: now => toStopped(now),
 }
 
-/** What is known of a run that has ended. */
+/** A run of etcd that has ended. */
 interface Run {
-  /** Monotonic milliseconds when it was up. */
+  /** Monotonic time in milliseconds at which it came up. */
   readonly since: number
-  /** The wait before it is started again, unless it was up for long. */
+  /** The restart delay, unless it ran long enough to reset the backoff. */
   readonly backOffMs: number
 }
 
-/** It has ended: for good, or until it is started again after a while. */
+/** Handles an exit: gives up, or schedules a restart with backoff. */
 export function judge(now: ChildState, facts: EventOf<'exited'>, run: Run): Transition {
   const { cause, state } = causeOfExit(now, facts)
   const { lines } = facts
@@ -103,10 +103,7 @@ export function judge(now: ChildState, facts: EventOf<'exited'>, run: Run): Tran
   }
 }
 
-/**
- * The process was ended to be started again at once. That is not a crash, so the delay before the next start does not
- * grow.
- */
+/** Restarts a process that was stopped deliberately. This is not a crash, so the backoff does not grow. */
 export function relaunchChanged(now: ChildState, facts: EventOf<'exited'>, run: Run): Transition {
   const { state } = causeOfExit(now, facts)
   return relaunch(state, { shown: 'starting', backOffMs: waitAfter(run, facts.at) })
@@ -125,8 +122,8 @@ const relaunch = (
   )
 
 /**
- * It starts again with what it lacks: the means to reach servers that have moved, while it waits for a quorum among
- * them, or other ways to secure its connections.
+ * Restarts etcd with new settings: the proxy for servers that have moved, if it needs them for a quorum, or changed TLS
+ * settings.
  */
 function startChanged(now: StateIn<'up'>): Transition {
   const { child, since, backOffMs } = now.phase

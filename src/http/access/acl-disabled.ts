@@ -1,6 +1,6 @@
 import { MusterError } from '../../common/errors.js'
 
-/** The refusal of what access control is needed for, where it is off, in Consul's words. */
+/** Consul's error for an operation that requires ACLs while they are disabled. */
 export const aclDisabled = (): MusterError =>
   new MusterError('ACL_DISABLED', 'ACL support disabled', {
     status: 401,

@@ -7,8 +7,9 @@ import { sameName } from '../../common/same-name.js'
 import type { CheckDefinition } from '../../config/index.js'
 
 /**
- * @param echoed a name that the request contained, so the body may repeat it
- * @throws MusterError ACL_DENIED (403) unless the caller may write a service of this agent
+ * Requires write permission on a service of this agent.
+ * @param echoed a name from the request, which the error may therefore repeat
+ * @throws MusterError ACL_DENIED (403)
  */
 export function checkWritesService(caller: Caller, about: Subject, echoed?: string): void {
   if (caller.unrestricted) return
@@ -18,8 +19,8 @@ export function checkWritesService(caller: Caller, about: Subject, echoed?: stri
 }
 
 /**
- * Unless the caller may write a check: that of a service needs the right on it, that of the node the right on the node.
- * @param by what the request calls the check or its service
+ * Requires permission to write a check: service:write for a service check, node:write for a node check.
+ * @param by the request's name for the check or its service
  * @throws MusterError ACL_DENIED (403)
  */
 export function checkWritesCheckOf(
@@ -32,14 +33,14 @@ export function checkWritesCheckOf(
   const service = serviceId === '' ? undefined : agent.services().get(serviceId)
   if (service !== undefined) {
     const { name } = service.definition
-    // Consul's body names the service. That is kept for check IDs that begin with the name, such as `web-ttl`.
+    // Consul's error names the service. Do the same for check IDs that start with the name, such as `web-ttl`.
     checkWritesService(caller, { found: name, by }, by !== serviceId && by.startsWith(`${name}-`) ? name : undefined)
     return
   }
   checkMay(caller, 'node', 'write', nodeName, { message: `Permission denied: Missing node:write on ${nodeName}` })
 }
 
-/** What is known of the targets of alias checks: of this node, and of others. */
+/** Sources for looking up the targets of alias checks, on this node and others. */
 interface AliasTargets {
   readonly agent: Pick<AgentApi, 'services'>
   readonly catalog: Pick<CatalogReads, 'nodes' | 'services'>
@@ -47,9 +48,9 @@ interface AliasTargets {
 }
 
 /**
- * Unless the caller may read what a check mirrors, whose output it would show otherwise. Of a target that is not known
- * here it cannot be told what it will be, so that takes the right to read all.
- * @param brought the service that the check is registered with, which it may mirror
+ * Requires read permission on an alias check's target, whose output the check would otherwise leak. An unknown target
+ * could become anything, so it requires permission to read all.
+ * @param brought the service registered along with the check, which it may alias
  * @throws MusterError ACL_DENIED (403)
  */
 export function checkReadsMirrored(
@@ -75,8 +76,8 @@ function checkReads(caller: Caller, resource: 'node' | 'service', found: string 
 }
 
 /**
- * Unless the caller may write the check of an id.
- * @throws MusterError ACL_DENIED (403), ACL_UNKNOWN_ENTRY (500) where nobody can say what right is needed
+ * Requires permission to write the check with this ID.
+ * @throws MusterError ACL_DENIED (403); ACL_UNKNOWN_ENTRY (500) if the check is unknown
  */
 export function checkWritesCheck(
   caller: Caller,
@@ -91,8 +92,8 @@ export function checkWritesCheck(
 }
 
 /**
- * Unless the caller may write the service of an id.
- * @throws MusterError ACL_DENIED (403), ACL_UNKNOWN_ENTRY (500) where nobody can say what right is needed
+ * Requires permission to write the service with this ID.
+ * @throws MusterError ACL_DENIED (403); ACL_UNKNOWN_ENTRY (500) if the service is unknown
  */
 export function checkWritesServiceOf(caller: Caller, agent: Pick<AgentApi, 'services'>, id: string): void {
   if (caller.unrestricted) return

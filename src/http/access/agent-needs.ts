@@ -5,14 +5,14 @@ interface Named {
   readonly settings: () => Pick<Settings, 'nodeName'>
 }
 
-/** To look at this agent. */
+/** Requires agent:read on this agent. */
 export const agentRead = ({ settings }: Named): RequestNeed => ({
   resource: 'agent',
   access: 'read',
   name: () => settings().nodeName,
 })
 
-/** To tell this agent what to do. */
+/** Requires agent:write on this agent. */
 export const agentWrite = ({ settings }: Named): RequestNeed => ({
   resource: 'agent',
   access: 'write',

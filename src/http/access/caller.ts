@@ -7,54 +7,53 @@ import type { AgentToken } from '../../config/index.js'
 import type { HeaderList } from '../header-list.js'
 import type { Query } from '../request/query.js'
 
-/** Says what the holder of a secret may do, from the catalog or by asking a server. */
+/** Resolves a token secret to its permissions, from the catalog or through a server. */
 export interface RightsSource {
-  /** @throws MusterError ACL_NOT_FOUND (403) for a token that there is not */
+  /** @throws MusterError ACL_NOT_FOUND (403) if the token does not exist */
   of(secret: string): Caller | Promise<Caller>
-  /** Given where tokens are cached: looks one up again. Never rejects. */
+  /** Resolves a cached token again. Present only if tokens are cached. Never rejects. */
   refresh?(secret: string): Promise<void>
 }
 
-/** How access control is done here. */
 export interface AccessParts {
   readonly rights: RightsSource
-  /** The tokens that this agent has itself, '' for none. Asked on each use, since they may be set. */
+  /** The agent's own tokens, '' if unset. Read on each use, since they can change. */
   readonly tokens: {
-    /** Of requests that bring none. */
+    /** Used for requests that carry no token. */
     readonly default: string
-    /** What helps on this agent alone, also while no token can be looked up. */
+    /** Grants access to this agent only, even while tokens cannot be resolved. */
     readonly agentRecovery: string
-    /** `keep`: also over a restart, where the settings leave that open. Returns whether it is. */
+    /** `keep` persists the token, unless the settings decide that. Returns whether it was persisted. */
     set(kind: AgentToken, secret: string, keep: boolean): Promise<boolean>
   }
   readonly nodeName: string
-  /** Remembers and logs what is refused. */
+  /** Records and logs denials. */
   readonly refusals: Refusals
 }
 
-/** What rules are about that has names, all of it. */
+/** All ACL resources that have names. */
 const named = ['agent', 'event', 'key', 'node', 'query', 'service', 'session'] as const
 
-/** Tells whose a request is. */
+/** Resolves requests to their callers. */
 export class Callers {
   readonly #parts: AccessParts | undefined
   readonly #readers = new WeakMap<Caller['authorizer'], string>()
   #recovery: Caller['authorizer'] | undefined
 
-  /** @param parts undefined where access control is off */
+  /** @param parts undefined if ACLs are disabled */
   constructor(parts: AccessParts | undefined) {
     this.#parts = parts
   }
 
-  /** Whether requests have to be asked whose they are. */
+  /** Whether ACLs are enforced. */
   get enforced(): boolean {
     return this.#parts !== undefined
   }
 
   /**
-   * Whose a request is. One that another agent handed on carries all that counts of its client, so this agent's own
-   * token is not added to it.
-   * @throws MusterError ACL_NOT_FOUND (403) for a token that there is not
+   * Resolves the caller of a request. A forwarded request already carries its effective token, so this agent's default
+   * token is not applied.
+   * @throws MusterError ACL_NOT_FOUND (403) if the token does not exist
    */
   of(secret: string, handedOn: boolean): Caller | Promise<Caller> {
     if (this.#parts === undefined) return everybody
@@ -66,9 +65,9 @@ export class Callers {
   }
 
   /**
-   * The same for callers who are given the same answer to every request that only reads: they may read the same, and
-   * are told alike that something was left out. Answers that are kept by request line are kept by this as well. ''
-   * where access control is off.
+   * Returns a key that is equal for callers who get identical responses to all reads: they can read the same data and
+   * get the same notice of filtered results. It is part of the key of responses cached by request line. '' if ACLs are
+   * disabled.
    */
   readerOf({ authorizer, secret, unrestricted }: Caller): string {
     if (unrestricted) return ''
@@ -87,8 +86,8 @@ export class Callers {
   }
 
   /**
-   * The same for whoever sends a request with these headers; undefined when that takes a closer look: there is no such
-   * token, or another agent has to be asked.
+   * Like `readerOf`, but from request headers. Returns undefined if the slow path is needed: the token does not exist,
+   * or another agent must resolve it.
    */
   readerWith(headers: HeaderList, handedOn: boolean): string | undefined {
     if (this.#parts === undefined) return ''
@@ -97,7 +96,7 @@ export class Callers {
     try {
       const caller = this.of(secret, handedOn)
       if (!(caller instanceof Promise)) return this.readerOf(caller)
-      // Whoever takes the closer look asks again, and hears of a refusal.
+      // The slow path resolves the token again and reports any denial.
       caller.catch(() => undefined)
       return undefined
     } catch {
@@ -106,10 +105,10 @@ export class Callers {
   }
 
   /**
-   * Sets a token of this agent; '' clears it.
-   * @param keep over a restart too, where the settings leave that open
-   * @returns whether it is kept so
-   * @throws MusterError ACL_DISABLED (401) where access control is off, AGENT_NOT_SAVED
+   * Sets an agent token; '' clears it.
+   * @param keep whether to persist the token, unless the settings decide that
+   * @returns whether the token was persisted
+   * @throws MusterError ACL_DISABLED (401) if ACLs are disabled; AGENT_NOT_SAVED
    */
   async setAgentToken(kind: AgentToken, secret: string, keep: boolean): Promise<boolean> {
     if (this.#parts === undefined) throw aclDisabled()
@@ -118,11 +117,11 @@ export class Callers {
 
   /** Updates the cached permissions of a caller, on an agent that caches them. */
   async refresh({ secret, token }: Caller): Promise<void> {
-    // The recovery token has no accessor, and must not leave this agent.
+    // The recovery token has no accessor and must not leave this agent.
     if (token !== undefined) await this.#parts?.rights.refresh?.(secret)
   }
 
-  /** A request failed: where that is for want of rights, it is remembered. */
+  /** Records a failed request if it was denied by ACLs. */
   failed(error: unknown, where: { readonly method: string; readonly path: string }): void {
     this.#parts?.refusals.note(error, where)
   }
@@ -133,27 +132,29 @@ export class Callers {
   }
 
   /**
-   * What the holder of a token may do that a prepared query brings.
-   * @throws MusterError ACL_NOT_FOUND (403) for a token that there is not
+   * Resolves the token stored in a prepared query.
+   * @throws MusterError ACL_NOT_FOUND (403) if the token does not exist
    */
   holderOf(secret: string): Caller | Promise<Caller> {
     return this.of(secret, true)
   }
 
-  /** The token that a request goes on to another agent with, where it brings none: this agent's; '' for none. */
+  /** The token added to a forwarded request that has none; '' if unset. */
   get defaultToken(): string {
     return this.#parts?.tokens.default ?? ''
   }
 }
 
-/** The token that a request brings; '' for none. The first of these counts: `?token=`, its own header, a bearer. */
+/**
+ * Returns a request's token, or '' if it has none. In order of precedence: `?token=`, `X-Consul-Token`, a bearer token.
+ */
 export const secretOf = (query: Query, header: (name: string) => string | undefined): string =>
   query.first('token') || tokenFromHeader((header(tokenHeader) ?? '') || bearerIn(header('authorization') ?? ''))
 
 const bearerIn = (authorization: string): string =>
   authorization === '' ? '' : (/^bearer[ \t]+(\S+)[ \t]*$/i.exec(authorization)?.[1] ?? '')
 
-/** The token in headers as they came; undefined where one stands twice. */
+/** Returns the token from raw headers; undefined if a token header is duplicated. */
 function secretIn(headers: HeaderList): string | undefined {
   let own: string | undefined
   let authorization: string | undefined

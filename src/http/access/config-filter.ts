@@ -54,7 +54,7 @@ export class ConfigFilter {
     const isHidden = ({ code, at, other }: Diagnostic): boolean =>
       hidden.has(at?.file ?? '')
       || hidden.has(other?.file ?? '')
-      // Lists services of other files.
+      // This diagnostic names services from other files.
       || (code === 'alias-circle' && !this.#readsAllEntries)
     const removed = all.filter(isHidden)
     return removed.length === 0 ? all : [...all.filter(one => !isHidden(one)), summaryOf(removed)]
@@ -78,7 +78,7 @@ export class ConfigFilter {
   }
 }
 
-/** What a change describes, before and after. */
+/** Returns the subjects of a change, before and after. */
 function subjectsOfChange(change: DeclaredChange): readonly FileSubject[] {
   if (change.kind === 'service')
     return versionsOf(change).map(({ definition: { name } }) => ({ kind: 'service', name }))

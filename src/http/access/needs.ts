@@ -1,14 +1,14 @@
 import type { Need, Needs } from '../../common/access.js'
 import type { Query } from '../request/query.js'
 
-/** What is known of a request before its body is read: the rest of its path, and the parameters. */
+/** The parts of a request known before its body is read: the rest of the path and the query parameters. */
 export interface Asked {
   readonly rest: string
   readonly query: Query
 }
 
-/** A right that a request needs. */
+/** A permission that a request requires. */
 export type RequestNeed = Need<Asked>
 
-/** What a request needs before it is answered. */
+/** The access requirements of a request. */
 export type RequestNeeds = Needs<Asked>

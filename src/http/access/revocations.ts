@@ -6,7 +6,7 @@ import type { Clock } from '../../common/clock.js'
 import { pause } from '../../common/pause.js'
 import type { Callers } from './caller.js'
 
-/** What is needed of a request to authorize it again. */
+/** The parts of a request needed to reauthorize it. */
 export type LongRequest = Pick<ApiRequest, 'caller' | 'callerNow' | 'gone' | 'shows'>
 
 /** Milliseconds between two lookups by {@link Revocations.keepFresh}. */
@@ -17,7 +17,7 @@ export class Revocations {
   readonly #permissions: PermissionWatch
   readonly #callers: Pick<Callers, 'refresh'>
   readonly #clock: Clock
-  /** By secret: when its last lookup started. */
+  /** Start time of the last lookup, by secret. */
   readonly #refreshed = new Map<string, number>()
 
   constructor(permissions: PermissionWatch, callers: Pick<Callers, 'refresh'>, clock: Clock) {
@@ -27,8 +27,8 @@ export class Revocations {
   }
 
   /**
-   * Bypasses the token cache of a client agent until `ended`, for a response that keeps sending data. Not for blocking
-   * queries: every agent has many, and the servers would bear a lookup for each.
+   * Bypasses a client agent's token cache until `ended`, for a streaming response. Not used for blocking queries: every
+   * agent has many, and each would cost the servers a lookup.
    */
   async keepFresh(caller: Caller, ended: EndSignal): Promise<void> {
     if (caller.unrestricted) return
@@ -80,7 +80,7 @@ export class Revocations {
   }
 }
 
-/** Equal for two callers who get the same results. */
+/** Returns a key that is equal for two callers who get the same results. */
 function filterOf({ authorizer }: Caller, { shows }: LongRequest): string {
   const resources = shows === 'nothing secret' ? [] : shows.filter(resource => resource !== 'secrets')
   return `${authorizer.view(...resources)} ${shows.includes('secrets') && authorizer.allows('acl', 'write')}`

@@ -3,7 +3,7 @@ import type { EndSignal } from '../../common/end-signal.js'
 import type { HeaderList } from '../header-list.js'
 import { PreparedBody, type Built } from './prepared-body.js'
 
-/** What a handler answers with; how it travels (pretty, gzip, common headers) is decided by {@link send}. */
+/** A handler's response. {@link send} applies the encoding: pretty printing, gzip and common headers. */
 export type Answer =
   | { readonly kind: 'json'; readonly value: unknown; readonly status: number; readonly headers: HeaderList }
   | {
@@ -14,7 +14,7 @@ export type Answer =
       readonly headers: HeaderList
     }
   | { readonly kind: 'empty'; readonly status: number; readonly headers: HeaderList }
-  /** Sent as they are, never compressed on the way. */
+  /** Sent unchanged and never compressed. */
   | {
       readonly kind: 'bytes'
       readonly bytes: Buffer
@@ -32,7 +32,6 @@ export type Answer =
 
 const plainText = 'text/plain; charset=utf-8'
 
-/** A JSON answer. */
 export const json = (value: unknown, status = 200, headers: HeaderList = []): Answer => ({
   kind: 'json',
   value,
@@ -40,7 +39,6 @@ export const json = (value: unknown, status = 200, headers: HeaderList = []): An
   headers,
 })
 
-/** A plain text answer. */
 export const text = (body: string, status = 200, headers: HeaderList = [], type = plainText): Answer => ({
   kind: 'text',
   text: body,
@@ -49,7 +47,7 @@ export const text = (body: string, status = 200, headers: HeaderList = [], type 
   headers,
 })
 
-/** A body that was serialized for this request alone. */
+/** A response whose body was serialized for this request only. */
 export const builtAnswer = (built: Built, headers: HeaderList = []): Answer => ({
   kind: 'prepared',
   body: new PreparedBody(built, { index: 0 }, 0),
@@ -63,12 +61,12 @@ const hintHeader = 'X-Muster-Hint'
 /** A hint may quote the request, and HTTP clients reject responses with more than 16 KiB of headers. */
 const maxHintLength = 8192
 
-/** Says what would help; muster's own header. */
+/** Returns muster's own header with a hint on how to fix the request. */
 export const hintHeaders = (hint: string | undefined): HeaderList =>
   hint === undefined ? [] : [hintHeader, headerText(hint.slice(0, maxHintLength))]
 
-/** Whether headers say what would help the one who asked, by their token: nobody else may be given them. */
+/** Whether the headers contain a hint. Hints are specific to the caller's token, so the response must not be shared. */
 export const areForOne = (headers: HeaderList): boolean => headers.includes(hintHeader)
 
-/** A header value that node accepts whatever it was made from: characters outside printable ASCII become `?`. */
+/** Returns a header value that Node.js accepts: characters outside printable ASCII become `?`. */
 export const headerText = (value: string): string => value.replace(/[^\x20-\x7e]/g, '?')

@@ -15,10 +15,9 @@ export interface JsonList {
 /** The content of a response, serialized or not. */
 export type Content = Built | JsonList
 
-/** The media type of JSON responses. */
 export const jsonType = 'application/json'
 
-/** A list whose items become JSON text later; `items` must not change until then. */
+/** Returns a list that is serialized lazily; `items` must not change until then. */
 export const jsonList = <Item>(items: readonly Item[], json: (item: Item) => string): JsonList => ({
   items: {
     *[Symbol.iterator]() {
@@ -27,17 +26,16 @@ export const jsonList = <Item>(items: readonly Item[], json: (item: Item) => str
   },
 })
 
-/** The same for items that are shown through a view. */
+/** Like {@link jsonList}, with a function that maps each item to its JSON value. */
 export const viewList = <Item>(items: readonly Item[], view: (item: Item) => unknown): JsonList =>
   jsonList(items, item => JSON.stringify(view(item)))
 
 /** Characters collected before they move from the JavaScript heap to a buffer. */
 const chunkLength = 256 * 1024
-/** After this many bytes of large bodies, the next one waits for `restMs`, in which other requests run. */
+/** After this many bytes of large bodies, the next one waits `pauseMs` so that other requests can run. */
 const bytesPerTurn = 8 * 1024 * 1024
 const restMs = 10
 
-/** How a body is serialized. */
 export interface Format {
   readonly pretty: boolean
   /** A longer body is replaced by a 413 response. */
@@ -45,8 +43,8 @@ export interface Format {
 }
 
 /**
- * Serializes response bodies. Large ones take turns, so that each is sent or rejected before the next takes up memory:
- * pipelined requests, batched reads and the watches of a stream all arrive in one turn.
+ * Serializes response bodies. Large ones are throttled, so that each is sent or rejected before the next allocates
+ * memory: pipelined requests, batched reads and the watches of a stream all arrive in one event loop turn.
  */
 export class BodySerializer {
   #bytes = 0
@@ -54,7 +52,7 @@ export class BodySerializer {
 
   serialize(content: Content, format: Format): Built | Promise<Built> {
     const rest = this.#bytes >= bytesPerTurn ? this.#rest : undefined
-    // During a rest only small bodies are built, so that they never queue behind large ones.
+    // During a pause only small bodies are built, so that they never queue behind large ones.
     const built = serialize(
       content,
       rest === undefined ? format : { ...format, maxBytes: Math.min(format.maxBytes, chunkLength) },
@@ -67,7 +65,7 @@ export class BodySerializer {
 
   #count(bytes: number): void {
     this.#bytes += bytes
-    // The timer starts in the next turn, since Node.js counts a delay from the start of the current one.
+    // Start the timer in the next event loop turn, since Node.js measures a delay from the start of the current one.
     this.#rest ??= nextTurn().then(async () => {
       await setTimeout(restMs)
       this.#bytes = 0

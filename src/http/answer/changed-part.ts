@@ -1,4 +1,4 @@
-/** What is new in a text: `text` stands between the first `start` and the last `end` characters of the former one. */
+/** A string diff: `text` goes between the first `start` and the last `end` characters of the previous string. */
 export interface ChangedPart {
   readonly start: number
   readonly end: number
@@ -6,8 +6,8 @@ export interface ChangedPart {
 }
 
 /**
- * How a text became another, by one piece in its middle: of a long list of which one entry has changed, little is left.
- * Characters are UTF-16 units, as JavaScript and Java count them.
+ * Returns the difference between two strings as one replaced range, which is small if one entry of a long list changed.
+ * Offsets are UTF-16 code units, as in JavaScript and Java.
  */
 export function changedPart(before: string, after: string): ChangedPart {
   const shorter = Math.min(before.length, after.length)
@@ -19,7 +19,7 @@ export function changedPart(before: string, after: string): ChangedPart {
     && before.charCodeAt(before.length - 1 - end) === after.charCodeAt(after.length - 1 - end)
   )
     end++
-  // Half a character cannot be sent.
+  // Do not split a surrogate pair.
   if (isSecondHalf(after.charCodeAt(start)) || isSecondHalf(before.charCodeAt(start))) start--
   if (end > 0 && isSecondHalf(after.charCodeAt(after.length - end))) end--
   return { start, end, text: after.slice(start, after.length - end) }

@@ -2,7 +2,7 @@ import { validateHeaderName, validateHeaderValue } from 'node:http'
 import type { Settings } from '../../config/index.js'
 import type { HeaderList } from '../header-list.js'
 
-// Headers that say how the message is framed, or that each answer sets for itself.
+// Headers that control message framing or that each response sets itself.
 const reserved = new Set([
   'connection',
   'content-encoding',
@@ -17,8 +17,8 @@ const reserved = new Set([
 ])
 
 /**
- * The headers that every answer carries, and which of the configured `response_headers` cannot be sent: names or values
- * that are no valid header, and those that would break the framing.
+ * Returns the headers for every response, and the configured `response_headers` that were rejected because they are
+ * invalid or reserved.
  */
 export function commonHeaders(settings: Settings): {
   readonly headers: HeaderList

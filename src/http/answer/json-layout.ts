@@ -8,8 +8,8 @@ const longString = 64
 export const layoutLength = (compact: Buffer): number => layOut(compact, undefined)
 
 /**
- * Formats compact JSON as `?pretty` shows it: four spaces, a newline at the end. It works on the bytes, since numbers
- * above 2^53 would not survive parsing.
+ * Formats compact JSON for `?pretty`, with four-space indentation and a trailing newline. Works on the bytes, since
+ * parsing would corrupt numbers above 2^53.
  */
 export function layoutJson(compact: Buffer, length = layoutLength(compact)): Buffer {
   const pretty = Buffer.alloc(length, ' ')

@@ -1,27 +1,27 @@
 import { gzip } from 'node:zlib'
 import type { HeaderList } from '../header-list.js'
 
-/** Bodies from this size on are compressed for clients that ask for it; below, the header costs more than it saves. */
+/** Minimum body size for gzip. Below it, the overhead outweighs the savings. */
 export const gzipFrom = 1400
 
-/** An answer's content as a read builds it. `type` '' stands for no Content-Type. */
+/** The serialized content of a response. `type` '' means no Content-Type. */
 export interface Built {
   readonly status: number
   readonly type: string
   readonly bytes: Buffer
   readonly headers?: HeaderList
-  /** Entries were left out that the caller may not see. */
+  /** Whether ACLs filtered out any entries. */
   readonly leftOut?: boolean
 }
 
-/** What something was built from: it has moved when the index is another one. */
+/** The data that a response was built from. It has changed if its index differs. */
 export interface Source {
   readonly index: number
 }
 
 /**
- * A serialised answer, right as long as `source.index` is `index`. It is shared by all requests for the same thing, and
- * compressed once for all of them.
+ * A serialized response, valid while `source.index` equals `index`. Identical requests share it, and it is compressed
+ * only once.
  */
 export class PreparedBody {
   readonly built: Built
@@ -32,7 +32,7 @@ export class PreparedBody {
   #gzipped: Buffer | undefined
   #compressing: Promise<Buffer> | undefined
 
-  /** @param order topics that affect the order of the list; they wake no blocking query */
+  /** @param order topics that affect only the order of the list and do not wake blocking queries */
   constructor(built: Built, source: Source, index: number, order?: Source) {
     this.built = built
     this.#source = source
@@ -41,22 +41,22 @@ export class PreparedBody {
     this.#orderIndex = order?.index
   }
 
-  /** Whether nothing it was built from has changed since. */
+  /** Whether its sources are unchanged. */
   get fresh(): boolean {
     return this.#source.index === this.index && this.#order?.index === this.#orderIndex
   }
 
-  /** The compressed bytes, when someone has already asked for them. */
+  /** The compressed bytes, if already computed. */
   get gzipped(): Buffer | undefined {
     return this.#gzipped
   }
 
-  /** Bytes of memory that it holds. */
+  /** Memory use in bytes. */
   get size(): number {
     return this.built.bytes.length + (this.#gzipped?.length ?? 0)
   }
 
-  /** Compresses in zlib's threads, once however many ask at the same time. */
+  /** Compresses the body in zlib's thread pool. Concurrent callers share one result. */
   compress(): Promise<Buffer> {
     this.#compressing ??= new Promise((resolve, reject) => {
       gzip(this.built.bytes, { level: 4 }, (error, bytes) => {
@@ -72,7 +72,7 @@ export class PreparedBody {
   }
 }
 
-/** Whether an Accept-Encoding header takes gzip. */
+/** Whether an Accept-Encoding header allows gzip. */
 export function acceptsGzip(header: string | undefined): boolean {
   if (header === undefined || !/gzip/i.test(header)) return false
   return header.split(',').some(part => {

@@ -1,6 +1,6 @@
 import { MusterError } from '../../common/errors.js'
 
-/** Bytes of response bodies that one stream may hold, and all streams of an agent. */
+/** Limits on the response bodies retained by one stream and by all streams of an agent. */
 const maxStreamBytes = 64 * 1024 * 1024
 const maxTotalBytes = 128 * 1024 * 1024
 /** Bodies up to this size are not counted. */

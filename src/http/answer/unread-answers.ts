@@ -1,12 +1,12 @@
 import type { ServerResponse } from 'node:http'
 
-/** Limits of what answers that clients have not read yet may take up. */
+/** Limits on responses that clients have not read yet. */
 export interface UnreadLimits {
-  /** Limit of the bytes of all large answers together. Further requests get 503 with Retry-After. */
+  /** Total bytes of all large responses. Further requests get 503 with Retry-After. */
   readonly bytes: number
-  /** An answer of at most so many bytes is always given: what the connections there may be hold of such is little. */
+  /** Responses up to this size are always admitted, since the connection limit bounds their total. */
   readonly small: number
-  /** Milliseconds after which a client that takes nothing of a large answer loses its connection. */
+  /** A client that reads nothing of a large response for this long is disconnected. */
   readonly timeoutMs: number
 }
 
@@ -17,9 +17,7 @@ interface Held {
   readers: number
 }
 
-/**
- * Counts the bytes of large answers on their way to clients. Content that goes to several at the same time counts once.
- */
+/** Tracks the bytes of large responses in flight. Content sent to several clients at once counts once. */
 export class UnreadAnswers {
   readonly #limits: UnreadLimits
   readonly #held = new Map<object, Held>()
@@ -29,16 +27,16 @@ export class UnreadAnswers {
     this.#limits = limits
   }
 
-  /** Bytes held for clients now, answers of small size left out. */
+  /** Bytes currently held, excluding small responses. */
   get bytes(): number {
     return this.#bytes
   }
 
   /**
-   * Counts an answer before it is written, until its response ends. A single answer is admitted whatever its size, or
-   * it could never be read.
-   * @param content the content, when several answers share it
-   * @returns false when there is no room for it now
+   * Counts a response from before it is written until it closes. If nothing else is held, any size is admitted, since
+   * it could otherwise never be read.
+   * @param content identifies content that several responses share
+   * @returns false if the limit would be exceeded
    */
   admit(response: ServerResponse, content: object, size: number): boolean {
     if (size <= this.#limits.small || response.destroyed) return true
@@ -51,9 +49,9 @@ export class UnreadAnswers {
     response.once('close', () => {
       this.#leave(content, held)
     })
-    // Node closes the connection after the timeout. Bytes of a long write that the kernel accepts count as activity.
+    // Node.js closes the connection on timeout. Progress on a long write counts as activity.
     response.setTimeout(this.#limits.timeoutMs)
-    // Runs before node's own listener, which takes the socket away and may set a keep-alive timeout.
+    // Must run before the Node.js listener, which detaches the socket and may set a keep-alive timeout.
     response.prependOnceListener('finish', () => {
       response.socket?.setTimeout(0)
     })

@@ -1,15 +1,15 @@
 import type { Source } from '../answer/prepared-body.js'
 
 /**
- * Counts how often one of some values was found to be replaced, for answers made of values that do not count their
- * changes themselves. Values are compared by identity each time the count is read.
+ * A change index for values that have none of their own. Each read of `index` compares the values by identity and
+ * increments it if any was replaced.
  */
 export class ChangeCount implements Source {
   readonly #values: () => readonly unknown[]
   #seen: readonly unknown[] = []
   #count = 0
 
-  /** `values` gives as many each time, in the same order. */
+  /** `values` must always return the same number of values, in the same order. */
   constructor(values: () => readonly unknown[]) {
     this.#values = values
   }

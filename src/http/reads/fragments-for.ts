@@ -4,7 +4,7 @@ import { perspectiveOn } from '../rules/forwarding.js'
 import type { ApiRequest } from '../route.js'
 import type { Fragments } from '../views/fragments.js'
 
-/** The JSON of this datacenter's entries, with the addresses for the request's client. */
+/** Returns the JSON fragments of this datacenter's entries, with addresses translated for the request's client. */
 export function fragmentsFor(
   { fragments, remoteFragments, settings }: Pick<Deps, 'fragments' | 'remoteFragments' | 'settings'>,
   request: ApiRequest,

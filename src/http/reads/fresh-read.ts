@@ -7,16 +7,16 @@ import { cacheHit } from './cache-hit.js'
 import { readOptions } from './read-options.js'
 import type { ApiRequest } from '../route.js'
 
-/** The members of a JSON object, and headers that say more about them. */
+/** The members of a JSON object, and related response headers. */
 export interface FreshBody {
   readonly members: string | Required<JsonList>
   readonly headers?: HeaderList
 }
 
 /**
- * Answers a read whose result differs each time, so it is neither cached nor blocking: passes the barrier for the
- * request's consistency, then builds the answer, to whose members those about the read itself are added.
- * @throws MusterError 400 for bad parameters, and what building the answer throws.
+ * Handles a read whose result differs each time, so it is neither cached nor blocking. Waits for the requested
+ * consistency, builds the response and appends the query metadata to its members.
+ * @throws MusterError 400 for invalid parameters, and whatever `build` throws
  */
 export async function freshRead(
   { catalog, settings, membership, lastContact, reads }: Deps,

@@ -5,52 +5,49 @@ import { Turns, type SlicedWork } from './turns.js'
 import type { Content } from '../answer/body-serializer.js'
 import type { Query } from '../request/query.js'
 
-/** The shapes of items that a filter can be written for. */
+/** The item types that can be filtered. */
 export type FilterView = keyof typeof selectors
 
 /**
- * Microseconds of processor time that one evaluation may take, however large the catalog is: a thousand times what an
- * ordinary one takes.
+ * CPU time limit for one evaluation in microseconds, regardless of catalog size. About 1,000 times a typical
+ * evaluation.
  */
 const maxTime = 1_000_000
 
-/**
- * What filters run in: turns that they share with other work, a clock in milliseconds, and the processor time used so
- * far in microseconds.
- */
+/** The runtime for filters: a shared scheduler, a clock in milliseconds, and the CPU time used in microseconds. */
 export interface FilterWork {
   readonly turns: Turns
   readonly now: () => number
   readonly processorTime: () => number
 }
 
-/** Turns of this process, and its clocks. */
+/** Returns a runtime with a new scheduler and this process's clocks. */
 export const ownFilterWork = (): FilterWork => ({
   turns: new Turns(),
   now: () => performance.now(),
-  // What other programs take of the machine is no part of it.
+  // CPU time excludes the load from other processes.
   processorTime: () => {
     const { user, system } = process.cpuUsage()
     return user + system
   },
 })
 
-/** What `?filter=` keeps of items of one shape. */
+/** Applies `?filter=` to items of one type. */
 export class ItemFilter {
   readonly #matches: (view: unknown) => boolean
   readonly #meter = new Meter()
   readonly #work: FilterWork
 
-  /** @throws MusterError FILTER_INVALID for an expression that is none */
+  /** @throws MusterError FILTER_INVALID */
   constructor(expression: string, view: FilterView, work: FilterWork) {
     this.#matches = compileFilter(expression, selectors[view], this.#meter)
     this.#work = work
   }
 
   /**
-   * The items that are kept, in order. They are looked at in turns with all other work, so the list must not change
-   * meanwhile: those of the catalog are replaced.
-   * @param isWanted whether a client still waits for them; when not, it rejects with HTTP_ABORTED
+   * Returns the matching items in order. Evaluation is time-sliced, so the list must not change meanwhile; the catalog
+   * replaces its lists instead of mutating them.
+   * @param isWanted whether a client is still waiting; if not, rejects with HTTP_ABORTED
    * @throws MusterError FILTER_TOO_COSTLY
    */
   async keep<Item>(
@@ -92,13 +89,16 @@ export class ItemFilter {
   }
 }
 
-/** The filter that a request asks for; undefined when there is none. @throws MusterError FILTER_INVALID */
+/**
+ * Returns the request's filter, or undefined if it has none.
+ * @throws MusterError FILTER_INVALID
+ */
 export function itemFilter(query: Query, view: FilterView, work: FilterWork): ItemFilter | undefined {
   const expression = query.first('filter')
   return expression === '' ? undefined : new ItemFilter(expression, view, work)
 }
 
-/** What `build` makes of the items that a filter keeps: at once where there is no filter. */
+/** Calls `build` with the items that match the filter; synchronously if there is no filter. */
 export function ofKept<Item>(
   filter: ItemFilter | undefined,
   items: readonly Item[],

@@ -4,12 +4,12 @@ import { MusterError } from '../../common/errors.js'
 import type { Settings } from '../../config/index.js'
 import type { Query } from '../request/query.js'
 
-/** How a read is to be answered: as new as what, after which change, and from where. */
+/** The consistency, blocking and caching options of a read. */
 export interface ReadOptions {
   readonly consistency: 'leader' | 'consistent' | 'stale'
-  /** 0: at once. */
+  /** The index to block on; 0 returns immediately. */
   readonly index: number
-  /** Longest wait in milliseconds, jitter not yet added. */
+  /** Maximum wait in milliseconds, before jitter. */
   readonly wait: number
   readonly cached: boolean
 }
@@ -17,8 +17,8 @@ export interface ReadOptions {
 const refuse = (message: string): MusterError => new MusterError('HTTP_PARAMETER', message, { status: 400 })
 
 /**
- * How old the state is that a read would be answered from: `age` is milliseconds since a leader was last heard of, 0
- * while there is one.
+ * The request path and the staleness of local state. `age` is milliseconds since the last leader contact, 0 while there
+ * is a leader.
  */
 export interface View {
   readonly path: string
@@ -30,8 +30,8 @@ type QuerySettings = Pick<Settings, 'defaultQueryTime' | 'maxQueryTime'> & {
 }
 
 /**
- * Reads consistency and blocking parameters.
- * @throws MusterError 400 for values that are none, and for modes that exclude each other.
+ * Parses the consistency and blocking parameters.
+ * @throws MusterError 400 for invalid values or conflicting modes
  */
 export function readOptions(
   query: Query,
@@ -57,8 +57,8 @@ export function readOptions(
 }
 
 /**
- * Whether a stale answer is allowed: by the request, within its `max_stale` in milliseconds when that is above 0, or by
- * `discovery_max_stale` if the request does not say.
+ * Whether a stale read is allowed: by the request, within its `max_stale` (in ms) if that is positive, or otherwise by
+ * `discovery_max_stale`.
  */
 function mayBeStale(query: Query, maxStale: number, { cluster }: QuerySettings, { path, age }: View): boolean {
   if (maxStale > 0) return age <= maxStale
@@ -67,20 +67,26 @@ function mayBeStale(query: Query, maxStale: number, { cluster }: QuerySettings, 
   return cluster.discoveryMaxStale > 0 && age <= cluster.discoveryMaxStale && /^\/v1\/(?:catalog|health)\//.test(path)
 }
 
-/** Whether a server that is in touch with its leader answers a read with default consistency. Refuses nothing. */
+/** Whether a server in contact with its leader would use default consistency for this read. Never throws. */
 export function isDefaultRead(query: Query, path: string, settings: QuerySettings): boolean {
   const maxStale = query.has('max_stale') ? (parseDuration(query.first('max_stale')) ?? 0) : 0
   return !query.has('consistent') && !mayBeStale(query, maxStale, settings, { path, age: 0 })
 }
 
-/** `wait` in milliseconds: the default when absent or not above 0, at most the maximum. @throws MusterError 400 */
+/**
+ * Parses `wait` to milliseconds, capped at the maximum. Uses the default if it is absent or not positive.
+ * @throws MusterError 400
+ */
 export function readWait(text: string, settings: Pick<Settings, 'defaultQueryTime' | 'maxQueryTime'>): number {
   const wait = text === '' ? settings.defaultQueryTime : parseDuration(text)
   if (wait === undefined) throw refuse('Invalid wait time')
   return Math.min(wait > 0 ? wait : settings.defaultQueryTime, settings.maxQueryTime)
 }
 
-/** `index` exactly, 0 when it is absent. @throws MusterError 400 */
+/**
+ * Parses `index` without loss of precision; 0 if absent.
+ * @throws MusterError 400
+ */
 export function readExactIndex(text: string): bigint {
   if (text === '') return 0n
   const index = /^\d{1,20}$/.test(text) ? BigInt(text) : undefined
@@ -88,7 +94,7 @@ export function readExactIndex(text: string): bigint {
   return index
 }
 
-/** How old an answer from a cache may be in milliseconds, by a Cache-Control header that is in order. */
+/** Returns the maximum age in milliseconds that a valid Cache-Control header allows. */
 export function maxCacheAge(header = ''): number {
   const parts = cacheParts(header)
   if (parts.includes('must-revalidate')) return 0

@@ -19,65 +19,67 @@ import { isBare, sightHeaders } from './sight-headers.js'
 import type { ApiRequest } from '../route.js'
 
 /**
- * A question to the catalog. What it answers with is decided by path and the parameters it names alone, and may change
- * only when `topic` does.
+ * A catalog read. Its result depends only on the path and the `shapedBy` parameters, and changes only when `topic`
+ * does.
  */
 export interface Read {
   readonly topic: Topic
   /**
-   * Parameters that affect the answer. Others are not part of cache keys, so that invented ones cannot fill the memory.
+   * Parameters that affect the response. Others are left out of cache keys, so that made-up ones cannot fill memory.
    */
   readonly shapedBy: readonly ShapingParameter[]
-  /** The topic moves for other things too: a blocked query whose answer is the same goes on waiting. */
+  /** The topic also changes for unrelated data, so a blocking query keeps waiting if its response is unchanged. */
   readonly coarse?: true
-  /** A topic that affects the order of the list: its change invalidates a kept answer, but wakes no blocking query. */
+  /**
+   * A topic that affects the order of the list. A change invalidates the cached response but does not wake blocking
+   * queries.
+   */
   readonly order?: Topic
   /** Checks a permission that the route's `needs` cannot express, before and after a wait. Throws to deny. */
   readonly authorize?: (caller: Caller) => void
-  /** `?cached` is shown in X-Cache and Age. */
+  /** Supports `?cached`, reported in X-Cache and Age. */
   readonly cacheable?: true
   /**
-   * Takes what it needs from the catalog before it returns, so that the answer is of one moment, though it may go on
-   * for a while. `isWanted` tells whether a client still waits for the answer.
+   * Must read everything from the catalog synchronously, so that the response is a consistent snapshot even if building
+   * continues later. `isWanted` returns whether a client is still waiting.
    */
   readonly build: Build
 }
 
-/** Builds an answer's content, now or later, of what `sight` shows. */
+/** Builds a response's content from the entries that the result filter allows. */
 export type Build = (isWanted: () => boolean, sight: Sight) => Content | Promise<Content>
 
-/** An answer that is being built, and the requests that wait for it. */
+/** A response being built, and the requests waiting for it. */
 interface UnderWay {
   readonly index: number
   readonly body: Promise<PreparedBody>
   readonly waiting: ApiRequest['gone'][]
 }
 
-/** Keeps an answer for the fast path. */
+/** Caches a response for the fast path. */
 export type KeepAnswer = (request: ApiRequest, key: string, body: PreparedBody, headers: HeaderList) => void
 
-/** What reads are answered with. */
 export interface ReadsParts {
   readonly catalog: Pick<CatalogReads, 'wait'> & Partial<Pick<CatalogWrites, 'barrier'>>
-  /** Given for a live view of the servers' catalog. `age`: milliseconds since it was known to be as new as theirs. */
+  /** Set for a live view of the servers' catalog. `age` is milliseconds since it was last known to be current. */
   readonly view?: { readonly catalog: Pick<ViewedCatalog, 'source' | 'isFiltered'>; readonly age: () => number }
   readonly settings: () => Settings
   readonly cache: ResponseCache
   readonly serializer: BodySerializer
   readonly clock: Clock
   readonly random: () => number
-  /** Reads need no barrier to be as new as every acknowledged write: the store is in this process. */
+  /** Whether the store is in this process, so that reads reflect every acknowledged write without a barrier. */
   readonly alwaysCurrent: boolean
   readonly knownLeader: () => boolean
-  /** Milliseconds since a leader was last heard of; 0 while there is one. */
+  /** Milliseconds since the last leader contact; 0 while there is a leader. */
   readonly lastContact: () => number
   readonly keepAnswer: KeepAnswer
   readonly revocations: Pick<Revocations, 'during'>
-  /** Told how many queries more, or less, wait for a change. */
+  /** Called with 1 when a query starts blocking and -1 when it stops. */
   readonly blocked: (more: 1 | -1) => void
 }
 
-/** JSON text as an answer's content. */
+/** Wraps a JSON string as response content. */
 export const builtJson = (jsonText: string, status = 200): Built => ({
   status,
   type: jsonType,
@@ -87,7 +89,7 @@ export const builtJson = (jsonText: string, status = 200): Built => ({
 /** 404 without a body. */
 export const absent: Built = { status: 404, type: '', bytes: Buffer.alloc(0) }
 
-/** Answers reads of the catalog: consistency, blocking, and one prepared body for all requests of the same thing. */
+/** Handles catalog reads: consistency, blocking, and sharing one prepared body among identical requests. */
 export class Reads {
   readonly #parts: ReadsParts
   readonly #underWay = new Map<string, UnderWay>()
@@ -97,8 +99,8 @@ export class Reads {
   }
 
   /**
-   * Answers one read, now or after the change that the client waits for.
-   * @throws MusterError 400 for bad parameters, and what building the answer throws.
+   * Handles a read, blocking first if requested.
+   * @throws MusterError 400 for invalid parameters, and whatever `read.build` throws
    */
   async answer(request: ApiRequest, read: Read): Promise<Answer> {
     const { catalog, settings, alwaysCurrent, lastContact, view } = this.#parts
@@ -134,9 +136,8 @@ export class Reads {
   }
 
   /**
-   * Answers a read whose answer is for one caller, since it holds secrets: it blocks like others, and nothing of it is
-   * kept.
-   * @throws MusterError 400 for bad parameters, and what building the answer throws.
+   * Handles a read whose response contains secrets. It can block but is never cached or shared.
+   * @throws MusterError 400 for invalid parameters, and whatever `build` throws
    */
   async unshared(request: ApiRequest, topic: Topic, build: (caller: Caller) => Content): Promise<Answer> {
     const { catalog, settings, alwaysCurrent, lastContact } = this.#parts
@@ -152,7 +153,7 @@ export class Reads {
     return { kind: 'prepared', body, headers: this.#headers(options, body, caller, request) }
   }
 
-  /** Answers from what this agent alone knows, written out once for each of its states. */
+  /** Handles a read of this agent's local state, serialized once per change. */
   async own(request: ApiRequest, source: Source, shapedBy: Read['shapedBy'], build: Build): Promise<Answer> {
     const sight = Sight.of(request.caller, request.shows)
     const key = contentKey(request.path, request.query, request.pretty, shapedBy, sight)
@@ -161,7 +162,7 @@ export class Reads {
     return { kind: 'prepared', body, headers: sightHeaders(outcome(body), request.caller, request.shows) }
   }
 
-  /** Serializes content as the request wants it; above `maxBytes` the result is a 413 response. */
+  /** Serializes content in the requested format. Above `maxBytes`, the result is a 413 response. */
   serialize(
     { pretty }: ApiRequest,
     content: Content,
@@ -170,7 +171,7 @@ export class Reads {
     return this.#parts.serializer.serialize(content, { pretty, maxBytes })
   }
 
-  /** Waits until the answer may have changed, the time is over, or the token loses a permission. */
+  /** Blocks until the result may have changed, the wait times out, or the token loses a permission. */
   #block(request: ApiRequest, read: Read, options: ReadOptions): Promise<void> {
     const block = (ended: EndSignal): Promise<void> => this.#blockUntil(ended, request, read, options)
     return this.#parts.revocations.during(request, block, read.authorize)
@@ -205,7 +206,7 @@ export class Reads {
     return this.#parts.view?.catalog.source(topic) ?? topic
   }
 
-  /** Requests for the same answer share one build. */
+  /** Identical requests share one build. */
   #prepare(
     request: ApiRequest,
     source: Source,
@@ -218,7 +219,7 @@ export class Reads {
     const same = this.#underWay.get(key)
     if (same?.index === index) {
       same.waiting.push(request.gone)
-      // The shared read may have been aborted because all its earlier readers have gone: start a new one.
+      // The shared build may have been aborted because all its earlier clients disconnected; start a new one.
       return same.body.catch((error: unknown) => {
         if (!isAborted(error) || request.gone().aborted) throw error
         return this.#prepare(request, source, read, key, sight)
@@ -257,7 +258,7 @@ export class Reads {
     const ofInstances = path.startsWith('/v1/health/service/')
     const fromView = this.#parts.view !== undefined && this.#parts.settings().cluster.useStreamingBackend
     const streams = fromView && (cached || index > 0) && ofInstances
-    // Consul answers those who follow a service from a stream, which knows of no leader.
+    // Consul serves blocking service health queries from a stream, which reports no known leader.
     const follows = index > 0 && ofInstances
     return [
       'X-Consul-Index',
@@ -277,14 +278,11 @@ export class Reads {
 
 const outcome = ({ built }: PreparedBody) => ({ leftOut: built.leftOut === true, isEmpty: isBare(built.bytes) })
 
-/** Whose a request is after it may have waited. */
+/** Resolves the token again after a blocking wait. */
 const callerAgain = ({ caller, callerNow }: ApiRequest): Caller | Promise<Caller> =>
   caller.unrestricted ? caller : callerNow()
 
-/**
- * How a parameter is read: whether it is there at all, its first value, or all of them, whose order and repetitions say
- * nothing.
- */
+/** The part of each parameter that matters: its presence, its first value, or the set of all values. */
 const shaping = {
   'filter': 'first',
   'keys': 'presence',
@@ -300,12 +298,12 @@ const shaping = {
   [fromParameter]: 'first',
 } as const satisfies Readonly<Record<string, 'presence' | 'first' | 'all'>>
 
-/** A parameter that the content of some read depends on. */
+/** A parameter that affects the content of some read. */
 export type ShapingParameter = keyof typeof shaping
 
 /**
- * What a read's content depends on, as one text. Reads whose answers differ never share one, and what says the same in
- * other words does: parameters that the read does not know, repetitions that it does not look at, another order.
+ * Returns the cache key for a read's content. Reads with different results never share a key. Unknown parameters,
+ * ignored repetitions and parameter order do not affect it.
  */
 export function contentKey(
   path: string,

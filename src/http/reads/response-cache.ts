@@ -3,26 +3,25 @@ import type { HeaderList } from '../header-list.js'
 import { gzipFrom, type PreparedBody } from '../answer/prepared-body.js'
 import type { Reach } from '../route.js'
 
-/** A serialised answer for an exact request line, sent without parsing, lookups or serialisation. */
+/** A serialized response for an exact request line, sent without parsing, lookups or serialization. */
 export interface KeptAnswer {
   readonly body: PreparedBody
-  /** Of the endpoint that gave it. */
+  /** The reach of the endpoint that produced it. */
   readonly reach: Reach
   readonly plain: HeaderList
-  /** Headers for clients that accept gzip. `small`: compression would not pay; undefined: not requested yet. */
+  /** Headers for clients that accept gzip; `small` if compression is not worthwhile, undefined if not requested yet. */
   readonly gzip: HeaderList | 'small' | undefined
 }
 
-/** What the cache may hold. */
 export interface CacheLimits {
   readonly bodies: number
   readonly bytes: number
-  /** Request lines per body; and longer ones than this many characters are not kept. */
+  /** Maximum request lines per body, and their maximum length. */
   readonly urlsPerBody: number
   readonly urlLength: number
 }
 
-/** Room for every service of a large cluster, in a few percent of a small machine's memory. */
+/** Fits every service of a large cluster in a few percent of a small machine's memory. */
 const defaultCacheLimits: CacheLimits = {
   bodies: 4096,
   bytes: 64 * 1024 * 1024,
@@ -30,7 +29,7 @@ const defaultCacheLimits: CacheLimits = {
   urlLength: 1024,
 }
 
-/** Bodies too large to keep of which the place is remembered. */
+/** Maximum number of weak references to bodies that are too large to cache. */
 const maxLarge = 64
 
 interface Slot {
@@ -41,14 +40,14 @@ interface Slot {
 }
 
 /**
- * Keeps serialised answers, by what they contain (shared by blocking queries, which differ in their index) and by
- * request line (for the fast path). Whether a kept one is still right, its body knows. Entries not used since the last
- * round are dropped first.
+ * Caches serialized responses by content key (shared by blocking queries, which differ in their index) and by request
+ * line (for the fast path). Each body tracks its own validity. Eviction is second-chance: entries unused since the last
+ * pass go first.
  */
 export class ResponseCache {
   readonly #limits: CacheLimits
   readonly #bodies = new Map<string, Slot>()
-  /** Bodies too large to keep, as long as they are being sent to a client. */
+  /** Bodies too large to cache, shared while they are being sent to a client. */
   readonly #large = new Map<string, WeakRef<PreparedBody>>()
   readonly #answers = new Map<string, { readonly answer: KeptAnswer; readonly slot: Slot }>()
   #bytes = 0
@@ -62,7 +61,7 @@ export class ResponseCache {
     return { bodies: this.#bodies.size, urls: this.#answers.size, bytes: this.#bytes }
   }
 
-  /** The answer to a request line, if it is kept and still right. */
+  /** Returns the cached response for a request line, if still valid. */
   answer(url: string): KeptAnswer | undefined {
     const kept = this.#answers.get(url)
     if (kept?.answer.body.fresh !== true) return undefined
@@ -70,7 +69,7 @@ export class ResponseCache {
     return kept.answer
   }
 
-  /** The body for a content key, if it is kept and still right. */
+  /** Returns the cached body for a content key, if still valid. */
   body(key: string): PreparedBody | undefined {
     const slot = this.#bodies.get(key)
     if (slot === undefined) return this.#largeBody(key)
@@ -79,10 +78,10 @@ export class ResponseCache {
     return slot.body
   }
 
-  /** Keeps a body, in place of the one that was kept under that key. */
+  /** Caches a body, replacing any previous one for the key. */
   keepBody(key: string, body: PreparedBody): void {
     this.#drop(key)
-    // A compressed copy may join it later, and is counted from the start.
+    // Count the compressed copy up front, since it may be added later.
     const size = body.built.bytes.length * (body.built.bytes.length >= gzipFrom ? 2 : 1) + key.length * 2 + 512
     if (key.length > this.#limits.urlLength * 2) return
     if (size > this.#limits.bytes / 4) {
@@ -94,7 +93,7 @@ export class ResponseCache {
     this.#makeRoom()
   }
 
-  /** Keeps how a request line is answered, as long as its body is kept under `key`. */
+  /** Caches the response for a request line for as long as its body is cached under `key`. */
   keepAnswer(url: string, key: string, answer: KeptAnswer): void {
     const slot = this.#bodies.get(key)
     if (slot?.body !== answer.body || url.length > this.#limits.urlLength) return
@@ -110,7 +109,7 @@ export class ResponseCache {
     this.#makeRoom()
   }
 
-  /** Forgets everything: settings that shape answers have changed. */
+  /** Drops all entries, as required after a change to settings that affect responses. */
   clear(): void {
     this.#bodies.clear()
     this.#answers.clear()

@@ -3,7 +3,7 @@ import { nearestFirst, type CatalogReads, type Instance, type Node, type Topic }
 import { MusterError } from '../../common/errors.js'
 import type { Query } from '../request/query.js'
 
-/** Whether a node has every `?node-meta=key:value` asked for. Undefined when none is asked for. */
+/** Returns a predicate that requires every `?node-meta=key:value`; undefined if the query has none. */
 export function nodeMetaFilter(query: Query): ((node: Pick<Node, 'meta'>) => boolean) | undefined {
   const wanted = [...new Set(query.all('node-meta'))].map(pair => {
     const colon = pair.indexOf(':')
@@ -13,9 +13,9 @@ export function nodeMetaFilter(query: Query): ((node: Pick<Node, 'meta'>) => boo
   return ({ meta }) => meta !== null && wanted.every(([key, value]) => Object.hasOwn(meta, key) && meta[key] === value)
 }
 
-/** Whether a list of tags has every `?tag=` asked for, in any case. Undefined when none is asked for. */
+/** Returns a case-insensitive predicate that requires every `?tag=`; undefined if the query has none. */
 function tagFilter(query: Query): ((tags: readonly string[]) => boolean) | undefined {
-  // An empty one counts: hardly an instance has such a tag.
+  // An empty tag is not ignored, so it matches almost no instance.
   const wanted = [...new Set(query.all('tag').map(tag => tag.toLowerCase()))]
   if (wanted.length === 0) return undefined
   return tags => {
@@ -24,7 +24,7 @@ function tagFilter(query: Query): ((tags: readonly string[]) => boolean) | undef
   }
 }
 
-/** Instances that `node-meta` and `tag` leave, in order. */
+/** Returns the instances that match `node-meta` and `tag`, in order. */
 export function selectInstances(instances: readonly Instance[], query: Query): readonly Instance[] {
   const byMeta = nodeMetaFilter(query)
   const byTag = tagFilter(query)
@@ -32,7 +32,7 @@ export function selectInstances(instances: readonly Instance[], query: Query): r
   return instances.filter(({ node, service }) => (byMeta?.(node) ?? true) && (byTag?.(service.tags) ?? true))
 }
 
-/** Sorts by `?near=`, the round trip from a node (`_agent`: this one): see {@link nearestFirst}. */
+/** Sorts by round-trip time from the `?near=` node (`_agent` is this one); see {@link nearestFirst}. */
 export function sortNear<Item>(
   items: readonly Item[],
   query: Query,
@@ -41,7 +41,7 @@ export function sortNear<Item>(
 ): readonly Item[] {
   const near = query.first('near')
   if (near === '') return items
-  // The order would tell where a node is that the caller may not know of. Its own agent is no secret.
+  // The order would reveal the position of a node that the caller cannot read. The agent's own node is exempt.
   const from = near === '_agent' ? undefined : catalog.coordinates.get(near)
   if (from !== undefined && !sight.knowsNode(from.node)) return items
   return nearestFirst(
@@ -52,7 +52,6 @@ export function sortNear<Item>(
   )
 }
 
-/** What `?near=` is answered from. */
 export interface NearContext {
   readonly catalog: Pick<CatalogReads, 'coordinates'>
   /** The node that `_agent` stands for. */
@@ -60,13 +59,16 @@ export interface NearContext {
   readonly sight: Pick<Sight, 'knowsNode'>
 }
 
-/** What the order of an answer depends on: the coordinates when it is sorted by nearness. */
+/** Returns the coordinates topic as the order dependency if the query uses `?near=`. */
 export const orderOf = (
   query: Query,
   { coordinates }: Pick<CatalogReads, 'coordinates'>,
 ): { readonly order?: Topic } => (query.first('near') === '' ? {} : { order: coordinates.topics.all() })
 
-/** The text after an endpoint's last slash. @throws MusterError 400 when it is empty. */
+/**
+ * Returns the rest of the path after the endpoint's prefix.
+ * @throws MusterError 400 if it is empty
+ */
 export function required(rest: string, refusal: string): string {
   if (rest === '') throw new MusterError('HTTP_MISSING', refusal, { status: 400 })
   return rest

@@ -1,6 +1,6 @@
 import type { SelectorTree } from '../../filter/index.js'
 
-/* Everything that the JSON shows may be selected, but indexes and service-mesh keys, as in Consul. */
+/* As in Consul, every JSON field can be selected except indexes and service mesh fields. */
 
 const weights = { struct: { Passing: 'number', Warning: 'number' } } as const
 const addresses = { map: { struct: { Address: 'string', Port: 'number' } } } as const
@@ -44,7 +44,7 @@ const nodeService = {
   EnableTagOverride: 'boolean',
 } as const satisfies SelectorTree
 
-/** The shapes that `?filter=` can be written for, by view. */
+/** The fields that `?filter=` can select, by item type. */
 export const selectors = {
   /** `/v1/catalog/nodes` */
   node,

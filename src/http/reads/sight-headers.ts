@@ -3,15 +3,15 @@ import type { Caller, Shows } from '../../common/access.js'
 import { hintHeaders } from '../answer/answer.js'
 import type { HeaderList } from '../header-list.js'
 
-/** The longest answer without any entry: `null`. */
+/** Length of the longest empty response, `null`. */
 const emptyLength = 4
 
-/** Whether an answer holds no entry at all: `[]`, `{}`, `null` or nothing. */
+/** Whether a body has no entries: `[]`, `{}`, `null` or nothing. */
 export const isBare = ({ length }: { readonly length: number }): boolean => length <= emptyLength
 
 /**
- * What a caller is told of what is not shown. Who brought a token hears that entries were left out, as from Consul; who
- * is shown nothing, and could not be whatever there is, hears which rule that takes.
+ * Returns the headers that report ACL filtering. As in Consul, a caller with a token is told if entries were filtered
+ * out. If the result is empty and the caller could not read any entry, a hint names the required rule.
  */
 export const sightHeaders = (
   { leftOut, isEmpty }: { readonly leftOut: boolean; readonly isEmpty: boolean },

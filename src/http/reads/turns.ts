@@ -1,11 +1,11 @@
-/** A piece of work that is done in slices. */
+/** A task that runs in time slices. */
 export interface SlicedWork {
-  /** Works for about `limit` microseconds, and gives how many it were. Whatever it throws ends the work. */
+  /** Runs for about `limit` microseconds and returns the time used. An exception ends the task. */
   advance(limit: number): number
   readonly done: boolean
 }
 
-/** Microseconds of work that are done before everything else has its turn. */
+/** Time budget per event loop turn, in microseconds. */
 const perTurn = 5_000
 
 interface Waiting {
@@ -15,9 +15,8 @@ interface Waiting {
 }
 
 /**
- * Shares the event loop among pieces of work of any length: in each of its turns no more is done than a few
- * milliseconds hold, so that sockets are served in between, and no piece waits for the end of another. Short ones are
- * over at once.
+ * Time-slices tasks of any length. Each event loop turn runs at most a few milliseconds of work, so that sockets are
+ * served in between and no task waits for another to finish. Short tasks complete immediately.
  */
 export class Turns {
   readonly #nextTurn: (run: () => void) => void
@@ -27,12 +26,12 @@ export class Turns {
   #left = perTurn
   #isBooked = false
 
-  /** @param nextTurn runs something once the event loop has served what is ready */
+  /** @param nextTurn schedules a callback after pending I/O */
   constructor(nextTurn: (run: () => void) => void = setImmediate) {
     this.#nextTurn = nextTurn
   }
 
-  /** Resolves when a piece of work is done. Rejects with what it throws. */
+  /** Resolves when the task is done, or rejects with its exception. */
   run(work: SlicedWork): Promise<void> {
     return new Promise((resolve, reject) => {
       this.#fresh.push({ work, resolve, reject })

@@ -1,6 +1,6 @@
 import { MusterError } from '../../common/errors.js'
 
-/** Thrown to end the work on an answer whose client has disconnected. Nothing is sent. */
+/** Error that stops work on a request whose client has disconnected. No response is sent. */
 export const aborted = (how: string): MusterError => new MusterError('HTTP_ABORTED', how, { status: 400 })
 
 /** Whether work was aborted because its client has disconnected. */

@@ -28,7 +28,7 @@ const duration: Reader<Duration> = (value, where) => {
   throw typeof value === 'string' ? invalidDuration(value) : decodeFailed(`${where}: expected a duration, e.g. "1h"`)
 }
 
-/** A moment in ms since 1970. */
+/** Reads a timestamp as epoch milliseconds. */
 const moment: Reader<number> = (value, where) => {
   const read = typeof value === 'string' && /^\d{4}-\d\d-\d\dT/.test(value) ? Date.parse(value) : NaN
   if (!Number.isNaN(read)) return read
@@ -37,7 +37,7 @@ const moment: Reader<number> = (value, where) => {
 
 const link = object({ ID: string, Name: string })
 
-/** What anybody may send back who has read an object: it says nothing. */
+/** Read-only fields, accepted and ignored so that clients can send back an object that they read. */
 const shownOnly = { Hash: anything, Origin: anything, CreateIndex: integer, ModifyIndex: integer }
 
 const grants = {
@@ -84,7 +84,10 @@ const token = object({
   ...shownOnly,
 })
 
-/** The body of a token that is created or changed. @throws MusterError 400 */
+/**
+ * Parses the body of a token create or update.
+ * @throws MusterError 400
+ */
 export function readToken(body: Buffer): TokenRequest {
   const given = decodedAs('Bad request: Token decoding failed: ', () => decodeBody(body, token))
   const { ExpirationTTL: ttl, ExpirationTime: at } = given
@@ -111,7 +114,10 @@ const policy = object({
   ...shownOnly,
 })
 
-/** The body of a policy; `id` '' where it has none. @throws MusterError 400 */
+/**
+ * Parses a policy; `id` is '' if absent.
+ * @throws MusterError 400
+ */
 export function readPolicy(body: Buffer): PolicyData {
   const given = decodedAs('Bad request: Policy decoding failed: ', () => decodeBody(body, policy))
   return {
@@ -125,7 +131,10 @@ export function readPolicy(body: Buffer): PolicyData {
 
 const role = object({ ID: string, Name: string, Description: string, ...grants, ...shownOnly })
 
-/** The body of a role; `id` '' where it has none. @throws MusterError 400 */
+/**
+ * Parses a role; `id` is '' if absent.
+ * @throws MusterError 400
+ */
 export function readRole(body: Buffer): RoleRequest {
   const given = decodedAs('Bad request: Role decoding failed: ', () => decodeBody(body, role))
   return {
@@ -147,7 +156,10 @@ const authMethod = object({
   ...shownOnly,
 })
 
-/** The body of an auth method; `name` '' where it has none. @throws MusterError 400 */
+/**
+ * Parses an auth method; `name` is '' if absent.
+ * @throws MusterError 400
+ */
 export function readAuthMethodBody(body: Buffer): AuthMethodRequest {
   const given = decodedAs('Bad request: AuthMethod decoding failed: ', () => decodeBody(body, authMethod))
   return {
@@ -171,7 +183,10 @@ const bindingRule = object({
   ...shownOnly,
 })
 
-/** The body of a binding rule; `id` '' where it has none. @throws MusterError 400 */
+/**
+ * Parses a binding rule; `id` is '' if absent.
+ * @throws MusterError 400
+ */
 export function readBindingRule(body: Buffer): BindingRuleRequest {
   const given = decodedAs('Bad request: BindingRule decoding failed: ', () => decodeBody(body, bindingRule))
   return {
@@ -184,13 +199,19 @@ export function readBindingRule(body: Buffer): BindingRuleRequest {
   }
 }
 
-/** The description in the body of a token that is cloned. @throws MusterError 400 */
+/**
+ * Parses the description from a token clone request.
+ * @throws MusterError 400
+ */
 export const readCloneDescription = (body: Buffer): string =>
   decodedAs('Bad request: Token decoding failed: ', () => decodeBody(body, token)).Description ?? ''
 
 const login = object({ AuthMethod: string, BearerToken: string, Meta: map(string) })
 
-/** The body of a login. @throws MusterError 400 */
+/**
+ * Parses a login request.
+ * @throws MusterError 400
+ */
 export function readLogin(body: Buffer) {
   const given = decodedAs('Failed to decode request body: ', () => decodeBody(body, login))
   return { method: given.AuthMethod ?? '', bearer: given.BearerToken ?? '', meta: given.Meta ?? {} }
@@ -198,7 +219,10 @@ export function readLogin(body: Buffer) {
 
 const bootstrap = object({ BootstrapSecret: string })
 
-/** The secret that the first token is to have, '' for a random one. The body may be empty. @throws MusterError 400 */
+/**
+ * Parses the secret for the bootstrap token; '' requests a random one. The body may be empty.
+ * @throws MusterError 400
+ */
 export const readBootstrapSecret = (body: Buffer): string =>
   body.length === 0
     ? ''
@@ -213,7 +237,10 @@ const legacyToken = object({
   ModifyIndex: integer,
 })
 
-/** The body of a token of the first ACL system, which may be empty. @throws MusterError 400 */
+/**
+ * Parses a legacy ACL token. The body may be empty.
+ * @throws MusterError 400
+ */
 export function readLegacyToken(body: Buffer) {
   const given = body.length === 0 ? {} : decodeBody(body, legacyToken)
   return { id: given.ID ?? '', name: given.Name ?? '', type: given.Type ?? '', rules: given.Rules ?? '' }
@@ -221,7 +248,10 @@ export function readLegacyToken(body: Buffer) {
 
 const questions = list(object({ Resource: string, Segment: string, Access: string }))
 
-/** Questions of somebody about their own rights. @throws MusterError 400 */
+/**
+ * Parses the permissions that a caller wants checked for its own token.
+ * @throws MusterError 400
+ */
 export const readQuestions = (body: Buffer): readonly WrittenQuestion[] =>
   decodeBody(body, questions).map(({ Resource: resource = '', Segment: segment = '', Access: access = '' }) => ({
     resource,
@@ -231,6 +261,9 @@ export const readQuestions = (body: Buffer): readonly WrittenQuestion[] =>
 
 const templateVariables = object({ Name: string })
 
-/** The name that a policy template is to be shown with, '' for none. @throws MusterError 400 */
+/**
+ * Parses the name with which to preview a templated policy; '' if absent.
+ * @throws MusterError 400
+ */
 export const readTemplateName = (body: Buffer): string =>
   body.length === 0 ? '' : (decodeBody(body, templateVariables).Name ?? '')

@@ -12,7 +12,10 @@ const coordinate = object({ Vec: list(number), Error: number, Adjustment: number
 
 const update = openObject({ Node: string, Segment: string, Coord: coordinate })
 
-/** The body of `PUT /v1/coordinate/update`. @throws MusterError 400 */
+/**
+ * Parses the body of `PUT /v1/coordinate/update`.
+ * @throws MusterError 400
+ */
 export function readCoordinateUpdate(body: Buffer): CoordinateUpdate {
   const { Node: node = '', Segment: segment = '', Coord: given } = decodeBody(body, update)
   if (node === '') throw new MusterError('COORDINATE_INVALID', 'Must provide a node name', { status: 400 })

@@ -5,7 +5,7 @@ import { parseJson, decodeFailed } from './json-body.js'
 /** Reads one value of a request body. `where` is its dotted path, for messages. @throws MusterError 400 */
 export interface Reader<Value> {
   (value: unknown, where: string): Value
-  /** What a null means as the value of a key; without it a null is the same as no such key. */
+  /** The value for an explicit null. If unset, null is treated as a missing key. */
   readonly ofNull?: Value
 }
 
@@ -21,25 +21,22 @@ const nameOf = (value: unknown): string =>
         ? 'an object'
         : `a ${typeof value}`
 
-/** A text. */
 export const string: Reader<string> = (value, where) => {
   if (typeof value !== 'string') throw mismatch(where, 'a string', value)
   return value
 }
 
-/** A whole number. */
+/** Reads a safe integer. */
 export const integer: Reader<number> = (value, where) => {
   if (typeof value !== 'number' || !Number.isSafeInteger(value)) throw mismatch(where, 'a whole number', value)
   return value
 }
 
-/** True or false. */
 export const boolean: Reader<boolean> = (value, where) => {
   if (typeof value !== 'boolean') throw mismatch(where, 'true or false', value)
   return value
 }
 
-/** A list, each element read by `element`. */
 export const list =
   <Value>(element: Reader<Value>): Reader<readonly Value[]> =>
   (value, where) => {
@@ -48,11 +45,11 @@ export const list =
     return value.map((one, i) => element(one, `${where}[${i}]`))
   }
 
-/** A {@link list} whose null is an empty one, for keys that have another meaning when they are left out. */
+/** A {@link list} that reads null as empty, for keys whose absence has a different meaning. */
 export const listOrNull = <Value>(element: Reader<Value>): Reader<readonly Value[]> =>
   Object.assign(list(element), { ofNull: [] })
 
-/** An object with free keys, each value read by `element`. */
+/** An object with arbitrary keys, each value read by `element`. */
 export const map =
   <Value>(element: Reader<Value>): Reader<Readonly<Record<string, Value>>> =>
   (value, where) => {
@@ -60,26 +57,26 @@ export const map =
     return Object.fromEntries(Object.entries(value).map(([key, one]) => [key, element(one, `${where}.${key}`)]))
   }
 
-/** Whatever stands there, for parts that are shown as they came. */
+/** Accepts any value unchanged. */
 export const anything: Reader<unknown> = value => value
 
 type Fields = Readonly<Record<string, Reader<unknown>>>
 
-/** What {@link object} gives for its fields: each may be missing. */
+/** The result of {@link object}, in which every field is optional. */
 export type Decoded<Spec extends Fields> = {
   readonly [Key in keyof Spec]?: Spec[Key] extends Reader<infer Value> ? Value : never
 }
 
 /**
- * An object with known keys, which match in any case, as in Go. A null is the same as a key that is not there; of
- * two spellings of one key the last counts.
+ * An object with known keys, matched case-insensitively as in Go. Null counts as a missing key. If a key appears in two
+ * spellings, the last wins.
  */
 export const object = <Spec extends Fields>(fields: Spec): Reader<Decoded<Spec>> =>
   keyed(fields, (written, known) => {
     throw unknownField(written, known)
   })
 
-/** As {@link object}, but keys that are not known count for nothing. */
+/** Like {@link object}, but ignores unknown keys. */
 export const openObject = <Spec extends Fields>(fields: Spec): Reader<Decoded<Spec>> => keyed(fields, () => undefined)
 
 const keyed = <Spec extends Fields>(
@@ -88,7 +85,7 @@ const keyed = <Spec extends Fields>(
 ): Reader<Decoded<Spec>> => {
   const known = new Map(Object.keys(fields).map(key => [key.toLowerCase(), key]))
   return (value, where) => {
-    // A body of null says nothing, as in Go: clients send it where they have nothing to say.
+    // As in Go, a null body is an empty object; clients send it when they have no fields to set.
     if (value === null && where === '') return {}
     if (!isObject(value)) throw mismatch(where, 'an object', value)
     const decoded: Record<string, unknown> = {}
@@ -103,10 +100,13 @@ const keyed = <Spec extends Fields>(
   }
 }
 
-/** Reads a body of JSON. @throws MusterError 400 `Request decode failed: ...` */
+/**
+ * Decodes a JSON body.
+ * @throws MusterError 400 `Request decode failed: ...`
+ */
 export const decodeBody = <Value>(body: Buffer, reader: Reader<Value>): Value => reader(parseJson(body), '')
 
-/** Characters of a key that are said again where it is refused. */
+/** Maximum length of an unknown key echoed in an error. */
 const maxShown = 1024
 
 function unknownField(written: string, known: readonly string[]): Error {

@@ -4,14 +4,14 @@ import { jsonBody } from '../../common/json/dialects.js'
 import { findJsonFault } from '../../common/json/fault-finder.js'
 import { jsonExcess } from './json-excess.js'
 
-/** A refusal of a request body, worded as Consul's are. `hint` says what would help. */
+/** Error for an invalid request body, in Consul's wording. */
 export const decodeFailed = (detail: string, hint?: string): MusterError => refused(usualWords, detail, hint)
 
-/** The refusal of a text that is no duration, in the words of Go's time. */
+/** Error for an invalid duration, in the wording of Go's time package. */
 export const invalidDuration = (text: string): MusterError =>
   decodeFailed(`time: invalid duration ${JSON.stringify(text)}`)
 
-/** Runs `read`; a refusal of the body begins with `words` instead of those that most endpoints use. */
+/** Runs `read` and replaces the default prefix of its decode errors with `words`. */
 export function decodedAs<Value>(words: string, read: () => Value): Value {
   try {
     return read()
@@ -27,9 +27,9 @@ const refused = (words: string, detail: string, hint: string | undefined): Muste
   new MusterError('HTTP_DECODE', `${words}${detail}`, { status: 400, ...(hint !== undefined && { hint }) })
 
 /**
- * Reads a request's JSON.
- * @throws MusterError 400 with line and column of the first fault, and for one that is nested too deep or holds too
- *   many values.
+ * Parses a JSON request body.
+ * @throws MusterError 400 with the line and column of the first syntax error, or if the body is nested too deeply or
+ * has too many values
  */
 export function parseJson(body: Buffer): unknown {
   const excess = jsonExcess(body)

@@ -1,19 +1,16 @@
-/**
- * Objects and lists within each other: more than any request of the API has, and each costs stack wherever it is walked
- * through.
- */
+/** Maximum nesting: more than any API request needs. Each level costs stack wherever the value is traversed. */
 const maxDepth = 100
 /**
- * Commas: a service with a thousand checks has some ten thousand. What is behind each takes microseconds to read, check
- * and keep.
+ * Maximum commas. A service with 1,000 checks has about 10,000, and each value takes microseconds to parse, validate
+ * and store.
  */
 const maxCommas = 16_384
 
 const [quote, backslash, comma, openList, closeList, openObject, closeObject] = Buffer.from('"\\,[]{}')
 
 /**
- * What a body has too much of to be read in one go, undefined when it has not. It is looked at byte for byte before
- * anything is made of it, in time that is a small part of reading it. Whether it is JSON is not asked.
+ * Returns which complexity limit a body exceeds, or undefined. Scans the raw bytes, which is much cheaper than parsing,
+ * and does not validate the JSON.
  */
 export function jsonExcess(body: Buffer): string | undefined {
   let depth = 0

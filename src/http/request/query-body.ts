@@ -23,7 +23,10 @@ const body = object({
   ModifyIndex: integer,
 })
 
-/** A prepared query from a request's body. `id` is what the body says, '' when nothing. @throws MusterError 400 */
+/**
+ * Parses a prepared query; `id` is '' if absent.
+ * @throws MusterError 400
+ */
 export function readQuery(bytes: Buffer): QueryData {
   const given = decodeBody(bytes, body)
   const { Template: template = {}, Service: service = {}, DNS: dns = {} } = given

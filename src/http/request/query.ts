@@ -1,23 +1,23 @@
 import { MusterError } from '../../common/errors.js'
 import { parseBool } from '../../common/parse-bool.js'
 
-/** The parameters after `?`, decoded. Sequences that are no valid escapes are kept as they stand. */
+/** The decoded query parameters. Invalid escape sequences are left unchanged. */
 export class Query {
-  /** Undefined when there are none, as with most writes: to make this costs more than all questions to it. */
+  /** Undefined for an empty query string, as in most writes, since constructing it costs more than all lookups. */
   readonly #parameters: URLSearchParams | undefined
 
   constructor(search: string) {
-    // URLSearchParams takes a leading `?` away, which here belongs to the name of the first parameter.
+    // URLSearchParams strips a leading `?`, which here is part of the first parameter's name.
     const given = search.startsWith('?') ? `?${search}` : search
     this.#parameters = search === '' ? undefined : new URLSearchParams(given)
   }
 
-  /** Whether the parameter is there at all, with or without a value: `?stale`. */
+  /** Whether the parameter is present, with or without a value, as in `?stale`. */
   has(name: string): boolean {
     return this.#parameters?.has(name) ?? false
   }
 
-  /** The first value, '' when there is none. */
+  /** Returns the first value, or '' if there is none. */
   first(name: string): string {
     return this.#parameters?.get(name) ?? ''
   }
@@ -33,8 +33,8 @@ export class Query {
   }
 
   /**
-   * A switch: absent false, bare true, otherwise a truth value.
-   * @throws MusterError 400 with `refusal` for any other word.
+   * Reads a boolean: false if absent, true if present without a value.
+   * @throws MusterError 400 with the message `refusal` if the value is not a boolean
    */
   flag(name: string, refusal: string): boolean {
     if (!this.has(name)) return false

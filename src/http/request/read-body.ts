@@ -4,8 +4,8 @@ import { MusterError } from '../../common/errors.js'
 import { aborted } from './aborted.js'
 
 /**
- * Reads a request's body, at most `limit` bytes.
- * @throws MusterError 413 HTTP_TOO_LARGE, also at once, and HTTP_ABORTED when the client goes away in the middle.
+ * Reads a request body of at most `limit` bytes.
+ * @throws MusterError 413 HTTP_TOO_LARGE, possibly synchronously; HTTP_ABORTED if the client disconnects
  */
 export function readBody(request: IncomingMessage, limit: number): Promise<Buffer> {
   const announced = announcedBytes(request)
@@ -50,7 +50,7 @@ function gatherBody(request: IncomingMessage, limit: number): Promise<Buffer> {
 }
 
 /**
- * A request's body in pieces, at most `limit` bytes: no piece is read before the one before it has been dealt with.
+ * Streams a request body of at most `limit` bytes, reading each chunk only after the previous one was consumed.
  * @throws MusterError as {@link readBody}
  */
 export async function* readPieces(request: IncomingMessage, limit: number): AsyncGenerator<Buffer> {

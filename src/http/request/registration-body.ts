@@ -17,7 +17,7 @@ import {
 import { decodeFailed, invalidDuration } from './json-body.js'
 import { jsonExcess } from './json-excess.js'
 
-/** A duration as text, or as nanoseconds: Go's clients write both. */
+/** A duration as a string or in nanoseconds; Go clients send both. */
 const duration: Reader<string | number> = (value, where) => {
   if (typeof value === 'string') {
     if (value !== '' && parseDuration(value) === undefined) throw invalidDuration(value)
@@ -42,7 +42,7 @@ const serviceFields = {
   Weights: object({ Passing: integer, Warning: integer }),
   EnableTagOverride: boolean,
   Namespace: string,
-  // Fields of the service mesh have no effect. They are kept so that tools read back what they sent.
+  // Service mesh fields have no effect. They are stored so that tools read back what they sent.
   Proxy: map(anything),
   Connect: map(anything),
   CreateIndex: integer,
@@ -51,7 +51,7 @@ const serviceFields = {
 
 const service = object(serviceFields)
 
-/** A service within a transaction, which clients often send back as they read it. */
+/** A service in a transaction. Includes the extra fields of a read, since clients often send back what they read. */
 export const transactionService = object({ ...serviceFields, Datacenter: string, ContentHash: string })
 
 const readers: Readonly<Record<KeyValue, Reader<unknown>>> = {
@@ -72,7 +72,7 @@ const definition = object({
   DeregisterCriticalServiceAfterDuration: duration,
 })
 
-/** A check of a catalog write. */
+/** A check in a catalog write. */
 export const check = object({
   Node: string,
   CheckID: string,
@@ -119,7 +119,10 @@ const deregistration = object({
   WriteRequest: object({ Token: string }),
 })
 
-/** The body of `PUT /v1/catalog/register`. @throws MusterError 400 */
+/**
+ * Parses the body of `PUT /v1/catalog/register`.
+ * @throws MusterError 400
+ */
 export function readRegistration(body: Buffer): RegisterRequest {
   const given = decodeBody(body, registration)
   const checks = [...(given.Check === undefined ? [] : [given.Check]), ...(given.Checks ?? [])].map(registerCheck)
@@ -135,7 +138,7 @@ export function readRegistration(body: Buffer): RegisterRequest {
   }
 }
 
-/** The datacenter of a registration or deregistration, '' for none. Faults of the body are left to its readers. */
+/** Returns the datacenter in a register or deregister body, or ''. Never throws; the body's parser reports errors. */
 export function namedDatacenter(body: Buffer): string {
   const source = body.toString()
   if (!/"datacenter"/i.test(source) || jsonExcess(body) !== undefined) return ''
@@ -147,7 +150,10 @@ export function namedDatacenter(body: Buffer): string {
   }
 }
 
-/** The body of `PUT /v1/catalog/deregister`. @throws MusterError 400 */
+/**
+ * Parses the body of `PUT /v1/catalog/deregister`.
+ * @throws MusterError 400
+ */
 export function readDeregistration(body: Buffer): {
   readonly node: string
   readonly serviceId: string
@@ -161,7 +167,7 @@ type ServiceBody = typeof service extends Reader<infer Body> ? Body : never
 type CheckBody = typeof check extends Reader<infer Body> ? Body : never
 type AddressBody = Decoded<{ Address: Reader<string>; Port: Reader<number> }>
 
-/** A service's body as the catalog takes it. */
+/** Converts a decoded service to the catalog's form. */
 export function registerService(given: ServiceBody): RegisterService {
   const { Weights: weights, TaggedAddresses: tagged, Proxy: proxy, Connect: connect } = given
   const mesh = { ...(hasContent(proxy) && { proxy }), ...(hasContent(connect) && { connect }) }
@@ -189,10 +195,10 @@ export function registerService(given: ServiceBody): RegisterService {
   }
 }
 
-/** The empty objects that every answer shows say nothing, and clients send them back. */
+/** Ignores the empty objects that every response contains and clients send back. */
 const hasContent = (object: object | undefined): boolean => object !== undefined && Object.keys(object).length > 0
 
-/** A check's body as the catalog takes it. */
+/** Converts a decoded check to the catalog's form. */
 export const registerCheck = (given: CheckBody): RegisterCheck => ({
   node: given.Node ?? '',
   id: given.CheckID ?? '',

@@ -1,18 +1,18 @@
-/** What the path of a request line means before any route is looked up. */
+/** The result of parsing a request target, before routing. */
 export type RequestPath =
   | { readonly kind: 'ok'; readonly raw: string; readonly decoded: string; readonly search: string }
   | { readonly kind: 'moved'; readonly to: string }
   | { readonly kind: 'bad'; readonly reason: string }
 
-// What Go's unicode.IsPrint refuses: controls, formats, unassigned, and every space but the ASCII one.
+// What Go's unicode.IsPrint rejects: control, format and unassigned characters, and all spaces except ASCII space.
 const unprintable = /[\p{C}\p{Zl}\p{Zp}]|(?! )\p{Zs}/u
 const dirty = /\/\/|(?:^|\/)\.{1,2}(?:\/|$)/
-/** A path without any of this is printable ASCII that needs neither decoding nor cleaning, as nearly all are. */
+/** Fast path: a path that does not match is printable ASCII and needs no decoding or cleaning. */
 const unusual = /[^ -$&-~]|\/[/.]/
 
 /**
- * Splits a request target into path and search. A path with empty, `.` or `..` elements moves to its clean form; one
- * that is not UTF-8 after percent-decoding, or holds unprintable characters, is bad.
+ * Splits a request target into path and query string. A path with empty, `.` or `..` segments redirects to its clean
+ * form. A path is bad if it is not UTF-8 after percent-decoding or contains unprintable characters.
  */
 export function readRequestPath(target: string): RequestPath {
   const relative = target.startsWith('/') ? target : withoutAuthority(target)
@@ -28,7 +28,7 @@ export function readRequestPath(target: string): RequestPath {
   return { kind: 'ok', raw, decoded, search }
 }
 
-/** The path and search of `http://host/path`, as a client behind a proxy sends it. */
+/** Returns the path and query string of `http://host/path`, the form that clients send through a proxy. */
 function withoutAuthority(target: string): string | undefined {
   const match = /^https?:\/\/[^/?#]*(.*)$/i.exec(target)
   if (match === null) return undefined

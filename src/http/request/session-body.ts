@@ -6,7 +6,7 @@ import { decodeFailed } from './json-body.js'
 
 const nanoseconds = 1e6
 
-/** Smaller numbers are seconds, as people write them; others nanoseconds, as Go's client sends them. */
+/** Smaller numbers are seconds, as people write them; larger ones are nanoseconds, as the Go client sends them. */
 const leastNanoseconds = 1000
 
 const lockDelay: Reader<Duration> = (value, where) => {
@@ -34,13 +34,16 @@ const creation = openObject({
   LockDelay: lockDelay,
   Behavior: string,
   TTL: string,
-  // Programs write a list without elements as null, and mean no check at all.
+  // Some clients encode an empty list as null, meaning no checks.
   NodeChecks: listOrNull(string),
   ServiceChecks: list(openObject({ ID: string })),
   Checks: listOrNull(string),
 })
 
-/** The body of `PUT /v1/session/create`, which may be empty, for a session of this id. @throws MusterError 400 */
+/**
+ * Parses the optional body of `PUT /v1/session/create` into a session with the given ID.
+ * @throws MusterError 400
+ */
 export function readSessionCreation(body: Buffer, id: string, ownNode: string): SessionRequest {
   const given = body.length === 0 ? {} : decodeBody(body, creation)
   return {
@@ -55,7 +58,7 @@ export function readSessionCreation(body: Buffer, id: string, ownNode: string): 
   }
 }
 
-/** Either of the two forms being empty takes the default out of the other. */
+/** An empty `NodeChecks` or `Checks` also removes the default check from the other. */
 function checksOf(
   nodeChecks: readonly string[],
   checks: readonly string[],

@@ -6,13 +6,13 @@ import { integer, list, map, object, string, type Decoded, type Reader } from '.
 import { decodedAs, decodeFailed } from './json-body.js'
 import { check, registerCheck, registerService, transactionService } from './registration-body.js'
 
-/** Most operations of one transaction. */
+/** Maximum operations per transaction. */
 const maxOps = 64
 
-/** Text that UTF-8 can say: half a surrogate pair becomes U+FFFD, as Go reads it. */
+/** Reads a string as valid UTF-8: a lone surrogate becomes U+FFFD, as in Go. */
 const utf8: Reader<string> = (value, where) => Buffer.from(string(value, where)).toString()
 
-/** Bytes in base64, refused in the words of Go's decoder. */
+/** Reads base64 bytes, with the error message of Go's decoder. */
 const base64: Reader<Buffer> = (value, where) => {
   const text = string(value, where).replace(/[\r\n]/g, '')
   const fault = base64Fault(text)
@@ -55,9 +55,9 @@ type NodeBody = typeof nodeOp extends Reader<infer Body> ? Body : never
 type OperationBody = Decoded<{ KV: typeof kvOp; Node: typeof nodeOp; Service: typeof serviceOp; Check: typeof checkOp }>
 
 /**
- * The body of `PUT /v1/txn`.
- * @param maxValueSize what `limits.kv_max_value_size` says, in bytes
- * @throws MusterError 400 for what cannot be read, 413 for too many operations and too large values
+ * Parses the body of `PUT /v1/txn`.
+ * @param maxValueSize `limits.kv_max_value_size` in bytes
+ * @throws MusterError 400 for a malformed body; 413 for too many operations or an oversized value
  */
 export function readTransaction(body: Buffer, maxValueSize: number): readonly TxnOp[] {
   const given = decodedAs('Failed to parse body: ', () => decodeExactly(body, operations))
@@ -73,7 +73,7 @@ export function readTransaction(body: Buffer, maxValueSize: number): readonly Tx
 function operation(body: OperationBody, place: number): TxnOp {
   const { KV: kv, Node: node, Service: service, Check: given } = body
   const kinds = Object.keys(body)
-  // Refuse items with several operations: to do only one of them and report success would hide the others.
+  // Reject items with several operations: running only one and reporting success would silently drop the others.
   if (kinds.length > 1) throw unreadable(`operation ${place} has both ${kinds[0]} and ${kinds[1]}, one kind is allowed`)
   if (kv !== undefined) return kvOperation(kv)
   if (node !== undefined) return nodeOperation(node)

@@ -4,14 +4,14 @@ import fs from 'node:fs/promises'
 import os from 'node:os'
 import path from 'node:path'
 
-/** How the file of an upload ends: what a killed agent left of such is removed at its next start. */
+/** Suffix of upload files. Any left by a killed agent are removed at its next start. */
 export const uploadSuffix = '.upload.tmp'
 
 /**
- * Keeps what comes in a file while `use` looks at it, so that it is in memory a piece at a time. When `use` throws, no
- * more is read. The file goes with the call, however it ends.
- * @param folder where the file is made, readable for its owner alone; '': the system's folder for such
- * @param use given the pieces, each written before it is given; and what reads the whole file once they have all come
+ * Spools an upload to a temporary file while `use` processes it, so that only one chunk is in memory at a time. Reading
+ * stops if `use` throws. The file is always removed afterward.
+ * @param folder the directory for the file, which only its owner can read; '' for the system temp directory
+ * @param use receives the chunks, each after it was written, and a function that rereads the complete file
  */
 export async function withUpload<Result>(
   folder: string,

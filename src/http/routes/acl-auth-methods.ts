@@ -24,7 +24,7 @@ import { authMethodStubView, authMethodView, bindingRuleView } from '../views/ac
 import { aclEndpoint, type AclCall } from './acl-endpoint.js'
 import { viewList } from '../answer/body-serializer.js'
 
-/** Room for the keys and certificates of an auth method. */
+/** Large enough for an auth method's keys and certificates. */
 const bodyLimit = (): number => 512 * 1024
 
 /** `/v1/acl/auth-methods` and `/v1/acl/auth-method`, `/v1/acl/binding-rules` and `/v1/acl/binding-rule`. */

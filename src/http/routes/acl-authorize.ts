@@ -6,10 +6,12 @@ import { readQuestions } from '../request/acl-bodies.js'
 import type { Route } from '../route.js'
 import { aclEndpoint, type AclCall } from './acl-endpoint.js'
 
-/** Most questions at a time, as in Consul. */
+/** Maximum permission checks per request, as in Consul. */
 const maxQuestions = 64
 
-/** `/v1/internal/acl/authorize`: what a caller may do, for pages that show no buttons which would be refused. */
+/**
+ * `/v1/internal/acl/authorize`: checks the caller's permissions, so that a UI can hide actions that would be denied.
+ */
 export const aclAuthorizeRoutes = (deps: Deps): readonly Route[] => [
   {
     path: '/v1/internal/acl/authorize',

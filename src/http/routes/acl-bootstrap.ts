@@ -11,7 +11,7 @@ import type { Route } from '../route.js'
 import { tokenView } from '../views/acl-views.js'
 import { aclEndpoint, type AclCall } from './acl-endpoint.js'
 
-/** The file in the data directory that allows another first token. */
+/** The file in the data directory that allows bootstrapping again. */
 const resetFileName = 'acl-bootstrap-reset'
 
 /** `/v1/acl/bootstrap`. */
@@ -40,6 +40,6 @@ async function bootstrap({ catalog, clock, settings }: Deps, { request }: AclCal
   return json({ ID: token.secret, ...tokenView(token, catalog, true) })
 }
 
-/** What an operator wrote: a file that holds no number counts as a number that is wrong. */
+/** Parses the reset file. Content that is not a number counts as a wrong index. */
 const resetIndexIn = (written: string | undefined): number | undefined =>
   written === undefined ? undefined : /^\d{1,15}$/.test(written.trim()) ? Number(written) : 0

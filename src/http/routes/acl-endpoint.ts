@@ -7,23 +7,23 @@ import type { RequestNeeds } from '../access/needs.js'
 import type { About, ApiRequest, Operation } from '../route.js'
 import { aclHomes, type AclHomes } from './acl-homes.js'
 
-/** A request about access control, and whose it is. */
+/** A request to an ACL endpoint, with its caller. */
 export interface AclCall extends AclParts {
   readonly request: ApiRequest
   readonly caller: Caller
-  /** What the caller brought, '' for nothing. */
+  /** The caller's token; '' for none. */
   readonly secret: string
 }
 
 /**
- * What a caller needs: a right on access control, a token that there is, or nothing at all: `anybody` is told apart by
- * what they bring, for `nothing` that is not even looked at.
+ * The access requirement of an ACL endpoint: an ACL permission, any valid token, or none. `anybody` still resolves the
+ * caller's token; `nothing` ignores it.
  */
 export type AclNeeds = 'acl:read' | 'acl:write' | 'token' | 'anybody' | 'nothing'
 
 /**
- * An endpoint of access control: it says so where that is off, and answers those who may ask it.
- * @param home the datacenter that it is about; this one unless given
+ * Defines an ACL operation, which fails if ACLs are disabled and otherwise enforces `needs`.
+ * @param home selects the datacenter that handles it; defaults to this one
  */
 export const aclEndpoint = (
   deps: Deps,
@@ -52,6 +52,6 @@ const frameNeeds: Readonly<Record<AclNeeds, RequestNeeds>> = {
   'nothing': 'nothing',
 }
 
-/** Whether the caller may see secrets, and not only that there are some. */
+/** Whether the caller may see token secrets unredacted. */
 export const seesSecrets = ({ caller }: { readonly caller: Pick<Caller, 'authorizer'> }): boolean =>
   caller.authorizer.allows('acl', 'write')

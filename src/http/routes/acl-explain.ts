@@ -5,7 +5,7 @@ import type { Deps } from '../deps.js'
 import type { Route } from '../route.js'
 import { aclEndpoint, type AclCall } from './acl-endpoint.js'
 
-/** `/v1/acl/explain`: whether a token may do something, and which policy says so. */
+/** `/v1/acl/explain`: reports whether a token has a permission, and which policy decides that. */
 export const aclExplainRoutes = (deps: Deps): readonly Route[] => [
   {
     path: '/v1/acl/explain',
@@ -23,7 +23,7 @@ export const aclExplainRoutes = (deps: Deps): readonly Route[] => [
   },
 ]
 
-/** Everybody may ask about themselves; about the holder of another token those who may read access rules. */
+/** Any caller may check its own token; checking another requires acl:read. */
 function explain({ catalog, clock }: Deps, { request, caller, rights, defaultPolicy }: AclCall): Answer {
   const { query } = request
   const accessor = query.first('accessor')

@@ -5,27 +5,26 @@ import { readToken } from '../request/acl-bodies.js'
 import type { Operation } from '../route.js'
 
 /**
- * Which datacenter answers requests about access control. Policies, roles and tokens that are valid everywhere are
- * written in the primary one; auth methods, binding rules and tokens that are valid in one datacenter, there.
+ * Selects the datacenter that handles an ACL request. Policies, roles and global tokens are written in the primary
+ * datacenter; auth methods, binding rules and local tokens in their own.
  */
 export interface AclHomes {
-  /** Of what is the same everywhere. */
+  /** For global objects. */
   readonly primary: Home
-  /** Of a new token. */
+  /** For creating a token. */
   readonly newToken: Home
-  /** Of the token that the path names. */
+  /** For the token named in the path. */
   readonly token: Home
-  /** Of the token that the caller brings, to end it. */
+  /** For logging out the caller's own token. */
   readonly ownToken: Home
-  /** Of tokens that are only read: the primary datacenter where they are not copied to this one. */
+  /** For reading tokens: the primary datacenter, unless tokens are replicated to this one. */
   readonly tokenReads: Home
-  /** Of auth methods and binding rules. */
+  /** For auth methods and binding rules. */
   readonly logins: Home
 }
 
 type Home = NonNullable<Operation['home']>
 
-/** Of what is written in the primary datacenter alone, and answered by any other just as well. */
 export function aclHomes({ settings, catalog }: Pick<Deps, 'settings' | 'catalog'>): AclHomes {
   const primary = (): string => {
     const now = settings()
@@ -50,7 +49,7 @@ export function aclHomes({ settings, catalog }: Pick<Deps, 'settings' | 'catalog
   }
 }
 
-/** Whether a body is that of a token for one datacenter; what is wrong with it is for the handler to say. */
+/** Whether a body describes a local token. An invalid body counts as local, so that the handler reports the error. */
 function isLocal(body: Buffer): boolean {
   try {
     return readToken(body).local

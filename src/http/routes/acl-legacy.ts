@@ -21,8 +21,8 @@ import { aclEndpoint } from './acl-endpoint.js'
 import { viewList } from '../answer/body-serializer.js'
 
 /**
- * Tokens of the first ACL system, `/v1/acl/create` to `/v1/acl/list`, where a token is its secret and has rules of its
- * own; and `/v1/acl/rules/translate`, which writes such rules in the words of today.
+ * The legacy ACL API, `/v1/acl/create` to `/v1/acl/list`, in which a token's ID is its secret and it has its own rules;
+ * and `/v1/acl/rules/translate`, which converts legacy rules to the current syntax.
  */
 export const aclLegacyRoutes = (deps: Deps): readonly Route[] => [...changing(deps), ...showing(deps)]
 
@@ -113,7 +113,7 @@ const showing = (deps: Deps): readonly Route[] => [
 
 const missing = 'Missing ACL'
 
-/** Whether the first ACL system knows a token: not those that were made, or changed, by the one of today. */
+/** Whether a token is visible to the legacy API. Tokens created or updated through the current API are not. */
 const isKnown = ({ catalog, clock }: Deps, token: Token | undefined): token is Token =>
   token !== undefined && token.type !== '' && isLive(catalog, token, clock.now())
 
@@ -142,7 +142,7 @@ async function clone(deps: Deps, { rest }: ApiRequest): Promise<Answer> {
   const { result } = await catalog.execute(
     putLegacyToken({ id: randomUUID(), name, type, rules }, randomUUID(), clock.now()),
   )
-  // Consul reads the token for this, and says so as it does of reads.
+  // Consul reads the token for this, so it sends the headers of a read.
   return json({ ID: result }, 200, [
     'X-Consul-Index',
     String(catalog.tokens.topics.all().index),

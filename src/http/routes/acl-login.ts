@@ -8,7 +8,7 @@ import type { Route } from '../route.js'
 import { tokenView } from '../views/acl-views.js'
 import { aclEndpoint, type AclCall } from './acl-endpoint.js'
 
-/** Room for a bearer token and what is to be said of the login. */
+/** Large enough for a bearer token and the login's metadata. */
 const loginLimit = (): number => 128 * 1024
 
 /** `/v1/acl/login` and `/v1/acl/logout`. */

@@ -4,7 +4,7 @@ import type { Deps } from '../deps.js'
 import type { Route } from '../route.js'
 import { aclEndpoint, type AclCall } from './acl-endpoint.js'
 
-/** `/v1/acl/missing`: what was refused in the last hour, and the rules that would grant it. muster's own. */
+/** `/v1/acl/missing`: lists the denials of the last hour and the rules that would grant them. Not in Consul. */
 export const aclMissingRoutes = (deps: Deps): readonly Route[] => [
   {
     path: '/v1/acl/missing',
@@ -24,7 +24,7 @@ async function missing({ catalog }: Deps, { request, rights, refused: gather }: 
   return json({
     Tokens: [...all].flatMap(([accessor, refused]) => {
       const token = catalog.tokens.get(accessor)
-      // A token that is gone needs no rules any more.
+      // A deleted token needs no rules.
       if (token === undefined) return []
       const { lacked, rules, denied } = rights.missing(
         token,

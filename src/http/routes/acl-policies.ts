@@ -102,7 +102,7 @@ async function remove({ catalog }: Deps, { rest }: ApiRequest): Promise<Answer> 
   return json((await catalog.execute(deletePolicy(id))).result)
 }
 
-/** What was written, with a warning of words in its rules that mean nothing. */
+/** Returns the written policy, with a warning header for unknown keywords in its rules. */
 function shown(catalog: Deps['catalog'], id: string): Answer {
   const policy = catalog.policies.get(id)
   if (policy === undefined) throw new MusterError('ACL_GONE', 'the policy was deleted immediately after it was written')

@@ -16,12 +16,13 @@ import { builtJson } from '../reads/reads.js'
 import type { ApiRequest, Route } from '../route.js'
 import { aclEndpoint } from './acl-endpoint.js'
 
-/** Most objects whose content is asked for at a time. */
+/** Maximum objects fetched in full per request. */
 const maxAsked = 100
 
 /**
- * `/v1/acl/replication`: how the copying from the primary datacenter goes; and `/v1/internal/acl/copies/*`, which other
- * datacenters copy from: a list of all objects of a kind with hashes, or with `?id=` what some of them say.
+ * `/v1/acl/replication`: the status of replication from the primary datacenter. `/v1/internal/acl/copies/*`: the source
+ * that other datacenters replicate from; lists all objects of a kind with hashes, or returns those named by `?id=` in
+ * full.
  */
 export const aclReplicationRoutes = (deps: Deps): readonly Route[] => [
   {
@@ -35,7 +36,7 @@ export const aclReplicationRoutes = (deps: Deps): readonly Route[] => [
   ...copiedKinds.map((kind): Route => ({
     path: `/v1/internal/acl/copies/${kind}`,
     reach: 'handed-on',
-    // Tokens are copied with their secrets, which takes more than to read them.
+    // Tokens are replicated with their secrets, which requires acl:write.
     GET: {
       summary: `Replicate ${kind} to another datacenter`,
       parameters: {
@@ -67,7 +68,7 @@ function copies({ catalog, clock, reads, settings }: Deps, kind: CopiedKind, req
 
 const refused = (message: string): MusterError => new MusterError('ACL_COPY', message, { status: 503 })
 
-/** A time in ms since 1970, 0 for never. */
+/** Formats epoch milliseconds; 0 becomes Go's zero time. */
 const time = (at: number): string => (at === 0 ? '0001-01-01T00:00:00Z' : new Date(at).toISOString())
 
 function replicationView(

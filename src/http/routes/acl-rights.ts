@@ -6,8 +6,8 @@ import type { Route } from '../route.js'
 import { aclEndpoint, type AclCall } from './acl-endpoint.js'
 
 /**
- * `/v1/internal/acl/rights`: what makes up the rights of the caller in another datacenter, `?for=` which, where this
- * one's tokens are not copied to.
+ * `/v1/internal/acl/rights`: returns the data that defines the caller's permissions in the `?for=` datacenter, for
+ * datacenters that do not replicate tokens.
  */
 export const aclRightsRoutes = (deps: Deps): readonly Route[] => [
   {

@@ -94,7 +94,7 @@ function list({ catalog, clock, reads }: Deps, call: AclCall): Promise<Answer> {
   })
 }
 
-/** Which tokens of a list are asked for: those of a policy, of a role, or of an auth method. */
+/** Returns the predicate for a token list's `policy`, `role` or `authmethod` filter. */
 function wantedTokens({ query }: AclCall['request']): (token: Token) => boolean {
   const [policy, role, method] = [query.first('policy'), query.first('role'), query.first('authmethod')]
   if ([policy, role, method].filter(given => given !== '').length > 1)
@@ -130,7 +130,7 @@ async function remove({ catalog }: Deps, { request, secret }: AclCall): Promise<
   return json((await catalog.execute(deleteToken(accessor, secret))).result)
 }
 
-/** A token that was just written, as whoever may write it sees it. */
+/** Returns a token that was just written, including its secret. */
 function shown(catalog: Deps['catalog'], accessor: string): Answer {
   const token = catalog.tokens.get(accessor)
   if (token === undefined) throw new MusterError('ACL_GONE', 'the token was deleted immediately after it was written')
@@ -154,7 +154,7 @@ function self(deps: Deps, call: AclCall): Promise<Answer> {
   )
 }
 
-/** A token, with `?expanded` also what its policies and roles say, and by what is decided where they say nothing. */
+/** Returns a token's JSON. `?expanded` adds its policies and roles, and the default and down policies. */
 function view({ catalog, settings }: Deps, call: AclCall, token: Token, showsSecret: boolean): object {
   const plain = tokenView(token, catalog, showsSecret)
   if (!call.request.query.has('expanded')) return plain

@@ -14,7 +14,7 @@ import { aclRoleRoutes } from './acl-roles.js'
 import { aclTemplateRoutes } from './acl-templates.js'
 import { aclTokenRoutes } from './acl-tokens.js'
 
-/** `/v1/acl/*`: access control itself. Where it is off each endpoint is there all the same, and says so. */
+/** `/v1/acl/*`. The endpoints exist even if ACLs are disabled, and then report that. */
 export const aclRoutes = (deps: Deps): readonly Route[] =>
   [
     aclBootstrapRoutes,

@@ -7,7 +7,7 @@ import type { ApiRequest, Route } from '../route.js'
 
 const ofCheck: RequestNeeds = { decidedInside: '`service:read` on the service of the check, or `node:read`' }
 
-/** `/v1/agent/check/history/:id`: the last changes of a check's status, the newest first. */
+/** `/v1/agent/check/history/:id`: a check's recent status changes, newest first. */
 export const agentCheckHistoryRoutes = (deps: Deps): readonly Route[] => [
   {
     path: '/v1/agent/check/history/*',

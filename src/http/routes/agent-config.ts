@@ -9,7 +9,7 @@ import type { Deps } from '../deps.js'
 import type { ApiRequest, Route } from '../route.js'
 import { fileView, originPlace, reloadSummaryView, reloadView } from '../views/reload-views.js'
 
-/** What the agent runs on: `/v1/agent/config`, its files as they are, and its settings one by one. */
+/** `/v1/agent/config`: the agent's configuration, the content of its files, and its individual settings. */
 export const agentConfigRoutes = (deps: Deps): readonly Route[] => [
   {
     path: '/v1/agent/config',
@@ -62,14 +62,14 @@ function configuration({ agent, settings }: Deps, filter: ConfigFilter) {
   return withLegacyFields(report, { settings: nestedSettings(shown) })
 }
 
-/** Every setting by its key in files, with its value and the place that sets it; '' for defaults and flags. */
+/** Returns each setting's config key, value and file position. The position is '' for defaults and flags. */
 const settingsInEffect = ({ agent, settings }: Deps) =>
   settingParts(withoutSecrets(settings())).map(({ key, value }) => {
     const at = agent.settingOrigin(key)
     return { Key: key, Value: value ?? null, Origin: at === undefined ? '' : originPlace(at) }
   })
 
-/** Only files that the agent reads as configuration: whoever may look at it may not read the disk. */
+/** Serves only the agent's config files: agent:read must not grant access to the rest of the disk. */
 async function file({ agent }: Deps, { query, caller }: ApiRequest): Promise<Answer> {
   const path = query.first('path')
   const filter = new ConfigFilter(caller, agent)

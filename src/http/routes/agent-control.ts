@@ -11,7 +11,7 @@ import { agentRead, agentWrite } from '../access/agent-needs.js'
 import { ConfigFilter } from '../access/config-filter.js'
 import { required } from '../reads/selection.js'
 
-/** Names of the agent's tokens, those of older versions of Consul too. */
+/** Agent token names, including those of older Consul versions. */
 const agentTokens: Readonly<Record<string, AgentToken>> = {
   default: 'default',
   acl_token: 'default',
@@ -122,8 +122,8 @@ async function forceLeave({ membership }: Deps, { rest, query, caller }: ApiRequ
 }
 
 /**
- * Everything was taken: 200. Anything was refused: 500 and the findings, one a line, though the rest may have been
- * applied.
+ * Responds with 200 if everything was applied. Otherwise responds with 500 and one diagnostic per line; the rest may
+ * still have been applied.
  */
 async function reload({ agent }: Deps, { query, caller }: ApiRequest): Promise<Answer> {
   const report = new ConfigFilter(caller, agent).reload(await agent.reload('api'))
@@ -132,7 +132,7 @@ async function reload({ agent }: Deps, { query, caller }: ApiRequest): Promise<A
   return status === 200 ? empty() : text(report.diagnostics.map(one => `${diagnosticText(one)}\n`).join(''), 500)
 }
 
-/** With `?keep`, muster's own, the agent has it after a restart too, unless its settings forbid that. */
+/** `?keep`, a muster extension, persists the token unless the settings forbid it. */
 async function token({ callers }: Deps, { rest: which, query, body }: ApiRequest): Promise<Answer> {
   const kind = Object.hasOwn(agentTokens, which) ? agentTokens[which] : undefined
   if (kind === undefined) return text(`Token "${which}" is unknown`, 404)

@@ -6,7 +6,7 @@ import type { Deps } from '../deps.js'
 import type { ApiRequest, Route } from '../route.js'
 import { agentCheckView, agentServiceView } from '../views/agent-views.js'
 
-/** `/v1/agent/health/service/*`: health of this agent's services as a status code, for load balancers. */
+/** `/v1/agent/health/service/*`: the health of this agent's services as an HTTP status code, for load balancers. */
 export const agentHealthRoutes = (deps: Deps): readonly Route[] => [
   {
     path: '/v1/agent/health/service/id/*',
@@ -43,7 +43,7 @@ const worst = (statuses: readonly Aggregated[]): Aggregated =>
 const statusOf = (checks: readonly LocalCheck[]): Aggregated =>
   worst(checks.map(({ type, status }) => (type === 'maintenance' ? 'maintenance' : status)))
 
-/** Why the answer has the status that it has. */
+/** Returns the header that explains the response status. */
 const reason = (why: string): readonly string[] => ['X-Consul-Reason', headerText(why)]
 
 function byId(deps: Deps, request: ApiRequest): Answer {
@@ -82,7 +82,7 @@ function byName(deps: Deps, request: ApiRequest): Answer {
       )
 }
 
-/** A service with its own checks and those of the node, which count for every service on it. */
+/** Returns a service's aggregated health, from its own checks and the node checks, which apply to every service. */
 function health({ agent, settings }: Deps, service: LocalService) {
   const { datacenter, nodeName } = settings()
   const checks = [...agent.checksOfService(service.definition.id), ...agent.checksOfService('')]

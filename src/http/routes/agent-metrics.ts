@@ -6,8 +6,8 @@ import type { Deps } from '../deps.js'
 import type { ApiRequest, Route } from '../route.js'
 
 /**
- * `/metrics`, where scrapers look unless told otherwise, in Prometheus' text format; and `/v1/agent/metrics`, as JSON
- * or, with `?format=prometheus` or an Accept header of a scraper, in Prometheus' text format.
+ * `/metrics`, the default scrape path, serves the Prometheus text format. `/v1/agent/metrics` serves JSON, or the
+ * Prometheus format for `?format=prometheus` or a scraper's Accept header.
  */
 export const agentMetricsRoutes = (deps: Deps): readonly Route[] => [
   {

@@ -17,16 +17,13 @@ const levels: Readonly<Record<string, LogLevel>> = {
   error: 'error',
 }
 
-// The interval of Consul: lines of one burst are sent together.
+// Flush interval in ms, as in Consul, so that a burst of lines is sent together.
 const flushEvery = 200
 
-/**
- * Lines, and characters of them, that may wait for a slow reader; what comes on top is counted and left out. As many
- * lines as with Consul.
- */
+/** Buffer limits for a slow reader; further lines are counted and dropped. The line limit matches Consul's. */
 const monitorBacklog = { lines: 512, characters: 256 * 1024 } as const
 
-/** `/v1/agent/monitor`: the log as it is written, until the client disconnects or loses its permission. */
+/** `/v1/agent/monitor`: streams the log until the client disconnects or loses its permission. */
 export const agentMonitorRoutes = (deps: Deps): readonly Route[] => [
   {
     path: '/v1/agent/monitor',

@@ -17,7 +17,7 @@ import { coordinateView } from '../views/coordinate-views.js'
 import { debugConfigView } from '../views/debug-config-view.js'
 import { restartsView } from '../views/reload-views.js'
 
-/** What the agent is: `/v1/agent/self`, `members`, `host`, `ready`. */
+/** `/v1/agent/self`, `members`, `host` and `ready`. */
 export const agentSelfRoutes = (deps: Deps): readonly Route[] => [
   {
     path: '/v1/agent/self',
@@ -74,15 +74,15 @@ export const agentSelfRoutes = (deps: Deps): readonly Route[] => [
   },
 ]
 
-/** Of a millisecond. */
+/** Nanoseconds per millisecond. */
 const nanoseconds = 1e6
 
-/** Milliseconds that those parts of `/v1/agent/self` may be old which move all the time. */
+/** Maximum age in milliseconds of the constantly changing parts of `/v1/agent/self`. */
 const maxAge = 1000
 
 /**
- * Programs ask for this again and again, so it is kept. What was told to the agent and who its members are is of the
- * moment; figures that move by themselves (uptime, memory, revisions, the coordinate) are at most a second old.
+ * Caches the response, since clients poll it. Settings, registrations and members are always current; volatile values
+ * (uptime, memory, revisions, the coordinate) are at most a second old.
  */
 function keptSelf(deps: Deps): Handler {
   const { settings, agent, membership, clock, reads } = deps
@@ -98,7 +98,7 @@ function keptSelf(deps: Deps): Handler {
   return request => reads.own(request, changes, [], async () => builtJson(JSON.stringify(await self(deps))))
 }
 
-/** Consul's own client and Prometheus read this as objects by section: nothing else may stand at the top. */
+/** Consul's client and Prometheus decode this as a map of objects, so every top-level value must be an object. */
 async function self({ settings, agent, membership, places, clock }: Deps) {
   const now = settings()
   const member = membership.members().find(({ name }) => name === now.nodeName)
@@ -112,7 +112,7 @@ async function self({ settings, agent, membership, places, clock }: Deps) {
       Server: now.server,
       Version: apiVersion,
       MusterVersion: version,
-      // In nanoseconds: Patroni looks here for the shortest TTL that it may ask for.
+      // In nanoseconds. Patroni reads this for the shortest TTL that it may request.
       SessionTTLMin: Math.round(now.sessionTtlMin * nanoseconds),
       NeedsRestart: restartsView(agent.lastReload.needsRestart),
     },
@@ -121,7 +121,7 @@ async function self({ settings, agent, membership, places, clock }: Deps) {
     Member: member === undefined ? null : memberView(member),
     Stats: await agentStats({ settings: now, agent, membership, uptime: clock.monotonic() }),
     Meta: now.nodeMeta,
-    // Tools of the service mesh look here for the proxies that the agent can configure: none.
+    // Service mesh tools read this for the supported proxies, of which there are none.
     xDS: { SupportedProxies: {} },
   }
 }
@@ -145,7 +145,7 @@ function members({ membership, standing }: Deps, { query, caller, shows }: ApiRe
   return json(shown, 200, sightHeaders({ leftOut: sight.leftOut, isEmpty: shown.length === 0 }, caller, shows))
 }
 
-/** Servers are called `node.datacenter` there. */
+/** WAN members are named `node.datacenter`. */
 const nodeOfWanMember = (name: string): string => name.slice(0, name.lastIndexOf('.'))
 
 async function ready({ agent, catalog, settings, standing }: Deps, { query }: ApiRequest): Promise<Answer> {
@@ -158,7 +158,7 @@ async function ready({ agent, catalog, settings, standing }: Deps, { query }: Ap
     })
   }
   const facts = { agent: agent.readiness(), alone: isAlone(settings()), loaded: catalog.loaded }
-  // Level "started" needs no leader, so skip this check: on a client agent it calls a server.
+  // Level "started" needs no leader, so skip the status check, which is an RPC on a client agent.
   const answer = readyAt(level, {
     ...facts,
     standing: level === 'started' ? { writable: true } : await standing.standing(),

@@ -182,7 +182,7 @@ function checks({ agent, reads, settings, filterWork }: Deps, request: ApiReques
   })
 }
 
-/** Entries by id. */
+/** Responds with the visible entries as an object keyed by ID. */
 function listed<Entry>(
   reads: Reads,
   request: ApiRequest,
@@ -246,7 +246,7 @@ async function service({ agent, settings, callers, revocations }: Deps, request:
   return json(shown, 200, ['X-Consul-Contenthash', headerText(found.contentHash)])
 }
 
-/** The accessor of the token that a service was registered with; nothing without one, and where it is gone. */
+/** Returns the accessor of the token that registered a service; empty if there was none or it was deleted. */
 async function registrant(
   callers: Deps['callers'],
   { definition: { token: secret } }: LocalService,
@@ -267,7 +267,7 @@ async function register({ agent, catalog, settings }: Deps, request: ApiRequest)
   checkWritesService(caller, definition.name)
   const standing = agent.services().get(definition.id)
   if (standing !== undefined) checkWritesServiceOf(caller, agent, definition.id)
-  // A check that the service brings takes the place of one with its id, which may belong to another.
+  // Each of the service's checks replaces any check with the same ID, which may belong to another service.
   const { nodeName } = settings()
   for (const check of definition.checks) {
     if (agent.checks().has(check.id)) checkWritesCheck(caller, agent, nodeName, check.id)

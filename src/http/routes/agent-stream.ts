@@ -16,30 +16,28 @@ import { PollPacer } from '../../common/poll-pacer.js'
 import type { Caller } from '../../common/access.js'
 import { StreamMemory, type StreamShare } from '../answer/stream-memory.js'
 
-/** Requests that one stream may follow: a page shows few lists at a time, and each costs the agent an open query. */
+/** Maximum watches per stream. The web UI shows few lists at a time, and each costs the agent a blocking query. */
 const maxWatches = 24
 
-/** Milliseconds within which the other side hears that the stream lives, though nothing changes. */
+/** Keep-alive interval in milliseconds. */
 const beat = 5000
 
-/** Milliseconds between two looks at whether something of this agent has changed. */
+/** Poll interval in milliseconds for changes to this agent's local state. */
 const lookEvery = 100
 
-/**
- * Milliseconds after which an answer is asked for anew that does not tell when it changes, and one that was refused.
- */
+/** Milliseconds after which a request is repeated if its response has no index or it was rejected. */
 const refresh = 5000
 
-/** After an event its request rests for a moment, longer after a large one: what changes on and on is sent in steps. */
+/** Returns the delay in ms after an event, longer after a large one, which rate-limits data that changes constantly. */
 const restAfter = (characters: number): number => 50 + Math.min(characters / 10_000, 1000)
 
-/** `/v1/agent/stream`: the answers to several GET requests, each sent again when it has changed. */
+/** `/v1/agent/stream`: streams the responses to several GET requests, resending each when it changes. */
 export const agentStreamRoutes = (deps: Deps, memory = new StreamMemory()): readonly Route[] => [
   {
     path: '/v1/agent/stream',
     reach: 'local',
     whileNotReady: true,
-    // Each request that is followed is judged by itself, with the token that came with this one.
+    // Each watched request is authorized separately, with this request's token.
     GET: {
       summary: 'Watch several requests over one connection',
       details: 'Sends each response as a server-sent event, and again whenever it changes. See `docs/web-page.md` for the format.',
@@ -67,7 +65,7 @@ function stream(deps: Deps, memory: StreamMemory, { query, header }: ApiRequest)
   return {
     kind: 'stream',
     type: 'text/event-stream; charset=utf-8',
-    // Proxies that gather what they pass on would hold changes back.
+    // Buffering proxies would delay the events.
     headers: ['Cache-Control', 'no-cache, no-transform', 'X-Accel-Buffering', 'no'],
     start: (sink, gone) => {
       const events = new Events(sink, gone)
@@ -96,15 +94,15 @@ function faultOf(targets: readonly string[]): string | undefined {
   return foreign === undefined ? undefined : `"${foreign}" cannot be watched`
 }
 
-/** One of the requests that a stream follows. */
+/** One request that a stream watches. */
 interface Watched {
   readonly target: string
-  /** Its place among them, by which events name it. */
+  /** Its index among the stream's watches, which identifies it in events. */
   readonly watch: number
   /** The client's token, '' for none. */
   readonly secret: string
   readonly share: StreamShare
-  /** The client puts together what it has and what changed. */
+  /** Whether to send diffs, which the client applies to the previous body. */
   readonly patches: boolean
 }
 
@@ -151,7 +149,7 @@ async function follow(deps: Deps, events: Events, { target, watch, secret, share
       sent = answer
       await pause(clock, restAfter(part?.text.length ?? answer.body.length), gone)
     }
-    // What is not there has an index, too, and is told as soon as it is.
+    // A not-found response has an index too, so creation is reported immediately.
     index = answer.index
     if (index === '') await untilStale(deps, () => own.index !== seen, caller, gone)
   }
@@ -166,7 +164,10 @@ async function callerOf({ callers }: Deps, secret: string): Promise<Caller | und
   }
 }
 
-/** Waits until a response without an index is due again: the agent or the permissions changed, or time has passed. */
+/**
+ * Waits until a response without an index must be refreshed: the agent's state or the permissions changed, or the
+ * interval passed.
+ */
 async function untilStale(
   { clock, permissions }: Deps,
   hasChanged: () => boolean,
@@ -182,7 +183,7 @@ async function untilStale(
   cancel?.()
 }
 
-/** What answers about this agent are made of: they have no index to wait with. */
+/** Tracks changes to the agent's local state, whose responses have no index to block on. */
 const ownFacts = ({ agent, membership, settings }: Deps): ChangeCount =>
   new ChangeCount(() => [
     settings(),
@@ -193,7 +194,10 @@ const ownFacts = ({ agent, membership, settings }: Deps): ChangeCount =>
     membership.leader(),
   ])
 
-/** The target with this `index`, '' for none. The client's own `index` and `wait` apply to the first request only. */
+/**
+ * Returns the target with this `index`, or without one if it is ''. The client's own `index` and `wait` apply only to
+ * the first request.
+ */
 function withIndex(target: string, index: string): string {
   const [path = '', ...search] = target.split('?')
   const parameters = new URLSearchParams(`?${search.join('?')}`)
@@ -205,7 +209,7 @@ function withIndex(target: string, index: string): string {
   return parameters.size === 0 ? path : `${path}?${parameters.toString()}`
 }
 
-/** Server-sent events on their way to one client, at the pace at which it takes them. */
+/** Writes server-sent events to one client, respecting backpressure. */
 class Events {
   readonly #sink: Writable
   readonly #end = closingController()
@@ -230,7 +234,7 @@ class Events {
     this.#sink.end()
   }
 
-  /** The answer to a request of the same client; undefined once that has gone. */
+  /** Runs a request on the client's behalf; undefined if the stream has ended. */
   async ask({ ask }: Deps, request: OwnRequest): Promise<ApiAnswer | undefined> {
     try {
       return await ask(request, this.#end.signal)
@@ -240,13 +244,13 @@ class Events {
     }
   }
 
-  /** One event. Its data are a line of JSON, and the body on those after it. */
+  /** Sends one event. Its data is a line of JSON followed by the body. */
   send(about: object, body: string): Promise<unknown> {
     const lines = body === '' ? '' : `\ndata: ${body.replace(/\r\n|[\r\n]/g, '\ndata: ')}`
     return this.#write(`event: answer\ndata: ${JSON.stringify(about)}${lines}\n\n`)
   }
 
-  /** Lets the client know that this agent lives, and notices where it has gone without a word. */
+  /** Sends keep-alive comments, which also detect a client that disconnected silently. */
   async keepAlive({ clock }: Deps): Promise<void> {
     while (!this.gone.aborted) {
       await pause(clock, beat, this.gone)

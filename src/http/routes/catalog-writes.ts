@@ -103,9 +103,7 @@ function removalWarning(owner: string, serviceId: string, checkId: string, from:
   ])
 }
 
-/**
- * Writes for the node of another living agent are undone by its next sync, since that agent owns the node's entries.
- */
+/** Writes to the node of another live agent are undone by its next sync, since that agent owns the node's entries. */
 const othersWarning = (catalog: Deps['catalog'], node: string): readonly string[] =>
   catalog.members.named(node).some(({ state }) => state === 'alive')
     ? [

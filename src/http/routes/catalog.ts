@@ -30,7 +30,7 @@ export const catalogRoutes = (deps: Deps): readonly Route[] => [
   ...catalogReads(deps),
 ]
 
-/** Those that need nothing but the catalog. */
+/** The routes that need only the catalog. */
 export const catalogReads = (deps: ReadDeps): readonly Route[] => [
   {
     path: '/v1/catalog/nodes',
@@ -147,7 +147,7 @@ function services({ catalog, reads }: ReadDeps, request: ApiRequest): Promise<An
   })
 }
 
-/** Names and tags of the services that run on some nodes. */
+/** Returns the names and tags of the services on the given nodes. */
 function servicesOnNodes(
   catalog: ReadDeps['catalog'],
   chosen: readonly Node[],
@@ -200,8 +200,8 @@ const node = (deps: ReadDeps, request: ApiRequest): Promise<Answer> =>
 
 const nodeServices = (deps: ReadDeps, request: ApiRequest): Promise<Answer> =>
   ofNode(deps, request, '{"Node":null,"Services":null}', (found, services, fragments) => {
-    // A node without services shows null here, though an empty object at catalog/node, and a list without any where
-    // it has some that are not shown.
+    // A node without services has null here (catalog/node has an empty object), and an empty list if all its services
+    // are hidden.
     const shown =
       deps.catalog.services.ofNode(found.node).length === 0
         ? 'null'
@@ -209,7 +209,7 @@ const nodeServices = (deps: ReadDeps, request: ApiRequest): Promise<Answer> =>
     return `{"Node":${fragments.node(found)},"Services":${shown}}`
   })
 
-/** A node with its services, as `show` writes them; `absent` where the node does not exist. */
+/** Responds with a node and its services as formatted by `show`, or with `absent` if the node does not exist. */
 function ofNode(
   deps: ReadDeps,
   request: ApiRequest,

@@ -10,10 +10,10 @@ import type { ApiRequest, Route } from '../route.js'
 import { required } from '../reads/selection.js'
 import { coordinateView, nodeCoordinateView } from '../views/coordinate-views.js'
 
-/** A name and nine numbers. */
+/** The body is a name and a few numbers. */
 const bodyLimit = (): number => 16 * 1024
 
-/** `/v1/coordinate/*`: where nodes and servers are in the space of round trips. */
+/** `/v1/coordinate/*`: the network coordinates of nodes and servers. */
 export const coordinateRoutes = (deps: Deps): readonly Route[] => [
   {
     path: '/v1/coordinate/datacenters',
@@ -83,7 +83,7 @@ function node({ catalog, reads }: Deps, request: ApiRequest): Promise<Answer> {
     shapedBy: ['segment'],
     build: (_isWanted, sight) => {
       const found = catalog.coordinates.get(name)
-      // It may have been asked for in other letter case than that which rules are about.
+      // The request's letter case may differ from the stored name, which the ACL rules apply to.
       if (found !== undefined && !sight.sees('node', found.node)) throw denied(request.caller, 'node', 'read', name)
       const shown = inSegment(found === undefined ? [] : [found], request)
       return shown.length === 0
@@ -93,7 +93,7 @@ function node({ catalog, reads }: Deps, request: ApiRequest): Promise<Answer> {
   })
 }
 
-/** There are no network segments: of any that has a name nothing is known. */
+/** Network segments are not supported, so every named segment is empty. */
 const inSegment = (list: readonly NodeCoordinate[], { query }: ApiRequest): readonly NodeCoordinate[] =>
   query.first('segment') === '' ? list : []
 
@@ -107,10 +107,7 @@ async function update({ catalog }: Deps, { body, caller }: ApiRequest): Promise<
   return empty()
 }
 
-/**
- * Servers by datacenter, the nearest first, with their places as measured between servers; a lone server is where all
- * begin.
- */
+/** Returns the servers' WAN coordinates by datacenter, nearest first. A single server has the initial coordinate. */
 function datacenters({ places, membership }: Deps) {
   const known =
     places?.ofDatacenters()

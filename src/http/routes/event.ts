@@ -7,7 +7,7 @@ import { readExactIndex, readWait } from '../reads/read-options.js'
 import { sightHeaders } from '../reads/sight-headers.js'
 import type { ApiRequest, Route } from '../route.js'
 
-/** An event has 512 bytes at most. */
+/** An event is at most 512 bytes. */
 const bodyLimit = (): number => 16 * 1024
 
 /** `/v1/event/*`: user events, which are sent to many agents at once. */

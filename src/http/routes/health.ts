@@ -10,7 +10,6 @@ import { nodeMetaFilter, orderOf, required, selectInstances, sortNear } from '..
 import { checkView, healthEntryView } from '../views/catalog-views.js'
 import { jsonList } from '../answer/body-serializer.js'
 
-/** `/v1/health/*`. */
 export const healthRoutes = (deps: ReadDeps): readonly Route[] => [
   {
     path: '/v1/health/node/*',
@@ -110,7 +109,7 @@ function ofNode(deps: ReadDeps, request: ApiRequest): Promise<Answer> {
 function ofService(deps: ReadDeps, request: ApiRequest): Promise<Answer> {
   const { catalog } = deps
   const name = required(request.rest, 'Missing service name')
-  // With node metadata in play the nodes matter too, which the topic of the checks alone does not cover.
+  // Filtering by node metadata also depends on the nodes, which the checks topic does not cover.
   const topic: Topic = request.query.has('node-meta')
     ? catalog.health.topics.instances(name)
     : catalog.checks.topics.ofService(name)

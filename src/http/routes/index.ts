@@ -31,7 +31,7 @@ import { snapshotRoutes } from './snapshot.js'
 import { statusRoutes } from './status.js'
 import { txnRoutes } from './txn.js'
 
-/** Every area of the API. A new one is a file here and a line in this list. */
+/** All areas of the API. To add one, create a file in this directory and list it here. */
 const areas: readonly ((deps: Deps) => readonly Route[])[] = [
   agentSelfRoutes,
   agentServicesRoutes,
@@ -65,5 +65,4 @@ const areas: readonly ((deps: Deps) => readonly Route[])[] = [
   rootRoutes,
 ]
 
-/** All endpoints. */
 export const allRoutes = (deps: Deps): readonly Route[] => areas.flatMap(routesOf => routesOf(deps))

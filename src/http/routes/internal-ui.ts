@@ -14,7 +14,7 @@ import { sessionView } from '../views/session-views.js'
 import { checkView, healthEntryView, nodeServiceView } from '../views/catalog-views.js'
 import { jsonList } from '../answer/body-serializer.js'
 
-/** `/v1/internal/ui/*`: whole nodes, and services counted up. */
+/** `/v1/internal/ui/*`: aggregated node, service and session data for the web UI. */
 export const internalUiRoutes = (deps: Deps): readonly Route[] => [
   {
     path: '/v1/internal/ui/nodes',
@@ -64,7 +64,7 @@ export const internalUiRoutes = (deps: Deps): readonly Route[] => [
   {
     path: '/v1/internal/ui/dns',
     reach: 'local',
-    // DNS shows what its own token may see, to everybody who reaches it; the HTTP port may be reached by others.
+    // DNS shows what the DNS token can read to any client, but the HTTP port may be reachable by other clients.
     GET: {
       summary: 'Run a DNS lookup',
       details: 'Returns the current answer of this agent for a name in its own domain.',
@@ -103,7 +103,7 @@ function counts({ catalog, reads }: Deps, request: ApiRequest): Promise<Answer> 
   })
 }
 
-/** Sessions, each with the keys that it holds. */
+/** Lists the sessions, each with the keys that it holds. */
 function sessions({ catalog, reads }: Deps, request: ApiRequest): Promise<Answer> {
   return reads.answer(request, {
     topic: catalog.topics.all(),
@@ -123,7 +123,7 @@ function sessions({ catalog, reads }: Deps, request: ApiRequest): Promise<Answer
   })
 }
 
-/** Record types that the names of services and nodes have. */
+/** Record types that service and node names can have. */
 const recordTypes = ['A', 'AAAA', 'SRV', 'TXT', 'ANY']
 
 async function lookUp({ lookUp: ask, settings }: Deps, { query }: ApiRequest): Promise<Answer> {
@@ -209,7 +209,7 @@ function services(deps: Deps, request: ApiRequest): Promise<Answer> {
   })
 }
 
-/** A service with its instances counted up; a node's check counts once, however many of its instances run there. */
+/** Summarizes a service's instances. A node check counts once, however many instances run on the node. */
 function summary(name: string, instances: readonly Instance[], datacenter: string) {
   const checks = new Map<string, Check>(
     instances.flatMap(one => one.checks.map(check => [`${check.node}\0${check.id}`, check] as const)),
@@ -238,7 +238,7 @@ function summary(name: string, instances: readonly Instance[], datacenter: strin
   }
 }
 
-/** A node and what is on it, as of one moment. */
+/** A snapshot of a node with its services and checks. */
 interface WholeNode {
   readonly node: Node
   readonly services: readonly Service[]
@@ -257,7 +257,7 @@ const nodeInfoView = ({ node, services, checks }: WholeNode) => ({
   Checks: checks.map(checkView),
 })
 
-/** {@link nodeInfoView} as JSON, from the kept parts. */
+/** Serializes {@link nodeInfoJson} from cached fragments. */
 function nodeInfo({ fragments }: Deps, { node, services, checks }: WholeNode): string {
   const [shownServices, shownChecks] = [
     services.map(one => fragments.service(one)),

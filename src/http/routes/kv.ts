@@ -23,7 +23,7 @@ import { foldKeys, kvJson } from '../views/kv-views.js'
 import type { Caller } from '../../common/access.js'
 import { jsonList, viewList } from '../answer/body-serializer.js'
 
-/** `/v1/kv/*`. What follows the slash is the key, or with `recurse` and `keys` the beginning of keys. */
+/** `/v1/kv/*`. The rest of the path is the key, or a prefix with `recurse` and `keys`. */
 export const kvRoutes = (deps: Deps): readonly Route[] => [
   {
     path: '/v1/kv/*',
@@ -67,7 +67,7 @@ export const kvRoutes = (deps: Deps): readonly Route[] => [
 
 const noKey = 'Missing key name'
 
-// A value may be any document: a browser must not render it as a page of this server.
+// A value may be any document, so browsers must not render it as a page from this origin.
 const rawHeaders = ['X-Content-Type-Options', 'nosniff', 'Content-Security-Policy', 'sandbox']
 
 function read(deps: Deps, request: ApiRequest): Promise<Answer> {
@@ -90,7 +90,7 @@ function get({ catalog, reads }: Deps, request: ApiRequest): Promise<Answer> {
     shapedBy: ['raw'],
     build: (_isWanted, sight) => {
       const entry = catalog.kv.get(key)
-      // Who waited for a change may have lost the right to it meanwhile.
+      // A blocking caller may have lost its permission while waiting.
       if (!sight.sees('key', key)) throw denied(request.caller, 'key', 'read', key)
       if (entry === undefined) return absent
       return raw
@@ -125,7 +125,7 @@ function keys({ catalog, reads }: Deps, request: ApiRequest, authorize: (caller:
       const all = catalog.kv.keysBelow(prefix)
       const seen = sight.isWhole ? all : [...all].filter(key => sight.sees('key', key))
       const found = foldKeys(seen, prefix, separator)
-      // Who sees some of the keys at most is told that there is none in the way of an empty list.
+      // If keys were hidden by ACLs, respond with an empty list instead of 404.
       return found.length === 0 && prefix !== '' && !sight.leftOut ? absent : viewList(found, key => key)
     },
   })
@@ -150,7 +150,7 @@ async function remove({ catalog }: Deps, { rest, query, caller }: ApiRequest): P
   refuseConflict(query, ['recurse', 'cas'])
   if (query.has('recurse')) {
     checkWritesTree(caller, rest)
-    // The command deletes the keys that the state shows, so the state must be current.
+    // The command deletes the keys in the local state, so that state must be current.
     await catalog.barrier()
     return json((await catalog.execute(kvDeleteTree(rest))).result)
   }
@@ -164,19 +164,22 @@ async function remove({ catalog }: Deps, { rest, query, caller }: ApiRequest): P
 
 function refuseConflict(query: Query, flags: readonly string[]): void {
   if (flags.filter(flag => query.has(flag)).length < 2) return
-  // The text may end up in a log, so it leaves the token out.
+  // Omit the token, since the message may be logged.
   const given = [...query.entries()].filter(([name]) => name !== 'token')
   const sorted = new URLSearchParams(given.map(([name, value]): [string, string] => [name, value]))
   sorted.sort()
   throw new MusterError('HTTP_PARAMETER', `Conflicting flags: ${sorted.toString()}`, { status: 400 })
 }
 
-/** An unsigned 64-bit number, refused in the words of Go's strconv and with Consul's status. @throws MusterError 500 */
+/**
+ * Parses an unsigned 64-bit integer, with the error messages of Go's strconv and Consul's status.
+ * @throws MusterError 500
+ */
 function parseUint(written: string): bigint {
   const refusal = (reason: string): MusterError =>
     new MusterError('HTTP_PARAMETER', `strconv.ParseUint: parsing ${JSON.stringify(written.slice(0, 64))}: ${reason}`)
   if (!/^\d+$/.test(written)) throw refusal('invalid syntax')
-  // 20 digits already exceed the maximum, so longer texts need no parsing.
+  // More than 20 digits always exceed the maximum, so longer strings need no parsing.
   const value = /^0*\d{1,20}$/.test(written) ? BigInt(written.replace(/^0+(?=\d)/, '')) : maxUint64 + 1n
   if (value > maxUint64) throw refusal('value out of range')
   return value

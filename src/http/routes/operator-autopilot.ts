@@ -22,7 +22,7 @@ const autopilotWrite: RequestNeed = {
   refusal: { message: 'Permission denied: Missing operator:write permissions' },
 }
 
-/** `/v1/operator/autopilot/*`: how servers are looked after, and how they are. */
+/** `/v1/operator/autopilot/*`: autopilot configuration and server health. */
 export const operatorAutopilotRoutes = (deps: Deps): readonly Route[] => [
   {
     path: '/v1/operator/autopilot/configuration',
@@ -112,7 +112,7 @@ async function configure({ membership }: Deps, { body, query }: ApiRequest): Pro
   const operator = operatorOf(membership)
   return json(
     await operator.setAutopilot(
-      // Fields that the body leaves out get their usual values, not their former ones.
+      // Omitted fields are reset to their defaults rather than keeping their previous values.
       {
         cleanupDeadServers: given.CleanupDeadServers ?? usualAutopilot.cleanupDeadServers,
         lastContactThreshold: given.LastContactThreshold ?? usualAutopilot.lastContactThreshold,
@@ -144,11 +144,11 @@ function casOf(query: Query): number | undefined {
   return Number(text)
 }
 
-/** Never heard of is as long ago as can be: tools compare this with the threshold. */
+/** A server with no contact yet must not show 0, since tools compare this value with the threshold. */
 const lastContact = ({ lastContact: age }: ServerHealth): string =>
   age === undefined ? 'never' : formatDuration(milliseconds(age))
 
-/** RFC 3339, as Go's clients read times. */
+/** RFC 3339, which Go clients expect. */
 const time = (at: number): string => new Date(at).toISOString()
 
 async function health({ membership }: Deps): Promise<Answer> {

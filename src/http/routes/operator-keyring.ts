@@ -24,7 +24,7 @@ const relayFactor: Parameters = {
   'relay-factor': 'Accepts 0 to 5 but has no effect, since responses are never relayed.',
 }
 
-/** `/v1/operator/keyring`: the keys that agents prove themselves to each other with, and encrypt by. */
+/** `/v1/operator/keyring`: the keys that agents use to authenticate and encrypt their traffic. */
 export const operatorKeyringRoutes = (deps: Deps): readonly Route[] => {
   const changing = (change: 'install' | 'use' | 'remove', summary: string): Operation => ({
     summary,

@@ -6,7 +6,7 @@ import { freshness } from '../parameters.js'
 import { readOptions } from '../reads/read-options.js'
 import type { ApiRequest, Route } from '../route.js'
 
-/** `/v1/operator/raft/*`: who votes, and changes to that. */
+/** `/v1/operator/raft/*`: reads and changes the Raft configuration. */
 export const operatorRaftRoutes = (deps: Deps): readonly Route[] => [
   {
     path: '/v1/operator/raft/configuration',
@@ -50,9 +50,7 @@ export const operatorRaftRoutes = (deps: Deps): readonly Route[] => [
   },
 ]
 
-/**
- * @throws MusterError 500 on a client agent when the request is for this agent itself and not handed on to a server.
- */
+/** @throws MusterError 500 on a client agent, if the request was not forwarded to a server */
 export function operatorOf({ operator }: Membership): ClusterOperator {
   if (operator === undefined) throw new MusterError('CLUSTER_NO_SERVERS', 'No known Consul servers')
   return operator
@@ -74,7 +72,7 @@ async function configuration({ membership, settings }: Deps, { query, header }: 
   })
 }
 
-/** Of Consul's servers since 1.0; its clients print it. */
+/** The Raft protocol version of Consul servers since 1.0, which Consul clients print. */
 const raftProtocol = '3'
 
 async function removePeer({ membership }: Deps, { query }: ApiRequest): Promise<Answer> {

@@ -4,7 +4,7 @@ import { freshness } from '../parameters.js'
 import { freshRead } from '../reads/fresh-read.js'
 import type { Route } from '../route.js'
 
-/** `/v1/operator/usage`: how much is registered in this datacenter, in the form that Consul has had since 1.14. */
+/** `/v1/operator/usage`: counts of what is registered in this datacenter, in the format of Consul 1.14 and later. */
 export const operatorUsageRoutes = (deps: Deps): readonly Route[] => [
   {
     path: '/v1/operator/usage',
@@ -23,8 +23,7 @@ export const operatorUsageRoutes = (deps: Deps): readonly Route[] => [
 ]
 
 /**
- * Without a service mesh every instance counts as an ordinary service. Those of the servers are not billable, as in
- * Consul.
+ * Without a service mesh, every instance is an ordinary service. As in Consul, the `consul` service is not billable.
  */
 function usage(catalog: CatalogReads) {
   const instances = [...catalog.services.names()].map(({ name }) => ({

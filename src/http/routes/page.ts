@@ -4,7 +4,7 @@ import { empty, type Answer } from '../answer/answer.js'
 import type { Deps } from '../deps.js'
 import type { ApiRequest, Handler, Route } from '../route.js'
 
-/** The web page, where it is on: its files below `ui_config.content_path`. */
+/** Serves the web UI under `ui_config.content_path`, if it is enabled. */
 export function pageRoutes(deps: Deps): readonly Route[] {
   const { page } = deps
   if (page === undefined) return []
@@ -25,15 +25,15 @@ export function pageRoutes(deps: Deps): readonly Route[] {
   ]
 }
 
-/** What anybody may read, with HEAD as well, by which monitors see whether a page is there. */
+/** Returns public GET and HEAD operations. Monitors use HEAD to check that the UI is up. */
 function readable(answer: Handler): Pick<Route, 'GET' | 'HEAD'> {
   const operation = { summary: 'Show the web UI', needs: 'nothing', shows: 'nothing secret', answer } as const
   return { GET: operation, HEAD: operation }
 }
 
 /**
- * What the page may do in a browser: run its own files and talk to its own origin. Nothing comes from elsewhere, and no
- * other page may hold it in a frame.
+ * The Content Security Policy: the UI may load only its own files, connect only to its own origin, and may not be
+ * framed.
  */
 const policy = [
   "default-src 'none'",
@@ -58,7 +58,7 @@ const forever = 'public, max-age=31536000, immutable'
 async function file(page: NonNullable<Deps['page']>, contentPath: string, request: ApiRequest): Promise<Answer> {
   const { rest, header } = request
   const found = await page.file(rest === '' ? 'index.html' : rest)
-  // Links to pages of Consul's, such as /ui/dc1/services/web, lead to the same thing here.
+  // Redirect links to Consul's UI, such as /ui/dc1/services/web, to the equivalent page.
   if (found === undefined)
     return /\.[a-z0-9]+$/i.test(rest) ? empty(404) : empty(302, ['Location', `${contentPath}#/${inPage(rest)}`])
   const packed = found.gzip !== undefined && acceptsGzip(header('accept-encoding'))
@@ -75,7 +75,7 @@ async function file(page: NonNullable<Deps['page']>, contentPath: string, reques
   }
 }
 
-/** `dc1/services/web` is `services/web?dc=dc1`: there the datacenter stands first. */
+/** Converts a Consul UI path, which starts with the datacenter: `dc1/services/web` becomes `services/web?dc=dc1`. */
 function inPage(rest: string): string {
   const [datacenter = '', ...place] = rest.split('/').map(encodeURIComponent)
   return ['services', 'nodes', 'kv', 'intentions', 'acls'].includes(place[0] ?? '')

@@ -7,8 +7,8 @@ import type { ApiRequest, Operation, Route } from '../route.js'
 import { pause } from '../../common/pause.js'
 
 /**
- * Seconds: how long each is taken unless asked otherwise, and at most. Go has the heap at once, and `consul debug`
- * waits for it in each of its rounds before it asks for the rest.
+ * Default and maximum durations in seconds. The heap default is short because Go returns it immediately, and `consul
+ * debug` waits for it in each round before requesting the rest.
  */
 const usually = { cpu: 30, heap: 1, trace: 1 } as const
 const maxSeconds = 300
@@ -18,8 +18,8 @@ const lasting = (kind: keyof typeof usually): Parameters => ({
 })
 
 /**
- * `/debug/pprof/*`: profiles of this process, where `enable_debug` has them. They are V8's, not Go's; `consul debug`
- * puts them in its bundle as they are.
+ * `/debug/pprof/*`: profiles of this process, if `enable_debug` is set. They are in V8's format, not Go's; `consul
+ * debug` bundles them unchanged.
  */
 export const profileRoutes = (deps: Deps): readonly Route[] => [
   route(deps, 'profile', {
@@ -40,7 +40,7 @@ export const profileRoutes = (deps: Deps): readonly Route[] => [
   route(deps, 'goroutine', { summary: 'List the active resources of the process', answer: () => resources(deps) }),
 ]
 
-/** HEAD says whether there are profiles, without taking one. */
+/** HEAD reports whether profiling is enabled without capturing a profile. */
 function route(deps: Deps, name: string, parts: Pick<Operation, 'summary' | 'parameters' | 'answer'>): Route {
   const operation: Operation = { needs: { resource: 'operator', access: 'read' }, shows: 'nothing secret', ...parts }
   const answer = (): Answer => {
@@ -64,7 +64,7 @@ function requireDebug({ settings }: Deps): void {
   })
 }
 
-/** Node has no goroutines; their counterpart is the list of active resources. */
+/** Node.js has no goroutines; the closest equivalent is the list of active resources. */
 function resources(deps: Deps): Promise<Answer> {
   requireDebug(deps)
   return Promise.resolve({

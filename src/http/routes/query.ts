@@ -29,13 +29,10 @@ import type { ApiRequest, Route } from '../route.js'
 import { hiddenToken, QueryNodes, queryView } from '../views/query-views.js'
 import { jsonList, viewList } from '../answer/body-serializer.js'
 
-/** Room for hundreds of tags and datacenters, and little enough to be looked at with each run. */
+/** Large enough for hundreds of tags and datacenters, yet small enough to evaluate on every execution. */
 const bodyLimit = (): number => 64 * 1024
 
-/**
- * `/v1/query`, and below it each query by id, what it gives (`/execute`) and what it comes to (`/explain`) by id or
- * name.
- */
+/** `/v1/query`: prepared queries by ID, with `/execute` and `/explain` by ID or name. */
 export const queryRoutes = (deps: Deps): readonly Route[] => [
   {
     path: '/v1/query',
@@ -84,7 +81,7 @@ export const queryRoutes = (deps: Deps): readonly Route[] => [
   },
 ]
 
-/** What may be done with a query that is named, or whose id is. */
+/** The endpoints that follow a query's name or ID. */
 function endingsOf(deps: Deps): NonNullable<Route['endings']> {
   const nodes = new QueryNodes()
   return {
@@ -138,7 +135,7 @@ function show({ catalog, reads }: Deps, request: ApiRequest): Promise<Answer> {
     build: (_isWanted, sight) => {
       const found = catalog.queries.get(id)
       if (found === undefined) throw notFound()
-      // Who knows the id of a query without a name may see it.
+      // Anyone who knows the ID of an unnamed query may read it.
       if (hasName(found) && !sight.seesSecrets && !sight.sees('query', found.name)) throw deniedQuery(request, found)
       return builtJson(JSON.stringify([queryView(found, sight.seesSecrets)]))
     },
@@ -206,14 +203,14 @@ function execute(deps: Deps, nodes: QueryNodes, request: ApiRequest): Promise<An
     if (outcome === undefined) throw notFound()
     const { query, instances, failovers } = outcome
     const seen = perspectiveOn(request, outcome.datacenter, settings)
-    // Everybody may run every query: those who may not see its service learn nothing of it, its name included.
+    // Anyone may execute any query, but a caller that cannot read its service must not even learn the name.
     const service = sight.sees('service', query.service.service) ? query.service.service : ''
     const members = {
       before: `"Service":${JSON.stringify(service)},"Nodes":`,
       items: jsonList(instances, one => nodes.json(one, outcome.datacenter, seen)).items,
       after: `,"DNS":{"TTL":${JSON.stringify(query.ttl)}},"Datacenter":${JSON.stringify(outcome.datacenter)},"Failovers":${failovers}`,
     }
-    // Whose token a query has is told to nobody who runs it.
+    // Reveal nothing about the query's own token to the caller.
     const shows = token === '' ? request.shows : 'nothing secret'
     return {
       members,
@@ -232,10 +229,13 @@ function explain(deps: Deps, request: ApiRequest): Promise<Answer> {
   })
 }
 
-/** Templates have one even where it is empty; what else has none belongs to a session. */
+/** A template counts as named even if its name is empty. Any other unnamed query belongs to a session. */
 const hasName = (query: QueryData): boolean => query.name !== '' || isTemplate(query)
 
-/** @throws MusterError ACL_DENIED (403); a query without a name needs no right. `id`: it was found by that */
+/**
+ * Requires query:write, except for an unnamed query. `id` is set if the query was looked up by ID.
+ * @throws MusterError ACL_DENIED (403)
+ */
 function checkWrites(caller: Caller, query: QueryData | undefined, id?: string): void {
   if (query === undefined || !hasName(query)) return
   checkMay(caller, 'query', 'write', id === undefined ? query.name : { found: query.name, by: id })
@@ -244,7 +244,7 @@ function checkWrites(caller: Caller, query: QueryData | undefined, id?: string):
 const deniedQuery = ({ caller, rest }: ApiRequest, { name }: QueryData): MusterError =>
   denied(caller, 'query', 'read', { found: name, by: rest })
 
-/** Refuses what was read without its token and is written back. */
+/** Rejects a query that was read with a redacted token and is being written back. */
 function checkToken({ token }: QueryData): void {
   if (token !== hiddenToken) return
   throw new MusterError(
@@ -276,7 +276,7 @@ function readConnect({ query }: ApiRequest): boolean {
 }
 
 /**
- * The client's address for `_ip`: the first one in the headers of proxies, else the peer's. It can be forged, but
+ * Returns the client's address for `_ip`: the first in X-Forwarded-For, otherwise the peer's. It can be forged but
  * affects only the order.
  */
 function clientAddress({ header, client }: ApiRequest): string {

@@ -3,8 +3,8 @@ import type { Deps } from '../deps.js'
 import type { Operation, Route } from '../route.js'
 
 /**
- * `/`: the way to the web page; without one the words by which tools know what answers here. As at Consul it is the one
- * place beside the page where monitors may ask with HEAD.
+ * `/` redirects to the web UI, or without one returns the string by which tools recognize Consul. As in Consul, it also
+ * accepts HEAD, for monitors.
  */
 export function rootRoutes({ page, settings }: Deps): readonly Route[] {
   const operation: Operation = {

@@ -19,10 +19,9 @@ import { readSessionCreation } from '../request/session-body.js'
 import { sessionView } from '../views/session-views.js'
 import { viewList, type Content } from '../answer/body-serializer.js'
 
-/** Names, checks and a few numbers: far more than any session has. */
+/** Far more than any session's names, checks and few numbers need. */
 const creationLimit = 64 * 1024
 
-/** `/v1/session/*`. */
 export const sessionRoutes = (deps: Deps): readonly Route[] => [...changing(deps), ...showing(deps)]
 
 const changing = (deps: Deps): readonly Route[] => [
@@ -158,7 +157,7 @@ const builtSessions = (sessions: readonly Session[], sight: Sight): Content =>
     sessionView,
   )
 
-/** An unknown one passes: what is done with it comes to nothing. */
+/** An unknown session passes, since operations on it have no effect. */
 function checkWritesSession(catalog: Pick<CatalogReads, 'sessions'>, { caller }: ApiRequest, id: string): void {
   const session = catalog.sessions.get(id)
   if (session !== undefined) checkMay(caller, 'session', 'write', { found: session.node, by: id })

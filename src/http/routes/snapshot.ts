@@ -12,14 +12,11 @@ import type { ApiRequest, Route } from '../route.js'
 import { warningHeader } from '../rules/registration-warnings.js'
 import { withUpload } from '../request/upload-file.js'
 
-/**
- * Largest archive taken, in bytes, and what it may become when it is decompressed: far above any catalog that fits into
- * memory.
- */
+/** Maximum archive size in bytes, compressed and decompressed. Both are far above any catalog that fits in memory. */
 const archiveLimit = 1024 * 1024 * 1024
 const stateLimit = 2 * 1024 * 1024 * 1024 - 1
 
-/** `/v1/snapshot`: the catalog as one archive, and back. */
+/** `/v1/snapshot`: saves the catalog to an archive and restores it. */
 export const snapshotRoutes = (deps: Deps): readonly Route[] => [
   {
     path: '/v1/snapshot',
@@ -43,7 +40,7 @@ export const snapshotRoutes = (deps: Deps): readonly Route[] => [
   },
 ]
 
-/** Makes archives one after the other: each is held in memory, and so is what it is made of. */
+/** Creates archives one at a time, since each is held in memory along with its source data. */
 class Saves {
   readonly #deps: Deps
   #last: Promise<unknown> = Promise.resolve()
@@ -96,7 +93,7 @@ async function save({ catalog, membership, settings, clock, lastContact }: Deps,
   return { kind: 'bytes', status: 200, type: 'application/x-gzip', bytes, headers }
 }
 
-/** Whether a restore is running. Only one may run, since two would mix their writes. */
+/** Runs one restore at a time, since two would interleave their writes. */
 class Restores {
   readonly #deps: Deps
   #underWay = false
@@ -119,7 +116,7 @@ class Restores {
     }
   }
 
-  /** Gives what somebody should know who restores it. */
+  /** Returns warnings for the operator. */
   async #restore({ upload, callerNow }: ApiRequest): Promise<readonly string[]> {
     const { agent, catalog, log, settings } = this.#deps
     const saved = await withUpload(settings().dataDir, upload(), async (pieces, file) => {
@@ -133,7 +130,7 @@ class Restores {
     const tokens = [...catalog.tokens.all()]
     const revision = await catalog.restore(entries)
     const lost = tokens.filter(({ secret }) => catalog.tokens.withSecret(secret) === undefined)
-    // Other agents notice it with their next full sync, within about a minute.
+    // Other agents notice the restore on their next full sync, within about a minute.
     agent.serversChanged()
     log.warn('the catalog was restored from a snapshot', {
       snapshot: saved.meta.ID,
@@ -145,7 +142,7 @@ class Restores {
     return lost.length === 0 ? notes : [lostTokensNote(lost), ...notes]
   }
 
-  /** A Consul without access control says nothing of it, so that of this datacenter stays. */
+  /** A snapshot from a Consul without ACLs has no ACL data, so this datacenter's is retained. */
   async #entriesOf(records: readonly ConsulRecord[]) {
     const { catalog, clock, settings } = this.#deps
     const read = await consulEntries(records, { clock, datacenter: settings().datacenter })
@@ -161,10 +158,10 @@ function lostTokensNote(lost: readonly Token[]): string {
   return `${list.all.map(leftOutLine).join('')}. An agent that uses such a token cannot sync or serve DNS until you renew its tokens: run "muster acl agent-tokens -http-addr=ADDRESS:8500" for each agent, with a management token of the snapshot`
 }
 
-/** Most characters of notes in a header: clients refuse headers that are too large. */
+/** Maximum total length of the notes in a header, since clients reject oversized headers. */
 const maxNotes = 6000
 
-/** As many notes as fit into a header. The log has all. */
+/** Returns as many notes as fit in a header. The log has all of them. */
 function fitting(notes: readonly string[]): readonly string[] {
   let left = maxNotes
   const shown = notes.filter(note => (left -= note.length) >= 0)

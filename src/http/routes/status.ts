@@ -2,7 +2,7 @@ import { json } from '../answer/answer.js'
 import type { Deps } from '../deps.js'
 import type { Route } from '../route.js'
 
-/** `/v1/status/*`: who leads, who votes. Answered from membership, so also before the catalog is loaded. */
+/** `/v1/status/*`: the Raft leader and peers. Served from membership, so available before the catalog is loaded. */
 export const statusRoutes = ({ membership }: Deps): readonly Route[] => [
   {
     path: '/v1/status/leader',

@@ -21,10 +21,9 @@ import { resultJson } from '../views/txn-views.js'
 import { jsonList, jsonType, type Content } from '../answer/body-serializer.js'
 import { layoutLength } from '../answer/json-layout.js'
 
-/** Bytes charged for a result that the caller may not see: it costs work, but its size must not show. */
+/** Bytes charged for a result that the caller cannot read: it costs work, but its real size must not leak. */
 const hiddenResultSize = 100
 
-/** `/v1/txn`. */
 export const txnRoutes = (deps: Deps): readonly Route[] => [
   {
     path: '/v1/txn',
@@ -81,7 +80,7 @@ async function transact(deps: Deps, request: ApiRequest): Promise<Answer> {
   ])
 }
 
-/** How a transaction ended. `more`: further members of the object. */
+/** Returns a transaction's response content. `more` holds additional members of the object. */
 function txnContent(outcome: TxnOutcome, datacenter: string, more: object = {}): Content {
   if ('errors' in outcome) {
     const Errors = outcome.errors.map(({ opIndex, what }) => ({ OpIndex: opIndex, What: what }))
@@ -91,7 +90,7 @@ function txnContent(outcome: TxnOutcome, datacenter: string, more: object = {}):
   return { ...jsonList(outcome.results, one => resultJson(one, datacenter)), before: '{"Results":', after }
 }
 
-/** About how many bytes a result adds to the response, without encoding a KV value. */
+/** Estimates the bytes that a result adds to the response, without encoding a KV value. */
 function resultSize(result: TxnResult, datacenter: string, pretty: boolean): number {
   const json = resultJson(result.kind === 'kv' ? { ...result, withValue: false } : result, datacenter)
   const value = result.kind === 'kv' && result.withValue ? (result.entry.value.length * 4) / 3 : 0

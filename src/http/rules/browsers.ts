@@ -4,21 +4,20 @@ import type { Settings } from '../../config/index.js'
 
 type Header = (name: string) => string | undefined
 
-/** Methods that change nothing. */
+/** Safe methods. */
 const reading: ReadonlySet<string> = new Set(['GET', 'HEAD', 'OPTIONS'])
 
-/** What browsers alone say, in lower case. `Sec-Fetch-Mode` is not among it, since `fetch` of Node.js sends it too. */
+/** Headers that only browsers send. Excludes `Sec-Fetch-Mode`, which Node.js `fetch` also sends. */
 const signs = ['origin', 'sec-fetch-site', 'sec-fetch-dest'] as const
 
 /**
- * Keeps web pages from using the browser of somebody who reaches the API: to change something from a page of another
- * origin, and to read or change anything from a page that has given its own name the address of the agent (DNS
- * rebinding). Programs are no browsers, and are let through. Prepared once per change of the settings.
+ * Stops web pages from abusing a browser that can reach the API, through cross-origin writes or through DNS rebinding.
+ * Requests from other clients always pass. Rebuilt whenever the settings change.
  */
 export class BrowserRules {
   readonly #zones: readonly string[]
   readonly #hosts: readonly string[]
-  /** The origin that answers allow by CORS; '' for none, `*` for every one. */
+  /** The origin allowed by CORS; '' for none, `*` for any. */
   readonly #corsOrigin: string
 
   constructor({ domain, altDomain, http: { allowedHosts, responseHeaders } }: Settings) {
@@ -48,7 +47,7 @@ export class BrowserRules {
     }
   }
 
-  /** Whether nobody else can have made a name lead here. */
+  /** Whether a host name is safe from DNS rebinding or explicitly allowed. */
   #mayBeAskedAs(name: string): boolean {
     return (
       isIP(name) !== 0
@@ -61,8 +60,8 @@ export class BrowserRules {
 }
 
 /**
- * Whether a header is one that makes a closer look worthwhile. Asked for each header of each request, so it looks at
- * lengths and first letters before it compares.
+ * Whether a header suggests a browser, so that the full check is needed. Runs for every header of every request, so it
+ * tests the length and first letter first.
  */
 export function hintsAtBrowser(name: string, value: string | undefined): boolean {
   switch (name.length) {
@@ -80,20 +79,20 @@ export function hintsAtBrowser(name: string, value: string | undefined): boolean
 const startsWith = (name: string, letter: string): boolean => (name.charCodeAt(0) | 0x20) === letter.charCodeAt(0)
 
 /**
- * To a name that is asked without TLS browsers say nothing of origins when they only read. There it is the languages of
- * their user that give them away, which a page cannot keep them from sending.
+ * Browsers send no origin headers for reads over plain HTTP. Those are recognized by Accept-Language, which a page
+ * cannot suppress.
  */
 const isBrowser = (header: Header): boolean =>
   signs.some(name => header(name) !== undefined)
   || ((header('accept-language') ?? '*') !== '*' && header('user-agent')?.startsWith('Mozilla/') === true)
 
-/** Whether the page that asks is of another origin: as the browser judges, or by its origin where it does not say. */
+/** Whether the request is cross-origin, according to `Sec-Fetch-Site` or else the `Origin` header. */
 function isForeign(site: string | undefined, origin: string | undefined, host: string): boolean {
   if (site !== undefined) return site !== 'same-origin' && site !== 'none'
   return origin !== undefined && (!URL.canParse(origin) || new URL(origin).host !== host.toLowerCase())
 }
 
-/** The name or address in a Host header, without port, brackets and the dot at its end. */
+/** Returns the name or address in a Host header, without the port, brackets or trailing dot. */
 const nameOf = (host: string): string =>
   host
     .toLowerCase()

@@ -12,14 +12,15 @@ import type { ProxyOptions, RequestRoute, RpcPort } from '../../rpc/index.js'
 import type { Query } from '../request/query.js'
 import type { ApiRequest, Endpoint } from '../route.js'
 
-/** How a request is forwarded, with all options filled in. */
+/** Forwarding options with all defaults applied. */
 export type HandOver = ProxyOptions & Required<Omit<ProxyOptions, 'body'>>
 
-/** Live views of the servers' catalog, on an agent that has none. */
+/** A client agent's live views of the server catalog. */
 export interface LocalViews {
   /**
-   * The view of a kind and name as those with some rights see it. `ready`: there is something to answer from, now or
-   * later; false when it could not be had. `token`: of one of them.
+   * Returns the view for a kind and name, filtered by the permissions fingerprint `rights`. `token` is any token with
+   * those permissions. `ready` is true, or resolves to true, once the view has data, and resolves to false if it could
+   * not be loaded.
    */
   exact(
     kind: ExactKind,
@@ -27,26 +28,25 @@ export interface LocalViews {
     rights: string,
     token: string,
   ): { readonly catalog: ViewedCatalog; readonly ready: true | Promise<boolean> }
-  /** Milliseconds since they were known to be as new as a server's; 0 while they are. */
+  /** Milliseconds since the views were last known to be in sync with a server; 0 while in sync. */
   age(): number
 }
 
-/** Destinations of requests that this agent does not answer itself. Absent ones do not exist. */
+/** Destinations for requests that this agent does not serve itself. */
 export interface Forwarding {
   /**
-   * The servers of this datacenter, for a client agent: everything goes there but what is about the agent itself. Not
-   * given: this is a server.
+   * On a client agent, the servers of this datacenter, which handle all but agent-local requests. Absent on a server.
    */
   readonly servers?: RequestRoute
-  /** What a client agent answers some reads from itself. */
+  /** Lets a client agent serve some reads locally. */
   readonly views?: LocalViews
-  /** The servers of another datacenter; undefined for one that is not known. */
+  /** Returns the servers of another datacenter, or undefined if it is unknown. */
   readonly datacenter?: (name: string) => RequestRoute | undefined
-  /** The agent that a node belongs to; undefined when no living member is called so. */
+  /** Returns the agent that owns a node, or undefined if no live member has that name. */
   readonly owner?: (node: string) => RequestRoute | undefined
 }
 
-/** Tells the second agent which one its client talks to. Taken from other agents only. */
+/** Names the agent that the client is connected to. Accepted only from other agents. */
 export const agentHeader = 'muster-agent'
 
 /**
@@ -56,24 +56,24 @@ export const agentHeader = 'muster-agent'
 export interface Destination {
   readonly upstreams: RequestRoute
   readonly unreachable: () => MusterError
-  /** The datacenter that is to answer in spite of `?dc=`. */
+  /** The datacenter that must handle the request, overriding `?dc=`. */
   readonly home?: string
 }
 
-/** What decides where a request goes. `served`: another agent handed it on to this one. */
+/** Inputs to the forwarding decision. `served` is true if another agent forwarded the request here. */
 export interface Journey {
   readonly endpoint: Endpoint
   readonly query: Query
   readonly served: boolean
-  /** The datacenter that the body names; '' for none. */
+  /** The datacenter named in the body, or ''. */
   readonly bodyDatacenter: string
 }
 
 const noServers = (): MusterError => new MusterError('CLUSTER_NO_SERVERS', 'No known Consul servers', { status: 500 })
 
 /**
- * Where a request has to be handed on to; undefined: it is answered here.
- * @throws MusterError 500 for an unknown datacenter, and on a client agent that was taken for a server
+ * Returns where to forward a request, or undefined to serve it locally.
+ * @throws MusterError 500 for an unknown datacenter, or if a request meant for a server reached a client agent
  */
 export function destination(
   { endpoint, query, served, bodyDatacenter }: Journey,
@@ -83,15 +83,14 @@ export function destination(
   if (endpoint.reach === 'by-owner') return served ? undefined : ownerOf(query.first('node'), forwarding, settings)
   if (endpoint.reach === 'local') return undefined
   if (forwarding.servers !== undefined) {
-    // A client agent has no catalog. It refuses a request that was already forwarded, since forwarding it again could
-    // go in circles.
+    // A client agent has no catalog. Reject an already forwarded request, since forwarding it again could loop.
     if (served) throw noServers()
     return { upstreams: forwarding.servers, unreachable: noServers }
   }
   return inDatacenter(query.first('dc') === '' ? bodyDatacenter : query.first('dc'), forwarding, settings)
 }
 
-/** The servers of the datacenter that a request belongs to, whichever it was asked of; undefined for this one. */
+/** Returns the servers of the request's home datacenter regardless of `?dc=`, or undefined if that is the local one. */
 export function atHome(home: string, forwarding: Forwarding, settings: Settings): Destination | undefined {
   const found = inDatacenter(home, forwarding, settings)
   return found && { ...found, home }
@@ -123,22 +122,19 @@ function ownerOf(node: string, forwarding: Forwarding, settings: Settings): Dest
   }
 }
 
-/** Whether a datacenter is this one; '' is. */
+/** The empty string means the local datacenter. */
 const isHere = (datacenter: string, settings: Settings): boolean =>
   datacenter === '' || sameName(datacenter, settings.datacenter)
 
 const noPath = (): MusterError => new MusterError('HTTP_DATACENTER', 'No path to datacenter', { status: 500 })
 
-/**
- * Names the datacenter that a request comes from, where that prefers the WAN addresses of others
- * (`translate_wan_addrs`). Set by the first agent.
- */
+/** Names the source datacenter when it uses `translate_wan_addrs`. Set by the first agent. */
 export const fromParameter = 'muster-from'
 
 /**
- * The target with which a request goes on, with what the next agent cannot know: whom `near=_agent` means, and, unless
- * it was handed on before, that WAN addresses are preferred.
- * @param home the datacenter that is to answer in spite of `?dc=`
+ * Returns the request target to forward. Adds what the next agent cannot know: the node that `near=_agent` refers to
+ * and, on the first hop, whether WAN addresses are preferred.
+ * @param home the datacenter that must handle the request, overriding `?dc=`
  */
 export function onwardTarget(
   target: string,
@@ -156,21 +152,21 @@ export function onwardTarget(
     : named
 }
 
-/** The refusal of a request that came to a cluster port, where it is not answered. */
+/** The error for a request that is not allowed on the cluster port where it arrived. */
 export const notTakenOn = (port: RpcPort): MusterError =>
   new MusterError('HTTP_NOT_HANDED_ON', 'this request cannot be forwarded between agents', {
     status: 403,
     hint: `the ${port === 'lan' ? 'cluster' : 'WAN'} port only accepts requests forwarded by agents; use the HTTP port`,
   })
 
-/** Paths below which a read takes no more than a look at what a server holds, unless it waits for news. */
+/** Path prefixes whose non-blocking reads are simple lookups on a server. */
 const quickPaths = ['/v1/kv/', '/v1/health/', '/v1/catalog/', '/v1/session/', '/v1/coordinate/']
 
-/** Whether a read may be handed on together with others. */
+/** Whether a read may be forwarded as part of a batch. */
 export const isQuick = ({ path, query }: Pick<ApiRequest, 'path' | 'query'>): boolean =>
   !query.has('index') && quickPaths.some(beginning => path.startsWith(beginning))
 
-/** How a client sees the entries of a datacenter. */
+/** Returns the address translation that applies when this client reads from `datacenter`. */
 export function perspectiveOn(
   { query, header }: Pick<ApiRequest, 'query' | 'header'>,
   datacenter: string,

@@ -4,14 +4,14 @@ import type { Settings } from '../../config/index.js'
 import { BrowserRules } from './browsers.js'
 
 /**
- * Rules of the settings that stand before every endpoint, prepared once per change of the settings. They also apply to
- * forwarded requests, with the address of the forwarding agent, which has already applied its own rules to its client.
- * So a client gains nothing by pretending to be an agent.
+ * Configured checks that run before every endpoint; rebuilt when the settings change. For a forwarded request they use
+ * the address of the forwarding agent, which has already applied its own rules to the client. A client therefore gains
+ * nothing by posing as an agent.
  */
 export class Guards {
   readonly #blocked: readonly string[]
   readonly #writers: Networks | undefined
-  /** What stands before requests of web browsers that come from clients themselves. */
+  /** Checks for browser requests; not applied to forwarded requests. */
   readonly browsers: BrowserRules
 
   constructor(settings: Settings) {
@@ -20,7 +20,7 @@ export class Guards {
     this.#writers = networks(settings.http.allowWriteHttpFrom)
   }
 
-  /** @throws MusterError 403 for a path that `http_config.block_endpoints` holds a prefix of. */
+  /** @throws MusterError 403 if the path starts with a prefix in `http_config.block_endpoints` */
   checkPath(path: string): void {
     if (this.#blocked.some(prefix => path.startsWith(prefix))) {
       throw new MusterError('HTTP_BLOCKED', 'Endpoint is blocked by agent configuration', { status: 403 })
@@ -28,8 +28,8 @@ export class Guards {
   }
 
   /**
-   * Peers on a unix socket have no address: the socket's mode decides about them.
-   * @throws MusterError 403 for a writer outside `allow_write_http_from`.
+   * Unix socket peers have no address; the socket's file mode controls their access.
+   * @throws MusterError 403 for a writer outside `allow_write_http_from`
    */
   checkWriter(address: string | undefined): void {
     if (address !== undefined && this.#writers?.has(address) === false)

@@ -4,7 +4,7 @@ import { isAlone, type Settings } from '../../config/index.js'
 import type { Deps } from '../deps.js'
 import type { Endpoint } from '../route.js'
 
-/** How often it is looked whether the agent has come as far as requests wait for, in milliseconds. */
+/** Readiness poll interval for held requests, in milliseconds. */
 const lookEvery = 25
 
 interface ReadinessDeps {
@@ -13,7 +13,7 @@ interface ReadinessDeps {
   readonly clock: Deps['clock']
 }
 
-/** Whether this agent may answer. What has not been loaded is never answered from. */
+/** Holds or rejects requests until the data that they need is loaded. */
 export class Readiness {
   readonly #deps: ReadinessDeps
 
@@ -21,7 +21,7 @@ export class Readiness {
     this.#deps = deps
   }
 
-  /** Whether every read, of the catalog and of the agent's own entries, may be answered at this moment. */
+  /** Whether both catalog reads and agent-local reads can be served right now. */
   now(settings: Settings): boolean {
     if (!this.#deps.catalog.loaded) return false
     const readiness = this.#deps.agent.readiness()
@@ -29,12 +29,13 @@ export class Readiness {
   }
 
   /**
-   * Passes when an endpoint may answer. An agent on its own answers nothing before its own entries are in the catalog.
-   * One of a cluster answers for itself as soon as it knows what it runs, and for the catalog as soon as that is
-   * loaded, which needs the cluster to have formed. A request that comes earlier waits: a client that reached the port
-   * need not know that the agent began to listen a moment ago. An agent that is ending refuses at once. Undefined: it
-   * may answer now, and nobody has to wait for a promise.
-   * @throws MusterError 503 NOT_READY, and 500 STORE_NO_LEADER when the catalog was not loaded, within the hold time
+   * Waits until the endpoint can be served. Returns undefined instead of a promise if it can be served immediately.
+   *
+   * A single server serves nothing until its own entries are in the catalog. A cluster member serves agent-local
+   * endpoints once its local state is restored, and catalog endpoints once the catalog is loaded, which requires a
+   * formed cluster. Early requests are held so that clients need not handle startup. An agent that is shutting down
+   * rejects them immediately.
+   * @throws MusterError 503 NOT_READY, or 500 STORE_NO_LEADER if the catalog does not load within the hold timeout
    */
   check(endpoint: Endpoint, settings: Settings): Promise<void> | undefined {
     if (endpoint.whileNotReady === true || this.now(settings)) return undefined
@@ -54,7 +55,7 @@ export class Readiness {
     }
   }
 
-  /** Passes when the agent has come so far. */
+  /** Waits up to `ms` for the agent's readiness to satisfy `farEnough`. */
   async #agentIs(farEnough: (readiness: AgentReadiness) => boolean, ms: number): Promise<void> {
     const { agent } = this.#deps
     const isDecided = (readiness: AgentReadiness): boolean =>

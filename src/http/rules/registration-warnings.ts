@@ -6,13 +6,13 @@ import { aliasTarget, circleMessage, type CheckDefinition, type ServiceDefinitio
 import { headerText } from '../answer/answer.js'
 import type { HeaderList } from '../header-list.js'
 
-/** Warnings for API registrations, the same as for files: addresses that DNS cannot use, each once. */
+/** Returns deduplicated warnings about addresses that DNS cannot use, the same ones that config files produce. */
 export function addressWarnings(addresses: readonly string[]): readonly string[] {
   const faults = addresses.map(addressFault).filter(fault => fault !== undefined)
   return faults.length === 0 ? [] : [...new Set(faults.map(({ text, hint }) => `${text}; ${hint}`))]
 }
 
-/** The same for a service, which was registered already: its addresses, and a circle of alias checks that it is in. */
+/** Returns warnings for a registered service: unusable addresses and alias check cycles that include it. */
 export function serviceWarnings(
   { id, address, taggedAddresses, checks: own }: ServiceDefinition,
   checks: Iterable<readonly [string, LocalCheck]>,
@@ -23,7 +23,7 @@ export function serviceWarnings(
   return own.some(check => aliasTarget(check) !== undefined) ? [...warnings, ...circleWarnings(id, checks)] : warnings
 }
 
-/** The same for a check of its own. */
+/** Returns alias cycle warnings for a check registered separately. */
 export const checkWarnings = (
   definition: CheckDefinition,
   checks: Iterable<readonly [string, LocalCheck]>,
@@ -32,12 +32,12 @@ export const checkWarnings = (
     ? circleWarnings(definition.serviceId, checks)
     : []
 
-/** The header that carries warnings; none where there are none. */
+/** Returns the warning header, or an empty list if there are no warnings. */
 export const warningHeader = (warnings: readonly string[]): HeaderList =>
   warnings.length === 0 ? [] : ['X-Muster-Warning', headerText(warnings.join(' | '))]
 
 function circleWarnings(serviceId: string, checks: Iterable<readonly [string, LocalCheck]>): readonly string[] {
-  // Put the service first, so that every circle it belongs to begins with it.
+  // Insert the service first so that every cycle containing it starts with it.
   const targets = new Map<string, string[]>([[serviceId, []]])
   for (const [, { definition }] of checks) {
     const target = definition === undefined ? undefined : aliasTarget(definition)

@@ -1,7 +1,7 @@
 import { MusterError } from '../../common/errors.js'
 import type { Query } from '../request/query.js'
 
-/** What may be kept apart by namespace in a paid edition of Consul. */
+/** Paths that Consul Enterprise scopes by namespace. */
 const apart = /^\/v1\/(?:kv|session|txn|catalog|health|agent\/(?:services?|checks?|health))(?:\/|$)/
 
 const kinds = [
@@ -9,12 +9,12 @@ const kinds = [
   { name: 'Partitions', parameter: 'partition', header: 'x-consul-partition', shown: 'X-Consul-Partition' },
 ] as const
 
-/** The headers that {@link refuseTenancy} looks for, all of one length. */
+/** The headers that {@link rejectTenancy} checks. All have the same length. */
 export const tenancyHeaders: ReadonlySet<string> = new Set(kinds.map(({ header }) => header))
 
 /**
- * Who names a namespace means its keys and services alone. Answering from all there is, or writing there, would be
- * something else than was asked for, so it is refused, as Consul's free edition does.
+ * Rejects requests that name a namespace or partition, as Consul Community Edition does. Ignoring the name would read
+ * or write data outside the requested scope.
  * @throws MusterError 400
  */
 export function refuseTenancy(path: string, query: Query, header: (name: string) => string | undefined): void {

@@ -2,7 +2,7 @@ import type { ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 
-/** How many requests of one connection may be under way or wait: pipelining clients keep to far less. */
+/** Maximum running and queued requests per connection. Pipelining clients use far fewer. */
 const maxInFlight = 64
 
 interface Waiting {
@@ -23,14 +23,14 @@ export function currentResponse(socket: Duplex): ServerResponse | undefined {
 }
 
 /**
- * Takes the requests of a connection one after the other, as HTTP/1.1 answers them anyway (RFC 9112, section 9.3.2):
- * work on the next begins once the answer before it has left for the client. Answers built ahead would pile up in
- * memory for a client that does not read.
+ * Processes the requests of a connection one at a time, since HTTP/1.1 responses are ordered anyway (RFC 9112, section
+ * 9.3.2). The next request starts once the previous response is flushed; otherwise responses would pile up in memory
+ * for a client that does not read.
  */
 export class AnswerOrder {
   /**
-   * Calls `begin` when it is the turn of the request that `response` belongs to; never when the connection ends first,
-   * or holds too many.
+   * Calls `begin` when the request reaches the head of the queue. Never calls it if the connection closes first or has
+   * too many requests in flight.
    */
   take(socket: Socket, response: ServerResponse, begin: () => void): void {
     const line = lines.get(socket)
@@ -52,7 +52,7 @@ export class AnswerOrder {
     line.current.once('close', () => {
       const next = line.waiting.shift()
       if (next === undefined) return
-      // The client reads no further answer after one with "Connection: close".
+      // The client reads no further responses after one with "Connection: close".
       if (socket.destroyed || !socket.writable) {
         line.waiting.length = 0
         return

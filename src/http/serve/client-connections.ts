@@ -2,25 +2,25 @@ import type { Socket } from 'node:net'
 import { isRejected, rejectConnection } from '../../common/reject-connection.js'
 
 /**
- * Counts connections by client address, and refuses those above the limit. Unix sockets have no address and are
- * not counted: their file mode decides which users may connect.
+ * Counts connections by client address and rejects those above the limit. Unix sockets have no address and are not
+ * limited; their file mode controls who may connect.
  */
 export class ClientConnections {
   readonly #limit: () => number
   readonly #counts = new Map<string, number>()
   #open = 0
 
-  /** @param limit the most connections of one address; 0 or less: no limit */
+  /** @param limit maximum connections per address; 0 or less means unlimited */
   constructor(limit: () => number) {
     this.#limit = limit
   }
 
-  /** Connections that are open now, refused ones left out. */
+  /** Number of open connections, excluding rejected ones. */
   get open(): number {
     return this.#open
   }
 
-  /** Takes a new connection in; false where its client has too many. */
+  /** Registers a new connection. Returns false if its client has too many. */
   admit(socket: Socket): boolean {
     const address = socket.remoteAddress ?? ''
     const count = this.#counts.get(address) ?? 0
@@ -38,12 +38,12 @@ export class ClientConnections {
     return true
   }
 
-  /** Tells a connection that was not admitted why, with 429. */
+  /** Responds with 429 to a connection that was not admitted. */
   refuse(socket: Socket): void {
     rejectConnection(socket, refusal)
   }
 
-  /** Whether requests of this connection are to be left unanswered. */
+  /** Whether the connection was rejected, so its requests must be ignored. */
   isRefused(socket: Socket): boolean {
     return isRejected(socket)
   }

@@ -2,8 +2,8 @@ import type { ServerResponse } from 'node:http'
 import { End, type EndSignal } from '../../common/end-signal.js'
 
 /**
- * Signals to running requests that their client has disconnected or the server closes. One listener on the closing
- * signal serves all requests, since an AbortSignal scans all its listeners whenever one is added.
+ * Notifies running requests when their client disconnects or the server closes. All requests share one listener on the
+ * closing signal, because an AbortSignal scans all its listeners whenever one is added.
  */
 export class Departures {
   readonly #closing: AbortSignal
@@ -21,7 +21,7 @@ export class Departures {
     )
   }
 
-  /** The signal of one response, made when it is first asked for. It stays silent once the answer is complete. */
+  /** Returns a lazy getter for the response's signal. The signal never fires once the response is complete. */
   of(response: ServerResponse): () => EndSignal {
     let signal: EndSignal | undefined
     return () => (signal ??= this.#signal(response))

@@ -1,4 +1,4 @@
-/** Aborted with the first of two; `release` ends the listening when the work is done. */
+/** Returns a signal that aborts when either input does. Call `release` afterward to remove the listeners. */
 export function eitherSignal(
   first: AbortSignal,
   second: AbortSignal,

@@ -45,23 +45,22 @@ import type { Router } from './router.js'
 import { complete, flatten, send, type Flat, type SendOptions } from './send.js'
 import { refuseTenancy } from '../rules/tenancy.js'
 
-/** A larger body would not fit into a batch even compressed, so it is not retained for compression. */
+/** A larger body would not fit in a batch even when compressed, so it is not worth compressing. */
 const maxBatchedBytes = 1024 * 1024
 
-/** What requests are run with. */
 export interface EndpointDeps extends Pick<Deps, 'clock' | 'log' | 'closing' | 'forwarding' | 'unread'> {
   readonly agent: Pick<Deps['agent'], 'readiness'>
   readonly catalog: Pick<Deps['catalog'], 'loaded'>
   /**
-   * Given where another process answers all but reads that find something to say: takes a request of which nothing is
-   * written yet.
+   * Set in a process that serves only successful reads. Returns any other request to the main process before a response
+   * is written.
    */
   readonly giveBack?: (request: IncomingMessage) => void
-  /** Told how many seconds answers take, but for those that wait for news. */
+  /** Records response times in seconds, excluding blocking queries and streams. */
   readonly took?: Distribution
 }
 
-/** Runs requests through the common rules, their endpoint, and out again. Never rejects. */
+/** Applies the common rules to a request, runs its endpoint and sends the response. Never rejects. */
 export class Endpoints {
   readonly #deps: EndpointDeps
   readonly #router: Router
@@ -72,7 +71,7 @@ export class Endpoints {
   readonly #callers: Callers
   readonly #local: LocalAnswers | undefined
 
-  /** @param local what an agent without a catalog answers itself */
+  /** @param local serves reads from views on a client agent */
   constructor(
     deps: EndpointDeps,
     router: Router,
@@ -90,7 +89,7 @@ export class Endpoints {
     this.#refusals = new RefusalLog(deps.log, deps.clock)
   }
 
-  /** Answers one request. `served`: the cluster port it came to, from another agent that hands it on. */
+  /** Handles one request. `served` is the cluster port where it arrived, if another agent forwarded it. */
   async run(request: IncomingMessage, response: ServerResponse, served: RpcPort | undefined): Promise<void> {
     const began = this.#deps.clock.monotonic()
     const asked = this.#asked(request.url ?? '/', this.#departures.of(response))
@@ -118,9 +117,9 @@ export class Endpoints {
     }
   }
 
-  /** Answers a read that another agent hands on with others; undefined: it has to come by itself. */
+  /** Handles one read of a forwarded batch. Returns undefined if it must be resent as a separate request. */
   async read(read: GatheredRead, from: GatheredFrom): Promise<WholeAnswer | undefined> {
-    // Requests are logged with the connection that they came over.
+    // Request logging needs the request's own connection.
     if (this.#deps.log.takesDebug) return undefined
     const began = this.#deps.clock.monotonic()
     const asked = this.#asked(read.target, this.#departures.of(from.response))
@@ -142,8 +141,8 @@ export class Endpoints {
   }
 
   /**
-   * The answer to a request from within this process: the same rules and the same endpoints, without a socket.
-   * @throws what aborted `signal`
+   * Handles an in-process request with the same rules and endpoints, without a socket.
+   * @throws the abort reason of `signal`
    */
   async local(own: OwnRequest, signal: AbortSignal): Promise<ApiAnswer> {
     const { gone, release } = eitherSignal(signal, this.#deps.closing)
@@ -169,7 +168,7 @@ export class Endpoints {
     }
   }
 
-  /** What a request line asks for. */
+  /** Parses and routes a request target. */
   #asked(target: string, gone: Asked['gone']): Asked {
     const prepared = this.#prepared()
     const { path, route } = this.#router.locate(target)
@@ -196,7 +195,7 @@ export class Endpoints {
     this.#deps.took?.observe((this.#deps.clock.monotonic() - since) / 1000)
   }
 
-  /** Undefined: another agent has answered, and it is written. @throws also at once */
+  /** Resolves to undefined if another agent's response has already been written. May also throw synchronously. */
   #answer(exchange: Exchange, parts: Asked): Promise<Answer | undefined> | Answer {
     const { path, query, route, prepared } = parts
     const { guards, settings } = prepared
@@ -222,7 +221,7 @@ export class Endpoints {
       : waiting.then(() => this.#answerHere(asked, journey))
   }
 
-  /** The answer of another agent, unless this one has it at hand. */
+  /** Forwards the request unless a local view can serve it. */
   async #answerElsewhere(asked: RequestParts, elsewhere: Destination): Promise<Answer | undefined> {
     const { exchange, parts } = asked
     const local =
@@ -230,7 +229,7 @@ export class Endpoints {
     return local ?? this.#handOn(exchange, elsewhere, parts)
   }
 
-  /** The answer of this agent, unless the body says that another datacenter has to give it. */
+  /** Serves the request unless it turns out to belong to another datacenter. */
   async #answerHere(asked: RequestParts, journey: Journey): Promise<Answer | undefined> {
     const { exchange, parts, endpoint, operation, rest, callerNow } = asked
     const { settings } = parts.prepared
@@ -251,17 +250,17 @@ export class Endpoints {
       const named = destination({ ...journey, bodyDatacenter }, this.#deps.forwarding, settings)
       if (named !== undefined) return this.#handOn(exchange, named, parts, body)
     }
-    // A client may take as long as it likes over its body, and its token may be gone by then.
+    // Resolve the token again: it may have been revoked while a slow client sent the body.
     const sender = exchange.method === 'GET' || caller.unrestricted ? caller : callerNow()
     const answer = operation.answer(
       requestOf(asked, sender instanceof Promise ? await sender : sender, body, bodyLimit),
     )
-    // To return a promise from here takes longer than to await it.
+    // Awaiting the promise is faster than returning it.
     return answer instanceof Promise ? await answer : answer
   }
 
   /**
-   * Whose a request is, when they may ask it.
+   * Resolves the caller and checks that it may run the operation.
    * @throws MusterError ACL_NOT_FOUND, ACL_DENIED (403)
    */
   #callerOf(
@@ -280,8 +279,8 @@ export class Endpoints {
   }
 
   /**
-   * Lets another agent answer, with this one's token where the request brings none.
-   * @throws MusterError when nobody at the destination can be reached
+   * Forwards the request, adding this agent's default token if it has none.
+   * @throws MusterError if no agent at the destination is reachable
    */
   async #handOn(
     exchange: Exchange,
@@ -311,8 +310,8 @@ export class Endpoints {
   }
 
   /**
-   * The answer for what was thrown. The body is the one line that Consul would send, since clients compare it; what to
-   * do next travels in a header. From 500 on the log has the reason; the query stays out of it, it may hold a token.
+   * Converts a thrown error to a response. The body is the single line that Consul would send, since clients compare
+   * it; the hint goes in a header. Logs 5xx errors, without the query string because it may contain a token.
    */
   #refusal(method: string, error: unknown, { path, route }: Pick<Asked, 'path' | 'route'>): Answer {
     const shown = (text: string): string => withoutRest(text, path, route)
@@ -338,7 +337,6 @@ export class Endpoints {
   }
 }
 
-/** What a request is made of for its endpoint. */
 interface RequestParts {
   readonly exchange: Exchange
   readonly parts: Asked
@@ -378,12 +376,12 @@ function requestOf(
 const endless = text('this endpoint streams its response; request it separately', 400)
 const nowhere = { endpoint: undefined, rest: '' }
 
-/** What a request line asks for, of an agent with the settings of that moment. */
+/** A parsed request target, with the settings in effect when it arrived. */
 interface Asked extends Pick<ApiRequest, 'path' | 'query' | 'pretty' | 'gone' | 'url'> {
-  /** Undefined: nothing stands at this path. */
+  /** Undefined if no route matches. */
   readonly route: Route | undefined
   readonly prepared: Prepared
-  /** The answer to a path that cannot be read as it stands; undefined for others. */
+  /** The immediate response (400 or redirect) for a malformed or non-canonical path. */
   readonly atOnce: Answer | undefined
 }
 

@@ -8,24 +8,24 @@ import { agentHeader, type HandOver } from '../rules/forwarding.js'
 import { readBody, readPieces } from '../request/read-body.js'
 import { headerValue } from '../header-list.js'
 
-/** Where a request comes from: a socket, or this process itself. */
+/** Abstracts the source of a request: a socket or this process. */
 export interface Exchange {
   readonly method: string
-  /** The cluster port it came to, from another agent that hands it on; undefined: from a client. */
+  /** The cluster port where a forwarded request arrived; undefined for a direct client request. */
   readonly served: RpcPort | undefined
   readonly client: string | undefined
   readonly header: (name: string) => string | undefined
   readonly body: (limit: number) => Promise<Buffer>
-  /** The same in pieces as they come. */
+  /** Streams the body in chunks. */
   readonly upload: (limit: number) => AsyncIterable<Buffer>
-  /** Lets another agent answer. Undefined when its answer has been written already. */
+  /** Forwards the request. Resolves to undefined if the response has already been written. */
   readonly handOn: (upstreams: RequestRoute, options: HandOver) => Promise<Answer | 'unreachable' | undefined>
 }
 
-/** What blocked queries that wait at another agent may take to end when this one closes, in milliseconds. */
+/** Time that forwarded blocking queries get to finish when this agent shuts down, in milliseconds. */
 const lastWait = 500
 
-/** A request that came over a socket. */
+/** Wraps a request that arrived over a socket. */
 export function exchangeOf(
   request: IncomingMessage,
   response: ServerResponse,
@@ -61,10 +61,9 @@ export function exchangeOf(
   }
 }
 
-/** The body of a request or an answer without one. */
 export const noBody = Buffer.alloc(0)
 
-/** A read that another agent hands on with others. What is for a third agent to answer has to come by itself. */
+/** Wraps one read of a forwarded batch. A read that needs further forwarding must be resent separately. */
 export const inCompany = ({ headers }: GatheredRead, { port, address }: GatheredFrom): Exchange => ({
   method: 'GET',
   served: port,
@@ -75,7 +74,7 @@ export const inCompany = ({ headers }: GatheredRead, { port, address }: Gathered
   handOn: () => Promise.resolve(undefined),
 })
 
-/** A request from within this process, given up when `gone` is aborted. */
+/** Wraps an in-process request, which `gone` cancels. */
 export const inProcess = (
   { method, body = noBody, headers: own = [], reserve }: OwnRequest,
   gone: AbortSignal,

@@ -13,29 +13,26 @@ import type { UnreadAnswers } from '../answer/unread-answers.js'
 
 interface FrontParts {
   readonly cache: ResponseCache
-  /**
-   * What an answer was kept by beside the request line: whose it is, as far as that matters. Undefined: that is not to
-   * be said at a glance.
-   */
+  /** Returns the caller-specific prefix of the cache key, or undefined if it cannot be determined cheaply. */
   readonly reader: (headers: HeaderList, handedOn: boolean) => string | undefined
-  /** Whether the kept answers may be used: not while closing, not without a leader. */
+  /** Whether cached responses may be used. False during shutdown and without a leader. */
   readonly fastPath: () => boolean
-  /** `port`: the cluster port that a request came to, from another agent that hands it on. */
+  /** `port` is the cluster port where a forwarded request arrived. */
   readonly slowPath: (request: IncomingMessage, response: ServerResponse, port: RpcPort | undefined) => void
   readonly isRefused: (socket: Socket) => boolean
-  /** How many items of a kept answer's headers, at their beginning, are those that every answer carries. */
+  /** Number of leading items in a cached header list that are common to all responses. */
   readonly commonHeaders: () => number
   readonly unread: UnreadAnswers
 }
 
 /**
- * First to see a request. A GET whose answer is kept and still right is answered from here: one lookup, one comparison,
- * one write. All else goes on to the endpoints.
+ * Entry point for requests. Serves a GET with a valid cached response using one lookup, one comparison and one write.
+ * Everything else goes to the endpoints.
  */
 export class Front {
   readonly #parts: FrontParts
   readonly #order = new AnswerOrder()
-  /** Requests answered here and all requests, since the start. */
+  /** Requests served from the cache, and all requests, since startup. */
   fast = 0
   all = 0
 
@@ -47,15 +44,12 @@ export class Front {
     this.#take(request, response, undefined)
   }
 
-  /**
-   * A request that another agent has handed on. That one adds the headers which every answer carries, so they are left
-   * out here.
-   */
+  /** Handles a forwarded request. Omits the common headers, which the forwarding agent adds. */
   readonly serve = (request: IncomingMessage, response: ServerResponse, port: RpcPort): void => {
     this.#take(request, response, port)
   }
 
-  /** The kept answer to a read that another agent has handed on with others, without those headers as well. */
+  /** Returns the cached response to one read of a forwarded batch, without the common headers. */
   kept({ target, headers }: GatheredRead, port: RpcPort): WholeAnswer | undefined {
     this.all++
     const found = this.#kept(target, headers, port)
@@ -75,7 +69,7 @@ export class Front {
   #answerKept(request: IncomingMessage, response: ServerResponse, port: RpcPort | undefined): boolean {
     const found = this.#kept(request.url ?? '', request.rawHeaders, port)
     if (found === undefined) return false
-    // Without room for the answer, let the ordinary path refuse it.
+    // If there is no buffer space for the response, let the slow path reject the request.
     if (!this.#parts.unread.admit(response, found.body, found.body.built.bytes.length)) return false
     writeWhole(response, found.status, found.headers, found.bytes)
     return true
@@ -99,15 +93,15 @@ export class Front {
   }
 }
 
-/** An answer that is kept, and what it is an answer of. */
+/** A cached response and its cache entry's body. */
 interface Found extends WholeAnswer, Pick<KeptAnswer, 'body'> {}
 
-/** Headers but for the first `count` items. */
+/** Drops the first `count` items. */
 const without = (headers: HeaderList, count: number): HeaderList => (count === 0 ? headers : headers.slice(count))
 
 /**
- * Whether the client takes gzip, and whether it sends a header that needs a closer look. Read from the raw list:
- * parsing all would cost more than the rest.
+ * Returns whether the client accepts gzip and whether a header requires the slow path. Scans the raw list, since
+ * parsing all headers would cost more than the rest of the request.
  */
 function relevantHeaders(raw: HeaderList): { readonly gzip: boolean; readonly special: boolean } {
   let gzip = false

@@ -2,13 +2,13 @@ import type { Server } from 'node:http'
 import type { Socket } from 'node:net'
 import { currentResponse } from './answer-order.js'
 
-/** Milliseconds that a client who has said all that it wants to say has for its answer. */
+/** How long a half-closed connection stays open for its response, in milliseconds. */
 const answerMs = 5000
 
 /**
- * Has a server answer requests whose clients have closed their half of the connection, as `nc` does at the end of its
- * input. Node.js would close the other half as well, and only what is ready at once would get out. There is no public
- * way to have it otherwise.
+ * Makes a server respond to clients that half-close the connection, as `nc` does at the end of its input. By default
+ * Node.js closes the other half too, which drops any response that is not ready immediately. There is no public API for
+ * this.
  */
 export function answerHalfOpen(server: Server): void {
   Reflect.set(server, 'httpAllowHalfOpen', true)
@@ -16,8 +16,8 @@ export function answerHalfOpen(server: Server): void {
 }
 
 /**
- * Ends a connection some time after its client's half. One that waits for a change has hardly closed only its half:
- * most have gone, and their connections count for them until they end.
+ * Closes a connection shortly after the client half-closes it. Blocking queries are closed right away: their clients
+ * have almost always gone, and the connection counts against their limit until it closes.
  */
 function leaveWhenAnswered(socket: Socket): void {
   socket.once('end', () => {

@@ -12,7 +12,7 @@ import { answerHalfOpen } from './half-open.js'
 import { headersTooLarge, isRejected, rawResponse, rejectConnection } from '../../common/reject-connection.js'
 import { clearSocketFile, ownSocketFile } from './unix-socket.js'
 
-/** Where a listener can be reached. For a unix socket `host` is its path and `port` 0. */
+/** For a Unix socket, `host` is the path and `port` is 0. */
 export interface BoundAddress {
   readonly kind: 'tcp' | 'unix'
   readonly scheme: 'http' | 'https'
@@ -22,35 +22,31 @@ export interface BoundAddress {
   readonly url: string
 }
 
-/** What answers on a listener. */
 export interface ListenerHandlers {
   readonly request: RequestListener
-  /** Counts a new connection in; false: its client has too many. */
+  /** Registers a new connection. Returns false if its client has too many. */
   readonly admit: (socket: Socket) => boolean
-  /** Answers a connection in the clear that was not admitted. */
+  /** Responds to a plaintext connection that was not admitted. */
   readonly refuse: (socket: Socket) => void
   readonly handshakeFailed: (reason: string, client: string) => void
 }
 
-/** One server that listens, and where. */
 export interface Listener {
   readonly server: Server
   readonly address: BoundAddress
-  /** Stands before the server where it takes TLS. */
+  /** The TLS acceptor in front of an HTTPS server. */
   readonly door: TlsDoor | undefined
 }
 
-/** A header must be here within this time, a whole request within the next. Milliseconds. */
+/** Timeouts for the headers and the whole request, and how often they are checked, in milliseconds. */
 const timingMs = { headers: 10_000, request: 60_000, idle: 120_000, check: 2_000 }
 
-/** The API in the clear, or over TLS. */
 type Scheme = 'http' | 'https'
 
 /**
- * Listens on every address of `addresses.http` and `addresses.https`. All or nothing: when one cannot be had, those
- * already open are closed again.
- * @param certificates of the HTTPS API
- * @throws MusterError HTTP_LISTEN naming the address and why
+ * Listens on every address in `addresses.http` and `addresses.https`. If one fails, closes those already open.
+ * @param certificates for the HTTPS API
+ * @throws MusterError HTTP_LISTEN with the address and the cause
  */
 export async function openListeners(
   settings: Settings,
@@ -76,7 +72,7 @@ export async function openListeners(
   }
 }
 
-/** A server of the API that does not listen yet, with the limits that all of them have. */
+/** Creates an API server with the common limits. Does not start listening. */
 function createApiServer({ http: { maxHeaderBytes } }: Settings, answer: RequestListener): Server {
   const server = http.createServer(
     {
@@ -102,14 +98,14 @@ const plainly =
     if (!admit(socket)) refuse(socket)
   }
 
-/** Lets connections to a server only through a handshake. */
+/** Requires a TLS handshake before a connection reaches the server. */
 function doorTo(
   server: Server,
   settings: Settings,
   { admit, handshakeFailed }: ListenerHandlers,
   certificates: KeptCertificates,
 ): TlsDoor {
-  // The server's own listener, which reads requests, is given the connections behind the door in place of those before.
+  // Give the server's own listener, which parses requests, the TLS sockets instead of the raw ones.
   const serve = server.listeners('connection')
   server.removeAllListeners('connection')
   const door = new TlsDoor({
@@ -153,7 +149,7 @@ async function listen(server: Server, scheme: Scheme, address: string, settings:
     try {
       await ownSocketFile(path, settings.unixSockets)
     } catch (error) {
-      // It listens already, for whomever the system lets in.
+      // The server is already listening, without the configured socket permissions.
       server.close()
       throw error
     }
@@ -188,10 +184,13 @@ const timedOut = rawResponse(
   `Request too slow, max time: ${timingMs.headers / 1000}s for the headers, ${timingMs.request / 1000}s in all.`,
 )
 
-/** Go's answer, by which its clients tell what is wrong. */
+/** Matches Go's response, which Go clients recognize. */
 const clearTextRefusal = 'HTTP/1.0 400 Bad Request\r\n\r\nClient sent an HTTP request to an HTTPS server.\n'
 
-/** Tells a client that speaks HTTP what the port speaks; what does not begin as HTTP does gets no answer. */
+/**
+ * Tells a plaintext HTTP client that the port requires HTTPS. Closes the connection if the data does not look like
+ * HTTP.
+ */
 function refuseClearText(socket: Socket, first: Buffer): void {
   if (/^[A-Z]/.test(first.toString('latin1', 0, 1))) rejectConnection(socket, clearTextRefusal)
   else socket.destroy()

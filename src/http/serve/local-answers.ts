@@ -11,8 +11,8 @@ import { healthRoutes } from '../routes/health.js'
 import type { LocalViews } from '../rules/forwarding.js'
 
 /**
- * Of which kind the view is that an endpoint is answered from, and the parameters with which it is not, since they look
- * at entries that the view does not show. Nearness looks at coordinates, which none shows.
+ * The kind of view that serves each endpoint. `except` lists parameters that need data outside the view; for example,
+ * `near` needs coordinates, which no view contains.
  */
 const viewed: Readonly<Record<string, { readonly kind: ExactKind; readonly except: readonly string[] }>> = {
   '/v1/health/service/*': { kind: 'instances', except: ['near'] },
@@ -25,7 +25,6 @@ const viewed: Readonly<Record<string, { readonly kind: ExactKind; readonly excep
   '/v1/catalog/services': { kind: 'names', except: ['node-meta'] },
 }
 
-/** What a request asks for that is answered here: from which view, and how. */
 interface Local {
   readonly kind: ExactKind
   readonly name: string
@@ -36,9 +35,8 @@ type LocalDeps = Omit<ReadDeps, 'catalog' | 'reads'> & Pick<Deps, 'callers'>
 type Asked = Pick<ApiRequest, 'path' | 'rest' | 'query' | 'header'>
 
 /**
- * Answers reads on an agent without a catalog from live views of the servers' one: by the same endpoints, each on the
- * catalog of a view. That are reads which need not be newer than what servers have sent a moment ago: blocking ones,
- * those with `?cached`, and stale ones.
+ * Serves reads on a client agent from live views of the server catalog, by running the regular endpoints against a
+ * view. Handles only reads that tolerate slight staleness: blocking, `?cached` and stale reads.
  */
 export class LocalAnswers {
   readonly #deps: LocalDeps
@@ -56,14 +54,14 @@ export class LocalAnswers {
     this.#reads = reads
   }
 
-  /** Whether an answer that was kept may be given again: views are as new as a server is. */
+  /** Whether the views are in sync with a server, so cached responses may be reused. */
   get current(): boolean {
     return this.#views.age() === 0
   }
 
   /**
-   * The answer to a GET; undefined when a server has to give it.
-   * @throws MusterError what the endpoint throws, and ACL_NOT_FOUND, ACL_DENIED (403)
+   * Returns the response to a GET, or undefined if a server must handle it.
+   * @throws MusterError ACL_NOT_FOUND, ACL_DENIED (403), or whatever the endpoint throws
    */
   async answer(route: Route | undefined, request: ApiRequest): Promise<Answer | undefined> {
     const local = this.#localOf(route, request)
@@ -75,7 +73,7 @@ export class LocalAnswers {
     const isThere = ready === true
     if (!isThere && !(await ready)) return undefined
     const callerNow: ApiRequest['callerNow'] = () =>
-      // The server knows of a revocation before this agent's token cache does.
+      // The server learns of a revocation before this agent's token cache does.
       catalog.isRevoked ? this.#deps.callers.refresh(caller).then(request.callerNow) : request.callerNow()
     return this.#handlersOn(catalog).get(route.path)?.({ ...request, caller, callerNow, viewIsNew: !isThere })
   }
@@ -97,7 +95,7 @@ export class LocalAnswers {
     try {
       options = readOptions(request.query, cacheControl, this.#deps.settings(), { path: request.path, age })
     } catch {
-      // The server says what is wrong, in the order in which it looks.
+      // Let the server report the error, in its own validation order.
       return false
     }
     if (options.consistency === 'consistent') return false

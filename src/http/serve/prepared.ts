@@ -10,26 +10,26 @@ import type { ResponseCache } from '../reads/response-cache.js'
 import { Guards } from '../rules/guards.js'
 import { preparedHeaders } from './send.js'
 
-/** What changes with the settings and is prepared once per change. */
+/** State derived from the settings; rebuilt when they change. */
 export interface Prepared {
   readonly settings: Settings
   readonly guards: Guards
   readonly common: HeaderList
 }
 
-/** Prepares what follows from settings, and logs which of their headers cannot be sent. */
+/** Builds the derived state and logs configured headers that cannot be sent. */
 export function prepare(settings: Settings, log: Logger): Prepared {
   const { headers, refused } = commonHeaders(settings)
   for (const name of refused) log.warn('a configured response header cannot be sent', { header: name })
   return { settings, guards: new Guards(settings), common: headers }
 }
 
-/** Keeps answers by request line, and by whose they are as far as that matters. */
+/** Caches responses by request target and, where it matters, by caller. */
 export const answerKeeper =
   (cache: ResponseCache, callers: Callers, prepared: () => Prepared): KeepAnswer =>
   (request, key, body, headers) => {
     const { settings, common } = prepared()
-    // A token in the request line would have to be looked at each time, and so might a right to list keys.
+    // A token in the query string must be checked on every request, and key list permissions may have to be.
     if (callers.enforced && (settings.acl.enableKeyListPolicy || request.query.has('token') || areForOne(headers)))
       return
     const all = [...common, ...(body.built.headers ?? []), ...headers]

@@ -1,14 +1,14 @@
 import type { Clock } from '../../common/clock.js'
 import type { Logger } from '../../telemetry/index.js'
 
-/** Lines of one reason in a while, and the while in milliseconds. */
+/** Maximum log lines per error code per interval. */
 const maxLines = 10
 const intervalMs = 10_000
 
 /**
- * Tells of requests that failed for a reason of ours. While a store is full or a leader missing, that is every request
- * of every client: of one reason a few lines are written, and how many others there were with the first line after
- * that.
+ * Rate-limited log of server-side request failures. When the store is full or there is no leader, every request fails,
+ * so only a few lines per error code are written per interval. The first line of the next interval reports how many
+ * were suppressed.
  */
 export class RefusalLog {
   readonly #log: Logger
@@ -20,7 +20,7 @@ export class RefusalLog {
     this.#clock = clock
   }
 
-  /** @param code of the error: there are few of them */
+  /** @param code the error code, from a small fixed set */
   warn(code: string, fields: Readonly<Record<string, unknown>>): void {
     const now = this.#clock.monotonic()
     let reason = this.#reasons.get(code)

@@ -5,8 +5,8 @@ import { Query } from '../request/query.js'
 import type { Route } from '../route.js'
 
 /**
- * Writes a line at debug level when the request is over, with Consul's fields, which tools that follow the log look
- * for. Latency in seconds, also of what was blocked; a status only where an answer was begun.
+ * Logs a finished request at debug level with Consul's field names, which log tools expect. Latency is in seconds and
+ * includes blocking time. The status is present only if a response was started.
  */
 export function logRequest(
   request: IncomingMessage,
@@ -32,8 +32,8 @@ export function logRequest(
 }
 
 /**
- * The target of a request as a log may hold it. The log hides tokens by itself as they are usually written; this one
- * also those whose name is escaped, and those of requests that one names to follow them.
+ * Redacts tokens from a request target. The logger redacts the usual form itself; this also covers percent-encoded
+ * parameter names and tokens nested in `watch` parameters.
  */
 function withoutToken(target: string, isFollowed = false): string {
   const [path = '', ...search] = target.split('?')
@@ -49,7 +49,7 @@ function withoutToken(target: string, isFollowed = false): string {
 
 const hidden = '<hidden>'
 
-/** A text as a log may hold it that tells of a request: without what stands in the path in the place of a secret. */
+/** Redacts the secret path suffix of a request from a log string. */
 export function withoutRest(text: string, path: string, route: Route | undefined): string {
   const rest = route?.secretRest === true ? path.slice(route.path.length - 1) : ''
   return rest === '' ? text : text.replaceAll(rest, '<hidden>')

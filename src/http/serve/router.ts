@@ -1,34 +1,34 @@
 import { readRequestPath, type RequestPath } from '../request/request-path.js'
 import type { Route } from '../route.js'
 
-/** Where the target of a request line leads to: a path, and the endpoint there, if there is one. */
+/** A parsed request path and its route, if any. */
 export interface Located {
   readonly path: RequestPath
   readonly route: Route | undefined
 }
 
-/** Found for a path that lacks only the slash at its end. */
+/** Lookup result for a path that lacks only a trailing slash. */
 const slashMissing = 'slash missing'
 
 /** A node of the routing tree: the routes that share a prefix up to a slash. */
 class Place {
   /** The endpoint whose path ends here. */
   exact: Route | undefined
-  /** The endpoint whose path goes on with `/*`. */
+  /** The wildcard endpoint below this node. */
   below: Route | undefined
   readonly inner = new Map<string, Place>()
 }
 
 /**
- * Finds the endpoint at a path, element by element. Methods are not its business: every method of a known path leads to
- * the same endpoint, because the rules for them are Consul's.
+ * Matches a path to an endpoint, segment by segment. Ignores the method, since the endpoint applies Consul's rules for
+ * methods.
  */
 export class Router {
   readonly #root = new Place()
-  /** Where the targets lead that are the path of an endpoint and nothing else. */
+  /** Precomputed results for targets that are exactly an endpoint's path. */
   readonly #whole = new Map<string, Located>()
 
-  /** @throws Error when two endpoints have one path */
+  /** @throws Error if two endpoints have the same path */
   constructor(routes: readonly Route[]) {
     for (const route of routes) {
       const open = route.path.endsWith('/*')
@@ -46,8 +46,8 @@ export class Router {
   }
 
   /**
-   * Reads the target of a request line. Where everything below a path has an endpoint, but the path itself has none, it
-   * moves to the one with a slash at its end: `/v1/kv?recurse` to `/v1/kv/?recurse`.
+   * Parses and routes a request target. Redirects a path that matches only a wildcard route's prefix to the form with a
+   * trailing slash: `/v1/kv?recurse` to `/v1/kv/?recurse`.
    */
   locate(target: string): Located {
     const known = this.#whole.get(target)
@@ -61,9 +61,8 @@ export class Router {
   }
 
   /**
-   * The endpoint at a path as it stands in a request line, validly percent-encoded; undefined: there is none. A slash
-   * that is encoded (`%2F`) does not separate elements, and what follows a `#` is ignored. Of several endpoints whose
-   * paths end in `*` the longest is meant.
+   * Returns the route for a raw, validly percent-encoded path, or undefined. An encoded slash (`%2F`) does not separate
+   * segments, and anything after `#` is ignored. The longest matching wildcard route wins.
    */
   #find(path: string): Route | typeof slashMissing | undefined {
     const fragment = path.indexOf('#')
@@ -85,6 +84,6 @@ export class Router {
 }
 
 function innerPlace({ inner }: Place, element: string): Place | undefined {
-  // `decodeURI` does not decode reserved characters, above all the slash.
+  // `decodeURI` does not decode reserved characters, notably the slash.
   return inner.get(element) ?? (element.includes('%') ? inner.get(decodeURI(element)) : undefined)
 }

@@ -11,17 +11,19 @@ import { endAfterUpload, isUploading } from '../../common/end-after-upload.js'
 import type { UnreadAnswers } from '../answer/unread-answers.js'
 import { noBody } from './exchange.js'
 
-/** How one request's answer is to be written. `common` are the headers that every answer carries. */
+/** `common` holds the headers that every response carries. */
 export interface SendOptions {
   readonly common: HeaderList
   readonly pretty: boolean
-  /** The connection ends with this answer. */
+  /** Close the connection after this response. */
   readonly last: boolean
   readonly gone: () => EndSignal
   readonly unread: UnreadAnswers
 }
 
-/** Writes an answer. Undefined: it has been handed to the socket. A promise: it will be once it is compressed. */
+/**
+ * Writes a response. Returns undefined if it was written synchronously, or a promise if it must be compressed first.
+ */
 export function send(
   request: IncomingMessage,
   response: ServerResponse,
@@ -52,9 +54,9 @@ function writeUnlessOver(response: ServerResponse, { status, headers, bytes }: W
 }
 
 /**
- * An answer that is no stream with all its headers, compressed where the client takes that and it pays.
- * @param flat what {@link flatten} makes of it
- * @param common headers that go before its own
+ * Adds all headers to a non-streaming response, and compresses it if the client accepts gzip and it is large enough.
+ * @param flat the result of {@link flatten}
+ * @param common headers that precede the response's own
  */
 export function complete(
   answer: Answer,
@@ -81,7 +83,7 @@ export type Flat = Required<Omit<Built, 'leftOut'>>
 
 const noRoom = text('too many large responses are waiting for slow clients; try again', 503, ['Retry-After', '1'])
 
-/** An answer as it is on the wire, but for what is added to each. A stream has no bytes of its own to give. */
+/** Serializes a response, without the common headers. A stream yields an empty body. */
 export function flatten(answer: Answer, pretty: boolean): Flat {
   switch (answer.kind) {
     case 'prepared': {
@@ -106,7 +108,7 @@ export function flatten(answer: Answer, pretty: boolean): Flat {
   }
 }
 
-/** The answer to nearly every write. */
+/** The response body of nearly every write. */
 const success = Buffer.from('true')
 
 function jsonBytes(value: unknown, pretty: boolean): Buffer {
@@ -122,14 +124,13 @@ const pack = (bytes: Buffer): Promise<Buffer> =>
     })
   })
 
-/** The whole header list of a prepared answer: plain, or gzip when `packed` is given. */
+/** Returns the full header list of a prepared response; the gzip variant if `packed` is given. */
 export function preparedHeaders(body: PreparedBody, headers: HeaderList, packed?: Buffer): HeaderList {
   const { built } = body
   const typed = built.type === '' ? headers : [...headers, 'Content-Type', built.type]
   return packed === undefined ? lengthOf(typed, built.bytes) : lengthOf([...typed, 'Content-Encoding', 'gzip'], packed)
 }
 
-/** Writes head and body of an answer. */
 export function writeWhole(response: ServerResponse, status: number, headers: HeaderList, bytes: Buffer): void {
   response.writeHead(status, headers as string[])
   if (status >= 400 && isUploading(response)) {
@@ -145,7 +146,7 @@ function stream(
 ): void {
   const typed = [...headers, 'Content-Type', answer.type]
   response.writeHead(200, takesGzip ? [...typed, 'Content-Encoding', 'gzip'] : typed)
-  // Send the headers now, since the first line may take long.
+  // Send the headers now, since the first line may be a long time coming.
   response.flushHeaders()
   if (!takesGzip) {
     answer.start(response, gone)

@@ -46,92 +46,89 @@ import { UnreadAnswers, type UnreadLimits } from '../answer/unread-answers.js'
 import { Fragments } from '../views/fragments.js'
 import { BodySerializer } from '../answer/body-serializer.js'
 
-/** What the HTTP API is built on. */
 export interface HttpServerOptions {
   readonly settings: Settings
   readonly agent: AgentApi
   readonly catalog: CatalogReads & CatalogWrites
   readonly membership: Membership
-  /** Not given: access control is off. */
+  /** Absent if ACLs are disabled. */
   readonly acl?: AclParts | undefined
-  /** How access control is done; not given: it is off. */
+  /** ACL enforcement; absent if ACLs are disabled. */
   readonly access?: AccessParts | undefined
-  /** Where agents are in the space of round trips; not given: nothing is measured. */
+  /** Network coordinates; absent if they are not measured. */
   readonly places?: ServerCoordinates | undefined
-  /** Where prepared queries look that find nothing here; not given: there is no other datacenter. */
+  /** Failover targets for prepared queries; absent if there is no other datacenter. */
   readonly others?: RemoteDatacenters | undefined
-  /** The keys of all agents; not given: calls between agents are in the clear, or others are asked. */
+  /** Cluster-wide keyring operations; absent if agent RPCs are plaintext or keyring requests are forwarded. */
   readonly keyrings?: KeyringOperator | undefined
-  /** User events as they are fired; those of the catalog unless given. */
+  /** Source of user events. Defaults to the catalog's. */
   readonly eventFeed?: EventFeed | undefined
-  /** Given the events of agents among themselves (`_name`) that this agent accepted; they are never listed. */
+  /** Receives the internal events (`_name`) that this agent accepted. They are never listed. */
   readonly internalEvents?: ((event: UserEvent) => void) | undefined
   readonly logs: LogHub
   readonly metrics: Metrics
   readonly clock: Clock
-  /** In [0, 1): spreads the ends of blocking queries. */
+  /** Returns a number in [0, 1), used to jitter blocking query timeouts. */
   readonly random: () => number
   /**
-   * Whether every read is as new as every acknowledged write without asking anyone: true on an embedded store, false on
-   * etcd, where `default` and `consistent` reads pass `catalog.barrier()` first.
+   * Whether local reads always reflect all acknowledged writes. True for an embedded store; false for etcd, where
+   * `default` and `consistent` reads call `catalog.barrier()` first.
    */
   readonly alwaysCurrent: boolean
-  /** Where requests go that this agent does not answer itself; not given: there is no other agent. */
+  /** Forwarding destinations; absent if there are no other agents. */
   readonly forward?: Forwarding
-  /** Milliseconds since this server last heard of a leader, asked while none is known; not given: 0. */
+  /**
+   * Milliseconds since this server last heard from a leader. Called only while there is no known leader. Defaults to 0.
+   */
   readonly lastContact?: () => number
-  /** Whether what is written would be answered, and whether the members are vouched for; not given: always. */
+  /** Reports whether writes would succeed and whether member statuses are current. Defaults to always true. */
   readonly standing?: StandingSource
-  /** Those of the HTTPS API, kept up to date by the caller; not given: read from the files of `settings`. */
+  /** HTTPS certificates, reloaded by the caller. By default they are read from the files named in `settings`. */
   readonly certificates?: KeptCertificates | undefined
-  /** Asks this agent's DNS; not given: it is off. */
+  /** Queries this agent's DNS server; absent if DNS is disabled. */
   readonly lookUp?: LookUp | undefined
-  /** The web page; not given: it is off. */
+  /** The web UI; absent if it is disabled. */
   readonly page?: Page | undefined
-  /** Of large answers that clients have not read; the usual ones unless given. */
+  /** Overrides the default limits on large responses that clients have not read yet. */
   readonly unreadLimits?: UnreadLimits | undefined
 }
 
 /** The HTTP API of an agent. */
 export interface HttpServer {
-  /** Listens on every address of the settings. @throws MusterError HTTP_LISTEN; then nothing listens. */
-  start(): Promise<void>
-  /** Where it listens; with port 0 this is where the port is found. */
-  readonly addresses: readonly BoundAddress[]
   /**
-   * Takes over what may change while running: `http_config`, limits, query times. Addresses and ports need a restart.
+   * Listens on all configured addresses, or on none if one fails.
+   * @throws MusterError HTTP_LISTEN
    */
+  start(): Promise<void>
+  /** The bound addresses, with the actual port if port 0 was configured. */
+  readonly addresses: readonly BoundAddress[]
+  /** Applies the reloadable settings: `http_config`, limits and query times. Addresses and ports require a restart. */
   update(settings: Settings): void
   /**
-   * Answers a request that came to a cluster port, from an agent that hands it on for its client. What is never handed
-   * on is refused with 403 before its body is read, and both guards hold: `block_endpoints`, and
-   * `allow_write_http_from` for the address of the agent.
+   * Handles a request that another agent forwarded to a cluster port. Rejects endpoints that are never forwarded with
+   * 403 before reading the body. Enforces `block_endpoints`, and `allow_write_http_from` against the agent's address.
    */
   readonly serve: ApiListener
-  /** The same for reads that another agent hands on together. */
+  /** Like `serve`, for batched reads. */
   readonly read: ApiReader
-  /**
-   * The answer to a GET from within this process, by the same code and without a socket. Rejects when `signal` is
-   * aborted.
-   */
+  /** Runs an in-process GET through the regular endpoints, without a socket. Rejects when `signal` is aborted. */
   get(path: string, signal: AbortSignal): Promise<ApiAnswer>
   /**
-   * The same for a PUT. On a client agent it may be done twice, when the first server breaks off: only for what does no
-   * harm twice.
+   * Like `get`, for a PUT. Use it only for idempotent requests: a client agent may repeat it if the first server fails.
    */
   put(path: string, body: Buffer, signal: AbortSignal): Promise<ApiAnswer>
   /**
-   * Stops accepting, lets blocked queries answer now, and resolves when all connections are gone (after 5 s they are
-   * cut).
+   * Stops accepting connections, ends blocking queries and resolves once all connections are closed. Destroys any that
+   * remain after 5 s.
    */
   close(): Promise<void>
 }
 
-// Answers that are under way get this long before their connections are cut, in milliseconds.
+// Time that in-flight responses get to finish on shutdown, in milliseconds.
 const drainTime = 5000
 const alwaysWritable: StandingSource = { standing: () => Promise.resolve({ writable: true }), unheard: () => undefined }
 
-/** Builds the HTTP API; nothing listens before {@link HttpServer.start}. */
+/** Creates the HTTP API. It does not listen until {@link HttpServer.start} is called. */
 export const createHttpServer = (options: HttpServerOptions): HttpServer => new AgentHttpServer(options)
 
 class AgentHttpServer implements HttpServer {
@@ -293,7 +290,7 @@ class AgentHttpServer implements HttpServer {
     return { permissions, revocations: new Revocations(permissions, this.#callers, clock) }
   }
 
-  /** What all reads are answered with, of whichever catalog. */
+  /** Dependencies shared by reads of the local catalog and of views. */
   #readsParts(knownLeader: () => boolean): Omit<ConstructorParameters<typeof LocalAnswers>[2], 'revocations'> {
     const { clock, random, metrics } = this.#options
     const blocked = metrics.gauge('http.blocked_queries', 'Blocking queries waiting for a change')
@@ -312,7 +309,7 @@ class AgentHttpServer implements HttpServer {
     }
   }
 
-  /** Whether answers that are kept may be given, to be asked for each. */
+  /** Returns a predicate, evaluated per request, for whether cached responses may be served. */
   #keptMayBeGiven(knownLeader: () => boolean, local: LocalAnswers | undefined): () => boolean {
     const { log } = this.#deps
     const readiness = new Readiness(this.#deps)

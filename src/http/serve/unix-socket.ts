@@ -4,8 +4,8 @@ import { errorCode, MusterError } from '../../common/errors.js'
 import type { Settings } from '../../config/index.js'
 
 /**
- * Takes away the socket file that a process which is no more left behind.
- * @throws MusterError HTTP_SOCKET_TAKEN when something else is there, or another process listens on it.
+ * Removes a stale socket file left by a dead process.
+ * @throws MusterError HTTP_SOCKET_TAKEN if the path is not a socket or another process is listening on it
  */
 export async function clearSocketFile(path: string): Promise<void> {
   const found = await lstat(path).catch((error: unknown) => {
@@ -27,7 +27,7 @@ export async function clearSocketFile(path: string): Promise<void> {
   await unlink(path)
 }
 
-/** Gives a listening socket's file the mode and owner of `unix_sockets`. Empty settings leave things as they are. */
+/** Applies the mode and owner from `unix_sockets` to a socket file. Empty settings change nothing. */
 export async function ownSocketFile(path: string, { mode, user, group }: Settings['unixSockets']): Promise<void> {
   if (user !== '' || group !== '') {
     await chown(

@@ -13,28 +13,30 @@ import {
 } from '../../catalog/index.js'
 import { formatDuration } from '../../common/duration.js'
 
-/** What names of policies and roles are looked up in, and where files declare objects. */
+/** Lookups for policy and role names, and for the file positions of declared objects. */
 export type LinkNames = Pick<CatalogReads, 'policies' | 'roles' | 'aclOrigins'>
 
 type Origins = Pick<CatalogReads, 'aclOrigins'>
 
-/** Where a file declares an object; left out for what was made over the API, as Consul knows nothing else. */
+/**
+ * The file position that declares an object. Omitted for objects created through the API, so they match Consul's
+ * format.
+ */
 function originView(state: Origins, kind: AccessKind, id: string) {
   const place = declaredPlace(state, kind, id)
   return place === undefined ? {} : { Origin: place }
 }
 
-/** What stands in place of a secret for those who may only read. */
+/** Replaces a secret for callers that have only read access. */
 const hidden = '<hidden>'
 
-/** A time in ms since 1970. */
-/** As Go writes a time; tokens that are older than their times have none, which is the year 1. */
+/** Formats epoch milliseconds as Go does. Tokens that predate timestamps have 0, which becomes Go's zero time. */
 const time = (at: number): string => (at === 0 ? '0001-01-01T00:00:00Z' : new Date(at).toISOString())
 
 const links = (ids: readonly string[], there: Parameters<typeof linksOf>[1]) =>
   linksOf(ids, there).map(({ id, name }) => ({ ID: id, Name: name }))
 
-/** A list that is left out where it is empty. */
+/** Omits the field if the list is empty. */
 const filledList = <Key extends string, Item>(key: Key, items: readonly Item[]) =>
   (items.length === 0 ? {} : { [key]: items }) as Readonly<Partial<Record<Key, readonly Item[]>>>
 
@@ -72,7 +74,6 @@ const indexes = ({ created, modified }: { readonly created: number; readonly mod
   ModifyIndex: modified,
 })
 
-/** A token; its secret for those who may see it. */
 export const tokenView = (token: Token, names: LinkNames, showsSecret: boolean) => ({
   AccessorID: token.accessor,
   SecretID: showsSecret ? token.secret : hidden,
@@ -88,13 +89,12 @@ export const tokenView = (token: Token, names: LinkNames, showsSecret: boolean) 
   ...indexes(token),
 })
 
-/** A token in a list, where old ones are marked and their rules left out. */
+/** List form of a token: a legacy token is flagged and its rules are omitted. */
 export function tokenStubView(token: Token, names: LinkNames, showsSecret: boolean) {
   const { Rules: rules, ...stub } = tokenView(token, names, showsSecret)
   return rules === undefined ? stub : { ...stub, Legacy: true }
 }
 
-/** A policy. */
 export const policyView = (policy: Policy, state: Origins) => ({
   ID: policy.id,
   Name: policy.name,
@@ -106,7 +106,7 @@ export const policyView = (policy: Policy, state: Origins) => ({
   ...indexes(policy),
 })
 
-/** A policy in a list, without its rules. */
+/** List form of a policy, without its rules. */
 export const policyStubView = (policy: Policy, state: Origins) => ({
   ID: policy.id,
   Name: policy.name,
@@ -117,7 +117,6 @@ export const policyStubView = (policy: Policy, state: Origins) => ({
   ...indexes(policy),
 })
 
-/** A role. */
 export const roleView = (role: Role, names: LinkNames) => ({
   ID: role.id,
   Name: role.name,
@@ -128,7 +127,7 @@ export const roleView = (role: Role, names: LinkNames) => ({
   ...indexes(role),
 })
 
-/** An auth method in a list, without its configuration. */
+/** List form of an auth method, without its configuration. */
 export const authMethodStubView = (method: AuthMethod, state: Origins) => ({
   ...(method.maxTokenTtl > 0 && { MaxTokenTTL: formatDuration(method.maxTokenTtl) }),
   Name: method.name,
@@ -140,13 +139,11 @@ export const authMethodStubView = (method: AuthMethod, state: Origins) => ({
   ...indexes(method),
 })
 
-/** An auth method. */
 export function authMethodView(method: AuthMethod, state: Origins) {
   const { CreateIndex, ModifyIndex, ...stub } = authMethodStubView(method, state)
   return { ...stub, Config: method.config, CreateIndex, ModifyIndex }
 }
 
-/** A binding rule. */
 export const bindingRuleView = (rule: BindingRule, state: Origins) => ({
   ID: rule.id,
   Description: rule.description,
@@ -158,7 +155,7 @@ export const bindingRuleView = (rule: BindingRule, state: Origins) => ({
   ...indexes(rule),
 })
 
-/** A token as the first ACL system shows it: by its secret. */
+/** A token in the legacy ACL format, where the ID is the secret. */
 export const legacyTokenView = (token: Token) => ({
   ID: token.secret,
   Name: token.description,
@@ -167,7 +164,6 @@ export const legacyTokenView = (token: Token) => ({
   ...indexes(token),
 })
 
-/** A policy template. */
 export const policyTemplateView = ({ name, schema, text, description }: PolicyTemplate) => ({
   TemplateName: name,
   Schema: schema,

@@ -16,8 +16,8 @@ interface Sources {
 type Sections = Readonly<Record<string, Readonly<Record<string, string>>>>
 
 /**
- * The sections of `muster info`, all values texts, with Consul's names where they mean the same. What is about other
- * agents, membership knows.
+ * Returns the sections of `muster info`. All values are strings, under Consul's names where the meaning is the same.
+ * `membership` supplies the cluster sections.
  */
 export async function agentStats({ settings, agent, membership, uptime }: Sources): Promise<Sections> {
   const checks = [...agent.checks().values()]

@@ -3,11 +3,10 @@ import type { MemberStatus } from '../../catalog/index.js'
 import type { Member, Unheard } from '../../cluster/index.js'
 import { checkView, proxyView, taggedAddresses } from './catalog-views.js'
 
-/** Who declared an entry: `conf/web3.json:4`, or `api`. */
+/** Formats the origin of an entry: `conf/web3.json:4` or `api`. */
 export const originText = (origin: EntryOrigin): string =>
   origin.by === 'api' ? 'api' : `${origin.at.file}:${origin.at.line}`
 
-/** A service of this agent. */
 export const agentServiceView = ({ definition, origin }: LocalService, datacenter: string) => ({
   ...(definition.kind !== '' && { Kind: definition.kind }),
   ID: definition.id,
@@ -27,8 +26,8 @@ export const agentServiceView = ({ definition, origin }: LocalService, datacente
 })
 
 /**
- * A check of this agent. Its indexes are 0: they belong to the catalog. Its definition is left out: how it runs is of
- * no use to other agents.
+ * A local check. Its indexes are 0 because they belong to the catalog. Its definition is omitted because other agents
+ * have no use for it.
  */
 export const agentCheckView = (check: LocalCheck, node: string) => ({
   ...checkView({ ...check, ...checkTimes(check), node, definition: {}, created: 0, modified: 0 }),
@@ -38,15 +37,15 @@ export const agentCheckView = (check: LocalCheck, node: string) => ({
 const statusNumbers: Readonly<Record<MemberStatus, number>> = { alive: 1, leaving: 2, left: 3, failed: 4 }
 
 /**
- * An extra field of a member whose status is unknown because there is no leader: since when it was not heard of; '' for
- * the whole run of this agent.
+ * Adds `UnheardSince` to a member whose status is unknown because there is no leader: the time of last contact, or ''
+ * if there was none since this agent started.
  */
 export const unheardView = ({ id, status }: Member, { since, heard }: Unheard): { readonly UnheardSince?: string } =>
   status !== 'alive' || heard.includes(id)
     ? {}
     : { UnheardSince: since === undefined ? '' : new Date(since).toISOString() }
 
-/** A member of the cluster. The protocol numbers are those of a Consul 1.10 agent, which its clients expect. */
+/** The protocol versions are those of a Consul 1.10 agent, which clients expect. */
 export const memberView = (member: Member) => ({
   Name: member.name,
   Addr: member.address,

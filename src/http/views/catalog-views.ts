@@ -1,6 +1,6 @@
 import type { Check, Instance, Node, Service, ServiceAddresses } from '../../catalog/index.js'
 
-/** A node as `/v1/catalog/nodes` shows it. */
+/** A node in `/v1/catalog/nodes`. */
 export const nodeView = (node: Node, datacenter: string) => ({
   ID: node.id,
   Node: node.node,
@@ -13,7 +13,7 @@ export const nodeView = (node: Node, datacenter: string) => ({
   ModifyIndex: node.modified,
 })
 
-/** A service within its node or health entry. Without metadata Meta is null, as Consul has it here (and only here). */
+/** A service nested in a node or health entry. Empty `Meta` is null, which Consul does here and nowhere else. */
 export const nodeServiceView = (service: Service) => ({
   ...(service.kind !== '' && { Kind: service.kind }),
   ID: service.id,
@@ -32,7 +32,7 @@ export const nodeServiceView = (service: Service) => ({
   ModifyIndex: service.modified,
 })
 
-/** An instance as `/v1/catalog/service/:name` shows it: node and service side by side. */
+/** An instance in `/v1/catalog/service/:name`, with node and service fields flattened. */
 export const catalogServiceView = ({ node, service }: Pick<Instance, 'node' | 'service'>, datacenter: string) => ({
   ID: node.id,
   Node: node.node,
@@ -57,21 +57,21 @@ export const catalogServiceView = ({ node, service }: Pick<Instance, 'node' | 's
   ModifyIndex: service.modified,
 })
 
-/** What was registered of a proxy, with the members that Consul always shows beside it. */
+/** The registered proxy configuration, plus the fields that Consul always includes. */
 export const proxyView = (proxy: Readonly<Record<string, unknown>> | undefined): Readonly<Record<string, unknown>> =>
   proxy === undefined ? {} : { Mode: '', MeshGateway: {}, Expose: {}, ...proxy }
 
-/** Milliseconds from 1970 that a date can have; other agents may send any number. */
+/** Largest valid `Date` value in milliseconds. Other agents may send any number. */
 const latest = 8.64e15
 
-/** Since when a check has its status, where that is known: not in what Consul answers. */
+/** When the check last changed status, if known. Consul has no such field. */
 const sinceView = ({ since }: { readonly since?: number }): { readonly StatusSince?: string } =>
   since === undefined || Math.abs(since) > latest ? {} : { StatusSince: new Date(since).toISOString() }
 
-/** What is shown of a check: one of the catalog, or one of this agent, which has no revisions there. */
+/** A catalog check, or a local check, which has no catalog revisions. */
 type CheckShown = Omit<Check, 'created' | 'modified'> & { readonly created: number; readonly modified: number }
 
-/** A check as `/v1/health/*` shows it. */
+/** A check in `/v1/health/*`. */
 export const checkView = (check: CheckShown) => ({
   Node: check.node,
   CheckID: check.id,
@@ -92,14 +92,14 @@ export const checkView = (check: CheckShown) => ({
   ModifyIndex: check.modified,
 })
 
-/** An instance with all that decides its health, as `/v1/health/service/:name` shows it. */
+/** An instance and its checks in `/v1/health/service/:name`. */
 export const healthEntryView = (instance: Instance, datacenter: string) => ({
   Node: nodeView(instance.node, datacenter),
   Service: nodeServiceView(instance.service),
   Checks: instance.checks.map(checkView),
 })
 
-/** A service's addresses under `key`, or no key at all where there are none. */
+/** Returns a service's tagged addresses under `key`, omitting the key if there are none. */
 export function taggedAddresses(key: string, addresses: ServiceAddresses | null): Readonly<Record<string, unknown>> {
   if (addresses === null || isEmpty(addresses)) return {}
   return {

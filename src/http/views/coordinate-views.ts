@@ -1,7 +1,6 @@
 import type { NodeCoordinate } from '../../catalog/index.js'
 import type { Coordinate } from '../../common/coordinate.js'
 
-/** A coordinate as the API shows it. */
 export const coordinateView = ({ vec, error, adjustment, height }: Coordinate) => ({
   Vec: vec,
   Error: error,
@@ -9,7 +8,6 @@ export const coordinateView = ({ vec, error, adjustment, height }: Coordinate) =
   Height: height,
 })
 
-/** A node with its coordinate. */
 export const nodeCoordinateView = ({ node, coordinate }: NodeCoordinate) => ({
   Node: node,
   Segment: '',

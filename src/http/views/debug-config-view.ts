@@ -5,9 +5,8 @@ import { apiVersion } from '../../common/version.js'
 import type { Settings } from '../../config/index.js'
 
 /**
- * `DebugConfig` of `/v1/agent/self`: the settings as the agent runs on them, under the names and in the forms that
- * Consul 1.10 gives them there, since clients look for their own domain, ports and addresses in it. Settings without a
- * meaning here are left out, and so is everything secret.
+ * `DebugConfig` in `/v1/agent/self`: the effective settings with Consul 1.10's names and formats, since clients read
+ * the domain, ports and addresses from it. Omits secrets and settings that do not apply to muster.
  */
 export const debugConfigView = (settings: Settings, nodeId: string): Readonly<Record<string, unknown>> => ({
   ...agentView(settings, nodeId),
@@ -109,7 +108,7 @@ function httpView(settings: Settings): Readonly<Record<string, unknown>> {
   }
 }
 
-/** Files and versions are those of the HTTPS API. */
+/** The file and version fields describe the HTTPS API. */
 const tlsView = ({ tls, limits, encryption, autoEncrypt }: Settings): Readonly<Record<string, unknown>> => ({
   AutoEncryptAllowTLS: autoEncrypt.allowTls,
   AutoEncryptTLS: autoEncrypt.tls,
@@ -173,8 +172,8 @@ function clusterView(settings: Settings): Readonly<Record<string, unknown>> {
 }
 
 /**
- * Where something listens, as Go writes addresses: `tcp://127.0.0.1:8500`, `unix:///path`; nothing where the port is
- * switched off.
+ * Formats listen addresses as Go does: `tcp://127.0.0.1:8500`, `unix:///path`. Omits IP addresses if the port is
+ * disabled.
  */
 const listeners = (network: 'tcp' | 'udp', hosts: readonly string[], port: number): readonly string[] =>
   hosts

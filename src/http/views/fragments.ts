@@ -9,8 +9,8 @@ import {
 import { catalogServiceView, checkView, nodeServiceView, nodeView } from './catalog-views.js'
 
 /**
- * JSON of catalog entries, kept as long as the entry lives: entries are replaced and never changed, so one change among
- * a thousand instances serialises one instance again.
+ * Caches the JSON of each catalog entry for its lifetime. Entries are immutable, so a change to one of a thousand
+ * instances serializes only that instance again.
  */
 export class Fragments {
   readonly #datacenter: string
@@ -25,22 +25,22 @@ export class Fragments {
     this.#seen = seen
   }
 
-  /** {@link nodeView} */
+  /** {@link nodeJson} */
   node(node: Node): string {
     return kept(this.#nodes, node, () => nodeView(this.#seen.node(node), this.#datacenter))
   }
 
-  /** {@link nodeServiceView} */
+  /** {@link nodeServiceJson} */
   service(service: Service): string {
     return kept(this.#services, service, () => nodeServiceView(this.#seen.service(service)))
   }
 
-  /** {@link checkView} */
+  /** {@link checkJson} */
   check(check: Check): string {
     return kept(this.#checks, check, () => checkView(check))
   }
 
-  /** {@link catalogServiceView} */
+  /** {@link catalogServiceJson} */
   catalogService(instance: Instance): string {
     const known = this.#catalogServices.get(instance.service)
     if (known?.node === instance.node) return known.json
@@ -52,7 +52,7 @@ export class Fragments {
     return json
   }
 
-  /** {@link healthEntryView} */
+  /** {@link healthEntryJson} */
   healthEntry({ node, service, checks }: Instance): string {
     return `{"Node":${this.node(node)},"Service":${this.service(service)},"Checks":[${checks.map(check => this.check(check)).join(',')}]}`
   }

@@ -2,7 +2,7 @@ import { statfs } from 'node:fs/promises'
 import os from 'node:os'
 import { errorMessage } from '../../common/errors.js'
 
-/** The machine's data for `/v1/agent/host`, in Consul's format. Failures to read some of it are listed in `Errors`. */
+/** Returns host information for `/v1/agent/host` in Consul's format. Collection failures are listed in `Errors`. */
 export async function hostReport(dataDir: string, now: number): Promise<Readonly<Record<string, unknown>>> {
   const total = os.totalmem()
   const free = os.freemem()
@@ -43,7 +43,7 @@ export async function hostReport(dataDir: string, now: number): Promise<Readonly
       hostid: '',
     },
     Disk: disk,
-    // Nanoseconds, as Consul counts them; a double keeps them to about a quarter of a microsecond.
+    // Nanoseconds, as in Consul. A double is accurate to about 0.25 microseconds here.
     CollectionTime: now * 1e6,
     Errors: errors.length === 0 ? null : errors,
   }

@@ -1,8 +1,8 @@
 import type { KvEntry } from '../../catalog/index.js'
 
 /**
- * A KV entry as JSON text: Flags may be larger than a JavaScript number can say. A value of no bytes shows as null, as
- * one that is not to be shown does.
+ * Serializes a KV entry by hand because `Flags` may exceed the range of a JavaScript number. An empty or omitted value
+ * is null.
  */
 export function kvJson(
   { key, flags, value, lockIndex, session, created, modified }: KvEntry,
@@ -13,7 +13,7 @@ export function kvJson(
   return `{"LockIndex":${lockIndex},"Key":${JSON.stringify(key)},"Flags":${flags},"Value":${shown},${holder}"CreateIndex":${created},"ModifyIndex":${modified}}`
 }
 
-/** Names below a prefix, cut behind the first separator that follows it; what is the same after the cut shows once. */
+/** Truncates each key after the first separator that follows the prefix, and removes the resulting duplicates. */
 export function foldKeys(keys: Iterable<string>, prefix: string, separator: string): readonly string[] {
   if (separator === '') return [...keys]
   const folded: string[] = []

@@ -1,10 +1,10 @@
 import type { Check, Instance, Perspective, PreparedQuery } from '../../catalog/index.js'
 import { checkView, nodeServiceView, nodeView } from './catalog-views.js'
 
-/** Stands for a token that the caller may not see. */
+/** Replaces a token that the caller may not see. */
 export const hiddenToken = '<hidden>'
 
-/** A prepared query as `/v1/query` shows it. */
+/** A prepared query in `/v1/query`. */
 export const queryView = (
   { id, name, session, token, template, service, ttl, created, modified }: PreparedQuery,
   showsToken: boolean,
@@ -30,14 +30,17 @@ export const queryView = (
   ModifyIndex: modified,
 })
 
-/** JSON of instances that a query gave, kept as long as they live: each run shows the same ones in another order. */
+/**
+ * Caches the JSON of query result instances for their lifetime, since each execution returns the same ones in a
+ * different order.
+ */
 export class QueryNodes {
   readonly #kept = new WeakMap<
     Instance,
     { readonly datacenter: string; readonly seen: Perspective; readonly json: string }
   >()
 
-  /** An instance as `/v1/health/service/:name` shows it, but that an empty list of tags is null here, as in Consul. */
+  /** Same format as `/v1/health/service/:name`, except that an empty tag list is null, as in Consul. */
   json(instance: Instance, datacenter: string, seen: Perspective): string {
     const kept = this.#kept.get(instance)
     if (kept?.datacenter === datacenter && kept.seen === seen) return kept.json

@@ -6,7 +6,8 @@ import type { DeclaredChange, Diagnostic, LoadedFile, NeedsRestart, Origin } fro
 export const originPlace = ({ file, line, column }: Origin): string => `${file}:${line}:${column}`
 
 /**
- * One line for people: `conf/web.json:4:7 error unknown-key: "htpp" is not a key of a check (did you mean "http"?)`.
+ * Formats a diagnostic as one line: `conf/web.json:4:7 error unknown-key: "htpp" is not a key of a check (did you mean
+ * "http"?)`.
  */
 export function diagnosticText({ at, severity, code, message, hint, other }: Diagnostic): string {
   const where = at === undefined ? '' : `${originPlace(at)} `
@@ -19,7 +20,10 @@ const diagnosticView = (diagnostic: Diagnostic) => ({
   Text: diagnosticText(diagnostic),
 })
 
-/** What changed, by name and place; the definitions themselves are `/v1/agent/services` and hold tokens. */
+/**
+ * Identifies a change by ID and position only. The definitions may contain tokens and are available from
+ * `/v1/agent/services`.
+ */
 const changeView = (change: DeclaredChange) => {
   const { origin } = change.op === 'remove' ? change.before : change.declared
   return { Op: change.op, Kind: change.kind, ID: change.id, Origin: `${origin.file}:${origin.line}` }
@@ -32,7 +36,7 @@ const restartView = ({ key, running, written, at }: NeedsRestart) => ({
   Origin: at === undefined ? '' : originPlace(at),
 })
 
-/** The answer of `/v1/agent/plan`. */
+/** The response of `/v1/agent/plan`. */
 export const planView = (report: PlanReport) => ({
   Outcome: 'planned' as const,
   Changes: report.changes.map(changeView),
@@ -44,7 +48,7 @@ export const planView = (report: PlanReport) => ({
 const sinceView = ({ since }: { readonly since?: number }) =>
   since === undefined ? {} : { Since: new Date(since).toISOString() }
 
-/** The answer of `/v1/agent/reload?format=json`. */
+/** The response of `/v1/agent/reload?format=json`. */
 export const reloadView = (report: ReloadReport) => ({
   ...planView(report),
   NeedsRestart: report.needsRestart.map(one => ({ ...restartView(one), ...sinceView(one) })),
@@ -57,7 +61,7 @@ export const reloadView = (report: ReloadReport) => ({
   RemovalsWait: report.removalsWait,
 })
 
-/** One of the last reloads, by how it ended and how much it changed. */
+/** The outcome and change counts of a recent reload. */
 export const reloadSummaryView = (summary: ReloadSummary) => ({
   Number: summary.number,
   Cause: summary.cause,
@@ -72,7 +76,7 @@ export const reloadSummaryView = (summary: ReloadSummary) => ({
   Warnings: summary.warnings,
 })
 
-/** A configuration file of `/v1/agent/config`. */
+/** A configuration file in `/v1/agent/config`. */
 export const fileView = (file: LoadedFile) => ({
   Path: file.path,
   State: file.state,

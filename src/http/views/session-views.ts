@@ -3,8 +3,8 @@ import type { Session } from '../../catalog/index.js'
 const nanoseconds = 1e6
 
 /**
- * A session as `/v1/session/*` shows it. `Checks` is the older form of NodeChecks and ServiceChecks, and only there
- * when it was used.
+ * A session in `/v1/session/*`. `Checks` is the legacy form of `NodeChecks` and `ServiceChecks`, present only if the
+ * session used it.
  */
 export const sessionView = (session: Session) => ({
   ID: session.id,

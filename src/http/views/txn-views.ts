@@ -2,7 +2,7 @@ import type { TxnResult } from '../../catalog/index.js'
 import { checkView, nodeServiceView, nodeView } from './catalog-views.js'
 import { kvJson } from './kv-views.js'
 
-/** One result of a transaction as JSON text. Unlike elsewhere, a list of tags that is empty shows as null. */
+/** Serializes one transaction result. Unlike elsewhere, an empty tag list is null. */
 export function resultJson(result: TxnResult, datacenter: string): string {
   switch (result.kind) {
     case 'kv':

@@ -4,31 +4,30 @@ import { limitedSignal } from '../../common/limited-signal.js'
 import type { Fields } from '../../common/plain-data.js'
 import { tokenForHeader, tokenHeader } from '../../common/token-header.js'
 
-/** How the API of a Consul is reached. */
+/** Connection settings for a Consul HTTP API. */
 export interface ConsulApi {
   /** `http(s)://host:port` */
   readonly address: string
   /** '' for none. */
   readonly token: string
-  /** Who may answer, as certificates in PEM; '' for those whom the machine trusts. */
+  /** Trusted CA certificates in PEM; '' uses the system trust store. */
   readonly caCert: string
 }
 
-/** An answer to a question that waits for news. */
+/** The result of a blocking query. */
 export interface ConsulAnswer {
-  /** X-Consul-Index, to wait from with the next question; 0 where it says nothing. */
+  /** `X-Consul-Index` for the next query; 0 if absent. */
   readonly index: number
-  /** Undefined where there is nothing of that name. */
+  /** Undefined on 404. */
   readonly body: string | undefined
 }
 
-/** How long one question waits for news, in seconds, and what an answer may take beyond that, in ms. */
+/** The blocking wait in seconds, and the extra time allowed for the response in milliseconds. */
 const longestWait = 60
 const answerTimeoutMs = 60_000
-/** Largest answer in bytes: below what one text may hold. */
+/** Maximum response size; below the maximum string length. */
 const maxBytes = 400 * 1024 * 1024
 
-/** A request as it goes out, and how long it may take, in ms. */
 interface Question {
   readonly method: 'GET' | 'PUT'
   readonly path: string
@@ -37,7 +36,7 @@ interface Question {
 }
 
 /**
- * Asks a Consul, and waits until there is something newer than `index`.
+ * Runs a blocking query that returns once there is data newer than `index`.
  * @throws MusterError MIRROR_REFUSED, MIRROR_UNREACHABLE
  */
 export async function askConsul(
@@ -54,7 +53,7 @@ export async function askConsul(
 }
 
 /**
- * Reads with one transaction, and gives the places in the list of those operations whose objects do not exist.
+ * Runs the reads in one transaction and returns the indexes of those whose objects do not exist.
  * @throws MusterError MIRROR_REFUSED, MIRROR_UNREACHABLE
  */
 export async function absentAmong(

@@ -1,35 +1,32 @@
 import type { Fields } from '../../common/plain-data.js'
 import { absentAmong, type ConsulApi } from './ask-consul.js'
 
-/** Something that has been copied, and that the Consul does not list any more. */
+/** A mirrored object that is missing from Consul's listing. */
 export interface Unlisted {
   /** For the log. */
   readonly name: string
-  /** Reads it in a transaction. */
+  /** The transaction operation that reads it. */
   readonly operation: Fields
 }
 
-/** A key that is not listed any more. */
 export const unlistedKey = (key: string): Unlisted => ({ name: key, operation: { KV: { Verb: 'get', Key: key } } })
 
-/** A node that is not listed any more. */
 export const unlistedNode = (node: string): Unlisted => ({
   name: node,
   operation: { Node: { Verb: 'get', Node: { Node: node } } },
 })
 
-/** A service that is not listed any more on its node. */
 export const unlistedService = (node: string, id: string): Unlisted => ({
   name: `${id} on ${node}`,
   operation: { Service: { Verb: 'get', Node: node, Service: { ID: id } } },
 })
 
-/** How many operations every Consul takes in one transaction. */
+/** Maximum operations per transaction that all Consul versions accept. */
 const maxOperations = 64
 
 /**
- * Which of these the Consul still has: its lists leave out what a token may not read, as if it were not there, but a
- * transaction says only of what is truly gone that it does not exist.
+ * Returns the objects that still exist in Consul. Listings silently omit what the token cannot read, but a transaction
+ * reports "doesn't exist" only for objects that are really gone.
  * @throws MusterError MIRROR_REFUSED, MIRROR_UNREACHABLE
  */
 export async function stillThere<Row extends Unlisted>(

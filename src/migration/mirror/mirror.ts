@@ -23,41 +23,43 @@ import { askConsul, type ConsulApi } from './ask-consul.js'
 import { stillThere, unlistedKey, unlistedNode, unlistedService, type Unlisted } from './hidden.js'
 import { keepServices, mirrorRequest } from './mirrored-nodes.js'
 
-/** What keeps a copy of a living Consul. */
 export interface MirrorParts {
   readonly catalog: Catalog
   readonly source: ConsulApi
-  /** What the names of mirrored keys begin with; '' for all. */
+  /** Key prefixes to mirror; '' for all keys. */
   readonly prefixes: readonly string[]
   readonly clock: Clock
-  /** A part was copied for the first time, or again after a fault. `left`: how many are looked after here. */
+  /**
+   * Called after a part is first copied, and again after recovery from an error. `left` counts objects skipped because
+   * they are managed locally.
+   */
   readonly onCopied: (part: string, counts: { readonly objects: number; readonly left: number }) => void
-  /** A part could not be copied; it is tried again. */
+  /** Called when copying a part fails. The copy is retried. */
   readonly onFault: (part: string, error: unknown) => void
   /**
-   * What the source has and does not show any more, after each round: the token may not read it, and its copies stay as
-   * they are. Mostly there is nothing.
+   * Called after each round with the objects that exist in the source but that the token cannot read. Their copies stay
+   * unchanged. The list is usually empty.
    */
   readonly onHidden: (part: string, names: readonly string[]) => void
-  /** Keys that are mirrored from now on are locked here: their locks may have a second holder there. */
+  /** Called with newly mirrored keys that are locked locally. The source may have a second holder for those locks. */
   readonly onLocked: (keys: readonly string[]) => void
 }
 
 /**
- * How long it is at least from one round to the next, in ms, and as a multiple of what a round takes: a large catalog
- * that changes all the time is read all the time otherwise.
+ * Minimum pause between rounds, in milliseconds and as a multiple of the round's duration. Without it, a large catalog
+ * that changes constantly would be read constantly.
  */
 const minPause = 250
 const pauseFactor = 4
-/** How long it is until a round is tried again that failed, in ms. */
+/** Retry delay after a failed round, in milliseconds. */
 const retries = { min: 1000, max: 30_000 }
-/** Keys that are written at a time, and bytes of values after which no more are added: what any store takes. */
+/** Batch limits that every store accepts: the number of keys, and the value bytes at which a batch is closed. */
 const [maxKeys, enoughBytes] = [40, 512 * 1024]
 
-/** Keeps the catalog and the keys of a living Consul here as well, read only, until `closed`. */
+/** Maintains a read-only copy of a running Consul's catalog and keys until `closed` is aborted. */
 export async function mirrorConsul(parts: MirrorParts, closed: AbortSignal): Promise<void> {
   const { catalog, source, prefixes, onLocked } = parts
-  // Nothing that an earlier mirror left is gone because this Consul never had it.
+  // Take ownership of keys left by a previous mirror, so they are not deleted just because this source lacks them.
   if (catalog.mirror.get() === undefined)
     for (const copies of together(copiesBelow(catalog, '')))
       await catalog.execute(ownKeys(copies.map(({ key }) => key)))
@@ -80,10 +82,7 @@ export async function mirrorConsul(parts: MirrorParts, closed: AbortSignal): Pro
   ])
 }
 
-/**
- * Ends it where nothing is mirrored any more: copies of agents' nodes go, all else stays, as if it had been written
- * here.
- */
+/** Stops mirroring. Removes the copies of agent nodes and retains everything else as local data. */
 export async function endMirroring(catalog: Catalog): Promise<void> {
   for (const { node, origin } of [...catalog.nodes.all()])
     if (origin !== undefined) await catalog.execute(releaseNode(node))
@@ -92,7 +91,6 @@ export async function endMirroring(catalog: Catalog): Promise<void> {
 
 type Counts = Parameters<MirrorParts['onCopied']>[1]
 
-/** What has come of a round. */
 interface Copied {
   readonly counts: Counts
   readonly hidden: readonly Unlisted[]
@@ -116,9 +114,9 @@ async function follow(
       const begun = clock.monotonic()
       const { counts, hidden } = await copy(answer.body)
       rest = Math.max(minPause, pauseFactor * (clock.monotonic() - begun))
-      // A list shows what might be read when it was asked for: whether something is hidden, the next one says.
+      // A listing reflects the permissions at the time of the request, so confirm hidden objects with a second one.
       looksAgain = hidden.length > 0 && !looksAgain
-      // An index that went back is of a Consul that was started anew: then all is news.
+      // An index that went backward means that Consul was reset; start over.
       index = answer.index >= index && !looksAgain ? answer.index : 0
       failures = 0
       if (!isTold) onCopied(part, counts)
@@ -141,7 +139,7 @@ async function follow(
 
 async function copyNodes({ catalog, source }: MirrorParts, closed: AbortSignal, body = '[]'): Promise<Copied> {
   const shown = JSON.parse(body) as readonly Fields[]
-  // Every Consul has the nodes of its own servers.
+  // Every Consul cluster has at least its server nodes.
   if (shown.length === 0)
     throw new MusterError('MIRROR_REFUSED', `${source.address} shows no nodes`, {
       hint: 'set mirror.token to a token from that Consul cluster that can read nodes and services',
@@ -201,11 +199,11 @@ async function copyKeys(
   return { counts: { objects: pairs.length, left: 0 }, hidden }
 }
 
-/** Entries that are copies, with a name that begins so. */
+/** Returns the mirrored entries under a prefix. */
 const copiesBelow = ({ kv }: Catalog, prefix: string): readonly KvEntry[] =>
   [...kv.keysBelow(prefix)].filter(key => kv.isMirrored(key)).flatMap(key => kv.get(key) ?? [])
 
-/** Entries in portions that are written at a time. */
+/** Splits entries into write batches. */
 function* together<Row extends KvData>(rows: readonly Row[]): Iterable<readonly Row[]> {
   let portion: Row[] = []
   let bytes = 0

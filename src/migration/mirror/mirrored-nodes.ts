@@ -6,12 +6,12 @@ import { checkOf, serviceOf } from '../consul-objects.js'
 const objects = (value: unknown): readonly Fields[] => (Array.isArray(value) ? value.filter(isObject) : [])
 
 /**
- * A node as a Consul shows it with all that is on it, as a request that makes the copy here the same. The copy has no
- * id, so that an agent of muster may take its name at any time.
+ * Builds the sync request that makes the local copy match a Consul node with its services and checks. The copy has no
+ * node ID, so a muster agent can take over the name at any time.
  */
 export function mirrorRequest(shown: Fields, origin: string, state: CatalogReads): SyncRequest {
   const node = text(shown.Node)
-  // Services of the mesh have a kind.
+  // Skip service mesh services, which have a kind.
   const services = objects(shown.Services)
     .filter(({ Kind }) => ['', 'typical'].includes(text(Kind)))
     .map(service => ({ ...completeService(serviceOf(service)), node }))
@@ -39,7 +39,7 @@ export function mirrorRequest(shown: Fields, origin: string, state: CatalogReads
   }
 }
 
-/** The same request, which leaves some services and their checks as they are. */
+/** Returns the request without the removal of the `kept` services and their checks. */
 export const keepServices = (
   request: SyncRequest,
   kept: ReadonlySet<string>,

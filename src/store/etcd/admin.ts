@@ -10,11 +10,11 @@ import type { EtcdAdmin, EtcdConnection, EtcdMember, EtcdStatus } from './types.
 import { methods, type Method } from './methods.js'
 
 export interface EtcdAdminOptions {
-  /** Within which every call ends; default 5 seconds. Compacting and defragmenting get ten times as long. */
+  /** Timeout per call; defaults to 5 seconds. Compaction and defragmentation get ten times as long. */
   readonly timeout?: Duration
 }
 
-/** Changes and facts of an etcd cluster. Connects with the first call; `close` ends what is under way. */
+/** Creates an etcd administration client. It connects on the first call; `close` cancels calls in flight. */
 export const openEtcdAdmin = (connection: EtcdConnection, options: EtcdAdminOptions = {}): EtcdAdmin =>
   new Admin(connection, options.timeout ?? milliseconds(5000))
 
@@ -45,7 +45,7 @@ class Admin implements EtcdAdmin {
       version: status.version,
       size: Number(status.dbSize),
       inUse: Number(status.dbSizeInUse),
-      // The alarm request itself would need a quorum.
+      // Parse alarms from the status, since the alarm RPC needs a quorum.
       alarms: [...new Set(status.errors.flatMap(error => /alarm:\s*([A-Z]+)/.exec(error)?.[1] ?? []))],
     }
   }
@@ -114,7 +114,7 @@ class Admin implements EtcdAdmin {
     this.#channel.close()
   }
 
-  /** A call that takes a quorum; a member without one says so at once. */
+  /** Makes a call that needs a quorum. A member without one fails it immediately. */
   #decide<Request, Response>(method: Method<Request, Response>, request: Request): Promise<Response> {
     return this.#call(method, request, { timeout: this.#timeout, needsLeader: true })
   }
@@ -142,6 +142,6 @@ const readMember = ({ ID, name, peerURLs, isLearner }: Member): EtcdMember => ({
   learner: isLearner,
 })
 
-/** Etcd's ids as people see them, and as its messages carry them here. */
+/** etcd IDs are displayed in hexadecimal; decoded messages carry them as decimal strings. */
 const hexadecimal = (id: string): string => BigInt(id).toString(16)
 const decimal = (id: string): string => BigInt(`0x${id}`).toString()

@@ -8,12 +8,12 @@ import { methods } from './methods.js'
 import type { ReadLease } from './read-lease/read-lease.js'
 
 /**
- * Reads under way at a time. There is one for each turn of the event loop, so as long as etcd answers within as many
- * turns nobody waits for the end of a read that began before; where it does not answer at all, they stay this few.
+ * Maximum reads in flight. One starts per event loop turn, so no caller waits for an earlier read as long as etcd
+ * responds within this many turns. If etcd does not respond, this bounds the backlog.
  */
 const maxUnderWay = 16
 
-/** What barriers are made of. `lease` is not given where a store has no other servers. */
+/** `lease` is undefined if there are no other servers. */
 interface BarrierParts {
   readonly caller: Caller
   readonly feed: Feed
@@ -23,8 +23,8 @@ interface BarrierParts {
 }
 
 /**
- * Linearizable read barriers. Under the read lease this server knows the answer; where another server holds the lease,
- * that is asked, and else a majority.
+ * Linearizable read barriers. Passes locally while this server holds the read lease; otherwise queries the lease
+ * holder, or a quorum if there is none.
  */
 export class Barrier {
   readonly #feed: Feed
@@ -53,8 +53,8 @@ export class Barrier {
   }
 
   /**
-   * The newest revision that watchers have seen, when everything committed before this call is among it.
-   * @param ofMajority ask a majority, even where a server holds the lease
+   * Waits until watchers have seen everything committed before this call, and returns their revision.
+   * @param ofMajority query a quorum even if a server holds the lease
    */
   pass(ofMajority: boolean): Promise<Revision> {
     if (ofMajority || this.#lease === undefined) return this.#majority.ask()
@@ -63,7 +63,7 @@ export class Barrier {
   }
 }
 
-/** A question that is asked once for all who want to know within a turn of the event loop, several times at a time. */
+/** Shares one read among all callers in an event loop turn. Several reads may be in flight. */
 class SharedQuestion {
   readonly #question: () => Promise<Revision>
   #underWay = 0
@@ -84,7 +84,7 @@ class SharedQuestion {
       await new Promise<void>(resolve => {
         this.#slots.push(resolve)
       })
-    // Callers from here on need a later answer.
+    // Later callers need a newer result.
     this.#gathering = undefined
     this.#underWay++
     try {

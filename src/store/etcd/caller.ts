@@ -5,17 +5,14 @@ import type { EtcdChannel } from './channel.js'
 import { isEndpointFault, isNoSpace, isUnappliedForNow, isUncertain, noLeader, noSpace, refused } from './failures.js'
 import type { Method } from './methods.js'
 
-/**
- * Milliseconds between attempts: a new leader is to be found within tens of them, and nobody to be kept busy without
- * one.
- */
+/** Retry delays in milliseconds: short enough to find a new leader quickly, long enough not to spin without one. */
 const firstPause = 20
 const maxPause = 100
 
-/** How long one attempt may take: etcd's own timeoutMs is 7 seconds, spent on a leader that is gone. */
+/** Timeout per attempt. etcd's own timeout is 7 seconds, which would be wasted on a dead leader. */
 const attempt = 1500
 
-/** An event worth logging, with a hint if something can be done about it. */
+/** An event to log, with a hint if it is actionable. */
 export interface EtcdStoreEvent {
   readonly kind: 'lost' | 'resumed' | 'compacted' | 'full' | 'writable' | 'limit' | 'lease' | 'lease-broken'
   readonly message: string
@@ -25,13 +22,13 @@ export interface EtcdStoreEvent {
 export interface AskOptions {
   readonly hold?: number
   readonly refuse?: (fault: unknown) => MusterError
-  /** Milliseconds that one attempt may take. */
+  /** Timeout per attempt. */
   readonly timeoutMs?: number
-  /** False: a member that has no leader may answer, too. */
+  /** If false, a member without a leader may respond too. */
   readonly needsLeader?: boolean
 }
 
-/** What the parts of the store share: the way to etcd, timeoutMs, and an end. */
+/** State shared by the store's components: the etcd channel, timeouts and the closed flag. */
 export class Caller {
   /** The newest Raft term seen. */
   term = 0
@@ -50,8 +47,8 @@ export class Caller {
   }
 
   /**
-   * Makes a call that does no harm when it is made twice, again and again until etcd answers or `hold` has passed.
-   * @throws MusterError STORE_NO_LEADER, STORE_CLOSED, STORE_FULL, or what `refuse` makes of etcd's refusal
+   * Retries an idempotent call until etcd responds or `hold` elapses.
+   * @throws MusterError STORE_NO_LEADER, STORE_CLOSED, STORE_FULL, or the result of `refuse` for other etcd errors
    */
   async ask<Request, Response>(
     method: Method<Request, Response>,
@@ -84,13 +81,13 @@ export class Caller {
     })
   }
 
-  /** Notes the term that a response was given in. */
+  /** Records the Raft term of a response. */
   sawTerm(term: number): void {
     if (term > this.term) this.term = term
   }
 }
 
-/** How long to wait before each further attempt. */
+/** Exponential backoff between attempts. */
 export class Pauses {
   #next = firstPause
 

@@ -8,15 +8,15 @@ import { methods, type Method } from './methods.js'
 import type { EtcdConnection } from './types.js'
 
 export interface CallOptions {
-  /** Milliseconds after which the call is given up. */
+  /** In milliseconds. */
   readonly timeout: number
-  /** Whether a member without a leader is to refuse at once, instead of waiting for one. */
+  /** Makes a member without a leader fail immediately instead of waiting for one. */
   readonly needsLeader?: boolean
-  /** Gets what ends the call before its time. */
+  /** Receives a function that cancels the call. */
   readonly begun?: (abort: () => void) => void
 }
 
-/** An open stream. `end` is called once, however it ends, unless `close` was called before. */
+/** An open stream. The `end` handler runs exactly once, unless `close` was called first. */
 export interface Stream<Request> {
   write(request: Request): void
   close(): void
@@ -42,7 +42,7 @@ export class EtcdChannel {
     this.#links = connection.endpoints.map(endpoint => new Link(endpoint, connection))
   }
 
-  /** The endpoint that calls go to now. */
+  /** The current endpoint. */
   get endpoint(): string {
     return this.#links[this.#at]?.endpoint ?? ''
   }
@@ -51,7 +51,7 @@ export class EtcdChannel {
     return this.#links.length > 1
   }
 
-  /** Makes one call. Rejects with a {@link GrpcFault}; {@link failures} tells what it means. */
+  /** Makes a unary call. Rejects with a {@link GrpcFault}; see {@link failures} to classify it. */
   async call<Request, Response>(
     method: Method<Request, Response>,
     request: Request,
@@ -70,8 +70,8 @@ export class EtcdChannel {
   }
 
   /**
-   * Opens a stream within `timeout`, or rejects with a {@link GrpcFault}. Once it is open, `end` gets the error that it
-   * ended with, or undefined when the other side closed it in order.
+   * Opens a stream within `timeout`, or rejects with a {@link GrpcFault}. After that, `end` receives the error that
+   * ended it, or undefined on a clean close.
    */
   async stream<Request, Response>(
     method: Method<Request, Response>,
@@ -114,7 +114,7 @@ export class EtcdChannel {
     })
   }
 
-  /** Goes to the next endpoint, unless someone else already left this one. */
+  /** Moves to the next endpoint, unless another caller already did. */
   leave(endpoint: string): void {
     if (endpoint === this.endpoint) this.#at = (this.#at + 1) % this.#links.length
   }
@@ -198,7 +198,7 @@ export class EtcdChannel {
   }
 }
 
-/** @throws GrpcFault for bytes that are not a message of this method */
+/** @throws GrpcFault if the bytes are not a valid response for this method */
 function decode<Response>(method: Method<never, Response>, bytes: Buffer): Response {
   try {
     return method.decode(bytes)

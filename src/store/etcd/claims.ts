@@ -6,7 +6,7 @@ interface Range {
   readonly to: string
 }
 
-/** What a transaction reads in its conditions and what it writes. */
+/** The keys that a transaction's conditions read and the keys that it writes. */
 export interface Footprint {
   readonly reads: readonly string[]
   readonly writes: readonly string[]
@@ -31,8 +31,8 @@ export function footprintOf({ when, then }: Transaction): Footprint {
 }
 
 /**
- * What the transactions of a group read and write. Another one may go with them, or at the same time, when it writes
- * nothing that they touch and touches nothing that they write: then it makes no difference which of them comes first.
+ * The combined footprint of a batch. Another transaction may join the batch or run concurrently if neither side writes
+ * what the other touches, since their order then does not matter.
  */
 export class Claims {
   readonly #reads = new Set<string>()

@@ -3,16 +3,16 @@ import type { Keyspace } from './keyspace.js'
 import { compareResult, compareTarget } from './etcd-messages.js'
 import type { Compare, RequestOp, TxnRequest } from './etcd-messages.js'
 
-/** A transaction as etcd takes it, and what it counts against etcd's limits. */
+/** An etcd transaction request and its size, for checking against etcd's limits. */
 export interface Encoded {
   readonly request: TxnRequest
-  /** About how many bytes it is on the wire. */
+  /** Approximate size on the wire. */
   readonly bytes: number
-  /** The longer one of its lists. */
+  /** Length of the longer of its two lists. */
   readonly operations: number
 }
 
-/** Room for the fields around a key and a value. */
+/** Estimated encoding overhead per key and value, in bytes. */
 const overhead = 24
 
 export function encode({ when, then }: Transaction, keys: Keyspace): Encoded {
@@ -38,7 +38,7 @@ export function encode({ when, then }: Transaction, keys: Keyspace): Encoded {
   return { request: { compare, success }, bytes, operations: Math.max(compare.length, success.length) }
 }
 
-/** Undefined: holds in any case. */
+/** Returns undefined for a condition that always holds. */
 function encodeCondition(condition: Condition, keys: Keyspace): Compare | undefined {
   if (condition.test === 'quiet') {
     const range = keys.range(condition.from, condition.to)
@@ -57,7 +57,7 @@ function encodeCondition(condition: Condition, keys: Keyspace): Compare | undefi
   }
 }
 
-/** Undefined: does nothing. */
+/** Returns undefined for a no-op. */
 function encodeWrite(write: Write, keys: Keyspace): RequestOp | undefined {
   switch (write.kind) {
     case 'put': {

@@ -1,16 +1,15 @@
-// Etcd's messages (etcdserverpb), as far as muster uses them. 64-bit numbers are numbers in those of keys, and texts of
-// decimal digits in those of leases, members and maintenance. A field left out of a request has protobuf's default;
-// responses have them all.
+// The etcdserverpb messages that muster uses. 64-bit integers are numbers in KV messages and decimal strings in lease,
+// member and maintenance messages. Omitted request fields get protobuf defaults; responses have all fields.
 
 export type Empty = Readonly<Record<string, never>>
 
-/** With every response: where the store stood when the request was applied. */
+/** The store's state when the request was applied; part of every response. */
 export interface Header {
   readonly revision: number
   readonly raftTerm: number
 }
 
-/** The same with ids, where numbers are texts. */
+/** A response header with IDs, in which integers are strings. */
 export interface NamedHeader {
   readonly clusterId: string
   readonly memberId: string
@@ -21,12 +20,12 @@ export interface RangeRequest {
   readonly key: Buffer
   readonly rangeEnd?: Buffer
   readonly limit?: number
-  /** 0: the newest. */
+  /** 0 means the latest. */
   readonly revision?: number
   readonly keysOnly?: boolean
   readonly countOnly?: boolean
   readonly minModRevision?: number
-  /** As far as the member that is asked knows: it asks no other. */
+  /** Serve from the member's local state without consulting the others. */
   readonly serializable?: boolean
 }
 
@@ -105,7 +104,7 @@ export interface WatchRequest {
 
 export interface CompactionRequest {
   readonly revision: number
-  /** Answers only when what is forgotten is gone from the disk. */
+  /** Respond only after the compacted entries are removed from disk. */
   readonly physical: boolean
 }
 
@@ -119,13 +118,13 @@ export interface WatchEvent {
 
 export interface WatchResponse {
   readonly header: Header
-  /** -1: the answer to a progress request, which concerns the whole stream. */
+  /** -1 marks the response to a progress request, which applies to the whole stream. */
   readonly watchId: number
   readonly created: boolean
   readonly canceled: boolean
   readonly compactRevision: number
   readonly cancelReason: string
-  /** More of the same revision follows. */
+  /** More events of the same revision follow. */
   readonly fragment: boolean
   readonly events: readonly WatchEvent[]
 }
@@ -146,7 +145,7 @@ export interface LeaseRevokeResponse {
 export interface KeepAliveRequest {
   readonly ID: string
 }
-/** `TTL` '0': the lease has ended. */
+/** A `TTL` of '0' means that the lease has ended. */
 export interface KeepAliveResponse {
   readonly ID: string
   readonly TTL: string

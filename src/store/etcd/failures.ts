@@ -3,7 +3,7 @@ import { GrpcFault, grpcCode } from './grpc/fault.js'
 
 const codeOf = (fault: unknown): number | undefined => (fault instanceof GrpcFault ? fault.code : undefined)
 
-/** What etcd (or gRPC) said, without gRPC's code in front. */
+/** Returns the error text from etcd or gRPC, without the status code prefix. */
 export function detailsOf(fault: unknown): string {
   const details = fault instanceof GrpcFault ? fault.details : errorMessage(fault)
   return details.replace(/^etcdserver: /, '')
@@ -22,7 +22,7 @@ export const isAuthFault = (fault: unknown): boolean =>
 
 export const isAuthDisabled = (fault: unknown): boolean => detailsOf(fault) === 'authentication is not enabled'
 
-/** No member could be reached, or the member reported that nothing was applied. */
+/** Whether the request was never sent. */
 const wasNotSent = (fault: unknown): boolean => fault instanceof GrpcFault && !fault.sent
 
 /** The member rejects a request before proposing it, because of its own state. */
@@ -36,11 +36,11 @@ export const isEndpointFault = (fault: unknown): boolean =>
 /** etcd did nothing, and the same request may work a moment later. */
 const refusedForNow = [memberUnfit, outdatedToken, /^too many requests/]
 
-/** Whether a call that failed like this was certainly not applied, and may be made again. */
+/** Whether the failed call was definitely not applied and may be retried. */
 export const isUnappliedForNow = (fault: unknown): boolean =>
   wasNotSent(fault) || refusedForNow.some(text => text.test(detailsOf(fault)))
 
-/** Whether it is unknown if a call that failed like this was applied. For reads: whether it may be made again. */
+/** Whether the outcome of the failed call is unknown. A read may be retried. */
 export const isUncertain = (fault: unknown): boolean => {
   const code = codeOf(fault)
   if (code === grpcCode.unavailable || code === grpcCode.deadline || code === grpcCode.cancelled) return true
@@ -52,7 +52,7 @@ export const isUncertain = (fault: unknown): boolean => {
   )
 }
 
-/** The history that was asked for has been compacted away. */
+/** Whether the requested revision has been compacted. */
 export const isCompacted = (fault: unknown): boolean =>
   codeOf(fault) === grpcCode.outOfRange && detailsOf(fault).includes('compacted')
 
@@ -64,14 +64,12 @@ export const isNoSpace = (fault: unknown): boolean =>
 
 export const isTooManyOperations = (fault: unknown): boolean => detailsOf(fault).includes('too many operations')
 
-/** Above etcd's limit of a request, or of a message. */
+/** Whether the request exceeds etcd's request or message size limit. */
 export const isTooLarge = (fault: unknown): boolean =>
   detailsOf(fault).includes('request is too large')
   || (codeOf(fault) === grpcCode.exhausted && detailsOf(fault).includes('larger than max'))
 
-/**
- * No quorum, or no reachable member, within the waiting time. The message is the one that Consul's clients recognise.
- */
+/** No quorum or no reachable member within the hold timeout. Uses the message that Consul clients recognize. */
 export const noLeader = (cause: unknown): MusterError =>
   new MusterError('STORE_NO_LEADER', 'No cluster leader', {
     status: 500,
@@ -79,7 +77,7 @@ export const noLeader = (cause: unknown): MusterError =>
     hint: `a majority of the servers must be up and able to reach each other; etcd reports: ${detailsOf(cause)}`,
   })
 
-/** The outcome of a write is unknown: it was on its way when its leader, or the connection, was lost. */
+/** The outcome of a write is unknown because the Raft leader or the connection was lost while it was in flight. */
 export const uncertain = (cause: unknown): MusterError =>
   new MusterError(
     'STORE_UNCERTAIN',
@@ -87,9 +85,7 @@ export const uncertain = (cause: unknown): MusterError =>
     { status: 500, cause, hint: 'check whether the change was applied before retrying' },
   )
 
-/**
- * A failure of {@link EtcdAdmin}: which endpoint could not be reached or has no quorum, or what etcd refused and why.
- */
+/** Converts an {@link EtcdAdmin} failure to an error for no quorum, an unreachable endpoint or a rejected request. */
 export function adminFailure(fault: unknown, endpoints: readonly string[]): MusterError {
   if (fault instanceof MusterError) return fault
   const details = detailsOf(fault)
@@ -106,7 +102,7 @@ export function adminFailure(fault: unknown, endpoints: readonly string[]): Must
   return new MusterError('STORE_REFUSED', `etcd refused: ${details}`, { cause: fault })
 }
 
-/** Etcd has raised its NOSPACE alarm, or is about to. */
+/** etcd has raised its NOSPACE alarm, or is about to. */
 export const noSpace = (cause: unknown): MusterError =>
   new MusterError('STORE_FULL', 'etcd is rejecting writes: its database has reached its quota', {
     status: 503,
@@ -118,7 +114,7 @@ export const noSpaceHint =
   'delete unneeded data or raise the quota (store.etcd.quota); a managed etcd then reclaims space automatically, but an external one must be '
   + 'compacted, defragmented and have its alarm cleared (etcdctl compact, defrag, alarm disarm)'
 
-/** Anything else that etcd refused. */
+/** Any other etcd error. */
 export const refused = (fault: unknown): MusterError =>
   fault instanceof MusterError
     ? fault
@@ -130,7 +126,7 @@ export const refused = (fault: unknown): MusterError =>
           : {}),
       })
 
-/** A transaction above what etcd takes in one. */
+/** A transaction that exceeds etcd's limits. */
 export const tooLarge = (what: string, limit: string, remedy: string, cause: unknown): MusterError =>
   new MusterError('STORE_TOO_LARGE', `${what} over etcd's limit for one transaction (${limit})`, {
     status: 413,

@@ -23,31 +23,27 @@ const catchUpMs = 200
 /** How a stream ended: what was compacted, or what went wrong. `canceled`: etcd rejected the watch. */
 type Ended = { readonly compacted: number } | { readonly fault: unknown; readonly canceled?: true }
 
-/** What came at once, up to a revision. */
+/** Changes received together, complete up to `revision`. */
 interface Arrival {
   readonly changes: readonly Change[]
   readonly revision: number
 }
 
 /**
- * What happens under the prefix, in order and without a gap: one watch of etcd's, taken up again where it was after it
- * breaks, and a fresh load and its difference where history has been compacted away. Knows every key's revision for
- * that.
+ * An ordered, gapless feed of the changes under the prefix. Uses one etcd watch and resumes it after a failure. If the
+ * history was compacted, reloads and emits the difference, for which it tracks every key's revision.
  */
 export class Feed {
   readonly hub: WatchHub
-  /** How far watchers are. */
+  /** The revision that watchers have seen. */
   readonly reached: Reached
-  /** How far the watch is; what is between the two is kept back. */
+  /** The revision received from etcd. Changes between `reached` and this are withheld. */
   readonly received: Reached
   readonly #caller: Caller
   readonly #keys: Keyspace
-  /** When each key was last modified. */
+  /** The last modified revision of each key. */
   readonly #index = new Map<string, number>()
-  /**
-   * Milliseconds of silence after which etcd is asked for a sign of life; as many again without one, and the watch is
-   * made again.
-   */
+  /** Milliseconds of silence before a progress request. After twice as long, the watch is restarted. */
   readonly #silence: number
   readonly #format: FormatGuard
   readonly #lease: ReadLease | undefined
@@ -68,7 +64,7 @@ export class Feed {
       readonly history?: HistoryLimits | undefined
       readonly silence: number
       readonly format: FormatGuard
-      /** Says what watchers may see; not given: everything. */
+      /** Gates what watchers may see; absent means everything. */
       readonly lease?: ReadLease | undefined
     },
   ) {
@@ -93,20 +89,20 @@ export class Feed {
     return Math.max(0, this.#startedAt + catchUpMs - this.#caller.clock.monotonic())
   }
 
-  /** Whether a key was put or deleted after a revision, as far as the feed has come. */
+  /** Whether the feed has seen a put or delete of the key after a revision. */
   changedAfter(key: string, after: number): boolean {
     const modified = this.#index.get(key)
     return modified === undefined ? (this.hub.deletedAt(key) ?? 0) > after : modified > after
   }
 
-  /** Takes the watch up again, since it may be stuck. */
+  /** Restarts a watch that may be stuck. */
   restart(): void {
     this.#endStream?.({ fault: new Error('it fell behind') })
   }
 
   /**
-   * Asks etcd how far the watch has come, without needing a write. The answer may run ahead of changes that are still
-   * on their way.
+   * Requests the watch's current revision from etcd without writing. The result may be ahead of changes that are still
+   * in flight.
    */
   progress(): Promise<number> {
     return new Promise(resolve => {
@@ -151,7 +147,7 @@ export class Feed {
     }
   }
 
-  /** Watches from where it is until the stream ends. */
+  /** Watches from the last received revision until the stream ends. */
   async #follow(): Promise<Ended> {
     const ended = new Promise<Ended>(resolve => {
       this.#endStream = resolve
@@ -265,19 +261,19 @@ export class Feed {
       : { kind: 'put', entry: this.#keys.entry(key, kv) }
   }
 
-  /** Notes that nothing is to come up to a revision. */
+  /** Records that there are no more changes up to a revision. */
   advance(revision: number): void {
     this.#arrive({ changes: [], revision })
   }
 
-  /** Shows watchers what came, as far as they may see it. */
+  /** Queues received changes and publishes those that watchers may see. */
   #arrive(arrival: Arrival): void {
     this.received.advance(arrival.revision)
     this.#keptBack.push(arrival)
     this.release()
   }
 
-  /** Shows watchers what was kept back and may be seen by now. What changes nothing is only held to its place. */
+  /** Publishes withheld changes that have become visible. Entries without changes wait only for those before them. */
   release(): void {
     for (let next = this.#keptBack[0]; next !== undefined; next = this.#keptBack[0]) {
       if (next.changes.length > 0 && this.#lease?.allows(next.revision) === false) {
@@ -300,7 +296,7 @@ export class Feed {
     this.#lease?.tell(this.reached.revision)
   }
 
-  /** Catches up from the current state: reports keys written since, and keys that no longer exist. */
+  /** Catches up from the current state by emitting the keys written or deleted in the meantime. */
   async #reload(compacted: number): Promise<void> {
     this.#caller.report({
       kind: 'compacted',
@@ -309,7 +305,7 @@ export class Feed {
     const snapshot = await load(this.#caller, this.#keys)
     await this.#format.ensure()
     await this.#lease?.learn()
-    // What waits is part of what was loaded.
+    // The reloaded snapshot includes the withheld changes.
     this.#keptBack = []
     const standing = new Set<string>()
     const changes: Change[] = []

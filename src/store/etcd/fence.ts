@@ -5,13 +5,13 @@ import type { Compare } from './etcd-messages.js'
 import { methods } from './methods.js'
 
 /**
- * Every group is written on condition that the store's fence has the version it had when the group set out. Raising the
- * fence therefore ends all that are still on their way: once it is up, they were applied before or never will be.
+ * Every batch is conditional on the version that the fence key had when the batch was sent. Raising the fence therefore
+ * settles all batches in flight: each was either already applied or never will be.
  */
 export class Fence {
-  /** The version that groups set out with. An etcd that was never asked has none. */
+  /** The version that new batches use; 0 if the fence was never raised. */
   version = 0
-  /** Where it was raised last. */
+  /** The revision at which it was last raised. */
   revision = 0
   readonly #caller: Caller
   readonly #key: Buffer
@@ -22,19 +22,19 @@ export class Fence {
     this.#key = keys.note(`fence/${instance}`)
   }
 
-  /** The condition of a group that sets out now. */
+  /** Returns the condition for a batch sent now. */
   condition(): Compare {
     return { result: compareResult.equal, target: compareTarget.version, key: this.#key, version: this.version }
   }
 
-  /** Raises the fence, once for all who ask meanwhile, and resolves when it is up. */
+  /** Raises the fence. Concurrent callers share one write. */
   raise(): Promise<void> {
     return (this.#raising ??= this.#put().finally(() => {
       this.#raising = undefined
     }))
   }
 
-  /** Learns the version again, after a group was stopped by a fence that was raised without our hearing of it. */
+  /** Rereads the version after a batch failed on a raise whose response was lost. */
   async learn(): Promise<void> {
     const { kvs } = await this.#caller.ask(methods.range, { key: this.#key })
     this.version = kvs[0]?.version ?? 0

@@ -5,7 +5,9 @@ import { compareResult, compareTarget } from './etcd-messages.js'
 import type { Keyspace } from './keyspace.js'
 import { methods } from './methods.js'
 
-/** Guards against a catalog that a newer version has written. The format marker is a note under the store's prefix. */
+/**
+ * Guards against a catalog written by a newer version. The format marker is an internal key under the store's prefix.
+ */
 export class FormatGuard {
   readonly #caller: Caller
   readonly #key: Buffer
@@ -33,7 +35,7 @@ export class FormatGuard {
     await this.#caller.ask(methods.txn, { compare: [unchanged], success: [put] }).catch(() => undefined)
   }
 
-  /** Takes a note that the watch has delivered, since another server can raise the format at any time. */
+  /** Checks an internal key delivered by the watch, since another server can upgrade the format at any time. */
   observe(key: Buffer, value: Buffer): void {
     if (key.equals(this.#key)) this.#check(value)
   }

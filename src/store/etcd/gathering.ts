@@ -1,23 +1,23 @@
 import type { Clock, Timer } from '../../common/clock.js'
 import { Pacing } from './pacing.js'
 
-/** Share of those expected whose coming is enough: some callers have other things to do first. */
+/** The fraction of expected callers to wait for, since some do other work first. */
 const enough = 0.9
 
-/** Milliseconds without a new caller after which the wait ends. */
+/** Stop waiting after this many milliseconds without a new caller. */
 const quietMs = 1
 
-/** Milliseconds after an answer after which the wait for its callers ends in any case. */
+/** Maximum wait for returning callers after a response, in milliseconds. */
 const maxHoldMs = 4
 
-/** How many must wait before they are sent beside what is under way, as a share of those. */
+/** Minimum ratio of queued to in-flight transactions for sending a concurrent batch. */
 const minGroupShare = 0.75
 
 /**
- * Delays a group while more transactions are expected: etcd takes nearly as long for a few as for many. Callers that
- * were answered together mostly send their next transaction within a millisecond or two, so it pays to group them
- * again; under overload it pays to wait for others too ({@link Pacing}). A lone caller, or one that finds the store
- * idle, is not delayed.
+ * Delays a batch while more transactions are expected, since etcd takes nearly as long for a few as for many. Callers
+ * from one batch usually send their next transaction within a millisecond or two, so it pays to batch them again. Under
+ * overload it pays to wait for others too ({@link Pacing}). A single caller, or one that finds the store idle, is not
+ * delayed.
  */
 export class Gathering {
   readonly #clock: Clock
@@ -36,14 +36,14 @@ export class Gathering {
     this.#over = over
   }
 
-  /** Notes a new transaction. */
+  /** Records a new transaction. */
   came(): void {
     this.#cameAt = this.#clock.monotonic()
   }
 
   /**
-   * Notes that a group sets out.
-   * @returns what to call when etcd has answered it, with the number of transactions that wait or are under way then
+   * Records that a batch was sent.
+   * @returns a function to call on etcd's response, with the number of queued and in-flight transactions
    */
   sent(): (pending: number) => void {
     const sentAt = this.#clock.monotonic()
@@ -53,9 +53,7 @@ export class Gathering {
     }
   }
 
-  /**
-   * Notes that `count` transactions were answered while `waiting` others waited: the next ones of all are expected.
-   */
+  /** Records that `count` transactions completed while `waiting` were queued. The next batch expects their sum. */
   answered(count: number, waiting: number): void {
     this.#expected = count + waiting
     this.#answeredAt = this.#clock.monotonic()
@@ -63,8 +61,8 @@ export class Gathering {
   }
 
   /**
-   * Whether the waiting transactions should be delayed. Ask again when `over` is called, when another one comes, and
-   * when some of those under way are answered.
+   * Whether to delay the queued transactions. Check again when `over` is called, a transaction arrives or a batch
+   * completes.
    */
   holds(waiting: number, underWay = 0): boolean {
     if (this.#closed) return false
@@ -79,7 +77,7 @@ export class Gathering {
     return true
   }
 
-  /** No caller is held back any more. */
+  /** Stops delaying transactions. */
   close(): void {
     this.#closed = true
     this.#alarm?.timer.cancel()

@@ -35,17 +35,18 @@ import type { Settle } from './settle.js'
 import { suspect } from './suspicion.js'
 import { methods } from './methods.js'
 
-/** Groups under way at a time: one is written while the next one is on its way there. */
+/** Maximum batches in flight, so one can be in transit while another is being written. */
 const maxUnderWay = 3
 
-/** Milliseconds that an attempt must have. */
+/** Minimum time that must remain for an attempt, in milliseconds. */
 const leastTime = 20
 
-/** Milliseconds that the next group waits at most until watchers have seen the one before. */
+/** Maximum time that the next batch waits for watchers to see the previous one, in milliseconds. */
 const lateness = 5
 
 /**
- * For the answer to a group that was applied just before the fence was up, which comes by another way than the fence's.
+ * Milliseconds to wait for the response to a batch applied just before the fence was raised, which may arrive after the
+ * fence's.
  */
 const grace = 50
 
@@ -54,12 +55,12 @@ const nothing = Buffer.alloc(0)
 type Outcome = { readonly response: TxnResponse } | { readonly fault: unknown }
 
 /**
- * Group commit: transactions that come together travel in one of etcd's, each as a nested one with its own conditions.
- * While groups are under way the next one gathers. Whatever was certainly not applied is tried again within the hold
- * time.
+ * Group commit: concurrent transactions share one etcd transaction, each nested with its own conditions. The next batch
+ * accumulates while others are in flight. Transactions that were definitely not applied are retried within the hold
+ * timeout.
  */
 export class Groups {
-  /** Whether etcd has room. */
+  /** Whether etcd is out of space. */
   full = false
   readonly #caller: Caller
   readonly #keys: Keyspace
@@ -74,11 +75,11 @@ export class Groups {
   #scheduled = false
   #paused = false
   #closing = false
-  /** How many have asked to hold writes back, and still do. */
+  /** Number of active requests to pause writes. */
   #brakes = 0
   #idle: (() => void)[] = []
   #arrived: (() => void)[] = []
-  /** Groups that are applied, and wait until watchers have seen them. */
+  /** Applied batches that watchers have not seen yet. */
   #unseen = 0
 
   constructor(parts: { caller: Caller; keys: Keyspace; feed: Feed; settle: Settle; fence: Fence }) {
@@ -113,7 +114,7 @@ export class Groups {
     })
   }
 
-  /** Takes no more transactions and waits until those already taken are answered. */
+  /** Rejects new transactions and waits for the accepted ones to complete. */
   close(): Promise<void> {
     this.#closing = true
     this.#gathering.close()
@@ -169,7 +170,6 @@ export class Groups {
     return this.#underWay.size < maxUnderWay && !this.#gathering.holds(this.#queue.length, this.#travelling())
   }
 
-  /** How many transactions are under way. */
   #travelling(): number {
     let count = 0
     for (const { members } of this.#underWay) count += members.length
@@ -202,12 +202,12 @@ export class Groups {
   }
 
   /**
-   * Sends a group. When its leader was lost meanwhile, raises the fence rather than wait for an answer that will not
-   * come.
+   * Sends a batch. If the Raft leader changes meanwhile, raises the fence instead of waiting for a response that will
+   * not come.
    */
   async #send({ members }: Group): Promise<Outcome> {
     const left = this.#left(members)
-    // Do not send a group that cannot be answered in time: its outcome would be unknown.
+    // Do not send a batch that cannot complete in time: its outcome would be unknown.
     if (left < leastTime) return { fault: new Error('no leader') }
     let cancel: (() => void) | undefined
     let release: (() => void) | undefined
@@ -218,8 +218,8 @@ export class Groups {
         {
           compare: [this.#fence.condition()],
           success: members.map(({ encoded }) => ({ requestTxn: encoded.request })),
-          // etcd checks its quota only for top-level puts, of either branch, not for nested ones. So the failure
-          // branch, which is hardly ever taken, has a put.
+          // etcd checks its quota only for top-level puts in either branch, not for nested ones, so add a put to the
+          // rarely taken failure branch.
           failure: members.some(puts) ? [{ requestPut: { key: this.#keys.note('beat'), value: nothing } }] : [],
         },
         {
@@ -255,7 +255,7 @@ export class Groups {
     this.#caller.sawTerm(header.raftTerm)
     this.#pauses.reset()
     if (!succeeded) {
-      // The fence stopped the group, so it was not applied.
+      // The fence stopped the batch, so it was not applied.
       await this.#fence.learn()
       this.#queue.putBack(members)
       return
@@ -265,7 +265,7 @@ export class Groups {
       this.full = false
       this.#caller.report({ kind: 'writable', message: 'etcd is accepting writes again' })
     }
-    // Callers whose commit resolves may join the next group. Do not hold it back for a late watch.
+    // Wait so that callers whose commits resolve can join the next batch, but do not delay it for a slow watch.
     let late: Timer | undefined
     await Promise.race([
       this.#shown(members, accepted, header.revision),
@@ -276,14 +276,14 @@ export class Groups {
     late?.cancel()
   }
 
-  /** Answers once watchers have seen what was written, while the next group is on its way already. */
+  /** Resolves the commits once watchers have seen the writes. The next batch may already be in flight. */
   async #shown(members: readonly Member[], accepted: readonly boolean[], at: number): Promise<void> {
     this.#unseen++
     try {
       await this.#settle.until(at)
-      // The revision of etcd counts writes of other prefixes too; report one that watchers will reach.
+      // etcd's revision also counts writes to other prefixes; report one that watchers will reach.
       const seen = revision(Math.min(at, this.#feed.hub.revision))
-      // Update this before resolving: a lone caller that commits again at once would otherwise be held back for others.
+      // Update this before resolving; otherwise a single caller that commits again immediately would be delayed.
       this.#gathering.answered(members.length, this.#queue.length)
       members.forEach(({ resolve }, i) => {
         resolve({ ok: accepted[i] === true, revision: seen })
@@ -296,9 +296,7 @@ export class Groups {
     }
   }
 
-  /**
-   * Nothing was applied: the writes go to the front of the queue again after a pause, except those whose time is over.
-   */
+  /** Requeues an unapplied batch at the front and pauses. Rejects transactions whose hold timeout has passed. */
   async #requeue(group: Group, fault: unknown): Promise<void> {
     this.#queue.putBack(group.members)
     this.#underWay.delete(group)
@@ -310,7 +308,7 @@ export class Groups {
     rejectAll(this.#queue.expire(this.#caller.clock.monotonic() - this.#caller.hold), noLeader(fault))
   }
 
-  /** Some lease in the group has ended; etcd does not say which. */
+  /** A lease in the batch has ended, but etcd does not report which one, so bisect. */
   #findLost({ members }: Group): void {
     const leased = members.filter(member => leaseOf(member) !== undefined)
     const only = leased.length === 1 ? leased[0] : undefined
@@ -352,9 +350,9 @@ export class Groups {
   }
 
   /**
-   * It is unknown whether the group was applied. With the fence up it no longer can be, and when the feed has come that
-   * far, a member none of whose keys has changed since it set out was not: it may go again. For the others it stays
-   * unknown.
+   * Handles a batch with an unknown outcome. Raising the fence prevents it from being applied later. Once the watch
+   * feed reaches the fence, a transaction whose keys are unchanged since it was sent was not applied and is retried.
+   * The others fail as uncertain.
    */
   async #find(
     { members }: Group,
@@ -377,7 +375,7 @@ export class Groups {
     }
   }
 
-  /** Milliseconds that the most patient of some may still wait. */
+  /** Milliseconds until the latest hold timeout among these transactions. */
   #left(members: readonly Member[]): number {
     const newest = members.reduce((newest, { since }) => Math.max(newest, since), 0)
     return newest + this.#caller.hold - this.#caller.clock.monotonic()

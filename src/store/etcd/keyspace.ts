@@ -3,23 +3,23 @@ import type { Entry } from '../store.js'
 import { revision } from '../store.js'
 import type { KeyValue } from './etcd-messages.js'
 
-/** A range of etcd's keys. */
+/** An etcd key range. */
 export interface Keys {
   readonly key: Buffer
   readonly rangeEnd: Buffer
 }
 
-/** To etcd as an end: everything from the beginning on. */
+/** As an etcd range end, means no upper bound. */
 const everything = Buffer.from([0])
 
 /**
- * The keys of etcd under a prefix. Those that begin with NUL after it are the store's own notes, which its users never
- * see; other keys of the same etcd are never touched.
+ * The etcd keys under a prefix. Keys that continue with NUL after the prefix are internal and hidden from the store's
+ * users. Keys outside the prefix are never touched.
  */
 export class Keyspace {
-  /** All keys under the prefix, the store's own ones too. */
+  /** All keys under the prefix, including internal ones. */
   readonly all: Keys
-  /** The keys of the store's users. */
+  /** User keys only. */
   readonly data: Keys
   readonly #prefix: string
   readonly #length: number
@@ -37,23 +37,23 @@ export class Keyspace {
     return Buffer.from(this.#prefix + key)
   }
 
-  /** A key of the store's own. */
+  /** Returns an internal key. */
   note(name: string): Buffer {
     return Buffer.from(`${this.#prefix}\0${name}`)
   }
 
-  /** The range [from, to) of users' keys; undefined when it is empty. Empty `to`: no end. */
+  /** Returns the user key range [from, to), or undefined if it is empty. An empty `to` is unbounded. */
   range(from: string, to: string): Keys | undefined {
     if (to !== '' && compareText(from, to) >= 0) return undefined
     return { key: this.#from(from), rangeEnd: to === '' ? this.#end : this.key(to) }
   }
 
-  /** A key as its user knows it; undefined for one of the store's own. */
+  /** Strips the prefix from an etcd key. Returns undefined for an internal key. */
   read(bytes: Buffer): string | undefined {
     return bytes[this.#length] === 0 ? undefined : bytes.toString('utf8', this.#length)
   }
 
-  /** A user's entry as etcd gave it. */
+  /** Converts an etcd key-value pair to a store entry. */
   entry(key: string, { value, createRevision, modRevision }: KeyValue): Entry {
     return { key, value: alone(value), created: revision(createRevision), modified: revision(modRevision) }
   }
@@ -63,7 +63,7 @@ export class Keyspace {
   }
 }
 
-/** The first key behind all that begin with a text. */
+/** Returns the first key after all keys with this prefix. */
 function after(prefix: string): Buffer {
   const end = Buffer.from(prefix)
   for (let at = end.length - 1; at >= 0; at--) {
@@ -76,7 +76,7 @@ function after(prefix: string): Buffer {
 }
 
 /**
- * A value that may be kept for long. It is a part of what was received, and would keep all of that: only one that is
- * most of it is left where it is.
+ * Copies a long-lived value out of the receive buffer, which it would otherwise pin, unless it fills at least half of
+ * that buffer.
  */
 const alone = (value: Buffer): Buffer => (value.buffer.byteLength <= 2 * value.length ? value : Buffer.from(value))

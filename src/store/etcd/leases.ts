@@ -11,7 +11,7 @@ import { GrpcFault, grpcCode } from './grpc/fault.js'
 import type { Settle } from './settle.js'
 import { methods } from './methods.js'
 
-/** A keep-alive that is not answered for so long went to a leader that is gone: it is sent again on another stream. */
+/** A keep-alive with no response for this many milliseconds went to a dead leader and is resent on a new stream. */
 const silence = 1500
 
 /** Milliseconds that an idle stream stays open. */
@@ -23,7 +23,7 @@ interface Waiting {
   readonly reject: (reason: Error) => void
 }
 
-/** Etcd's leases. All keep-alives travel on one stream, which is open while any is under way and for a while after. */
+/** etcd leases. All keep-alives share one stream, which stays open while any are pending and briefly afterward. */
 export class EtcdLeases {
   readonly #caller: Caller
   readonly #settle: Settle
@@ -38,8 +38,8 @@ export class EtcdLeases {
   }
 
   /**
-   * Etcd counts in whole seconds, and lets no lease be shorter than one and a half elections. @throws MusterError
-   * STORE_INVALID
+   * etcd TTLs are whole seconds and at least 1.5 election timeouts.
+   * @throws MusterError STORE_INVALID
    */
   async grant(ttl: Duration): Promise<Lease> {
     if (!(ttl > 0)) throw invalid(`a lease's ttl must be above 0, not ${ttl}ms`)
@@ -83,7 +83,7 @@ export class EtcdLeases {
     })
   }
 
-  /** Keeps a stream open as long as someone waits for an answer. */
+  /** Reopens the stream for as long as keep-alives are pending. */
   async #run(): Promise<void> {
     this.#running = true
     const pauses = new Pauses()
@@ -99,7 +99,10 @@ export class EtcdLeases {
     this.#running = false
   }
 
-  /** Sends the waiting keep-alives and takes answers until none has waited for long (undefined) or the stream ends. */
+  /**
+   * Sends pending keep-alives and handles responses. Returns undefined after the idle timeout, or the error that ended
+   * the stream.
+   */
   async #serve(): Promise<unknown> {
     let answered = this.#caller.clock.monotonic()
     const ended = new Promise<unknown>(resolve => {

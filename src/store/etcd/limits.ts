@@ -6,19 +6,19 @@ import { compareResult, compareTarget } from './etcd-messages.js'
 import { methods } from './methods.js'
 
 /**
- * What a group may hold: enough to make the way to the disk worth while, not so much that those behind wait long. The
- * bytes count twice, as etcd keeps its last 5,000 entries in memory, whatever they hold.
+ * Batch limits: large enough to amortize the disk write, small enough not to delay queued writes. The byte limit also
+ * bounds memory, since etcd retains its last 5,000 entries regardless of size.
  */
 const maxOperations = 2048
 const maxBytes = 64 * 1024
 
-/** The operations that any etcd takes, and what it takes unless it is told otherwise. */
+/** The number of operations that any etcd accepts, and a description of its default size limit. */
 const leastOperations = 8
 const usualBytes = '--max-request-bytes: just under 10 MiB for a managed etcd, otherwise 1.5 MiB by default'
 
 /**
- * How much etcd takes in one transaction. An own one is set up to take what is needed; someone else's tells only by
- * refusing, so what it refuses teaches where its limit is.
+ * etcd's limits per transaction. A managed etcd is configured with sufficient limits. An external one does not report
+ * its limits, so they are learned from its rejections.
  */
 export class Limits {
   operations = maxOperations
@@ -32,7 +32,7 @@ export class Limits {
     this.#keys = keys
   }
 
-  /** Finds out the limit of operations by asking for ever different numbers of conditions, which changes nothing. */
+  /** Finds the operation limit by binary search, using transactions that contain only conditions. */
   async learnOperations(refused: number): Promise<void> {
     if (this.#probed) {
       this.operations = Math.min(this.operations, Math.max(leastOperations, refused - 1))
@@ -53,7 +53,7 @@ export class Limits {
     })
   }
 
-  /** A group of so many bytes was refused. */
+  /** Lowers the byte limit after etcd rejected a batch of this size. */
   learnBytes(refused: number): void {
     this.bytes = Math.min(this.bytes, Math.floor(refused / 2))
   }

@@ -5,24 +5,23 @@ import { encodeHeaders } from './grpc/hpack.js'
 import type { Http2Connection, KeepAlive } from './grpc/http2-connection.js'
 import type { EtcdConnection } from './types.js'
 
-/** Etcd refuses signs of life that are asked for more often than every 5 seconds. */
+/** etcd rejects pings sent more often than every 5 seconds. */
 const keepAlive: KeepAlive = { intervalMs: 10_000, timeoutMs: 3000 }
 
-/** Milliseconds until an endpoint must have answered at all. */
 const dialTimeoutMs = 3000
 
-/** How many blocks of headers are kept. There are more only while users' tokens change. */
+/** Maximum cached header blocks. Only changing auth tokens can exceed it. */
 const maxBlocks = 100
 
 /**
- * The way to one endpoint: a connection that is made with the first call, and again with the first one after it broke.
- * Callers that are refused wait before they try again, so nothing here does.
+ * The connection to one endpoint. Connects on the first call, and again on the first call after a failure. Has no
+ * backoff, since callers wait before retrying.
  */
 export class Link {
   readonly endpoint: string
   readonly #connection: EtcdConnection
   readonly #fixed: readonly (readonly [string, string])[]
-  /** Headers of each call, which are the same every time. */
+  /** Cache of encoded request headers. */
   readonly #blocks = new Map<string, Buffer>()
   #current: Http2Connection | undefined
   #dialling: Dialling | undefined
@@ -39,7 +38,7 @@ export class Link {
     ]
   }
 
-  /** Calls `use` with a usable connection, at once where there is one, or `fail` with what was in the way. */
+  /** Calls `use` with a usable connection, synchronously if there is one, or calls `fail` with the error. */
   readonly reach = (use: (connection: Http2Connection) => void, fail: (fault: GrpcFault) => void): void => {
     if (this.#isClosed) fail(closed())
     else if (this.#current?.isUsable === true) use(this.#current)

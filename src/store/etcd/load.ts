@@ -6,31 +6,30 @@ import type { Keyspace } from './keyspace.js'
 import { MusterError } from '../../common/errors.js'
 import { methods } from './methods.js'
 
-/** Keys of one page: large enough to need few, small enough to keep a page of large values out of trouble. */
+/** Keys per page: enough to need few requests, but small enough for pages of large values. */
 const page = 2000
 
-/** Milliseconds that a page may take: it may hold hundreds of megabytes. */
+/** Timeout per page, which may hold hundreds of megabytes. */
 const timeoutMs = 30_000
 
-/** What of the entries, and how. */
 interface Wanted {
   readonly after?: number
   readonly at?: number
   readonly hold?: number
-  /** From the member that is asked, as far as it knows, with or without a leader. */
+  /** Read the member's local state, which works without a leader. */
   readonly local?: boolean
 }
 
 /**
- * All entries that were modified after a revision (0: all), at one revision: `at`, or the newest.
- * @throws MusterError STORE_COMPACTED when `at` is no longer there
+ * Loads the entries modified after `after` (0 for all), as of revision `at` or the latest.
+ * @throws MusterError STORE_COMPACTED if `at` has been compacted
  */
 export async function load(caller: Caller, keys: Keyspace, wanted: Wanted = {}): Promise<Snapshot> {
   for (;;) {
     try {
       return await loadOnce(caller, keys, wanted)
     } catch (fault) {
-      // The revision may be compacted between two pages; then start again from the first page.
+      // If the revision is compacted between two pages, restart from the first page.
       if ((wanted.at ?? 0) !== 0 || !(fault instanceof MusterError) || fault.code !== 'STORE_COMPACTED') throw fault
     }
   }
@@ -66,7 +65,7 @@ async function loadOnce(
       const text = keys.read(found.key)
       if (text !== undefined) entries.push(keys.entry(text, found))
     }
-    // A first page at the newest revision fixes the revision of the others.
+    // Pin the remaining pages to the revision of the first.
     if (wanted === 0) wanted = header.revision
     const last = kvs.at(-1)
     if (!more || last === undefined) return { revision: revision(wanted), entries }

@@ -3,23 +3,23 @@ import type { Committed, LeaseId, Transaction } from '../store.js'
 import type { Claims, Footprint } from './claims.js'
 import type { Encoded } from './encode.js'
 
-/** A transaction on its way, and the callers that wait for its outcome. */
+/** A pending transaction and the callbacks for its outcome. */
 export interface Member {
   readonly transaction: Transaction
   readonly footprint: Footprint
   readonly encoded: Encoded
-  /** When (monotonic) it was asked for; its hold time runs from then. */
+  /** Monotonic submission time, from which the hold timeout runs. */
   readonly since: number
   readonly resolve: (committed: Committed) => void
   readonly reject: (reason: MusterError | Error) => void
 }
 
-/** Transactions that travel together. */
+/** Transactions that are sent together. */
 export interface Group {
   readonly members: readonly Member[]
   readonly claims: Claims
   readonly bytes: number
-  /** What it counts against etcd's limit, its own conditions included. */
+  /** Operations counted against etcd's limit, including the batch's own conditions. */
   readonly operations: number
 }
 

@@ -3,7 +3,7 @@ import * as to from './write-messages.js'
 import { decoded, type Read } from './read-messages.js'
 import { encoded, type Write } from './write-messages.js'
 
-/** One call of etcd's API: where it goes and how its messages become bytes. */
+/** An etcd API method: its path and message codecs. */
 export interface Method<Request, Response> {
   readonly path: string
   readonly encode: (request: Request) => Buffer
@@ -21,7 +21,7 @@ const method = <Request, Response>(
   decode: bytes => decoded(read, bytes),
 })
 
-/** The calls of etcd that muster makes. */
+/** The etcd methods that muster calls. */
 export const methods = {
   range: method('KV/Range', to.writeRange, from.readRange),
   txn: method('KV/Txn', to.writeTxn, from.readTxn),

@@ -2,13 +2,13 @@ import { Claims } from './claims.js'
 import type { Limits } from './limits.js'
 import type { Group, Member } from './member.js'
 
-/** How many waiting writes are looked at for one group: limits what many writes of one key cost the others. */
+/** Maximum queued writes scanned per batch. Bounds the cost that many writes to one key impose on others. */
 const maxScanned = 8192
 
 /** The waiting transactions, in order. */
 export class Queue {
   #waiting: Member[] = []
-  /** Groups that must travel as they are, before all others: pieces of one that was refused. */
+  /** Halves of a rejected batch, which are sent unchanged and before anything else. */
   readonly #pieces: (readonly Member[])[] = []
 
   get length(): number {
@@ -19,28 +19,27 @@ export class Queue {
     this.#waiting.push(member)
   }
 
-  /** To the front again, in their order. */
+  /** Requeues transactions at the front, preserving their order. */
   putBack(members: readonly Member[]): void {
     this.#waiting = [...members, ...this.#waiting]
   }
 
-  /** To travel in two groups, so that one bad transaction among many is found by halving. */
+  /** Requeues transactions as two batches, to find a bad one by bisection. */
   putBackHalved(members: readonly Member[]): void {
     const half = Math.ceil(members.length / 2)
     for (const piece of [members.slice(0, half), members.slice(half)]) if (piece.length > 0) this.#pieces.push(piece)
   }
 
   /**
-   * Takes what may travel next beside what is under way: in order, except that a transaction waits, with all that
-   * depend on it, when it touches keys that an earlier one writes, or writes keys that an earlier one touches.
-   * Undefined when none may travel.
+   * Takes the next batch that may run alongside those in flight, or undefined if there is none. Preserves order, except
+   * that a transaction that conflicts with an earlier one waits, as do all that depend on it.
    */
   take(limits: Limits, underWay: readonly Claims[]): Group | undefined {
     const piece = this.#pieces.findIndex(
       members => !members.some(({ footprint }) => underWay.some(claims => claims.conflictsWith(footprint))),
     )
     if (piece >= 0) return groupOf(this.#pieces.splice(piece, 1)[0] ?? [])
-    // Pieces of split groups came first, so nothing may overtake them.
+    // Split batches came first, so nothing may overtake them.
     const blocked = new Claims()
     for (const members of this.#pieces) for (const { footprint } of members) blocked.add(footprint)
     const claims = new Claims()
@@ -75,7 +74,7 @@ export class Queue {
     return { members: taken, claims, bytes, operations: taken.length + largest }
   }
 
-  /** Takes out everyone that came before a moment. */
+  /** Removes and returns the transactions submitted up to a time. */
   expire(before: number): Member[] {
     const expired = [...this.#pieces.flat(), ...this.#waiting].filter(({ since }) => since <= before)
     if (expired.length === 0) return expired

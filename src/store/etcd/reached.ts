@@ -1,6 +1,6 @@
 import { storeClosed } from '../errors.js'
 
-/** How far something has come, and the callers that wait until it has come further. */
+/** A monotonically increasing revision that callers can wait for. */
 export class Reached {
   revision: number
   #waiting: { readonly revision: number; readonly resolve: () => void; readonly reject: (reason: Error) => void }[] = []
@@ -19,7 +19,7 @@ export class Reached {
     for (const { resolve } of due) resolve()
   }
 
-  /** Rejects with STORE_CLOSED when it ends before. */
+  /** Resolves once the revision is reached. Rejects with STORE_CLOSED if closed first. */
   when(revision: number): Promise<void> {
     if (revision <= this.revision) return Promise.resolve()
     return new Promise((resolve, reject) => {

@@ -20,13 +20,16 @@ import type {
 } from './etcd-messages.js'
 import { Reader } from '../../common/protobuf.js'
 
-/** Reads the fields of a response until there are no more. */
+/** Reads all fields of a response. */
 export type Read<Response> = (reader: Reader) => Response
 
-/** A response of bytes. Its keys and values are parts of them. @throws MalformedMessage */
+/**
+ * Decodes a response. Its keys and values are views into `bytes`.
+ * @throws MalformedMessage
+ */
 export const decoded = <Response>(read: Read<Response>, bytes: Buffer): Response => read(new Reader(bytes))
 
-/** The tag of a field on the wire: its number in etcd's API, and how its value is written. */
+/** A protobuf tag combines the field number with the wire type. */
 const number = (field: number): number => field * 8
 const part = (field: number): number => field * 8 + 2
 
@@ -41,7 +44,7 @@ const nothing = Buffer.alloc(0)
 const noKeyValue: KeyValue = { key: nothing, value: nothing, createRevision: 0, modRevision: 0, version: 0 }
 const noMember: Member = { ID: '0', name: '', peerURLs: [], isLearner: false }
 
-/** Of a response of which nothing is needed: that it came. */
+/** For responses whose content is not needed. */
 export const readEmpty: Read<Empty> = () => ({})
 
 const readHeader: Read<Header> = reader => {
@@ -96,7 +99,7 @@ export const readRange: Read<RangeResponse> = reader => {
   return { header, kvs, more }
 }
 
-/** Of a transaction within another one: whether its conditions held. */
+/** Reads only whether a nested transaction's conditions held. */
 const readInnerTxn: Read<{ readonly succeeded: boolean }> = reader => {
   let succeeded = false
   while (reader.more) {

@@ -5,15 +5,19 @@ import type { Feed } from './feed.js'
 import type { Keyspace } from './keyspace.js'
 import { methods } from './methods.js'
 
-/** Changes arrive with the answers that name them; later than this, what etcd counted may have been someone else's. */
+/**
+ * Changes normally arrive within this many milliseconds of the response. After that, the revision may belong to another
+ * prefix.
+ */
 const usual = 25
 
-/** After which the watch itself is doubted. */
+/** Milliseconds after which the watch is presumed stuck. */
 const stuck = 1000
 
 /**
- * Waits until the feed has brought everything up to a revision. Etcd counts the keys of others too, and of those
- * nothing arrives: then a note of the store's own is written, which arrives behind all that was before it.
+ * Waits until the watch feed has delivered everything up to a revision. etcd revisions also count writes to other
+ * prefixes, which produce no events. In that case it writes an internal key, whose event arrives after all earlier
+ * ones.
  */
 export class Settle {
   readonly #caller: Caller
@@ -27,12 +31,12 @@ export class Settle {
     this.#keys = keys
   }
 
-  /** @throws MusterError STORE_NO_LEADER when that takes longer than the hold time */
+  /** @throws MusterError STORE_NO_LEADER if this takes longer than the hold timeout */
   async until(revision: number): Promise<void> {
     const { reached } = this.#feed
     if (reached.revision >= revision) return
     await this.#received(revision)
-    // Another server may have to see it first, which takes no longer than its lease.
+    // The read lease holder may have to see it first, which takes at most the lease duration.
     await reached.when(revision)
   }
 
@@ -50,7 +54,7 @@ export class Settle {
     }
   }
 
-  /** Resolves with the revision of the note. */
+  /** Writes the internal key and resolves to its revision. */
   async #beat(): Promise<number> {
     try {
       const { header } = await this.#caller.ask(methods.txn, {
@@ -69,7 +73,7 @@ export class Settle {
     }
   }
 
-  /** Whether the feed comes that far within so many milliseconds. */
+  /** Whether the feed reaches the revision within `delay` milliseconds. */
   #within(revision: number, delay: number): Promise<boolean> {
     return new Promise((resolve, reject) => {
       const timer = this.#caller.clock.after(delay, () => {

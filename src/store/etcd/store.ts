@@ -40,37 +40,37 @@ import type { EtcdAdmin, EtcdConnection } from './types.js'
 export interface EtcdStoreOptions {
   readonly connection: EtcdConnection
   /**
-   * Before every key, so that several clusters can share an etcd; ends with `/` by custom. Keys without it are never
-   * seen.
+   * Prefix of all keys, so that several clusters can share an etcd. By convention it ends with `/`. Other keys are
+   * ignored.
    */
   readonly prefix: string
-  /**
-   * Names this writer among those of the same prefix, such as a node's id; one that is running must be the only one of
-   * its name.
-   */
+  /** Identifies this writer within the prefix, such as by node ID. Must be unique among running writers. */
   readonly instance?: string
   readonly clock?: Clock
-  /** How long a call waits for a leader; default 7 seconds. `load` waits without end. */
+  /** How long a call waits for a Raft leader; defaults to 7 seconds. `load` waits indefinitely. */
   readonly holdTimeout?: Duration
-  /** Silence of the watch after which etcd is asked for a sign of life; default 5 seconds. */
+  /** How long the watch may be silent before a progress request; defaults to 5 seconds. */
   readonly silence?: Duration
-  /** Gets what people may want to know: the watch lost and found, the quota used up. */
+  /** Receives events to log, such as a lost or resumed watch or an exhausted quota. */
   readonly report?: (event: EtcdStoreEvent) => void
-  /** Called with DATA_FORMAT when the data is too new for this version, at a load or later. Stop using the store. */
+  /**
+   * Called with DATA_FORMAT if the data is too new for this version, during a load or later. The caller must stop using
+   * the store.
+   */
   readonly onIncompatible?: (error: MusterError) => void
   readonly history?: HistoryLimits
-  /** The other servers of this store, with which reads are answered under a lease; not given: a majority is asked. */
+  /** The store's other servers. Enables the read lease; without it, linearizable reads query a quorum. */
   readonly peers?: ReadPeers
 }
 
 /**
- * A store in an etcd of one or several members. It connects with the first call, of which `load` should be the first;
- * before that a watch is refused as STORE_COMPACTED. Without a quorum `load` waits, all others reject with
- * STORE_NO_LEADER after the hold time.
+ * Opens a store backed by etcd. It connects on the first call, which should be `load`; a watch before that fails with
+ * STORE_COMPACTED. Without a quorum, `load` waits and all other calls reject with STORE_NO_LEADER after the hold
+ * timeout.
  */
 export const openEtcdStore = (options: EtcdStoreOptions): Store => new EtcdStore(options)
 
-/** What there is once the first load is done. */
+/** The components created after the first load. */
 interface Parts {
   readonly feed: Feed
   readonly groups: Groups
@@ -88,7 +88,7 @@ class EtcdStore implements Store {
   #parts: Parts | undefined
   #beginning: Promise<Snapshot> | undefined
   #closing: Promise<void> | undefined
-  /** Calls that came before the first load was done. */
+  /** Calls waiting for the first load. */
   readonly #entering = new Set<Promise<Parts>>()
 
   constructor(options: EtcdStoreOptions) {
@@ -115,7 +115,7 @@ class EtcdStore implements Store {
     return snapshot
   }
 
-  /** @throws MusterError STORE_CLOSED, or STORE_COMPACTED for a time before the first load. */
+  /** @throws MusterError STORE_CLOSED, or STORE_COMPACTED for a revision before the first load */
   watch(after: Revision, on: (batch: Batch) => void): Subscription {
     if (this.#closing !== undefined) throw storeClosed()
     if (this.#parts === undefined) throw compacted(after, after)
@@ -157,7 +157,7 @@ class EtcdStore implements Store {
     }
   }
 
-  /** Answered by the member that the store is connected to, without a quorum. */
+  /** Served by the connected etcd member, without a quorum. */
   async status(): Promise<StoreStatus> {
     if (this.#closing !== undefined) throw storeClosed()
     const [status, members] = await Promise.all([this.#admin.status(), this.#admin.members(false)])
@@ -189,13 +189,13 @@ class EtcdStore implements Store {
     this.#admin.close()
   }
 
-  /** Loads, and follows from there on. */
+  /** Runs the first load and starts the watch. */
   #begin(): Promise<Snapshot> {
     return (this.#beginning ??= this.#format
       .ensure()
       .then(() => load(this.#caller, this.#keys, { hold: Infinity }))
       .then(async snapshot => {
-        // The watch does not report a format that was raised during the load.
+        // The watch does not report a format upgrade that happened during the load.
         await this.#format.ensure()
         const parts = this.#build(snapshot)
         await parts.lease?.learn()
@@ -247,7 +247,10 @@ class EtcdStore implements Store {
     return entering
   }
 
-  /** The parts of the store, once it is open; waits a limited time. @throws MusterError STORE_NO_LEADER */
+  /**
+   * Waits up to the hold timeout for the first load.
+   * @throws MusterError STORE_NO_LEADER
+   */
   async #enter(): Promise<Parts> {
     const begun = this.#begin()
     const late = this.#caller.pause(this.#caller.hold).then(() => {

@@ -1,24 +1,21 @@
 import type { Revision } from '../store.js'
 
 /**
- * How to reach an etcd. `endpoints`: `http(s)://host:port`, or `unix:///path/of/socket` of the etcd on this machine.
- * Texts are PEM.
+ * etcd connection settings. Endpoints are `http(s)://host:port`, or `unix:///path/of/socket` for a local etcd. TLS
+ * values are PEM.
  */
 export interface EtcdConnection {
   readonly endpoints: readonly string[]
   readonly tls?: { readonly ca?: string; readonly cert?: string; readonly key?: string }
   readonly auth?: { readonly user: string; readonly password: string }
-  /** Given the brake of the store's writes, for whoever starts that etcd again on purpose. */
+  /** Receives a function that pauses the store's writes, for use during a planned etcd restart. */
   readonly takeBrake?: (brake: Brake) => void
 }
 
-/**
- * Holds writes back: resolves when none is on its way any more. Those that come meanwhile wait until the function is
- * called that it resolves with.
- */
+/** Pauses writes and resolves once none are in flight. New writes wait until the returned function is called. */
 export type Brake = () => Promise<() => void>
 
-/** A member of an etcd cluster. `id` is etcd's, in hexadecimal; `name` '' until it has started for the first time. */
+/** `id` is etcd's member ID in hexadecimal. `name` is '' until the member first starts. */
 export interface EtcdMember {
   readonly id: string
   readonly name: string
@@ -26,7 +23,7 @@ export interface EtcdMember {
   readonly learner: boolean
 }
 
-/** How one etcd process sees itself and its cluster. `leader` is a member's id, '' while there is none. */
+/** The status that one etcd process reports. `leader` is a member ID, or '' if there is no leader. */
 export interface EtcdStatus {
   readonly member: string
   readonly cluster: string
@@ -37,41 +34,37 @@ export interface EtcdStatus {
   readonly appliedIndex: number
   readonly revision: Revision
   readonly version: string
-  /** Bytes of the database file. */
+  /** Size of the database file in bytes. */
   readonly size: number
-  /** Of those the ones that hold something: present values, and former ones that are not compacted away. */
+  /** Bytes in use by current values and uncompacted history. */
   readonly inUse: number
   /** Alarms raised anywhere in the cluster: NOSPACE, CORRUPT. */
   readonly alarms: readonly string[]
 }
 
 /**
- * Changes and facts of an etcd cluster, through one of its members. Rejects with STORE_NO_LEADER without a quorum,
- * STORE_UNREACHABLE when no endpoint answers, STORE_REFUSED with etcd's reason otherwise. Each call ends within its
- * timeout.
+ * Administers an etcd cluster through one member. Rejects with STORE_NO_LEADER without a quorum, STORE_UNREACHABLE if
+ * no endpoint responds, and otherwise STORE_REFUSED with etcd's reason. Every call has a timeout.
  */
 export interface EtcdAdmin {
-  /** Answered by the process itself, also without a quorum. */
+  /** Works without a quorum. */
   status(): Promise<EtcdStatus>
-  /** `linearizable` false answers from this member's own knowledge, without a quorum. */
+  /** If `linearizable` is false, reads this member's local state without a quorum. */
   members(linearizable: boolean): Promise<readonly EtcdMember[]>
   addLearner(
     peerUrls: readonly string[],
   ): Promise<{ readonly member: EtcdMember; readonly members: readonly EtcdMember[] }>
-  /** Rejects STORE_REFUSED while the learner has not caught up. */
+  /** Rejects with STORE_REFUSED until the learner has caught up. */
   promote(id: string): Promise<void>
   remove(id: string): Promise<void>
   update(id: string, peerUrls: readonly string[]): Promise<void>
-  /** To be asked of the leader's own process. */
+  /** Must be sent to the Raft leader. */
   moveLeader(to: string): Promise<void>
-  /** Ends the alarm that space is short, on every member. */
+  /** Clears the NOSPACE alarm on all members. */
   disarm(): Promise<void>
-  /**
-   * Forgets what was replaced or deleted before a revision; one that is compacted away already is no error. Resolves
-   * when it is done.
-   */
+  /** Discards history before a revision and resolves when done. An already compacted revision is not an error. */
   compact(at: Revision): Promise<void>
-  /** Gives the room in this member's database file back to the disk. It answers nothing meanwhile. */
+  /** Returns the free space in this member's database file to the file system. The member is unresponsive meanwhile. */
   defragment(): Promise<void>
   close(): void
 }

@@ -21,12 +21,11 @@ import type {
 } from './etcd-messages.js'
 import { Writer } from '../../common/protobuf.js'
 
-// The numbers are those of the fields in etcd's API; fields are written from the last to the first.
+// Field numbers are from etcd's API. Fields are written in reverse order.
 
 /** Writes the fields of a request. */
 export type Write<Request> = (writer: Writer, request: Request) => void
 
-/** A request as bytes. */
 export function encoded<Request>(write: Write<Request>, request: Request): Buffer {
   const writer = new Writer()
   write(writer, request)
@@ -103,7 +102,7 @@ export const writeLeaseGrant: Write<LeaseGrantRequest> = (writer, { TTL }) => {
   writer.integer(1, TTL)
 }
 
-/** A lease or a member, which a request names and nothing else. */
+/** For requests that contain only a lease or member ID. */
 export const writeId: Write<LeaseRevokeRequest | KeepAliveRequest | MemberIdRequest> = (writer, { ID }) => {
   writer.id(1, ID)
 }

@@ -1,22 +1,22 @@
-/** What the agent says of one answer: which of the requests it belongs to, and how it is to be put together. */
+/** One response on the event stream: which request it belongs to and how to reconstruct its body. */
 export interface AnswerEvent {
-  /** The place of the request among those of the stream. */
+  /** The index of the request within the stream. */
   readonly watch: number
   readonly status: number
   /** A number of up to 64 bits. */
   readonly index?: string
-  /** What would help, where the request was refused. */
+  /** Accompanies an error. */
   readonly hint?: string
-  /** The body is a piece: so many characters of the former one stay before it, and so many after it. */
+  /** If set, `body` is a patch: it replaces all but this many leading and trailing characters of the previous body. */
   readonly keep?: readonly [number, number]
   readonly body: string
 }
 
-/** Reads server-sent events from text that comes in pieces, cut anywhere. */
+/** Parses server-sent events from arbitrarily split chunks. */
 export class EventReader {
   #rest = ''
 
-  /** The events that are whole with this piece. */
+  /** Returns the events that this chunk completes. */
   read(piece: string): readonly AnswerEvent[] {
     const blocks = (this.#rest + piece).split('\n\n')
     this.#rest = blocks.pop() ?? ''
@@ -30,6 +30,6 @@ function eventOf(block: string): readonly AnswerEvent[] {
   return about === undefined ? [] : [{ ...(JSON.parse(about) as Omit<AnswerEvent, 'body'>), body: body.join('\n') }]
 }
 
-/** The body that an event stands for, given the one before it. */
+/** Applies an event to the previous body. */
 export const bodyAfter = (before: string, { keep, body }: AnswerEvent): string =>
   keep === undefined ? body : before.slice(0, keep[0]) + body + before.slice(before.length - keep[1])

@@ -5,8 +5,8 @@ import { credentials, token } from '../session.js'
 import { bodyAfter, EventReader, type AnswerEvent } from './events.js'
 
 /**
- * The answer to a request that the page follows, as it is now. `hint` of a ready one: there is nothing in it because
- * one may not see any of it, and this would help.
+ * The current response to a watched request. When ready, `hint` is set if the result is empty because ACLs filtered out
+ * everything.
  */
 export type Live<Data> =
   | { readonly state: 'loading' }
@@ -16,28 +16,28 @@ export type Live<Data> =
 interface Followed {
   readonly path: string
   readonly answer: Signal<Live<unknown>>
-  /** Parts of the page that show it. */
+  /** Number of components that use it. */
   users: number
   body: string
-  /** Of the last answer; undefined where answers have none. */
+  /** The index of the last response; undefined if the endpoint has none. */
   index: string | undefined
 }
 
-/** Milliseconds without a sign of life after which the agent counts as lost. It sends one every 5 seconds. */
+/** The agent counts as unreachable after this much silence. It sends a heartbeat every 5 seconds. */
 const silence = 12_000
 
-/** Milliseconds for which something may be shown no more before the agent is told that nobody follows it. */
+/** Delay before an unused request is dropped from the stream. */
 const lingering = 2000
 
-/** Answers that are kept though nothing shows them, for whoever goes back. */
+/** Unused responses are cached up to this count, for back navigation. */
 const maxKept = 12
 
 const loading: Live<never> = { state: 'loading' }
 
-/** Since when (wall-clock ms) the agent does not answer; undefined while it does. */
+/** When the agent stopped responding, in wall-clock milliseconds; undefined while it responds. */
 export const lostSince = signal<number | undefined>(undefined)
 
-/** When it was last heard of. */
+/** Time of the last data from the agent. */
 let lastHeard = Date.now()
 
 const followed = new Map<string, Followed>()
@@ -45,8 +45,8 @@ let connection: { readonly abort: AbortController; readonly paths: ReadonlySet<s
 let scheduled: ReturnType<typeof setTimeout> | undefined
 
 /**
- * Follows a GET request of the API: the component is drawn again when the answer changes. All that is followed comes
- * over one connection, and only while the page can be seen. Undefined: nothing is asked.
+ * Watches a GET request and rerenders the component when the response changes. All watches share one connection, which
+ * is open only while the page is visible. An undefined path requests nothing.
  */
 export function useLive<Data>(path: string | undefined): Live<Data> {
   useEffect(() => {
@@ -74,7 +74,7 @@ function entryOf(path: string): Followed {
   return entry
 }
 
-/** Brings the connection to what is shown, after `delay` milliseconds unless it is due before. */
+/** Syncs the connection with the requests in use after `delay` milliseconds, unless a sync is already due sooner. */
 function update(delay: number): void {
   if (delay === 0 && scheduled !== undefined) clearTimeout(scheduled)
   else if (scheduled !== undefined) return
@@ -99,12 +99,12 @@ async function connect(shown: readonly Followed[]): Promise<void> {
   try {
     await receive(shown, abort)
   } catch {
-    // Whatever the reason is, the agent has to be asked again.
+    // Reconnect regardless of the error.
   }
   if (connection !== mine) return
   connection = undefined
   lostSince.value ??= lastHeard
-  // It may be another agent by now, to which these indexes mean nothing.
+  // The next connection may reach another agent, where these indexes are meaningless.
   for (const entry of followed.values()) entry.index = undefined
   update(500)
 }
@@ -150,7 +150,7 @@ document.addEventListener('visibilitychange', () => {
   update(0)
 })
 
-// Whoever logs in or out sees other things.
+// Logging in or out changes what is visible.
 token.subscribe(() => {
   disconnect()
   for (const entry of followed.values()) {

@@ -11,12 +11,12 @@ import { LogIn } from './log-in.js'
 
 const { access: words } = texts
 
-/** The token of a request, with what its policies say. */
+/** The current token, with its policies expanded. */
 interface OwnToken {
   readonly AccessorID: string
   readonly Description: string
   readonly ExpirationTime?: string
-  /** The method that it was logged in with. */
+  /** The auth method that created it. */
   readonly AuthMethod?: string
   readonly ServiceIdentities?: readonly { readonly ServiceName: string }[] | null
   readonly NodeIdentities?: readonly { readonly NodeName: string }[] | null
@@ -24,7 +24,7 @@ interface OwnToken {
   readonly ExpandedRoles?: readonly Pick<OwnToken, 'ServiceIdentities' | 'NodeIdentities'>[] | null
 }
 
-/** Who one is, and for those who may: everybody's rights. */
+/** The ACL page: the current token and, with sufficient permissions, all ACL objects. */
 export function Access() {
   const kind = aclKinds.find(({ tab }) => tab === address.value.path[1])
   const tabs = ['self', ...aclKinds.map(({ tab }) => tab)] as const
@@ -50,7 +50,7 @@ export function Access() {
 function Own() {
   const self = useLive<OwnToken>('/v1/acl/token/self?expanded=true')
   const logOut = async (): Promise<void> => {
-    // A token that a login made is of no use to anybody afterwards.
+    // A token created by a login has no further use, so revoke it.
     if (self.state === 'ready' && (self.data.AuthMethod ?? '') !== '') await request('POST', '/v1/acl/logout')
     logInWith('')
   }
@@ -65,7 +65,7 @@ function Own() {
   )
 }
 
-/** The services and nodes that a token and its roles speak for. */
+/** Returns the service and node identities of a token and its roles. */
 function identitiesOf(token: OwnToken): readonly string[] {
   const all = [token, ...(token.ExpandedRoles ?? [])]
   const services = all.flatMap(one => one.ServiceIdentities ?? []).map(one => words.serviceIdentity(one.ServiceName))
@@ -108,7 +108,7 @@ interface MissingRules {
   readonly Tokens: readonly { readonly AccessorID: string; readonly Description: string; readonly Rules: string }[]
 }
 
-/** What was refused lately, for those who may change that. */
+/** Recently denied requests, shown to users who can grant the permissions. */
 function Missing() {
   const missing = useLive<MissingRules>('/v1/acl/missing')
   if (missing.state !== 'ready' || missing.data.Tokens.length === 0) return null

@@ -8,7 +8,7 @@ interface FieldProps {
   readonly onInput: (text: string) => void
 }
 
-/** A field of an object of access control, to be written in. */
+/** An input for one field of an ACL object. */
 export function AclField({ label, form, value, onInput }: FieldProps) {
   if (form === 'text' || form === 'json') {
     return (

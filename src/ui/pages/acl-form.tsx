@@ -12,7 +12,7 @@ import { readField, textIn, writtenField, type AclKind, type AclObject } from '.
 
 const { access: words } = texts
 
-/** An object to look at and to change; a new one where `id` is ''. */
+/** Views and edits an ACL object, or creates one if `id` is ''. */
 export function AclForm({ kind, id }: { readonly kind: AclKind; readonly id: string }) {
   const found = useData<AclObject>(
     id === '' ? undefined : withQuery(`${kind.one}/${encodeURIComponent(id)}`, { dc: datacenter.value }),
@@ -27,7 +27,7 @@ export function AclForm({ kind, id }: { readonly kind: AclKind; readonly id: str
   )
 }
 
-/** What a new token is used with. Lists never show it again. */
+/** Shows a new token's secret, which lists never show again. */
 function NewSecret({ secret }: { readonly secret: string }) {
   return (
     <div class="notice" role="status">
@@ -109,10 +109,10 @@ function Remove({ kind, path, name }: { readonly kind: AclKind; readonly path: s
   )
 }
 
-/** An object with what was written over its fields. */
+/** Returns the object with the form's edits applied. */
 function changed({ fields }: AclKind, before: AclObject, written: Readonly<Record<string, string>>): AclObject {
   const values = Object.entries(fields).flatMap(([name, form]) => {
-    // What a list of choices shows counts, though nobody has touched it.
+    // A select's displayed value counts even if the user has not changed it.
     const isChoice = typeof form === 'object' && 'oneOf' in form
     const text = written[name] ?? (isChoice ? writtenField(before, name, form) : undefined)
     if (text === undefined) return []

@@ -1,28 +1,27 @@
 /**
- * How a field is written down: in a line, as a longer text, as JSON, as one of some words, or as names with commas
- * between them, which the API has as a list of objects with the name under `names`.
+ * How a field is edited: one line, multiline text, JSON, a choice, or comma-separated names. The API represents the
+ * last as a list of objects with the name in the field `names`.
  */
 export type FieldForm = 'line' | 'text' | 'json' | { readonly oneOf: readonly string[] } | { readonly names: string }
 
-/** A kind of object of access control. */
+/** A type of ACL object. */
 export interface AclKind {
-  /** Its part of the page's address, and its place among the texts. */
+  /** Its route segment, and its key in the UI strings. */
   readonly tab: 'tokens' | 'policies' | 'roles' | 'methods' | 'rules'
   readonly list: string
-  /** Where one is read, written and deleted, by its id. */
+  /** The API path for reading, writing and deleting one object by ID. */
   readonly one: string
-  /** The field that says which object it is. */
+  /** The name of the ID field. */
   readonly id: string
-  /** Fields that a list shows, the first of them that says something as the name. */
+  /** Fields shown in lists. The first non-empty one is the title. */
   readonly titles: readonly string[]
   readonly fields: Readonly<Record<string, FieldForm>>
-  /** Fields that can be given to a new one alone. */
+  /** Fields that can be set only on creation. */
   readonly onlyNew?: readonly string[]
 }
 
 const grants = { Policies: { names: 'Name' }, ServiceIdentities: { names: 'ServiceName' } } as const
 
-/** Every kind that can be listed and edited. */
 export const aclKinds: readonly AclKind[] = [
   {
     tab: 'tokens',
@@ -75,12 +74,12 @@ export const aclKinds: readonly AclKind[] = [
   },
 ]
 
-/** An object as the API has it. */
+/** An ACL object in API format. */
 export type AclObject = Readonly<Record<string, unknown>>
 
 const isObject = (value: unknown): value is AclObject => typeof value === 'object' && value !== null
 
-/** A field of an object where it is a text, else ''. */
+/** Returns a field if it is a string, otherwise ''. */
 export const textIn = (one: AclObject, name: string): string => {
   const value = one[name]
   return typeof value === 'string' ? value : ''
@@ -88,7 +87,7 @@ export const textIn = (one: AclObject, name: string): string => {
 
 const objectsIn = (value: unknown): readonly AclObject[] => (Array.isArray(value) ? value.filter(isObject) : [])
 
-/** What a form shows of a field. */
+/** Formats a field for its input. */
 export function writtenField(one: AclObject, name: string, form: FieldForm): string {
   if (form === 'json') return one[name] === undefined ? '' : JSON.stringify(one[name], null, 2)
   if (typeof form === 'string') return textIn(one, name)
@@ -99,8 +98,8 @@ export function writtenField(one: AclObject, name: string, form: FieldForm): str
 }
 
 /**
- * The value that was written into a field. Entries of a list that stay keep all that they say.
- * @throws SyntaxError where JSON is none
+ * Parses a field's input. List entries that remain keep all their properties.
+ * @throws SyntaxError for invalid JSON
  */
 export function readField(text: string, form: FieldForm, before: unknown): unknown {
   if (form === 'json') return text.trim() === '' ? {} : (JSON.parse(text) as unknown)

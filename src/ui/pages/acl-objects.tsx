@@ -10,7 +10,7 @@ import { textIn, type AclKind, type AclObject } from './acl-kinds.js'
 
 const { access: words } = texts
 
-/** All objects of a kind, one of them to be edited, or a new one. */
+/** Shows the list for an object type, or the form to edit or create one. */
 export function AclObjects({ kind }: { readonly kind: AclKind }) {
   const wanted = chosen('id')
   if (wanted !== '' || chosen('new') !== '') return <AclForm key={wanted} kind={kind} id={wanted} />

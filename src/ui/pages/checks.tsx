@@ -10,10 +10,10 @@ const { service: words } = texts
 
 const order = ['critical', 'warning', 'passing']
 
-/** By which an agent that lives is told from one that has failed. */
+/** The check that reports whether a node's agent is alive. */
 const agentCheck = 'serfHealth'
 
-/** Checks with what they said last, since when, and how it came to that. `wanted`: the id of one that was asked for. */
+/** Lists checks with their latest output, status age and history. `wanted` is the ID of the check to highlight. */
 export function Checks({ checks, wanted }: { readonly checks: readonly Check[]; readonly wanted: string }) {
   return (
     <ul class="checks">
@@ -26,7 +26,7 @@ export function Checks({ checks, wanted }: { readonly checks: readonly Check[]; 
   )
 }
 
-/** What is wrong first, and the node's agent last. */
+/** Sorts failing checks first, and the agent check last within a status. */
 const byNeed = (a: Check, b: Check): number =>
   order.indexOf(a.Status) - order.indexOf(b.Status)
   || Number(a.CheckID === agentCheck) - Number(b.CheckID === agentCheck)
@@ -64,7 +64,7 @@ function OneCheck({
   )
 }
 
-/** The changes before the present one; nothing where there were none. */
+/** Previous status changes; renders nothing if there are none. */
 function History({ node, id, version }: { readonly node: string; readonly id: string; readonly version: string }) {
   const changes = useData<readonly StatusChange[]>(
     withQuery(`/v1/agent/check/history/${encodeURIComponent(id)}`, { node }),

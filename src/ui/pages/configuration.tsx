@@ -10,7 +10,7 @@ import type { Configuration, Reload, Waiting } from '../types.js'
 
 const { files: words } = texts
 
-/** The last reloads with their outcome. */
+/** Recent reloads and their outcomes. */
 export function Reloads({ reloads }: { readonly reloads: readonly Reload[] }) {
   return (
     <Table
@@ -44,7 +44,7 @@ interface PlanAnswer {
   readonly NeedsRestart: readonly Waiting[]
 }
 
-/** What a reload would do now. With files that are watched that is mostly nothing. */
+/** Shows what a reload would change. Usually empty when files are watched. */
 export function Plan({ version }: { readonly version: number | undefined }) {
   const plan = useData<PlanAnswer>('/v1/agent/plan', version)
   return (
@@ -79,7 +79,7 @@ export function Plan({ version }: { readonly version: number | undefined }) {
   )
 }
 
-/** Settings whose new values wait for a restart. */
+/** Settings whose new values require a restart. */
 function Restarts({ waiting }: { readonly waiting: readonly Waiting[] }) {
   if (waiting.length === 0) return null
   return (
@@ -107,7 +107,7 @@ interface Setting {
   readonly Origin: string
 }
 
-/** Every setting that is in effect, and the place that sets it. */
+/** All effective settings and where each is set. */
 export function Settings({ config }: { readonly config: Configuration }) {
   const settings = useData<readonly Setting[]>('/v1/agent/config/settings', config.Reloads[0]?.Number)
   const search = chosen('q')

@@ -17,7 +17,7 @@ interface Event {
   readonly TagFilter: string
 }
 
-/** User events that reached this agent, the newest first. */
+/** User events that this agent received, newest first. */
 export function Events() {
   const live = useLive<readonly Event[]>('/v1/event/list')
   return (

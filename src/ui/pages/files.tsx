@@ -12,7 +12,7 @@ const { files: words } = texts
 
 const tabs = ['files', 'reloads', 'plan', 'settings'] as const
 
-/** What the files of this agent say, what is wrong with them, and what became of it. */
+/** This agent's config files, their diagnostics and the reload results. */
 export function Files() {
   const live = useLive<Configuration>('/v1/agent/config')
   const shown = tabs.find(tab => tab === address.value.path[1]) ?? 'files'
@@ -90,7 +90,7 @@ function FileList({ config: { Files: files, Paths: paths } }: { readonly config:
   )
 }
 
-/** Without its folder, which the text of the file has above it. */
+/** Omits the directory, which the heading above the file's text shows. */
 const nameOf = (path: string): string => path.slice(path.lastIndexOf('/') + 1)
 
 const counts = (findings: readonly Finding[]): [number, number] => [
@@ -101,7 +101,7 @@ const counts = (findings: readonly Finding[]): [number, number] => [
 const stateClass = ({ State, Diagnostics }: ConfigFile): string =>
   State !== 'applied' ? 'critical' : Diagnostics.length > 0 ? 'warning' : 'faint'
 
-/** A file with its findings below the lines that they are about. */
+/** Shows a file with each diagnostic below its line. */
 function FileText({ file }: { readonly file: ConfigFile }) {
   const shown = useData<{ readonly Text: string; readonly Cut: boolean }>(
     withQuery('/v1/agent/config/file', { path: file.Path }),
@@ -159,7 +159,7 @@ function Lines({ text, findings }: { readonly text: string; readonly findings: r
   )
 }
 
-/** A line whose word at `column` is underlined. */
+/** Renders a line, underlining the token at `column`. */
 function Line({ text, column }: { readonly text: string; readonly column: number | undefined }) {
   if (column === undefined) return <code>{text === '' ? ' ' : text}</code>
   const marked = /^(?:"[^"]*"?|'[^']*'?|[\w.-]+|.)/.exec(text.slice(column - 1))?.[0] ?? ' '

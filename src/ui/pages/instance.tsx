@@ -15,11 +15,11 @@ const { service: words } = texts
 interface InstanceProps {
   readonly instance: Instance
   readonly isOpen: boolean
-  /** The agent of its node, which is the one to ask: there may be none, or it has failed. */
+  /** The state of its node's agent, which is the source of the details: reachable, failed or absent. */
   readonly agent: 'answers' | 'lost' | 'none'
 }
 
-/** An instance: a line that opens to who declared it, its checks and what can be done. */
+/** A row that expands to an instance's origin, checks and actions. */
 export function InstanceDetails({ instance: { Node, Service, Checks: checks }, isOpen, agent }: InstanceProps) {
   const [open, setOpen] = useState(isOpen)
   const address = Service.Address === '' ? Node.Address : Service.Address
@@ -95,7 +95,7 @@ function Origin({ service, node }: { readonly service: OwnService; readonly node
   const { Origin: origin, OriginAccessor: accessor } = service
   const self = useLive<Self>('/v1/agent/self')
   if (origin === 'api') return <>{accessor === undefined ? words.byApi : words.byApiToken(accessor)}</>
-  // Files are shown by the agent that reads them.
+  // Only the agent that reads a file can display it.
   if (self.state === 'ready' && self.data.Config.NodeName === node) return <OriginLink origin={origin} />
   return (
     <>
@@ -104,7 +104,7 @@ function Origin({ service, node }: { readonly service: OwnService; readonly node
   )
 }
 
-/** Only what lasts: what a file declares would be back with the next reload. */
+/** Offers only actions that persist: a service declared in a file would return on the next reload. */
 function Actions({
   service,
   node,

@@ -17,19 +17,19 @@ interface Entry {
   readonly Session?: string
 }
 
-/** What somebody writes in place of a value. */
+/** An edit in progress. */
 interface Draft {
   readonly value: string
-  /** The key's revision when it was begun; 0: there was no such key. */
+  /** The key's revision when editing started; 0 if the key did not exist. */
   readonly index: number
   readonly isSaved: boolean
 }
 
-/** One key: its value to read and to change. */
+/** Views and edits one key. */
 export function KeyPage({ name }: { readonly name: string }) {
   const live = useLive<readonly Entry[]>(withQuery(`/v1/kv/${pathOf(name)}`, { dc: datacenter.value }))
   const [begun, setBegun] = useState<Draft>()
-  // Who has begun to write keeps the text, though the key is gone.
+  // Keep showing a draft even if the key was deleted.
   const isShown = live.state === 'ready' || (live.state === 'refused' && live.status === 404 && begun !== undefined)
   if (!isShown) {
     return (
@@ -66,7 +66,7 @@ export function KeyPage({ name }: { readonly name: string }) {
           setBegun({ value, index: draft?.index ?? index, isSaved: false })
         }}
         onSave={async value => {
-          // Where it is refused, the change that stands in the way is on its way here.
+          // If the CAS write fails, the conflicting change arrives through the watch.
           const from = draft?.index ?? index
           if (await writeKey(name, value, from)) setBegun({ value, index: from, isSaved: true })
         }}
@@ -103,13 +103,13 @@ function Remove({ name, index }: { readonly name: string; readonly index: number
 }
 
 interface OvertakenProps {
-  /** What stands there now; undefined: the key is gone. */
+  /** The current value; undefined if the key was deleted. */
   readonly theirs: string | undefined
   readonly onTakeTheirs: () => void
   readonly onKeepMine: () => void
 }
 
-/** Somebody else was faster. Whoever writes decides which of the two texts it shall be. */
+/** Reports a concurrent change and lets the user choose which value to keep. */
 function Overtaken({ theirs, onTakeTheirs, onKeepMine }: OvertakenProps) {
   return (
     <div class="notice" role="alert">

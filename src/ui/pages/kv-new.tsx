@@ -6,7 +6,7 @@ import { writeKey } from './kv-write.js'
 
 const { kv: words } = texts
 
-/** A key that there is not yet. */
+/** The form for creating a key. */
 export function NewKey({ prefix }: { readonly prefix: string }) {
   const [name, setName] = useState(prefix)
   const [value, setValue] = useState('')

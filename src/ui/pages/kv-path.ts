@@ -1,2 +1,2 @@
-/** A key as it stands in a path of the API: its slashes stay. */
+/** Encodes a key for an API path, preserving slashes. */
 export const pathOf = (key: string): string => key.split('/').map(encodeURIComponent).join('/')

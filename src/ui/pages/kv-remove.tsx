@@ -7,10 +7,10 @@ import { pathOf } from './kv-path.js'
 
 const { kv: words } = texts
 
-/** Keys that are shown by name before they go. */
+/** Maximum keys listed in the confirmation dialog. */
 const maxShown = 12
 
-/** Deletes all keys with a common beginning, once one has seen how many and which they are. */
+/** Deletes all keys with a prefix, after a confirmation that lists and counts them. */
 export function RemoveBelow({ prefix }: { readonly prefix: string }) {
   const { isBusy, failure, run } = useWork()
   const [keys, setKeys] = useState<readonly string[]>()

@@ -9,16 +9,16 @@ const { kv: words } = texts
 
 interface ValueFormProps {
   readonly value: string
-  /** There is something to save. */
+  /** Whether there is anything to save. */
   readonly isChanged: boolean
   readonly isSaved?: boolean
   readonly onInput: (value: string) => void
   readonly onSave: (value: string) => Promise<void>
-  /** What else can be done with the key. */
+  /** Additional actions. */
   readonly children?: ComponentChildren
 }
 
-/** The value of a key in an editor, in the colours of its language. */
+/** An editor for a key's value, with syntax highlighting. */
 export function ValueForm({ value, isChanged, isSaved = false, onInput, onSave, children }: ValueFormProps) {
   const { isBusy, failure, run } = useWork()
   const [chosen, setChosen] = useState<Language>()
@@ -62,7 +62,7 @@ export function ValueForm({ value, isChanged, isSaved = false, onInput, onSave, 
   )
 }
 
-/** It may be meant so: it is said, and may be saved. */
+/** Invalid JSON may be intentional, so it produces a warning but can be saved. */
 function jsonFault(text: string): string | undefined {
   try {
     JSON.parse(text)

@@ -2,7 +2,7 @@ import { Refusal, request, withQuery } from '../api.js'
 import { datacenter } from '../address.js'
 import { pathOf } from './kv-path.js'
 
-/** The text of a value as the API writes it (base64); undefined for bytes that are none. */
+/** Decodes a base64 value from the API. Returns undefined if it is not valid UTF-8. */
 export function textOf(value: string | null): string | undefined {
   const bytes = Uint8Array.from(atob(value ?? ''), letter => letter.charCodeAt(0))
   try {
@@ -12,7 +12,7 @@ export function textOf(value: string | null): string | undefined {
   }
 }
 
-/** How long a value is, as the API writes it. */
+/** Returns the decoded size of a base64 value. */
 export const bytesOf = (value: string | null): number => atob(value ?? '').length
 
 /**

@@ -11,7 +11,7 @@ import { RemoveBelow } from './kv-remove.js'
 
 const { kv: words } = texts
 
-/** The key/value store as folders, which `/` in names makes. The address has the folder, or how names begin (`at`). */
+/** Browses the KV store as folders separated by `/`. The `at` parameter holds the folder or key prefix. */
 export function KeyValue() {
   const key = chosen('key')
   const prefix = key === '' ? chosen('at') : folderOf(key)
@@ -32,7 +32,7 @@ export function KeyValue() {
 
 const folderOf = (key: string): string => key.slice(0, key.replace(/\/$/, '').lastIndexOf('/') + 1)
 
-/** The way to a folder, each step a link. */
+/** Breadcrumb links to a folder. */
 function Trail({ prefix, entry }: { readonly prefix: string; readonly entry: string }) {
   const folders = prefix.split('/').slice(0, -1)
   return (

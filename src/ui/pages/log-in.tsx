@@ -6,7 +6,7 @@ import { texts } from '../texts.js'
 
 const { access: words } = texts
 
-/** For whoever has no token yet: with the secret of one, or with a JWT where an auth method takes those. */
+/** Logs in with a token secret, or with a JWT through an auth method. */
 export function LogIn() {
   return (
     <div class="log-in">

@@ -27,18 +27,18 @@ interface MembersProps {
   /** `ip:port` of the leader. */
   readonly leader: string
   readonly servers: readonly ServerHealth[]
-  /** They are the servers of several datacenters, and each has that of its own in its name. */
+  /** The members are WAN servers, whose names end with their datacenter. */
   readonly isWan?: boolean
 }
 
-/** The node of a member. Among servers of several datacenters, names end in that of their own: `n1.dc2`. */
+/** Returns a member's node name, without the datacenter suffix of WAN names such as `n1.dc2`. */
 export function nodeOf({ Name, Tags: { dc = '' } }: Member, isWan: boolean): string {
   return isWan && Name.endsWith(`.${dc}`) ? Name.slice(0, -dc.length - 1) : Name
 }
 
 const isServer = ({ Tags }: Member): boolean => Tags.role === 'consul'
 
-/** The agents of the cluster: servers first. */
+/** The cluster's agents, servers first. */
 export function Members({ members, leader, servers, isWan = false }: MembersProps) {
   const self = useLive<Self>('/v1/agent/self')
   const places = useLive<readonly Place[]>(isWan ? undefined : '/v1/coordinate/nodes')
@@ -105,7 +105,7 @@ function Row({ member, own, isLeader, isWan, children }: RowProps) {
   )
 }
 
-/** The round trip between two nodes by their coordinates, which are in seconds. */
+/** Formats the estimated round trip time between two nodes. Coordinates are in seconds. */
 function milliseconds({ Coord: a }: Place, { Coord: b }: Place): string {
   const apart = Math.hypot(...a.Vec.map((one, at) => one - (b.Vec[at] ?? 0))) + a.Height + b.Height
   const adjusted = apart + a.Adjustment + b.Adjustment

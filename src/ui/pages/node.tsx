@@ -11,7 +11,7 @@ import { Checks } from './checks.js'
 
 const { nodes: words } = texts
 
-/** One node: its own checks, and what runs on it. */
+/** One node with its checks and services. */
 export function NodePage({ name }: { readonly name: string }) {
   const live = useLive<WholeNode>(
     withQuery(`/v1/internal/ui/node/${encodeURIComponent(name)}`, { dc: datacenter.value }),
@@ -63,7 +63,7 @@ export function NodePage({ name }: { readonly name: string }) {
   )
 }
 
-/** Of the node whose agent is asked: others are put into maintenance at theirs. */
+/** Applies only to this agent's node; other nodes are put into maintenance through their own agents. */
 function Maintenance({ checks }: { readonly checks: readonly Check[] }) {
   const isMaintained = checks.some(({ CheckID }) => CheckID === '_node_maintenance')
   const path = withQuery('/v1/agent/maintenance', {

@@ -12,7 +12,7 @@ import { Members } from './members.js'
 
 const { nodes: words } = texts
 
-/** All nodes of the catalog, the ones with problems first, and the servers of all datacenters. */
+/** All catalog nodes, failing ones first, and the servers of all datacenters. */
 export function Nodes() {
   const live = useLive<readonly WholeNode[]>(withQuery('/v1/internal/ui/nodes', { dc: datacenter.value }))
   return (
@@ -81,7 +81,7 @@ function Row({
   )
 }
 
-/** Only where there is more than one. */
+/** Renders nothing if there is only one datacenter. */
 function Datacenters() {
   const members = useLive<readonly Member[]>('/v1/agent/members?wan=1')
   if (members.state !== 'ready' || new Set(members.data.map(({ Tags }) => Tags.dc)).size < 2) return null

@@ -11,12 +11,12 @@ import { SyncDenials, useSyncDenials } from './sync-denials.js'
 
 const { overview } = texts
 
-/** Checks that are listed one by one; of more the number is told. */
+/** Maximum checks listed individually; the rest are only counted. */
 const maxChecks = 50
 
 /** `/v1/operator/autopilot/health` */
 interface ClusterHealth {
-  /** Servers that may fail before nothing can be written any more. */
+  /** Number of servers that can fail before writes stop. */
   readonly FailureTolerance: number
   readonly Servers: readonly ServerHealth[]
 }
@@ -27,7 +27,7 @@ interface Totals {
   readonly Checks: number
 }
 
-/** What is wrong, what there is, and who answers for it. Of another datacenter, what its servers know. */
+/** Shows problems, counts and members. For another datacenter, shows what its servers know. */
 export function Overview() {
   const inDatacenter = { dc: datacenter.value }
   const isElsewhere = datacenter.value !== ''
@@ -39,7 +39,7 @@ export function Overview() {
   const health = useLive<ClusterHealth>(withQuery('/v1/operator/autopilot/health', inDatacenter))
   const denials = useSyncDenials()
   const failing = [critical, warning].flatMap(live => (live.state === 'ready' ? live.data : []))
-  // A member that has failed is told of as such.
+  // Failed agents are reported as members, not as checks.
   const agentChecks = failing.filter(({ CheckID }) => CheckID === 'serfHealth')
   const checks = failing.filter(({ CheckID }) => CheckID !== 'serfHealth')
   const servers = health.state === 'ready' ? health.data.Servers : []
@@ -84,7 +84,7 @@ export function Overview() {
   )
 }
 
-/** How the servers stand with each other. */
+/** Summarizes Raft health. */
 function Raft({ health: { FailureTolerance, Servers } }: { readonly health: ClusterHealth }) {
   const { LastTerm = 0, LastIndex = 0 } = Servers.find(({ Leader }) => Leader) ?? {}
   return (

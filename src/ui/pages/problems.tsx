@@ -13,23 +13,23 @@ export interface Problem {
   readonly title: string
   readonly more: string
   readonly since?: string | undefined
-  /** Where it is explained. */
+  /** Link to the details. */
   readonly link: string
 }
 
-/** What an agent knows of its datacenter, as far as it is known yet. */
+/** The datacenter state loaded so far. */
 export interface Known {
   readonly hasLeader: boolean
   readonly config: Configuration | undefined
   readonly agents: readonly Member[]
   readonly servers: readonly ServerHealth[]
-  /** Those that do not pass. */
+  /** Checks that are not passing. */
   readonly checks: readonly Check[]
-  /** Those of them that say whether a node's agent lives. */
+  /** Failing agent liveness checks. */
   readonly agentChecks: readonly Check[]
 }
 
-/** All that is wrong: what is critical first, and of that what concerns most. */
+/** Returns all problems, critical ones first and then by breadth of impact. */
 export function problemsOf({ hasLeader, config, agents, servers, checks, agentChecks }: Known): readonly Problem[] {
   const all = [
     ...(hasLeader ? [] : [noLeader()]),
@@ -41,7 +41,7 @@ export function problemsOf({ hasLeader, config, agents, servers, checks, agentCh
   return all.toSorted((a, b) => Number(b.status === 'critical') - Number(a.status === 'critical'))
 }
 
-/** Each leads to what explains it. */
+/** Each problem links to its details. */
 export function Problems({ problems }: { readonly problems: readonly Problem[] }) {
   return (
     <ul class="problems">
@@ -70,7 +70,7 @@ const noLeader = (): Problem => ({
   link: linkTo(['nodes']),
 })
 
-/** Since when it has failed, the check says by which servers tell that. */
+/** The failure time comes from the node's agent check. */
 function ofMember(member: Member, agentChecks: readonly Check[]): Problem {
   const node = nodeOf(member, datacenter.value !== '')
   return {
@@ -104,9 +104,9 @@ function ofCheck({ Node, CheckID, Name, Status, Output, ServiceName, ServiceID, 
   }
 }
 
-/** Broken files, certificates that end soon and the like, and settings that wait for a restart. */
+/** Config diagnostics, such as invalid files and expiring certificates, and settings that require a restart. */
 function ofFiles({ Files, LastReload }: Configuration): readonly Problem[] {
-  // A finding may be about a directory, which has no lines.
+  // A diagnostic may refer to a directory, which has no lines.
   const hasLines = (file: string): boolean => Files.some(({ Path }) => Path === file)
   return [
     ...LastReload.Diagnostics.map(({ Severity, File: file, Line: line, Message, Hint, Since }): Problem => ({

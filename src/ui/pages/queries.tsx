@@ -26,7 +26,7 @@ interface Result {
   readonly Nodes: readonly Instance[]
 }
 
-/** Prepared queries, and what each finds now. */
+/** Lists prepared queries and runs them on request. */
 export function Queries() {
   const live = useLive<readonly Query[]>(withQuery('/v1/query', { dc: datacenter.value }))
   return (

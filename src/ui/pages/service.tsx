@@ -10,7 +10,7 @@ import { InstanceDetails } from './instance.js'
 
 const { service: words } = texts
 
-/** One service: how it is asked for, and its instances with what is wrong with them. */
+/** One service with its DNS names, instances and their checks. */
 export function ServicePage({ name }: { readonly name: string }) {
   const live = useLive<readonly Instance[]>(
     withQuery(`/v1/health/service/${encodeURIComponent(name)}`, { dc: datacenter.value }),
@@ -31,7 +31,7 @@ export function ServicePage({ name }: { readonly name: string }) {
   )
 }
 
-/** Instances that are open from the start, where there are few. */
+/** Number of instances that are expanded initially. */
 const maxOpen = 3
 
 function Instances({
@@ -61,17 +61,17 @@ function Instances({
   )
 }
 
-/** Tags whose names are shown. */
+/** Maximum tags whose DNS names are shown. */
 const maxTags = 4
 
-/** Whether an instance's own agent can be asked about it. */
+/** Whether an instance's agent is available for queries. */
 function agentOf({ Node }: Instance, members: Live<readonly Member[]>): 'answers' | 'lost' | 'none' {
   if (members.state !== 'ready') return 'answers'
   const member = members.data.find(({ Name }) => Name === Node.Node)
   return member === undefined ? 'none' : member.Status === 1 ? 'answers' : 'lost'
 }
 
-/** The names that lead to it over DNS, and what they lead to at this moment. */
+/** The service's DNS names and their current answers. */
 function Names({
   name,
   instances,
@@ -105,7 +105,7 @@ interface DnsAnswer {
   readonly Records: readonly { readonly Type: string; readonly Data: string }[]
 }
 
-/** Records that are shown of an answer. */
+/** Maximum records shown per answer. */
 const maxRecords = 5
 
 function Name({ name, type, version }: { readonly name: string; readonly type: string; readonly version: string }) {

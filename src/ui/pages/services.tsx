@@ -17,7 +17,7 @@ const statuses = ['critical', 'warning', 'passing'] as const
 const statusOf = ({ ChecksCritical, ChecksWarning }: ServiceSummary): Status =>
   ChecksCritical > 0 ? 'critical' : ChecksWarning > 0 ? 'warning' : 'passing'
 
-/** All services, the ones with problems first. */
+/** All services, failing ones first. */
 export function Services() {
   const live = useLive<readonly ServiceSummary[]>(
     withQuery('/v1/internal/ui/services', { dc: datacenter.value, filter: chosen('filter') }),
@@ -57,7 +57,7 @@ function Statuses() {
   )
 }
 
-/** The API's filter language, for what words cannot say. It is sent with Enter, since half of one is an error. */
+/** An input for the API's filter language. It applies on Enter, since a partial expression is an error. */
 function Expression() {
   return (
     <input
@@ -88,7 +88,7 @@ function Found({ all }: { readonly all: readonly ServiceSummary[] }) {
       ),
     [sorted, search, status],
   )
-  // The servers themselves are a service: whoever sees nothing else has declared nothing yet.
+  // The servers register as the `consul` service; if there is no other, nothing has been declared yet.
   if (all.every(({ Name }) => Name === 'consul') && search === '' && status === '' && chosen('filter') === '')
     return <FirstService />
   return (
@@ -112,7 +112,7 @@ function Found({ all }: { readonly all: readonly ServiceSummary[] }) {
 const byNeed = (a: ServiceSummary, b: ServiceSummary): number =>
   statuses.indexOf(statusOf(a)) - statuses.indexOf(statusOf(b)) || (a.Name < b.Name ? -1 : 1)
 
-/** Tags that a row has room for; the others are on the page of the service. */
+/** Maximum tags per row; the service page shows all of them. */
 const maxTags = 6
 
 function Row({ service }: { readonly service: ServiceSummary }) {

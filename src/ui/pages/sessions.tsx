@@ -15,11 +15,11 @@ interface Session {
   readonly Node: string
   readonly TTL: string
   readonly Behavior: string
-  /** Those that it holds. */
+  /** The keys that it has locked. */
   readonly Keys: readonly string[]
 }
 
-/** Who holds which lock. */
+/** Lists sessions and the locks that they hold. */
 export function Sessions() {
   const live = useLive<readonly Session[]>(withQuery('/v1/internal/ui/sessions', { dc: datacenter.value }))
   return (

@@ -4,7 +4,7 @@ import { Refusal } from '../api.js'
 import { texts } from '../texts.js'
 import { Refused } from './answered.js'
 
-/** Work that was begun here: whether it goes on, and how it failed. */
+/** Runs an async action and tracks its busy state and error. */
 export function useWork(): {
   readonly isBusy: boolean
   readonly failure: ComponentChildren
@@ -33,11 +33,11 @@ interface ActionProps {
   readonly label: string
   readonly work: () => Promise<unknown>
   readonly hint?: string
-  /** Asked before it is done; without, it is done at once. */
+  /** If set, asks for confirmation first. */
   readonly sure?: { readonly title: string; readonly more: ComponentChildren }
 }
 
-/** A button that does something at the agent, and says so when that failed. */
+/** A button that runs an API action and shows its error. */
 export function Action({ label, work, hint, sure }: ActionProps) {
   const { isBusy, failure, run } = useWork()
   const [isAsking, setAsking] = useState(false)
@@ -95,7 +95,7 @@ interface DialogProps {
   readonly children: ComponentChildren
 }
 
-/** A window above the page, which keeps the keyboard until it is closed. */
+/** A modal dialog that traps keyboard focus until it is closed. */
 export function Dialog({ title, onClose, children }: DialogProps) {
   const dialog = useRef<HTMLDialogElement>(null)
   useEffect(() => {

@@ -3,7 +3,7 @@ import { linkTo } from '../address.js'
 import type { Live } from '../live/live.js'
 import { texts } from '../texts.js'
 
-/** What follows from an answer: its contents, or what stands in the way of them. */
+/** Renders a response's data, or its loading or error state. */
 export function Answered<Data>({
   of,
   children,
@@ -11,7 +11,7 @@ export function Answered<Data>({
 }: {
   readonly of: Live<Data>
   readonly children: (data: Data) => ComponentChildren
-  /** In place of an answer 404. */
+  /** Rendered instead of the error for a 404. */
   readonly absent?: ComponentChildren
 }) {
   switch (of.state) {
@@ -28,7 +28,7 @@ export function Answered<Data>({
   }
 }
 
-/** The entries of an answer; where there are none, what that means. */
+/** Renders a list response, or an empty state. */
 export function AnsweredList<Item>({
   of,
   none,
@@ -49,7 +49,7 @@ export function AnsweredList<Item>({
   )
 }
 
-/** Nothing is shown since one may see none of it: that is no empty list. */
+/** Shown when ACLs filtered out all results, which differs from an empty list. */
 function Blind({ hint }: { readonly hint: string }) {
   return (
     <div class="notice">
@@ -60,7 +60,7 @@ function Blind({ hint }: { readonly hint: string }) {
   )
 }
 
-/** A refusal in the agent's words, with what would help. */
+/** Shows the agent's error message and hint. */
 export function Refused({
   status,
   message,
@@ -81,7 +81,7 @@ export function Refused({
   )
 }
 
-/** Where there is nothing to show: what that means, and what to do. */
+/** An empty state with optional guidance. */
 export function Empty({ title, children }: { readonly title: string; readonly children?: ComponentChildren }) {
   return (
     <div class="empty">

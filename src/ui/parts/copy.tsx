@@ -1,7 +1,7 @@
 import { useState } from 'preact/hooks'
 import { texts } from '../texts.js'
 
-/** A text with a button that copies it. */
+/** Text with a copy button. */
 export function Copyable({ text }: { readonly text: string }) {
   const [copied, setCopied] = useState(false)
   const copy = async (): Promise<void> => {
@@ -21,7 +21,7 @@ export function Copyable({ text }: { readonly text: string }) {
   )
 }
 
-/** Browsers give pages without TLS no clipboard unless they are of this machine: there the older way goes. */
+/** The clipboard API needs HTTPS or localhost, so fall back to `execCommand` elsewhere. */
 async function copyText(text: string): Promise<void> {
   if (isSecureContext) {
     await navigator.clipboard.writeText(text)

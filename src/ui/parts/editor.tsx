@@ -10,7 +10,7 @@ interface EditorProps {
   readonly onInput: (value: string) => void
 }
 
-/** A field for longer texts, in colours: these are drawn behind the letters that one types, at the same places. */
+/** A textarea with syntax highlighting, which is drawn in an aligned layer behind it. */
 export function Editor({ label, value, language, rows = 14, onInput }: EditorProps) {
   const colours = useRef<HTMLPreElement>(null)
   const shown = withLineFeeds(value)

@@ -1,7 +1,7 @@
-/** Languages whose parts are told apart by colour. */
+/** Languages that can be highlighted. */
 export type Language = 'plain' | 'json' | 'yaml' | 'rules'
 
-/** A piece of a text, and what it is; '' for nothing in particular. */
+/** A highlighted span; `kind` is '' for plain text. */
 export interface Piece {
   readonly kind: '' | 'key' | 'string' | 'number' | 'comment'
   readonly text: string
@@ -15,10 +15,10 @@ const patterns: Readonly<Record<Exclude<Language, 'plain'>, RegExp>> = {
   yaml: /(?<comment>(?<=^|\s)#.*)|(?<key>^[ \t]*(?:- )*[\w./"'-]+(?=:(?:\s|$)))|(?<string>"(?:[^"\\\n]|\\.)*"?|'[^'\n]*'?)|(?<number>(?<=[:\-,[] )(?:-?\d[\d.]*|true|false|null|~)(?=\s*(?:$|[,\]#])))/gm,
 }
 
-/** Beyond it a text is shown in one colour: it is drawn anew with each letter that one types. */
+/** Longer text is not highlighted, since it is rerendered on every keystroke. */
 const maxLength = 100_000
 
-/** A text in pieces, which together are the text again. */
+/** Splits text into spans whose concatenation is the original text. */
 export function piecesOf(text: string, language: Language): readonly Piece[] {
   if (language === 'plain' || text.length > maxLength) return [{ kind: '', text }]
   const pieces: Piece[] = []
@@ -32,7 +32,7 @@ export function piecesOf(text: string, language: Language): readonly Piece[] {
   return [...pieces, { kind: '', text: text.slice(from) }]
 }
 
-/** What a value looks like. */
+/** Guesses the language of a value. */
 export function languageOf(text: string): Language {
   const start = text.trimStart()
   if (/^[[{]/.test(start)) return 'json'

@@ -1,6 +1,6 @@
 import { linkTo } from '../address.js'
 
-/** The place of a declaration, `conf/web3.json:4` or `conf/web3.json:4:7`, as a link to that line. */
+/** Links a position such as `conf/web3.json:4` or `conf/web3.json:4:7` to that line. */
 export function OriginLink({ origin }: { readonly origin: string }) {
   const [, file = origin, line] = /^(.*?):(\d+)(?::\d+)?$/.exec(origin) ?? []
   return (

@@ -1,22 +1,22 @@
 import type { ComponentChildren } from 'preact'
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
 
-/** Rows beside those that can be seen, so that neither the wheel nor a key finds an empty place. */
+/** Extra rows rendered outside the viewport, so scrolling and keyboard navigation never reach a gap. */
 const spare = 12
 
-/** Whether the window is so narrow that rows have two lines. */
+/** Matches when rows wrap to two lines. */
 const narrow = matchMedia('(max-width: 700px)')
 
 interface RowsProps<Item> {
   readonly items: readonly Item[]
   readonly label: string
   readonly idOf: (item: Item) => string
-  /** Pixels of a row, in a wide window and in a narrow one. Style sheets have to agree. */
+  /** Row height in pixels for wide and narrow windows. Must match the style sheets. */
   readonly heights?: readonly [number, number]
   readonly children: (item: Item) => ComponentChildren
 }
 
-/** A long list of which only what can be seen is in the document. It scrolls with the page. */
+/** A virtualized list that scrolls with the page. */
 export function Rows<Item>({ items, label, idOf, heights = [44, 64], children }: RowsProps<Item>) {
   const list = useRef<HTMLUListElement>(null)
   const [isNarrow, setNarrow] = useState(narrow.matches)
@@ -47,7 +47,7 @@ export function Rows<Item>({ items, label, idOf, heights = [44, 64], children }:
   )
 }
 
-/** The first row that can be seen and the one after the last, looked at once a frame. */
+/** Returns the half-open range of rows to render, updated at most once per frame. */
 function useVisible(
   list: { readonly current: HTMLElement | null },
   count: number,

@@ -1,6 +1,6 @@
 import { choose, chosen } from '../address.js'
 
-/** A field whose text stands in the address under `name`, and filters as one types. `/` leads to it. */
+/** A search box bound to the query parameter `name`. Filters as the user types; `/` focuses it. */
 export function Search({ name = 'q', label }: { readonly name?: string; readonly label: string }) {
   return (
     <input
@@ -18,7 +18,7 @@ export function Search({ name = 'q', label }: { readonly name?: string; readonly
   )
 }
 
-/** Whether some texts together hold every word of a search, in any letter case. */
+/** Whether the strings together contain every word of the search, ignoring case. */
 export function matches(search: string, ...found: readonly string[]): boolean {
   const all = found.join(' ').toLowerCase()
   return search

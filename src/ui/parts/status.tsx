@@ -7,7 +7,7 @@ const shapes: Readonly<Record<Status, string>> = {
   critical: 'M1.500 1.500h13v13h-13zM5 3.900 3.900 5l3 3-3 3L5 12.100l3-3 3 3 1.100-1.100-3-3 3-3L11 3.900l-3 3z',
 }
 
-/** A status by its shape, colour and word. `quiet`: the word is for screen readers alone, since it stands beside. */
+/** Shows a status as an icon, color and label. With `quiet`, only screen readers get the label. */
 export function StatusMark({ status, quiet = false }: { readonly status: Status; readonly quiet?: boolean }) {
   return (
     <span class={`status ${status}`}>
@@ -19,7 +19,7 @@ export function StatusMark({ status, quiet = false }: { readonly status: Status;
   )
 }
 
-/** The worst status of some checks; passing where there are none. */
+/** Returns the worst status of the checks; passing if there are none. */
 export const worst = (checks: readonly Pick<Check, 'Status'>[]): Status =>
   (['critical', 'warning'] as const).find(status => checks.some(one => one.Status === status)) ?? 'passing'
 
@@ -29,7 +29,7 @@ interface Counts {
   readonly critical: number
 }
 
-/** How many checks pass, as a bar whose parts also differ in pattern. */
+/** A bar of check counts by status. Segments differ in pattern as well as color. */
 export function HealthBar({ passing, warning, critical }: Counts) {
   const all = passing + warning + critical
   if (all === 0) return <span class="faint">{texts.services.noChecks}</span>

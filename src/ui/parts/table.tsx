@@ -3,14 +3,14 @@ import type { ComponentChildren } from 'preact'
 interface TableProps {
   readonly label: string
   readonly columns: readonly string[]
-  /** Heads of columns that have more than a name. */
+  /** Extra header cells that need more than a label. */
   readonly moreHeads?: ComponentChildren
-  /** In a narrow window each row is shown as a block of its own instead of scrolling sideways. */
+  /** In a narrow window, stacks each row as a block instead of scrolling sideways. */
   readonly stacks?: boolean
   readonly children: ComponentChildren
 }
 
-/** A table that scrolls by itself where the window is too narrow, for the keyboard too. Its children are the rows. */
+/** A table that scrolls horizontally in a narrow window, also by keyboard. Its children are the rows. */
 export function Table({ label, columns, moreHeads, stacks = false, children }: TableProps) {
   return (
     <div class="scrolls" tabIndex={0} role="region" aria-label={label}>

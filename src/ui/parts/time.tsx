@@ -8,7 +8,7 @@ setInterval(() => {
 
 const { units } = texts
 
-/** A span of time in milliseconds, in its two largest units: `3 min`, `2 h 5 min`, `4 d 1 h`. */
+/** Formats milliseconds in at most two units: `3 min`, `2 h 5 min`, `4 d 1 h`. */
 function spanText(ms: number): string {
   const seconds = Math.max(0, Math.round(ms / 1000))
   if (seconds < 60) return `${seconds} ${units.second}`
@@ -20,7 +20,7 @@ function spanText(ms: number): string {
   return `${days} ${units.day}${hours % 24 === 0 || days > 6 ? '' : ` ${hours % 24} ${units.hour}`}`
 }
 
-/** How long ago something was; the exact time shows when one points at it. `at`: as the API writes times. */
+/** Shows a relative time, with the exact time on hover. `at` is an API timestamp. */
 export function Ago({ at, plain = false }: { readonly at: string; readonly plain?: boolean }) {
   const time = new Date(at)
   const text = computed(() => spanText(now.value - time.getTime()))
@@ -31,7 +31,7 @@ export function Ago({ at, plain = false }: { readonly at: string; readonly plain
   )
 }
 
-/** The time of day, with the date where that is another one than today's. */
+/** Formats the time of day, adding the date if it is not today. */
 export function clockText(at: number): string {
   const time = new Date(at)
   const isToday = time.toDateString() === new Date().toDateString()

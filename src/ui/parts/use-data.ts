@@ -3,8 +3,8 @@ import { read, Refusal } from '../api.js'
 import type { Live } from '../live/live.js'
 
 /**
- * Asks once, and again when `version` is another one: for details that have no index to follow, with something beside
- * them that has. What is shown stays until the new answer is there. Undefined: nothing is asked.
+ * Fetches a path, and again when `version` changes. Use it for details that have no index but accompany something that
+ * does. The previous data stays until the new response arrives. An undefined path requests nothing.
  */
 export function useData<Data>(path: string | undefined, version: unknown = ''): Live<Data> {
   const [answer, setAnswer] = useState<{ readonly path: string | undefined; readonly live: Live<Data> }>()

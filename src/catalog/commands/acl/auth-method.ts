@@ -11,19 +11,22 @@ import { drafted } from '../draft.js'
 import { assertMaxTokenTtl } from './token-expiry.js'
 import { removeToken } from './token-writes.js'
 
-/** What an auth method is to be, as a client writes it: `type` '' for that of the one that is there. */
+/** An auth method as submitted by a client. An empty `type` keeps the existing type. */
 export interface AuthMethodRequest extends Omit<AuthMethodData, 'type' | 'tokenLocality' | 'instance'> {
   readonly type: string
   readonly tokenLocality: string
 }
 
-/** How many tokens of a method go with it; those that are left count no more, and are deleted a little later. */
+/**
+ * Maximum tokens deleted in the same transaction as their auth method. The rest become invalid and are reaped shortly
+ * afterward.
+ */
 const maxTokens = 30
 
 /**
- * The auth method that a request describes. Its `config` is checked as far as that is possible without network
- * requests; the caller finds out whether the servers it names answer, before it writes the method.
- * @throws MusterError ACL_INVALID in Consul's words
+ * Validates an auth method request without network access. Before writing the method, the caller must check that the
+ * servers in its `config` respond.
+ * @throws MusterError ACL_INVALID with Consul's message
  */
 export function readAuthMethod(
   state: Pick<CatalogReads, 'authMethods'>,
@@ -44,14 +47,14 @@ export function readAuthMethod(
   return { ...request, type, tokenLocality }
 }
 
-/** {@link putAuthMethod} over the API: refused also where a file declares the method. */
+/** {@link putAuthMethod} for the API. Also rejects a method declared in a config file. */
 export const setAuthMethod = (request: AuthMethodRequest, instance: string): Command<string> =>
   unlessDeclared('auth-method', request.name, putAuthMethod(request, instance))
 
 /**
- * Creates an auth method, or puts it in the place of the one with its name. Written only when it differs. The result is
- * the name. Refused as {@link readAuthMethod} does.
- * @param instance what tells it from others that had the name, where it is new
+ * Creates or replaces an auth method and returns its name. Writes only if it differs. Validates with
+ * {@link readAuthMethod}.
+ * @param instance distinguishes a new method from deleted ones with the same name
  */
 export const putAuthMethod =
   (request: AuthMethodRequest, instance: string): Command<string> =>
@@ -69,13 +72,13 @@ export const putAuthMethod =
       return data.name
     })(state)
 
-/** {@link removeAuthMethod} over the API: refused also where a file declares the method. */
+/** {@link removeAuthMethod} for the API. Also rejects a method declared in a config file. */
 export const deleteAuthMethod = (name: string): Command<true> =>
   unlessDeclared('auth-method', name, removeAuthMethod(name))
 
 /**
- * Deletes an auth method with its binding rules and its tokens. One that is not there is fine. Of many tokens some are
- * left to be reaped, which count no more.
+ * Deletes an auth method, if it exists, with its binding rules and tokens. Tokens beyond `maxTokens` become invalid and
+ * are left for the reaper.
  */
 export const removeAuthMethod =
   (name: string): Command<true> =>

@@ -11,18 +11,18 @@ import { aclBindingRuleKey, aclMethodKey } from '../../keys.js'
 import { drafted } from '../draft.js'
 import type { KeyDraft } from '../key-draft.js'
 
-/** What a binding rule is to be, as a client writes it. */
+/** A binding rule as submitted by a client. */
 export interface BindingRuleRequest extends Omit<BindingRuleData, 'bindType'> {
   readonly bindType: string
 }
 
 /**
- * Judges the selector of a rule, given its method.
- * @throws MusterError ACL_INVALID when it is none
+ * Validates a rule's selector for its auth method.
+ * @throws MusterError ACL_INVALID
  */
 export type AssertSelector = (selector: string, method: AuthMethod) => void
 
-/** Creates a binding rule under a new id. The result is the id. Refused with ACL_INVALID. */
+/** Creates a binding rule and returns its ID. Rejects with ACL_INVALID. */
 export const createBindingRule =
   (request: BindingRuleRequest, assertSelector: AssertSelector): Command<string> =>
   state =>
@@ -32,8 +32,8 @@ export const createBindingRule =
     })(state)
 
 /**
- * Makes the binding rule of an id what a file says, whatever it was; written only when it differs. Refused as
- * {@link createBindingRule} does.
+ * Creates or overwrites a binding rule declared in a config file. Writes only if it differs. Rejects like
+ * {@link createBindingRule}.
  */
 export const putBindingRule =
   (request: BindingRuleRequest, assertSelector: AssertSelector): Command<string> =>
@@ -43,13 +43,13 @@ export const putBindingRule =
       return request.id
     })(state)
 
-/** {@link replaceBindingRule} over the API: refused also where a file declares the rule. */
+/** {@link replaceBindingRule} for the API. Also rejects a rule declared in a config file. */
 export const updateBindingRule = (request: BindingRuleRequest, assertSelector: AssertSelector): Command<string> =>
   unlessDeclared('binding-rule', request.id, replaceBindingRule(request, assertSelector))
 
 /**
- * Puts a binding rule in the place of the one with its id, whose auth method it keeps. Written only when it differs.
- * Refused with ACL_INVALID, in Consul's words.
+ * Replaces a binding rule, whose auth method cannot change. Writes only if it differs. Rejects with ACL_INVALID and
+ * Consul's message.
  */
 const replaceBindingRule =
   (request: BindingRuleRequest, assertSelector: AssertSelector): Command<string> =>
@@ -64,11 +64,11 @@ const replaceBindingRule =
       return standing.id
     })(state)
 
-/** {@link removeBindingRule} over the API: refused also where a file declares the rule. */
+/** {@link removeBindingRule} for the API. Also rejects a rule declared in a config file. */
 export const deleteBindingRule = (id: string): Command<true> =>
   unlessDeclared('binding-rule', id, removeBindingRule(id))
 
-/** Deletes a binding rule. One that is not there is fine. */
+/** Deletes a binding rule if it exists. */
 export const removeBindingRule =
   (id: string): Command<true> =>
   state =>
@@ -109,7 +109,7 @@ function bindTypeOf({ bindType, bindName: name }: BindingRuleRequest): BindingRu
   return bindType
 }
 
-/** A trial with a value for each variable that there may be. */
+/** Validates the bind name by interpolating a dummy value for every variable. */
 function assertBindName(data: BindingRuleData, method: AuthMethod): void {
   const variables = variablesOf(readAuthConfig(method.type, method.config))
   const bound = bindName(data, new Map(variables.map(variable => [variable, 'fake'])))

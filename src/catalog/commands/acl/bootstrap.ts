@@ -13,9 +13,9 @@ import { policyWrites } from './policy.js'
 import { assertFreeId, putToken, type TokenIds } from './token-writes.js'
 
 /**
- * Creates the first token, which may do everything. The result is its accessor. Refused once there was one (403),
- * unless the index is given that the refusal names; a wrong one is refused with ACL_INVALID.
- * @param resetIndex what an operator wrote into the file that allows another; undefined where there is none
+ * Creates the initial management token and returns its accessor ID. A second bootstrap is denied (403) unless it
+ * supplies the reset index from the denial. A wrong index is rejected with ACL_INVALID.
+ * @param resetIndex the content of the `acl-bootstrap-reset` file, or undefined if there is none
  */
 export const bootstrapAcl =
   (made: TokenIds, now: number, resetIndex?: number): Command<string> =>
@@ -29,25 +29,24 @@ export const bootstrapAcl =
         )
       if (done !== undefined && resetIndex !== done)
         throw invalidAcl(`Invalid bootstrap reset index (specified ${resetIndex}, reset index: ${done})`)
-      // Judged last: who bootstraps a second time learns that, and not that the first token has its secret.
+      // Checked last, so that a repeated bootstrap reports that instead of a secret conflict with the first token.
       assertFreeId(state, 'SecretID', made.secret)
       markBootstrapped(draft, done)
       putToken(draft, managementToken(made, 'Bootstrap Token (Global Management)', now))
       return made.accessor
     })(state)
 
-/** What is founded. */
 export interface AclFounding {
-  /** In ms since 1970. */
+  /** Unix milliseconds. */
   readonly now: number
-  /** A token from the configuration that may do everything, with an accessor for it where it is new. */
+  /** The initial management token from the configuration, with an accessor ID to use if it is new. */
   readonly initial?: TokenIds
 }
 
 /**
- * Founds and repairs what is builtin, as a new leader does: the policy that allows everything, the token of requests
- * that bring none, and the token that the configuration names, which takes the place of the first one. The result tells
- * whether anything was written.
+ * Run by a new leader to create or repair the built-in ACL objects: the `global-management` policy, the anonymous
+ * token, and the configured initial management token, which counts as the bootstrap. Returns whether anything was
+ * written.
  */
 export const foundAcl =
   ({ now, initial }: AclFounding): Command<boolean> =>
@@ -66,7 +65,7 @@ export const foundAcl =
       return draft.size > 0
     })(state)
 
-/** Says that there was a first token, so that nobody makes another. */
+/** Marks the ACL system as bootstrapped, which prevents another bootstrap. */
 export const closeBootstrap: Command<true> = state =>
   drafted(draft => {
     if (!state.aclBootstrap.has('done')) markBootstrapped(draft, undefined)

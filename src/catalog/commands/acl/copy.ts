@@ -11,16 +11,16 @@ import { policyWrites } from './policy.js'
 import { roleWrites } from './role.js'
 import { putToken, removeToken } from './token-writes.js'
 
-/** Objects of the primary datacenter that are to be here as they are there, and ids of those that are not there. */
+/** Objects to replicate from the primary datacenter, and IDs of objects to delete. */
 export interface Copies<Kind extends CopiedKind> {
   readonly wanted: readonly CopiedObjects[Kind][]
   readonly surplus: readonly string[]
 }
 
 /**
- * Makes objects what they are in the primary datacenter, ids and all: nothing is judged, since it was there. Written
- * only where it differs. The result is the ids of those that cannot be here, because a token that is valid in this
- * datacenter only has their accessor or secret, or because their place is only now free: then the next time.
+ * Writes objects from the primary datacenter, with their IDs, where they differ. Skips validation, which the primary
+ * has done. Returns the IDs that could not be written: either a local token has their accessor ID or secret, or a
+ * conflicting global token was just removed and the next round will succeed.
  */
 export const copyObjects: { readonly [Kind in CopiedKind]: (copies: Copies<Kind>) => Command<readonly string[]> } = {
   policies:
@@ -56,7 +56,7 @@ export const copyObjects: { readonly [Kind in CopiedKind]: (copies: Copies<Kind>
       })(state),
 }
 
-/** Those that are not here as they are there. */
+/** Returns the objects that are missing or different locally. */
 const changed = <Row extends Revisions & { readonly id: string }>(
   wanted: readonly Row[],
   here: { get(id: string): Row | undefined },
@@ -73,21 +73,19 @@ function globalToken({ tokens }: CatalogReads, accessor: string): Token | undefi
   return token?.local === false ? token : undefined
 }
 
-/** Tokens that have one of the ids of another; an accessor may be somebody's secret. */
+/** Returns the tokens whose IDs conflict with this one's. An accessor ID may equal another token's secret. */
 const holdersOf = ({ tokens }: CatalogReads, { accessor, secret }: Token): readonly (Token | undefined)[] => [
   tokens.withSecret(secret),
   tokens.get(secret),
   tokens.withSecret(accessor),
 ]
 
-/** What is new about how the copying goes; the rest stays as it was. */
+/** A partial update of the replication status. */
 export interface CopyNews extends Partial<Omit<CopyStateData, 'source' | 'copiedTo'>> {
   readonly copiedTo?: Partial<CopyStateData['copiedTo']>
 }
 
-/**
- * Notes how the copying from a datacenter goes, so that every server can tell. Each kind of object notes its own part.
- */
+/** Stores the replication status so that every server can report it. Each kind of object updates its own index. */
 export const noteCopyState =
   (source: string, { copiedTo, ...news }: CopyNews): Command<true> =>
   state =>

@@ -15,22 +15,24 @@ import { createPolicy, removePolicy, replacePolicy } from './policy.js'
 import { createRole, removeRole, replaceRole } from './role.js'
 import { putDeclaredToken, removeDeclaredToken } from './token.js'
 
-/** What an object of a file is written with. */
 export interface DeclaringParts {
-  /** Where the file says it: `conf/acl.hcl:4`. */
+  /** Position of the declaration, such as `conf/acl.hcl:4`. */
   readonly place: string
-  /** The server that writes it, by node id. */
+  /** Node ID of the server that writes it. */
   readonly server: string
   readonly assertSelector: AssertSelector
-  /** Reads the secret of a token. @throws MusterError when there is none */
+  /**
+   * Reads a token's secret.
+   * @throws MusterError if there is none
+   */
   readonly secretOf: (token: DeclaredToken) => string
-  /** In ms since 1970. */
+  /** Unix milliseconds. */
   readonly now: number
 }
 
 /**
- * The id that an object of a file has: it follows from its name, so that it is the same on all servers, and again when
- * the object comes back. That of an auth method is its name.
+ * Derives a declared object's ID from its name, so that it is the same on all servers and after the object is
+ * recreated. An auth method's ID is its name.
  */
 export function declaredId(definition: DeclaredAccess): string {
   const { kind, name } = definition
@@ -40,8 +42,8 @@ export function declaredId(definition: DeclaredAccess): string {
 }
 
 /**
- * Makes an object what a file says, and notes where it says so. The result tells whether the object itself was written.
- * Refused with ACL_NAME_TAKEN where one of its name was made over the API, and as the API refuses such an object.
+ * Writes a declared object and records its origin. Returns whether the object itself changed. Rejects with
+ * ACL_NAME_TAKEN if an object with that name was created through the API, and otherwise validates as the API does.
  */
 export const declareAccess =
   (definition: DeclaredAccess, parts: DeclaringParts): Command<boolean> =>
@@ -60,7 +62,7 @@ export const declareAccess =
     return { when: [...plan.when, asNoted(key, noted)], then: [...plan.then, put], result }
   }
 
-/** Deletes an object that no file declares any more. */
+/** Deletes an object that is no longer declared in any file. */
 export const withdrawAccess =
   (noted: AclOrigin): Command<true> =>
   state => {

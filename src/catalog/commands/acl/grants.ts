@@ -12,13 +12,13 @@ import {
 import { invalidAcl } from '../../acl/names.js'
 import type { Grants } from '../../acl/types.js'
 
-/** A policy or role as a request names it: by id, or by name where the id is ''. */
+/** A reference to a policy or role: by ID, or by name if the ID is ''. */
 export interface Link {
   readonly id: string
   readonly name: string
 }
 
-/** Where rights are to come from. */
+/** The policies and identities requested for a token or role. */
 export interface GrantsRequest {
   readonly policies: readonly Link[]
   readonly serviceIdentities: readonly ServiceIdentity[]
@@ -26,12 +26,12 @@ export interface GrantsRequest {
   readonly templatedPolicies: readonly TemplatedPolicy[]
 }
 
-/** Most links of one kind in one token or role. People write some ten. */
+/** Maximum links of each kind per token or role. Typical use is about ten. */
 const maxLinks = 1000
 
 /**
- * What a token or role is granted beside its policies, each thing once, by name.
- * @throws MusterError ACL_INVALID in Consul's words
+ * Validates, deduplicates and sorts the identities and templated policies of a token or role.
+ * @throws MusterError ACL_INVALID with Consul's message
  */
 export function resolveIdentities(
   { serviceIdentities, nodeIdentities, templatedPolicies }: Omit<GrantsRequest, 'policies'>,
@@ -52,8 +52,8 @@ export function resolveIdentities(
 }
 
 /**
- * Ids of what is linked, each once, in the order given.
- * @throws MusterError ACL_INVALID in Consul's words, when one is not there
+ * Resolves links to unique IDs, in the given order.
+ * @throws MusterError ACL_INVALID with Consul's message if a target does not exist
  */
 export function resolveLinks(
   what: 'policy' | 'role',

@@ -11,11 +11,11 @@ import { drafted } from '../draft.js'
 import { isLegacy } from './token.js'
 import { putToken, removeToken } from './token-writes.js'
 
-/** A token as the first ACL system has it: `id` is its secret, `rules` what it may. */
+/** A token in the legacy ACL system. `id` is its secret. */
 export interface LegacyTokenRequest {
   readonly id: string
   readonly name: string
-  /** What the client wrote: `client`, `management`, or '' for a client. */
+  /** `client` or `management`; '' means `client`. */
   readonly type: string
   readonly rules: string
 }
@@ -57,8 +57,8 @@ export const putLegacyToken =
     })(state)
 
 /**
- * Deletes the token of a secret. One that is not there is fine. Refused for the anonymous one (403), and where a file
- * declares it.
+ * Deletes the token with this secret, if it exists. Rejects the anonymous token (403) and tokens declared in a config
+ * file.
  */
 export const destroyLegacyToken =
   (id: string): Command<true> =>

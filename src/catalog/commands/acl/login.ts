@@ -9,20 +9,20 @@ import { drafted } from '../draft.js'
 import { resolveIdentities } from './grants.js'
 import { putToken, removeToken, type TokenIds } from './token-writes.js'
 
-/** What a login grants to an identity that an auth method has verified, as the binding rules say. */
+/** What the binding rules grant to an identity that an auth method has verified. */
 export interface LoginRequest {
   /** Name of the auth method. */
   readonly method: string
   readonly description: string
-  /** Names of roles; those that are not there are passed over. */
+  /** Role names. Unknown roles are skipped. */
   readonly roles: readonly string[]
   readonly serviceIdentities: readonly ServiceIdentity[]
   readonly nodeIdentities: readonly NodeIdentity[]
 }
 
 /**
- * Creates the token of a login. The result is its accessor. Refused with ACL_NOT_FOUND (403) when the method is gone,
- * and with ACL_DENIED (403) when nothing is bound.
+ * Creates a login token and returns its accessor ID. Rejects with ACL_NOT_FOUND (403) if the auth method is gone, and
+ * with ACL_DENIED (403) if nothing is bound.
  */
 export const createLoginToken =
   (request: LoginRequest, made: TokenIds, now: number): Command<string> =>
@@ -53,8 +53,8 @@ export const createLoginToken =
     })(state)
 
 /**
- * Deletes the token of a login, as its holder asks. Refused with ACL_NOT_FOUND (403) when there is none, and with
- * ACL_DENIED (403) for a token that comes from no login.
+ * Deletes a login token at its holder's request. Rejects with ACL_NOT_FOUND (403) if it does not exist, and with
+ * ACL_DENIED (403) if it was not created by a login.
  */
 export const logout =
   (secret: string, now: number): Command<true> =>
@@ -68,7 +68,7 @@ export const logout =
       return true as const
     })(state)
 
-/** The refusal of a login with a method that is not there. */
+/** Creates the error for a login with an unknown auth method. */
 export const methodNotFound = (name: string): MusterError =>
   new MusterError('ACL_NOT_FOUND', `ACL not found: auth method ${JSON.stringify(name)} not found`, {
     status: 403,

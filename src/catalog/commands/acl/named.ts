@@ -8,29 +8,24 @@ interface Named {
 
 type Standing = Named & { readonly modified: Revision }
 
-/**
- * How objects with a unique name are written and removed. A plan fails when another write has changed its object
- * meanwhile.
- */
+/** Writes and removes objects that have unique names. A plan fails if its object was changed concurrently. */
 export interface NamedWrites<Data extends Named> {
-  /** Writes an object, replacing the one with its id. */
+  /** Creates or replaces an object. */
   put(draft: KeyDraft, data: Data, standing: Standing | undefined): void
   remove(draft: KeyDraft, standing: Standing): void
   /**
-   * Makes objects what the datacenter says that they belong to, and removes others. There each name is taken once, so
-   * it goes to whoever has it there: one here that still has it gives it up with all that it is, and comes back when it
-   * is copied itself.
+   * Applies replicated objects and removes `surplus`. The primary datacenter decides who has a name: a local object
+   * that still has it is deleted, and is recreated when it is replicated itself.
    */
   copy(draft: KeyDraft, there: NamedStandings, wanted: readonly Data[], surplus: readonly string[]): void
 }
 
-/** Objects with a unique name that there are. */
 interface NamedStandings {
   get(id: string): Standing | undefined
   named(name: string): Standing | undefined
 }
 
-/** Such objects lie under their id, and their id under a key of their name, which must be free. */
+/** Stores each object under its ID, and the ID under a key for its name, which must be free. */
 export const namedWrites = <Data extends Named>(
   keyOf: (id: string) => string,
   nameKeyOf: (name: string) => string,
@@ -64,7 +59,7 @@ export const namedWrites = <Data extends Named>(
       if (standing !== undefined) draft.delete(nameKeyOf(standing.name))
       named.push(data)
     }
-    // Only once all old names are free: two objects may have changed theirs for each other's.
+    // Write names only after all old ones are released, since two objects may have swapped names.
     for (const { id, name } of named) draft.put(nameKeyOf(name), Buffer.from(id))
   },
 })

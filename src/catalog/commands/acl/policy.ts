@@ -12,10 +12,7 @@ import { aclPolicyKey, aclPolicyNameKey } from '../../keys.js'
 import { drafted } from '../draft.js'
 import { namedWrites } from './named.js'
 
-/**
- * Creates a policy under a new id. The result is the id. Refused with ACL_INVALID or ACL_RULES_INVALID, in
- * Consul's words.
- */
+/** Creates a policy and returns its ID. Rejects with ACL_INVALID or ACL_RULES_INVALID and Consul's message. */
 export const createPolicy =
   (data: PolicyData): Command<string> =>
   state =>
@@ -28,13 +25,13 @@ export const createPolicy =
       return data.id
     })(state)
 
-/** {@link replacePolicy} over the API: refused also where a file declares the policy. */
+/** {@link replacePolicy} for the API. Also rejects a policy declared in a config file. */
 export const updatePolicy = (data: PolicyData): Command<string> =>
   unlessDeclared('policy', data.id, replacePolicy(data))
 
 /**
- * Puts a policy in the place of the one with its id. Written only when it differs. Refused as {@link createPolicy}
- * does, when there is none, and when what is builtin would change.
+ * Replaces a policy. Writes only if it differs. Rejects like {@link createPolicy}, and also if the policy does not
+ * exist or the rules or datacenters of the built-in policy would change.
  */
 export const replacePolicy =
   (data: PolicyData): Command<string> =>
@@ -55,10 +52,10 @@ export const replacePolicy =
       return standing.id
     })(state)
 
-/** {@link removePolicy} over the API: refused also where a file declares the policy. */
+/** {@link removePolicy} for the API. Also rejects a policy declared in a config file. */
 export const deletePolicy = (id: string): Command<true> => unlessDeclared('policy', id, removePolicy(id))
 
-/** Deletes a policy; links to it say nothing from then on. One that is not there is fine. Refused for the builtin. */
+/** Deletes a policy if it exists. Remaining links to it have no effect. Rejects the built-in policy. */
 export const removePolicy =
   (id: string): Command<true> =>
   state =>
@@ -76,5 +73,5 @@ function assertStillManages(standing: Policy, { datacenters, rules }: PolicyData
     throw invalidAcl(`Changing the ${what} for the builtin global-management policy is not permitted`)
 }
 
-/** Writes a policy and takes its name, or removes both; nothing is judged. */
+/** Writes or removes a policy and its name key, without validation. */
 export const policyWrites = namedWrites<PolicyData>(aclPolicyKey, aclPolicyNameKey, encodePolicy)

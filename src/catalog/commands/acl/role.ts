@@ -11,14 +11,13 @@ import { drafted } from '../draft.js'
 import { resolveIdentities, resolveLinks, type GrantsRequest } from './grants.js'
 import { namedWrites } from './named.js'
 
-/** What a role is to be. */
 export interface RoleRequest extends GrantsRequest {
   readonly id: string
   readonly name: string
   readonly description: string
 }
 
-/** Creates a role under a new id. The result is the id. Refused with ACL_INVALID, in Consul's words. */
+/** Creates a role and returns its ID. Rejects with ACL_INVALID and Consul's message. */
 export const createRole =
   (request: RoleRequest): Command<string> =>
   state =>
@@ -30,14 +29,11 @@ export const createRole =
       return request.id
     })(state)
 
-/** {@link replaceRole} over the API: refused also where a file declares the role. */
+/** {@link replaceRole} for the API. Also rejects a role declared in a config file. */
 export const updateRole = (request: RoleRequest): Command<string> =>
   unlessDeclared('role', request.id, replaceRole(request))
 
-/**
- * Puts a role in the place of the one with its id. Written only when it differs. Refused as {@link createRole} does,
- * and when there is none.
- */
+/** Replaces a role. Writes only if it differs. Rejects like {@link createRole}, and also if the role does not exist. */
 export const replaceRole =
   (request: RoleRequest): Command<string> =>
   state =>
@@ -54,10 +50,10 @@ export const replaceRole =
       return standing.id
     })(state)
 
-/** {@link removeRole} over the API: refused also where a file declares the role. */
+/** {@link removeRole} for the API. Also rejects a role declared in a config file. */
 export const deleteRole = (id: string): Command<true> => unlessDeclared('role', id, removeRole(id))
 
-/** Deletes a role; links to it say nothing from then on. One that is not there is fine. */
+/** Deletes a role if it exists. Remaining links to it have no effect. */
 export const removeRole =
   (id: string): Command<true> =>
   state =>
@@ -75,5 +71,5 @@ const roleOf = (state: CatalogReads, request: RoleRequest): RoleData => ({
   ...resolveIdentities(request, 'role'),
 })
 
-/** Writes a role and takes its name, or removes both; nothing is judged. */
+/** Writes or removes a role and its name key, without validation. */
 export const roleWrites = namedWrites<RoleData>(aclRoleKey, aclRoleNameKey, encodeRole)

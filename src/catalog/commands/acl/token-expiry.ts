@@ -2,15 +2,15 @@ import { maxTokenLife, minTokenLife } from '../../../acl/index.js'
 import { formatDuration, milliseconds, type Duration } from '../../../common/duration.js'
 import { invalidAcl } from '../../acl/names.js'
 
-/** When a token is to expire: after so long, or at a time in ms since 1970; both left out: never. */
+/** A token's expiry as a TTL or a time in Unix milliseconds. With neither, it never expires. */
 export interface ExpiryRequest {
   readonly expirationTtl?: Duration
   readonly expirationTime?: number
 }
 
 /**
- * When a token expires that is created now.
- * @throws MusterError ACL_INVALID in Consul's words
+ * Returns the expiration time of a token created at `now`.
+ * @throws MusterError ACL_INVALID with Consul's message
  */
 export function expiryOf({ expirationTtl, expirationTime }: ExpiryRequest, now: number): number | undefined {
   const ttl = expirationTtl === undefined || expirationTtl === 0 ? undefined : expirationTtl
@@ -26,7 +26,7 @@ export function expiryOf({ expirationTtl, expirationTime }: ExpiryRequest, now: 
   return at
 }
 
-/** @throws MusterError ACL_INVALID in Consul's words, when tokens of a method may not live as long. */
+/** @throws MusterError ACL_INVALID with Consul's message if an auth method's `MaxTokenTTL` is out of range */
 export function assertMaxTokenTtl(ttl: Duration): void {
   const named = `MaxTokenTTL ${formatDuration(ttl)} cannot be`
   if (ttl > maxTokenLife) throw invalidAcl(`${named} more than ${formatDuration(maxTokenLife)}`)

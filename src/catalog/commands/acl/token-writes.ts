@@ -8,13 +8,12 @@ import { noValue } from '../../fields.js'
 import { aclClaimKey, aclTokenKey } from '../../keys.js'
 import type { KeyDraft } from '../key-draft.js'
 
-/** Ids of a token to be. */
 export interface TokenIds {
   readonly accessor: string
   readonly secret: string
 }
 
-/** Writes a token, with those of its ids that are new: no other token may have one of them. */
+/** Writes a token and claims its new IDs, which no other token may have. */
 export function putToken(draft: KeyDraft, data: TokenData, standing?: Token): void {
   draft.relyOnKey(aclTokenKey(data.accessor), standing?.modified)
   draft.put(aclTokenKey(data.accessor), encodeToken(data))
@@ -29,14 +28,14 @@ export function putToken(draft: KeyDraft, data: TokenData, standing?: Token): vo
   }
 }
 
-/** Deletes a token, if it is still as it was seen, and frees its ids. */
+/** Deletes a token, provided it is unmodified, and releases its IDs. */
 export function removeToken(draft: KeyDraft, token: Token): void {
   draft.relyOnKey(aclTokenKey(token.accessor), token.modified)
   draft.delete(aclTokenKey(token.accessor))
   for (const key of claimsOf(token)) draft.delete(key)
 }
 
-/** @throws MusterError ACL_INVALID in Consul's words, when a token may not have the id that the request chose. */
+/** @throws MusterError ACL_INVALID with Consul's message if a requested ID is invalid, in use or reserved */
 export function assertFreeId(state: CatalogReads, what: 'AccessorID' | 'SecretID', id: string): void {
   if (!isUuid(id)) throw invalidAcl(`Invalid Token: ${what} is not a valid UUID`)
   if (state.tokens.get(id) !== undefined || state.tokens.withSecret(id) !== undefined)

@@ -13,23 +13,23 @@ import { resolveIdentities, resolveLinks, type GrantsRequest, type Link } from '
 import { expiryOf, type ExpiryRequest } from './token-expiry.js'
 import { assertFreeId, putToken, removeToken, type TokenIds } from './token-writes.js'
 
-/** What a token is to be, as a client writes it. `accessor` and `secret` are '' where the client chose none. */
+/** A token as submitted by a client. `accessor` and `secret` are '' if the client did not choose them. */
 export interface TokenRequest extends GrantsRequest, ExpiryRequest {
   readonly accessor: string
   readonly secret: string
   readonly description: string
   readonly roles: readonly Link[]
   readonly local: boolean
-  /** Has to be '' outside of a login. */
+  /** Must be '' outside of a login. */
   readonly authMethod: string
-  /** Has to be '': old tokens alone have rules of their own. */
+  /** Must be '': only legacy tokens have their own rules. */
   readonly rules: string
 }
 
 /**
- * Creates a token. The result is its accessor. Refused with ACL_INVALID, in Consul's words.
- * @param made ids for what the client did not choose
- * @param now in ms since 1970
+ * Creates a token and returns its accessor ID. Rejects with ACL_INVALID and Consul's message.
+ * @param made generated IDs, used where the client chose none
+ * @param now Unix milliseconds
  */
 export const createToken =
   (request: TokenRequest, made: TokenIds, now: number): Command<string> =>
@@ -51,14 +51,13 @@ export const createToken =
       return data.accessor
     })(state)
 
-/** {@link replaceToken} over the API: refused also where a file declares the token. */
+/** {@link replaceToken} for the API. Also rejects a token declared in a config file. */
 export const updateToken = (request: TokenRequest, now: number): Command<string> =>
   unlessDeclared('token', request.accessor, replaceToken(request, now))
 
 /**
- * Puts what a token says in the place of what it said, by its accessor; it keeps its secret, its times, and where it
- * comes from. Written only when it differs. An old token becomes one of today's. Refused with ACL_INVALID, in Consul's
- * words.
+ * Updates a token by accessor ID, keeping its secret, timestamps and auth method. Writes only if it differs. Upgrades a
+ * legacy token. Rejects with ACL_INVALID and Consul's message.
  */
 const replaceToken =
   (request: TokenRequest, now: number): Command<string> =>
@@ -78,9 +77,9 @@ const replaceToken =
     })(state)
 
 /**
- * Creates a token with the rights of another, until the same time. The result is its accessor. Refused with
- * ACL_NOT_FOUND (403) when there is none, and with ACL_INVALID for one of a login and an old one.
- * @param description in place of the other's; '' the same
+ * Clones a token, including its expiration time, and returns the new accessor ID. Rejects with ACL_NOT_FOUND (403) if
+ * it does not exist, and with ACL_INVALID for login and legacy tokens.
+ * @param description '' keeps the original description
  */
 export const cloneToken =
   (accessor: string, description: string, made: TokenIds, now: number): Command<string> =>
@@ -104,9 +103,9 @@ export const cloneToken =
     })(state)
 
 /**
- * Deletes a token. One that is not there is fine. Refused with ACL_INVALID for the anonymous one and the caller's own,
- * and where a file declares it.
- * @param ownSecret what the caller brought
+ * Deletes a token if it exists. Rejects the anonymous token and the caller's own with ACL_INVALID, and also tokens
+ * declared in a config file.
+ * @param ownSecret the caller's secret
  */
 export const deleteToken = (accessor: string, ownSecret: string): Command<true> =>
   unlessDeclared('token', accessor, state =>
@@ -124,9 +123,9 @@ export const deleteToken = (accessor: string, ownSecret: string): Command<true> 
   )
 
 /**
- * Makes the token of an accessor what a file says, its secret included; written only when it differs. Refused with
- * ACL_INVALID, in Consul's words.
- * @param now in ms since 1970
+ * Creates or overwrites a token declared in a config file, including its secret. Writes only if it differs. Rejects
+ * with ACL_INVALID and Consul's message.
+ * @param now Unix milliseconds
  */
 export const putDeclaredToken =
   (request: TokenRequest, now: number): Command<string> =>
@@ -142,7 +141,7 @@ export const putDeclaredToken =
       return accessor
     })(state)
 
-/** Deletes the token that a file declared. One that is not there is fine. */
+/** Deletes a declared token if it exists. */
 export const removeDeclaredToken =
   (accessor: string): Command<true> =>
   state =>
@@ -153,8 +152,8 @@ export const removeDeclaredToken =
     })(state)
 
 /**
- * Deletes those of the given tokens that do not count any more. The result is how many.
- * @param now in ms since 1970
+ * Deletes those of the given tokens that are no longer valid, and returns how many.
+ * @param now Unix milliseconds
  */
 export const reapTokens =
   (tokens: readonly Token[], now: number): Command<number> =>
@@ -167,8 +166,8 @@ export const reapTokens =
     })(state)
 
 /**
- * The token of an accessor.
- * @throws MusterError ACL_NOT_FOUND (403) when there is none, ACL_INVALID (500) when it cannot be one's
+ * Returns the valid token with this accessor ID.
+ * @throws MusterError ACL_NOT_FOUND (403) if there is none, or ACL_INVALID (500) if the ID is malformed
  */
 export function liveToken(state: Pick<CatalogReads, 'tokens' | 'authMethods'>, accessor: string, now: number): Token {
   const fault = uuidFault(accessor)
@@ -178,12 +177,15 @@ export function liveToken(state: Pick<CatalogReads, 'tokens' | 'authMethods'>, a
   return found
 }
 
-/** Whether a token has nothing that the first ACL system did not know, and something that only it knew. */
+/** Whether a token has legacy rules, or a legacy type and no policies, roles or identities. */
 export const isLegacy = ({ type, rules, policies, roles, serviceIdentities, nodeIdentities }: TokenData): boolean =>
   rules !== ''
   || (type !== '' && policies.length + roles.length + serviceIdentities.length + nodeIdentities.length === 0)
 
-/** What a token grants and says, judged. @throws MusterError ACL_INVALID in Consul's words */
+/**
+ * Validates and resolves a token's grants and description.
+ * @throws MusterError ACL_INVALID with Consul's message
+ */
 function contentOf(
   state: CatalogReads,
   request: TokenRequest,
@@ -196,7 +198,7 @@ function contentOf(
   return { policies, roles, ...identities, description: request.description, type: '', rules: '' }
 }
 
-/** @throws MusterError ACL_INVALID in Consul's words, when a request would change what a token keeps. */
+/** @throws MusterError ACL_INVALID with Consul's message if the request changes an immutable field */
 function assertKept(standing: Token, request: TokenRequest): void {
   const { accessor, secret, local, authMethod, expirationTtl = 0, expirationTime } = request
   if (secret !== '' && secret !== standing.secret) throw invalidAcl('Changing a tokens SecretID is not permitted')

@@ -7,28 +7,27 @@ import { failureTolerance, isHealthy, removableServers } from './judge.js'
 import { configurationInForce } from './kept-configuration.js'
 import type { ConfigurationStore } from './types.js'
 
-/** What autopilot sees and does. */
 export interface AutopilotOptions {
   readonly clock: Clock
   readonly log: Logger
   readonly configuration: ConfigurationStore
   readonly servers: () => readonly RaftServer[]
   readonly known: (id: string) => ServerInfo | undefined
-  /** How a server stands; rejects when it does not answer. */
+  /** Fetches a server's Raft status. Rejects if the server does not respond. */
   readonly standing: (server: RaftServer) => Promise<ServerStanding>
-  /** As membership sees a server; undefined while it does not know. */
+  /** Returns a server's membership status, or undefined if it is not known yet. */
   readonly memberStatus: (id: string) => MemberStatus | undefined
-  /** ms since a server was heard of; undefined when it is not known at all. */
+  /** Returns the milliseconds since the last contact with a server, or undefined for an unknown server. */
   readonly silence: (id: string) => number | undefined
-  /** Whether a server's etcd answers, with or without an agent beside it. Asked right before it would be taken out. */
+  /** Whether a server's etcd responds, even if its agent does not. Checked just before removal. */
   readonly etcdAnswers: (server: { readonly id: string; readonly address: string }) => Promise<boolean>
-  /** Takes a server's member out of Raft. */
+  /** Removes a server from Raft. */
   readonly remove: (id: string) => Promise<boolean>
 }
 
 /**
- * Milliseconds: between two examinations and two clean-ups; and how long a server of which membership says nothing may
- * be silent.
+ * In milliseconds: the health check interval, the cleanup interval, and how long a server may be silent before it
+ * counts as failed.
  */
 const every = { examination: 2000, cleanup: 10_000, silent: 15_000 }
 
@@ -40,7 +39,7 @@ interface Examined {
   readonly answered: boolean
 }
 
-/** What the steward among the servers does for Raft: it judges the servers' health and takes dead ones out. */
+/** A leader task that evaluates the health of the servers and removes dead ones from Raft. */
 export class Autopilot {
   readonly #options: AutopilotOptions
   readonly #examined = new Map<string, Examined>()
@@ -56,8 +55,8 @@ export class Autopilot {
   }
 
   /**
-   * Does what is due. `leadingSince` is when this server came to lead, in monotonic ms; undefined: it does not, and all
-   * findings are void.
+   * Runs the work that is due. `leadingSince` is when this server became leader, in monotonic milliseconds, or
+   * undefined if it is not the leader. A change discards all results.
    */
   async tend(leadingSince: number | undefined): Promise<void> {
     if (leadingSince !== this.#leading) {
@@ -76,8 +75,8 @@ export class Autopilot {
   }
 
   /**
-   * Health as last examined. A server that does not lead, and so does not examine of itself, does it now unless it just
-   * did.
+   * Returns the latest health results. A follower does not check periodically, so it checks on demand unless its
+   * results are recent.
    */
   async health(): Promise<{
     readonly healthy: boolean
@@ -85,7 +84,7 @@ export class Autopilot {
     readonly servers: readonly ServerHealth[]
   }> {
     const age = this.#options.clock.monotonic() - this.#lastExamination
-    // This server has not examined the others for too long, so it does not know their health and silence since then.
+    // The results are too old to show the servers' health or how long they have been silent.
     if (this.#leading === undefined && age > every.silent) this.#examined.clear()
     if (this.#examined.size === 0 || (this.#leading === undefined && age >= every.examination)) await this.#examine()
     const servers = [...this.#examined.values()].map(({ health }) => health)
@@ -97,8 +96,8 @@ export class Autopilot {
   }
 
   /**
-   * Whether a learner may become a voter: at once while the cluster is young, later as soon as it is healthy; one that
-   * was not, at some time since it came, has to be healthy for the stabilization time.
+   * Whether a learner may be promoted: immediately while the leader is new, otherwise as soon as it is healthy. A
+   * learner that has been unhealthy since it joined must first stay healthy for the stabilization time.
    */
   mayVote(id: string): boolean {
     const now = this.#options.clock.monotonic()
@@ -211,7 +210,10 @@ export class Autopilot {
   }
 }
 
-/** Where the leader is at least, as far as the others tell: its agent may be dead beside an etcd that leads. */
+/**
+ * Returns a lower bound for the leader's position from the other servers. The leader's agent may be down while its etcd
+ * still leads.
+ */
 function furthest(
   standings: readonly (ServerStanding | undefined)[],
 ): { readonly term: number; readonly index: number } | undefined {

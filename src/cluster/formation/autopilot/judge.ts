@@ -1,13 +1,13 @@
 import type { AutopilotConfiguration, ServerHealth } from '../../types.js'
 
-/** How far the leader is. */
 export interface LeaderPosition {
   readonly term: number
   readonly index: number
 }
 
 /**
- * Whether a server is healthy, as autopilot has it: alive, in touch with the leader, in its term, and not far behind.
+ * Whether a server is healthy by autopilot's rules: alive, in contact with the leader, in the leader's term and not far
+ * behind.
  */
 export function isHealthy(
   { status, lastContact, lastTerm, lastIndex }: Pick<ServerHealth, 'status' | 'lastContact' | 'lastTerm' | 'lastIndex'>,
@@ -23,16 +23,16 @@ export function isHealthy(
   )
 }
 
-/** Voters a majority needs. */
+/** Returns the number of voters in a majority. */
 export const quorum = (voters: number): number => Math.floor(voters / 2) + 1
 
-/** How many more voters may fail before there is no majority. */
+/** Returns how many more voters can fail without losing the quorum. */
 export function failureTolerance(servers: readonly Pick<ServerHealth, 'voter' | 'healthy'>[]): number {
   const voters = servers.filter(({ voter }) => voter)
   return Math.max(0, voters.filter(({ healthy }) => healthy).length - quorum(voters.length))
 }
 
-/** A server as far as its removal is concerned. `answers`: its etcd counts towards a majority at the moment. */
+/** A candidate for removal. `answers` means that its etcd currently counts toward the quorum. */
 export interface Removable {
   readonly id: string
   readonly voter: boolean
@@ -41,8 +41,9 @@ export interface Removable {
 }
 
 /**
- * Dead servers that may be taken out of Raft now, in this order. Learners always; of the voters fewer than half, never
- * below `minQuorum`, and only while those that answer are a majority of the voters before and after each removal.
+ * Returns the dead servers that can be removed from Raft, in order. Dead learners always qualify. Fewer than half of
+ * the voters are removed, never below `minQuorum`, and only if the responding voters are a majority before and after
+ * each removal.
  */
 export function removableServers(servers: readonly Removable[], minQuorum: number): readonly string[] {
   const learners = servers.filter(({ voter, dead }) => dead && !voter).map(({ id }) => id)

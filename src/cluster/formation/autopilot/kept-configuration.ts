@@ -1,7 +1,7 @@
 import { revision } from '../../../store/index.js'
 import type { ConfigurationStore, KeptConfiguration } from './types.js'
 
-/** The configuration in force: the kept one, and what the settings say while there is none. */
+/** Returns the stored configuration, initializing it from the settings if there is none. */
 export async function configurationInForce(store: ConfigurationStore): Promise<KeptConfiguration> {
   const kept = await store.read()
   if (kept !== undefined) return kept

@@ -4,7 +4,7 @@ import { answer, go, run, stopping, whateverEnds, type Row, type Transition } fr
 
 type Closing = StateOf<'closing'>
 
-/** What was under way has ended: it may have started etcd again. */
+/** Handles the end of the running job, which may have started etcd again. */
 function ended(state: Closing, event: Outcome): Transition {
   if (state.awaits === 'etcd') return go(state)
   return go(

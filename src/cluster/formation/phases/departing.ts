@@ -3,7 +3,7 @@ import { answer, closeAfterJob, every, go, leave, pause, type Row } from './tran
 
 export const departing: Row<'departing'> = {
   ...membership,
-  // Losing membership is expected here. Wait for the answer before acting on it.
+  // Losing membership is expected here. Wait for the outcome of `depart` before acting on it.
   unusable: state => go(state, pause(every.failure)),
   departed: leave,
   failed: (state, event) =>

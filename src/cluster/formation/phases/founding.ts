@@ -2,8 +2,8 @@ import { closeAfterJob, leave, searchAgain, serve, type Row } from './transition
 
 export const founding: Row<'founding'> = {
   founded: (_, event) => serve(event),
-  // Search again: its record says that it founds, so the search leads back here. No other server may found while it
-  // holds their promises.
+  // Search again. The record marks this server as the bootstrap server, so the search leads back here. No other server
+  // can bootstrap while it holds their votes.
   failed: searchAgain,
   leave,
   close: closeAfterJob,

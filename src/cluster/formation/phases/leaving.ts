@@ -5,15 +5,15 @@ import { answer, closeAfterJob, closeNow, go, run, whateverEnds, type Row, type 
 
 type Leaving = StateOf<'leaving'>
 
-/** Nothing is under way any more: the steps of leaving begin. */
+/** Starts the leave sequence once no job is running. */
 export const beginLeaving = (when: Extract<Job, { readonly do: 'give-back' }>['when']): Transition =>
   go({ phase: 'leaving', step: 'giving-back' }, run({ do: 'give-back', when }))
 
-/** The job that ran when the server was told to leave has ended. Its outcome no longer matters. */
+/** Handles the end of the job that was running when the leave was requested. */
 function ended(state: Leaving, event: Outcome): Transition {
   if (state.step !== 'ending') return go(state)
-  // The server may have become a voter just now. Then it must leave Raft properly, or the others would count its vote
-  // as missing.
+  // The server may have just become a voter. It must then leave Raft properly, or the others would still count it
+  // toward the quorum.
   const { state: next, actions } = beginLeaving(event.type === 'entered' ? 'always' : 'entering')
   return go(next, event.type === 'failed' ? answer('start', event.error) : answer('start'), ...actions)
 }

@@ -2,12 +2,12 @@ import type { StateOf } from '../state.js'
 import type { EventOf } from '../event.js'
 import { closeAfterJob, every, go, pause, run, startAfresh, type Row, type Transition } from './transition.js'
 
-/** ms for which a cluster is young: servers come one after the other, and are to know each other soon. */
+/** How long a new member handshakes more often, so that servers joining in quick succession soon know each other. */
 const newMemberMs = 15_000
 
 type Member = StateOf<'serving' | 'departing'>
 
-/** What goes on as long as it is a voter, also while it asks to be none. */
+/** Transitions that apply while the server is a voter, including while it is departing. */
 export const membership = {
   tended: (state: Member, { at }: EventOf<'tended'>): Transition =>
     go(state, { do: 'forget-failures' }, pause(at - state.since < newMemberMs ? every.young : every.member)),

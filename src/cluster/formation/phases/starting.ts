@@ -1,7 +1,10 @@
 import type { Step } from '../action.js'
 import { answer, closeAfterJob, go, halt, leave, run, search, type Row } from './transition.js'
 
-/** By what is on the disk: a member resumes, one that decided to found does so, all others look for a cluster. */
+/**
+ * Depends on the persisted state: a member resumes, an elected bootstrap server bootstraps, and any other server
+ * searches for a cluster.
+ */
 export const starting: Row<'starting'> = {
   'disk-read': (_, { disk: { hasData, listed, cluster, decided, moved } }) => {
     if (!hasData) {
@@ -16,7 +19,7 @@ export const starting: Row<'starting'> = {
               },
               { do: 'delete-recovery-file' },
             ]
-      // Without its data the place in Raft is useless, but the cluster may live on: search for it.
+      // The Raft membership is useless without its data, but the cluster may still exist, so search for it.
       const lost: readonly Step[] =
         cluster === undefined ? [] : [{ do: 'record', change: { cluster: undefined, removed: true, founding: {} } }]
       return go({ phase: 'searching' }, ...useless, ...lost, answer('start'), search)

@@ -3,18 +3,18 @@ import type { Action, Job, Step } from '../action.js'
 import type { Event, EventOf, Outcome } from '../event.js'
 import { shownPhase, type Phase, type State, type StateOf } from '../state.js'
 
-/** Where an event leads, and what is done on the way: the steps, then the job. */
+/** The next state and the actions to run: steps first, then the job. */
 export interface Transition {
   readonly state: State
   readonly actions: readonly Action[]
 }
 
-/** The row of a phase: its transition for each event. Other events are ignored. */
+/** A phase's transitions by event type. Other events are ignored. */
 export type Row<Name extends Phase> = {
   readonly [Type in Event['type']]?: (state: StateOf<Name>, event: EventOf<Type>) => Transition
 }
 
-/** The transitions of a phase in which it is the end of a job that counts, whatever came of it; but for its failure. */
+/** Maps job outcomes other than failure to one handler, for phases that only wait for the job to finish. */
 export const whateverEnds = <From>(ended: (state: From, event: Outcome) => Transition) => ({
   'disk-read': ended,
   'recovered': ended,
@@ -32,7 +32,10 @@ export const whateverEnds = <From>(ended: (state: From, event: Outcome) => Trans
   'paused': ended,
 })
 
-/** ms between two rounds of greetings, as a member and as one whose cluster is young; and of other waits. */
+/**
+ * Delays in milliseconds: between searches, between handshake rounds as a member and as a new member, and after a
+ * failure.
+ */
 export const every = { search: 300, member: 2000, young: 500, failure: 1000 }
 
 export const go = (state: State, ...actions: readonly Action[]): Transition => ({ state, actions })
@@ -47,7 +50,7 @@ export const answer = (to: 'start' | 'leave' | 'close', error?: unknown): Step =
 export const stopping = (): MusterError =>
   new MusterError('CLUSTER_CLOSED', 'the server is stopping', { status: 503, hint: 'try another server' })
 
-/** It is a voter of a cluster from now on. Other steps go between becoming one and going on as one. */
+/** Transitions to `serving` as a voter. `others` run after the membership is set up and before upkeep starts. */
 export const serve = (
   { cluster, at }: { readonly cluster: string; readonly at: number },
   ...others: readonly Step[]
@@ -64,7 +67,7 @@ export const serve = (
   )
 
 /**
- * Its data is of no use any more: moved aside, and the cluster is entered afresh. It never founds another one in
+ * Moves unusable data aside and rejoins the cluster from scratch. The server never bootstraps another cluster in
  * between.
  */
 export const startAfresh = (
@@ -89,14 +92,14 @@ export const startAfresh = (
 export const searchAgain = (state: State, { error }: EventOf<'failed'>): Transition =>
   go({ phase: 'searching' }, { do: 'log-failure', phase: shownPhase(state), error }, pause(every.failure))
 
-/** The start has failed. */
+/** Fails the start. */
 export const halt = (_: State, { error }: EventOf<'failed'>): Transition =>
   go({ phase: 'halted' }, answer('start', error))
 
-/** It leaves as soon as what is under way has ended. */
+/** Leaves as soon as the running job finishes. */
 export const leave = (): Transition => go({ phase: 'leaving', step: 'ending' }, { do: 'abort' })
 
-/** Leaving is given up when the server stops. */
+/** Stopping cancels a pending leave. */
 const close = (): readonly Step[] => [
   { do: 'abort' },
   { do: 'refuse-store' },
@@ -104,9 +107,9 @@ const close = (): readonly Step[] => [
   answer('leave', stopping()),
 ]
 
-/** It stops as soon as what is under way has ended. */
+/** Stops as soon as the running job finishes. */
 export const closeAfterJob = (was: State): Transition => go({ phase: 'closing', was, awaits: 'job' }, ...close())
 
-/** It stops; nothing is under way that has to be waited for. */
+/** Stops without waiting for a job. */
 export const closeNow = (was: State): Transition =>
   go({ phase: 'closing', was, awaits: 'etcd' }, ...close(), run({ do: 'stop-etcd' }))

@@ -4,21 +4,21 @@ import type { CatalogReads, Topic } from '../../../catalog/index.js'
 import { isExact, type ViewId } from './view-messages.js'
 import { changeLine, difference, rowsOf, topicOf, wholeLine, type EncodedRows } from './view-rows.js'
 
-/** What views hold entries of. */
+/** The ACL resources that views contain. */
 export const shownByViews = ['node', 'service'] as const
 
-/** Changes kept for readers that are behind by more than the last one. */
+/** Maximum changes retained for readers that are more than one change behind. */
 const maxChanges = 16
 
-/** One change as a line for the wire: it leads to the state after `state`. */
+/** An encoded change that leads from `state` to the next state. */
 interface Change {
   readonly state: number
   readonly line: Buffer
 }
 
 /**
- * A view of a server as several streams follow it. However many follow it, it is built once for each state, and so are
- * the lines that lead there: all of it, and what has changed since the state before.
+ * The server side of a view, shared by all streams that watch it. The rows, the full snapshot line and the change line
+ * are each built once per state, regardless of the number of streams.
  */
 export class LiveView {
   readonly id: ViewId
@@ -26,12 +26,12 @@ export class LiveView {
   #isFiltered = false
   #rows: EncodedRows = new Map()
   #index = 0
-  /** Counts the states that were built; 0: none yet. */
+  /** Number of states built so far. */
   #state = 0
   #whole: Buffer | undefined
   #changes: Change[] = []
 
-  /** @param authorizer of those who may see the view; undefined: access control is off */
+  /** @param authorizer filters the view's entries; undefined if ACLs are disabled */
   constructor(id: ViewId, authorizer: Decisions | undefined) {
     this.id = id
     this.#authorizer = authorizer
@@ -44,7 +44,7 @@ export class LiveView {
     return this.#state
   }
 
-  /** Builds it as it is now. The topic is that of the state it was built from. */
+  /** Rebuilds the view from the catalog and returns the topic of the state it was built from. */
   build(catalog: CatalogReads): Topic {
     const topic = topicOf(catalog, this.id)
     const sight = new Sight(this.#authorizer, shownByViews)
@@ -73,7 +73,10 @@ export class LiveView {
     return topic
   }
 
-  /** The lines that lead from a state (0: nothing) to this one: changes where they are kept and shorter than all. */
+  /**
+   * Returns the lines that bring a reader from `state` (0: empty) up to date: the changes if they are retained,
+   * otherwise the full snapshot.
+   */
   linesAfter(state: number): readonly Buffer[] {
     if (state === this.#state) return []
     const first = state === 0 ? -1 : this.#changes.findIndex(change => change.state === state)
@@ -82,7 +85,7 @@ export class LiveView {
     return [this.#whole]
   }
 
-  /** Keeps the newest changes that are together shorter than half of all rows. */
+  /** Retains only the newest changes, up to about half the size of all rows. */
   #forgetChanges(): void {
     let room = 1024
     for (const text of this.#rows.values()) room += text.length / 2

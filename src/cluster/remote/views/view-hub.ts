@@ -26,24 +26,25 @@ import {
   type Wants,
 } from './view-messages.js'
 
-/** What the hub works on. */
 export interface ViewHubOptions {
   readonly catalog: CatalogReads & Pick<CatalogWrites, 'barrier'>
   readonly clock: Clock
-  /** Whose a token is. Views show what the holder of the token may see that they are wanted with. Not given: all. */
+  /** Resolves a token. Each view is filtered by the token it was requested with. If omitted, nothing is filtered. */
   readonly callerOf?: (token: string) => Caller | Promise<Caller>
   /**
-   * For a catalog that itself holds only views: makes it load a view and keep it. Resolves whether it has the view. Its
-   * indexes are this server's own count and mean nothing to an agent that comes from another server.
+   * For a catalog that is itself backed by views: loads a view and keeps it cached. Resolves to whether the view is
+   * available. Such a catalog's indexes are local to this server and meaningless to an agent coming from another one.
    */
   readonly ready?: (kind: ViewKind, name: string) => true | Promise<boolean>
 }
 
-/** Streams of one server: every client agent of a large datacenter, and servers of others. */
+/**
+ * Maximum streams per server: enough for every client agent of a large datacenter, plus servers of other datacenters.
+ */
 const maxStreams = 20_000
-/** What moves with every write is looked at no oftener than this, in milliseconds. */
+/** Minimum rebuild interval, in ms, for views whose topic changes with every write. */
 const coarseEvery = 1000
-/** Views that are held elsewhere are asked for again in time, so that they are not forgotten there. */
+/** Views backed by a remote catalog are requested again regularly, so that they are not evicted. */
 const maxWait = { own: 600_000, elsewhere: 30_000 }
 const wantLimit = 8 * 1024 * 1024
 
@@ -56,16 +57,16 @@ const terms: CallTerms = {
   anyServer: true,
 }
 
-/** What the holder of a token may see in a view. */
+/** What a token may see in a view. */
 interface Seen {
-  /** The same for all who see the same; '' where access control is off. */
+  /** ACL fingerprint, equal for tokens that get the same results; '' if ACLs are disabled. */
   readonly sight: string
   readonly caller: Caller | undefined
 }
 
 /**
- * Tells streams what views show, now and after each change: the server's side of `Views`. A stream gets all of a view
- * once, then what has changed in it; a slow one gets several changes together, or all of the view again.
+ * The server side of `Views`. Sends each stream a full snapshot of a view, then its changes. A slow stream gets several
+ * changes at once, or a new snapshot.
  */
 export class ViewHub {
   readonly #options: ViewHubOptions
@@ -82,8 +83,8 @@ export class ViewHub {
   }
 
   /**
-   * Answers on both ports. `others`: the hubs of other datacenters' views, for agents that cannot reach those;
-   * undefined for one that is not known.
+   * Registers the RPC methods on both ports. `others` returns the hub for another datacenter, for agents that cannot
+   * reach it directly, or undefined if the datacenter is unknown.
    */
   register(server: RpcServer, others: (datacenter: string) => ViewHub | undefined = () => undefined): void {
     const hubOf = (datacenter: string): ViewHub => {
@@ -142,7 +143,7 @@ export class ViewHub {
     await this.#add(stream, add)
   }
 
-  /** How many views are wanted, and by how many streams; for metrics. */
+  /** Number of active views and streams, for metrics. */
   get size(): { readonly views: number; readonly streams: number } {
     return { views: this.#live.size, streams: this.#streams.size }
   }
@@ -167,7 +168,7 @@ export class ViewHub {
         throw new MusterError('CLUSTER_BUSY', `a stream may have ${maxViews} views`, { status: 429 })
       live.streams.add(stream)
       const { index, state } = live.view
-      // An agent's own views say nothing of what their token was allowed to see before.
+      // An agent's own views carry no fingerprint, so an equal index does not prove that the permissions are unchanged.
       const isSame = index === want.index && (seen.caller === undefined || want.rights !== noRights)
       const has = ready === undefined && isSame ? state : 0
       if (!stream.views.has(live)) {
@@ -202,7 +203,10 @@ export class ViewHub {
     live.gone.abort()
   }
 
-  /** What is seen in a wanted view; undefined: it is refused, for there is no such token, or it has other rights. */
+  /**
+   * Authorizes a view request. Returns undefined if the token is unknown or its fingerprint differs from the requested
+   * one.
+   */
   #seenBy(want: Want): Seen | undefined | Promise<Seen | undefined> {
     const { callerOf } = this.#options
     if (callerOf === undefined) return want.rights === noRights ? everything : undefined
@@ -259,7 +263,7 @@ export class ViewHub {
         clock.after(coarseEvery, resolve)
       })
     let topic = first
-    // Copy the index of this moment, since the topic's own index moves on.
+    // Copy the index, since the topic's own index keeps advancing.
     let after = first?.index
     while (!signal.aborted) {
       const asked = clock.monotonic()
@@ -280,13 +284,13 @@ export class ViewHub {
         after = topic.index
         if (live.view.state !== before) for (const stream of live.streams) stream.offer(live)
       }
-      // Pause, since waits end at once on a closed catalog, and a failed remote query may succeed later.
+      // Pause, since waits return immediately on a closed catalog, and a failed remote query may succeed later.
       if (!there || (!moved && clock.monotonic() - asked < coarseEvery)) await pause()
     }
   }
 }
 
-/** @throws MusterError for what is not kept of other datacenters */
+/** @throws MusterError for a kind of view that is not available for other datacenters */
 function inViews(kind: ViewId['kind']): ViewKind {
   if (!isExact(kind)) return kind
   throw new MusterError('CLUSTER_MESSAGE', `${kind} views are not available for other datacenters`, { status: 400 })
@@ -294,7 +298,7 @@ function inViews(kind: ViewId['kind']): ViewKind {
 
 const everything: Seen = { sight: '', caller: undefined }
 
-/** @throws what is no refusal of a token */
+/** Swallows ACL errors and rethrows all others. */
 function refusedToken(error: unknown): undefined {
   if (!(error instanceof MusterError) || !error.code.startsWith('ACL_')) throw error
 }

@@ -5,7 +5,7 @@ import type { ViewPace } from './view-pace.js'
 
 export const viewMethods = { stream: 'view/entries', want: 'view/wanted', datacenters: 'view/datacenters' } as const
 
-/** The calls and the message format with which a server serves views. */
+/** The RPC methods and message format that a server uses to serve views. */
 export interface ViewProtocol {
   readonly stream: string
   readonly want: string
@@ -16,77 +16,76 @@ export interface ViewProtocol {
 /** Sends a view once, then its changes. */
 export const incrementalViews: ViewProtocol = { ...viewMethods, lines: (view, state) => view.linesAfter(state) }
 
-/** Most views of one stream: every service of a large cluster. A client keeps fewer. */
+/** Maximum views per stream: enough for every service of a large cluster. Clients cache fewer. */
 export const maxViews = 32_768
-/** Longest name of a view in characters, as in the catalog. */
+/** Maximum length of a view name, as in the catalog. */
 const maxNameLength = 1024
 const maxRows = 3_000_000
 
-/** What a view is of. */
 export interface ViewId {
   readonly kind: ViewKind | ExactKind
   readonly name: string
   /**
-   * What the view is filtered for: the same text for all callers who may see the same. {@link noRights} without access
-   * control, and of views that an agent keeps for itself, which show what its token may see.
+   * ACL fingerprint that the view is filtered for; equal for callers who get the same results. It is
+   * {@link noFingerprint} if ACLs are disabled, and for an agent's own views, which are filtered by its token.
    */
   readonly rights: string
 }
 
-/** The rights of everybody where there is no access control. */
+/** The fingerprint of every caller when ACLs are disabled. */
 export const noRights = ''
 
-/** One view, and the index that the client has of it; 0: none. */
+/** A request for one view, with the index that the client already has (0: none). */
 export interface Want extends ViewId {
   readonly index: number
-  /** Whose view it is: it shows what the holder of this token may see. '' for nobody's. Never logged. */
+  /** The token that the view is filtered by; '' for anonymous. Never logged. */
   readonly token: string
 }
 
 /**
- * An entry of the catalog: its store key, and its value as the catalog stores it, which is JSON text. Views of DNS
- * leave out of it what DNS has no use for, e.g. outputs of checks, which change often and say nothing about health.
- * Those of HTTP have everything, and the revisions of the entry.
+ * A catalog entry: its store key and its stored JSON value. DNS views omit fields that DNS does not need, such as check
+ * output, which changes often and does not affect health. HTTP views have all fields and the entry's revisions.
  */
 export type ViewRow =
   readonly [key: string, value: string] | readonly [key: string, value: string, created: number, modified: number]
 
 /**
- * One line of the stream. Without `from` it is all of a view at an index. With it, it is what has changed since that
- * index, which the client has: rows to be put in the place of those with the same keys, and keys whose rows are gone.
- * On the wire it is an object of `kind`, `name`, `rights` (left out when they are {@link noRights}), `from` and
- * `remove` (left out of a whole view), `rows`, and `index`. A row's value travels as a text within that JSON, so that
- * the server encodes it once for each revision, for all agents and views that get it, and the client keeps it as it
- * comes and decodes it only when it has changed.
- * A view that the server refuses is said so by `refused` in the place of rows.
- * Another format needs another {@link ViewProtocol}: a missing field would read as no change.
+ * One line of the stream. Without `from` it is a full snapshot at `index`. With `from` it holds the changes since that
+ * index: rows to insert or replace, and keys to remove.
+ *
+ * On the wire it is an object with `kind`, `name`, `rights` (omitted if {@link noFingerprint}), `from` and `remove`
+ * (omitted in a snapshot), `rows` and `index`. A denied view has `refused` instead of rows. Row values are nested JSON
+ * strings, so the server encodes each once per revision for all agents and views, and the client decodes it only when
+ * it changes.
+ *
+ * A different format needs a new {@link ViewProtocol}, because a missing field would be read as no change.
  */
 export interface ViewUpdate extends Omit<Want, 'token'> {
-  /** Whether there are entries that it leaves out, since they may not be seen. */
+  /** Whether ACLs filtered out any entries. */
   readonly isFiltered: boolean
   readonly from: number | undefined
-  /** The server does not let anybody have such a view. */
+  /** Whether the server denied the view. */
   readonly isRefused: boolean
   readonly rows: readonly ViewRow[]
   readonly remove: readonly string[]
 }
 
-/** One text for a view. */
+/** Returns the map key of a view. */
 export const viewKey = ({ kind, name, rights }: ViewId): string => `${kind} ${rights} ${name}`
 
-/** What the streams of views and changes to them say. */
+/** A request that opens a view stream or changes its subscriptions. */
 export interface Wants {
   readonly stream: string
-  /** The datacenter whose views are wanted; '' for the one of the server. */
+  /** The datacenter of the views; '' for the server's own. */
   readonly datacenter: string
-  /** Views to be added to the stream and views to be removed. */
+  /** Views to add to and remove from the stream. */
   readonly add: readonly Want[]
   readonly remove: readonly Want[]
-  /** How often a stream wants to be told of changes of one view, said as it begins; not given: of each at once. */
+  /** Per-view rate limit for changes, set when the stream opens. If omitted, each change is sent immediately. */
   readonly pace?: ViewPace | undefined
 }
 
-/** Whether views of a kind show whole entries with their revisions. */
+/** Whether views of this kind contain whole entries with their revisions. */
 export const isExact = (kind: ViewKind | ExactKind): kind is ExactKind => exactKinds.some(one => one === kind)
 
 /** @throws MusterError CLUSTER_MESSAGE */

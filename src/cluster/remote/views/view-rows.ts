@@ -16,7 +16,7 @@ import {
 } from '../../../catalog/index.js'
 import { isExact, noRights, type ViewId } from './view-messages.js'
 
-/** The rows that a view shows, as JSON of a {@link ViewRow} each, by store key. */
+/** A view's rows by store key, each as the JSON of a {@link ViewRow}. */
 export type EncodedRows = ReadonlyMap<string, string>
 
 interface Entries {
@@ -26,8 +26,7 @@ interface Entries {
 }
 
 /**
- * The rows that a view shows now, of what `sight` lets be seen. The text of an entry that has not changed is the same
- * string again.
+ * Returns the current rows of a view that pass the result filter. An unchanged entry yields the same string instance.
  */
 export function rowsOf(
   catalog: CatalogReads,
@@ -111,7 +110,7 @@ export function topicOf(catalog: CatalogReads, { kind, name }: Pick<ViewId, 'kin
 
 const nothing: Entries = { nodes: [], services: [], checks: [] }
 
-/** The first name is what a reverse question gets. */
+/** Maximum nodes and services per address. A reverse lookup returns only the first name. */
 const maxOfAddress = 4
 
 const ofInstances = (instances: readonly Instance[]): Entries => ({
@@ -120,11 +119,11 @@ const ofInstances = (instances: readonly Instance[]): Entries => ({
   checks: instances.flatMap(({ checks }) => checks),
 })
 
-/** The line of all of a view. */
+/** Encodes a full snapshot of a view. */
 export const wholeLine = (id: ViewId, index: number, rows: EncodedRows, isFiltered: boolean): Buffer =>
   Buffer.from(`{${idText(id)}${filteredText(isFiltered)},"rows":[${[...rows.values()].join()}],"index":${index}}\n`)
 
-/** The line of what has changed in a view between two indexes. */
+/** Encodes the changes in a view between two indexes. */
 export const changeLine = (
   id: ViewId,
   { from, to }: { readonly from: number; readonly to: number },
@@ -143,7 +142,7 @@ const filteredText = (isFiltered: boolean): string => (isFiltered ? ',"filtered"
 const idText = ({ kind, name, rights }: ViewId): string =>
   `"kind":${JSON.stringify(kind)},"name":${JSON.stringify(name)}${rights === noRights ? '' : `,"rights":${JSON.stringify(rights)}`}`
 
-/** Rows that have changed from one state of a view to the next, and keys of those that are gone. */
+/** Returns the rows that changed between two states of a view, and the keys that were removed. */
 export function difference(
   before: EncodedRows,
   after: EncodedRows,
@@ -157,8 +156,8 @@ export function difference(
 type Encoded = readonly [key: string, text: string]
 
 /**
- * Encodes each row once: those of the catalog are never changed, only replaced, and stand in several views.
- * @returns the row's key and the JSON of a {@link ViewRow}
+ * Memoizes row encoding. Catalog rows are immutable and appear in several views.
+ * @returns a function that yields the row's key and the JSON of a {@link ViewRow}
  */
 function encodedOnce<Row extends object>(
   keyOf: (row: Row) => string,
@@ -190,7 +189,7 @@ const exact = {
   check: encodedOnce<Check>(keyOfCheck, encodeCheck, revisionsOf),
 }
 
-/** Without what DNS has no use for. */
+/** Encoders that omit the fields DNS does not need. */
 const reduced = {
   node: encodedOnce<Node>(({ node }) => nodeKey(node), encodeNode, noRevisions),
   service: encodedOnce<Service>(keyOfService, service => encodeService({ ...service, meta: null }), noRevisions),
@@ -215,8 +214,8 @@ const reduced = {
 }
 
 /**
- * A name and its tags as an instance that has all of them, on a node that no node can be called: the same list is made
- * of it.
+ * Encodes a service name and its tags as one instance on the invalid node name '', which yields the same service list
+ * on the client.
  */
 const namesRow = encodedOnce<ReturnType<CatalogReads['services']['names']>[number]>(
   ({ name }) => serviceKey('', name),

@@ -20,9 +20,8 @@ interface Held {
 }
 
 /**
- * A store that holds what the views of an agent show and nothing else, for an ordinary catalog to stand on. An entry
- * that several views share is there once, as the one heard last says. Revisions are its own count. Nothing can be
- * written to it.
+ * A read-only store of the entries in an agent's views, which backs an ordinary catalog. An entry shared by several
+ * views is stored once, with the value received last. Revisions are local to this store.
  */
 export class ViewStore extends ReadOnlyStore implements Store {
   readonly #held = new Map<string, Held>()
@@ -34,12 +33,12 @@ export class ViewStore extends ReadOnlyStore implements Store {
     super('the views of a client agent are read-only')
   }
 
-  /** How many entries are held. */
+  /** Number of entries. */
   get size(): number {
     return this.#held.size
   }
 
-  /** A view shows these rows and no others from now on. Watchers have seen it when this returns. */
+  /** Replaces all rows of a view. Watchers are notified synchronously. */
   show(view: ViewId, rows: readonly ViewRow[]): void {
     const now = new Set(rows.map(([name]) => name))
     const before = this.#views.get(viewKey(view)) ?? []
@@ -50,7 +49,7 @@ export class ViewStore extends ReadOnlyStore implements Store {
     )
   }
 
-  /** A view shows other rows in the place of those with the same keys, and some no more. */
+  /** Inserts or replaces some rows of a view and removes others. */
   change(view: ViewId, put: readonly ViewRow[], remove: readonly string[]): void {
     const key = viewKey(view)
     const next = revision(this.#revision + 1)
@@ -65,12 +64,12 @@ export class ViewStore extends ReadOnlyStore implements Store {
     this.#publish(next, changes)
   }
 
-  /** How many entries a view shows. */
+  /** Returns the number of entries in a view. */
   rowsOf(view: ViewId): number {
     return this.#views.get(viewKey(view))?.size ?? 0
   }
 
-  /** A view is shown no more. */
+  /** Removes a view. */
   drop(view: ViewId): void {
     const key = viewKey(view)
     const next = revision(this.#revision + 1)
@@ -87,7 +86,7 @@ export class ViewStore extends ReadOnlyStore implements Store {
     return Promise.resolve({ revision: revision(this.#revision), entries })
   }
 
-  /** The past is not kept: a watcher begins at the revision that it has just loaded. */
+  /** There is no history: a watcher starts at the revision it has just loaded. */
   watch(_after: Revision, on: (batch: Batch) => void): Subscription {
     const watcher = (batch: Batch): void => {
       on(batch)

@@ -4,27 +4,27 @@ import type { LiveView } from './live-view.js'
 import { viewKey, type ViewId, type ViewProtocol } from './view-messages.js'
 import { Allowance, type ViewPace } from './view-pace.js'
 
-/** Milliseconds until a change is offered again whose token could not be resolved. */
+/** Delay in ms before retrying a change whose token could not be resolved. */
 const retryMs = 1000
 
-/** A view that agents want. It is waited for and built once for all of them. */
+/** A view with subscribers. It is watched and built once for all of them. */
 export interface Live {
   readonly key: string
-  /** The same for all tokens that get the same results; '' where access control is off. */
+  /** ACL fingerprint, equal for tokens that get the same results; '' if ACLs are disabled. */
   readonly sight: string
   readonly view: LiveView
   readonly streams: Set<Stream>
   readonly gone: AbortController
 }
 
-/** A view of one stream. */
+/** A stream's subscription to a view. */
 interface Followed {
   readonly token: string
-  /** The state of it that the agent has; 0: none. */
+  /** The view state that the agent has; 0: none. */
   state: number
-  /** Given where changes are told at a pace. */
+  /** Set if the stream is rate limited. */
   readonly allowance: Allowance | undefined
-  /** Runs while a change waits for the pace to allow it. */
+  /** Pending while a change waits for the rate limit or a retry. */
   later?: Timer | undefined
   /** Stops watching the permissions of the token. */
   unwatch?: (() => void) | undefined
@@ -63,12 +63,12 @@ export class Stream {
     this.#isStillSeen = isStillSeen
   }
 
-  /** The view that the agent has under this name. */
+  /** Returns the subscribed view with this ID. */
   wanted(want: ViewId): Live | undefined {
     return this.#byName.get(viewKey(want))
   }
 
-  /** Takes a view of which the agent has a state; 0: none. */
+  /** Subscribes to a view. `state` is the state the agent already has; 0: none. */
   follow(live: Live, state: number, token: string): void {
     const allowance = this.#pace && new Allowance(this.#pace, this.#clock.monotonic())
     this.views.set(live, { state, allowance, token })
@@ -83,7 +83,7 @@ export class Stream {
     if (this.#byName.get(name) === live) this.#byName.delete(name)
   }
 
-  /** Sends what a view has become: at once, when what was sent before has gone out, or when the pace allows it. */
+  /** Sends a view's latest state as soon as backpressure and the rate limit allow. */
   offer(live: Live): void {
     const followed = this.views.get(live)
     if (followed === undefined || followed.later !== undefined || followed.state === live.view.state) return
@@ -99,7 +99,7 @@ export class Stream {
     if (!this.#busy) void this.#send()
   }
 
-  /** Tells the agent that it cannot have a view. */
+  /** Notifies the agent that a view is denied. */
   refuse({ kind, name, rights }: ViewId): void {
     this.#sink.send({ kind, name, rights, index: 0, refused: true })
   }
@@ -109,7 +109,7 @@ export class Stream {
     this.#waiting.clear()
   }
 
-  /** Whether a change may be sent. While nobody can tell what the token may see, the change waits. */
+  /** Whether a change may be sent. If the token cannot be resolved, schedules a retry. */
   async #mayGo(live: Live, followed: Followed): Promise<boolean> {
     try {
       return await this.#isStillSeen(live, followed.token)

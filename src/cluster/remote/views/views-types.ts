@@ -6,56 +6,53 @@ import type { Candidates } from '../upstreams.js'
 import type { ViewPace } from './view-pace.js'
 import type { ViewStore } from './view-store.js'
 
-/** What views are opened with. */
 export interface ViewsOptions {
   readonly rpc: Pick<RpcClient, 'call' | 'stream'>
-  /** The servers whose views they are: LAN addresses of this datacenter's, or WAN addresses of another's. */
+  /** The servers to stream from: LAN addresses for this datacenter, WAN addresses for another. */
   readonly servers: Candidates
-  /** The datacenter whose views the servers are asked for, when it is not their own. */
+  /** The datacenter to request views of, if it is not the servers' own. */
   readonly datacenter?: string
-  /** Whose the views are that {@link Views.store} holds; asked whenever one is wanted. '' for nobody's. */
+  /** Returns the token for the views in {@link Views.store}; '' for anonymous. Called for each view request. */
   readonly token?: () => string
   readonly clock: Clock
   readonly log: Logger
-  /** How often changes of one view are told; not given: each at once. Asked whenever a stream begins. */
+  /** Returns the per-view rate limit for changes; none if omitted. Called when a stream opens. */
   readonly pace?: () => ViewPace | undefined
-  /** Most views kept at a time; 16,384 unless given. */
+  /** Maximum cached views. Defaults to 16,384. */
   readonly maxViews?: number
-  /** Most of them that show whole entries, which take more; 4,096 unless given. */
+  /** Maximum cached views of whole entries, which use more memory. Defaults to 4,096. */
   readonly maxExactViews?: number
 }
 
-/** A view of whole entries, with a catalog of its own. */
+/** A view of whole entries, with its own catalog. */
 export interface ExactView {
   readonly catalog: ViewedCatalog
-  /** Whether there is something to answer from now; otherwise as {@link Views.ready}. */
+  /** See {@link Views.ready}. */
   readonly ready: true | Promise<boolean>
 }
 
 /**
- * Live views of single services and nodes, as far as clients have asked for them lately. They stay, as they were last,
- * while no server can be reached.
+ * Live views of the services and nodes that clients have recently queried. They keep their last contents while no
+ * server is reachable.
  */
 export interface Views {
-  /** For a catalog to be opened on. */
+  /** The store to open a catalog on. */
   readonly store: ViewStore
   /**
-   * True when the view is there to answer from. Otherwise it is asked for, and the promise resolves with true once it
-   * is there, false when it could not be had in time.
+   * Returns true if the view is cached. Otherwise requests it and returns a promise that resolves to true when it
+   * arrives, or to false if it is not available in time.
    */
   ready(kind: ViewKind, name: string): true | Promise<boolean>
   /**
-   * The view of a kind that shows whole entries as those with some rights see them, which is asked for when it is not
-   * there. Each has a catalog of its own, since views are of different moments.
-   * @param token of one of them
+   * Returns a view of whole entries for an ACL fingerprint, requesting it if it is not cached. Each has its own
+   * catalog, because views reflect different points in time.
+   * @param token any token with that fingerprint
    */
   exact(kind: ExactKind, name: string, rights: string, token: string): ExactView
-  /**
-   * Milliseconds since the views were known to be as new as a server's; 0 while a stream is open or nothing is wanted.
-   */
+  /** Milliseconds since the views were last known to be current; 0 while a stream is open or no view is needed. */
   age(): number
   readonly size: number
-  /** Begins its stream anew, since another pace or another token is wanted. */
+  /** Reopens the stream to apply a new rate limit or token. */
   renew(): void
   close(): void
 }

@@ -19,32 +19,32 @@ import { ViewStore } from './view-store.js'
 import type { ExactView, Views, ViewsOptions } from './views-types.js'
 
 /**
- * Milliseconds. An empty view is kept long enough for an answer that was kept to end before it; one that is used is
- * looked up once a minute at least.
+ * Idle lifetimes in ms. An empty view outlives any cached answer built from it. A view in use is looked up at least
+ * once a minute.
  */
 const lifetime = { used: 600_000, empty: 120_000, sweep: 15_000 }
-/** How long a first question waits for its view, in ms: within the timeoutMs of resolvers. */
+/** How long the first query waits for its view, in ms. Shorter than resolver timeouts. */
 const timeoutMs = 2000
 const retryMs = { min: 100, max: 3000 }
 
-/** Opens views; nothing is asked before the first {@link Views.ready}. */
+/** Creates the view cache. It sends no request before the first {@link Views.ready}. */
 export const openViews = (options: ViewsOptions): Views => new LiveViews(options)
 
 interface View extends ViewId {
-  /** Of the server's, as it was told last; 0: none. */
+  /** The last index received from the server; 0: none. */
   index: number
   /** Whether the view has received its content. */
   known: boolean
-  /** Whether the server that was asked last refused it. */
+  /** Whether the last request for it was denied. */
   refused: boolean
-  /** Of one of those who see it; undefined: that of {@link ViewsOptions.token}. */
+  /** A token with the view's fingerprint; undefined means {@link ViewsOptions.token}. */
   token: string | undefined
   empty: boolean
   used: number
   waiters: ((there: boolean) => void)[]
 }
 
-/** A view with a catalog of its own; the others share {@link Views.store}. */
+/** A view with its own catalog; the others share {@link Views.store}. */
 interface HeldExact extends View {
   readonly catalog: ViewedCatalog
 }
@@ -52,7 +52,7 @@ interface HeldExact extends View {
 class LiveViews implements Views {
   readonly store = new ViewStore()
   readonly #options: ViewsOptions
-  /** In the order of their last use, by and large: those looked up recently are moved to the end by the sweep. */
+  /** In approximate LRU order: the sweep moves recently used views to the end. */
   readonly #reduced = new Map<string, View>()
   readonly #exact = new Map<string, HeldExact>()
   readonly #closing = closingController()
@@ -89,7 +89,7 @@ class LiveViews implements Views {
       this.#exact.get(viewKey(id))
       ?? this.#begin(this.#exact, this.#maxExact, { ...this.#newView(id, token), catalog: new ViewedCatalog(clock) })
     view.used = clock.monotonic()
-    // The token that it was refused for may be gone, and this one sees the same.
+    // The denied token may have been deleted, so retry with this one, which has the same fingerprint.
     if (view.refused && view.token !== token) {
       Object.assign(view, { token, refused: false })
       this.#add.push(view)
@@ -162,7 +162,7 @@ class LiveViews implements Views {
     for (const tell of waiters) tell(there)
   }
 
-  /** Opens the stream if needed, and sends the wanted views. */
+  /** Opens the stream if needed and sends pending view requests. */
   #work(): void {
     this.#sweeper ??= this.#options.clock.after(lifetime.sweep, () => {
       this.#sweep()
@@ -186,7 +186,7 @@ class LiveViews implements Views {
     this.#running = false
   }
 
-  /** One stream, to its end. Resolves whether it was ever open. */
+  /** Runs one stream until it closes. Resolves to whether it ever opened. */
   async #follow(address: string): Promise<boolean> {
     const { rpc, servers, log } = this.#options
     const end = new AbortController()
@@ -238,7 +238,7 @@ class LiveViews implements Views {
       return
     }
     if (update.from !== undefined && update.from !== view.index) {
-      // A view that was dropped and wanted again may still be told of changes to what was dropped.
+      // A view that was dropped and requested again may still receive changes for the old subscription.
       if (!view.known) return
       throw new MusterError('CLUSTER_MESSAGE', `a view change does not start at index ${view.index}`)
     }
@@ -249,7 +249,7 @@ class LiveViews implements Views {
     this.#settle(view, true)
   }
 
-  /** What a view showed until now may be seen no more: whoever asks again asks a server. */
+  /** Discards the contents of a denied view, so that the next query goes to a server. */
   #refused(view: View): void {
     view.refused = true
     if (view.known) {
@@ -277,14 +277,12 @@ class LiveViews implements Views {
     view.empty = catalog.rows === 0
   }
 
-  /**
-   * Tells the server which views have come to be wanted, and which are not wanted any more, since it was told last.
-   */
+  /** Sends pending view additions and removals to the server. */
   async #flush(): Promise<void> {
     const stream = this.#stream
     if (stream?.open !== true || this.#flushing) return
     this.#flushing = true
-    // Send all requests of one turn together.
+    // Batch the requests made in the same tick.
     await Promise.resolve()
     while (this.#add.length + this.#remove.length > 0 && this.#stream === stream) {
       const add = this.#add.map(view => this.#wantOf(view))
@@ -295,13 +293,13 @@ class LiveViews implements Views {
         await this.#options.rpc.call(stream.address, viewMethods.want, this.#wants(stream.id, add, remove))
       } catch (error) {
         this.#options.log.debug('failed to request views', { server: stream.address, error: errorMessage(error) })
-        // The next stream requests all wanted views anyway.
+        // The next stream requests all views anyway.
         stream.end.abort()
         break
       }
     }
     this.#flushing = false
-    // Requests that came while an old stream ended go to the new one.
+    // Requests made while the old stream was closing go to the new one.
     if (this.#add.length + this.#remove.length > 0 && this.#stream?.open === true) void this.#flush()
   }
 
@@ -328,7 +326,7 @@ class LiveViews implements Views {
     })
   }
 
-  /** Drops views that were not used for long. All are kept while no server can be reached. */
+  /** Drops idle views. Nothing is dropped while no server is reachable. */
   #sweep(): void {
     this.#sweeper = undefined
     this.#sweepOf(this.#reduced)

@@ -3,7 +3,7 @@ import type { Diagnostic, Origin } from '../../types.js'
 import type { LineMap } from '../../../common/syntax/line-map.js'
 import type { Fault } from '../../../common/syntax/fault.js'
 
-/** The fault as an error of `file`. */
+/** Converts a syntax problem to an error diagnostic in `file`. */
 export function diagnose(file: string, lines: LineMap, fault: Fault): Diagnostic {
   return {
     severity: 'error',
@@ -16,16 +16,16 @@ export function diagnose(file: string, lines: LineMap, fault: Fault): Diagnostic
   }
 }
 
-/** The first of many faults as errors of `file`, and one that counts the others. */
+/** Converts problems to diagnostics up to the display limit, plus one that counts the rest. */
 export const diagnoseAll = (file: string, lines: LineMap, faults: readonly Fault[]): readonly Diagnostic[] => [
   ...faults.slice(0, maxShown).map(fault => diagnose(file, lines, fault)),
   ...hiddenFindings(file, { errors: Math.max(faults.length - maxShown, 0), warnings: 0 }),
 ]
 
-/** An offset as a place in `file`. */
+/** Converts an offset to a position in `file`. */
 export const origin = (file: string, lines: LineMap, at: number): Origin => ({ file, ...lines.place(at) })
 
-/** A key that stands twice in one object; `at` is the second. */
+/** Returns the error for a duplicate key in an object; `at` is the second occurrence. */
 export function duplicateKey(
   lines: LineMap,
   path: readonly (string | number)[],
@@ -44,10 +44,10 @@ export function duplicateKey(
   }
 }
 
-/** The one key that is refused everywhere: as a property of an object it would stand for its prototype. */
+/** Rejected everywhere, because assigning it would set an object's prototype. */
 export const protoKey = '__proto__'
 
-/** The refusal of {@link protoKey}. */
+/** Returns the error for {@link protoKey}. */
 export const protoFault = (path: readonly (string | number)[], at: number): Fault => ({
   code: 'unknown-key',
   at,
@@ -56,7 +56,7 @@ export const protoFault = (path: readonly (string | number)[], at: number): Faul
   hint: 'remove it',
 })
 
-/** A path as messages write it: `service.checks[0].interval`. */
+/** Formats a path as `service.checks[0].interval`. */
 export function dotted(path: readonly (string | number)[]): string {
   let text = ''
   for (const step of path) text += typeof step === 'number' ? `[${step}]` : text === '' ? step : `.${step}`

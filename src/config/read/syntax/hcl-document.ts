@@ -8,7 +8,9 @@ import { findPlace } from './places.js'
 import type { Place } from './places.js'
 import type { Document, ListKeys, ParseResult } from './types.js'
 
-/** Reads HCL into the shape that JSON of the same meaning has: repeated blocks make a list, labels nest. */
+/**
+ * Parses HCL into the structure of the equivalent JSON: repeated blocks become lists, and labels become nested objects.
+ */
 export function parseHclDocument(file: string, text: string, listKeys: ListKeys = usualListKeys): ParseResult {
   const parsed = parseHcl(file, text)
   if (!parsed.ok) return parsed
@@ -23,7 +25,7 @@ export function parseHclDocument(file: string, text: string, listKeys: ListKeys 
   }
 }
 
-/** Enough for service, check and watch files; the agent's own settings need the schema's answer. */
+/** Sufficient for service, check and watch files; agent settings need the schema. */
 const usualListKeys: ListKeys = path => {
   const key = String(path.at(-1))
   return /^(?:services|checks|watches)$/i.test(key) ? 'list' : /^(?:service|check)$/i.test(key) ? 'object' : 'unknown'
@@ -47,14 +49,14 @@ class HclDocument implements Document {
 
 type Path = readonly (string | number)[]
 
-/** An object while its items are put into it. */
+/** An object under construction. */
 interface Scope {
   readonly value: Record<string, unknown>
   readonly path: Path
   readonly members: Map<string | number, Place>
-  /** What each key first came from. */
+  /** The first item for each key. */
   readonly written: Map<string, HclItem>
-  /** The objects that labels made. */
+  /** The objects created by labels. */
   readonly labelled: Map<string, Scope>
 }
 
@@ -68,7 +70,7 @@ class Builder {
     this.#listKeys = listKeys
   }
 
-  /** The items of one pair of braces as an object; their places go into `place`. */
+  /** Builds an object from the items of one block and records their positions in `place`. */
   object(items: readonly HclItem[], path: Path, place: Place): Record<string, unknown> {
     const scope = newScope({}, path, place)
     for (const item of items) this.#put(scope, item)
@@ -103,7 +105,7 @@ class Builder {
     scope.value[item.key.text] = [this.#value(item.value, [...path, 0], element)]
   }
 
-  /** A second block adds to a list; anything else that is there already is an error. */
+  /** A repeated block is appended to a list; any other repeated key is an error. */
   #putAgain(scope: Scope, item: HclItem, before: HclItem): void {
     const { text, at } = item.key
     const path = [...scope.path, text]

@@ -7,15 +7,14 @@ import { diagnose, origin } from './fault.js'
 /** A file as written: items in order, blocks with their labels, nothing merged. */
 export interface HclFile {
   readonly items: readonly HclItem[]
-  /** An offset of the tree as a place in the file. */
+  /** Converts an offset in the tree to a position in the file. */
   place(at: number): Origin
 }
 
-/** What {@link parseHcl} found. */
 export type HclResult =
   { readonly ok: true; readonly file: HclFile } | { readonly ok: false; readonly diagnostics: readonly Diagnostic[] }
 
-/** Reads a file of HCL version 1. Never throws: what is wrong is a diagnostic. */
+/** Parses an HCL 1 file. Never throws; errors are returned as diagnostics. */
 export function parseHcl(file: string, text: string): HclResult {
   const lines = new LineMap(text)
   try {

@@ -10,15 +10,12 @@ export { dotted } from './fault.js'
 export { parseHcl } from './hcl-file.js'
 export type { ConfigFormat, Document, ListKeys, ParseResult } from './types.js'
 
-/**
- * The largest file that is read, in bytes: a hundred thousand services fit. Reading one keeps the agent from anything
- * else, so there is an end.
- */
+/** Maximum file size in bytes, enough for 100,000 services. Limited because parsing blocks the event loop. */
 export const sizeLimit = 16 * 1024 * 1024
 
 /**
- * Reads a configuration file's text. Never throws: whatever is wrong is a diagnostic with a place inside the text.
- * `listKeys` matters to HCL only, see {@link ListKeys}; without it `services`, `checks` and `watches` are lists.
+ * Parses a config file. Never throws; errors are returned as diagnostics with positions. `listKeys` applies only to HCL
+ * (see {@link ListKeys}); by default `services`, `checks` and `watches` are lists.
  */
 export function parseDocument(file: string, text: string, format: ConfigFormat, listKeys?: ListKeys): ParseResult {
   if (text.length > sizeLimit) return { ok: false, diagnostics: [tooLarge(file, text.length)] }

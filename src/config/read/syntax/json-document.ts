@@ -15,13 +15,10 @@ import { findPlace } from './places.js'
 import type { Place } from './places.js'
 import type { Document, ParseResult } from './types.js'
 
-/** How many containers deep the cheap first scan looks: `services`, `services[3]`. */
+/** Depth of the cheap first scan: `services`, `services[3]`. */
 const shallowLevels = 2
 
-/**
- * Reads JSON or JSON5. Plain JSON takes the engine's own parser; all else here happens only when something is to be
- * said about it.
- */
+/** Parses JSON or JSON5. Plain JSON uses `JSON.parse`; the slower paths run only when needed. */
 export function parseJson(file: string, text: string): ParseResult {
   let value: unknown
   try {
@@ -77,7 +74,7 @@ interface Seen {
   protos: Record<string, unknown>[]
 }
 
-/** Counts the keys of a parsed value, and finds what must not go further. */
+/** Counts the keys of a parsed value, and detects excessive nesting and `__proto__`. */
 function inspect(value: object, depth: number, seen: Seen): void {
   if (depth > depthLimit) {
     seen.deep = true
@@ -97,7 +94,7 @@ function inspect(value: object, depth: number, seen: Seen): void {
   }
 }
 
-/** Names keys that stand twice, and takes `__proto__` out of the value. */
+/** Reports duplicate and `__proto__` keys, and removes the latter from the value. */
 function badKeys(
   file: string,
   text: string,
@@ -137,7 +134,7 @@ function refused(file: string, text: string, error: unknown): ParseResult {
   )
 }
 
-/** Where json5 itself says that the error is. */
+/** Returns the error offset that json5 reports. */
 function offsetOf(text: string, error: unknown): number {
   const { lineNumber, columnNumber } = error as { lineNumber?: number; columnNumber?: number }
   let start = 0

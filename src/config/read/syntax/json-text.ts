@@ -2,7 +2,7 @@ import { isQuote, skipComment, skipString } from '../../../common/json/skip.js'
 
 const slash = 47
 
-/** How many keys the objects of a valid JSON5 text have: one for each colon outside strings and comments. */
+/** Counts the keys in valid JSON5: one for each colon outside strings and comments. */
 export function countKeys(text: string): number {
   let keys = 0
   for (let i = 0; i < text.length; i++) {
@@ -14,7 +14,7 @@ export function countKeys(text: string): number {
   return keys
 }
 
-/** Where objects and lists first nest deeper than `limit`; -1 when they don't. */
+/** Returns the offset at which nesting first exceeds `limit`, or -1. */
 export function offsetBeyondDepth(text: string, limit: number): number {
   let depth = 0
   for (let i = 0; i < text.length; i++) {
@@ -30,10 +30,7 @@ export function offsetBeyondDepth(text: string, limit: number): number {
 
 const separators = /[\u2028\u2029]/
 
-/**
- * The same text without the two line separators inside strings, where json5 reads them right but complains about them
- * on the console.
- */
+/** Escapes U+2028 and U+2029 inside strings. json5 parses them correctly but prints a warning to the console. */
 export function withoutSeparators(text: string): string {
   if (!separators.test(text)) return text
   let result = ''

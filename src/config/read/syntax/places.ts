@@ -1,12 +1,12 @@
-/** Offsets of a value and of the key it stands under; a list element's key is the element itself. */
+/** Offsets of a value and its key. For a list element, both are those of the element. */
 export interface Place {
   readonly key: number
   readonly value: number
-  /** What is inside an object (by key) or a list (by index), as far as it was looked at. */
+  /** Members of an object (by key) or list (by index), down to the scanned depth. */
   members?: Map<string | number, Place>
 }
 
-/** The place at the end of `path`, or of the nearest parent that exists. */
+/** Returns the offsets for `path`, or for its nearest existing parent. */
 export function findPlace(root: Place, path: readonly (string | number)[]): Place {
   let place = root
   for (const step of path) {

@@ -3,7 +3,7 @@ import { bitsOf, ipText, networkOf, parseIp } from './ip-address.js'
 import type { IpAddress } from './ip-address.js'
 import { isForwardable, isOfRfc } from './special-networks.js'
 
-/** One address of an interface, as templates see it. */
+/** An interface address as seen by templates. */
 export interface Entry {
   readonly name: string
   readonly isDefault: boolean
@@ -11,7 +11,7 @@ export interface Entry {
   readonly ip: IpAddress
 }
 
-/** The kernel's bits for what an interface can do (netdevice(7)). */
+/** The kernel's interface flags (netdevice(7)). */
 export const interfaceFlags = {
   'up': 0x1,
   'broadcast': 0x2,
@@ -20,18 +20,18 @@ export const interfaceFlags = {
   'multicast': 0x1000,
 } as const
 
-/** Where the kernel says nothing, an interface that has an address is taken to be up. */
+/** An interface without kernel flags is assumed to be up. */
 export const entriesOf = (interfaces: readonly InterfaceAddress[]): readonly Entry[] =>
   interfaces.flatMap(({ name, address, prefix, flags = interfaceFlags.up, isDefault = false }) => {
     const ip = parseIp(prefix === undefined ? address : `${address}/${prefix}`)
     return ip === undefined ? [] : [{ name, isDefault, flags, ip }]
   })
 
-/** `10.0.0.1/8`, and the address alone where it is its whole network. */
+/** Formats an entry as `10.0.0.1/8`, or as the bare address if the prefix is full length. */
 export const entryText = ({ ip }: Entry): string =>
   `${ipText(ip.family, ip.value)}${ip.prefix === bitsOf(ip.family) ? '' : `/${ip.prefix}`}`
 
-/** What `attr` and `join` give, by name. Undefined: an address of this family has none. */
+/** The attributes for `attr` and `join`, by name. Undefined if one does not apply to the address family. */
 export const attributes: Readonly<Record<string, (entry: Entry) => string | undefined>> = {
   address: ({ ip }) => ipText(ip.family, ip.value),
   host: ({ ip }) => ipText(ip.family, ip.value),
@@ -50,13 +50,13 @@ export const attributes: Readonly<Record<string, (entry: Entry) => string | unde
   last_usable: ({ ip }) => ipText(ip.family, networkOf(ip).last - (ip.family === 4 && ip.prefix < 31 ? 1n : 0n)),
 }
 
-/** Compares two entries; 0 leaves it to the next rule. */
+/** Compares two entries; 0 defers to the next sort key. */
 export type Order = (a: Entry, b: Entry) => number
 
 const compare = <Value>(a: Value, b: Value): number => (a < b ? -1 : a > b ? 1 : 0)
 const first = (a: boolean, b: boolean): number => compare(!a, !b)
 
-/** What `sort` goes by, ascending, by name. Addresses of two families are not compared where that has no meaning. */
+/** Ascending sort keys for `sort`, by name. `address` and `size` treat entries of different families as equal. */
 export const orders: Readonly<Record<string, Order>> = {
   address: (a, b) => (a.ip.family === b.ip.family ? compare(a.ip.value, b.ip.value) : 0),
   default: (a, b) => first(a.isDefault, b.isDefault),
@@ -67,7 +67,7 @@ export const orders: Readonly<Record<string, Order>> = {
   type: (a, b) => compare(a.ip.family, b.ip.family),
 }
 
-/** Sorted by several orders, an earlier one counting more; entries that none tells apart keep their places. */
+/** Stable sort by several keys, in order of precedence. */
 export const sorted = (entries: readonly Entry[], by: readonly Order[]): readonly Entry[] =>
   [...entries].sort((a, b) => by.reduce((result, order) => (result !== 0 ? result : order(a, b)), 0))
 
@@ -82,11 +82,11 @@ const inside = (network: IpAddress, { value }: IpAddress): boolean => {
   return value >= low && value <= high
 }
 
-/** Whether an entry is in one of the networks of `10.0.0.0/8|192.168.0.0/16`; undefined when the list is none. */
+/** Returns a matcher for a list such as `10.0.0.0/8|192.168.0.0/16`, or undefined if the list is invalid. */
 export const byNetwork = (list: string): ((entry: Entry) => boolean) | undefined =>
   parsed(list) === undefined ? undefined : entry => isOf(entry, list)
 
-/** What the flags that are about an address, and not about its interface, mean. */
+/** Flags that describe an address rather than its interface. */
 export const addressFlags: Readonly<Record<string, (entry: Entry) => boolean>> = {
   'forwardable': ({ ip }) => isForwardable(ip),
   'global unicast': entry =>

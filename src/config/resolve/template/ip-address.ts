@@ -1,19 +1,19 @@
 import { isIPv4, isIPv6 } from 'node:net'
 
-/** An IP address as a number, with the length of its network. */
+/** An IP address as a number, with its prefix length. */
 export interface IpAddress {
   readonly family: 4 | 6
   readonly value: bigint
-  /** Bits of the network, 0 to 32 or 128. */
+  /** 0 to 32, or 0 to 128 for IPv6. */
   readonly prefix: number
 }
 
-/** How many bits the addresses of a family have. */
+/** Returns the address length of a family, in bits. */
 export const bitsOf = (family: 4 | 6): number => (family === 4 ? 32 : 128)
 
 /**
- * Reads `10.0.0.1`, `10.0.0.0/8` and the same for IPv6; without a length it is that address alone. Undefined for
- * anything else.
+ * Parses `10.0.0.1`, `10.0.0.0/8` or the IPv6 equivalents. The prefix defaults to the full length. Returns undefined
+ * for invalid input.
  */
 export function parseIp(text: string): IpAddress | undefined {
   const [, address = '', length] = /^([^/]+)(?:\/(\d{1,3}))?$/.exec(text) ?? []
@@ -41,20 +41,19 @@ function fromIpv6(address: string): bigint {
   return [...before, ...zeros, ...after].reduce((value, group) => (value << 16n) | BigInt(`0x${group}`), 0n)
 }
 
-/** An address as text; IPv6 in its short form (RFC 5952). */
+/** Formats an address; IPv6 in compressed form (RFC 5952). */
 export function ipText(family: 4 | 6, value: bigint): string {
   if (family === 4) return [24n, 16n, 8n, 0n].map(shift => String((value >> shift) & 0xffn)).join('.')
   const groups = Array.from({ length: 8 }, (_, i) => ((value >> BigInt(112 - 16 * i)) & 0xffffn).toString(16))
   return new URL(`http://[${groups.join(':')}]`).hostname.slice(1, -1)
 }
 
-/** The first and the last address of the network that an address is in. */
+/** Returns the first and last address of an address's network. */
 export function networkOf({ family, value, prefix }: IpAddress): { readonly first: bigint; readonly last: bigint } {
   const hosts = (1n << BigInt(bitsOf(family) - prefix)) - 1n
   return { first: value - (value & hosts), last: value | hosts }
 }
 
-/** Whether an address lies in a network. */
 export function contains(network: IpAddress, { family, value }: IpAddress): boolean {
   const { first, last } = networkOf(network)
   return family === network.family && value >= first && value <= last

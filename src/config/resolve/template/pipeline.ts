@@ -3,7 +3,7 @@ import { quote } from '../../read/finding.js'
 import type { Entry } from './entries.js'
 import { steps, TemplateFault } from './steps.js'
 
-/** What a template gives for the addresses of a machine; '' when it finds none. */
+/** Evaluates a template against a machine's addresses. Returns '' if none match. */
 export type Template = (entries: readonly Entry[]) => string
 
 interface Call {
@@ -13,12 +13,13 @@ interface Call {
 
 const token = /\s*(?:"((?:[^"\\]|\\.)*)"|`([^`]*)`|([+-]?\d+)|([A-Za-z_]\w*)|(\|)|(\S))/y
 
-/** Most letters of a template: it is a line of a file. */
+/** Maximum template length, ample for one line of a file. */
 const maxTemplateLength = 2000
 
 /**
- * Understands what stands between `{{` and `}}`: one function that gives a text, or one that gives interfaces and
- * others behind `|`, the last of which gives a text. @throws TemplateFault
+ * Compiles the text between `{{` and `}}`: either one function that returns a string, or a pipeline that starts with
+ * interfaces and ends with a string.
+ * @throws TemplateError
  */
 export function compileTemplate(source: string): Template {
   rejectControlStructures(source.slice(0, maxTemplateLength))

@@ -3,10 +3,7 @@ import type { IpAddress } from './ip-address.js'
 
 const list = (networks: string): readonly IpAddress[] => networks.split(' ').flatMap(text => parseIp(text) ?? [])
 
-/**
- * The networks that an RFC sets aside, by its number: those that go-sockaddr knows and that an interface may have an
- * address of.
- */
+/** Reserved networks by RFC number: those that go-sockaddr knows and that an interface may have an address in. */
 const byRfc: ReadonlyMap<string, readonly IpAddress[]> = new Map([
   ['919', list('255.255.255.255/32')],
   ['1112', list('224.0.0.0/4')],
@@ -50,19 +47,18 @@ const byRfc: ReadonlyMap<string, readonly IpAddress[]> = new Map([
   ['7335', list('192.0.0.0/29')],
 ])
 
-/** Networks whose addresses no router forwards (RFC 6890, the columns "Forwardable" of its tables). */
+/** Networks that routers do not forward (the "Forwardable" column in RFC 6890). */
 const notForwardable = list(
   '0.0.0.0/8 127.0.0.0/8 169.254.0.0/16 192.0.0.0/24 192.0.2.0/24 198.51.100.0/24 203.0.113.0/24 240.0.0.0/4 255.255.255.255/32 '
     + '::1/128 ::/128 ::ffff:0:0/96 2001:db8::/32 2001:10::/28 fe80::/10',
 )
 
-/** The numbers of the RFCs that are known. */
 export const knownRfcs: readonly string[] = [...byRfc.keys()]
 
-/** Whether an RFC sets an address aside; false for one that is not known. */
+/** Whether an RFC reserves an address; false for an unknown RFC. */
 export const isOfRfc = (rfc: string, address: IpAddress): boolean =>
   byRfc.get(rfc)?.some(network => contains(network, address)) === true
 
-/** Whether a router passes on what is sent to an address. */
+/** Whether routers forward packets to an address. */
 export const isForwardable = (address: IpAddress): boolean =>
   !notForwardable.some(network => contains(network, address))

@@ -5,7 +5,7 @@ import type { Entry, Order } from './entries.js'
 import { bitsOf } from './ip-address.js'
 import { isForwardable, isOfRfc, knownRfcs } from './special-networks.js'
 
-/** What is wrong with a template, and what would be right. */
+/** A template error with a hint. */
 export class TemplateFault extends Error {
   constructor(
     message: string,
@@ -18,8 +18,8 @@ export class TemplateFault extends Error {
 type Filter = (entries: readonly Entry[]) => readonly Entry[]
 
 /**
- * A function of templates: how many arguments it takes, and what it makes of them. Throws {@link TemplateFault} for bad
- * ones.
+ * A template function: its argument count and a factory that binds the arguments. `make` throws {@link TemplateError}
+ * for invalid ones.
  */
 type Step =
   | { readonly kind: 'source'; readonly takes: 0; readonly make: () => Filter }
@@ -29,7 +29,7 @@ type Step =
       readonly takes: 1 | 2
       readonly make: (first: string, second: string) => (entries: readonly Entry[]) => string
     }
-  /** Begins and ends a template alone. */
+  /** Forms a complete template by itself. */
   | {
       readonly kind: 'whole'
       readonly takes: 0 | 1
@@ -45,7 +45,10 @@ const reachable: Filter = entries =>
 const privateOnes: Filter = entries => reachable(entries).filter(({ ip }) => isOfRfc('6890', ip))
 const publicOnes: Filter = entries => reachable(entries).filter(({ ip }) => !isOfRfc('6890', ip))
 
-/** The interface of that name, or where there is none those that the expression matches, as go-sockaddr has it. */
+/**
+ * Selects the interface with this name or, if there is none, those that match it as a regular expression, as
+ * go-sockaddr does.
+ */
 function ofInterface(name: string): Filter {
   const matches = expression(name)
   return entries => {
@@ -69,7 +72,7 @@ const all =
   (entries: readonly Entry[]): string =>
     filter(entries).map(addressOf).join(' ')
 
-/** Every function that is understood, by name. */
+/** All supported functions, by name. */
 export const steps: ReadonlyMap<string, Step> = new Map<string, Step>([
   ['GetAllInterfaces', { kind: 'source', takes: 0, make: () => entries => entries }],
   [
@@ -211,9 +214,7 @@ function matcher(by: string, what: string): (entry: Entry) => boolean {
   }
 }
 
-/**
- * Of several flags an interface must have all that are about interfaces; or its address one of those about addresses.
- */
+/** An entry matches if it has all the given interface flags, or any of the given address flags. */
 function flagMatcher(words: readonly string[]): (entry: Entry) => boolean {
   const bits: Readonly<Record<string, number>> = interfaceFlags
   const known = [...new Set([...Object.keys(bits), ...Object.keys(addressFlags), 'down'])]

@@ -3,36 +3,36 @@ import type { LeaseRecord, Life } from './record.js'
 import { standingAfter, type HeldElsewhere, type Standing } from './standing.js'
 import type { ReadPeers } from './types.js'
 
-/** Milliseconds that a change waits for the holder of the lease before the lease is broken. */
+/** Milliseconds that a change waits for the lease holder before the lease is broken. */
 const answerTimeoutMs = 250
-/** Milliseconds until a holder that broke off is followed again. */
+/** Milliseconds before reconnecting to the holder after its stream breaks. */
 const retryMs = 50
 
 interface GateParts {
   readonly clock: Clock
   readonly self: Life
   readonly peers: ReadPeers
-  /** Changes that waited may have become visible. */
+  /** Called when withheld changes may have become visible. */
   readonly onOpen: () => void
-  /** Takes the lease from a holder that cannot be waited for; it may fail. */
+  /** Revokes the lease of an unresponsive holder. May fail. */
   readonly breakLease: () => Promise<void>
 }
 
 /**
- * Keeps changes back on this server until the server that holds the read lease has them as well. So nothing is seen or
- * acknowledged here that a read there could miss.
+ * Withholds changes on this server until the read lease holder has them too, so nothing is visible or acknowledged here
+ * that a read there could miss.
  *
- * Why that is enough: a holder answers from a state that includes its newest record, and no later than `leaseMs` after
- * it asked for that record. So a change that comes before this record is known to it. One that comes after the record
- * was seen here behind it, and waits for `heedMs` from there or until the holder says that it has the change.
+ * This is sufficient because the holder serves reads from a state that includes its latest lease record, for at most
+ * `leaseMs` after it requested that record. It therefore has every change that precedes the record. A later change
+ * arrives here after the record, and waits until `heedMs` after the record or until the holder confirms it.
  */
 export class Gate {
   readonly #parts: GateParts
   #standing: Standing = { kind: 'free' }
-  /** How far the holder is, as it last said. */
+  /** The last revision that the holder reported. */
   #reached = 0
   #following: AbortController | undefined
-  /** The first change that is kept back, and since when. */
+  /** The first withheld change and when it started waiting. */
   #waiting: { readonly revision: number; readonly since: number } | undefined
   #timer: Timer | undefined
   #isBreaking = false
@@ -45,12 +45,12 @@ export class Gate {
     return this.#standing
   }
 
-  /** Where the holder can be asked, if it is another server and its time is not over. */
+  /** The holder's address, if it is another server and its lease has not expired. */
   get holder(): string | undefined {
     return this.#elsewhere()?.address
   }
 
-  /** Takes over a record, in the order of revisions with the changes around it. */
+  /** Applies a lease record. Must be called in revision order with the surrounding changes. */
   observe(record: LeaseRecord | undefined): void {
     const before = this.#standing
     this.#standing = standingAfter(before, record, this.#parts.self, this.#parts.clock.monotonic())
@@ -63,12 +63,12 @@ export class Gate {
     this.#parts.onOpen()
   }
 
-  /** Whether a change of this revision may be seen here. */
+  /** Whether a change at this revision may be made visible. */
   allows(revision: number): boolean {
     return this.#elsewhere() === undefined || revision <= this.#reached
   }
 
-  /** Has `onOpen` called when the first change that is kept back may be allowed. */
+  /** Arranges for `onOpen` to be called when the first withheld change may be allowed. */
   wait(revision: number): void {
     const first = this.#waiting?.revision
     if (first !== undefined && first <= revision && !this.allows(first)) return
@@ -89,7 +89,7 @@ export class Gate {
       : undefined
   }
 
-  /** Looks again when the holder's time to answer ends, and when its lease does. */
+  /** Schedules a recheck for when the holder's response timeout or its lease expires. */
   #arm(): void {
     this.#timer?.cancel()
     this.#timer = undefined
@@ -116,7 +116,7 @@ export class Gate {
     })
   }
 
-  /** Follows a holder until its time is over. */
+  /** Watches the holder's revision until its lease expires. */
   async #follow({ address, life }: HeldElsewhere): Promise<void> {
     const following = new AbortController()
     this.#following = following

@@ -2,33 +2,36 @@ import type { Clock, Timer } from '../../../common/clock.js'
 import type { Standing } from './standing.js'
 import { leaseMs } from './standing.js'
 
-/** Milliseconds between looks at how many reads there are; the lease is renewed as often. */
+/** Interval for sampling the read rate and renewing the lease, in milliseconds. */
 const tickMs = 250
-/** Reads within a tick that make the lease worth its writes: each renewal is one, and so is each giving up. */
+/** Reads per tick that justify the lease, since every renewal and release costs a write. */
 const minReads = 5
-/** Ticks without that many until it is given up. */
+/** Ticks below that rate before the lease is released. */
 const idleTicks = 8
-/** Milliseconds for which a lease that was broken is not taken again: some server cannot keep up with its holder. */
+/**
+ * How long to wait before reacquiring a broken lease, in milliseconds. A break means that a server had to wait too long
+ * for the holder.
+ */
 const brokenPauseMs = 30_000
 
 interface OwnLeaseParts {
   readonly clock: Clock
-  /** As this server sees it. */
+  /** The lease status as this server sees it. */
   readonly standing: () => Standing
   /** Whether others can reach this server. */
   readonly isReachable: () => boolean
   /**
-   * Writes a record of this server's where the one before it is still the one that it knows. Resolves with the
-   * revision, once this server's watchers have come to it; undefined when it was another record, or nobody knows.
+   * Writes this server's record if the stored one is still the last one it saw. Resolves to the revision once local
+   * watchers reach it, or to undefined on a conflict or an unknown outcome.
    */
   readonly put: (state: 'held' | 'released') => Promise<number | undefined>
-  /** The lease was taken, or is given up. */
+  /** Called when the lease is acquired or released. */
   readonly onHeld: (isHeld: boolean) => void
 }
 
 /**
- * The read lease of this server: taken while many reads come, renewed, and given up. While it is valid, reads need no
- * majority, since all other servers wait for this one before they show or acknowledge anything.
+ * Acquires the read lease under read load, renews it and releases it. While it is valid, reads need no quorum, because
+ * all other servers wait for this one before they expose or acknowledge a change.
  */
 export class OwnLease {
   readonly #parts: OwnLeaseParts
@@ -45,24 +48,24 @@ export class OwnLease {
     this.#parts = parts
   }
 
-  /** Whether a read may be answered from memory at this moment. */
+  /** Whether a read may be served from memory right now. */
   get isValid(): boolean {
     return this.#parts.clock.monotonic() < this.#validUntil
   }
 
-  /** Notes that a read came which a lease would help. */
+  /** Records a read that the lease would speed up. */
   read(): void {
     this.#reads++
     if (this.#timer === undefined && !this.#isClosed) this.#arm()
   }
 
-  /** Notes that somebody took the lease from its holder. */
+  /** Records that another server broke the lease. */
   broken(): void {
     this.#notBefore = this.#parts.clock.monotonic() + brokenPauseMs
     this.#lose()
   }
 
-  /** Gives the lease up. */
+  /** Releases the lease. */
   async close(): Promise<void> {
     this.#isClosed = true
     this.#timer?.cancel()
@@ -101,7 +104,7 @@ export class OwnLease {
     return standing.kind !== 'other' || now >= standing.until
   }
 
-  /** Takes or renews the lease. Its time begins before it is asked for. */
+  /** Acquires or renews the lease. Its term starts before the request is sent. */
   async #write(): Promise<void> {
     const asked = this.#parts.clock.monotonic()
     const revision = await this.#parts.put('held')

@@ -8,7 +8,7 @@ import { OwnLease } from './own-lease.js'
 import { decodeRecord, encodeRecord, type LeaseRecord, type Life } from './record.js'
 import type { ReadPeers, ReadSource } from './types.js'
 
-/** Milliseconds for one attempt to write a record: a lease that is granted late is of no use. */
+/** Timeout for writing a lease record. A lease granted late is useless. */
 const writeTimeoutMs = 500
 
 interface ReadLeaseParts {
@@ -18,20 +18,19 @@ interface ReadLeaseParts {
   readonly peers: ReadPeers
 }
 
-/** What the lease needs to know of the feed that it keeps changes back in. */
+/** The watch feed whose changes the lease withholds. */
 interface Followed {
-  /** How far watchers are. */
+  /** The revision that watchers have seen. */
   readonly reached: { readonly revision: number }
-  /** Resolves when watchers have come to a revision. */
+  /** Resolves when watchers reach a revision. */
   until(revision: number): Promise<void>
-  /** Gives watchers what they may see by now. */
+  /** Publishes withheld changes that have become visible. */
   release(): void
 }
 
 /**
- * The lease under which one server of a store answers linearizable reads from memory, without asking a majority. Its
- * record is a note in the store; every server sees it in order with the changes, and keeps those back that the holder
- * may not have yet.
+ * A lease that lets one server serve linearizable reads from memory without a quorum. Its record is an internal key.
+ * Every server sees the record in order with the changes, and withholds changes that the holder may not have yet.
  */
 export class ReadLease implements ReadSource {
   readonly #parts: ReadLeaseParts
@@ -41,10 +40,10 @@ export class ReadLease implements ReadSource {
   readonly #followers = new Set<(revision: number) => void>()
   #record: LeaseRecord | undefined
   #recordAt = 0
-  /** Whether the record of this moment is known, or later ones at least. */
+  /** Whether the current lease record has been read. */
   #isKnown = false
   #followed: Followed | undefined
-  /** Each continues an {@link admit}. */
+  /** Resolvers of pending {@link admit} calls. */
   #admitting: (() => void)[] = []
 
   constructor(parts: ReadLeaseParts) {
@@ -76,18 +75,18 @@ export class ReadLease implements ReadSource {
     })
   }
 
-  /** Begins to keep changes back in a feed, and to answer other servers. */
+  /** Starts gating a feed and serving other servers. */
   begin(followed: Followed): void {
     this.#followed = followed
     this.#parts.peers.serve(this)
   }
 
-  /** Whether a key is that of the record. */
+  /** Whether this is the key of the lease record. */
   isRecord(key: Buffer): boolean {
     return key.equals(this.#key)
   }
 
-  /** Takes over a record as the feed brought it. */
+  /** Applies a lease record from the watch feed. */
   observe(value: Uint8Array | undefined, revision: number): void {
     if (revision <= this.#recordAt) return
     this.#recordAt = revision
@@ -102,18 +101,18 @@ export class ReadLease implements ReadSource {
     this.#gate.observe(this.#record)
   }
 
-  /** Reads the record, since the feed begins after it, or has missed some. Until then nothing may be seen. */
+  /** Reads the record directly, for when the feed starts after it or has a gap. All changes are withheld until then. */
   async learn(): Promise<void> {
     this.#isKnown = false
     const { header, kvs } = await this.#parts.caller.ask(methods.range, { key: this.#key }, { hold: Infinity })
     const [found] = kvs
-    // A record that is not there was never written, or deleted by somebody who is not a server.
+    // A missing record was never written, or was deleted by something other than a server.
     this.observe(found?.value, found?.modRevision ?? header.revision)
     this.#isKnown = true
     this.#opened()
   }
 
-  /** Waits until what is known of a revision without the feed may be shown, as what was loaded. */
+  /** Waits until data read outside the feed, such as by a load, may be exposed at this revision. */
   async admit(revision: number): Promise<void> {
     while (!this.allows(revision)) {
       this.wait(revision)
@@ -123,28 +122,28 @@ export class ReadLease implements ReadSource {
     }
   }
 
-  /** Whether watchers may see the changes of a revision. */
+  /** Whether watchers may see the changes at a revision. */
   allows(revision: number): boolean {
     return this.#isKnown && this.#gate.allows(revision)
   }
 
-  /** Has the feed release what it keeps back once this revision may be seen. */
+  /** Makes the feed release its withheld changes once this revision is allowed. */
   wait(revision: number): void {
     if (this.#isKnown) this.#gate.wait(revision)
   }
 
-  /** Tells other servers how far watchers here are. */
+  /** Reports the local watchers' revision to other servers. */
   tell(revision: number): void {
     for (const on of this.#followers) on(revision)
   }
 
-  /** Also notes that a read came, which makes the lease worth having. */
+  /** Also counts as a read toward acquiring the lease. */
   current(): number | undefined {
     this.#own.read()
     return this.#own.isValid ? this.#followed?.reached.revision : undefined
   }
 
-  /** Asks the server that holds the lease for the revision of a read; undefined where there is none that answers. */
+  /** Requests the read revision from the lease holder. Returns undefined if there is none or it does not respond. */
   async ask(): Promise<number | undefined> {
     const address = this.#gate.holder
     return address === undefined ? undefined : await this.#parts.peers.current(address).catch(() => undefined)
@@ -179,7 +178,7 @@ export class ReadLease implements ReadSource {
     if (this.#record?.state === 'held') await this.#put({ ...this.#record, state: 'broken' })
   }
 
-  /** Replaces the record that is known; undefined where another one stands there, or etcd did not answer in time. */
+  /** Replaces the last seen record. Returns undefined on a conflict or if etcd does not respond in time. */
   async #put(record: LeaseRecord): Promise<number | undefined> {
     try {
       const { header, succeeded } = await this.#parts.caller.channel.call(

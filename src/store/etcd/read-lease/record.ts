@@ -1,24 +1,24 @@
 import { isObject } from '../../../common/plain-data.js'
 
-/** A process of a server: `instance` names the server, `life` this run of it. */
+/** Identifies a server process: `instance` is the server, and `life` is unique to this run. */
 export interface Life {
   readonly instance: string
   readonly life: string
 }
 
 /**
- * Who may answer reads from its own memory. `held`: the one that is named, for a while. `released`: nobody, it gave the
- * lease up. `broken`: nobody soon; another server could not wait for the holder, whose time runs out.
+ * Specifies who may serve reads from memory. `held`: the named server, until the lease expires. `released`: no server.
+ * `broken`: another server stopped waiting for the holder, whose lease is running out.
  */
 export interface LeaseRecord extends Life {
   readonly state: 'held' | 'released' | 'broken'
-  /** Where others reach the holder. */
+  /** The holder's address. */
   readonly address: string
 }
 
 export const encodeRecord = (record: LeaseRecord): Buffer => Buffer.from(JSON.stringify(record))
 
-/** A record as it was found. What cannot be read counts as broken, by somebody unknown: others wait, and go on. */
+/** Treats an unreadable record as a broken lease with an unknown holder, so servers wait it out and continue. */
 export function decodeRecord(bytes: Uint8Array): LeaseRecord {
   const unknown: LeaseRecord = { state: 'broken', instance: '', life: '', address: '' }
   try {

@@ -1,24 +1,27 @@
 import type { Subscription } from '../../store.js'
 
-/** What one server tells the others of a store about itself. Numbers are revisions of the whole etcd. */
+/** The state that a server exposes to its peers. Numbers are etcd-wide revisions. */
 export interface ReadSource {
   /**
-   * Where this server is, if it holds the read lease: nothing that was acknowledged or shown before the question is
-   * newer. Undefined without the lease.
+   * Returns this server's revision if it holds the read lease, or undefined. Nothing acknowledged or exposed before the
+   * call is newer.
    */
   current(): number | undefined
-  /** Calls `on` with the revision that this server's watchers have seen, now and whenever it grows, until closed. */
+  /**
+   * Calls `on` with the revision that this server's watchers have seen, immediately and on every increase, until
+   * closed.
+   */
   follow(on: (revision: number) => void): Subscription
 }
 
-/** How the servers of a store speak to each other. Each has an address that the others can reach. */
+/** The transport between the servers of a store. */
 export interface ReadPeers {
-  /** Own address as others reach it; '' while there is none. */
+  /** This server's advertised address; '' if it has none yet. */
   address(): string
-  /** Answers others from `source`, from now on. */
+  /** Starts serving peers from `source`. */
   serve(source: ReadSource): void
-  /** Asks the server at an address for {@link ReadSource.current}. Rejects when it does not answer. */
+  /** Calls {@link ReadSource.current} on a peer. Rejects if it does not respond. */
   current(address: string): Promise<number | undefined>
-  /** Follows the server at an address as {@link ReadSource.follow} has it; settles when that ends, or `signal` does. */
+  /** Calls {@link ReadSource.follow} on a peer. Settles when the stream ends or `signal` is aborted. */
   follow(address: string, on: (revision: number) => void, signal: AbortSignal): Promise<void>
 }
