@@ -6,7 +6,7 @@ import type { PolicyRules } from './merge.js'
 import { readStoredRules } from './rules/read-rules.js'
 
 /** One source of a token's permissions: a policy, an identity or a templated policy. */
-export interface Part {
+export interface PolicySource {
   /** Cache key. Changes whenever the rules change. */
   readonly id: string
   /** The policy name to show when explaining a decision. */
@@ -32,7 +32,7 @@ export class AuthorizerCache {
    * Returns the authorizer for a set of policy sources, in any order.
    * @throws MusterError ACL_RULES_INVALID if the rules of a source cannot be parsed
    */
-  get(parts: readonly Part[]): Authorizer {
+  get(parts: readonly PolicySource[]): Authorizer {
     const distinct = new Map(parts.map(part => [part.id, part]))
     // Hashed, because a token may have hundreds of sources and the key is stored for each token.
     const key = createHash('sha256')
@@ -40,7 +40,7 @@ export class AuthorizerCache {
       .digest('base64url')
     return this.#authorizers.get(key, () => {
       const policies = [...distinct.values()].map(part =>
-        this.#policies.get(part.id, () => new CompiledPolicy(readPart(part))),
+        this.#policies.get(part.id, () => new CompiledPolicy(parsePolicySource(part))),
       )
       return new Authorizer(policies, this.#defaultPolicy)
     })
@@ -48,7 +48,7 @@ export class AuthorizerCache {
 }
 
 /** @throws MusterError ACL_RULES_INVALID */
-export const readPart = ({ policy, rules, language }: Part): PolicyRules => ({
+export const parsePolicySource = ({ policy, rules, language }: PolicySource): PolicyRules => ({
   policy,
   rules: readStoredRules(rules, language),
 })

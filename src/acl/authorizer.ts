@@ -50,7 +50,7 @@ export class Authorizer {
 
   /** Whether the access is allowed for at least one name, such as any one service. */
   allowsSome(resource: NamedResource | 'intention', access: Access): boolean {
-    if (this.#allowsBeginning(resource, access, '')) return true
+    if (this.#allowsPrefix(resource, access, '')) return true
     for (const ruling of this.#rulings(resource).below('')) if (this.#grants(resource, ruling, access)) return true
     return false
   }
@@ -60,7 +60,7 @@ export class Authorizer {
    * grants it, and no more specific rule revokes it. Used for recursive KV deletes. An empty prefix covers all names.
    */
   allowsAll(resource: NamedResource | 'intention', access: Access, prefix = ''): boolean {
-    if (!this.#allowsBeginning(resource, access, prefix)) return false
+    if (!this.#allowsPrefix(resource, access, prefix)) return false
     for (const ruling of this.#rulings(resource).below(prefix))
       if (!this.#grants(resource, ruling, access)) return false
     return true
@@ -91,7 +91,7 @@ export class Authorizer {
       : { allowed, policy: ruling.policy, rule: ruling.rule }
   }
 
-  #allowsBeginning(resource: NamedResource | 'intention', access: Access, prefix: string): boolean {
+  #allowsPrefix(resource: NamedResource | 'intention', access: Access, prefix: string): boolean {
     return this.#grants(resource, this.#rulings(resource).longestPrefix(prefix), access)
   }
 

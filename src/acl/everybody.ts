@@ -2,7 +2,7 @@ import type { Caller } from '../common/access.js'
 import { Authorizer } from './authorizer.js'
 
 /** The caller of every request when ACLs are disabled. Shared, to avoid an allocation per request. */
-export const everybody: Caller = {
+export const unrestrictedCaller: Caller = {
   secret: '',
   token: undefined,
   authorizer: new Authorizer(

@@ -30,7 +30,7 @@ export const nodeRules = (node: string): string =>
   [block('node', node, 'write'), block('service_prefix', '', 'read')].join('\n')
 
 /** Returns Consul's error message for an invalid service identity, or undefined if it is valid. */
-export function serviceIdentityFault(
+export function serviceIdentityError(
   { service, datacenters }: ServiceIdentity,
   holder: 'token' | 'role',
   isLocal: boolean,
@@ -43,7 +43,7 @@ export function serviceIdentityFault(
 }
 
 /** Returns Consul's error message for an invalid node identity, or undefined if it is valid. */
-export function nodeIdentityFault({ node, datacenter }: NodeIdentity, holder: 'token' | 'role'): string | undefined {
+export function nodeIdentityError({ node, datacenter }: NodeIdentity, holder: 'token' | 'role'): string | undefined {
   if (node === '') return `Node identity is missing the node name field on this ${holder}`
   if (datacenter === '') return `Node identity is missing the datacenter field on this ${holder}`
   if (isIdentityName(node)) return undefined

@@ -2,7 +2,7 @@ import type { Access, Caller, Resource } from '../common/access.js'
 import { MusterError } from '../common/errors.js'
 
 /** A permission that a caller was denied. */
-export interface LackedRight {
+export interface MissingPermission {
   readonly resource: Resource
   readonly access: Access
   /** Undefined if the request is for the resource as a whole. */
@@ -13,7 +13,7 @@ export interface LackedRight {
 
 /** A permission denied error that records the missing permission. */
 export class AccessDenied extends MusterError {
-  readonly lacked: LackedRight
+  readonly lacked: MissingPermission
   /** Accessor ID of the caller's token, or '' if there is none. */
   readonly accessor: string
 
@@ -21,7 +21,7 @@ export class AccessDenied extends MusterError {
     message: string,
     options: { readonly status: number; readonly hint: string },
     { token }: Pick<Caller, 'token'>,
-    lacked: LackedRight,
+    lacked: MissingPermission,
   ) {
     super('ACL_DENIED', message, options)
     this.lacked = lacked

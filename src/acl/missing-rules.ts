@@ -1,6 +1,6 @@
 import { Authorizer, type DefaultPolicy } from './authorizer.js'
 import { CompiledPolicy } from './compiled-policy.js'
-import type { LackedRight } from './lacked-right.js'
+import type { MissingPermission } from './lacked-right.js'
 import type { PolicyRules } from './merge.js'
 import { grants } from './name-rulings.js'
 import { grantingRule } from './rule-for.js'
@@ -10,11 +10,11 @@ import type { Level, NamedRule, Rule } from './rules/types.js'
 /** The rules needed to grant a set of denied permissions. */
 export interface MissingRules {
   /** The permissions that are still missing. */
-  readonly lacked: readonly LackedRight[]
+  readonly lacked: readonly MissingPermission[]
   /** A minimal set of rules that grants them, in policy syntax, to add to the token's existing policies. */
   readonly rules: readonly string[]
   /** Permissions that a rule explicitly denies, which no other rule can override. */
-  readonly denied: readonly { readonly right: LackedRight; readonly policy: string; readonly rule: string }[]
+  readonly denied: readonly { readonly right: MissingPermission; readonly policy: string; readonly rule: string }[]
 }
 
 /**
@@ -22,7 +22,7 @@ export interface MissingRules {
  * redundant ones, using an authorizer to verify that every permission is still granted.
  */
 export function missingRules(
-  lacked: readonly LackedRight[],
+  lacked: readonly MissingPermission[],
   own: readonly PolicyRules[],
   defaultPolicy: DefaultPolicy,
 ): MissingRules {
@@ -32,7 +32,7 @@ export function missingRules(
   const present = withRules([])
   const needed = lacked.filter(right => !isGranted(present, right))
   const held = own.flatMap(({ rules }) => rules)
-  const wanted = (rights: readonly LackedRight[]): readonly Rule[] => {
+  const wanted = (rights: readonly MissingPermission[]): readonly Rule[] => {
     const granting = rights.map(grantingRule)
     return joined([...granting, ...rights.flatMap(right => lifted(right, [...held, ...granting]))])
   }
@@ -54,7 +54,7 @@ export function missingRules(
   }
 }
 
-function isGranted(authorizer: Authorizer, { resource, access, name, isPrefix }: LackedRight): boolean {
+function isGranted(authorizer: Authorizer, { resource, access, name, isPrefix }: MissingPermission): boolean {
   switch (resource) {
     case 'acl':
     case 'keyring':
@@ -67,7 +67,7 @@ function isGranted(authorizer: Authorizer, { resource, access, name, isPrefix }:
 }
 
 /** For a permission on a prefix, raises the level of weaker rules under that prefix. */
-function lifted({ resource, access, name = '', isPrefix }: LackedRight, rules: readonly Rule[]): readonly Rule[] {
+function lifted({ resource, access, name = '', isPrefix }: MissingPermission, rules: readonly Rule[]): readonly Rule[] {
   if (!isPrefix) return []
   const isLess = (rule: Rule): rule is NamedRule =>
     rule.match !== 'whole'

@@ -5,7 +5,7 @@ import { ruleFor } from './rule-for.js'
 import { ruleText } from './rules/rule-text.js'
 
 /** An unvalidated query about the caller's own permissions, such as `key`, `app/`, `write-prefix`. */
-export interface WrittenQuestion {
+export interface PermissionQuery {
   readonly resource: string
   /** The resource name, or '' for none. */
   readonly segment: string
@@ -43,8 +43,8 @@ export interface Explanation {
  * Returns whether the access is allowed.
  * @throws MusterError ACL_QUESTION (400) with Consul's message if the resource or access level is unknown
  */
-export function answerQuestion(rights: Decisions, question: WrittenQuestion): boolean {
-  const { resource, access } = known(question)
+export function evaluatePermissionQuery(rights: Decisions, question: PermissionQuery): boolean {
+  const { resource, access } = validateQuery(question)
   const { segment } = question
   return access === 'write-prefix'
     ? rights.allowsAll('key', 'write', segment)
@@ -55,10 +55,11 @@ export function answerQuestion(rights: Decisions, question: WrittenQuestion): bo
  * Evaluates a permission query and returns the reason.
  * @throws MusterError ACL_QUESTION (400), also for `write-prefix`, which no single rule decides
  */
-export function explainAnswer(rights: Decisions, question: WrittenQuestion): Explanation {
-  if (!(rights instanceof Authorizer)) throw badQuestion('Bad request: there is no rule behind these rights')
-  const { resource, access } = known(question)
-  if (access === 'write-prefix') throw badQuestion('Bad request: write-prefix depends on many rules: ask about one key')
+export function explainPermissionQuery(rights: Decisions, question: PermissionQuery): Explanation {
+  if (!(rights instanceof Authorizer)) throw invalidQuery('Bad request: there is no rule behind these rights')
+  const { resource, access } = validateQuery(question)
+  if (access === 'write-prefix')
+    throw invalidQuery('Bad request: write-prefix depends on many rules: ask about one key')
   const reason = rights.explain(resource, access, question.segment)
   return {
     allowed: reason.allowed,
@@ -67,18 +68,18 @@ export function explainAnswer(rights: Decisions, question: WrittenQuestion): Exp
   }
 }
 
-function known({ resource, access }: WrittenQuestion): {
+function validateQuery({ resource, access }: PermissionQuery): {
   readonly resource: Resource
   readonly access: Access | 'write-prefix'
 } {
   if (!isResource(resource))
-    throw badQuestion(`Bad request: Invalid ACL resource requested: ${JSON.stringify(resource)}`)
+    throw invalidQuery(`Bad request: Invalid ACL resource requested: ${JSON.stringify(resource)}`)
   if (!accesses[resource].includes(access) || !(isAccess(access) || access === 'write-prefix'))
-    throw badQuestion(`Bad request: Invalid access level for ${resource} resource: ${access}`)
+    throw invalidQuery(`Bad request: Invalid access level for ${resource} resource: ${access}`)
   return { resource, access }
 }
 
 const isResource = (text: string): text is Resource => Object.hasOwn(accesses, text)
 const isAccess = (text: string): text is Access => text === 'read' || text === 'list' || text === 'write'
 
-const badQuestion = (message: string): MusterError => new MusterError('ACL_QUESTION', message, { status: 400 })
+const invalidQuery = (message: string): MusterError => new MusterError('ACL_QUESTION', message, { status: 400 })

@@ -1,28 +1,28 @@
 import { keepNewest } from '../common/keep-newest.js'
-import type { LackedRight } from './lacked-right.js'
+import type { MissingPermission } from './lacked-right.js'
 
 /** A denied permission and how often it was denied. */
-export interface Refusal {
-  readonly lacked: LackedRight
+export interface DenialRecord {
+  readonly lacked: MissingPermission
   readonly count: number
   /** Time of the last denial, in Unix milliseconds. */
   readonly last: number
 }
 
 /** Denials by token accessor ID. */
-export type RefusalsByHolder = ReadonlyMap<string, readonly Refusal[]>
+export type DenialsByAccessor = ReadonlyMap<string, readonly DenialRecord[]>
 
 /** Denials are used to debug recent failures, so an hour is enough. */
-const memoryMs = 3_600_000
+const retentionMs = 3_600_000
 /** Limits on tokens and on denials per token, since anyone who can reach a port can cause denials. */
-const maxHolders = 100
-export const maxRights = 200
+const maxTokens = 100
+export const maxDenialsPerToken = 200
 /** Longer names are not recorded: they indicate an attack rather than a mistake. */
 export const maxNameLength = 1024
 
 /** The denials of the last hour, with one entry per token and permission. Evicts the oldest entries when full. */
-export class RefusalMemory {
-  readonly #holders = new Map<string, Map<string, Refusal>>()
+export class DenialHistory {
+  readonly #holders = new Map<string, Map<string, DenialRecord>>()
   readonly #now: () => number
 
   /** @param now returns Unix milliseconds */
@@ -31,20 +31,20 @@ export class RefusalMemory {
   }
 
   /** Records a denial, adding to the count for the same permission. */
-  add(accessor: string, { lacked, count, last }: Refusal): void {
+  add(accessor: string, { lacked, count, last }: DenialRecord): void {
     if ((lacked.name ?? '').length > maxNameLength) return
-    const rights = this.#holders.get(accessor) ?? new Map<string, Refusal>()
+    const rights = this.#holders.get(accessor) ?? new Map<string, DenialRecord>()
     const key = JSON.stringify([lacked.resource, lacked.access, lacked.isPrefix, lacked.name])
     const known = rights.get(key)
     const sum = { lacked, count: count + (known?.count ?? 0), last: Math.max(last, known?.last ?? 0) }
-    renew(rights, key, sum, maxRights)
-    renew(this.#holders, accessor, rights, maxHolders)
+    renew(rights, key, sum, maxDenialsPerToken)
+    renew(this.#holders, accessor, rights, maxTokens)
   }
 
   /** Returns the denials of the last hour, least recently updated first. */
-  recent(): RefusalsByHolder {
-    const since = this.#now() - memoryMs
-    const recent = new Map<string, readonly Refusal[]>()
+  recent(): DenialsByAccessor {
+    const since = this.#now() - retentionMs
+    const recent = new Map<string, readonly DenialRecord[]>()
     for (const [accessor, rights] of this.#holders) {
       for (const [key, { last }] of rights) if (last < since) rights.delete(key)
       if (rights.size === 0) this.#holders.delete(accessor)
@@ -55,8 +55,8 @@ export class RefusalMemory {
 }
 
 /** Merges the denials from several agents, summing the counts for the same permission. */
-export function mergeRefusals(lists: readonly RefusalsByHolder[], now: () => number): RefusalsByHolder {
-  const memory = new RefusalMemory(now)
+export function mergeDenials(lists: readonly DenialsByAccessor[], now: () => number): DenialsByAccessor {
+  const memory = new DenialHistory(now)
   const all = lists.flatMap(list => [...list].flatMap(([accessor, refused]) => refused.map(one => ({ accessor, one }))))
   for (const { accessor, one } of all.sort((a, b) => a.one.last - b.one.last)) memory.add(accessor, one)
   return memory.recent()

@@ -1,9 +1,9 @@
-import type { LackedRight } from './lacked-right.js'
+import type { MissingPermission } from './lacked-right.js'
 import { ruleText } from './rules/rule-text.js'
 import type { Rule } from './rules/types.js'
 
 /** Returns the narrowest rule that grants a permission. An empty name or `list` access yields a prefix rule. */
-export function grantingRule({ resource, access, name = '', isPrefix }: LackedRight): Rule {
+export function grantingRule({ resource, access, name = '', isPrefix }: MissingPermission): Rule {
   switch (resource) {
     case 'acl':
     case 'keyring':
@@ -25,4 +25,4 @@ export function grantingRule({ resource, access, name = '', isPrefix }: LackedRi
 }
 
 /** Returns {@link grantingRule} in policy syntax. */
-export const ruleFor = (lacked: LackedRight): string => ruleText(grantingRule(lacked))
+export const ruleFor = (lacked: MissingPermission): string => ruleText(grantingRule(lacked))

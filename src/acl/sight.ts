@@ -4,10 +4,10 @@ import type { Caller, Decisions, NamedResource, Shows } from '../common/access.j
  * Filters the entries of a response by the caller's permissions. Only the resources that the endpoint or RPC declares
  * in `shows` may be checked, since cached responses are shared by callers with the same permissions on those resources.
  */
-export class Sight {
+export class ResultFilter {
   readonly #authorizer: Decisions | undefined
   readonly #shows: Shows
-  #leftOut = false
+  #filtered = false
 
   /** @param authorizer undefined disables filtering */
   constructor(authorizer: Decisions | undefined, shows: Shows) {
@@ -16,8 +16,8 @@ export class Sight {
   }
 
   /** Returns the filter for a caller. */
-  static of({ authorizer, unrestricted }: Caller, shows: Shows): Sight {
-    return unrestricted || shows === 'nothing secret' ? wholeSight : new Sight(authorizer, shows)
+  static of({ authorizer, unrestricted }: Caller, shows: Shows): ResultFilter {
+    return unrestricted || shows === 'nothing secret' ? unfiltered : new ResultFilter(authorizer, shows)
   }
 
   /** Cache key, equal for all callers who get the same results. */
@@ -39,7 +39,7 @@ export class Sight {
 
   /** Whether any entry has been filtered out so far. */
   get leftOut(): boolean {
-    return this.#leftOut
+    return this.#filtered
   }
 
   /** Whether the caller can read a node that the request names. Does not mark the response as filtered. */
@@ -52,7 +52,7 @@ export class Sight {
     if (this.#authorizer === undefined) return true
     if (!this.#shows.includes(resource)) throw new Error(`the endpoint does not declare ${resource} in "shows"`)
     const seen = this.#authorizer.allows(resource, 'read', name)
-    if (!seen) this.#leftOut = true
+    if (!seen) this.#filtered = true
     return seen
   }
 
@@ -73,4 +73,4 @@ export class Sight {
 }
 
 /** The filter for callers who can read everything. */
-export const wholeSight = new Sight(undefined, 'nothing secret')
+export const unfiltered = new ResultFilter(undefined, 'nothing secret')

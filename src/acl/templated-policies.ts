@@ -77,7 +77,7 @@ export const templateRules = ({ template, name }: TemplatedPolicy): string =>
  * Returns the error message for an invalid templated policy (Consul's wording where known), or undefined if it is
  * valid.
  */
-export function templatedPolicyFault(
+export function templatedPolicyError(
   { template: templateName, name, datacenters }: TemplatedPolicy,
   holder: 'token' | 'role',
   isLocal: boolean,

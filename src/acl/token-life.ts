@@ -1,6 +1,6 @@
 import { hours, minutes } from '../common/duration.js'
 
 /** Minimum TTL of an expiring token, as in Consul. */
-export const minTokenLife = minutes(1)
+export const minTokenLifetime = minutes(1)
 /** Maximum TTL of an expiring token, as in Consul. */
-export const maxTokenLife = hours(24)
+export const maxTokenLifetime = hours(24)

@@ -50,7 +50,7 @@ export interface AgentDependencies {
 /** Maximum concurrent checks: enough for 5,000 checks with slow targets, yet within any open file limit. */
 const checkConcurrency = 128
 /** The agent's components, wired together. */
-export interface AgentParts {
+export interface AgentComponents {
   readonly local: LocalState
   /** State persisted by the previous agent process. */
   readonly restored: Restored
@@ -69,7 +69,7 @@ export interface ReloadEvents {
 }
 
 /** Creates and wires the agent's components. Checks and syncing do not run until they are started. */
-export function createAgentParts(deps: AgentDependencies, events: ReloadEvents): AgentParts {
+export function createAgentComponents(deps: AgentDependencies, events: ReloadEvents): AgentComponents {
   const { settings, persistence, clock } = deps
   const log = deps.log.child('agent')
   const local = new LocalState({ discardOutput: settings.discardCheckOutput, now: () => clock.now() })
@@ -101,7 +101,7 @@ export function createAgentParts(deps: AgentDependencies, events: ReloadEvents):
 function createRunner(
   deps: AgentDependencies,
   local: LocalState,
-  aliases: AgentParts['aliases'],
+  aliases: AgentComponents['aliases'],
   reap: (serviceId: string, checkId: string) => void,
 ): CheckRunner {
   return deps.createRunner({
@@ -138,7 +138,7 @@ function createSync(deps: AgentDependencies, local: LocalState, current: () => S
 
 function createReloader(
   deps: AgentDependencies,
-  { local, registrations, sync }: Pick<AgentParts, 'local' | 'registrations' | 'sync'>,
+  { local, registrations, sync }: Pick<AgentComponents, 'local' | 'registrations' | 'sync'>,
   events: ReloadEvents,
 ): Reloader {
   const { source, initial, settings, clock, metrics } = deps
@@ -160,10 +160,8 @@ function createReloader(
 function registerGauges({ metrics, persistence }: AgentDependencies, local: LocalState): void {
   metrics.gauge('agent.services', 'services of this node', () => local.services().size)
   metrics.gauge('agent.checks', 'checks of this node', () => local.checks().size)
-  metrics.gauge(
-    'agent.unsaved_entries',
-    'registrations that are not persisted yet and would be lost on restart',
-    () => persistence.unsaved(),
+  metrics.gauge('agent.unsaved_entries', 'registrations that are not persisted yet and would be lost on restart', () =>
+    persistence.unsaved(),
   )
 }
 
@@ -173,7 +171,7 @@ function reapService(
     local,
     registrations,
     log,
-  }: Pick<AgentParts, 'local' | 'registrations'> & {
+  }: Pick<AgentComponents, 'local' | 'registrations'> & {
     readonly log: Logger
   },
   serviceId: string,

@@ -14,7 +14,7 @@ import {
   type Settings,
 } from '../config/index.js'
 import type { Logger } from '../telemetry/index.js'
-import { createAgentParts, type AgentDependencies, type AgentParts } from './agent-parts.js'
+import { createAgentComponents, type AgentDependencies, type AgentComponents } from './agent-parts.js'
 import type {
   AgentApi,
   LocalCheck,
@@ -37,7 +37,7 @@ export class Agent implements AgentApi {
   readonly nodeId: string
   readonly #deps: AgentDependencies
   readonly #log: Logger
-  readonly #parts: AgentParts
+  readonly #components: AgentComponents
   readonly #settingsListeners: ((settings: Settings) => void)[] = []
   readonly #reloadListeners: ((report: ReloadReport) => void)[] = []
   #watcher: ConfigWatcher | undefined
@@ -48,7 +48,7 @@ export class Agent implements AgentApi {
     this.#deps = deps
     this.nodeId = deps.nodeId
     this.#log = deps.log.child('agent')
-    this.#parts = createAgentParts(deps, {
+    this.#components = createAgentComponents(deps, {
       onSettings: settings => {
         this.#settingsChanged(settings)
       },
@@ -59,44 +59,44 @@ export class Agent implements AgentApi {
   }
 
   get settings(): Settings {
-    return this.#parts.reloader.settings
+    return this.#components.reloader.settings
   }
   get declared(): Declared {
-    return this.#parts.reloader.load.declared
+    return this.#components.reloader.load.declared
   }
   get files(): readonly LoadedFile[] {
-    return this.#parts.reloader.files
+    return this.#components.reloader.files
   }
   get lastReload(): ReloadReport {
-    return this.#parts.reloader.last
+    return this.#components.reloader.last
   }
   get reloads(): readonly ReloadSummary[] {
-    return this.#parts.reloader.recent
+    return this.#components.reloader.recent
   }
   get configPaths(): readonly string[] {
     return this.#deps.configPaths
   }
 
   checkHistory(checkId: string): readonly StatusChange[] {
-    return this.#parts.history.of(checkId)
+    return this.#components.history.of(checkId)
   }
   syncDenials(): readonly SyncDenial[] {
-    return this.#parts.sync.denials(this.settings.datacenter)
+    return this.#components.sync.denials(this.settings.datacenter)
   }
   settingOrigin(key: string): Origin | undefined {
-    return this.#parts.reloader.load.settingOrigin(key)
+    return this.#components.reloader.load.settingOrigin(key)
   }
   services(): CountedReads<string, LocalService> {
-    return this.#parts.local.services()
+    return this.#components.local.services()
   }
   checks(): CountedReads<string, LocalCheck> {
-    return this.#parts.local.checks()
+    return this.#components.local.checks()
   }
   checksOfService(serviceId: string): readonly LocalCheck[] {
-    return this.#parts.local.checksOfService(serviceId)
+    return this.#components.local.checksOfService(serviceId)
   }
   waitForService(id: string, hash: string, ms: number, signal?: EndSignal): Promise<boolean> {
-    return this.#parts.local.waitForService(id, hash, ms, signal)
+    return this.#components.local.waitForService(id, hash, ms, signal)
   }
 
   /**
@@ -106,12 +106,12 @@ export class Agent implements AgentApi {
    */
   async start(): Promise<void> {
     const { settings, clock } = this.#deps
-    this.#parts.registrations.restoreServices(this.#parts.restored.services)
-    this.#parts.reloader.applyInitial()
-    this.#parts.registrations.restoreChecks(this.#parts.restored.checks)
-    this.#parts.states.forgetFound()
+    this.#components.registrations.restoreServices(this.#components.restored.services)
+    this.#components.reloader.applyInitial()
+    this.#components.registrations.restoreChecks(this.#components.restored.checks)
+    this.#components.states.forgetFound()
     this.#phase = 'syncing'
-    const synced = this.#parts.sync.start().then(() => {
+    const synced = this.#components.sync.start().then(() => {
       if (this.#phase === 'syncing') this.#phase = 'ready'
     })
     if (settings.autoReloadConfig) {
@@ -147,50 +147,50 @@ export class Agent implements AgentApi {
   async registerService(registration: ServiceRegistration): Promise<void> {
     this.#assertRestored()
     for (const check of registration.definition.checks) this.#assertAllowed(check)
-    await this.#afterPush(this.#parts.registrations.registerService(registration))
+    await this.#afterPush(this.#components.registrations.registerService(registration))
   }
 
   async deregisterService(id: string): Promise<boolean> {
     this.#assertRestored()
-    return this.#afterPush(this.#parts.registrations.removeService(id))
+    return this.#afterPush(this.#components.registrations.removeService(id))
   }
 
   async registerCheck(definition: CheckDefinition): Promise<void> {
     this.#assertRestored()
     this.#assertAllowed(definition)
-    if (definition.serviceId !== '' && !this.#parts.local.services().has(definition.serviceId)) {
+    if (definition.serviceId !== '' && !this.#components.local.services().has(definition.serviceId)) {
       throw new MusterError('AGENT_UNKNOWN_SERVICE', `ServiceID "${definition.serviceId}" does not exist`, {
         hint: 'register the service first',
       })
     }
-    await this.#afterPush(this.#parts.registrations.registerCheck(definition))
+    await this.#afterPush(this.#components.registrations.registerCheck(definition))
   }
 
   async deregisterCheck(id: string): Promise<boolean> {
     this.#assertRestored()
-    return this.#afterPush(this.#parts.registrations.removeCheck(id))
+    return this.#afterPush(this.#components.registrations.removeCheck(id))
   }
 
   async reportTtl(checkId: string, status: CheckStatus, output: string): Promise<void> {
     this.#assertRestored()
-    this.#parts.runner.heartbeat(checkId, status, output)
-    this.#parts.states.save(checkId)
-    await this.#parts.sync.pushed()
+    this.#components.runner.heartbeat(checkId, status, output)
+    this.#components.states.save(checkId)
+    await this.#components.sync.pushed()
   }
 
   async setMaintenance(serviceId: string | undefined, enable: boolean, reason: string): Promise<boolean> {
     this.#assertRestored()
-    return this.#afterPush(this.#parts.registrations.setMaintenance(serviceId, enable, reason))
+    return this.#afterPush(this.#components.registrations.setMaintenance(serviceId, enable, reason))
   }
 
   async reload(cause: 'signal' | 'api'): Promise<ReloadReport> {
-    const report = await this.#parts.reloader.reload(cause)
-    await this.#parts.sync.retryDenied()
+    const report = await this.#components.reloader.reload(cause)
+    await this.#components.sync.retryDenied()
     return report
   }
 
   plan(): Promise<PlanReport> {
-    return this.#parts.reloader.plan()
+    return this.#components.reloader.plan()
   }
 
   onSettings(run: (settings: Settings) => void): void {
@@ -208,12 +208,12 @@ export class Agent implements AgentApi {
 
   /** Schedules a full sync within seconds, since a new server may not know this node. */
   serversChanged(): void {
-    this.#parts.sync.soon()
+    this.#components.sync.soon()
   }
 
   /** Runs a full sync now, since the new token may allow writes that were denied. */
   tokensChanged(): void {
-    this.#parts.sync.compareNow()
+    this.#components.sync.compareNow()
   }
 
   /** Leaves the cluster. If that fails, the agent keeps running and the promise rejects. */
@@ -221,12 +221,12 @@ export class Agent implements AgentApi {
     const before = this.#phase
     this.#phase = 'leaving'
     // A later sync would register the node again.
-    await this.#parts.sync.stop()
+    await this.#components.sync.stop()
     try {
       await this.#deps.membership.leave()
     } catch (error) {
       this.#phase = before
-      this.#parts.sync.resume()
+      this.#components.sync.resume()
       throw error
     }
     this.#deps.stop()
@@ -236,11 +236,11 @@ export class Agent implements AgentApi {
   async close(): Promise<void> {
     this.#phase = 'closed'
     await this.#watcher?.close()
-    await this.#parts.reloader.close()
+    await this.#components.reloader.close()
     // Close this while the checks still run, since it asks TTL checks for their deadline.
-    this.#parts.states.close()
-    await Promise.all([this.#parts.sync.stop(), this.#parts.runner.close()])
-    this.#parts.aliases.close()
+    this.#components.states.close()
+    await Promise.all([this.#components.sync.stop(), this.#components.runner.close()])
+    this.#components.aliases.close()
     await this.#deps.persistence.close()
   }
 
@@ -266,7 +266,7 @@ export class Agent implements AgentApi {
   }
 
   #reloadFiles(changed: ReadonlySet<string>): void {
-    this.#parts.reloader.reload('file', changed).catch((error: unknown) => {
+    this.#components.reloader.reload('file', changed).catch((error: unknown) => {
       this.#log.error('a reload failed', { error: errorMessage(error) })
     })
   }
@@ -277,7 +277,7 @@ export class Agent implements AgentApi {
 
   /** Waits for the write to disk and the sync together. */
   async #afterPush<Result>(work: Promise<Result>): Promise<Result> {
-    const pushed = this.#parts.sync.pushed()
+    const pushed = this.#components.sync.pushed()
     const result = await work
     await pushed
     return result
@@ -302,10 +302,10 @@ export class Agent implements AgentApi {
   }
 
   #settingsChanged(settings: Settings): void {
-    this.#parts.local.discardOutput(settings.discardCheckOutput)
+    this.#components.local.discardOutput(settings.discardCheckOutput)
     for (const run of this.#settingsListeners) run(settings)
     // Runs last, since the agent's tokens may have changed. The sync compares before it writes, so this costs nothing
     // when the node's data is unchanged.
-    this.#parts.sync.compareNow()
+    this.#components.sync.compareNow()
   }
 }

@@ -12,7 +12,7 @@ import type {
   ServiceDefinition,
   Settings,
 } from '../config/index.js'
-import type { Standing } from './standing.js'
+import type { WithFirstSeen } from './standing.js'
 
 /** Where an entry was registered: a position in a file, or the HTTP API. */
 export type EntryOrigin = { readonly by: 'file'; readonly at: Origin } | { readonly by: 'api' }
@@ -80,8 +80,8 @@ export interface ReloadReport {
   readonly changes: readonly DeclaredChange[]
   /** Dotted keys of agent settings that took effect. */
   readonly settings: readonly string[]
-  readonly needsRestart: readonly Standing<NeedsRestart>[]
-  readonly diagnostics: readonly Standing<Diagnostic>[]
+  readonly needsRestart: readonly WithFirstSeen<NeedsRestart>[]
+  readonly diagnostics: readonly WithFirstSeen<Diagnostic>[]
   readonly files: readonly LoadedFile[]
   /**
    * Changed HCL files with pending removals. A partially written HCL file can be valid, so removals wait until two

@@ -8,10 +8,10 @@ const maxBurstMs = 100
 const removalGraceMs = 100
 
 /** Debounces file events: reports a burst of added, changed and removed files as one change. */
-export class ChangeGatherer {
+export class ChangeDebouncer {
   readonly #clock: Clock
   readonly #exists: (path: string) => boolean
-  readonly #hand: (changed: ReadonlySet<string>) => void
+  readonly #onChange: (changed: ReadonlySet<string>) => void
   #changed = new Set<string>()
   #removed = new Set<string>()
   #since = 0
@@ -22,7 +22,7 @@ export class ChangeGatherer {
   constructor(clock: Clock, exists: (path: string) => boolean, hand: (changed: ReadonlySet<string>) => void) {
     this.#clock = clock
     this.#exists = exists
-    this.#hand = hand
+    this.#onChange = hand
   }
 
   /** Records an added or changed file. */
@@ -59,6 +59,6 @@ export class ChangeGatherer {
     for (const path of this.#removed) if (!this.#exists(path)) changed.add(path)
     this.#changed = new Set()
     this.#removed = new Set()
-    if (changed.size > 0) this.#hand(changed)
+    if (changed.size > 0) this.#onChange(changed)
   }
 }

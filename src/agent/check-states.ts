@@ -7,7 +7,7 @@ import type { PersistedStatus } from './persisted-shape.js'
  * Interval for persisting output-only changes, in milliseconds. Outputs may change with every run and do not affect
  * health.
  */
-const outputsEvery = 30_000
+const outputSaveIntervalMs = 30_000
 
 export interface CheckStatesDependencies {
   readonly local: LocalState
@@ -25,13 +25,13 @@ export class CheckStates {
   readonly #deps: CheckStatesDependencies
   readonly #outputs = new Set<string>()
   readonly #subscription: { close(): void }
-  #found: ReadonlyMap<string, PersistedStatus>
+  #persisted: ReadonlyMap<string, PersistedStatus>
   #timer: Timer | undefined
 
   /** `found` holds the states that the previous process persisted. */
   constructor(deps: CheckStatesDependencies, found: ReadonlyMap<string, PersistedStatus>) {
     this.#deps = deps
-    this.#found = found
+    this.#persisted = found
     this.#subscription = deps.local.subscribe(change => {
       this.#changed(change)
     })
@@ -42,7 +42,7 @@ export class CheckStates {
    * Returns undefined for a check that never reported, so it starts with its declared status.
    */
   restore(definition: CheckDefinition): RestoredStatus | undefined {
-    const found = this.#found.get(definition.id)
+    const found = this.#persisted.get(definition.id)
     if (found === undefined) return undefined
     if (
       definition.kind.type === 'ttl'
@@ -66,14 +66,14 @@ export class CheckStates {
 
   /** Returns the persisted deadline of a TTL check. Available until {@link forgetFound} is called. */
   expires(checkId: string): number | undefined {
-    return this.#found.get(checkId)?.expires
+    return this.#persisted.get(checkId)?.expires
   }
 
   /** Call after restoring all checks. Discards the remaining persisted states, including on disk. */
   forgetFound(): void {
     const { local, save } = this.#deps
-    for (const id of this.#found.keys()) if (!local.checks().has(id)) save(id, undefined)
-    this.#found = new Map()
+    for (const id of this.#persisted.keys()) if (!local.checks().has(id)) save(id, undefined)
+    this.#persisted = new Map()
   }
 
   /**
@@ -111,7 +111,7 @@ export class CheckStates {
       this.#deps.save(id, undefined)
     } else if (what === 'output' && this.#deps.local.checks().get(id)?.type !== 'ttl') {
       this.#outputs.add(id)
-      this.#timer ??= this.#deps.clock.after(outputsEvery, () => {
+      this.#timer ??= this.#deps.clock.after(outputSaveIntervalMs, () => {
         this.#saveOutputs()
       })
     } else this.save(id)

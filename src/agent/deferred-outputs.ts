@@ -1,7 +1,7 @@
 import type { Clock, Timer } from '../common/clock.js'
 
 /** Outputs may be sent this many milliseconds early, so that those due at about the same time are batched. */
-const togetherWithin = 1000
+const batchWindowMs = 1000
 
 /**
  * Delays syncing output-only changes, so that a check that prints the time does not write to the catalog on every run.
@@ -61,7 +61,7 @@ export class DeferredOutputs {
 
   #sendDue(): void {
     this.#timer = undefined
-    const until = this.#clock.monotonic() + togetherWithin
+    const until = this.#clock.monotonic() + batchWindowMs
     const ready: string[] = []
     let nearest = Infinity
     for (const [id, due] of this.#due) {

@@ -36,7 +36,7 @@ export class EntryLog {
   readonly #clock: Clock
   readonly #log: Logger
   readonly #file: JournalFile
-  readonly #groups: GroupCommit<Wanted, true>
+  readonly #groupCommit: GroupCommit<Wanted, true>
   /** IDs changed since the last write started. */
   #changed = new Set<string>()
   /** Resolves when the write that covers `#changed` completes. */
@@ -60,9 +60,10 @@ export class EntryLog {
     this.#log = log
     ensureFolder(dirname(path), 0o700)
     this.#file = new JournalFile(path, slack)
-    this.#groups = new GroupCommit(ids => this.#save(ids), logClosed)
+    this.#groupCommit = new GroupCommit(ids => this.#save(ids), logClosed)
     const { lines, damaged } = this.#file.unreadable
-    if (damaged) log.warn('skipped unreadable lines in the registration journal', { path, lines, copy: `${path}.damaged` })
+    if (damaged)
+      log.warn('skipped unreadable lines in the registration journal', { path, lines, copy: `${path}.damaged` })
   }
 
   entries(): readonly (readonly [string, unknown])[] {
@@ -101,14 +102,14 @@ export class EntryLog {
 
   /** Resolves when all previous puts and deletes are on disk. Rejects with a system error. */
   flush(): Promise<void> {
-    return this.#groups.submit(everything).then(done)
+    return this.#groupCommit.submit(everything).then(done)
   }
 
   /** Retries unsaved entries once and resolves when no write is in progress. */
   async close(): Promise<void> {
     this.#closed = true
     this.#timer?.cancel()
-    await this.#groups.close()
+    await this.#groupCommit.close()
     // `#write` logs failures.
     if (this.#unsaved.size > 0 || this.#onceWritten !== undefined) await this.#write().catch(() => undefined)
     if (this.#unsaved.size > 0)
@@ -123,13 +124,13 @@ export class EntryLog {
   async discard(): Promise<void> {
     this.#closed = true
     this.#timer?.cancel()
-    await this.#groups.close()
+    await this.#groupCommit.close()
     await this.#file.close()
   }
 
   #set(id: string, json: string | undefined): Promise<void> {
     // An unchanged entry must wait too: its previous write may still be in progress and may fail.
-    if (!this.#file.set(id, json)) return this.#groups.submit(id).then(done)
+    if (!this.#file.set(id, json)) return this.#groupCommit.submit(id).then(done)
     this.#changed.add(id)
     return (this.#changedSaved ??= this.flush())
   }
@@ -163,7 +164,7 @@ export class EntryLog {
           error: errorMessage(error),
         })
       for (const id of ids) this.#unsaved.add(id)
-      this.#plan()
+      this.#scheduleRetry()
       throw error
     }
     if (this.#unsaved.size > 0) {
@@ -184,7 +185,7 @@ export class EntryLog {
     }
   }
 
-  #plan(): void {
+  #scheduleRetry(): void {
     if (this.#closed) return
     this.#timer ??= this.#clock.after(retryDelay(retryMs, this.#retries + 1), () => {
       this.#timer = undefined

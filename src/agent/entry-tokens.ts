@@ -12,7 +12,7 @@ export interface AgentEntryTokens {
 }
 
 /** The changes that are synced with one token. */
-export interface Portion {
+export interface TokenBatch {
   readonly token: string
   readonly changes: SyncRequest
 }
@@ -22,7 +22,7 @@ export class EntryTokens {
   readonly #local: LocalReads
   readonly #tokens: AgentEntryTokens
   /** Tokens of entries that were removed locally but not yet from the catalog. */
-  readonly #gone = new Map<string, string>()
+  readonly #removedTokens = new Map<string, string>()
 
   constructor(local: LocalReads, tokens: AgentEntryTokens) {
     this.#local = local
@@ -52,11 +52,11 @@ export class EntryTokens {
 
   /** The token that a removed entry was registered with: the fallback when the agent's token is denied. */
   previous(kind: 'service' | 'check', id: string): string {
-    return this.#gone.get(`${kind} ${id}`) ?? this.#tokens.agent
+    return this.#removedTokens.get(`${kind} ${id}`) ?? this.#tokens.agent
   }
 
   /** Returns a denial for each change in a batch whose token was deleted or has expired. */
-  refused({ token, changes: { node, put, remove } }: Portion): readonly SyncRefusal[] {
+  refused({ token, changes: { node, put, remove } }: TokenBatch): readonly SyncRefusal[] {
     const reason = `${this.#nameOf(token)} was deleted or has expired`
     const all = (kind: SyncRefusal['kind'], ids: readonly string[]) => ids.map(id => ({ kind, id, reason }))
     return [
@@ -84,13 +84,13 @@ export class EntryTokens {
 
   /** Records the token of a locally removed entry; '' means none. */
   left(kind: 'service' | 'check', id: string, token: string): void {
-    if (token === '') this.#gone.delete(`${kind} ${id}`)
-    else this.#gone.set(`${kind} ${id}`, token)
+    if (token === '') this.#removedTokens.delete(`${kind} ${id}`)
+    else this.#removedTokens.set(`${kind} ${id}`, token)
   }
 
   /** Forgets the tokens of attempted removals. Any retry uses the agent token. */
   removed({ services, checks }: SyncRequest['remove']): void {
-    for (const id of services) this.#gone.delete(`service ${id}`)
-    for (const id of checks) this.#gone.delete(`check ${id}`)
+    for (const id of services) this.#removedTokens.delete(`service ${id}`)
+    for (const id of checks) this.#removedTokens.delete(`check ${id}`)
   }
 }

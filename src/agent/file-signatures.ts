@@ -11,7 +11,7 @@ interface Signature {
 }
 
 /** How a file changed since it was last checked. */
-export type Verdict = 'same' | 'changed' | 'gone'
+export type FileChangeKind = 'same' | 'changed' | 'gone'
 
 /** Detects file changes by size, timestamps and inode. Follows symlinks; anything but a regular file counts as gone. */
 export class FileSignatures {
@@ -39,7 +39,7 @@ export class FileSignatures {
   }
 
   /** Checks a file. A new file is `changed`. A removed file is `gone` once, then `same`. */
-  look(path: string): Verdict {
+  look(path: string): FileChangeKind {
     const stat = statOf(path)
     const known = this.#known.get(path)
     if (stat === undefined) {

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto'
-import { readableText } from '../common/readable-text.js'
+import { tryReadFile } from '../common/readable-text.js'
 import { isUuid } from '../common/uuid.js'
 
 /**
@@ -9,7 +9,7 @@ import { isUuid } from '../common/uuid.js'
 const sources = ['/sys/class/dmi/id/product_uuid', '/etc/machine-id'] as const
 
 /** Derives a node ID from the machine ID as Consul does. Returns undefined if there is no machine ID. */
-export function hostNodeId(read: (path: string) => string | undefined = readableText): string | undefined {
+export function hostNodeId(read: (path: string) => string | undefined = tryReadFile): string | undefined {
   for (const path of sources) {
     const said = (read(path) ?? '')
       .trim()

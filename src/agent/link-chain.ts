@@ -2,7 +2,7 @@ import { lstatSync, readlinkSync } from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
 
 /** A directory entry that affects how a path resolves. `directory` contains no symlinks. */
-export interface Holder {
+export interface LinkEntry {
   readonly directory: string
   readonly name: string
 }
@@ -13,7 +13,7 @@ export interface Holder {
  */
 export interface Chain {
   readonly real: string | undefined
-  readonly holders: readonly Holder[]
+  readonly holders: readonly LinkEntry[]
 }
 
 /** Maximum symlinks in one path, as in Linux. More counts as a loop. */

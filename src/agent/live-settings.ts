@@ -3,7 +3,7 @@ import { isObject } from '../common/plain-data.js'
 import { settingsDifference, type NeedsRestart, type Origin, type Settings } from '../config/index.js'
 
 /** The result of applying reloaded settings to the running ones. */
-export interface SettingsStep {
+export interface SettingsUpdate {
   /** The running settings with the reloadable changes applied. The same object if nothing changed. */
   readonly settings: Settings
   /** Dotted keys that took effect. */
@@ -12,11 +12,11 @@ export interface SettingsStep {
 }
 
 /** Applies the reloadable settings and leaves the rest unchanged until a restart. */
-export function stepSettings(
+export function applyLiveSettings(
   running: Settings,
   wanted: Settings,
   origin: (key: string) => Origin | undefined,
-): SettingsStep {
+): SettingsUpdate {
   const { live, needsRestart } = settingsDifference(running, wanted, origin)
   if (live.length === 0) return { settings: running, live, needsRestart }
   if (needsRestart.length === 0) return { settings: wanted, live, needsRestart }

@@ -5,7 +5,7 @@ import { sameData } from '../common/plain-data.js'
 import type { CheckDefinition, ServiceDefinition } from '../config/index.js'
 import type { EntryOrigin, LocalCheck, LocalReads, LocalService } from './api.js'
 import { contentHash } from './content-hash.js'
-import { maintenanceCheckId, maintenanceMark, maintenanceType } from './maintenance.js'
+import { maintenanceCheckId, maintenanceMarker, maintenanceType } from './maintenance.js'
 import { ServiceWaits } from './service-waits.js'
 
 /** A change to the local state. `output` means that only a check's output changed. */
@@ -220,7 +220,7 @@ export class LocalState implements LocalReads {
     const service = serviceId === undefined ? undefined : this.#services.get(serviceId)
     if (serviceId !== undefined && service === undefined) return false
     if (this.#checks.has(maintenanceCheckId(serviceId))) return true
-    const mark = maintenanceMark(service, reason, since)
+    const mark = maintenanceMarker(service, reason, since)
     this.#store(mark, undefined)
     this.#announce({ kind: 'check', id: mark.id, what: 'put' })
     return true

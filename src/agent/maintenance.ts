@@ -12,7 +12,7 @@ export const maintenanceCheckId = (serviceId: string | undefined): string =>
  * Creates the critical check that removes a service or node from DNS and `?passing` results. Names and messages match
  * Consul.
  */
-export function maintenanceMark(service: LocalService | undefined, reason: string, since: number): LocalCheck {
+export function maintenanceMarker(service: LocalService | undefined, reason: string, since: number): LocalCheck {
   const subject = service === undefined ? 'node' : 'service'
   return {
     id: maintenanceCheckId(service?.definition.id),

@@ -1,5 +1,5 @@
 import { isKindOptions } from '../check-kinds/index.js'
-import { hasAll, isBoolean, isMapOf, isNumber, isText, isTexts, type Accepted } from '../common/accepts.js'
+import { hasAll, isBoolean, isMapOf, isNumber, isString, isStringArray, type FieldChecks } from '../common/accepts.js'
 import { isCheckStatus } from '../common/health.js'
 import { isObject } from '../common/plain-data.js'
 import type { CheckDefinition, ServiceDefinition } from '../config/index.js'
@@ -26,15 +26,15 @@ export interface PersistedStatus {
   readonly since?: number
 }
 
-const isMeta = isMapOf(isText)
+const isMeta = isMapOf(isString)
 
-const checkShape: Accepted = {
-  id: isText,
-  name: isText,
-  notes: isText,
-  serviceId: isText,
-  token: isText,
-  status: value => isText(value) && isCheckStatus(value),
+const checkShape: FieldChecks = {
+  id: isString,
+  name: isString,
+  notes: isString,
+  serviceId: isString,
+  token: isString,
+  status: value => isString(value) && isCheckStatus(value),
   kind: isKindOptions,
   successBeforePassing: isNumber,
   failuresBeforeWarning: isNumber,
@@ -47,22 +47,22 @@ const checkShape: Accepted = {
 const isAddresses = (value: unknown): boolean =>
   value === null
   || (isObject(value)
-    && Object.values(value).every(at => isObject(at) && hasAll(at, { address: isText, port: isNumber })))
+    && Object.values(value).every(at => isObject(at) && hasAll(at, { address: isString, port: isNumber })))
 
-const serviceShape: Accepted = {
-  id: isText,
-  name: isText,
-  kind: isText,
-  tags: isTexts,
-  address: isText,
+const serviceShape: FieldChecks = {
+  id: isString,
+  name: isString,
+  kind: isString,
+  tags: isStringArray,
+  address: isString,
   taggedAddresses: isAddresses,
   meta: isMeta,
   port: isNumber,
-  socketPath: isText,
+  socketPath: isString,
   weights: value => isObject(value) && hasAll(value, { passing: isNumber, warning: isNumber }),
   enableTagOverride: isBoolean,
   mesh: value => value === undefined || isObject(value),
-  token: isText,
+  token: isString,
   checks: value => Array.isArray(value) && value.every(isCheckDefinition),
 }
 
@@ -80,7 +80,7 @@ export function parsePersistedCheck(value: unknown): PersistedCheck | undefined 
   if (!isObject(value)) return undefined
   const { Source, ServiceID, Reason, Since, Check } = value
   if (Source === 'maintenance')
-    return isText(ServiceID) && isText(Reason)
+    return isString(ServiceID) && isString(Reason)
       ? { Source, ServiceID, Reason, ...(isNumber(Since) && { Since }) }
       : undefined
   return isCheckDefinition(Check) ? { Source: 'remote', Check } : undefined
@@ -90,6 +90,7 @@ export function parsePersistedCheck(value: unknown): PersistedCheck | undefined 
 export function parsePersistedStatus(value: unknown): PersistedStatus | undefined {
   if (!isObject(value)) return undefined
   const { status, output, reported, expires, since } = value
-  if (!isText(status) || !isCheckStatus(status) || !isText(output) || typeof reported !== 'boolean') return undefined
+  if (!isString(status) || !isCheckStatus(status) || !isString(output) || typeof reported !== 'boolean')
+    return undefined
   return { status, output, reported, ...(isNumber(expires) && { expires }), ...(isNumber(since) && { since }) }
 }

@@ -24,20 +24,20 @@ export interface ReadinessFacts {
 }
 
 /** Ready, or a one-sentence reason and a hint. */
-export type LevelAnswer =
+export type LevelResult =
   { readonly ready: true } | { readonly ready: false; readonly reason: string; readonly hint: string }
 
 /** Whether the agent has reached a readiness level. */
-export function readyAt(level: ReadinessLevel, { agent, alone, loaded, standing }: ReadinessFacts): LevelAnswer {
+export function readyAt(level: ReadinessLevel, { agent, alone, loaded, standing }: ReadinessFacts): LevelResult {
   const restored = agent.ready || agent.restored === true
-  if (!restored) return no(agent.reason, 'wait for it, for example with "muster ready -wait=30s"')
+  if (!restored) return notReady(agent.reason, 'wait for it, for example with "muster ready -wait=30s"')
   if (level === 'started') return { ready: true }
   // The leader check gives the most precise reason for a missing catalog.
-  if (!standing.writable && (level === 'writable' || !standing.serving)) return no(standing.reason, standing.hint)
-  if (!loaded) return no('the catalog is being loaded', 'wait for it')
+  if (!standing.writable && (level === 'writable' || !standing.serving)) return notReady(standing.reason, standing.hint)
+  if (!loaded) return notReady('the catalog is being loaded', 'wait for it')
   if (!agent.ready && (alone || level === 'writable'))
-    return no(agent.reason, 'wait for it, or check the log for the cause')
+    return notReady(agent.reason, 'wait for it, or check the log for the cause')
   return { ready: true }
 }
 
-const no = (reason: string, hint: string): LevelAnswer => ({ ready: false, reason, hint })
+const notReady = (reason: string, hint: string): LevelResult => ({ ready: false, reason, hint })

@@ -25,7 +25,7 @@ export class Registrations {
   readonly #deps: RegistrationsDependencies
   readonly #restore: RestoreStatus
   /** Checks of API services that a config file has overridden since startup. They must not be restored. */
-  readonly #overruled = new Set<string>()
+  readonly #overridden = new Set<string>()
 
   constructor(deps: RegistrationsDependencies) {
     this.#deps = deps
@@ -48,7 +48,7 @@ export class Registrations {
       const serviceId = entry.Source === 'maintenance' ? entry.ServiceID : entry.Check.serviceId
       const id =
         entry.Source === 'maintenance' ? maintenanceCheckId(serviceId === '' ? undefined : serviceId) : entry.Check.id
-      if (this.#overruled.has(id)) continue
+      if (this.#overridden.has(id)) continue
       if (serviceId !== '' && !local.services().has(serviceId)) {
         log.warn('dropped a persisted check whose service no longer exists', { check: id, service: serviceId })
         this.#forget(this.#deps.persistence.deleteCheck(id))
@@ -70,11 +70,11 @@ export class Registrations {
       const owned = local.registered(definition.id)?.checks ?? []
       log.warn('a file declares a service that was registered over the API: the file wins', {
         service: definition.id,
-        at: place(origin),
+        at: formatOrigin(origin),
       })
       this.#forget(persistence.deleteService(definition.id))
       for (const check of owned) {
-        this.#overruled.add(check.id)
+        this.#overridden.add(check.id)
         this.#forget(persistence.deleteCheck(check.id))
       }
     }
@@ -90,14 +90,14 @@ export class Registrations {
       log.warn('a file declares a check of a service that does not exist', {
         check: definition.id,
         service: definition.serviceId,
-        at: place(origin),
+        at: formatOrigin(origin),
       })
       return false
     }
     if (local.checks().get(definition.id)?.origin.by === 'api') {
       log.warn('a file declares a check that was registered over the API: the file wins', {
         check: definition.id,
-        at: place(origin),
+        at: formatOrigin(origin),
       })
       this.#forget(persistence.deleteCheck(definition.id))
     }
@@ -125,7 +125,7 @@ export class Registrations {
     if (before?.by === 'file') {
       log.warn('a client registered a service that a file declares: the file wins at the next reload', {
         service: definition.id,
-        at: place(before.at),
+        at: formatOrigin(before.at),
       })
     }
     const touched = local.putService(definition, byApi, { replaceChecks: replaceExistingChecks ? 'all' : 'none' })
@@ -257,4 +257,4 @@ async function all(works: readonly Promise<void>[]): Promise<void> {
 
 const present = (check: LocalCheck | undefined): readonly LocalCheck[] => (check === undefined ? [] : [check])
 
-const place = (origin: Origin): string => `${origin.file}:${origin.line}`
+const formatOrigin = (origin: Origin): string => `${origin.file}:${origin.line}`

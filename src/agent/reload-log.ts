@@ -1,7 +1,7 @@
 import type { Diagnostic, LoadedFile, Origin } from '../config/index.js'
 import type { Counter, Gauge, Logger, Metrics } from '../telemetry/index.js'
 import type { ReloadReport } from './api.js'
-import { findingIdentity, waitingIdentity } from './standing.js'
+import { diagnosticIdentity, pendingRestartIdentity } from './standing.js'
 
 /** Totals of a load that its report does not include. */
 export interface Loaded {
@@ -37,8 +37,8 @@ export class ReloadLog {
   tell(report: ReloadReport, loaded: Loaded): void {
     if (report.outcome !== 'applied') this.#failures.add()
     this.#older.set(report.outcome === 'applied' ? 0 : 1)
-    this.#tellFindings(report, loaded)
-    this.#tellWaiting(report)
+    this.#logDiagnostics(report, loaded)
+    this.#logPending(report)
     if (
       report.cause === 'file'
       && report.changes.length === 0
@@ -65,37 +65,40 @@ export class ReloadLog {
       })
   }
 
-  #tellFindings({ diagnostics, cause }: ReloadReport, { files }: Loaded): void {
+  #logDiagnostics({ diagnostics, cause }: ReloadReport, { files }: Loaded): void {
     const before = this.#known
-    this.#known = new Map(diagnostics.map(diagnostic => [findingIdentity(diagnostic), diagnostic]))
+    this.#known = new Map(diagnostics.map(diagnostic => [diagnosticIdentity(diagnostic), diagnostic]))
     for (const [key, diagnostic] of this.#known) {
-      if (!before.has(key) || (diagnostic.severity === 'error' && cause !== 'file')) this.#tellFinding(diagnostic)
+      if (!before.has(key) || (diagnostic.severity === 'error' && cause !== 'file')) this.#logDiagnostic(diagnostic)
     }
     const broken = filesWithErrors(this.#known.values())
     const present = new Set(files.map(({ path }) => path))
     for (const file of filesWithErrors(before.values())) {
       if (!broken.has(file))
-        this.#log.info(present.has(file) ? 'configuration error resolved' : 'configuration error resolved: the file was removed', {
-          file,
-        })
+        this.#log.info(
+          present.has(file) ? 'configuration error resolved' : 'configuration error resolved: the file was removed',
+          {
+            file,
+          },
+        )
     }
     for (const [key, { severity, code, at, message }] of before) {
       if (severity === 'warning' && !this.#known.has(key))
-        this.#log.info('configuration warning resolved', { at: placeOf(at), code, found: message })
+        this.#log.info('configuration warning resolved', { at: formatOrigin(at), code, found: message })
     }
   }
 
-  #tellWaiting({ needsRestart, removalsWait }: ReloadReport): void {
+  #logPending({ needsRestart, removalsWait }: ReloadReport): void {
     const before = this.#waiting
-    this.#waiting = new Set([...needsRestart.map(waitingIdentity), ...removalsWait])
+    this.#waiting = new Set([...needsRestart.map(pendingRestartIdentity), ...removalsWait])
     for (const setting of needsRestart) {
       const { key, running, written, at } = setting
-      if (!before.has(waitingIdentity(setting)))
+      if (!before.has(pendingRestartIdentity(setting)))
         this.#log.warn('a setting needs a restart', {
           key,
           running,
           written,
-          ...(at === undefined ? {} : { at: placeOf(at) }),
+          ...(at === undefined ? {} : { at: formatOrigin(at) }),
         })
     }
     for (const file of removalsWait) {
@@ -106,13 +109,13 @@ export class ReloadLog {
     }
   }
 
-  #tellFinding({ severity, code, at, message, hint, other }: Diagnostic): void {
+  #logDiagnostic({ severity, code, at, message, hint, other }: Diagnostic): void {
     const fields = {
-      at: placeOf(at),
+      at: formatOrigin(at),
       code,
       found: message,
       ...(hint === undefined ? {} : { hint }),
-      ...(other === undefined ? {} : { other: placeOf(other) }),
+      ...(other === undefined ? {} : { other: formatOrigin(other) }),
     }
     if (severity === 'error') this.#log.error('configuration error', fields)
     else this.#log.warn('configuration warning', fields)
@@ -129,7 +132,7 @@ function filesWithErrors(diagnostics: Iterable<Diagnostic>): ReadonlySet<string>
 /** Converts milliseconds to seconds with three decimals. */
 const seconds = (milliseconds: number): number => Math.round(milliseconds) / 1000
 
-const placeOf = (at: Origin | undefined): string =>
+const formatOrigin = (at: Origin | undefined): string =>
   at === undefined ? 'command line' : `${at.file}:${at.line}:${at.column}`
 
 function counts(changes: ReloadReport['changes']): Readonly<Record<string, number>> {

@@ -7,14 +7,14 @@ import type { Logger, Metrics } from '../telemetry/index.js'
 import type { PlanReport, ReloadReport, ReloadSummary } from './api.js'
 import { applyChanges } from './apply-declared.js'
 import { compareDeclared } from './compare-declared.js'
-import { stepSettings, type SettingsStep } from './live-settings.js'
+import { applyLiveSettings, type SettingsUpdate } from './live-settings.js'
 import type { LocalState } from './local-state.js'
 import type { Registrations } from './registrations.js'
 import { RecentReloads } from './recent-reloads.js'
 import { measureBrokenFiles } from './broken-files.js'
 import { ReloadLog } from './reload-log.js'
 import type { Loaded } from './reload-log.js'
-import { findingIdentity, StandingSince, waitingIdentity } from './standing.js'
+import { diagnosticIdentity, FirstSeenTracker, pendingRestartIdentity } from './standing.js'
 
 /** The part of `ConfigSource` that reloads use. */
 export interface ConfigReader {
@@ -69,7 +69,7 @@ interface Request {
 /** An invalid file modified within this many milliseconds may be partially written. */
 const writingMs = 100
 /** Maximum reads of a file that keeps changing before its errors are reported. */
-const maxLooks = 10
+const maxReadAttempts = 10
 
 /**
  * Reloads the configuration: reads the changed files and applies only the difference. An invalid file never removes
@@ -84,8 +84,8 @@ export class Reloader {
   #compared: Settings | undefined
   #last: ReloadReport
   readonly #recent = new RecentReloads()
-  readonly #findings = new StandingSince(findingIdentity)
-  readonly #restarts = new StandingSince(waitingIdentity)
+  readonly #diagnostics = new FirstSeenTracker(diagnosticIdentity)
+  readonly #restarts = new FirstSeenTracker(pendingRestartIdentity)
   #waiting: Request | undefined
   #working: Promise<unknown> = Promise.resolve()
   #busy = false
@@ -221,7 +221,7 @@ export class Reloader {
         ),
         0,
       )
-      if (young <= 0 || looks >= maxLooks || this.#closed) return load
+      if (young <= 0 || looks >= maxReadAttempts || this.#closed) return load
       await new Promise<void>(resolve => {
         this.#deps.clock.after(young, resolve)
       })
@@ -249,9 +249,9 @@ export class Reloader {
     return age < 0 ? writingMs : age
   }
 
-  #step(load: ConfigLoad): SettingsStep {
+  #step(load: ConfigLoad): SettingsUpdate {
     if (load.settings === undefined || load.settings === this.#compared) return unchanged(this.#settings)
-    return stepSettings(this.#settings, load.settings, key => load.settingOrigin(key))
+    return applyLiveSettings(this.#settings, load.settings, key => load.settingOrigin(key))
   }
 
   #report(
@@ -261,7 +261,7 @@ export class Reloader {
     took: number,
     load: ConfigLoad,
     changes: readonly DeclaredChange[],
-    step: SettingsStep,
+    step: SettingsUpdate,
     further: readonly Diagnostic[] = [],
   ): ReloadReport {
     const diagnostics = [...load.diagnostics, ...further]
@@ -275,7 +275,7 @@ export class Reloader {
       changes,
       settings: step.live,
       needsRestart: this.#restarts.look(step.needsRestart, at),
-      diagnostics: this.#findings.look(diagnostics, at),
+      diagnostics: this.#diagnostics.look(diagnostics, at),
       files: load.files,
       removalsWait: load.waiting.map(({ path }) => path),
     }
@@ -288,6 +288,6 @@ const loadedBy = ({ files }: ConfigLoad): Loaded => ({
   checks: files.reduce((sum, { checks }) => sum + checks, 0),
 })
 
-const unchanged = (settings: Settings): SettingsStep => ({ settings, live: [], needsRestart: [] })
+const unchanged = (settings: Settings): SettingsUpdate => ({ settings, live: [], needsRestart: [] })
 
 const request = (cause: Cause): Request => ({ cause, changed: new Set(), done: deferred() })

@@ -5,9 +5,9 @@ const roundTime = 1000
 /** Files checked per slice. Takes under a millisecond, so requests are not delayed. */
 const sliceSize = 100
 /** Minimum milliseconds between slices, which caps the rate at 1,000 files per second. */
-const leastBetween = 100
+const minSliceIntervalMs = 100
 
-export interface Swept {
+export interface PollTarget {
   /** The files to poll. The map may change during iteration. */
   readonly known: ReadonlyMap<string, unknown>
   readonly look: (path: string) => void
@@ -18,18 +18,18 @@ export interface Swept {
 /**
  * Polls all known files in rounds, a slice at a time. It runs for the agent's lifetime, so it keeps no list of its own.
  */
-export class Sweep {
+export class FilePoller {
   readonly #clock: Clock
-  readonly #swept: Swept
+  readonly #target: PollTarget
   #left: Iterator<string>
   #due: Timer | undefined
   #closed = false
 
-  constructor(clock: Clock, swept: Swept) {
+  constructor(clock: Clock, swept: PollTarget) {
     this.#clock = clock
-    this.#swept = swept
+    this.#target = swept
     this.#left = swept.known.keys()
-    this.#plan()
+    this.#schedule()
   }
 
   close(): void {
@@ -37,12 +37,12 @@ export class Sweep {
     this.#due?.cancel()
   }
 
-  #plan(): void {
+  #schedule(): void {
     if (this.#closed) return
-    const slices = Math.ceil(this.#swept.known.size / sliceSize)
-    this.#due = this.#clock.after(Math.max(leastBetween, roundTime / Math.max(1, slices)), () => {
+    const slices = Math.ceil(this.#target.known.size / sliceSize)
+    this.#due = this.#clock.after(Math.max(minSliceIntervalMs, roundTime / Math.max(1, slices)), () => {
       this.#slice()
-      this.#plan()
+      this.#schedule()
     })
   }
 
@@ -50,11 +50,11 @@ export class Sweep {
     for (let looked = 0; looked < sliceSize; looked++) {
       const next = this.#left.next()
       if (next.done === true) {
-        this.#left = this.#swept.known.keys()
-        this.#swept.roundEnded()
+        this.#left = this.#target.known.keys()
+        this.#target.roundEnded()
         return
       }
-      this.#swept.look(next.value)
+      this.#target.look(next.value)
     }
   }
 }

@@ -1,5 +1,5 @@
 import {
-  standsForServer,
+  isServerService,
   type Check,
   type CheckData,
   type NodeContents,
@@ -104,7 +104,7 @@ function compareServices(local: LocalReads, remote: NodeContents, node: string, 
     options.own !== undefined
     && standIn !== undefined
     && isClustersService(standIn.id, local, options.own)
-    && !standsForServer(standIn)
+    && !isServerService(standIn)
   ) {
     put.push({ ...options.own, node })
     corrections.push({ entry: `service ${standIn.id}`, owner: 'nobody', reason: 'changed by someone else' })

@@ -5,7 +5,7 @@ export class SyncLag {
   readonly #clock: Clock
   /** Monotonic time of the oldest change not yet sent. `#inFlight` is the same for the current attempt. */
   #waiting: number | undefined
-  #underWay: number | undefined
+  #inFlight: number | undefined
 
   constructor(clock: Clock) {
     this.#clock = clock
@@ -13,7 +13,7 @@ export class SyncLag {
 
   /** 0 when the catalog is up to date. */
   get seconds(): number {
-    const since = this.#underWay ?? this.#waiting
+    const since = this.#inFlight ?? this.#waiting
     return since === undefined ? 0 : (this.#clock.monotonic() - since) / 1000
   }
 
@@ -23,12 +23,12 @@ export class SyncLag {
 
   /** Marks all changes so far as in flight. */
   begin(): void {
-    this.#underWay = this.#waiting
+    this.#inFlight = this.#waiting
     this.#waiting = undefined
   }
 
   end(outcome: 'succeeded' | 'failed'): void {
-    if (outcome === 'failed') this.#waiting = this.#underWay ?? this.#waiting ?? this.#clock.monotonic()
-    this.#underWay = undefined
+    if (outcome === 'failed') this.#waiting = this.#inFlight ?? this.#waiting ?? this.#clock.monotonic()
+    this.#inFlight = undefined
   }
 }

@@ -1,6 +1,6 @@
 import type { CheckData, NodeData, ServiceData, SyncRefusal, SyncRequest } from '../catalog/index.js'
-import type { EntryTokens, Portion } from './entry-tokens.js'
-import { entryName, type SyncRefusals } from './sync-refusals.js'
+import type { EntryTokens, TokenBatch } from './entry-tokens.js'
+import { entryName, type SyncDenials } from './sync-refusals.js'
 
 /** Batches that can be sent concurrently, by token. */
 class Wave {
@@ -20,7 +20,7 @@ class Wave {
     return part
   }
 
-  portions(node: NodeData, agentToken: string): readonly Portion[] {
+  portions(node: NodeData, agentToken: string): readonly TokenBatch[] {
     return [...this.#parts].map(([token, part]) => ({
       token,
       changes: { node, ...(token !== agentToken && { skipNodeUpdate: true }), ...part },
@@ -35,11 +35,11 @@ class Wave {
  * with the agent's own token, as without access control, they stay as they are.
  * @param withNode whether the node's own entry has to be written
  */
-export function portions(
+export function batchByToken(
   changes: SyncRequest,
   tokens: Pick<EntryTokens, 'agent' | 'service' | 'check'>,
   withNode: boolean,
-): readonly (readonly Portion[])[] {
+): readonly (readonly TokenBatch[])[] {
   const { node, put, remove } = changes
   const { agent } = tokens
   const isPlain =
@@ -72,8 +72,8 @@ export function fallbackPortions(
   { node, put, remove }: SyncRequest,
   tokens: Pick<EntryTokens, 'agent' | 'check' | 'previous'>,
   refused: readonly SyncRefusal[],
-  earlier: Pick<SyncRefusals, 'has'>,
-): readonly Portion[] {
+  earlier: Pick<SyncDenials, 'has'>,
+): readonly TokenBatch[] {
   const { agent } = tokens
   const deniedIds = (kind: SyncRefusal['kind']) => new Set(refused.filter(one => one.kind === kind).map(one => one.id))
   const [services, checks] = [deniedIds('service'), deniedIds('check')]

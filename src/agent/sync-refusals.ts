@@ -17,25 +17,25 @@ export const entryNames = ({ put, remove }: SyncRequest): readonly string[] => [
  * Tracks local entries whose sync was denied by ACLs. Every full sync retries them, and each is logged only once per
  * reason.
  */
-export class SyncRefusals {
+export class SyncDenials {
   readonly #log: Logger
-  readonly #standing = new Map<string, SyncRefusal>()
+  readonly #denied = new Map<string, SyncRefusal>()
 
   constructor(log: Logger) {
     this.#log = log
   }
 
   get count(): number {
-    return this.#standing.size
+    return this.#denied.size
   }
 
   get all(): readonly SyncRefusal[] {
-    return [...this.#standing.values()]
+    return [...this.#denied.values()]
   }
 
   /** Whether the last sync of an entry, such as `service web`, was denied. */
   has(entry: string): boolean {
-    return this.#standing.has(entry)
+    return this.#denied.has(entry)
   }
 
   /**
@@ -43,16 +43,16 @@ export class SyncRefusals {
    * @param tried `all` after a full comparison, which has tried every entry that still differs
    */
   settle(tried: SyncRequest | 'all', refused: readonly SyncRefusal[]): void {
-    if (refused.length === 0 && this.#standing.size === 0) return
+    if (refused.length === 0 && this.#denied.size === 0) return
     // The first reason for an entry is the cause: the node is denied to its own token before it is to any other.
     const first = [...grouped(refused, entryName).values()].flatMap(same => same.slice(0, 1))
-    const news = first.filter(one => this.#standing.get(entryName(one))?.reason !== one.reason)
-    const names = tried === 'all' ? [...this.#standing.keys()] : entryNames(tried)
-    const ended = names.filter(entry => this.#standing.delete(entry))
-    for (const one of first) this.#standing.set(entryName(one), one)
+    const news = first.filter(one => this.#denied.get(entryName(one))?.reason !== one.reason)
+    const names = tried === 'all' ? [...this.#denied.keys()] : entryNames(tried)
+    const ended = names.filter(entry => this.#denied.delete(entry))
+    for (const one of first) this.#denied.set(entryName(one), one)
     for (const [reason, entries] of grouped(news, one => one.reason))
       this.#log.warn('sync of local entries was denied by ACLs', { ...named(entries.map(entryName)), reason })
-    const taken = ended.filter(entry => !this.#standing.has(entry))
+    const taken = ended.filter(entry => !this.#denied.has(entry))
     if (taken.length > 0) this.#log.info('synced local entries that were previously denied', named(taken))
   }
 }

@@ -1,7 +1,7 @@
 import {
   nodeContents,
   pushNode,
-  standsForServer,
+  isServerService,
   type CatalogReads,
   type CatalogWrites,
   type SyncRefusal,
@@ -10,7 +10,7 @@ import {
 import type { Caller } from '../common/access.js'
 
 /** ACL enforcement for syncs. */
-interface SyncRights {
+interface SyncAcl {
   /**
    * Resolves a token.
    * @throws MusterError ACL_NOT_FOUND if it does not exist
@@ -24,7 +24,7 @@ interface SyncRights {
  * Returns a sync target for the in-process catalog.
  * @param rights omitted if ACLs are disabled
  */
-export function catalogTarget(catalog: CatalogReads & CatalogWrites, rights?: SyncRights): SyncTarget {
+export function catalogTarget(catalog: CatalogReads & CatalogWrites, rights?: SyncAcl): SyncTarget {
   return {
     read: async (node, token) => {
       await catalog.barrier()
@@ -33,13 +33,13 @@ export function catalogTarget(catalog: CatalogReads & CatalogWrites, rights?: Sy
     write: async (changes, token) => {
       const { node, put } = changes
       // The `consul` service belongs to the cluster, so restoring it requires no permission.
-      const ofServer = rights === undefined ? [] : put.services.filter(standsForServer)
+      const ofServer = rights === undefined ? [] : put.services.filter(isServerService)
       if (ofServer.length > 0) {
         const alone = { services: ofServer, checks: [] }
         const nothing = { services: [], checks: [] }
         await pushNode(catalog, { node, skipNodeUpdate: true, put: alone, remove: nothing })
       }
-      const services = ofServer.length === 0 ? put.services : put.services.filter(one => !standsForServer(one))
+      const services = ofServer.length === 0 ? put.services : put.services.filter(one => !isServerService(one))
       const others = { ...changes, put: { ...put, services } }
       const { refused } = await pushNode(catalog, others, undefined, await rights?.callerOf(token))
       for (const { denied } of refused) if (denied !== undefined) rights?.onRefused(denied)

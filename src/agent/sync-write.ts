@@ -1,8 +1,8 @@
 import type { SyncRefusal, SyncRequest, SyncTarget } from '../catalog/index.js'
 import { MusterError } from '../common/errors.js'
-import type { EntryTokens, Portion } from './entry-tokens.js'
-import { fallbackPortions, portions } from './sync-portions.js'
-import { entryName, entryNames, type SyncRefusals } from './sync-refusals.js'
+import type { EntryTokens, TokenBatch } from './entry-tokens.js'
+import { fallbackPortions, batchByToken } from './sync-portions.js'
+import { entryName, entryNames, type SyncDenials } from './sync-refusals.js'
 
 /** Portions that are sent concurrently. An agent whose services each have a token may have thousands. */
 const portionsAtOnce = 64
@@ -17,12 +17,12 @@ export const isUnknownToken = (error: unknown): boolean =>
  * @param withNode whether the node's own entry has to be written
  */
 export async function writeChanges(
-  { target, tokens, refusals }: { target: SyncTarget; tokens: EntryTokens; refusals: SyncRefusals },
+  { target, tokens, refusals }: { target: SyncTarget; tokens: EntryTokens; refusals: SyncDenials },
   changes: SyncRequest,
   withNode: boolean,
 ): Promise<readonly SyncRefusal[]> {
   const refused: SyncRefusal[] = []
-  for (const wave of portions(changes, tokens, withNode)) refused.push(...(await writeWave(target, tokens, wave)))
+  for (const wave of batchByToken(changes, tokens, withNode)) refused.push(...(await writeWave(target, tokens, wave)))
   if (refused.length === 0) return refused
   const fallback = fallbackPortions(changes, tokens, refused, refusals)
   const accepted = new Set(fallback.flatMap(portion => entryNames(portion.changes)))
@@ -33,7 +33,7 @@ export async function writeChanges(
 async function writeWave(
   target: SyncTarget,
   tokens: EntryTokens,
-  wave: readonly Portion[],
+  wave: readonly TokenBatch[],
 ): Promise<readonly SyncRefusal[]> {
   const refused: SyncRefusal[] = []
   for (let at = 0; at < wave.length; at += portionsAtOnce) {

@@ -3,7 +3,7 @@ import type { Clock, Timer } from '../common/clock.js'
 import { deferred, type Deferred } from '../common/deferred.js'
 import { MusterError, errorMessage } from '../common/errors.js'
 import { serfHealthCheckId } from '../common/health.js'
-import { Repeats, type Counter, type Logger, type Metrics } from '../telemetry/index.js'
+import { DeduplicatingLog, type Counter, type Logger, type Metrics } from '../telemetry/index.js'
 import type { SyncDenial } from './api.js'
 import { checkData, serviceData } from './catalog-data.js'
 import { DeferredOutputs } from './deferred-outputs.js'
@@ -12,7 +12,7 @@ import type { LocalChange, LocalState } from './local-state.js'
 import { compare, isEmpty, sameNode, type Correction, type ServersService } from './sync-compare.js'
 import { describeDenial } from './sync-denials.js'
 import { SyncLag } from './sync-lag.js'
-import { SyncRefusals } from './sync-refusals.js'
+import { SyncDenials } from './sync-refusals.js'
 import { isWorking, next, type SyncEvent, type SyncState } from './sync-state.js'
 import { isUnknownToken, writeChanges } from './sync-write.js'
 
@@ -61,9 +61,9 @@ export class Sync {
   readonly #outputs: DeferredOutputs
   readonly #failures: Counter
   readonly #corrections: Counter
-  readonly #repeats: Repeats
+  readonly #repeats: DeduplicatingLog
   readonly #tokens: EntryTokens
-  readonly #refusals: SyncRefusals
+  readonly #denials: SyncDenials
   readonly #lag: SyncLag
   #state: SyncState = 'idle'
   #services = new Set<string>()
@@ -75,7 +75,7 @@ export class Sync {
   #next: Deferred<void> | undefined
   #working: Promise<void> = Promise.resolve()
   /** The current or most recent attempt. Under load, attempts run back to back and `#working` never resolves. */
-  #underWay: Promise<void> = Promise.resolve()
+  #inFlight: Promise<void> = Promise.resolve()
   #fullTimer: Timer | undefined
   #subscription: { close(): void } | undefined
   #announceFirst: (() => void) | undefined
@@ -86,24 +86,17 @@ export class Sync {
       for (const id of ids) this.#checks.add(id)
       this.#push()
     })
-    this.#failures = deps.metrics.counter(
-      'sync.failures',
-      'failed attempts to sync local state to the catalog',
-    )
-    this.#repeats = new Repeats(deps.log, deps.clock)
+    this.#failures = deps.metrics.counter('sync.failures', 'failed attempts to sync local state to the catalog')
+    this.#repeats = new DeduplicatingLog(deps.log, deps.clock)
     this.#tokens = new EntryTokens(deps.local, deps.tokens)
-    this.#refusals = new SyncRefusals(deps.log)
+    this.#denials = new SyncDenials(deps.log)
     this.#lag = new SyncLag(deps.clock)
     deps.metrics.gauge(
       'sync.lag_seconds',
       'age of the oldest local change that is not synced to the catalog',
       () => this.#lag.seconds,
     )
-    deps.metrics.gauge(
-      'sync.refused',
-      'local entries whose sync is denied by ACLs',
-      () => this.#refusals.count,
-    )
+    deps.metrics.gauge('sync.refused', 'local entries whose sync is denied by ACLs', () => this.#denials.count)
     this.#corrections = deps.metrics.counter(
       'sync.corrections',
       'catalog entries of this node that were restored after an external change',
@@ -114,7 +107,7 @@ export class Sync {
    * Starts syncing. Resolves when the first full sync is committed, after any number of retries, or on {@link stop}.
    */
   start(): Promise<void> {
-    this.#follow()
+    this.#subscribe()
     const first = new Promise<void>(resolve => {
       this.#announceFirst = resolve
     })
@@ -125,7 +118,7 @@ export class Sync {
   /** Resolves when all changes so far have been sent, or the attempt has failed and was logged. */
   pushed(): Promise<void> {
     if (this.#state === 'stopped') return Promise.resolve()
-    return this.#changesWanted ? (this.#next ??= deferred()).promise : this.#underWay
+    return this.#changesWanted ? (this.#next ??= deferred()).promise : this.#inFlight
   }
 
   /** Schedules a full sync within three seconds, for example when a server appears. */
@@ -143,12 +136,12 @@ export class Sync {
   /** The entries that the servers denied at the last attempt. */
   denials(datacenter: string): readonly SyncDenial[] {
     const context = { local: this.#deps.local, tokens: this.#tokens, node: this.#deps.node().node, datacenter }
-    return this.#refusals.all.map(refusal => describeDenial(refusal, context))
+    return this.#denials.all.map(refusal => describeDenial(refusal, context))
   }
 
   /** Retries denied entries, if there are any. Resolves when the attempt is over. */
   retryDenied(): Promise<void> {
-    if (this.#refusals.count === 0 || this.#state === 'stopped') return Promise.resolve()
+    if (this.#denials.count === 0 || this.#state === 'stopped') return Promise.resolve()
     const { promise } = (this.#next ??= deferred())
     this.#fire('full-due')
     return promise
@@ -158,7 +151,7 @@ export class Sync {
   resume(): void {
     if (this.#state !== 'stopped') return
     this.#state = 'idle'
-    this.#follow()
+    this.#subscribe()
     this.#fire('full-due')
   }
 
@@ -175,7 +168,7 @@ export class Sync {
     await working
   }
 
-  #follow(): void {
+  #subscribe(): void {
     this.#subscription = this.#deps.local.subscribe(change => {
       this.#changed(change)
     })
@@ -216,7 +209,7 @@ export class Sync {
       if (this.#state === 'full') this.#fullWanted = false
       this.#lag.begin()
       const attempt = this.#attempt(this.#state === 'full')
-      this.#underWay = attempt.then(() => undefined)
+      this.#inFlight = attempt.then(() => undefined)
       const outcome = await attempt
       this.#lag.end(outcome)
       waitedFor?.resolve()
@@ -237,7 +230,7 @@ export class Sync {
       if (full) await this.#compareAll(services, checks)
       else {
         const changes = this.#changes(services, checks)
-        if (!isEmpty(changes)) this.#refusals.settle(changes, await this.#write(changes, false))
+        if (!isEmpty(changes)) this.#denials.settle(changes, await this.#write(changes, false))
       }
       this.#repeats.over()
       return 'succeeded'
@@ -258,7 +251,7 @@ export class Sync {
   /** The comparison would miss them where the agent's token cannot read the entry. */
   #queueDeniedRemovals(): void {
     const { local } = this.#deps
-    for (const { kind, id } of this.#refusals.all) {
+    for (const { kind, id } of this.#denials.all) {
       if (kind === 'service' && !local.services().has(id)) this.#services.add(id)
       if (kind === 'check' && !local.checks().has(id)) this.#checks.add(id)
     }
@@ -268,7 +261,7 @@ export class Sync {
     const { local, target, node, own, clock, random, members, log } = this.#deps
     const wanted = node()
     const started = clock.monotonic()
-    const remote = await target.read(wanted.node, this.#tokens.agent).catch(unseen)
+    const remote = await target.read(wanted.node, this.#tokens.agent).catch(emptyIfUnknownToken)
     const { changes, corrections, tags } = compare(local, remote, wanted, {
       ignoreOutput: this.#deps.checkUpdateInterval() > 0,
       own,
@@ -277,9 +270,9 @@ export class Sync {
     const all = union(changes, this.#changes(services, checks))
     const isNodeRight = sameNode(remote, wanted)
     // A previously denied entry is not an external change.
-    const isTaken = (entry: string): boolean => !this.#refusals.has(entry)
+    const isTaken = (entry: string): boolean => !this.#denials.has(entry)
     const wrong = corrections.filter(({ entry }) => !isOwn(entry, services, checks) && isTaken(entry))
-    this.#refusals.settle('all', !isEmpty(all) || !isNodeRight ? await this.#write(all, !isNodeRight) : [])
+    this.#denials.settle('all', !isEmpty(all) || !isNodeRight ? await this.#write(all, !isNodeRight) : [])
     this.#report(
       wrong.filter(
         ({ entry, reason }) =>
@@ -298,7 +291,7 @@ export class Sync {
   }
 
   async #write(changes: SyncRequest, withNode: boolean): Promise<readonly SyncRefusal[]> {
-    const context = { target: this.#deps.target, tokens: this.#tokens, refusals: this.#refusals }
+    const context = { target: this.#deps.target, tokens: this.#tokens, refusals: this.#denials }
     const refused = await writeChanges(context, changes, withNode)
     this.#tokens.removed(changes.remove)
     return refused
@@ -351,7 +344,7 @@ export class Sync {
 }
 
 /** Treats an invalid token as seeing nothing. Rethrows other errors. */
-function unseen(error: unknown): NodeContents {
+function emptyIfUnknownToken(error: unknown): NodeContents {
   if (!isUnknownToken(error)) throw error
   return { node: undefined, services: [], checks: [], leftOut: true }
 }

@@ -5,11 +5,11 @@ import { errorMessage } from '../common/errors.js'
 import { addTo } from '../common/grouped.js'
 import { nextTurn } from '../common/next-turn.js'
 import type { Logger } from '../telemetry/index.js'
-import { ChangeGatherer } from './change-gatherer.js'
+import { ChangeDebouncer } from './change-gatherer.js'
 import { watchDirectory, type DirectoryWatch } from './directory-watch.js'
 import { FileSignatures } from './file-signatures.js'
 import { followLinks, type Chain } from './link-chain.js'
-import { Sweep } from './sweep.js'
+import { FilePoller } from './sweep.js'
 
 /** A config file, or a directory of config files (not recursive). */
 export interface WatchTarget {
@@ -39,22 +39,22 @@ const maxLinkDirectories = 128
 export class ConfigWatcher {
   readonly #deps: WatcherDependencies
   readonly #signatures = new FileSignatures()
-  readonly #gatherer: ChangeGatherer
+  readonly #debouncer: ChangeDebouncer
   readonly #watches = new Map<string, DirectoryWatch>()
   /** Relevant names by real directory: symlinks on the path to a target or linked file, and target files. */
-  #holders = new Map<string, Set<string>>()
+  #linkEntries = new Map<string, Set<string>>()
   /** Target directories by real path. */
   #directories = new Map<string, string[]>()
   #chains = new Map<string, Chain>()
   #recheckDue: Timer | undefined
-  #sweep: Sweep | undefined
-  #told = new Set<string>()
+  #poller: FilePoller | undefined
+  #staleWatches = new Set<string>()
   #started = false
   #closed = false
 
   constructor(deps: WatcherDependencies) {
     this.#deps = deps
-    this.#gatherer = new ChangeGatherer(deps.clock, path => this.#signatures.has(path), deps.onChange)
+    this.#debouncer = new ChangeDebouncer(deps.clock, path => this.#signatures.has(path), deps.onChange)
   }
 
   /**
@@ -71,17 +71,18 @@ export class ConfigWatcher {
     await this.#inSlices(new Set([...this.#everyFile(), ...before, ...this.#signatures.known.keys()]), path => {
       // File timestamps have a granularity of up to 10 ms.
       const moved = (this.#signatures.changedAt(path) ?? 0) >= since - 10
-      if (!this.#look(path) && (moved || before.has(path) !== this.#signatures.has(path))) this.#gatherer.add(path)
+      if (!this.#checkFile(path) && (moved || before.has(path) !== this.#signatures.has(path)))
+        this.#debouncer.add(path)
     })
     this.#started = true
     if (this.#closed) return
-    this.#sweep = new Sweep(this.#deps.clock, {
+    this.#poller = new FilePoller(this.#deps.clock, {
       known: this.#signatures.known,
       look: path => {
-        this.#look(path)
+        this.#checkFile(path)
       },
       roundEnded: () => {
-        for (const path of this.#everyFile()) if (!this.#signatures.has(path)) this.#look(path)
+        for (const path of this.#everyFile()) if (!this.#signatures.has(path)) this.#checkFile(path)
         this.#recheckMoved()
       },
     })
@@ -90,8 +91,8 @@ export class ConfigWatcher {
   async close(): Promise<void> {
     this.#closed = true
     this.#recheckDue?.cancel()
-    this.#sweep?.close()
-    this.#gatherer.close()
+    this.#poller?.close()
+    this.#debouncer.close()
     const watches = [...this.#watches.values()]
     this.#watches.clear()
     await Promise.all(watches.map(watch => watch.close()))
@@ -110,20 +111,20 @@ export class ConfigWatcher {
   #event(directory: string, name: string | undefined): void {
     if (this.#closed) return
     const targets = this.#directories.get(directory) ?? []
-    const isHolder = name === undefined || this.#holders.get(directory)?.has(name) === true
+    const isHolder = name === undefined || this.#linkEntries.get(directory)?.has(name) === true
     if (name !== undefined && this.#deps.isConfigFile(name))
-      for (const target of targets) this.#look(join(target, name))
+      for (const target of targets) this.#checkFile(join(target, name))
     // inotify reports the directory's own name when it is deleted or moved.
     if (isHolder || (targets.length > 0 && name === basename(directory))) this.#recheckSoon()
   }
 
   /** Checks a file and queues any change. Returns whether it changed. */
-  #look(path: string): boolean {
+  #checkFile(path: string): boolean {
     const wasLink = this.#signatures.isLink(path)
     const verdict = this.#signatures.look(path)
     if (verdict === 'same') return false
-    if (verdict === 'gone') this.#gatherer.remove(path)
-    else this.#gatherer.add(path)
+    if (verdict === 'gone') this.#debouncer.remove(path)
+    else this.#debouncer.add(path)
     if (wasLink || this.#signatures.isLink(path)) this.#recheckSoon()
     return true
   }
@@ -138,19 +139,19 @@ export class ConfigWatcher {
 
   #recheck(): void {
     const before = this.#chains
-    const renewed = this.#told.size > 0
+    const renewed = this.#staleWatches.size > 0
     this.#rewire()
     const moved =
       renewed || this.#deps.targets.some(({ path }) => before.get(path)?.real !== this.#chains.get(path)?.real)
-    if (moved) this.#lookAtAll()
-    else for (const path of [...this.#linkedFiles(), ...this.#targetFiles()]) this.#look(path)
+    if (moved) this.#checkAllFiles()
+    else for (const path of [...this.#linkedFiles(), ...this.#targetFiles()]) this.#checkFile(path)
   }
 
   /** Adds the watches that are needed and removes the rest. */
   #rewire(): void {
     if (this.#closed) return
     const memo = new Map<string, Chain>()
-    this.#holders = new Map()
+    this.#linkEntries = new Map()
     this.#directories = new Map()
     this.#chains = new Map(this.#deps.targets.map(({ path }) => [path, followLinks(path, memo)]))
     for (const { path, kind } of this.#deps.targets) {
@@ -160,17 +161,17 @@ export class ConfigWatcher {
       if (kind === 'directory' && chain.real !== undefined) addTo(this.#directories, chain.real, path)
     }
     for (const path of this.#linkedFiles())
-      if (this.#holders.size < maxLinkDirectories) this.#hold(followLinks(path, memo), 'file')
-    const wanted = new Set([...this.#holders.keys(), ...this.#directories.keys()])
+      if (this.#linkEntries.size < maxLinkDirectories) this.#hold(followLinks(path, memo), 'file')
+    const wanted = new Set([...this.#linkEntries.keys(), ...this.#directories.keys()])
     for (const [directory, watch] of this.#watches) {
       // A watch follows the inode: a directory that was deleted and created again needs a new one.
-      if (wanted.has(directory) && !this.#told.has(directory)) continue
+      if (wanted.has(directory) && !this.#staleWatches.has(directory)) continue
       this.#watches.delete(directory)
       watch.close().catch((error: unknown) => {
         this.#deps.log.debug('closing a watch failed', { directory, error: errorMessage(error) })
       })
     }
-    this.#told.clear()
+    this.#staleWatches.clear()
     for (const directory of wanted) if (!this.#watches.has(directory)) this.#watch(directory)
   }
 
@@ -182,8 +183,8 @@ export class ConfigWatcher {
           ? [{ directory: dirname(chain.real), name: basename(chain.real) }]
           : []
     for (const { directory, name } of [...chain.holders, ...ends]) {
-      const names = this.#holders.get(directory)
-      if (names === undefined) this.#holders.set(directory, new Set([name]))
+      const names = this.#linkEntries.get(directory)
+      if (names === undefined) this.#linkEntries.set(directory, new Set([name]))
       else names.add(name)
     }
   }
@@ -193,7 +194,7 @@ export class ConfigWatcher {
     const watch = watchDirectory(
       directory,
       name => {
-        if (name === basename(directory)) this.#told.add(directory)
+        if (name === basename(directory)) this.#staleWatches.add(directory)
         this.#event(directory, name)
       },
       error => {
@@ -206,12 +207,12 @@ export class ConfigWatcher {
     this.#watches.set(directory, watch)
     // Changes made before the watch was established cause no event.
     void watch.ready.then(() => {
-      if (this.#started && this.#watches.get(directory) === watch) this.#lookAtAll()
+      if (this.#started && this.#watches.get(directory) === watch) this.#checkAllFiles()
     })
   }
 
-  #lookAtAll(): void {
-    for (const path of new Set([...this.#everyFile(), ...this.#signatures.known.keys()])) this.#look(path)
+  #checkAllFiles(): void {
+    for (const path of new Set([...this.#everyFile(), ...this.#signatures.known.keys()])) this.#checkFile(path)
   }
 
   /**

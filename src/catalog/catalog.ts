@@ -19,7 +19,7 @@ import { CommitOrder } from './commit-order.js'
 import { forMembers, restoreSteps, savedPart, type SavedEntry } from './saved-state.js'
 import { SharedLeases } from './shared-leases.js'
 import { CatalogState } from './state.js'
-import type { Session, SessionFollower } from './sessions/types.js'
+import type { Session, SessionListener } from './sessions/types.js'
 import type { UnreadableHandler } from './state.js'
 
 export interface CatalogDeps {
@@ -232,7 +232,7 @@ export class Catalog extends CatalogState implements CatalogWrites {
   }
 
   /** Reports all existing sessions, then every creation, invalidation and renewal until closed. */
-  followSessions(follower: SessionFollower): Subscription {
+  followSessions(follower: SessionListener): Subscription {
     this.sessionFollowers.add(follower)
     for (const session of this.sessions.all()) follower.appeared(session)
     return {

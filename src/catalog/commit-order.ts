@@ -46,7 +46,7 @@ interface Plan {
 }
 
 /** A position in the commit order. */
-export interface Place {
+export interface CommitPosition {
   /** Resolves when all writes that this one depends on have finished. Undefined if there are none. */
   readonly turn: Promise<unknown> | undefined
   /** Call once, when the write has finished or is abandoned. */
@@ -63,7 +63,7 @@ export class CommitOrder {
   readonly #slots = new Map<string, Slot>()
   /** Ranges with a `quiet` condition, and ranges being deleted, by in-flight writes. */
   readonly #quiet = new Map<string, Span>()
-  readonly #going = new Map<string, Span>()
+  readonly #deletedRanges = new Map<string, Span>()
   /**
    * Recent writes in arrival order. Their keys are recorded only when a write arrives that may depend on them, which
    * never happens with a single writer or without conditions.
@@ -73,7 +73,7 @@ export class CommitOrder {
   #writes = 0
   #conditions = 0
 
-  enter(plan: Plan): Place {
+  enter(plan: Plan): CommitPosition {
     this.#conditions += plan.when.length
     const turn = this.#writes > 0 && this.#conditions > 0 ? this.#turnOf(plan) : undefined
     const ticket = new Ticket(plan)
@@ -87,7 +87,7 @@ export class CommitOrder {
     }
   }
 
-  #turnOf(plan: Plan): Place['turn'] {
+  #turnOf(plan: Plan): CommitPosition['turn'] {
     for (const ticket of this.#latest.splice(0)) this.#record(ticket)
     const before = new Set<Ticket>()
     for (const condition of plan.when) this.#beforeReading(condition, before)
@@ -105,7 +105,7 @@ export class CommitOrder {
     }
     for (const write of plan.then) {
       if (write.kind === 'delete-range') {
-        span(this.#going, write).tickets.add(ticket)
+        span(this.#deletedRanges, write).tickets.add(ticket)
         continue
       }
       const slot = this.#slot(write.key)
@@ -122,7 +122,7 @@ export class CommitOrder {
     }
     const writer = this.#slots.get(condition.key)?.writer
     if (writer !== undefined) before.add(writer)
-    collect(this.#going, condition.key, before)
+    collect(this.#deletedRanges, condition.key, before)
   }
 
   #beforeWriting(write: Plan['then'][number], before: Set<Ticket>): void {
@@ -156,7 +156,7 @@ export class CommitOrder {
       else this.#leaveSlot(condition.key, ticket)
     }
     for (const write of then) {
-      if (write.kind === 'delete-range') unspan(this.#going, write, ticket)
+      if (write.kind === 'delete-range') unspan(this.#deletedRanges, write, ticket)
       else this.#leaveSlot(write.key, ticket)
     }
   }

@@ -1,7 +1,7 @@
 import { picked } from '../common/picked.js'
 import { isObject, type Fields } from '../common/plain-data.js'
 import { revision, type Entry } from '../store/index.js'
-import { bytes, list, number, parse, text, texts } from './fields.js'
+import { bytes, list, number, parse, text, stringMap } from './fields.js'
 import type { Check, CheckData, Instance, MeshData, Node, NodeData, Revisions, Service, ServiceData } from './types.js'
 
 /** A check with the name and tags that its service had when the check was written. */
@@ -62,8 +62,8 @@ function nodeOf(fields: Fields, { created, modified }: Revisions): Node {
     node: text(fields.node),
     id: text(fields.id),
     address: text(fields.address),
-    taggedAddresses: texts(fields.taggedAddresses),
-    meta: texts(fields.meta),
+    taggedAddresses: stringMap(fields.taggedAddresses),
+    meta: stringMap(fields.meta),
     ...(typeof fields.origin === 'string' && { origin: fields.origin }),
     created,
     modified,
@@ -82,7 +82,7 @@ function serviceOf(fields: Fields, { created, modified }: Revisions): Service {
     tags: list(fields.tags),
     address: text(fields.address),
     taggedAddresses: addresses(fields.taggedAddresses),
-    meta: texts(fields.meta),
+    meta: stringMap(fields.meta),
     port: number(fields.port, 0),
     socketPath: text(fields.socketPath),
     weights: weights(fields.weights),
@@ -121,13 +121,13 @@ function checkOf(fields: Fields, { created, modified }: Revisions): Check {
 export function readInstances(value: unknown): readonly Instance[] {
   if (!Array.isArray(value)) return []
   return value.filter(isObject).map(({ node, service, checks }) => ({
-    node: nodeOf(...told(node)),
-    service: serviceOf(...told(service)),
-    checks: Array.isArray(checks) ? checks.map(check => checkOf(...told(check))) : [],
+    node: nodeOf(...fieldsWithRevisions(node)),
+    service: serviceOf(...fieldsWithRevisions(service)),
+    checks: Array.isArray(checks) ? checks.map(check => checkOf(...fieldsWithRevisions(check))) : [],
   }))
 }
 
-function told(value: unknown): [Fields, Revisions] {
+function fieldsWithRevisions(value: unknown): [Fields, Revisions] {
   const fields = isObject(value) ? value : {}
   return [fields, { created: revision(number(fields.created, 1)), modified: revision(number(fields.modified, 1)) }]
 }

@@ -2,7 +2,7 @@ import { MusterError } from '../common/errors.js'
 import { isObject, type Fields } from '../common/plain-data.js'
 import type { Entry } from '../store/index.js'
 
-export { list, number, text, texts } from '../common/field-values.js'
+export { list, number, text, stringMap } from '../common/field-values.js'
 
 /*
  * Store values are the JSON of the `Data` types. Revisions come from the store entry and are never part of the value.

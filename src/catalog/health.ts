@@ -5,7 +5,7 @@ import type { Check, Instance } from './types.js'
 /** The aggregated status of checks for `/v1/agent/health` and the UI; '' when a check has an unknown status. */
 export type AggregatedStatus = CheckStatus | 'maintenance' | ''
 
-type Verdict = Pick<Check, 'id' | 'status'>
+type CheckIdAndStatus = Pick<Check, 'id' | 'status'>
 
 /**
  * Whether all service and node checks are passing, as `?passing` and `only_passing` require. True if there are no
@@ -30,14 +30,16 @@ export function worstStatus(checks: readonly Pick<Check, 'status'>[]): CheckStat
 }
 
 /** Whether a check is the maintenance marker of a node or service. */
-const isMaintenanceMark = (checkId: string): boolean =>
+const isMaintenanceMarker = (checkId: string): boolean =>
   checkId === nodeMaintenanceCheckId || checkId.startsWith(serviceMaintenancePrefix)
 
 /** Like {@link worstStatus}, but maintenance takes precedence, and an unknown status yields ''. */
-export function aggregatedStatus(checks: readonly Verdict[]): AggregatedStatus {
-  if (checks.some(check => !isMaintenanceMark(check.id) && !['passing', 'warning', 'critical'].includes(check.status)))
+export function aggregatedStatus(checks: readonly CheckIdAndStatus[]): AggregatedStatus {
+  if (
+    checks.some(check => !isMaintenanceMarker(check.id) && !['passing', 'warning', 'critical'].includes(check.status))
+  )
     return ''
-  return checks.some(check => isMaintenanceMark(check.id)) ? 'maintenance' : worstStatus(checks)
+  return checks.some(check => isMaintenanceMarker(check.id)) ? 'maintenance' : worstStatus(checks)
 }
 
 /** Aggregates an instance's service and node checks. */

@@ -4,7 +4,7 @@ export { ViewedCatalog, type ExactRow } from './viewed-catalog.js'
 export * from './api.js'
 export { Catalog } from './catalog.js'
 export * from './health.js'
-export { remotePerspective, localPerspective, type Perspective } from './perspective.js'
+export { wanTranslation, noTranslation, type AddressTranslation } from './perspective.js'
 export { canonicalAddress } from './address.js'
 export { checkKey, nodeKey, serviceKey } from './keys.js'
 export { completeCheck, completeService, register } from './commands/register.js'
@@ -24,7 +24,7 @@ export { updateCoordinates } from './commands/coordinate.js'
 export type { CoordinateUpdate } from './commands/coordinate.js'
 export type { NodeCoordinate } from './tables/coordinates.js'
 export { nearestFirst } from './queries/near.js'
-export { placeNode } from './commands/place-node.js'
+export { upsertNode } from './commands/place-node.js'
 export type { KvData, KvEntry } from './kv/types.js'
 export { kvAcquire, kvCas, kvCopy, kvDelete, kvDeleteCas, kvDeleteTree, kvPut, kvRelease } from './commands/kv.js'
 export { beginMirror, endMirror, isOwnNode, mirrorKeys, mirrorNode, ownKeys, releaseNode } from './commands/mirror.js'
@@ -33,7 +33,7 @@ export { assertSessionId, createSession, destroySession } from './commands/sessi
 export type { SessionRequest } from './commands/session.js'
 export { startSessionReaper } from './sessions/reaper.js'
 export { entryId } from './entry-id.js'
-export { permits, seesResult } from './txn/permits.js'
+export { permits, isResultVisible } from './txn/permits.js'
 export { isWriteOp, readTransaction, runTransaction } from './txn/transaction.js'
 export type { TxnOp, TxnOutcome, TxnResult } from './txn/types.js'
 export { isTemplate } from './queries/types.js'
@@ -51,46 +51,58 @@ export type { QueryClient, ResolvedQuery } from './queries/prepared-queries.js'
 export { isMemberStatus } from './members/types.js'
 export type { AutopilotConfiguration } from '../common/autopilot.js'
 export type { AgentInfo, LeaseMark, MemberRecord, MemberStatus } from './members/types.js'
-export { foundClusterKey } from './commands/cluster-key.js'
-export { foundAutopilot, setAutopilot } from './commands/autopilot.js'
+export { initializeClusterKey } from './commands/cluster-key.js'
+export { initializeAutopilot, setAutopilot } from './commands/autopilot.js'
 export { putWanServer, removeWanServer } from './commands/wan-server.js'
 export {
-  becomeSteward,
-  marksEnded,
+  becomeLeader,
+  expireAliveMarks,
   memberAlive,
   memberLeft,
   membersFailed,
   reapMember,
-  standsForServer,
+  isServerService,
 } from './commands/member.js'
 export type { MemberArrival } from './commands/member.js'
 export { encodeCheck, encodeNode, encodeService } from './entry-codec.js'
 export * from './acl/types.js'
 export { contentHash } from './acl/content-hash.js'
 export { linksOf } from './acl/links.js'
-export { followFiles, unwrittenAccess } from './acl/follow-files.js'
-export type { DeclaredAccessSource, PlacedAccess } from './acl/follow-files.js'
-export { declaredPlace } from './acl/origins.js'
-export { copyDifference, isFounded, listCopied, readCopied, writeCopied, type ListedObject } from './acl/copies.js'
-export { copiedKinds, nothingCopied, type CopiedKind, type CopyStateData } from './acl/copy-state.js'
-export { followPrimary, type PrimaryAnswer } from './acl/follow-primary.js'
-export { partsOf } from './acl/parts.js'
+export { reconcileDeclaredAcls, unwrittenAccess } from './acl/follow-files.js'
+export type { DeclaredAccessSource, DeclaredAclEntry } from './acl/follow-files.js'
+export { declaredPosition } from './acl/origins.js'
+export {
+  replicationDiff,
+  hasBuiltinAcls,
+  listReplicated,
+  decodeReplicated,
+  encodeReplicated,
+  type ListedObject,
+} from './acl/copies.js'
+export {
+  replicatedKinds,
+  initialReplicationState,
+  type ReplicatedKind,
+  type ReplicationStateData,
+} from './acl/copy-state.js'
+export { replicateFromPrimary, type PrimaryResponse } from './acl/follow-primary.js'
+export { policySourcesOf } from './acl/parts.js'
 export { startTokenReaper } from './acl/reaper.js'
 export { isLive } from './acl/live.js'
 export { aclNotFound, invalidAcl, permissionDenied } from './acl/names.js'
-export { checkDeregisters, checkMayOnNode, checkRegisters } from './acl/entry-rights.js'
+export { authorizeDeregister, authorizeNodeWrite, authorizeRegister } from './acl/entry-rights.js'
 export { guarded } from './acl/guarded.js'
 export { PermissionWatch } from './acl/permission-watch.js'
-export { TokenRights } from './acl/token-rights.js'
+export { TokenPermissions } from './acl/token-rights.js'
 export { deleteAuthMethod, readAuthMethod, setAuthMethod } from './commands/acl/auth-method.js'
 export type { AuthMethodRequest } from './commands/acl/auth-method.js'
 export { createBindingRule, deleteBindingRule, updateBindingRule } from './commands/acl/binding-rule.js'
 export type { BindingRuleRequest } from './commands/acl/binding-rule.js'
-export { bootstrapAcl, closeBootstrap, foundAcl } from './commands/acl/bootstrap.js'
+export { bootstrapAcl, closeBootstrap, initializeAcls } from './commands/acl/bootstrap.js'
 export { destroyLegacyToken, putLegacyToken } from './commands/acl/legacy.js'
 export { createLoginToken, logout, methodNotFound } from './commands/acl/login.js'
 export type { LoginRequest } from './commands/acl/login.js'
-export { copyObjects } from './commands/acl/copy.js'
+export { replicateObjects } from './commands/acl/copy.js'
 export { createPolicy, deletePolicy, updatePolicy } from './commands/acl/policy.js'
 export { createRole, deleteRole, updateRole } from './commands/acl/role.js'
 export type { RoleRequest } from './commands/acl/role.js'

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto'
 import { MusterError } from '../common/errors.js'
-import { lengthFault, maxIdBytes, maxNodeBytes } from '../common/name-limits.js'
+import { lengthError, maxIdBytes, maxNodeBytes } from '../common/name-limits.js'
 import { compareText } from '../common/text-order.js'
 
 /**
@@ -51,7 +51,7 @@ export const aliveKey = (id: string): string => `alive/${escape(id.toLowerCase()
 /** Leased key that expires when a failed or left member is due to be reaped. */
 export const reapKey = (id: string): string => `reap/${escape(id.toLowerCase())}`
 /** Leased key held by the leader. Used where the Raft leader is not known. */
-export const stewardKey = 'steward/holder'
+export const leaderKey = 'steward/holder'
 export const autopilotKey = 'autopilot/configuration'
 /** Stores what is mirrored from a Consul cluster. */
 export const mirrorKey = 'mirror/source'
@@ -78,7 +78,7 @@ export const declaredKey = ({ kind, id }: { readonly kind: string; readonly id: 
 /** The origin record of a declared ACL object. `object` comes from {@link declaredKey}. */
 export const aclOriginKey = (object: string): string => `acl-origin/${escape(object.toLowerCase())}`
 /** Stores the status of ACL replication from a datacenter. */
-export const aclCopyKey = (datacenter: string): string => `acl-copy/${escape(datacenter.toLowerCase())}`
+export const aclReplicationKey = (datacenter: string): string => `acl-copy/${escape(datacenter.toLowerCase())}`
 /** Exists once the ACL system is bootstrapped. Its revision is the reset index. */
 export const aclBootstrapKey = 'acl-bootstrap/done'
 
@@ -168,9 +168,9 @@ export const assertKvKey = (key: string): void => {
 }
 
 /** Whether the key is within the length limit. */
-export const isKvKey = (key: string): boolean => lengthFault('key', key, maxKvKeyBytes) === undefined
+export const isKvKey = (key: string): boolean => lengthError('key', key, maxKvKeyBytes) === undefined
 
 function assertLength(what: string, text: string, limit: number): void {
-  const fault = lengthFault(what, text, limit)
+  const fault = lengthError(what, text, limit)
   if (fault !== undefined) throw new MusterError('CATALOG_NAME_TOO_LONG', fault, { status: 400 })
 }

@@ -25,11 +25,7 @@ export function assertNodeIsOwn(state: DraftReads, node: string): void {
   const origin = nodeNamed(state, node)?.origin
   // A restored snapshot may contain mirrored nodes even though mirroring has stopped.
   if (origin !== undefined && state.mirror.get() !== undefined)
-    throw mirroredFrom(
-      origin,
-      `node ${JSON.stringify(node)}`,
-      'or run a muster agent on that node to take it over',
-    )
+    throw mirroredFrom(origin, `node ${JSON.stringify(node)}`, 'or run a muster agent on that node to take it over')
 }
 
 const mirroredFrom = (address: string, what: string, otherwise: string): MusterError =>

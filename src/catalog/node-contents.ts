@@ -1,4 +1,4 @@
-import { everybody } from '../acl/index.js'
+import { unrestrictedCaller } from '../acl/index.js'
 import type { Caller } from '../common/access.js'
 import type { CatalogReads } from './api.js'
 import { nodeNamed } from './named-node.js'
@@ -8,7 +8,7 @@ import type { NodeContents } from './types.js'
 export function nodeContents(
   catalog: Pick<CatalogReads, 'nodes' | 'services' | 'checks'>,
   name: string,
-  { authorizer, unrestricted }: Caller = everybody,
+  { authorizer, unrestricted }: Caller = unrestrictedCaller,
 ): NodeContents {
   const whole = {
     node: nodeNamed(catalog, name),

@@ -1,18 +1,18 @@
 import type { Node, Service } from './types.js'
 
 /** Selects which of an entry's addresses a client gets. */
-export interface Perspective {
+export interface AddressTranslation {
   readonly node: (node: Node) => Node
   readonly service: (service: Service) => Service
 }
 
-export const localPerspective: Perspective = { node: node => node, service: service => service }
+export const noTranslation: AddressTranslation = { node: node => node, service: service => service }
 
 /**
  * Substitutes the WAN address, and a service's WAN port, where there is one. Used for agents of other datacenters with
  * `translate_wan_addrs`.
  */
-export const remotePerspective: Perspective = {
+export const wanTranslation: AddressTranslation = {
   node: node => {
     const wan = node.taggedAddresses?.wan ?? ''
     return wan === '' ? node : { ...node, address: wan }

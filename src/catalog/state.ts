@@ -6,7 +6,7 @@ import type { Batch, Change, Revision, Snapshot } from '../store/index.js'
 import type { CatalogReads } from './api.js'
 import { tableOf } from './keys.js'
 import { ServiceHealth, type HealthReads } from './service-health.js'
-import type { SessionFollower } from './sessions/types.js'
+import type { SessionListener } from './sessions/types.js'
 import { createTables, WithTables, type Tables } from './tables.js'
 import { changedKey, type Table } from './tables/table.js'
 import { Topics, Touched, type Topic } from './topics.js'
@@ -54,7 +54,7 @@ export class CatalogState extends WithTables implements CatalogReads {
     return this.#topics.wait(topic, after, ms, signal)
   }
 
-  protected get sessionFollowers(): Set<SessionFollower> {
+  protected get sessionFollowers(): Set<SessionListener> {
     return this.#tables.sessions.followers
   }
 

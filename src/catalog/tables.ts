@@ -1,9 +1,9 @@
 import { decodeAclOrigin, decodeAuthMethod, decodeBindingRule, decodePolicy, decodeRole } from './acl/acl-codec.js'
-import { decodeCopyState } from './acl/copy-state.js'
+import { decodeReplicationState } from './acl/copy-state.js'
 import {
   aclBindingRuleKey,
   aclBootstrapKey,
-  aclCopyKey,
+  aclReplicationKey,
   aclMethodKey,
   aclOriginKey,
   aclPolicyKey,
@@ -12,7 +12,7 @@ import {
   declaredKey,
   lockDelayKey,
   reapKey,
-  stewardKey,
+  leaderKey,
 } from './keys.js'
 import { AutopilotTable } from './tables/autopilot.js'
 import { CheckTable } from './tables/checks.js'
@@ -84,8 +84,8 @@ const accessTables = (topics: Topics) => ({
   aclCopies: new NamedRows(topics, {
     prefix: 'acl-copy',
     topic: 'acl-copies',
-    keyOf: aclCopyKey,
-    decode: decodeCopyState,
+    keyOf: aclReplicationKey,
+    decode: decodeReplicationState,
     idOf: ({ source }) => source,
     nameOf: ({ source }) => source,
   }),
@@ -120,7 +120,7 @@ export function createTables(topics: Topics, tombstoneLimit?: number) {
     /** By node ID. A marker exists until a failed or left member is due to be reaped. */
     reapMarks: new MarkTable('reap', reapKey),
     /** The leader's lease, when the leader is elected through the store. */
-    steward: new LeaseMarkTable(topics, 'steward', () => stewardKey),
+    steward: new LeaseMarkTable(topics, 'steward', () => leaderKey),
     autopilot: new AutopilotTable(topics),
     wanServers: new WanServerTable(topics),
     clusterKey: new ClusterKeyTable(),

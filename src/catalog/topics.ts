@@ -75,10 +75,10 @@ export class TopicFamily {
   readonly alive: (name: string) => boolean
   readonly #forgotten: ((name: string) => void) | undefined
   readonly #held = new Map<string, TopicCell>()
-  readonly #borrowed = new Map<string, WeakRef<TopicCell>>()
+  readonly #weaklyHeld = new Map<string, WeakRef<TopicCell>>()
   readonly #collected = new FinalizationRegistry<string>(name => {
-    if (this.#borrowed.get(name)?.deref() !== undefined) return
-    this.#borrowed.delete(name)
+    if (this.#weaklyHeld.get(name)?.deref() !== undefined) return
+    this.#weaklyHeld.delete(name)
     this.#forgotten?.(name)
   })
 
@@ -100,11 +100,11 @@ export class TopicFamily {
 
   /** Number of tracked topics. */
   get size(): number {
-    return this.#held.size + this.#borrowed.size
+    return this.#held.size + this.#weaklyHeld.size
   }
 
   find(name: string): TopicCell | undefined {
-    return this.#held.get(name) ?? this.#borrowed.get(name)?.deref()
+    return this.#held.get(name) ?? this.#weaklyHeld.get(name)?.deref()
   }
 
   /** Returns the topic for `name`. A new one starts at `index` and is held strongly if the object exists. */
@@ -121,8 +121,8 @@ export class TopicFamily {
   hold(name: string, index: Revision): TopicCell {
     const held = this.#held.get(name)
     if (held !== undefined) return held
-    const cell = this.#borrowed.get(name)?.deref() ?? new TopicCell(this, name, index)
-    this.#borrowed.delete(name)
+    const cell = this.#weaklyHeld.get(name)?.deref() ?? new TopicCell(this, name, index)
+    this.#weaklyHeld.delete(name)
     this.#held.set(name, cell)
     return cell
   }
@@ -130,7 +130,7 @@ export class TopicFamily {
   /** Yields all tracked topics. */
   *cells(): Iterable<TopicCell> {
     yield* this.#held.values()
-    for (const reference of this.#borrowed.values()) {
+    for (const reference of this.#weaklyHeld.values()) {
       const cell = reference.deref()
       if (cell !== undefined) yield cell
     }
@@ -145,7 +145,7 @@ export class TopicFamily {
   }
 
   #holdWeakly(name: string, cell: TopicCell): void {
-    this.#borrowed.set(name, new WeakRef(cell))
+    this.#weaklyHeld.set(name, new WeakRef(cell))
     this.#collected.register(cell, name)
   }
 }

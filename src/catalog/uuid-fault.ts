@@ -1,5 +1,5 @@
 /** Returns the error message of Consul's UUID index for an ID, or undefined if it is valid. */
-export function uuidFault(id: string): string | undefined {
+export function uuidError(id: string): string | undefined {
   if (Buffer.byteLength(id) !== 36) return 'index error: UUID must be 36 characters'
   const hyphens = id.split('-').length - 1
   if (hyphens > 4) return `index error: UUID should have maximum of 4 "-"; got ${hyphens}`

@@ -1,4 +1,4 @@
-import { isText } from '../common/accepts.js'
+import { isString } from '../common/accepts.js'
 import { durationOf } from '../common/read-duration.js'
 import type { KindOf } from './kind.js'
 
@@ -33,5 +33,5 @@ export const alias: KindOf<AliasOptions> = {
     )
   },
   options: written => ({ type: 'alias', service: written.alias_service ?? '', node: written.alias_node ?? '' }),
-  kept: { service: isText, node: isText },
+  kept: { service: isString, node: isString },
 }

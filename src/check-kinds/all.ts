@@ -1,4 +1,4 @@
-import { hasAll, isText } from '../common/accepts.js'
+import { hasAll, isString } from '../common/accepts.js'
 import { isObject } from '../common/plain-data.js'
 import { alias } from './alias.js'
 import { docker } from './docker.js'
@@ -46,7 +46,7 @@ export const startsProgram = (name: KindName): boolean => kindNamed(name).starts
 
 /** Whether a value read from disk is valid options for some check kind. */
 export function isKindOptions(value: unknown): value is CheckKindOptions {
-  if (!isObject(value) || !isText(value.type)) return false
+  if (!isObject(value) || !isString(value.type)) return false
   const kind = byName.get(value.type)
   return kind !== undefined && hasAll(value, kind.kept)
 }

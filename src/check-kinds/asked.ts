@@ -1,6 +1,6 @@
 import type { WrittenCheck } from '../generated/types.js'
 import { checkKinds, type KindName } from './all.js'
-import type { CheckKind, Says } from './kind.js'
+import type { CheckKind, IsKeySet } from './kind.js'
 import { apiNames } from './spelling.js'
 
 /** Consul's precedence when a check specifies several kinds. muster-only kinds come last. */
@@ -37,17 +37,17 @@ const byTarget: ReadonlyMap<string, Ranked> = new Map(
 
 /** Returns every kind that a check specifies, in Consul's order of precedence. A valid check has exactly one. */
 export function kindsOf(written: WrittenCheck): KindName[] {
-  const says: Says = key => isSaid(written[key])
+  const says: IsKeySet = key => isSet(written[key])
   const kinds: KindName[] = []
   for (const key in written) {
     const kind = byTarget.get(key)
-    if (kind === undefined || !isSaid(written[key as keyof WrittenCheck]) || kinds.includes(kind.name)) continue
+    if (kind === undefined || !isSet(written[key as keyof WrittenCheck]) || kinds.includes(kind.name)) continue
     if (kind.isAsked?.(says) ?? true) kinds.push(kind.name)
   }
   return kinds.length < 2 ? kinds : kinds.sort((a, b) => rank(a) - rank(b))
 }
 
-const isSaid = (value: unknown): boolean =>
+const isSet = (value: unknown): boolean =>
   value !== undefined && value !== '' && !(Array.isArray(value) && value.length === 0)
 
 /**
@@ -55,6 +55,7 @@ const isSaid = (value: unknown): boolean =>
  * API field is set.
  */
 export const impliedType = (says: (apiName: string) => boolean): KindName | '' =>
-  byType.find(kind => isAsked(kind, key => says(apiNames.get(key) ?? '')))?.name ?? ''
+  byType.find(kind => matchesKind(kind, key => says(apiNames.get(key) ?? '')))?.name ?? ''
 
-const isAsked = (kind: CheckKind, says: Says): boolean => kind.targets.some(says) && (kind.isAsked?.(says) ?? true)
+const matchesKind = (kind: CheckKind, says: IsKeySet): boolean =>
+  kind.targets.some(says) && (kind.isAsked?.(says) ?? true)

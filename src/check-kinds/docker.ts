@@ -1,7 +1,7 @@
-import { isText, isTexts } from '../common/accepts.js'
-import { filled } from '../common/filled.js'
+import { isString, isStringArray } from '../common/accepts.js'
+import { isNonEmpty } from '../common/filled.js'
 import type { KindOf, Timed } from './kind.js'
-import { timed, timedKept } from './options.js'
+import { timed, timedValidators } from './options.js'
 
 export interface DockerOptions extends Timed {
   readonly type: 'docker'
@@ -36,7 +36,7 @@ export const docker: KindOf<DockerOptions> = {
   variantOf: 'script',
   isAsked: says => says('docker_container_id') && says('args'),
   judgeIncomplete({ docker_container_id: container }, findings) {
-    if (!filled(container)) return false
+    if (!isNonEmpty(container)) return false
     findings.error(
       [],
       'missing-args',
@@ -52,5 +52,5 @@ export const docker: KindOf<DockerOptions> = {
     args: written.args ?? noArgs,
     ...timed(written),
   }),
-  kept: { containerId: isText, shell: isText, args: isTexts, ...timedKept },
+  kept: { containerId: isString, shell: isString, args: isStringArray, ...timedValidators },
 }

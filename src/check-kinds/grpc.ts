@@ -1,7 +1,7 @@
-import { isBoolean, isText } from '../common/accepts.js'
-import { judgeAddress } from './judge.js'
+import { isBoolean, isString } from '../common/accepts.js'
+import { validateAddress } from './judge.js'
 import type { KindOf, Timed, Tls } from './kind.js'
-import { timed, timedKept, tlsKept, tlsOptions } from './options.js'
+import { timed, timedValidators, tlsValidators, tlsOptions } from './options.js'
 
 export interface GrpcOptions extends Timed, Tls {
   readonly type: 'grpc'
@@ -27,7 +27,7 @@ export const grpc: KindOf<GrpcOptions> = {
   },
   polled: true,
   judge(written, findings) {
-    judgeAddress('grpc', split(written.grpc ?? '')[0], findings)
+    validateAddress('grpc', split(written.grpc ?? '')[0], findings)
   },
   options: written => {
     const [address, service] = split(written.grpc ?? '')
@@ -40,7 +40,7 @@ export const grpc: KindOf<GrpcOptions> = {
       ...tlsOptions(written),
     }
   },
-  kept: { address: isText, service: isText, useTls: isBoolean, ...timedKept, ...tlsKept },
+  kept: { address: isString, service: isString, useTls: isBoolean, ...timedValidators, ...tlsValidators },
 }
 
 /** Splits `host:port/service` at the first slash. The service is '' if there is none. */

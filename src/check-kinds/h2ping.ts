@@ -1,7 +1,7 @@
-import { isBoolean, isText } from '../common/accepts.js'
-import { judgeAddress } from './judge.js'
+import { isBoolean, isString } from '../common/accepts.js'
+import { validateAddress } from './judge.js'
 import type { KindOf, Timed, Tls } from './kind.js'
-import { timed, timedKept, tlsKept, tlsOptions } from './options.js'
+import { timed, timedValidators, tlsValidators, tlsOptions } from './options.js'
 
 export interface H2pingOptions extends Timed, Tls {
   readonly type: 'h2ping'
@@ -20,7 +20,7 @@ export const h2ping: KindOf<H2pingOptions> = {
   },
   polled: true,
   judge(written, findings) {
-    judgeAddress('h2ping', written.h2ping ?? '', findings)
+    validateAddress('h2ping', written.h2ping ?? '', findings)
   },
   options: written => ({
     type: 'h2ping',
@@ -29,5 +29,5 @@ export const h2ping: KindOf<H2pingOptions> = {
     ...timed(written),
     ...tlsOptions(written),
   }),
-  kept: { address: isText, useTls: isBoolean, ...timedKept, ...tlsKept },
+  kept: { address: isString, useTls: isBoolean, ...timedValidators, ...tlsValidators },
 }

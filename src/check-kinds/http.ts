@@ -1,8 +1,8 @@
-import { isBoolean, isMapOf, isText, isTexts } from '../common/accepts.js'
-import { filled } from '../common/filled.js'
+import { isBoolean, isMapOf, isString, isStringArray } from '../common/accepts.js'
+import { isNonEmpty } from '../common/filled.js'
 import { readHttpUrl } from '../common/http-url.js'
 import type { KindOf, Timed, Tls } from './kind.js'
-import { timed, timedKept, tlsKept, tlsOptions } from './options.js'
+import { timed, timedValidators, tlsValidators, tlsOptions } from './options.js'
 
 export interface HttpOptions extends Timed, Tls {
   readonly type: 'http'
@@ -45,7 +45,7 @@ export const http: KindOf<HttpOptions> = {
   options: written => ({
     type: 'http',
     url: written.http ?? '',
-    method: filled(written.method) ? written.method : 'GET',
+    method: isNonEmpty(written.method) ? written.method : 'GET',
     header: written.header ?? noHeader,
     body: written.body ?? '',
     disableRedirects: written.disable_redirects ?? false,
@@ -53,12 +53,12 @@ export const http: KindOf<HttpOptions> = {
     ...tlsOptions(written),
   }),
   kept: {
-    url: isText,
-    method: isText,
-    header: isMapOf(isTexts),
-    body: isText,
+    url: isString,
+    method: isString,
+    header: isMapOf(isStringArray),
+    body: isString,
     disableRedirects: isBoolean,
-    ...timedKept,
-    ...tlsKept,
+    ...timedValidators,
+    ...tlsValidators,
   },
 }

@@ -1,12 +1,12 @@
-import { filled } from '../common/filled.js'
+import { isNonEmpty } from '../common/filled.js'
 import { splitHostPort } from '../common/host-port.js'
 import { durationOf } from '../common/read-duration.js'
-import { isUsualService } from '../common/service-ports.js'
+import { isWellKnownService } from '../common/service-ports.js'
 import type { WrittenCheck } from '../generated/types.js'
-import type { Findings } from './kind.js'
+import type { CheckDiagnostics } from './kind.js'
 
 /** Validates a check's `host:port`. Diagnostics are reported at `key`. */
-export function judgeAddress(key: string, address: string, findings: Findings): void {
+export function validateAddress(key: string, address: string, findings: CheckDiagnostics): void {
   const read = splitHostPort(address)
   if (read === undefined) {
     const hint = address.includes('://')
@@ -20,7 +20,7 @@ export function judgeAddress(key: string, address: string, findings: Findings): 
       `"${address}" is not host:port, with a port from 1 to 65535 or a service's name`,
       hint,
     )
-  } else if (typeof read.port === 'string' && !isUsualService(read.port)) {
+  } else if (typeof read.port === 'string' && !isWellKnownService(read.port)) {
     findings.warning(
       [key],
       'named-port',
@@ -31,14 +31,14 @@ export function judgeAddress(key: string, address: string, findings: Findings): 
 }
 
 /** Parses a duration of the check in milliseconds, and reports an error if it is invalid. */
-export function judgeDuration(
+export function validateDuration(
   written: WrittenCheck,
   key: 'interval' | 'timeout' | 'ttl' | 'deregister_critical_service_after',
-  findings: Findings,
+  findings: CheckDiagnostics,
 ): number | undefined {
   const text = written[key]
   const value = durationOf(text)
-  if (value === undefined && filled(text))
+  if (value === undefined && isNonEmpty(text))
     findings.error([key], 'bad-duration', `"${text}" is not a duration`, 'write it like "10s", "1m30s" or "300ms"')
   return value
 }

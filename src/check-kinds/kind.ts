@@ -1,15 +1,15 @@
-import type { Accepts } from '../common/accepts.js'
+import type { TypeCheck } from '../common/accepts.js'
 import type { WrittenCheck } from '../generated/types.js'
 import type { CheckKeys } from './key.js'
 
 /** Collects diagnostics for a check in a file. `path` is relative to the check. */
-export interface Findings {
+export interface CheckDiagnostics {
   error(path: readonly (string | number)[], code: string, message: string, hint?: string): void
   warning(path: readonly (string | number)[], code: string, message: string, hint?: string): void
 }
 
 /** Whether a check sets a key. An empty string or list counts as unset. */
-export type Says = (key: keyof WrittenCheck) => boolean
+export type IsKeySet = (key: keyof WrittenCheck) => boolean
 
 /** Timing of a polled check, in milliseconds. */
 export interface Timed {
@@ -43,15 +43,15 @@ export interface CheckKind {
   /** Another kind whose targets it also requires. Error messages name that kind instead. */
   readonly variantOf?: string
   /** An additional test for this kind, where a target key alone is ambiguous. */
-  readonly isAsked?: (says: Says) => boolean
+  readonly isAsked?: (says: IsKeySet) => boolean
   /** Validates the kind-specific keys of a check in a file that specifies only this kind. */
-  readonly judge?: (written: WrittenCheck, findings: Findings) => void
+  readonly judge?: (written: WrittenCheck, findings: CheckDiagnostics) => void
   /** Reports a check that has no kind but sets a key of this one. Returns false if it sets none. */
-  readonly judgeIncomplete?: (written: WrittenCheck, findings: Findings) => boolean
+  readonly judgeIncomplete?: (written: WrittenCheck, findings: CheckDiagnostics) => boolean
   /** Builds the options of a validated check, with defaults. */
   readonly options: (written: WrittenCheck) => { readonly type: string }
   /** Validators for persisted options. Options that fail them come from another version. */
-  readonly kept: Readonly<Record<string, Accepts>>
+  readonly kept: Readonly<Record<string, TypeCheck>>
 }
 
 /** A check kind, typed by its options. */
@@ -59,5 +59,5 @@ export interface KindOf<Options extends { readonly type: string }> extends Check
   readonly name: Options['type']
   readonly polled: Options extends Timed ? true : false
   readonly options: (written: WrittenCheck) => Options
-  readonly kept: Readonly<Record<Exclude<keyof Options, 'type'>, Accepts>>
+  readonly kept: Readonly<Record<Exclude<keyof Options, 'type'>, TypeCheck>>
 }

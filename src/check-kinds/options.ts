@@ -1,4 +1,4 @@
-import { isBoolean, isNumber, isText } from '../common/accepts.js'
+import { isBoolean, isNumber, isString } from '../common/accepts.js'
 import { durationOf } from '../common/read-duration.js'
 import type { WrittenCheck } from '../generated/types.js'
 import type { Timed, Tls } from './kind.js'
@@ -18,7 +18,7 @@ export function timed(written: WrittenCheck, fallback = defaultTimeout): Timed {
 }
 
 /** Validators for a persisted {@link Timed}. */
-export const timedKept = { interval: isNumber, timeout: isNumber }
+export const timedValidators = { interval: isNumber, timeout: isNumber }
 
 export const tlsOptions = (written: WrittenCheck): Tls => ({
   tlsServerName: written.tls_server_name ?? '',
@@ -26,4 +26,4 @@ export const tlsOptions = (written: WrittenCheck): Tls => ({
 })
 
 /** Validators for a persisted {@link Tls}. */
-export const tlsKept = { tlsServerName: isText, tlsSkipVerify: isBoolean }
+export const tlsValidators = { tlsServerName: isString, tlsSkipVerify: isBoolean }

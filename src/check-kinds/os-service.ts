@@ -1,6 +1,6 @@
-import { isText } from '../common/accepts.js'
+import { isString } from '../common/accepts.js'
 import type { KindOf, Timed } from './kind.js'
-import { timed, timedKept } from './options.js'
+import { timed, timedValidators } from './options.js'
 
 export interface OsServiceOptions extends Timed {
   readonly type: 'os_service'
@@ -21,5 +21,5 @@ export const osService: KindOf<OsServiceOptions> = {
   },
   polled: true,
   options: written => ({ type: 'os_service', service: written.os_service ?? '', ...timed(written) }),
-  kept: { service: isText, ...timedKept },
+  kept: { service: isString, ...timedValidators },
 }

@@ -1,6 +1,6 @@
-import { isTexts } from '../common/accepts.js'
+import { isStringArray } from '../common/accepts.js'
 import type { KindOf, Timed } from './kind.js'
-import { timed, timedKept } from './options.js'
+import { timed, timedValidators } from './options.js'
 
 export interface ScriptOptions extends Timed {
   readonly type: 'script'
@@ -36,5 +36,5 @@ export const script: KindOf<ScriptOptions> = {
   startsProgram: true,
   isAsked: says => says('args') && !says('docker_container_id'),
   options: written => ({ type: 'script', args: written.args ?? noArgs, ...timed(written, scriptTimeout) }),
-  kept: { args: isTexts, ...timedKept },
+  kept: { args: isStringArray, ...timedValidators },
 }

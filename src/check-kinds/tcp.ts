@@ -1,7 +1,7 @@
-import { isBoolean, isText } from '../common/accepts.js'
-import { judgeAddress } from './judge.js'
+import { isBoolean, isString } from '../common/accepts.js'
+import { validateAddress } from './judge.js'
 import type { KindOf, Timed, Tls } from './kind.js'
-import { timed, timedKept, tlsKept, tlsOptions } from './options.js'
+import { timed, timedValidators, tlsValidators, tlsOptions } from './options.js'
 
 export interface TcpOptions extends Timed, Tls {
   readonly type: 'tcp'
@@ -20,7 +20,7 @@ export const tcp: KindOf<TcpOptions> = {
   },
   polled: true,
   judge(written, findings) {
-    judgeAddress('tcp', written.tcp ?? '', findings)
+    validateAddress('tcp', written.tcp ?? '', findings)
   },
   options: written => ({
     type: 'tcp',
@@ -29,5 +29,5 @@ export const tcp: KindOf<TcpOptions> = {
     ...timed(written),
     ...tlsOptions(written),
   }),
-  kept: { address: isText, useTls: isBoolean, ...timedKept, ...tlsKept },
+  kept: { address: isString, useTls: isBoolean, ...timedValidators, ...tlsValidators },
 }

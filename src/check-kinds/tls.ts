@@ -1,7 +1,7 @@
-import { isNumber, isText } from '../common/accepts.js'
-import { judgeAddress } from './judge.js'
+import { isNumber, isString } from '../common/accepts.js'
+import { validateAddress } from './judge.js'
 import type { KindOf, Timed, Tls } from './kind.js'
-import { timed, timedKept, tlsKept, tlsOptions } from './options.js'
+import { timed, timedValidators, tlsValidators, tlsOptions } from './options.js'
 
 export interface TlsCheckOptions extends Timed, Tls {
   readonly type: 'tls'
@@ -44,7 +44,7 @@ export const tls: KindOf<TlsCheckOptions> = {
   },
   polled: true,
   judge(written, findings) {
-    judgeAddress('tls', written.tls ?? '', findings)
+    validateAddress('tls', written.tls ?? '', findings)
     const { tls_warning_days: warning, tls_critical_days: critical = defaultCriticalDays } = written
     if (warning !== undefined && warning < critical) {
       findings.error(
@@ -66,5 +66,5 @@ export const tls: KindOf<TlsCheckOptions> = {
       ...tlsOptions(written),
     }
   },
-  kept: { address: isText, warningDays: isNumber, criticalDays: isNumber, ...timedKept, ...tlsKept },
+  kept: { address: isString, warningDays: isNumber, criticalDays: isNumber, ...timedValidators, ...tlsValidators },
 }

@@ -1,6 +1,6 @@
 import { isNumber } from '../common/accepts.js'
 import { durationOf } from '../common/read-duration.js'
-import { judgeDuration } from './judge.js'
+import { validateDuration } from './judge.js'
 import type { KindOf } from './kind.js'
 
 export interface TtlOptions {
@@ -22,7 +22,7 @@ export const ttl: KindOf<TtlOptions> = {
   },
   polled: false,
   judge(written, findings) {
-    const time = judgeDuration(written, 'ttl', findings)
+    const time = validateDuration(written, 'ttl', findings)
     if (time !== undefined && time <= 0)
       findings.error(['ttl'], 'bad-duration', `ttl is ${written.ttl ?? ''}, it must be above 0`)
     if (durationOf(written.interval) !== undefined) {

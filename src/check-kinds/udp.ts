@@ -1,7 +1,7 @@
-import { isText } from '../common/accepts.js'
-import { judgeAddress } from './judge.js'
+import { isString } from '../common/accepts.js'
+import { validateAddress } from './judge.js'
 import type { KindOf, Timed } from './kind.js'
-import { timed, timedKept } from './options.js'
+import { timed, timedValidators } from './options.js'
 
 export interface UdpOptions extends Timed {
   readonly type: 'udp'
@@ -16,8 +16,8 @@ export const udp: KindOf<UdpOptions> = {
   keys: { udp: { value: 'text', description: 'UDP check: `host:port` must not reject a datagram.', api: ['UDP'] } },
   polled: true,
   judge(written, findings) {
-    judgeAddress('udp', written.udp ?? '', findings)
+    validateAddress('udp', written.udp ?? '', findings)
   },
   options: written => ({ type: 'udp', address: written.udp ?? '', ...timed(written) }),
-  kept: { address: isText, ...timedKept },
+  kept: { address: isString, ...timedValidators },
 }

@@ -39,10 +39,10 @@ export class AliasChecks {
   start(definition: CheckDefinition, target: Target): void {
     this.#checks.set(definition.id, { definition, target, last: undefined })
     this.#subscription ??= this.#source.onChange(() => {
-      this.#planRound()
+      this.#scheduleRound()
     })
-    this.#planRound()
-    this.#planSweep()
+    this.#scheduleRound()
+    this.#scheduleSweep()
   }
 
   redefine(definition: CheckDefinition): void {
@@ -61,22 +61,22 @@ export class AliasChecks {
     this.#subscription = this.#soon = this.#sweep = undefined
   }
 
-  #planRound(): void {
+  #scheduleRound(): void {
     this.#soon ??= this.#clock.after(0, () => {
       this.#soon = undefined
-      this.#look()
+      this.#evaluate()
     })
   }
 
-  #planSweep(): void {
+  #scheduleSweep(): void {
     this.#sweep ??= this.#clock.after(sweepEvery, () => {
       this.#sweep = undefined
-      this.#look()
-      if (this.#checks.size > 0) this.#planSweep()
+      this.#evaluate()
+      if (this.#checks.size > 0) this.#scheduleSweep()
     })
   }
 
-  #look(): void {
+  #evaluate(): void {
     for (const [id, check] of [...this.#checks]) {
       // An earlier report in this round may have stopped the check.
       if (this.#checks.get(id) !== check) continue

@@ -8,7 +8,7 @@ import { DockerFrames } from './docker-frames.js'
 export type DockerEndpoint = { readonly socketPath: string } | { readonly host: string; readonly port: number }
 
 /** The Docker API's JSON responses are small, so a larger one is not from Docker. */
-const maxAnswer = 1 << 20
+const maxResponseBytes = 1 << 20
 
 /**
  * Parses a DOCKER_HOST value, defaulting to the standard socket.
@@ -80,7 +80,7 @@ async function call(
   })
   const status = response.statusCode ?? 0
   if (status >= 200 && status <= 299) return response
-  throw new Error(refusal(status, await text(response)))
+  throw new Error(apiErrorMessage(status, await text(response)))
 }
 
 async function text(response: IncomingMessage): Promise<string> {
@@ -88,13 +88,13 @@ async function text(response: IncomingMessage): Promise<string> {
   let size = 0
   for await (const chunk of response) {
     size += (chunk as Buffer).length
-    if (size > maxAnswer) throw new Error('the answer is larger than any of a Docker engine')
+    if (size > maxResponseBytes) throw new Error('the answer is larger than any of a Docker engine')
     chunks.push(chunk as Buffer)
   }
   return Buffer.concat(chunks).toString('utf8')
 }
 
-function refusal(status: number, body: string): string {
+function apiErrorMessage(status: number, body: string): string {
   try {
     const { message } = fieldsOf(JSON.parse(body) as unknown)
     if (typeof message === 'string') return `${message} (status ${status})`

@@ -5,7 +5,7 @@ import { formatDuration, milliseconds } from '../common/duration.js'
 import { errorMessage } from '../common/errors.js'
 import { lookUp } from '../common/look-up.js'
 import { portOf } from '../common/http-url.js'
-import { afterRedirect, maxRedirects, shownUrl, type Hop } from '../common/redirect.js'
+import { afterRedirect, maxRedirects, redactUrl, type Hop } from '../common/redirect.js'
 import { TailBuffer } from '../common/tail-buffer.js'
 import { withDeadline } from '../common/with-deadline.js'
 import { dialError, networkReason } from './dial-error.js'
@@ -23,7 +23,7 @@ const maxHeaderSize = 10 << 20
 const agent = new Agent({ keepAlive: false })
 const secureAgent = new SecureAgent({ keepAlive: false, maxCachedSessions: 0 })
 
-interface Answer {
+interface StatusLine {
   readonly code: number
   readonly phrase: string
 }
@@ -36,7 +36,7 @@ interface Answer {
 export const http: PolledKind<'http'> = {
   type: 'http',
   async run(options, { signal, outputMaxSize, tls }) {
-    const what = `HTTP ${options.method} ${shownUrl(options.url)}:`
+    const what = `HTTP ${options.method} ${redactUrl(options.url)}:`
     const exchange = new Exchange(options, tls, new TailBuffer(outputMaxSize))
     const ended = await withDeadline<Ended>(signal, options.timeout, done => exchange.start(done))
     const { answer } = exchange
@@ -70,7 +70,7 @@ class Exchange {
   readonly #options: Options
   readonly #tls: CheckTls
   readonly #tail: TailBuffer
-  answer: Answer | undefined
+  answer: StatusLine | undefined
   #current: ClientRequest | undefined
 
   constructor(options: Options, tls: CheckTls, tail: TailBuffer) {
@@ -149,7 +149,7 @@ class Exchange {
 }
 
 /** Extracts the status line from the raw packet that Node attaches to a parse error. */
-function statusLine(error: Error): Answer | undefined {
+function statusLine(error: Error): StatusLine | undefined {
   if (!('rawPacket' in error) || !Buffer.isBuffer(error.rawPacket)) return undefined
   const [, code, phrase = ''] =
     /^HTTP\/1\.[01] ([1-5]\d\d)(?: ([^\r\n]*))?\r?\n/.exec(error.rawPacket.toString('latin1', 0, 1024)) ?? []

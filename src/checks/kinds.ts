@@ -24,7 +24,7 @@ export const kinds = {
 } as const satisfies { readonly [Name in PolledName]: PolledKind<Name> }
 
 /** Runs a polled check once. */
-export function askKind(options: PolledOptions, context: RunContext): Promise<CheckResult> {
+export function runPolledCheck(options: PolledOptions, context: RunContext): Promise<CheckResult> {
   const kind: { run(options: PolledOptions, context: RunContext): Promise<CheckResult> } = kinds[options.type]
   return kind.run(options, context)
 }

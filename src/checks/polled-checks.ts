@@ -3,7 +3,7 @@ import { deferred, type Deferred } from '../common/deferred.js'
 import { End } from '../common/end-signal.js'
 import { errorMessage } from '../common/errors.js'
 import type { CheckDefinition } from '../config/index.js'
-import { askKind } from './kinds.js'
+import { runPolledCheck } from './kinds.js'
 import { redefine } from './redefine.js'
 import { Schedule, type Scheduled } from './schedule.js'
 import { count, fullCounts, type Counts } from './thresholds.js'
@@ -20,11 +20,11 @@ const maxStagger = 10_000
  * Run times are rounded to a multiple of `ms` or of `share` of the interval, whichever is less. Thousands of checks
  * then wake the process only ten times a second, which halves their CPU time.
  */
-const together = { ms: 100, share: 0.01 }
+const alignment = { ms: 100, share: 0.01 }
 
 /** Rounds a time so that checks with the same interval run together. */
-function sharedTurn(at: number, interval: number): number {
-  const step = Math.floor(Math.min(together.ms, interval * together.share))
+function alignedTime(at: number, interval: number): number {
+  const step = Math.floor(Math.min(alignment.ms, interval * alignment.share))
   return step < 2 ? at : Math.round(at / step) * step
 }
 
@@ -51,7 +51,7 @@ class Polled implements Scheduled {
 export class PolledChecks {
   readonly #deps: Pick<RunnerDependencies, 'clock' | 'random' | 'tls'>
   readonly #report: (definition: CheckDefinition, result: CheckResult) => void
-  readonly #ask: typeof askKind
+  readonly #runCheck: typeof runPolledCheck
   readonly #checks = new Map<string, Polled>()
   readonly #schedule: Schedule<Polled>
   readonly #concurrency: number
@@ -66,10 +66,10 @@ export class PolledChecks {
   constructor(
     deps: Pick<RunnerDependencies, 'clock' | 'random' | 'tls' | 'concurrency'>,
     report: (definition: CheckDefinition, result: CheckResult) => void,
-    ask: typeof askKind = askKind,
+    ask: typeof runPolledCheck = runPolledCheck,
   ) {
     this.#deps = deps
-    this.#ask = ask
+    this.#runCheck = ask
     this.#report = report
     this.#schedule = new Schedule<Polled>(deps.clock, check => {
       this.#begin(check)
@@ -137,7 +137,7 @@ export class PolledChecks {
     let result: CheckResult
     try {
       const { outputMaxSize } = check.definition
-      result = await this.#ask(check.options, { signal: run, outputMaxSize, tls: this.#deps.tls })
+      result = await this.#runCheck(check.options, { signal: run, outputMaxSize, tls: this.#deps.tls })
     } catch (error) {
       result = {
         status: 'critical',
@@ -148,14 +148,14 @@ export class PolledChecks {
     check.run = undefined
     this.#running--
     if (check.stopped) this.#ended(check)
-    else this.#take(check, result)
+    else this.#handleResult(check, result)
     this.#beginWaiting()
   }
 
-  #take(check: Polled, result: CheckResult): void {
+  #handleResult(check: Polled, result: CheckResult): void {
     // Reschedule before reporting, since the report may stop this check.
     const { interval } = check.options
-    this.#schedule.set(check, sharedTurn(this.#deps.clock.monotonic() + interval, interval))
+    this.#schedule.set(check, alignedTime(this.#deps.clock.monotonic() + interval, interval))
     const { counts, report } = count(check.definition, check.counts, result)
     check.counts = counts
     if (report !== undefined) this.#report(check.definition, { status: report, output: result.output })

@@ -3,7 +3,7 @@ import type { CheckStatus } from '../common/health.js'
 import type { CheckDefinition } from '../config/index.js'
 
 /** Scan interval in milliseconds, as in Consul. A service may be deregistered up to this much later than configured. */
-const lookEvery = 30_000
+const scanIntervalMs = 30_000
 
 interface Watched {
   readonly serviceId: string
@@ -33,7 +33,7 @@ export class Reaper {
     const { id, serviceId, deregisterCriticalServiceAfter: after } = definition
     if (after === undefined || after <= 0 || serviceId === '') return
     this.#watched.set(id, { serviceId, after, since: undefined })
-    this.#plan()
+    this.#schedule()
   }
 
   forget(id: string): void {
@@ -53,15 +53,15 @@ export class Reaper {
     this.#timer = undefined
   }
 
-  #plan(): void {
-    this.#timer ??= this.#clock.after(lookEvery, () => {
+  #schedule(): void {
+    this.#timer ??= this.#clock.after(scanIntervalMs, () => {
       this.#timer = undefined
-      this.#look()
-      if (this.#watched.size > 0) this.#plan()
+      this.#scan()
+      if (this.#watched.size > 0) this.#schedule()
     })
   }
 
-  #look(): void {
+  #scan(): void {
     const now = this.#clock.monotonic()
     for (const [id, watched] of [...this.#watched]) {
       if (this.#watched.get(id) !== watched || watched.since === undefined) continue

@@ -37,7 +37,7 @@ class Runner implements CheckRunner {
   start(definition: CheckDefinition, resume?: ResumedState): void {
     if (this.#closed) return
     const before = this.#definitions.get(definition.id)
-    if (before !== undefined && asksTheSame(before, definition)) {
+    if (before !== undefined && runsTheSame(before, definition)) {
       this.#redefine(definition)
       return
     }
@@ -111,7 +111,7 @@ class Runner implements CheckRunner {
 }
 
 /** Whether two definitions run the same way. Name, notes, token and similar fields may differ. */
-function asksTheSame(a: CheckDefinition, b: CheckDefinition): boolean {
+function runsTheSame(a: CheckDefinition, b: CheckDefinition): boolean {
   return (
     a === b
     || (a.serviceId === b.serviceId

@@ -3,7 +3,7 @@ import { formatDuration, milliseconds } from '../common/duration.js'
 import { printable } from '../common/printable.js'
 import { readAddress } from '../common/service-ports.js'
 import { withDeadline } from '../common/with-deadline.js'
-import { trustFault } from '../common/trust-fault.js'
+import { certificateError } from '../common/trust-fault.js'
 import { dialError } from './dial-error.js'
 import { dialTarget, expectedName } from './dial-target.js'
 import type { CheckResult, PolledKind } from './types.js'
@@ -15,7 +15,7 @@ const day = 86_400_000
 /** Maximum length of a certificate name in the output, since an untrusted peer chooses it. */
 const maxNameLength = 200
 
-interface Shown {
+interface HandshakeResult {
   readonly certificate: PeerCertificate
   /** The OpenSSL or Node error code if the certificate is not trusted. */
   readonly trustError: string | undefined
@@ -30,7 +30,7 @@ export const tls: PolledKind<'tls'> = {
   async run(options, { signal, tls: { context, serverName } }) {
     const at = await readAddress(options.address, 'tcp')
     if (typeof at === 'string') return critical(at)
-    const ended = await withDeadline<Shown | { readonly error: unknown }>(signal, options.timeout, done => {
+    const ended = await withDeadline<HandshakeResult | { readonly error: unknown }>(signal, options.timeout, done => {
       const socket = connect({
         ...dialTarget(at, options.timeout),
         secureContext: context(),
@@ -56,21 +56,21 @@ export const tls: PolledKind<'tls'> = {
     if (ended === 'timeout' || ended === 'aborted')
       return critical(`dial tcp ${options.address}: timed out after ${formatDuration(milliseconds(options.timeout))}`)
     if ('error' in ended) return critical(dialError('tcp', options.address, ended.error))
-    return judged(ended, options, Date.now())
+    return evaluateCertificate(ended, options, Date.now())
   },
 }
 
 const critical = (output: string): CheckResult => ({ status: 'critical', output })
 
 /** `now` is in Unix milliseconds. */
-function judged({ certificate, trustError }: Shown, options: Options, now: number): CheckResult {
+function evaluateCertificate({ certificate, trustError }: HandshakeResult, options: Options, now: number): CheckResult {
   const end = Date.parse(certificate.valid_to)
   const what = `The certificate "${nameOf(certificate)}" of ${options.address}`
   if (Number.isNaN(end)) return critical(`${what} does not say when it expires`)
   const until = new Date(end).toISOString().slice(0, 10)
   if (end <= now) return critical(`${what} expired on ${until}`)
   if (trustError !== undefined && !options.tlsSkipVerify)
-    return critical(`${what}, which expires on ${until}, is not trusted: ${trustFault(trustError) ?? trustError}`)
+    return critical(`${what}, which expires on ${until}, is not trusted: ${certificateError(trustError) ?? trustError}`)
   const left = end - now
   const status =
     left < options.criticalDays * day ? 'critical' : left < options.warningDays * day ? 'warning' : 'passing'

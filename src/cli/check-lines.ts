@@ -1,7 +1,7 @@
 import { nodeMaintenanceCheckId, serviceMaintenancePrefix } from '../common/health.js'
 
 /** The check fields common to `/v1/health/state` and `/v1/agent/checks`. */
-export interface ShownCheck {
+export interface CheckRow {
   readonly Node: string
   readonly CheckID: string
   readonly Name: string
@@ -15,11 +15,11 @@ export interface ShownCheck {
 }
 
 /** Whether the check is a node or service maintenance marker. */
-export const isMaintenance = ({ CheckID }: Pick<ShownCheck, 'CheckID'>): boolean =>
+export const isMaintenance = ({ CheckID }: Pick<CheckRow, 'CheckID'>): boolean =>
   CheckID === nodeMaintenanceCheckId || CheckID.startsWith(serviceMaintenancePrefix)
 
 /** Returns the reason for a maintenance marker, or the output for any other check. */
-export const checkText = (check: Pick<ShownCheck, 'CheckID' | 'Notes' | 'Output'>): string =>
+export const checkText = (check: Pick<CheckRow, 'CheckID' | 'Notes' | 'Output'>): string =>
   isMaintenance(check) ? check.Notes : check.Output
 
 const units = [

@@ -2,7 +2,7 @@ import { spawn, type ChildProcess } from '../common/spawn.js'
 import { commandClock } from '../common/clock.js'
 import { pause } from '../common/pause.js'
 
-export type ChildEnd =
+export type ChildExit =
   | { readonly type: 'exit'; readonly code: number }
   | { readonly type: 'signal'; readonly signal: string }
   | { readonly type: 'no-start'; readonly error: Error }
@@ -10,7 +10,7 @@ export type ChildEnd =
 /** A child process started by a command. */
 export interface Child {
   /** Resolves when the child exits. After a termination signal, also waits for the rest of its process group. */
-  readonly ended: Promise<ChildEnd>
+  readonly ended: Promise<ChildExit>
   /** Whether a termination signal was sent to the child. */
   readonly wasTold: () => boolean
   /** Terminates the child and its process group, as if the command had received SIGTERM. */
@@ -34,12 +34,12 @@ export interface ChildOptions {
 }
 
 /** Default grace period in milliseconds, the same as in Consul's CLI. */
-const usualGrace = 5000
+const defaultGrace = 5000
 
 /** Signals that are forwarded to the child. */
-const forwarded = ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT', 'SIGUSR1', 'SIGUSR2'] as const
+const forwardedSignals = ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT', 'SIGUSR1', 'SIGUSR2'] as const
 /** The forwarded signals that request termination. SIGHUP is excluded because it usually requests a reload. */
-const ending: readonly NodeJS.Signals[] = ['SIGINT', 'SIGTERM', 'SIGQUIT']
+const terminationSignals: readonly NodeJS.Signals[] = ['SIGINT', 'SIGTERM', 'SIGQUIT']
 
 /**
  * Starts a child process that inherits stdout and stderr, and forwards signals to it and its descendants. The child
@@ -48,7 +48,7 @@ const ending: readonly NodeJS.Signals[] = ['SIGINT', 'SIGTERM', 'SIGQUIT']
  */
 export function startChild(
   words: readonly string[],
-  { shell, env, input, inheritInput = false, grace = usualGrace }: ChildOptions,
+  { shell, env, input, inheritInput = false, grace = defaultGrace }: ChildOptions,
 ): Child {
   const [program = '', ...rest] = shell
     ? [env.SHELL === undefined || env.SHELL === '' ? '/bin/sh' : env.SHELL, '-c', words.join(' ')]
@@ -66,13 +66,13 @@ export function startChild(
   let killed = false
   const tell = (signal: NodeJS.Signals): void => {
     send(child, grouped, signal)
-    if (ending.includes(signal))
+    if (terminationSignals.includes(signal))
       timer ??= setTimeout(() => {
         killed = send(child, grouped, 'SIGKILL')
       }, grace)
   }
-  for (const signal of forwarded) process.on(signal, tell)
-  const ended = new Promise<ChildEnd>(resolve => {
+  for (const signal of forwardedSignals) process.on(signal, tell)
+  const ended = new Promise<ChildExit>(resolve => {
     child.once('error', error => {
       if (child.pid === undefined) resolve({ type: 'no-start', error })
     })
@@ -87,7 +87,7 @@ export function startChild(
     })
     .finally(() => {
       clearTimeout(timer)
-      for (const signal of forwarded) process.off(signal, tell)
+      for (const signal of forwardedSignals) process.off(signal, tell)
     })
   return {
     ended,
@@ -116,7 +116,7 @@ function send(child: ChildProcess, grouped: boolean, signal: NodeJS.Signals | 0)
 }
 
 /** Describes a failed exit in Go's wording. Returns undefined on success. */
-export function failureOf(end: ChildEnd): string | undefined {
+export function failureOf(end: ChildExit): string | undefined {
   if (end.type === 'no-start') return end.error.message
   if (end.type === 'signal') return `signal: ${end.signal}`
   return end.code === 0 ? undefined : `exit status ${end.code}`

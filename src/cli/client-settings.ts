@@ -2,11 +2,11 @@ import fs from 'node:fs'
 import path from 'node:path'
 import { decodeText } from '../common/decode-text.js'
 import { MusterError, errorMessage } from '../common/errors.js'
-import { filled } from '../common/filled.js'
+import { isNonEmpty } from '../common/filled.js'
 import { flagIsSet, flagValue, type FlagSpec, type ParsedFlags } from '../common/flags.js'
 import { parseBool } from '../common/parse-bool.js'
 import type { TlsFiles } from '../common/tls-settings.js'
-import type { fileFaults, KeyMaterial } from '../tls/index.js'
+import type { tlsFileErrorCodes, KeyMaterial } from '../tls/index.js'
 import type { Io } from './io.js'
 import { readSettingsFile, type FileSettings } from './settings-file.js'
 
@@ -95,7 +95,7 @@ export async function clientSettings(flags: ParsedFlags, io: Io): Promise<Client
     keyFile: pick('client-key', 'CLIENT_KEY', 'clientKey'),
   }
   return {
-    target: parseAddress(address, truth(io, 'HTTP_SSL', false)),
+    target: parseAddress(address, boolVariable(io, 'HTTP_SSL', false)),
     token: token(
       [
         { inFile: flagValue(flags, 'token-file'), plain: flagValue(flags, 'token') },
@@ -108,7 +108,7 @@ export async function clientSettings(flags: ParsedFlags, io: Io): Promise<Client
     tls: {
       ...(await keyMaterial(files, io.cwd)),
       serverName: pick('tls-server-name', 'TLS_SERVER_NAME', 'tlsServerName'),
-      verify: truth(io, 'HTTP_SSL_VERIFY', true),
+      verify: boolVariable(io, 'HTTP_SSL_VERIFY', true),
     },
     datacenter: flagValue(flags, 'datacenter') ?? file.datacenter ?? '',
     stale: flagIsSet(flags, 'stale'),
@@ -121,11 +121,11 @@ export async function clientSettings(flags: ParsedFlags, io: Io): Promise<Client
 function variableValue(env: Io['env'], name: string): string | undefined {
   // A password may end in a space.
   const clean = (value = ''): string => (name === 'HTTP_AUTH' ? value.replace(/^\ufeff|[\r\n]+$/g, '') : value.trim())
-  return [env[`MUSTER_${name}`], env[`CONSUL_${name}`]].map(clean).find(filled)
+  return [env[`MUSTER_${name}`], env[`CONSUL_${name}`]].map(clean).find(isNonEmpty)
 }
 
 /** Parses a boolean variable. An invalid value prints a warning and counts as false, as in Consul's CLI. */
-function truth(io: Io, name: string, usual: boolean): boolean {
+function boolVariable(io: Io, name: string, usual: boolean): boolean {
   const text = variableValue(io.env, name)
   if (text === undefined) return usual
   const value = parseBool(text)
@@ -175,7 +175,7 @@ function token(sources: readonly TokenSource[], cwd: string): string {
 }
 
 /** The flag to mention for each TLS file error code. */
-const fileFlags: Readonly<Record<keyof typeof fileFaults, string>> = {
+const fileFlags: Readonly<Record<keyof typeof tlsFileErrorCodes, string>> = {
   TLS_CA_FILE: '-ca-file (or CONSUL_CACERT)',
   TLS_CA_PATH: '-ca-path (or CONSUL_CAPATH)',
   TLS_CERT_FILE: '-client-cert (or CONSUL_CLIENT_CERT)',
@@ -204,7 +204,7 @@ async function keyMaterial(
     return readTlsFiles({ caFile: at(caFile), caPath: at(caPath), certFile: at(certFile), keyFile: at(keyFile) })
   } catch (cause) {
     if (!(cause instanceof MusterError)) throw cause
-    const flag = fileFlags[cause.code as keyof typeof fileFaults]
+    const flag = fileFlags[cause.code as keyof typeof tlsFileErrorCodes]
     throw new MusterError('CLI_SETTINGS', cause.message, {
       cause,
       hint: `${cause.hint === undefined ? '' : `${cause.hint}; `}the path is set by ${flag}`,

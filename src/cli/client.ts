@@ -7,7 +7,7 @@ import type { Io } from './io.js'
 import { explainTls } from './tls/explain.js'
 
 /** An HTTP response from the agent, with any status. */
-export interface Answer {
+export interface AgentResponse {
   readonly status: number
   readonly headers: http.IncomingHttpHeaders
   readonly body: string
@@ -20,12 +20,12 @@ export type Query = Readonly<Record<string, string | readonly string[] | undefin
 export class Client {
   readonly #settings: ClientSettings
   /** Reports a hint that explains why a result is empty. */
-  readonly #tell: (hint: string) => void
-  readonly #told = new Set<string>()
+  readonly #reportHint: (hint: string) => void
+  readonly #reportedHints = new Set<string>()
 
   constructor(settings: ClientSettings, tell: (hint: string) => void) {
     this.#settings = settings
-    this.#tell = tell
+    this.#reportHint = tell
   }
 
   /** Creates a client from the flags, the environment and the settings file. */
@@ -37,7 +37,7 @@ export class Client {
 
   /** Returns a copy that uses another token. */
   holding(token: string): Client {
-    return new Client({ ...this.#settings, token }, this.#tell)
+    return new Client({ ...this.#settings, token }, this.#reportHint)
   }
 
   /** The datacenter to query. '' means the agent's. */
@@ -60,7 +60,7 @@ export class Client {
   }
 
   /** PUTs a body (JSON unless it is undefined). @throws as {@link Client.get}. */
-  async put(path: string, query: Query = {}, body?: unknown): Promise<Answer> {
+  async put(path: string, query: Query = {}, body?: unknown): Promise<AgentResponse> {
     return this.#expect('PUT', path, query, body === undefined ? undefined : JSON.stringify(body))
   }
 
@@ -74,11 +74,11 @@ export class Client {
     query: Query = {},
     body?: string | Buffer,
     signal?: AbortSignal,
-  ): Promise<Answer> {
+  ): Promise<AgentResponse> {
     const response = await this.#send(method, path, query, body, signal)
     let bytes: Buffer
     try {
-      bytes = await whole(response)
+      bytes = await readResponseBody(response)
     } catch (error) {
       // The connection was lost while reading the response.
       throw this.#unreachable(error instanceof Error ? error : new Error(String(error)))
@@ -95,7 +95,7 @@ export class Client {
     query: Query = {},
   ): Promise<{ readonly headers: http.IncomingHttpHeaders; readonly bytes: Buffer }> {
     const response = await this.#send('GET', path, query)
-    const bytes = await whole(response)
+    const bytes = await readResponseBody(response)
     if (response.statusCode !== 200)
       throw unexpected({ status: response.statusCode ?? 0, headers: response.headers, body: bytes.toString('utf8') })
     return { headers: response.headers, bytes }
@@ -114,18 +114,26 @@ export class Client {
       for await (const chunk of response) on(chunk as string)
     } catch (error) {
       if (!signal.aborted)
-        throw new MusterError('CLI_UNREACHABLE', `lost the connection to the agent: ${errorMessage(error)}`, { cause: error })
+        throw new MusterError('CLI_UNREACHABLE', `lost the connection to the agent: ${errorMessage(error)}`, {
+          cause: error,
+        })
     }
   }
 
-  async #expect(method: string, path: string, query: Query, body?: string, signal?: AbortSignal): Promise<Answer> {
+  async #expect(
+    method: string,
+    path: string,
+    query: Query,
+    body?: string,
+    signal?: AbortSignal,
+  ): Promise<AgentResponse> {
     const answer = await this.request(method, path, query, body, signal)
     if (answer.status !== 200) throw unexpected(answer)
     // An empty response has a hint if the token lacks permission to see any result.
     const hint = answer.headers['x-muster-hint']
-    if (typeof hint === 'string' && !this.#told.has(hint)) {
-      this.#told.add(hint)
-      this.#tell(hint)
+    if (typeof hint === 'string' && !this.#reportedHints.has(hint)) {
+      this.#reportedHints.add(hint)
+      this.#reportHint(hint)
     }
     return answer
   }
@@ -208,28 +216,28 @@ export class Client {
 
 /** Starts an HTTPS request. The TLS modules are imported lazily because most commands use plaintext HTTP. */
 async function openSecure(options: http.RequestOptions, tls: ClientSettings['tls']): Promise<http.ClientRequest> {
-  const [https, { systemAuthorities }] = await Promise.all([import('node:https'), import('../tls/index.js')])
+  const [https, { systemCas }] = await Promise.all([import('node:https'), import('../tls/index.js')])
   return https.request({
     ...options,
-    ca: [...(tls.ca ?? systemAuthorities())],
+    ca: [...(tls.ca ?? systemCas())],
     ...tls.pair,
     ...(tls.serverName !== undefined && { servername: tls.serverName }),
     rejectUnauthorized: tls.verify,
   })
 }
 
-async function whole(response: http.IncomingMessage): Promise<Buffer> {
+async function readResponseBody(response: http.IncomingMessage): Promise<Buffer> {
   const chunks: Buffer[] = []
   for await (const chunk of response) chunks.push(chunk as Buffer)
   return Buffer.concat(chunks)
 }
 
 /** The body that an HTTPS port returns for a plaintext request. */
-const clearTextAnswer = 'Client sent an HTTP request to an HTTPS server.'
+const plaintextErrorBody = 'Client sent an HTTP request to an HTTPS server.'
 
 /** Returns the error for an unexpected response, including the agent's hint. */
-export function unexpected({ status, headers, body }: Answer): MusterError {
-  const hint = body.startsWith(clearTextAnswer)
+export function unexpected({ status, headers, body }: AgentResponse): MusterError {
+  const hint = body.startsWith(plaintextErrorBody)
     ? 'the port requires TLS: prefix the address with https://, or set CONSUL_HTTP_SSL=true'
     : headers['x-muster-hint']
   return new MusterError('CLI_ANSWER', `Unexpected response code: ${status} (${body.trim()})`, {

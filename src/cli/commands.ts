@@ -79,8 +79,16 @@ export const commands: readonly CommandEntry[] = [
   { name: 'kv get', summary: 'Read keys from the KV store', load: () => import('./commands/kv-get.js') },
   { name: 'kv put', summary: 'Write a key to the KV store', load: () => import('./commands/kv-put.js') },
   { name: 'kv delete', summary: 'Delete keys from the KV store', load: () => import('./commands/kv-delete.js') },
-  { name: 'kv export', summary: 'Export keys from the KV store as JSON', load: () => import('./commands/kv-export.js') },
-  { name: 'kv import', summary: 'Import exported keys into the KV store', load: () => import('./commands/kv-import.js') },
+  {
+    name: 'kv export',
+    summary: 'Export keys from the KV store as JSON',
+    load: () => import('./commands/kv-export.js'),
+  },
+  {
+    name: 'kv import',
+    summary: 'Import exported keys into the KV store',
+    load: () => import('./commands/kv-import.js'),
+  },
   {
     name: 'watch',
     summary: 'Watch for changes and print them or run a handler',
@@ -282,7 +290,11 @@ export const commands: readonly CommandEntry[] = [
   { name: 'logout', summary: 'Delete a token created by login', load: () => import('./commands/logout.js') },
   { name: 'event', summary: 'Fire an event', load: () => import('./commands/event.js') },
   { name: 'monitor', summary: 'Stream the logs of the agent', load: () => import('./commands/monitor.js') },
-  { name: 'debug', summary: 'Capture debugging information from a running agent', load: () => import('./commands/debug.js') },
+  {
+    name: 'debug',
+    summary: 'Capture debugging information from a running agent',
+    load: () => import('./commands/debug.js'),
+  },
   { name: 'version', summary: 'Show the version', load: () => import('./commands/version.js') },
   {
     name: 'completion',

@@ -21,7 +21,7 @@ export async function consulVersion(client: Client): Promise<string | undefined>
  * GETs JSON from a muster-only endpoint.
  * @throws MusterError CLI_CONSUL if the agent is Consul; otherwise as {@link Client.get}
  */
-export async function getOwn<Body>(client: Client, path: string, what: string): Promise<Body> {
+export async function getMusterOnly<Body>(client: Client, path: string, what: string): Promise<Body> {
   try {
     return await client.get<Body>(path)
   } catch (error) {

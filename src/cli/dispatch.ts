@@ -51,8 +51,8 @@ async function runCommand(entry: CommandEntry, argv: readonly string[], io: Io):
     }
     checkArgumentEncoding(argv)
     const flags = parseFlags(command.flags, argv, command.interspersed)
-    late = lateFlag(command, flags)
-    judgeArguments(entry.name, command, flags.positional, io)
+    late = misplacedFlagHint(command, flags)
+    validateArguments(entry.name, command, flags.positional, io)
     const code = await command.run(flags, io)
     if (code !== 0) io.err(late)
     return code
@@ -70,7 +70,7 @@ async function runCommand(entry: CommandEntry, argv: readonly string[], io: Io):
  * Warns about positional arguments that the command ignores.
  * @throws MusterError USAGE if the command rejects them
  */
-function judgeArguments(name: string, command: Command, given: readonly string[], io: Io): void {
+function validateArguments(name: string, command: Command, given: readonly string[], io: Io): void {
   if (given.length === 0 || !command.usage.endsWith('[options]')) return
   const { refusesArguments: hint } = command
   if (hint !== undefined)
@@ -86,12 +86,14 @@ function judgeArguments(name: string, command: Command, given: readonly string[]
  * Returns a hint line if a flag follows a positional argument and was therefore parsed as an argument, or ''. Go parses
  * flags this way, which also allows values such as `-5`.
  */
-function lateFlag({ flags: known, runsProgram }: Command, { positional }: ParsedFlags): string {
+function misplacedFlagHint({ flags: known, runsProgram }: Command, { positional }: ParsedFlags): string {
   if (runsProgram === true) return ''
   const late = positional
     .slice(1)
     .find(word => known.some(({ name }) => word.startsWith('-') && word.replace(/^--?|=.*$/g, '') === name))
-  return late === undefined ? '' : `  options go before the arguments: ${late.replace(/=.*$/, '')} follows an argument\n`
+  return late === undefined
+    ? ''
+    : `  options go before the arguments: ${late.replace(/=.*$/, '')} follows an argument\n`
 }
 
 const helpFlag: FlagSpec = { name: 'h', aliases: ['help'], type: 'bool', help: '' }

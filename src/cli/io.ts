@@ -1,5 +1,5 @@
 import type { Readable } from 'node:stream'
-import { shownText } from './style.js'
+import { renderText } from './style.js'
 
 /**
  * A command's environment. Results go to `out`, errors and warnings to `err`; neither adds a newline. Control
@@ -27,14 +27,14 @@ export function processIo(): Io {
     out: data => {
       process.stdout.write(
         typeof data === 'string'
-          ? shownText(data)
+          ? renderText(data)
           : process.stdout.isTTY
-            ? shownText(Buffer.from(data).toString())
+            ? renderText(Buffer.from(data).toString())
             : data,
       )
     },
     err: text => {
-      process.stderr.write(shownText(text))
+      process.stderr.write(renderText(text))
     },
     stdin: process.stdin,
     env: process.env,
@@ -51,15 +51,15 @@ export function processIo(): Io {
 let listening = false
 
 /** Includes SIGTERM because service managers use it to stop commands, which must not count as a failure. */
-const endings = ['SIGINT', 'SIGTERM'] as const
+const stopSignals = ['SIGINT', 'SIGTERM'] as const
 
 // Installed on first use, so that other commands keep the default Ctrl-C behavior.
 function listenOnce(interrupted: AbortController): void {
   if (listening) return
   listening = true
   const interrupt = (): void => {
-    for (const signal of endings) process.off(signal, interrupt)
+    for (const signal of stopSignals) process.off(signal, interrupt)
     interrupted.abort()
   }
-  for (const signal of endings) process.on(signal, interrupt)
+  for (const signal of stopSignals) process.on(signal, interrupt)
 }

@@ -11,7 +11,7 @@ export interface KvPair {
   readonly modifyIndex: number
 }
 
-interface Shown {
+interface KvPairJson {
   readonly Key: string
   readonly Value: string | null
   readonly Flags: unknown
@@ -53,7 +53,7 @@ export async function kvQuery(
   if (status !== 200) throw unexpected(answer)
   return {
     index,
-    pairs: (parseExactly(body) as readonly Shown[]).map(shown => ({
+    pairs: (parseExactly(body) as readonly KvPairJson[]).map(shown => ({
       key: shown.Key,
       value: Buffer.from(shown.Value ?? '', 'base64'),
       flags: readUint64(shown.Flags) ?? 0n,

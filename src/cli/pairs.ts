@@ -10,7 +10,9 @@ export function pairs(flags: ParsedFlags, name: string): Record<string, string> 
   for (const text of flags.values.get(name) ?? []) {
     const equals = text.indexOf('=')
     if (equals < 1)
-      throw new MusterError('USAGE', `-${name}: "${text}" is not a key=value pair`, { hint: `write -${name}=key=value` })
+      throw new MusterError('USAGE', `-${name}: "${text}" is not a key=value pair`, {
+        hint: `write -${name}=key=value`,
+      })
     map[text.slice(0, equals)] = text.slice(equals + 1)
   }
   return map

@@ -1,6 +1,6 @@
 import { parseExactly } from '../common/big-numbers.js'
 import { jsonBody } from '../common/json/dialects.js'
-import { findJsonFault } from '../common/json/fault-finder.js'
+import { findJsonSyntaxError } from '../common/json/fault-finder.js'
 import { LineMap } from '../common/syntax/line-map.js'
 
 /**
@@ -11,7 +11,7 @@ export function parseUserJson(text: string, parse: (text: string) => unknown = p
   try {
     return parse(text)
   } catch (cause) {
-    const fault = findJsonFault(text, { ...jsonBody, holder: 'input' })
+    const fault = findJsonSyntaxError(text, { ...jsonBody, holder: 'input' })
     if (fault === undefined) throw cause
     if (fault === 'empty') throw new SyntaxError('the input is empty', { cause })
     const { line, column } = new LineMap(text).place(fault.at)

@@ -20,7 +20,7 @@ interface Check {
 }
 
 /** Number of nodes queried concurrently. */
-const together = 16
+const concurrency = 16
 
 /**
  * Returns the nodes that have a service with this ID. Queries every node because IDs are unique only per node.
@@ -35,7 +35,7 @@ export async function serviceOwners(client: Client, id: string): Promise<readonl
       if (service !== undefined) owners.push({ node, service, agent: await agentOf(client, node) })
     }
   }
-  await Promise.all(Array.from({ length: together }, work))
+  await Promise.all(Array.from({ length: concurrency }, work))
   return owners.sort((a, b) => (a.node < b.node ? -1 : 1))
 }
 

@@ -11,4 +11,4 @@ const ownEscape = `\u0000${Math.random()}`
 export const styled = (style: Style, text: string): string => `${ownEscape}[${codes[style]}m${text}${ownEscape}[0m`
 
 /** Prepares text for output: escapes control characters, except those added by {@link styled}. */
-export const shownText = (text: string): string => text.split(ownEscape).map(printableLines).join('\u001b')
+export const renderText = (text: string): string => text.split(ownEscape).map(printableLines).join('\u001b')

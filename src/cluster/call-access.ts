@@ -1,11 +1,11 @@
-import { checkMay, checkNeeds, everybody } from '../acl/index.js'
+import { checkPermission, checkAccessRequirements, unrestrictedCaller } from '../acl/index.js'
 import type { Caller } from '../common/access.js'
 import { MusterError } from '../common/errors.js'
-import type { CallAuthority, JudgedCall } from '../rpc/index.js'
+import type { RpcAuthorizer, IncomingCall } from '../rpc/index.js'
 import type { ClusterKey } from './cluster-key.js'
 
 /** Resolves tokens to permissions. */
-export interface CallRights {
+export interface RpcTokenResolver {
   /**
    * `secret` is '' for a caller without a token.
    * @throws MusterError ACL_NOT_FOUND (403) for an unknown token; STORE_NO_LEADER while it cannot be resolved
@@ -13,7 +13,7 @@ export interface CallRights {
   of(secret: string): Caller | Promise<Caller>
 }
 
-export interface CallAccessParts {
+export interface RpcAccessDeps {
   /** Whether ACLs are enabled. */
   readonly isOn: boolean
   readonly key: Pick<ClusterKey, 'isKnown' | 'proves'>
@@ -24,39 +24,40 @@ export interface CallAccessParts {
 /**
  * Authorizes RPCs on the cluster ports. RPCs from the cluster's own servers are allowed; others depend on their token.
  */
-export class CallAccess implements CallAuthority {
-  readonly #parts: CallAccessParts
-  #rights: CallRights = { of: () => Promise.reject(notReady()) }
+export class RpcAccess implements RpcAuthorizer {
+  readonly #deps: RpcAccessDeps
+  #resolver: RpcTokenResolver = { of: () => Promise.reject(notReady()) }
 
-  constructor(parts: CallAccessParts) {
-    this.#parts = parts
+  constructor(parts: RpcAccessDeps) {
+    this.#deps = parts
   }
 
   /** Sets the token resolver. The ports open before tokens can be resolved, so it is supplied later. */
-  decideBy(rights: CallRights): void {
-    this.#rights = rights
+  decideBy(rights: RpcTokenResolver): void {
+    this.#resolver = rights
   }
 
-  admit(call: JudgedCall, { needs, shows }: Parameters<CallAuthority['admit']>[1]): Caller | Promise<Caller> {
-    const { isOn, key } = this.#parts
-    if (!isOn || (needs === 'nothing' && shows === 'nothing secret')) return everybody
-    if (needs === 'server' ? this.isServer(call) : key.proves(call.proof, call.method, call.body)) return everybody
-    const found = this.#rights.of(call.token)
+  admit(call: IncomingCall, { needs, shows }: Parameters<RpcAuthorizer['admit']>[1]): Caller | Promise<Caller> {
+    const { isOn, key } = this.#deps
+    if (!isOn || (needs === 'nothing' && shows === 'nothing secret')) return unrestrictedCaller
+    if (needs === 'server' ? this.isServer(call) : key.proves(call.proof, call.method, call.body))
+      return unrestrictedCaller
+    const found = this.#resolver.of(call.token)
     const checked = (caller: Caller): Caller => {
       try {
-        if (needs === 'server') checkMay(caller, 'operator', 'write')
-        else checkNeeds(caller, needs, call.body)
+        if (needs === 'server') checkPermission(caller, 'operator', 'write')
+        else checkAccessRequirements(caller, needs, call.body)
         return caller
       } catch (error) {
-        this.#parts.onRefused?.(error, call.method)
+        this.#deps.onRefused?.(error, call.method)
         throw error
       }
     }
     return found instanceof Promise ? found.then(checked) : checked(found)
   }
 
-  isServer({ proof, method, body }: JudgedCall): boolean {
-    const { isOn, key } = this.#parts
+  isServer({ proof, method, body }: IncomingCall): boolean {
+    const { isOn, key } = this.#deps
     return !isOn || !key.isKnown || key.proves(proof, method, body)
   }
 }

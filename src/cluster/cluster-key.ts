@@ -9,7 +9,7 @@ import { sameSecret } from '../common/same-secret.js'
 export class ClusterKey {
   #secret: string
   #inCatalog: () => string | undefined = () => undefined
-  readonly #learnt: (secret: string) => void
+  readonly #onChange: (secret: string) => void
 
   /**
    * @param secret the last known secret, or '' for none
@@ -17,7 +17,7 @@ export class ClusterKey {
    */
   constructor(secret: string, learnt: (secret: string) => void) {
     this.#secret = secret
-    this.#learnt = learnt
+    this.#onChange = learnt
   }
 
   get isKnown(): boolean {
@@ -41,7 +41,7 @@ export class ClusterKey {
     const now = this.#inCatalog()
     if (now !== undefined && now !== this.#secret) {
       this.#secret = now
-      this.#learnt(now)
+      this.#onChange(now)
     }
     return this.#secret
   }

@@ -6,7 +6,7 @@ import { hostPort, parseHostPort } from '../common/host-port.js'
 import { pause } from '../common/pause.js'
 import { retryDelay } from '../common/retry-delay.js'
 
-export interface Joining {
+export interface JoinAddressOptions {
   /** The default port. */
   readonly port: number
   /** Handshakes with the agent at `ip:port`. */
@@ -24,12 +24,13 @@ const maxResolved = 64
  */
 export async function joinAddresses(
   addresses: readonly string[],
-  { port, greet, resolve = resolveHost }: Joining,
+  { port, greet, resolve = resolveHost }: JoinAddressOptions,
 ): Promise<number> {
   const attempts = await Promise.all(
     addresses.map(async address => {
       const place = parseHostPort(address, port)
-      if (place === undefined) return [{ address, error: new MusterError('CLUSTER_JOIN_FAILED', 'not a valid host[:port]') }]
+      if (place === undefined)
+        return [{ address, error: new MusterError('CLUSTER_JOIN_FAILED', 'not a valid host[:port]') }]
       try {
         const ips = isIP(place.host) === 0 ? (await resolve(place.host)).slice(0, maxResolved) : [place.host]
         if (ips.length === 0) throw new MusterError('CLUSTER_JOIN_FAILED', 'the name has no addresses')

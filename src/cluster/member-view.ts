@@ -25,5 +25,5 @@ export const wanMember = (info: AgentInfo, tags: Readonly<Record<string, string>
 export const byName = (a: Member, b: Member): number => compareText(a.name, b.name) || compareText(a.id, b.id)
 
 /** Picks among records with the same name: a member that has not left, or else the newest record. */
-export const foremost = (records: readonly MemberRecord[]): MemberRecord | undefined =>
+export const preferredRecord = (records: readonly MemberRecord[]): MemberRecord | undefined =>
   [...records].sort((a, b) => Number(a.state === 'left') - Number(b.state === 'left') || b.modified - a.modified)[0]

@@ -22,7 +22,7 @@ export function readPeers(
   let source: ReadSource | undefined
   server.handle(readMethods.current, openToServers, () => Promise.resolve({ revision: source?.current() ?? 0 }))
   server.handleStream(readMethods.follow, openToServers, async (_body, { aborted }, sink) => {
-    if (source !== undefined) await tell(source, sink, aborted)
+    if (source !== undefined) await streamRevisions(source, sink, aborted)
   })
   return {
     address,
@@ -48,7 +48,7 @@ export function readPeers(
 }
 
 /** Streams each new revision. A slow reader gets only the latest. */
-async function tell(source: ReadSource, sink: RpcSink, aborted: EndSignal): Promise<void> {
+async function streamRevisions(source: ReadSource, sink: RpcSink, aborted: EndSignal): Promise<void> {
   let isFull = false
   let missed = 0
   const send = (revision: number): void => {

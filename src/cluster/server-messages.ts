@@ -1,8 +1,8 @@
 import { isIP } from 'node:net'
 import { MusterError } from '../common/errors.js'
-import { nodeNameFault } from '../common/name-limits.js'
+import { nodeNameError } from '../common/name-limits.js'
 import type { AgentInfo, ServerInfo } from './types.js'
-import { Shape } from '../rpc/index.js'
+import { MessageReader } from '../rpc/index.js'
 
 /** Maximum servers in a message or known to a server: about ten times a practical Raft cluster. */
 export const maxServers = 64
@@ -40,7 +40,7 @@ export interface Hello {
  * Any agent's response to `join/hello`. `expect` is the number of servers it waits for before bootstrapping (0: it
  * never bootstraps). `carries` means that it has a catalog to seed the cluster with.
  */
-export interface HelloAnswer {
+export interface HelloResponse {
   readonly self: AgentInfo
   readonly datacenter: string
   readonly cluster?: string
@@ -50,7 +50,7 @@ export interface HelloAnswer {
 }
 
 /** Response to `servers/enter`. `wait` is the reason why the request must be retried shortly. */
-export type EnterAnswer =
+export type RaftJoinResponse =
   | { readonly wait: string }
   | { readonly cluster: string; readonly members: readonly { readonly name: string; readonly peerUrl: string }[] }
 
@@ -58,7 +58,7 @@ export type EnterAnswer =
  * A server's current status according to its own etcd. `lastContact` is the time in ms since it last saw a Raft leader,
  * or -1 if it never has.
  */
-export interface ServerStanding {
+export interface ServerRaftStatus {
   readonly id: string
   readonly cluster: string
   readonly member: string
@@ -74,7 +74,7 @@ export interface ServerStanding {
  * @throws MusterError CLUSTER_MESSAGE
  */
 export function readAgent(value: unknown): AgentInfo {
-  const agent = new Shape(value, 'an agent')
+  const agent = new MessageReader(value, 'an agent')
   const ports = agent.object('ports')
   const info: AgentInfo = {
     id: agent.text('id'),
@@ -87,7 +87,7 @@ export function readAgent(value: unknown): AgentInfo {
     server: agent.flag('server'),
     ...(agent.has('acls') && agent.flag('acls') && { acls: true }),
   }
-  const fault = agentFault(info)
+  const fault = agentError(info)
   if (fault !== undefined)
     throw new MusterError('CLUSTER_MESSAGE', `an agent: ${fault}`, {
       status: 400,
@@ -97,11 +97,12 @@ export function readAgent(value: unknown): AgentInfo {
 }
 
 /** Validates an agent by the same rules as the configuration. Returns the problem, if any. */
-function agentFault({ name, datacenter, address, wanAddress, ports }: AgentInfo): string | undefined {
+function agentError({ name, datacenter, address, wanAddress, ports }: AgentInfo): string | undefined {
   if (!/^[a-z0-9_-]+$/i.test(datacenter)) return `${JSON.stringify(datacenter)} is not a valid datacenter name`
   for (const one of [address, wanAddress]) if (isIP(one) === 0) return `${JSON.stringify(one)} is not an IP address`
-  if (Object.values(ports).some(port => !Number.isInteger(port) || port < -1 || port > 65535)) return 'a port is invalid'
-  return nodeNameFault(name)
+  if (Object.values(ports).some(port => !Number.isInteger(port) || port < -1 || port > 65535))
+    return 'a port is invalid'
+  return nodeNameError(name)
 }
 
 /** @throws MusterError CLUSTER_MESSAGE */
@@ -109,15 +110,15 @@ export const readServer = (value: unknown): ServerInfo => ({ ...readAgent(value)
 
 /** @throws MusterError CLUSTER_MESSAGE */
 export function readHello(body: unknown): Hello {
-  const hello = new Shape(body ?? {}, 'a hello')
+  const hello = new MessageReader(body ?? {}, 'a hello')
   const cluster = hello.optionalText('cluster')
   const from = hello.has('from') ? { from: readAgent((body as { readonly from: unknown }).from) } : {}
   return { ...from, ...(cluster !== undefined && { cluster }), known: hello.list('known', maxServers, readServer) }
 }
 
 /** @throws MusterError CLUSTER_MESSAGE */
-export function readHelloAnswer(body: unknown): HelloAnswer {
-  const answer = new Shape(body, 'a handshake response')
+export function readHelloResponse(body: unknown): HelloResponse {
+  const answer = new MessageReader(body, 'a handshake response')
   const cluster = answer.optionalText('cluster')
   return {
     self: readAgent((body as { readonly self: unknown }).self),
@@ -130,19 +131,19 @@ export function readHelloAnswer(body: unknown): HelloAnswer {
 }
 
 /** @throws MusterError CLUSTER_MESSAGE */
-export function readEnterAnswer(body: unknown): EnterAnswer {
-  const answer = new Shape(body, 'a Raft join response')
+export function readRaftJoinResponse(body: unknown): RaftJoinResponse {
+  const answer = new MessageReader(body, 'a Raft join response')
   if (answer.has('wait')) return { wait: answer.text('wait') }
   const member = (item: unknown): { readonly name: string; readonly peerUrl: string } => {
-    const one = new Shape(item, 'a member')
+    const one = new MessageReader(item, 'a member')
     return { name: one.text('name'), peerUrl: one.text('peerUrl') }
   }
   return { cluster: answer.text('cluster'), members: answer.list('members', maxServers, member) }
 }
 
 /** @throws MusterError CLUSTER_MESSAGE */
-export function readStanding(body: unknown): ServerStanding {
-  const one = new Shape(body, 'a server status')
+export function readServerRaftStatus(body: unknown): ServerRaftStatus {
+  const one = new MessageReader(body, 'a server status')
   return {
     id: one.text('id'),
     cluster: one.text('cluster'),

@@ -20,7 +20,7 @@ export interface Member {
  * lists the IDs of the agents it is still in contact with, and `since` (wall-clock ms) is when it lost contact with the
  * others.
  */
-export type ClusterStanding =
+export type ClusterReadiness =
   | { readonly writable: true }
   | {
       readonly writable: false
@@ -35,17 +35,17 @@ export type ClusterStanding =
  * The status of all members is unknown, except those whose ID is in `heard`. `since` is in wall-clock ms; undefined
  * means since this agent started.
  */
-export interface Unheard {
+export interface LostContact {
   readonly since?: number
   readonly heard: readonly string[]
 }
 
 /** Whether writes through an agent can succeed. */
-export interface StandingSource {
+export interface ReadinessSource {
   /** Never rejects. Takes up to about two seconds if it has to query another agent. */
-  standing(): Promise<ClusterStanding>
+  standing(): Promise<ClusterReadiness>
   /** Uses local state only. Returns undefined while the member statuses are reliable. */
-  unheard(): Unheard | undefined
+  unheard(): LostContact | undefined
 }
 
 /** The members of the cluster and its leader. One implementation for a single machine, one for a cluster on etcd. */

@@ -1,22 +1,23 @@
 import { isObject } from './plain-data.js'
 
 /** Validates the type of a value read from disk. */
-export type Accepts = (value: unknown) => boolean
+export type TypeCheck = (value: unknown) => boolean
 
 /** The validator for each key of an object. */
-export type Accepted = Readonly<Record<string, Accepts>>
+export type FieldChecks = Readonly<Record<string, TypeCheck>>
 
-export const isText = (value: unknown): value is string => typeof value === 'string'
+export const isString = (value: unknown): value is string => typeof value === 'string'
 export const isNumber = (value: unknown): value is number => typeof value === 'number'
 export const isBoolean = (value: unknown): value is boolean => typeof value === 'boolean'
-export const isTexts = (value: unknown): value is readonly string[] => Array.isArray(value) && value.every(isText)
+export const isStringArray = (value: unknown): value is readonly string[] =>
+  Array.isArray(value) && value.every(isString)
 
 /** Returns a validator for an object with arbitrary keys whose values all pass `accepts`. */
 export const isMapOf =
-  (accepts: Accepts): Accepts =>
+  (accepts: TypeCheck): TypeCheck =>
   value =>
     isObject(value) && Object.values(value).every(accepts)
 
 /** Whether each listed key passes its validator. Extra keys are allowed. */
-export const hasAll = (value: Readonly<Record<string, unknown>>, accepted: Accepted): boolean =>
+export const hasAll = (value: Readonly<Record<string, unknown>>, accepted: FieldChecks): boolean =>
   Object.entries(accepted).every(([key, accepts]) => accepts(value[key]))

@@ -2,7 +2,7 @@
  * Finds cycles among services whose alias checks mirror each other, so that none has a status of its own. `targets`
  * maps each service to those it mirrors. Reports each cycle once, starting at its first member, in linear time.
  */
-export function aliasCircles(targets: ReadonlyMap<string, readonly string[]>): readonly (readonly string[])[] {
+export function aliasCycles(targets: ReadonlyMap<string, readonly string[]>): readonly (readonly string[])[] {
   const circles: string[][] = []
   const done = new Set<string>()
   for (const start of targets.keys()) {
@@ -44,5 +44,5 @@ function walk(
 }
 
 /** Formats a cycle for messages. */
-export const circleText = (circle: readonly string[]): string =>
+export const formatCycle = (circle: readonly string[]): string =>
   [...circle, circle[0] ?? ''].map(id => JSON.stringify(id)).join(' -> ')

@@ -12,7 +12,7 @@ export interface AutopilotConfiguration {
   readonly upgradeVersionTag: string
 }
 
-export const usualAutopilot: AutopilotConfiguration = {
+export const defaultAutopilot: AutopilotConfiguration = {
   cleanupDeadServers: true,
   lastContactThreshold: milliseconds(200),
   maxTrailingLogs: 250,

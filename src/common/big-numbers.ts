@@ -1,7 +1,7 @@
 import { skipString } from './json/skip.js'
 
 /** Key of the wrapper object for an integer that is too large for a JavaScript number. */
-const standIn = 'uint64'
+const wrapperKey = 'uint64'
 
 const longNumber = /(?<![\d.eE+-])\d{16,20}(?![\d.eE])/g
 
@@ -22,8 +22,8 @@ export function parseExactly(source: string): unknown {
 export function readUint64(value: unknown): bigint | undefined {
   if (typeof value === 'number' && Number.isSafeInteger(value) && value >= 0) return BigInt(value)
   const digits =
-    typeof value === 'object' && value !== null && standIn in value && Object.keys(value).length === 1
-      ? value[standIn]
+    typeof value === 'object' && value !== null && wrapperKey in value && Object.keys(value).length === 1
+      ? value[wrapperKey]
       : undefined
   return typeof digits === 'string' && /^\d{1,20}$/.test(digits) && BigInt(digits) <= maxUint64
     ? BigInt(digits)
@@ -36,7 +36,7 @@ function keepBigNumbers(source: string): string {
   for (;;) {
     const quote = source.indexOf('"', from)
     const outside = quote < 0 ? source.slice(from) : source.slice(from, quote)
-    parts.push(outside.replace(longNumber, digits => `{"${standIn}":"${digits}"}`))
+    parts.push(outside.replace(longNumber, digits => `{"${wrapperKey}":"${digits}"}`))
     if (quote < 0) return parts.join('')
     const end = skipString(source, quote)
     parts.push(source.slice(quote, end))

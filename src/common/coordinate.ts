@@ -14,21 +14,21 @@ export interface Coordinate {
 export const dimensions = 8
 
 /** The maximum error, which is also the error of an unmeasured coordinate. */
-export const greatestError = 1.5
+export const maxCoordinateError = 1.5
 
 /** Minimum height in seconds, so that no distance is zero. */
-export const leastHeight = 10e-6
+export const minCoordinateHeight = 10e-6
 
 /** The initial coordinate of every node. */
 export const startCoordinate: Coordinate = {
   vec: Array.from({ length: dimensions }, () => 0),
-  error: greatestError,
+  error: maxCoordinateError,
   adjustment: 0,
-  height: leastHeight,
+  height: minCoordinateHeight,
 }
 
 /** Validates a received coordinate. Returns Consul's error message, or undefined if it is valid. */
-export function coordinateFault({ vec, error, adjustment, height }: Coordinate): string | undefined {
+export function coordinateError({ vec, error, adjustment, height }: Coordinate): string | undefined {
   if (![...vec, error, adjustment, height].every(Number.isFinite)) return 'invalid coordinate'
   return vec.length === dimensions ? undefined : 'incompatible coordinate'
 }

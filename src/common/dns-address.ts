@@ -1,7 +1,7 @@
 import { isIP, isIPv6 } from 'node:net'
 
 /** Why an address cannot be used in a DNS answer, and how to fix it. */
-export interface AddressFault {
+export interface DnsAddressError {
   readonly text: string
   readonly hint: string
 }
@@ -15,9 +15,9 @@ const label = /^[a-z0-9_](?:[a-z0-9_-]{0,61}[a-z0-9_])?$/i
  * Checks that an address is an IP address or a host name, as DNS requires. Returns undefined if it is, or if it is
  * empty and falls back to the node's address. The HTTP API returns the address either way.
  */
-export function addressFault(address: string): AddressFault | undefined {
+export function dnsAddressError(address: string): DnsAddressError | undefined {
   if (address === '' || isPlainIp(address)) return undefined
-  const fault = (why: string, hint: string): AddressFault => ({
+  const fault = (why: string, hint: string): DnsAddressError => ({
     text: `${shown(address)} cannot be answered over DNS: ${why}`,
     hint,
   })
@@ -32,10 +32,13 @@ export function addressFault(address: string): AddressFault | undefined {
   }
   const [, host = '', port] = /^([^:]+):(\d+)$/.exec(address) ?? []
   if (port !== undefined) return fault('it has a port', withPort(host, port))
-  return nameFault(address, fault)
+  return hostNameError(address, fault)
 }
 
-function nameFault(address: string, fault: (why: string, hint: string) => AddressFault): AddressFault | undefined {
+function hostNameError(
+  address: string,
+  fault: (why: string, hint: string) => DnsAddressError,
+): DnsAddressError | undefined {
   const name = address.replace(/\.$/, '')
   const hint = 'write an IP address or a host name'
   if (name.length > maxNameLength)

@@ -100,12 +100,12 @@ export interface AppendedFile {
  * O_DSYNC replaces a write plus an fsync with one call, saving a thread pool job and an event loop turn. 0 on other
  * platforms, where it is unavailable or, as on macOS, weaker than a flush.
  */
-const untilOnDisk = process.platform === 'linux' ? constants.O_DSYNC : 0
+const dsyncFlag = process.platform === 'linux' ? constants.O_DSYNC : 0
 
 /** Opens a file for appending, creating it with mode 0600 if needed. Rejects with the system error. */
 export async function openToAppend(file: string): Promise<AppendedFile> {
   const toAppend = constants.O_APPEND | constants.O_CREAT | constants.O_WRONLY
-  const handle = await open(file, toAppend | untilOnDisk, privateMode)
+  const handle = await open(file, toAppend | dsyncFlag, privateMode)
   let opened: Stats
   try {
     opened = await handle.stat()
@@ -117,7 +117,7 @@ export async function openToAppend(file: string): Promise<AppendedFile> {
   return {
     append: async text => {
       await writeWhole(handle, Buffer.from(text))
-      if (untilOnDisk === 0) await handle.datasync()
+      if (dsyncFlag === 0) await handle.datasync()
       // Synchronous, because the metadata of a file that was just written is cached.
       const named = statSync(file)
       if (named.ino !== opened.ino || named.dev !== opened.dev)

@@ -28,7 +28,7 @@ const units: Readonly<Record<string, readonly [factor: number, divisor: number]>
 const maxMs = 2 ** 63 / 1e6
 
 /** Maximum length of a duration string, far more than any value up to 292 years needs. */
-export const maxDuration = 100
+export const maxDurationLength = 100
 
 const part = /(\d+(?:\.\d*)?|\.\d+)(ns|us|µs|μs|ms|s|m|h)/gy
 
@@ -37,7 +37,7 @@ const part = /(\d+(?:\.\d*)?|\.\d+)(ns|us|µs|μs|ms|s|m|h)/gy
  * for days. Returns undefined for invalid input, more than 292 years, or more than 100 characters.
  */
 export function parseDuration(text: string): Duration | undefined {
-  if (text.length > maxDuration) return undefined
+  if (text.length > maxDurationLength) return undefined
   const negative = text.startsWith('-')
   const body = negative || text.startsWith('+') ? text.slice(1) : text
   if (body === '0') return milliseconds(0)

@@ -1,12 +1,12 @@
 import type { ServerResponse } from 'node:http'
-import { announcedBytes } from './arrived-body.js'
+import { declaredContentLength } from './arrived-body.js'
 
 /** An upload is considered finished after this many ms without data. */
 const silenceMs = 1000
 
 /** Whether the client is still sending the body of the request. */
 export const isUploading = ({ req: request }: ServerResponse): boolean =>
-  !request.complete && (announcedBytes(request) > 0 || request.headers['transfer-encoding'] !== undefined)
+  !request.complete && (declaredContentLength(request) > 0 || request.headers['transfer-encoding'] !== undefined)
 
 /**
  * Ends a response that was written before the request body arrived, once the rest of the body has been discarded.

@@ -1,7 +1,7 @@
 import type { ServerResponse } from 'node:http'
 
 /** Maximum body size in bytes to concatenate with the headers. Above it, copying costs more than a second write. */
-export const maxJoined = 16 * 1024
+export const maxSingleWriteBytes = 16 * 1024
 
 /**
  * Ends a response that has a Content-Length, sending the headers and a short body in a single write.
@@ -9,10 +9,10 @@ export const maxJoined = 16 * 1024
  * Node.js concatenates only strings with the headers, and latin1 preserves the bytes. `end(body)` would queue an empty
  * chunk after them, and the resulting vectored write accounts for a sixth of the cost of a small request.
  */
-export function endJoined(response: ServerResponse, body: Buffer): void {
+export function endInOneWrite(response: ServerResponse, body: Buffer): void {
   const { socket } = response
   if (body.length === 0) response.end()
-  else if (body.length > maxJoined) response.end(body)
+  else if (body.length > maxSingleWriteBytes) response.end(body)
   // TLS completes writes later, so the empty chunk follows anyway and is better sent with the first.
   else if (socket === null || 'encrypted' in socket) response.end(body.toString('latin1'), 'latin1')
   else {

@@ -17,7 +17,7 @@ export const list = (value: unknown): readonly string[] =>
   Array.isArray(value) && value.length > 0 ? value.map(text) : emptyList
 
 /** Reads a map of strings. Returns null if the value is not an object. */
-export function texts(value: unknown): Readonly<Record<string, string>> | null {
+export function stringMap(value: unknown): Readonly<Record<string, string>> | null {
   if (!isObject(value)) return null
   const keys = Object.keys(value)
   if (keys.length === 0) return emptyMap

@@ -1,2 +1,2 @@
 /** Whether a string is set. As in Consul, an empty string counts as unset. */
-export const filled = (text: string | undefined): text is string => text !== undefined && text !== ''
+export const isNonEmpty = (text: string | undefined): text is string => text !== undefined && text !== ''

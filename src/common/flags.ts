@@ -54,7 +54,9 @@ export function parseFlags(specs: readonly FlagSpec[], argv: readonly string[], 
     }
     values.set(
       spec.name,
-      spec.repeatable === true ? [...(values.get(spec.name) ?? []), checked(spec, text)] : [checked(spec, text)],
+      spec.repeatable === true
+        ? [...(values.get(spec.name) ?? []), validateValue(spec, text)]
+        : [validateValue(spec, text)],
     )
   }
   return { values, positional }
@@ -66,7 +68,7 @@ export const flagValue = (flags: ParsedFlags, name: string): string | undefined 
 /** Whether a boolean flag was set to true. */
 export const flagIsSet = (flags: ParsedFlags, name: string): boolean => flagValue(flags, name) === 'true'
 
-function checked(spec: FlagSpec, text: string): string {
+function validateValue(spec: FlagSpec, text: string): string {
   if (spec.type === 'bool') {
     const value = parseBool(text)
     if (value !== undefined) return String(value)

@@ -1,11 +1,11 @@
-import { maxDuration, parseDuration } from './duration.js'
+import { maxDurationLength, parseDuration } from './duration.js'
 
 const units = new Set(['ns', 'us', 'µs', 'μs', 'ms', 's', 'm', 'h'])
 
 /** Returns Go's error message for an invalid duration, or undefined for a valid one. */
 export function goDurationError(text: string): string | undefined {
   if (parseDuration(text) !== undefined) return undefined
-  if (text.length > maxDuration) return `time: invalid duration ${JSON.stringify(`${text.slice(0, 40)}…`)}`
+  if (text.length > maxDurationLength) return `time: invalid duration ${JSON.stringify(`${text.slice(0, 40)}…`)}`
   const invalid = `time: invalid duration ${JSON.stringify(text)}`
   let rest = text.replace(/^[+-]/, '')
   if (rest === '') return invalid

@@ -1,8 +1,8 @@
-import { GroupStart } from './group-start.js'
+import { BatchScheduler } from './group-start.js'
 import { nextTurn } from './next-turn.js'
 
 /** Maximum requests per batch. Bounds how long a batch blocks the event loop and the next batch. */
-const maxGroupSize = 4096
+const maxBatchSize = 4096
 
 /** Yield to the event loop at least once per this many batches. */
 const yieldEvery = 32
@@ -23,7 +23,7 @@ interface Waiting<Request, Result> {
  */
 export class GroupCommit<Request, Result> {
   readonly #run: (requests: readonly Request[]) => Promise<readonly (Result | Error)[]>
-  readonly #start = new GroupStart(() => this.#waiting.length)
+  readonly #scheduler = new BatchScheduler(() => this.#waiting.length)
   #waiting: Waiting<Request, Result>[] = []
   #readers: (() => void)[] = []
   #active = false
@@ -46,7 +46,7 @@ export class GroupCommit<Request, Result> {
         return
       }
       this.#waiting.push({ request, resolve, reject })
-      this.#start.came()
+      this.#scheduler.came()
       this.#wake()
     })
   }
@@ -81,7 +81,7 @@ export class GroupCommit<Request, Result> {
   #wake(): void {
     if (this.#active) return
     this.#active = true
-    void this.#start.due().then(() => this.#rounds())
+    void this.#scheduler.due().then(() => this.#rounds())
   }
 
   async #rounds(): Promise<void> {
@@ -89,15 +89,15 @@ export class GroupCommit<Request, Result> {
     for (let round = 1; ; round++) {
       // Yield to the event loop: batches that need no disk I/O would otherwise starve everything else.
       if (round % yieldEvery === 0) await nextTurn()
-      if (answer !== undefined && this.#start.isSmall) {
+      if (answer !== undefined && this.#scheduler.isSmall) {
         answer()
         answer = undefined
-        await this.#start.dueAfterAnswers()
+        await this.#scheduler.dueAfterAnswers()
       }
       for (const read of this.#readers.splice(0)) read()
       const group = this.#take()
-      this.#start.taken(group.length)
-      const running = group.length > 0 ? this.#begin(group) : undefined
+      this.#scheduler.taken(group.length)
+      const running = group.length > 0 ? this.#runBatch(group) : undefined
       answer?.()
       answer = await running
       if (answer !== undefined) continue
@@ -112,14 +112,14 @@ export class GroupCommit<Request, Result> {
   }
 
   #take(): readonly Waiting<Request, Result>[] {
-    if (this.#waiting.length > maxGroupSize) return this.#waiting.splice(0, maxGroupSize)
+    if (this.#waiting.length > maxBatchSize) return this.#waiting.splice(0, maxBatchSize)
     const group = this.#waiting
     this.#waiting = []
     return group
   }
 
   /** Runs a batch and resolves to a function that settles its promises. */
-  async #begin(group: readonly Waiting<Request, Result>[]): Promise<() => void> {
+  async #runBatch(group: readonly Waiting<Request, Result>[]): Promise<() => void> {
     try {
       const results = await this.#run(group.map(({ request }) => request))
       return () => {

@@ -12,7 +12,7 @@ const smallShare = 0.6
  * small batch waits for the clients that were just served, and a batch starts mid-turn once half of the clients have
  * arrived. One half is then written while the other is served. No timers are involved.
  */
-export class GroupStart {
+export class BatchScheduler {
   readonly #waiting: () => number
   #lastGroup = 0
   /** The average size of the last two batches, which estimates half of the clients. */

@@ -2,7 +2,7 @@
 export const jobEvent = '_rexec'
 
 /** Location of a remote execution job: the key `<prefix>/<session>/job`. The job ends with the session. */
-export interface JobPlace {
+export interface JobLocation {
   readonly prefix: string
   readonly session: string
 }

@@ -1,7 +1,7 @@
 import { errorCode } from './errors.js'
 
 /** A listen address and the settings that control it, as a user writes them: `ports.dns (-dns-port)`. */
-export interface ListenPlace {
+export interface ListenHintContext {
   readonly host: string
   readonly addressKeys: string
   readonly portKey: string
@@ -11,7 +11,7 @@ export interface ListenPlace {
  * Returns a hint for a bind failure, based on the system error code. It is printed after Node's message, which has the
  * code, address and port.
  */
-export function listenRemedy(error: unknown, { host, addressKeys, portKey }: ListenPlace): string {
+export function listenErrorHint(error: unknown, { host, addressKeys, portKey }: ListenHintContext): string {
   switch (errorCode(error)) {
     case 'EADDRNOTAVAIL':
       return `${host} is not one of this machine's addresses ("ip address" lists them): set ${addressKeys} to one that is`

@@ -3,10 +3,10 @@ import { Resolver } from 'node:dns/promises'
 import { readFile } from 'node:fs/promises'
 import { isIP, type LookupFunction } from 'node:net'
 import { errorCode } from './errors.js'
-import { hostsIn, nameServersIn, namesToAsk, type Hosts, type NameServers } from './name-files.js'
+import { parseHosts, parseResolvConf, candidateNames, type Hosts, type NameServers } from './name-files.js'
 
 /** Paths of the hosts file and resolv.conf. */
-export interface NameFiles {
+export interface ResolverFiles {
   readonly hosts: string
   readonly nameServers: string
 }
@@ -22,7 +22,7 @@ const timingMs = { files: 1000, answer: 2000 }
 /** Attempts per DNS query. */
 const tries = 3
 /** These codes mean that the name does not exist, so the next source is tried. All others are failures. */
-const unknown = new Set(['ENOTFOUND', 'ENODATA', 'EBADNAME'])
+const notFoundCodes = new Set(['ENOTFOUND', 'ENODATA', 'EBADNAME'])
 const loopback: readonly LookupAddress[] = [
   { address: '127.0.0.1', family: 4 },
   { address: '::1', family: 6 },
@@ -33,12 +33,12 @@ const loopback: readonly LookupAddress[] = [
  * one of a few threads, so an unresponsive name server would stall all other lookups, even `localhost`, and healthy
  * services would appear to be down.
  */
-export class Names {
-  readonly #files: NameFiles
+export class HostResolver {
+  readonly #files: ResolverFiles
   #known: { readonly at: number; readonly sources: Promise<Sources | undefined> } | undefined
   #resolver: { readonly for: string; readonly resolver: Resolver } | undefined
 
-  constructor(files: NameFiles) {
+  constructor(files: ResolverFiles) {
     this.#files = files
   }
 
@@ -70,8 +70,8 @@ export class Names {
     if (inFile !== undefined) return inFile
     if (/^(?:.+\.)?localhost\.?$/i.test(host)) return loopback
     if (sources === undefined) return undefined
-    for (const name of namesToAsk(host, sources.servers)) {
-      const addresses = await ask(sources.resolver, name)
+    for (const name of candidateNames(host, sources.servers)) {
+      const addresses = await queryAddresses(sources.resolver, name)
       if (addresses.length > 0) return addresses
     }
     return undefined
@@ -90,29 +90,29 @@ export class Names {
       readFile(this.#files.hosts, 'utf8').catch(() => ''),
       readFile(this.#files.nameServers, 'utf8'),
     ])
-    const servers = nameServersIn(text)
+    const servers = parseResolvConf(text)
     if (this.#resolver?.for !== text) {
       const resolver = new Resolver({ timeout: timingMs.answer, tries })
       resolver.setServers(servers.addresses)
       this.#resolver = { for: text, resolver }
     }
-    return { hosts: hostsIn(hosts), servers, resolver: this.#resolver.resolver }
+    return { hosts: parseHosts(hosts), servers, resolver: this.#resolver.resolver }
   }
 }
 
 /** Returns the IPv4 and IPv6 addresses, or none if the name does not exist. Rejects if the lookup fails. */
-async function ask(resolver: Resolver, name: string): Promise<readonly LookupAddress[]> {
+async function queryAddresses(resolver: Resolver, name: string): Promise<readonly LookupAddress[]> {
   const outcomes = await Promise.allSettled([resolver.resolve4(name), resolver.resolve6(name)])
   const found = outcomes.flatMap((one, i) =>
     one.status === 'fulfilled' ? one.value.map(address => ({ address, family: i === 0 ? 4 : 6 })) : [],
   )
-  const fault = outcomes.find(one => one.status === 'rejected' && !unknown.has(errorCode(one.reason) ?? ''))
+  const fault = outcomes.find(one => one.status === 'rejected' && !notFoundCodes.has(errorCode(one.reason) ?? ''))
   if (found.length === 0 && fault?.status === 'rejected') throw fault.reason
   return found
 }
 
 /** Resolves names using this machine's resolver files. See {@link HostResolver}. */
-export const { lookUp } = new Names({ hosts: '/etc/hosts', nameServers: '/etc/resolv.conf' })
+export const { lookUp } = new HostResolver({ hosts: '/etc/hosts', nameServers: '/etc/resolv.conf' })
 
 /** Resolves a host to its first address. `family` 0 accepts either family. */
 export function lookUpOne(

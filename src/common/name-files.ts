@@ -22,7 +22,7 @@ const linesOf = (text: string): readonly (readonly string[])[] =>
   )
 
 /** Parses `/etc/hosts`. */
-export function hostsIn(text: string): Hosts {
+export function parseHosts(text: string): Hosts {
   const hosts = new Map<string, LookupAddress[]>()
   for (const [address = '', ...names] of linesOf(text)) {
     const family = isIP(address)
@@ -36,7 +36,7 @@ export function hostsIn(text: string): Hosts {
 }
 
 /** Parses `/etc/resolv.conf`. The name server defaults to 127.0.0.1. */
-export function nameServersIn(text: string): NameServers {
+export function parseResolvConf(text: string): NameServers {
   const lines = linesOf(text)
   const addresses = lines.flatMap(([word, address = '']) => (word === 'nameserver' ? [address] : []))
   const options = lines.flatMap(([word, ...rest]) => (word === 'options' ? rest : []))
@@ -48,7 +48,7 @@ export function nameServersIn(text: string): NameServers {
 }
 
 /** Returns the names to query, in order, until one resolves. */
-export function namesToAsk(host: string, { search, dots }: NameServers): readonly string[] {
+export function candidateNames(host: string, { search, dots }: NameServers): readonly string[] {
   if (host.endsWith('.')) return [host.slice(0, -1)]
   const inDomains = search.map(domain => `${host}.${domain}`)
   return host.split('.').length > dots ? [host, ...inDomains] : [...inDomains, host]

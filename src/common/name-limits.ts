@@ -11,7 +11,7 @@ export const maxIdBytes = 1024
 export const maxServiceIdBytes = 1000
 
 /** Returns an error message if `text` exceeds `limit` bytes. */
-export function lengthFault(what: string, text: string, limit: number): string | undefined {
+export function lengthError(what: string, text: string, limit: number): string | undefined {
   // A UTF-16 unit is at most three bytes, so short strings need no counting.
   if (text.length * 3 <= limit) return undefined
   const length = Buffer.byteLength(text)
@@ -21,8 +21,8 @@ export function lengthFault(what: string, text: string, limit: number): string |
 }
 
 /** Validates a node name from a config file or another agent. Returns an error message if it is invalid. */
-export function nodeNameFault(name: string): string | undefined {
+export function nodeNameError(name: string): string | undefined {
   if (name === '') return 'the node has no name'
   if (!isPrintable(name)) return `the node name ${printable(JSON.stringify(name.slice(0, 100)))} has control characters`
-  return lengthFault('the node name', name, maxNodeBytes)
+  return lengthError('the node name', name, maxNodeBytes)
 }

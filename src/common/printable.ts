@@ -4,12 +4,12 @@ const unprintable = /[\p{Cc}\u2028\u2029\u202a-\u202e\u2066-\u2069]/gu
 /** Whether a string is safe to display, log and type without escaping. */
 export const isPrintable = (text: string): boolean => text.search(unprintable) === -1
 
-const written = (char: string): string =>
+const escapeChar = (char: string): string =>
   char === '\n' ? '\\n' : `\\u${char.charCodeAt(0).toString(16).padStart(4, '0')}`
 
 /** Escapes control characters, so that untrusted input cannot forge log lines or control a terminal. */
-export const printable = (text: string): string => text.replace(unprintable, written)
+export const printable = (text: string): string => text.replace(unprintable, escapeChar)
 
 /** Like {@link printable}, but preserves newlines and tabs. */
 export const printableLines = (text: string): string =>
-  text.replace(unprintable, char => (char === '\n' || char === '\t' ? char : written(char)))
+  text.replace(unprintable, char => (char === '\n' || char === '\t' ? char : escapeChar(char)))

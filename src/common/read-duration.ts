@@ -9,8 +9,8 @@ interface Read {
  * Parse cache, because thousands of definitions share a few durations. Bounded, since the strings can come from HTTP
  * requests.
  */
-const known = new Map<string, Read>()
-const knownLimit = 256
+const cache = new Map<string, Read>()
+const cacheLimit = 256
 const lengthLimit = 32
 
 /** Returns a duration in milliseconds, or undefined if the string is missing, empty or invalid. */
@@ -21,13 +21,13 @@ export const durationOf = (text: string | undefined): number | undefined =>
 export const normalDuration = (text: string): string => read(text).normal
 
 function read(text: string): Read {
-  const before = known.get(text)
+  const before = cache.get(text)
   if (before !== undefined) return before
   const value = parseDuration(text)
   const result = { value, normal: value === undefined ? text : formatDuration(value) }
   if (text.length <= lengthLimit) {
-    if (known.size >= knownLimit) known.clear()
-    known.set(text, result)
+    if (cache.size >= cacheLimit) cache.clear()
+    cache.set(text, result)
   }
   return result
 }

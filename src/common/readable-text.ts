@@ -5,7 +5,7 @@ import { tryDecodeText } from './decode-text.js'
  * The text of a file; undefined where there is none, or where it cannot be read, for those to whom that is the same.
  * Invalid bytes are replaced, so the result must not be stored.
  */
-export function readableText(file: string): string | undefined {
+export function tryReadFile(file: string): string | undefined {
   try {
     const bytes = readFileSync(file)
     const decoded = tryDecodeText(bytes)

@@ -16,7 +16,7 @@ export const maxRedirects = 10
  * as `X-Consul-Token`.
  */
 const confidential = new Set(['authorization', 'cookie', 'cookie2', 'www-authenticate', 'proxy-authorization'])
-const soundsSecret =
+const secretHeaderPattern =
   /auth|cookie|credential|jwt|pass(?:word|wd|phrase)|secret|session|signature|token|api-?key|access-?key/
 
 /** Headers that are dropped along with the body. */
@@ -56,7 +56,7 @@ export function afterRedirect(hop: Hop, status: number, location: string | undef
   return { url, method: repeat || hop.method === 'HEAD' ? hop.method : 'GET', headers, body: repeat ? hop.body : '' }
 }
 
-const isConfidential = (name: string): boolean => confidential.has(name) || soundsSecret.test(name)
+const isConfidential = (name: string): boolean => confidential.has(name) || secretHeaderPattern.test(name)
 
 /** Parses an http or https URL, relative to `base` if given. Throws a user-facing error if it is invalid. */
 export function target(text: string, base?: HttpUrl): HttpUrl {
@@ -65,12 +65,12 @@ export function target(text: string, base?: HttpUrl): HttpUrl {
   const protocol = URL.canParse(text) ? new URL(text).protocol : 'http:'
   throw new Error(
     /^https?:$/.test(protocol)
-      ? `"${shownUrl(text)}" is not a URL`
+      ? `"${redactUrl(text)}" is not a URL`
       : `unsupported protocol scheme "${protocol.slice(0, -1)}"`,
   )
 }
 
 /** Masks the password in a URL for display. */
-export function shownUrl(text: string): string {
+export function redactUrl(text: string): string {
   return text.includes('@') ? text.replace(/^([a-z]+:\/\/[^/@:]*):[^/@]*@/i, '$1:xxxxx@') : text
 }

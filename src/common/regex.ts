@@ -19,7 +19,7 @@ const stepsPerUnit = 32
 /**
  * Limit for the estimate before compilation. It is higher because the compiler merges single-character alternatives.
  */
-const maxApparentSteps = 4 * maxSteps
+const maxEstimatedSteps = 4 * maxSteps
 /** Maximum case-insensitive non-ASCII ranges. Each takes milliseconds to compile. */
 const maxFoldedRanges = 4
 
@@ -30,7 +30,7 @@ const maxFoldedRanges = 4
  * large
  */
 export function compileRegex(source: string): Regex {
-  if (apparentSteps(source) > maxApparentSteps || foldedRanges(source) > maxFoldedRanges) throw tooLarge()
+  if (estimateSteps(source) > maxEstimatedSteps || foldedRanges(source) > maxFoldedRanges) throw tooLarge()
   const compiled = RE2JS.compile(source)
   const steps = compiled.programSize()
   if (steps > maxSteps) throw tooLarge()
@@ -56,7 +56,7 @@ const token =
  * Estimates the compiled size of an expression. Checked before compiling, because nested repetitions can expand one
  * line to a million steps. Invalid syntax is left for the compiler to reject.
  */
-function apparentSteps(source: string): number {
+function estimateSteps(source: string): number {
   const outer: { readonly sum: number }[] = []
   let sum = 0
   let last = 0
@@ -76,7 +76,7 @@ function apparentSteps(source: string): number {
       last = text.startsWith('\\Q') ? text.length : 1
       sum += last
     }
-    if (sum > maxApparentSteps) return sum
+    if (sum > maxEstimatedSteps) return sum
   }
   return outer.reduce((all, group) => all + group.sum, sum)
 }

@@ -1,7 +1,7 @@
 import type { Duplex } from 'node:stream'
 
 /** How long a client may take to read the response before the connection is closed, in milliseconds. */
-const lingering = 1000
+const lingerMs = 1000
 
 const rejected = new WeakSet<Duplex>()
 
@@ -19,7 +19,7 @@ export function rejectConnection(socket: Duplex, response: string): void {
   socket.end(response)
   setTimeout(() => {
     socket.destroy()
-  }, lingering).unref()
+  }, lingerMs).unref()
 }
 
 /** Builds a complete plain text response. `status` is the code and reason; `headers` are whole lines. */

@@ -27,7 +27,7 @@ const builtIn: ServicePorts = new Map([
 ])
 
 /** Whether a name is a well-known service name, and so unlikely to be a typo. */
-export const isUsualService = (name: string): boolean => builtIn.has(`tcp/${name}`) || builtIn.has(`udp/${name}`)
+export const isWellKnownService = (name: string): boolean => builtIn.has(`tcp/${name}`) || builtIn.has(`udp/${name}`)
 
 /** Parses /etc/services: one `name port/network alias... # comment` per line. The first entry for a name wins. */
 export function readServices(text: string): ServicePorts {

@@ -12,19 +12,19 @@ export type SpawnOptions = Pick<NodeSpawnOptions, 'cwd' | 'env' | 'detached'> & 
 /** File descriptors that children must not inherit. See {@link hideFromChildren}. */
 const hidden = new Set<number>()
 /** `/dev/null`, open while any descriptor is hidden. */
-let nothing = -1
+let devNull = -1
 
 /**
  * Hides descriptors from new child processes until the returned function is called. Node opens its own files and
  * sockets with close-on-exec; this is for native code that does not.
  */
 export function hideFromChildren(descriptors: readonly number[]): () => void {
-  if (hidden.size === 0 && descriptors.length > 0) nothing = openSync('/dev/null', 'r')
+  if (hidden.size === 0 && descriptors.length > 0) devNull = openSync('/dev/null', 'r')
   for (const descriptor of descriptors) hidden.add(descriptor)
   return () => {
     let removed = false
     for (const descriptor of descriptors) removed = hidden.delete(descriptor) || removed
-    if (removed && hidden.size === 0) closeSync(nothing)
+    if (removed && hidden.size === 0) closeSync(devNull)
   }
 }
 
@@ -36,15 +36,15 @@ export function hideFromChildren(descriptors: readonly number[]): () => void {
  * @throws the system error for invalid arguments; other failures are emitted as the child's `error` event
  */
 export function spawn(program: string, args: readonly string[], options: SpawnOptions): ChildProcess {
-  return spawnNode(program, args, { ...options, stdio: withNothing(options.stdio) })
+  return spawnNode(program, args, { ...options, stdio: maskHidden(options.stdio) })
 }
 
-function withNothing(stdio: SpawnOptions['stdio']): ('ignore' | 'pipe' | 'inherit' | number)[] {
+function maskHidden(stdio: SpawnOptions['stdio']): ('ignore' | 'pipe' | 'inherit' | number)[] {
   const all: ('ignore' | 'pipe' | 'inherit' | number)[] = [...stdio]
   for (const descriptor of hidden) {
     // Holes in the list count as `ignore`: Node leaves those descriptors alone in the child.
     while (all.length <= descriptor) all.push('ignore')
-    all[descriptor] = nothing
+    all[descriptor] = devNull
   }
   return all
 }

@@ -12,8 +12,8 @@ const reasons: Readonly<Record<string, string>> = {
 }
 
 /** Returns why a certificate is not trusted, or undefined if the error code is not about certificates. */
-export const trustFault = (code: string): string | undefined => reasons[code]
+export const certificateError = (code: string): string | undefined => reasons[code]
 
 /** Like {@link certificateError}, but also covers a client that presented no certificate. */
-export const clientFault = (code: string): string | undefined =>
-  code === 'ERR_SSL_PEER_DID_NOT_RETURN_A_CERTIFICATE' ? 'it presented no certificate' : trustFault(code)
+export const clientCertificateError = (code: string): string | undefined =>
+  code === 'ERR_SSL_PEER_DID_NOT_RETURN_A_CERTIFICATE' ? 'it presented no certificate' : certificateError(code)

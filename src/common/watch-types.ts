@@ -15,7 +15,7 @@ export const watchTypes: Readonly<
 const common = new Set(['type', 'datacenter', 'token', 'handler_type', 'args', 'handler', 'http_handler_config'])
 
 /** Returns the keys that do not apply to this watch type. */
-export function meaninglessKeys(type: string, keys: readonly string[]): readonly string[] {
+export function inapplicableKeys(type: string, keys: readonly string[]): readonly string[] {
   const rules = watchTypes[type]
   return rules === undefined
     ? []

@@ -1,7 +1,7 @@
 import type { EndSignal } from './end-signal.js'
 
 /** Why an attempt was interrupted. */
-export type CutShort = 'timeout' | 'aborted'
+export type Interruption = 'timeout' | 'aborted'
 
 /**
  * Runs `begin` and waits until it calls `done`, `timeout` ms pass, or `signal` aborts. Later calls to `done` are
@@ -11,11 +11,11 @@ export function withDeadline<T>(
   signal: EndSignal,
   timeout: number,
   begin: (done: (value: T) => void) => () => void,
-): Promise<T | CutShort> {
+): Promise<T | Interruption> {
   return new Promise(resolve => {
     let release: (() => void) | undefined
     let ended = false
-    const end = (value: T | CutShort): void => {
+    const end = (value: T | Interruption): void => {
       if (ended) return
       ended = true
       clearTimeout(timer)

@@ -4,7 +4,7 @@
  */
 import { corrupt } from '../store/lmdb-errors.js'
 import { damagedRecord, format, formatKey, type Database } from '../store/lmdb-format.js'
-import { decodeRecord, encodeRevision, entryRange, revisionKey, sealed } from '../store/lmdb-record.js'
+import { decodeRecord, encodeRevision, entryRange, revisionKey, fillChecksum } from '../store/lmdb-record.js'
 import { revision } from '../store/store.js'
 
 /** The upper four bits of a record's first byte. */
@@ -51,5 +51,5 @@ function withChecksum(key: Buffer, record: Buffer): Buffer {
   if ((flags & kind.mask) !== kind.format1) return record
   const bytes = Buffer.concat([record, Buffer.alloc(checksumBytes)])
   bytes[0] = (flags & ~kind.mask) | kind.format2
-  return sealed(key, bytes)
+  return fillChecksum(key, bytes)
 }

@@ -1,4 +1,10 @@
-import { isExact, noRights, readWants, viewMethods, type Want } from '../cluster/remote/views/view-messages.js'
+import {
+  isExact,
+  noFingerprint,
+  readViewStreamRequest,
+  viewMethods,
+  type ViewRequest,
+} from '../cluster/remote/views/view-messages.js'
 import { MusterError } from '../common/errors.js'
 import { fieldsOf } from '../common/plain-data.js'
 import type { RpcClient } from '../rpc/types.js'
@@ -7,7 +13,7 @@ import { fromWholeView, wholeViews, type WholeView } from './whole-views.js'
 type ViewCalls = Pick<RpcClient, 'call' | 'stream'>
 type Receive = (message: unknown) => void
 
-const isServed = ({ kind, rights }: Want): boolean => !isExact(kind) && rights === noRights
+const isServed = ({ kind, rights }: ViewRequest): boolean => !isExact(kind) && rights === noFingerprint
 
 /**
  * Wraps the calls of one set of views so that they also work with servers of release 4b75d01, such as those of a
@@ -18,10 +24,10 @@ export function withWholeViews(rpc: ViewCalls): ViewCalls {
   /** The receivers of the open streams that use the older calls, by stream ID. */
   const legacyStreams = new Map<unknown, Receive>()
   const legacyRequest = (body: unknown, receive: Receive): object => {
-    const { stream, datacenter, add, remove } = readWants(body)
+    const { stream, datacenter, add, remove } = readViewStreamRequest(body)
     for (const { kind, name, rights } of add.filter(want => !isServed(want)))
       receive({ kind, name, rights, index: 0, refused: true })
-    const served = (wants: readonly Want[]): object[] =>
+    const served = (wants: readonly ViewRequest[]): object[] =>
       wants.filter(isServed).map(({ kind, name, index }) => ({ kind, name, index }))
     return { stream, datacenter, add: served(add), remove: served(remove) }
   }

@@ -9,25 +9,25 @@ export interface AgentFlag extends FlagSpec {
   readonly shape?: 'list' | 'pair'
 }
 
-const text = (name: string, key: string, placeholder: string, help: string): AgentFlag => ({
+const stringFlag = (name: string, key: string, placeholder: string, help: string): AgentFlag => ({
   name,
   type: 'string',
   key,
   placeholder,
   help,
 })
-const whole = (name: string, key: string, help: string): AgentFlag => ({
+const intFlag = (name: string, key: string, help: string): AgentFlag => ({
   name,
   type: 'int',
   key,
   placeholder: 'N',
   help,
 })
-const yes = (name: string, key: string, help: string): AgentFlag => ({ name, type: 'bool', key, help })
+const boolFlag = (name: string, key: string, help: string): AgentFlag => ({ name, type: 'bool', key, help })
 
-const without = 'Accepted, but has no effect in this version'
+const noEffectHelp = 'Accepted, but has no effect in this version'
 
-const several = (name: string, key: string, placeholder: string, help: string): AgentFlag => ({
+const listFlag = (name: string, key: string, placeholder: string, help: string): AgentFlag => ({
   name,
   type: 'string',
   repeatable: true,
@@ -38,32 +38,42 @@ const several = (name: string, key: string, placeholder: string, help: string): 
 })
 
 /** Flags for joining other agents. */
-const joining: readonly AgentFlag[] = [
-  text('encrypt', 'encrypt', 'KEY', 'Shared key that authenticates agents and encrypts their traffic; see "muster keygen"'),
-  yes('disable-keyring-file', 'disable_keyring_file', 'Keep the keys in memory only'),
-  several(
+const joinFlags: readonly AgentFlag[] = [
+  stringFlag(
+    'encrypt',
+    'encrypt',
+    'KEY',
+    'Shared key that authenticates agents and encrypts their traffic; see "muster keygen"',
+  ),
+  boolFlag('disable-keyring-file', 'disable_keyring_file', 'Keep the keys in memory only'),
+  listFlag(
     'join',
     'start_join',
     'ADDRESS',
     'Agent to join at startup; startup fails if none can be joined. Repeatable',
   ),
-  several('join-wan', 'start_join_wan', 'ADDRESS', 'Server of another datacenter to join at startup. Repeatable'),
-  several('retry-join', 'retry_join', 'ADDRESS', 'Agent to join, retrying until it succeeds. Repeatable'),
-  several('retry-join-wan', 'retry_join_wan', 'ADDRESS', 'Server of another datacenter to join, retrying until it succeeds. Repeatable'),
-  text('retry-interval', 'retry_interval', 'DURATION', 'Time between join attempts. Default: 30s'),
-  text('retry-interval-wan', 'retry_interval_wan', 'DURATION', 'Time between WAN join attempts. Default: 30s'),
-  whole('retry-max', 'retry_max', 'Maximum join attempts before the agent exits. Default: 0 (unlimited)'),
-  whole('retry-max-wan', 'retry_max_wan', 'Maximum WAN join attempts. Default: 0 (unlimited)'),
-  yes('rejoin', 'rejoin_after_leave', 'Rejoin known agents even after a previous leave'),
-  text('serf-lan-bind', 'serf_lan', 'ADDRESS', 'Bind address of the cluster port. Default: the -bind address'),
-  text('serf-wan-bind', 'serf_wan', 'ADDRESS', 'Bind address of the WAN port. Default: the -bind address'),
-  several(
+  listFlag('join-wan', 'start_join_wan', 'ADDRESS', 'Server of another datacenter to join at startup. Repeatable'),
+  listFlag('retry-join', 'retry_join', 'ADDRESS', 'Agent to join, retrying until it succeeds. Repeatable'),
+  listFlag(
+    'retry-join-wan',
+    'retry_join_wan',
+    'ADDRESS',
+    'Server of another datacenter to join, retrying until it succeeds. Repeatable',
+  ),
+  stringFlag('retry-interval', 'retry_interval', 'DURATION', 'Time between join attempts. Default: 30s'),
+  stringFlag('retry-interval-wan', 'retry_interval_wan', 'DURATION', 'Time between WAN join attempts. Default: 30s'),
+  intFlag('retry-max', 'retry_max', 'Maximum join attempts before the agent exits. Default: 0 (unlimited)'),
+  intFlag('retry-max-wan', 'retry_max_wan', 'Maximum WAN join attempts. Default: 0 (unlimited)'),
+  boolFlag('rejoin', 'rejoin_after_leave', 'Rejoin known agents even after a previous leave'),
+  stringFlag('serf-lan-bind', 'serf_lan', 'ADDRESS', 'Bind address of the cluster port. Default: the -bind address'),
+  stringFlag('serf-wan-bind', 'serf_wan', 'ADDRESS', 'Bind address of the WAN port. Default: the -bind address'),
+  listFlag(
     'serf-lan-allowed-cidrs',
     'serf_lan_allowed_cidrs',
     'CIDR',
     'Network allowed to connect to the cluster port. Repeatable',
   ),
-  several(
+  listFlag(
     'serf-wan-allowed-cidrs',
     'serf_wan_allowed_cidrs',
     'CIDR',
@@ -72,12 +82,12 @@ const joining: readonly AgentFlag[] = [
 ]
 
 /** Consul flags that have no effect in muster. As with config keys, a warning explains why. */
-const idle: readonly AgentFlag[] = [
-  whole('protocol', 'protocol', without),
-  whole('raft-protocol', 'raft_protocol', without),
-  text('segment', 'segment', 'NAME', without),
-  { ...whole('grpc-port', 'ports.grpc', without), aliases: ['xds-port'] },
-  several('primary-gateway', 'primary_gateways', 'ADDRESS', without),
+const noEffectFlags: readonly AgentFlag[] = [
+  intFlag('protocol', 'protocol', noEffectHelp),
+  intFlag('raft-protocol', 'raft_protocol', noEffectHelp),
+  stringFlag('segment', 'segment', 'NAME', noEffectHelp),
+  { ...intFlag('grpc-port', 'ports.grpc', noEffectHelp), aliases: ['xds-port'] },
+  listFlag('primary-gateway', 'primary_gateways', 'ADDRESS', noEffectHelp),
 ]
 
 /**
@@ -107,9 +117,9 @@ export const agentFlags: readonly AgentFlag[] = [
     help: 'HCL settings that override all other sources. Repeatable',
   },
   { name: 'dev', type: 'bool', help: 'Development mode: keep all state in memory' },
-  text('data-dir', 'data_dir', 'FOLDER', 'Directory for agent state. Default: muster-data'),
-  text('node', 'node_name', 'NAME', 'Name of this node. Default: the host name'),
-  text('node-id', 'node_id', 'UUID', 'Stable ID of this node. Default: generated once and persisted'),
+  stringFlag('data-dir', 'data_dir', 'FOLDER', 'Directory for agent state. Default: muster-data'),
+  stringFlag('node', 'node_name', 'NAME', 'Name of this node. Default: the host name'),
+  stringFlag('node-id', 'node_id', 'UUID', 'Stable ID of this node. Default: generated once and persisted'),
   {
     name: 'node-meta',
     type: 'string',
@@ -127,26 +137,35 @@ export const agentFlags: readonly AgentFlag[] = [
     placeholder: 'NAME',
     help: 'Name of the datacenter. Default: dc1',
   },
-  yes('server', 'server', 'Run as a server, which stores the catalog. Implied if the agent joins no others'),
-  yes('bootstrap', 'bootstrap', 'Become the leader without waiting for other servers'),
-  whole('bootstrap-expect', 'bootstrap_expect', 'Number of servers to wait for before forming a cluster; 1 bootstraps immediately'),
-  text(
+  boolFlag('server', 'server', 'Run as a server, which stores the catalog. Implied if the agent joins no others'),
+  boolFlag('bootstrap', 'bootstrap', 'Become the leader without waiting for other servers'),
+  intFlag(
+    'bootstrap-expect',
+    'bootstrap_expect',
+    'Number of servers to wait for before forming a cluster; 1 bootstraps immediately',
+  ),
+  stringFlag(
     'bind',
     'bind_addr',
     'ADDRESS',
     'Bind address for cluster traffic. Default: 0.0.0.0, or 127.0.0.1 for a single server',
   ),
-  text('advertise', 'advertise_addr', 'ADDRESS', 'Address advertised to other agents. Default: the -bind address'),
-  text('advertise-wan', 'advertise_addr_wan', 'ADDRESS', 'Address advertised to other datacenters'),
-  text('client', 'client_addr', 'ADDRESSES', 'Bind addresses for HTTP and DNS. Default: 127.0.0.1'),
-  text('domain', 'domain', 'DOMAIN', 'DNS domain to serve. Default: consul.'),
-  text('alt-domain', 'alt_domain', 'DOMAIN', 'Additional DNS domain to serve'),
-  whole('http-port', 'ports.http', 'HTTP API port. Default: 8500'),
-  whole('https-port', 'ports.https', 'HTTPS API port; requires cert_file and key_file. Default: -1 (disabled)'),
-  whole('dns-port', 'ports.dns', 'DNS port, UDP and TCP. Default: 8600'),
-  whole('server-port', 'ports.server', 'Raft port, for other servers. Default: 8300'),
-  whole('serf-lan-port', 'ports.serf_lan', 'Cluster port, for other agents. Default: 8301'),
-  whole('serf-wan-port', 'ports.serf_wan', 'WAN port, for servers of other datacenters. Default: 8302'),
+  stringFlag(
+    'advertise',
+    'advertise_addr',
+    'ADDRESS',
+    'Address advertised to other agents. Default: the -bind address',
+  ),
+  stringFlag('advertise-wan', 'advertise_addr_wan', 'ADDRESS', 'Address advertised to other datacenters'),
+  stringFlag('client', 'client_addr', 'ADDRESSES', 'Bind addresses for HTTP and DNS. Default: 127.0.0.1'),
+  stringFlag('domain', 'domain', 'DOMAIN', 'DNS domain to serve. Default: consul.'),
+  stringFlag('alt-domain', 'alt_domain', 'DOMAIN', 'Additional DNS domain to serve'),
+  intFlag('http-port', 'ports.http', 'HTTP API port. Default: 8500'),
+  intFlag('https-port', 'ports.https', 'HTTPS API port; requires cert_file and key_file. Default: -1 (disabled)'),
+  intFlag('dns-port', 'ports.dns', 'DNS port, UDP and TCP. Default: 8600'),
+  intFlag('server-port', 'ports.server', 'Raft port, for other servers. Default: 8300'),
+  intFlag('serf-lan-port', 'ports.serf_lan', 'Cluster port, for other agents. Default: 8301'),
+  intFlag('serf-wan-port', 'ports.serf_wan', 'WAN port, for servers of other datacenters. Default: 8302'),
   {
     name: 'recursor',
     type: 'string',
@@ -165,26 +184,41 @@ export const agentFlags: readonly AgentFlag[] = [
     placeholder: 'CIDR',
     help: 'Network allowed to write over HTTP. Repeatable',
   },
-  yes('ui', 'ui_config.enabled', 'Serve the web UI'),
-  text('ui-content-path', 'ui_config.content_path', 'PATH', 'URL path of the web UI. Default: /ui/'),
-  text('ui-dir', 'ui_config.dir', 'FOLDER', 'Directory with a custom web UI to serve instead of the built-in one'),
-  yes('enable-script-checks', 'enable_script_checks', 'Allow script checks from files and the HTTP API'),
-  yes('enable-local-script-checks', 'enable_local_script_checks', 'Allow script checks from files only'),
-  yes('auto-reload-config', 'auto_reload_config', 'Reload config files when they change. Default: true'),
-  text('default-query-time', 'default_query_time', 'DURATION', 'Default wait time of a blocking query. Default: 300s'),
-  text('max-query-time', 'max_query_time', 'DURATION', 'Maximum wait time of a blocking query. Default: 600s'),
-  whole('check_output_max_size', 'check_output_max_size', 'Maximum size of check output in bytes. Default: 4096'),
-  yes('disable-host-node-id', 'disable_host_node_id', 'Set to false to derive the node ID from the host'),
-  text('log-level', 'log_level', 'LEVEL', 'TRACE, DEBUG, INFO, WARN or ERR. Default: INFO'),
-  yes('log-json', 'log_json', 'Log in JSON format'),
-  text('log-file', 'log_file', 'FILE', 'Also log to this file'),
-  whole('log-rotate-bytes', 'log_rotate_bytes', 'Size at which the log file is rotated'),
-  text('log-rotate-duration', 'log_rotate_duration', 'DURATION', 'Age at which the log file is rotated. Default: 24h'),
-  whole('log-rotate-max-files', 'log_rotate_max_files', 'Old log files to keep; 0 keeps all'),
-  yes('syslog', 'enable_syslog', 'Also log to syslog'),
-  text('pid-file', 'pid_file', 'FILE', 'File to write the process ID to'),
-  ...joining,
-  ...idle,
+  boolFlag('ui', 'ui_config.enabled', 'Serve the web UI'),
+  stringFlag('ui-content-path', 'ui_config.content_path', 'PATH', 'URL path of the web UI. Default: /ui/'),
+  stringFlag(
+    'ui-dir',
+    'ui_config.dir',
+    'FOLDER',
+    'Directory with a custom web UI to serve instead of the built-in one',
+  ),
+  boolFlag('enable-script-checks', 'enable_script_checks', 'Allow script checks from files and the HTTP API'),
+  boolFlag('enable-local-script-checks', 'enable_local_script_checks', 'Allow script checks from files only'),
+  boolFlag('auto-reload-config', 'auto_reload_config', 'Reload config files when they change. Default: true'),
+  stringFlag(
+    'default-query-time',
+    'default_query_time',
+    'DURATION',
+    'Default wait time of a blocking query. Default: 300s',
+  ),
+  stringFlag('max-query-time', 'max_query_time', 'DURATION', 'Maximum wait time of a blocking query. Default: 600s'),
+  intFlag('check_output_max_size', 'check_output_max_size', 'Maximum size of check output in bytes. Default: 4096'),
+  boolFlag('disable-host-node-id', 'disable_host_node_id', 'Set to false to derive the node ID from the host'),
+  stringFlag('log-level', 'log_level', 'LEVEL', 'TRACE, DEBUG, INFO, WARN or ERR. Default: INFO'),
+  boolFlag('log-json', 'log_json', 'Log in JSON format'),
+  stringFlag('log-file', 'log_file', 'FILE', 'Also log to this file'),
+  intFlag('log-rotate-bytes', 'log_rotate_bytes', 'Size at which the log file is rotated'),
+  stringFlag(
+    'log-rotate-duration',
+    'log_rotate_duration',
+    'DURATION',
+    'Age at which the log file is rotated. Default: 24h',
+  ),
+  intFlag('log-rotate-max-files', 'log_rotate_max_files', 'Old log files to keep; 0 keeps all'),
+  boolFlag('syslog', 'enable_syslog', 'Also log to syslog'),
+  stringFlag('pid-file', 'pid_file', 'FILE', 'File to write the process ID to'),
+  ...joinFlags,
+  ...noEffectFlags,
 ]
 
 /** Returns the config files and directories from the command line, in order. */

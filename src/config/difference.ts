@@ -40,11 +40,11 @@ export function difference(before: Declared, after: Declared, unchanged?: SameEn
       else unchanged?.check(declared, id)
     })
   }
-  return [...changes, ...accessDifference(before.access, after.access)]
+  return [...changes, ...aclDifference(before.access, after.access)]
 }
 
 /** Diffs ACL objects. Their order does not matter, since they refer to each other by name. */
-function accessDifference(before: Declared['access'], after: Declared['access']): readonly DeclaredChange[] {
+function aclDifference(before: Declared['access'], after: Declared['access']): readonly DeclaredChange[] {
   if (before === after) return []
   const gone = [...before].flatMap(([key, old]): readonly DeclaredChange[] =>
     after.has(key) ? [] : [{ kind: old.definition.kind, op: 'remove', id: old.definition.name, before: old }],

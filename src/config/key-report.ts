@@ -1,11 +1,11 @@
 import { grouped } from '../common/grouped.js'
-import { readableText } from '../common/readable-text.js'
+import { tryReadFile } from '../common/readable-text.js'
 import { configKeys, type KeyNode } from '../generated/keys.js'
-import type { Finding } from './read/finding.js'
+import type { KeyDiagnostic } from './read/finding.js'
 import { keyNotes } from './read/key-notes.js'
 import { dotted, findKey, listKeys, type Path } from './read/keys.js'
 import { formatOf } from './read/listing.js'
-import { normalise } from './read/normalise.js'
+import { normalize } from './read/normalise.js'
 import { parseDocument } from './read/syntax/index.js'
 import type { Diagnostic, Origin } from './types.js'
 import { validatePaths } from './validate.js'
@@ -14,13 +14,13 @@ import { validatePaths } from './validate.js'
  * The status of a key: `kept` works as written, `respelled` works but is deprecated, `idle` has no effect, and
  * `refused` must be fixed before the files can be used.
  */
-export type KeyFate = 'kept' | 'respelled' | 'idle' | 'refused'
+export type KeyStatus = 'kept' | 'respelled' | 'idle' | 'refused'
 
 /** A config key and its status. */
-export interface JudgedKey {
+export interface ClassifiedKey {
   /** Dotted path without list indexes: `service.checks.http`. */
   readonly key: string
-  readonly fate: KeyFate
+  readonly fate: KeyStatus
   /** The reason and what to write instead; empty for a key that works as written. */
   readonly notes: readonly Diagnostic[]
   readonly at: Origin
@@ -28,7 +28,7 @@ export interface JudgedKey {
 
 /** All keys of a set of files, and the diagnostics that concern no key. */
 export interface KeyReport {
-  readonly keys: readonly JudgedKey[]
+  readonly keys: readonly ClassifiedKey[]
   readonly others: readonly Diagnostic[]
   readonly files: readonly string[]
 }
@@ -37,7 +37,7 @@ export interface KeyReport {
  * Classifies each key of the config files and attaches its `validate` diagnostics. Keys whose diagnostics were cut off
  * by the display limit are still classified.
  */
-export function judgeKeys(paths: readonly string[]): KeyReport {
+export function classifyKeys(paths: readonly string[]): KeyReport {
   const { diagnostics, files } = validatePaths(paths)
   const said = grouped(diagnostics, ({ at }) => at?.file)
   const keys = files.flatMap(file => keysOf(file, said.get(file) ?? []))
@@ -49,16 +49,16 @@ export function judgeKeys(paths: readonly string[]): KeyReport {
  * Classifies the keys of one file.
  * @param said the file's diagnostics
  */
-function keysOf(file: string, said: readonly Diagnostic[]): readonly JudgedKey[] {
-  const parsed = parseDocument(file, readableText(file) ?? '', formatOf(file, undefined) ?? 'json', listKeys)
+function keysOf(file: string, said: readonly Diagnostic[]): readonly ClassifiedKey[] {
+  const parsed = parseDocument(file, tryReadFile(file) ?? '', formatOf(file, undefined) ?? 'json', listKeys)
   // The parse error is already among the file's diagnostics.
   if (!parsed.ok) return []
   const { document } = parsed
-  const { value, findings, made, written } = normalise(document.value)
-  const noted = new Map<string, Finding>()
+  const { value, findings, made, written } = normalize(document.value)
+  const noted = new Map<string, KeyDiagnostic>()
   for (const finding of [...findings, ...keyNotes(value, made).findings])
     noted.set(dotted(written(finding.path)), finding)
-  const keys: JudgedKey[] = []
+  const keys: ClassifiedKey[] = []
   const visit = ({ value: member, node, path }: Member): void => {
     const key = dotted(path)
     const parts = membersOf(member, node, path)
@@ -66,7 +66,7 @@ function keysOf(file: string, said: readonly Diagnostic[]): readonly JudgedKey[]
     const finding = noted.get(key)
     const unsaid = own.length > 0 || finding === undefined ? [] : [finding]
     const notes = [...own, ...unsaid.map(one => ({ ...one, key, at: { file, ...document.locate(path, one.what) } }))]
-    const fate = fateOf(notes)
+    const fate = statusOf(notes)
     const isWhole = parts.length === 0 || fate === 'refused' || fate === 'idle'
     if (isWhole || notes.length > 0)
       keys.push({
@@ -107,7 +107,7 @@ function membersOf(value: unknown, node: KeyNode | undefined, path: Path): reado
   }))
 }
 
-function fateOf(notes: readonly Diagnostic[]): KeyFate {
+function statusOf(notes: readonly Diagnostic[]): KeyStatus {
   if (notes.some(({ severity }) => severity === 'error')) return 'refused'
   if (notes.some(({ code }) => code === 'no-effect' || code === 'ignored-key')) return 'idle'
   return notes.some(({ code }) => code === 'deprecated-key') ? 'respelled' : 'kept'

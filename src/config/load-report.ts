@@ -48,7 +48,7 @@ export function reportFiles(
     return report
   })
   const rest = others.filter(diagnostic => !own.has(diagnostic.at?.file))
-  return { reports, diagnostics: [...maskDiagnostics(once(rest), []), ...inFiles] }
+  return { reports, diagnostics: [...maskDiagnostics(deduplicate(rest), []), ...inFiles] }
 }
 
 const nothing: readonly Diagnostic[] = []
@@ -76,7 +76,7 @@ function fileReport(
         hint: 'paths are relative to the working directory of the agent',
       }),
     )
-  const found = capped(path, once([...newest.diagnostics, ...entries.diagnostics, ...missing, ...others]))
+  const found = capped(path, deduplicate([...newest.diagnostics, ...entries.diagnostics, ...missing, ...others]))
   const diagnostics = maskDiagnostics(found, [newest.text, (content ?? candidate).text])
   const wrong =
     content !== candidate
@@ -123,7 +123,7 @@ function counts({ file, content }: Choice, limits: EntryLimits): { services: num
 }
 
 /** Validating both the running and the newest content can produce the same diagnostic twice. */
-function once(diagnostics: readonly Diagnostic[]): Diagnostic[] {
+function deduplicate(diagnostics: readonly Diagnostic[]): Diagnostic[] {
   const seen = new Set<string>()
   return diagnostics.filter(({ code, at, message }) => {
     const identity = `${code}\0${at?.file ?? ''}\0${at?.line ?? 0}\0${at?.column ?? 0}\0${message}`

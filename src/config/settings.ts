@@ -250,7 +250,8 @@ export interface Settings {
 }
 
 /** Whether the catalog is stored only in this process, and so is available as soon as the agent starts. */
-export const isAlone = ({ engine }: Pick<Settings, 'engine'>): boolean => engine === 'memory' || engine === 'lmdb'
+export const isSingleServer = ({ engine }: Pick<Settings, 'engine'>): boolean =>
+  engine === 'memory' || engine === 'lmdb'
 
 /** Whether ACLs are replicated from another datacenter. */
 export const isSecondary = ({

@@ -9,7 +9,7 @@ const maxShown = 256 * 1024
  * Reads a config file with its secrets masked. `cut` is true if it was truncated, and `hash` is the SHA-256 of the
  * bytes read. Returns undefined if it cannot be read.
  */
-export async function shownFile(
+export async function readRedactedFile(
   path: string,
 ): Promise<{ readonly text: string; readonly cut: boolean; readonly hash: string } | undefined> {
   let file: fs.FileHandle | undefined

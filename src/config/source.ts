@@ -2,7 +2,7 @@ import fs from 'node:fs'
 import { isDeepStrictEqual } from 'node:util'
 import { flagIsSet } from '../common/flags.js'
 import type { ParsedFlags } from '../common/flags.js'
-import { aliasCircleWarnings } from './combine/alias-circles.js'
+import { aliasCycleWarnings } from './combine/alias-circles.js'
 import type { Rules } from './combine/combine.js'
 import type { Content } from './read/content.js'
 import type { EntryLimits } from './complete/entries.js'
@@ -20,7 +20,7 @@ import type { Environment, Resolved } from './resolve/index.js'
 import type { InterfaceAddress } from './resolve/interface-address.js'
 import type { AgentHistory } from './resolve/mode.js'
 import type { Settings } from './settings.js'
-import { faultsBetween, firstChoices, giveUp, settle } from './fallback/settle.js'
+import { conflictsBetween, firstChoices, fallBack, settle } from './fallback/settle.js'
 import type { Choice } from './fallback/settle.js'
 import type { ConfigFormat } from './read/syntax/index.js'
 import { TrackedFile } from './fallback/tracked-file.js'
@@ -105,7 +105,7 @@ interface RunningSettings {
   readonly access: Declared['access']
   readonly merged: Merged
 }
-interface Judgement {
+interface Evaluation {
   readonly load: ConfigLoad
   readonly choices: readonly Choice[]
   readonly combined: Combination
@@ -148,7 +148,7 @@ export class ConfigSource {
       interfaces: input.interfaces,
       kindOf,
       partial: input.partial === true,
-      ...(history !== undefined && { history: askedOnce(history) }),
+      ...(history !== undefined && { history: memoize(history) }),
     }
     this.#fragments = (input.flags.values.get('hcl') ?? []).map((text, i) => {
       const file = new TrackedFile(i === 0 ? '-hcl' : `-hcl[${i + 1}]`, 'hcl', undefined)
@@ -171,7 +171,7 @@ export class ConfigSource {
    * last change, because a partly written HCL file can be valid.
    */
   load(changed?: ReadonlySet<string>, now?: number): ConfigLoad {
-    const { load, choices, combined, running } = this.#judge(changed, now ?? 'at once')
+    const { load, choices, combined, running } = this.#evaluate(changed, now ?? 'at once')
     this.#running = running
     this.#combined = combined
     this.#remember(choices)
@@ -180,10 +180,10 @@ export class ConfigSource {
 
   /** Returns what `load` would, without persisting anything or changing the fallbacks. */
   preview(): ConfigLoad {
-    return this.#judge(undefined, 'preview').load
+    return this.#evaluate(undefined, 'preview').load
   }
 
-  #judge(changed: ReadonlySet<string> | undefined, timing: LoadTiming): Judgement {
+  #evaluate(changed: ReadonlySet<string> | undefined, timing: LoadTiming): Evaluation {
     const skipped = this.#files.refresh(changed, timing)
     const files = [...this.#files.files, ...this.#fragments]
     for (const file of files) file.decide(timing, anyLimits)
@@ -199,7 +199,7 @@ export class ConfigSource {
       && choices.every(({ file, content }) => content === file.candidate)
     const faults = clean
       ? []
-      : [...combined.faults, ...faultsBetween(files, limits, rules)].map(fault => fault.diagnostic)
+      : [...combined.faults, ...conflictsBetween(files, limits, rules)].map(fault => fault.diagnostic)
     const pathErrors = this.#files.pathErrors
     const { reports, diagnostics } = reportFiles(
       choices,
@@ -211,7 +211,7 @@ export class ConfigSource {
         ...skipped,
         ...settled.diagnostics,
         ...faults,
-        ...aliasCircleWarnings(combined.declared),
+        ...aliasCycleWarnings(combined.declared),
       ],
       kindOf,
     )
@@ -269,7 +269,7 @@ export class ConfigSource {
     for (const choice of choices) {
       const { file, content } = choice
       if (content !== undefined && content.settings === undefined && file.fallback?.settings === undefined) continue
-      if (content === file.candidate && content !== file.running && content !== file.fallback) giveUp(choice, limits)
+      if (content === file.candidate && content !== file.running && content !== file.fallback) fallBack(choice, limits)
       if (!this.#restart && choice.content === undefined && file.candidate.settings !== undefined) complete = false
     }
     if (before !== undefined || !complete || flagsBad)
@@ -368,7 +368,7 @@ function rememberedIds(file: TrackedFile | undefined): RememberedIds {
   }
 }
 
-function askedOnce<Answer>(ask: (about: string) => Answer): (about: string) => Answer {
+function memoize<Answer>(ask: (about: string) => Answer): (about: string) => Answer {
   const answers = new Map<string, Answer>()
   return about => {
     const known = answers.get(about)

@@ -1,6 +1,6 @@
 import { errorCode, MusterError } from '../common/errors.js'
 import type { TlsFiles } from '../common/tls-settings.js'
-import { fileFaults, readTlsFiles } from '../tls/index.js'
+import { tlsFileErrorCodes, readTlsFiles } from '../tls/index.js'
 import type { Settings } from './settings.js'
 import type { Diagnostic, Origin } from './types.js'
 
@@ -42,7 +42,7 @@ function load(
     return []
   } catch (error) {
     if (!(error instanceof MusterError)) throw error
-    const name = fileFaults[error.code as keyof typeof fileFaults]
+    const name = tlsFileErrorCodes[error.code as keyof typeof tlsFileErrorCodes]
     const key = prefixes.map(prefix => prefix + name).find(one => origin(one) !== undefined) ?? name
     const at = origin(key)
     const unreadable = ['ENOENT', 'EACCES'].includes(errorCode(error.cause) ?? '')

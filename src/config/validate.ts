@@ -1,5 +1,5 @@
 import fs from 'node:fs'
-import { aliasCircleWarnings } from './combine/alias-circles.js'
+import { aliasCycleWarnings } from './combine/alias-circles.js'
 import { capped } from './read/capped.js'
 import { combine } from './combine/combine.js'
 import { readContent } from './read/content.js'
@@ -79,7 +79,7 @@ export function validateText(name: string, text: string, format: ConfigFormat): 
     ...diagnostics,
     ...(settings === undefined ? [] : tlsFileFindings(settings, key => merged.origin(key), content.diagnostics)),
     ...faults.map(fault => fault.diagnostic),
-    ...aliasCircleWarnings(declared),
+    ...aliasCycleWarnings(declared),
   ]
   const inServices = entries.services.map(({ declared }) => declared.definition.checks.length)
   return {

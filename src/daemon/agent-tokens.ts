@@ -1,22 +1,22 @@
 import { sameData } from '../common/plain-data.js'
 import { settingKey, type AgentToken, type Settings } from '../config/index.js'
 import type { Logger } from '../telemetry/index.js'
-import { KeptTokens } from './kept-tokens.js'
+import { PersistedTokens } from './kept-tokens.js'
 
 /** The agent's own ACL tokens. A token set through the API overrides the configured one; '' means no token. */
 export class AgentTokens {
-  readonly #kept: KeptTokens
+  readonly #persisted: PersistedTokens
   readonly #set: Map<AgentToken, string>
   readonly #listeners = new Set<() => unknown>()
-  #written: Settings['acl']['tokens']
+  #configured: Settings['acl']['tokens']
 
   /** @throws MusterError AGENT_TOKENS_FILE if the persisted tokens cannot be read */
   constructor(settings: Settings, log: Logger) {
-    this.#written = settings.acl.tokens
-    this.#kept = new KeptTokens(settings)
-    this.#set = new Map(this.#kept.all)
+    this.#configured = settings.acl.tokens
+    this.#persisted = new PersistedTokens(settings)
+    this.#set = new Map(this.#persisted.all)
     for (const [kind, secret] of this.#set)
-      if (this.#written[kind] !== '' && this.#written[kind] !== secret)
+      if (this.#configured[kind] !== '' && this.#configured[kind] !== secret)
         log.warn('a token set through the API overrides the configured token', {
           setting: settingKey(`acl.tokens.${kind}`),
           hint: 'replace it with muster acl set-agent-token, or set it to "" and restart to use the configured token',
@@ -24,9 +24,9 @@ export class AgentTokens {
   }
 
   update(settings: Settings): void {
-    const before = this.#written
-    this.#written = settings.acl.tokens
-    if (!sameData(before, this.#written)) for (const run of this.#listeners) run()
+    const before = this.#configured
+    this.#configured = settings.acl.tokens
+    if (!sameData(before, this.#configured)) for (const run of this.#listeners) run()
   }
 
   /**
@@ -40,7 +40,7 @@ export class AgentTokens {
     this.#set.set(kind, secret)
     const told = before === secret ? [] : [...this.#listeners].map(run => run())
     try {
-      return this.#kept.set(kind, secret, keep)
+      return this.#persisted.set(kind, secret, keep)
     } finally {
       await Promise.all(told)
     }
@@ -87,6 +87,6 @@ export class AgentTokens {
   }
 
   #of(kind: AgentToken): string {
-    return this.#set.get(kind) ?? this.#written[kind]
+    return this.#set.get(kind) ?? this.#configured[kind]
   }
 }

@@ -1,4 +1,4 @@
-import type { RemoteRights, Wan } from '../cluster/index.js'
+import type { RemoteTokenResolver, Wan } from '../cluster/index.js'
 import { tokenForHeader, tokenHeader } from '../common/token-header.js'
 import { MusterError } from '../common/errors.js'
 import { limitedSignal } from '../common/limited-signal.js'
@@ -6,23 +6,23 @@ import { isObject } from '../common/plain-data.js'
 import type { Settings } from '../config/index.js'
 
 /** Timeout for the primary datacenter. Short, because a client request waits for it. */
-const answerTimeoutMs = 3000
+const responseTimeoutMs = 3000
 
 /**
  * Fetches a token's permissions for this datacenter from the primary datacenter.
  * @throws MusterError ACL_NOT_FOUND or ACL_DENIED (403) if the primary rejects the token; CLUSTER_UNREACHABLE
  */
-export const askPrimary = (
+export const primaryTokenResolver = (
   { datacenter, primaryDatacenter: source, acl: { defaultPolicy } }: Settings,
   wan: Pick<Wan, 'route'>,
-): ConstructorParameters<typeof RemoteRights>[0]['pool'] => ({
+): ConstructorParameters<typeof RemoteTokenResolver>[0]['pool'] => ({
   call: async (_method, _body, { token = '' } = {}) => {
-    const { signal, release } = limitedSignal(new AbortController().signal, answerTimeoutMs)
+    const { signal, release } = limitedSignal(new AbortController().signal, responseTimeoutMs)
     try {
       const target = `/v1/internal/acl/rights?for=${datacenter}`
       const headers = token === '' ? [] : [tokenHeader, tokenForHeader(token)]
       const answer = await wan.route(source)?.ask({ method: 'GET', target, headers }, signal)
-      if (answer?.status === 403) throw new MusterError(refusalCode(answer.body), answer.body.trim(), { status: 403 })
+      if (answer?.status === 403) throw new MusterError(denialCode(answer.body), answer.body.trim(), { status: 403 })
       const told: unknown = answer?.status === 200 ? JSON.parse(answer.body) : undefined
       if (isObject(told)) return { ...told, defaultPolicy }
       throw new MusterError('CLUSTER_UNREACHABLE', `no server in ${source} could resolve the token`)
@@ -32,4 +32,4 @@ export const askPrimary = (
   },
 })
 
-const refusalCode = (text: string): string => (text.startsWith('ACL not found') ? 'ACL_NOT_FOUND' : 'ACL_DENIED')
+const denialCode = (text: string): string => (text.startsWith('ACL not found') ? 'ACL_NOT_FOUND' : 'ACL_DENIED')

@@ -12,7 +12,7 @@ interface HttpAddress {
 }
 
 /** The banner's data, collected once all listeners are open. */
-export interface BannerFacts {
+export interface BannerData {
   readonly settings: Settings
   readonly nodeId: string
   readonly http: readonly HttpAddress[]
@@ -32,7 +32,7 @@ export interface BannerFacts {
  * Returns the startup banner: the fields of Consul's banner under the same names, a summary of the config files, and
  * two example commands that are ready to run.
  */
-export function banner(facts: BannerFacts): string {
+export function banner(facts: BannerData): string {
   const { settings, nodeId, declared } = facts
   const {
     autoEncrypt,
@@ -98,7 +98,7 @@ function storeOf({ engine, dataDir, bootstrapExpect, etcd, advertiseAddr, ports 
   }
 }
 
-function examples({ settings, http, dns, answered }: BannerFacts): string[] {
+function examples({ settings, http, dns, answered }: BannerData): string[] {
   const lines: string[] = []
   const [firstDns] = dns
   const [firstHttp] = http

@@ -1,10 +1,10 @@
-import type { Refusals } from '../acl/index.js'
-import { answerKeyring, answerWithoutKeys, CallAccess, type ClusterKey } from '../cluster/index.js'
+import type { DenialTracker } from '../acl/index.js'
+import { registerKeyringHandlers, registerKeylessHandlers, RpcAccess, type ClusterKey } from '../cluster/index.js'
 import {
   createRpcClient,
   createRpcServer,
   streamsPerConnection,
-  type CallAuthority,
+  type RpcAuthorizer,
   type RpcClient,
   type RpcServer,
 } from '../rpc/index.js'
@@ -16,18 +16,18 @@ import type { AgentIdentity, Trusted } from '../tls/index.js'
 import { openClusterKey } from './cluster-key.js'
 import type { Closers } from './closers.js'
 
-interface CallsParts {
+interface AgentRpcDeps {
   readonly clock: Clock
   readonly log: Logger
   readonly metrics: Metrics
   readonly opened: Closers
-  readonly refusals: Refusals
+  readonly refusals: DenialTracker
   /** The identity that this agent authenticates with. */
   readonly identity: AgentIdentity
 }
 
 /** The agent's RPC server and clients. */
-export interface Calls {
+export interface AgentRpc {
   readonly server: RpcServer
   /** Connects to servers in this datacenter. */
   readonly client: RpcClient
@@ -36,7 +36,7 @@ export interface Calls {
   /** Connects to any agent. */
   readonly anyone: RpcClient
   /** Authorizes incoming RPCs. */
-  readonly access: Pick<CallAccess, 'decideBy'>
+  readonly access: Pick<RpcAccess, 'decideBy'>
   /** The shared key with which servers authenticate to each other. */
   readonly key: Pick<ClusterKey, 'follow'>
 }
@@ -47,9 +47,9 @@ export interface Calls {
  * for every agent.
  * @throws MusterError CLUSTER_LISTEN
  */
-export async function openCalls(settings: Settings, parts: CallsParts): Promise<Calls> {
+export async function openAgentRpc(settings: Settings, parts: AgentRpcDeps): Promise<AgentRpc> {
   const key = openClusterKey(settings, parts.log.child('cluster'))
-  const access = new CallAccess({
+  const access = new RpcAccess({
     isOn: settings.acl.enabled,
     key,
     onRefused: (error, call) => {
@@ -74,9 +74,9 @@ export async function openCalls(settings: Settings, parts: CallsParts): Promise<
 }
 
 function openClients(
-  { clock, opened, identity }: CallsParts,
+  { clock, opened, identity }: AgentRpcDeps,
   prove: ClusterKey['prove'] | undefined,
-): Pick<Calls, 'client' | 'remote' | 'anyone'> {
+): Pick<AgentRpc, 'client' | 'remote' | 'anyone'> {
   const open = (trusted: Trusted): RpcClient => {
     const client = createRpcClient({
       clock,
@@ -97,8 +97,8 @@ export const connectionsPerClient = ({ cluster }: Settings): number =>
 
 async function listen(
   settings: Settings,
-  { clock, log, metrics, opened, identity }: CallsParts,
-  { access, really }: { readonly access: CallAuthority; readonly really: boolean },
+  { clock, log, metrics, opened, identity }: AgentRpcDeps,
+  { access, really }: { readonly access: RpcAuthorizer; readonly really: boolean },
 ): Promise<RpcServer> {
   const { ports, cluster, limits } = settings
   const server = createRpcServer({
@@ -115,8 +115,8 @@ async function listen(
     log: log.child('cluster'),
     metrics,
   })
-  if (identity.keyring !== undefined) answerKeyring(server, identity.keyring)
-  else if (identity.keysChanged !== undefined) answerWithoutKeys(server, identity.keysChanged)
+  if (identity.keyring !== undefined) registerKeyringHandlers(server, identity.keyring)
+  else if (identity.keysChanged !== undefined) registerKeylessHandlers(server, identity.keysChanged)
   await server.start()
   opened.add('cluster ports', () => server.close())
   return server

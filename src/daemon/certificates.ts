@@ -4,16 +4,16 @@ import type { MusterError } from '../common/errors.js'
 import { tlsVersions, type TlsSettings } from '../common/tls-settings.js'
 import type { Diagnostic, Origin, Settings } from '../config/index.js'
 import type { Metrics } from '../telemetry/index.js'
-import { fileFaults, KeptCertificates } from '../tls/index.js'
+import { tlsFileErrorCodes, CertificateReloader } from '../tls/index.js'
 
 /** Poll interval for the certificate files, in milliseconds. */
-const lookEvery = 1000
+const pollIntervalMs = 1000
 
 /**
  * Certificates are normally renewed long before they expire, so warn when less than this fraction of the lifetime is
  * left.
  */
-const lateShare = 0.1
+const expiryWarningFraction = 0.1
 
 /** The `tls` sections whose certificates an agent presents. */
 type Listener = 'https' | 'internal_rpc'
@@ -33,7 +33,7 @@ const noFiles: TlsSettings = {
   tlsCipherSuites: [],
 }
 
-export interface CertificateParts {
+export interface CertificateDeps {
   readonly clock: Clock
   readonly metrics: Metrics
   /** Called when the files have been unusable for a second, and when they are usable again. */
@@ -45,30 +45,30 @@ export interface CertificateParts {
  * unusable files are reported before the last good certificate expires.
  */
 export class AgentCertificates {
-  readonly https: KeptCertificates
-  readonly internalRpc: KeptCertificates
+  readonly https: CertificateReloader
+  readonly internalRpc: CertificateReloader
   /** No client certificate, and the system CAs. */
-  readonly #anyone = new KeptCertificates(noFiles)
+  readonly #systemDefaults = new CertificateReloader(noFiles)
   #settings: Settings['tls']
-  readonly #parts: CertificateParts
+  readonly #deps: CertificateDeps
   /** The problems found by the last poll, and those that {@link update} last reported. */
   #seen = ''
-  #told = ''
-  #due: Timer | undefined
+  #reported = ''
+  #timer: Timer | undefined
 
   /** @throws MusterError if a file is unusable; the message names the file */
-  constructor({ tls }: Pick<Settings, 'tls'>, parts: CertificateParts) {
+  constructor({ tls }: Pick<Settings, 'tls'>, parts: CertificateDeps) {
     this.#settings = tls
-    this.https = new KeptCertificates(tls.https)
-    this.internalRpc = new KeptCertificates(tls.internalRpc)
-    this.#parts = parts
-    this.#lookLater()
+    this.https = new CertificateReloader(tls.https)
+    this.internalRpc = new CertificateReloader(tls.internalRpc)
+    this.#deps = parts
+    this.#schedulePoll()
   }
 
   /** TLS options for checks: the agent's own certificates, or the system defaults. */
   get checks(): CheckTls {
     return {
-      context: () => (this.#settings.enableAgentTlsForChecks ? this.internalRpc : this.#anyone).context,
+      context: () => (this.#settings.enableAgentTlsForChecks ? this.internalRpc : this.#systemDefaults).context,
       serverName: () => (this.#settings.enableAgentTlsForChecks ? this.#settings.serverName : ''),
     }
   }
@@ -79,30 +79,30 @@ export class AgentCertificates {
     const https = this.https.update(tls.https)
     const internalRpc = this.internalRpc.update(tls.internalRpc)
     const expiries = this.#expiries()
-    this.#seen = this.#told = textOf([https, internalRpc, ...expiries])
-    this.#lookLater()
+    this.#seen = this.#reported = joinMessages([https, internalRpc, ...expiries])
+    this.#schedulePoll()
     const found = [diagnostic(https, 'https', origin), diagnostic(internalRpc, 'internal_rpc', origin)]
     const faults = found.flatMap((one, i) => (one === undefined || one.message === found[i - 1]?.message ? [] : one))
     const hint = 'replace the file with a renewed certificate; new connections use it immediately'
     const late = expiries.map(({ listener, message }): Diagnostic => {
-      const place = placeOf('cert_file', listener, origin)
+      const place = positionOf('cert_file', listener, origin)
       return { severity: 'warning', code: 'certificate-expiry', message, hint, ...place }
     })
     return [...faults, ...late]
   }
 
   close(): void {
-    this.#due?.cancel()
+    this.#timer?.cancel()
   }
 
   /** Returns one message for each certificate that expires soon or has expired. */
   #expiries(): readonly Expiry[] {
-    const now = this.#parts.clock.now()
-    const found = this.#shown.flatMap(([listener, { certFile }, { validity }]): readonly Expiry[] => {
+    const now = this.#deps.clock.now()
+    const found = this.#presented.flatMap(([listener, { certFile }, { validity }]): readonly Expiry[] => {
       if (validity === undefined) return []
       const { from, until } = validity
       const left = until - now
-      if (left >= (until - from) * lateShare) return []
+      if (left >= (until - from) * expiryWarningFraction) return []
       const end = new Date(until).toISOString()
       const message = left > 0 ? `expires at ${end}` : `expired at ${end}: peers reject it`
       return [{ listener, message: `the certificate in ${certFile} ${message}` }]
@@ -110,7 +110,7 @@ export class AgentCertificates {
     return found.filter(({ message }, i) => found.findIndex(one => one.message === message) === i)
   }
 
-  get #shown(): readonly (readonly [Listener, TlsSettings, KeptCertificates])[] {
+  get #presented(): readonly (readonly [Listener, TlsSettings, CertificateReloader])[] {
     const { https, internalRpc } = this.#settings
     return [
       ['https', https, this.https],
@@ -120,33 +120,33 @@ export class AgentCertificates {
 
   /** Seconds until the first certificate expires; NaN if there is none. */
   get #secondsLeft(): number {
-    const ends = this.#shown.flatMap(([, , { validity }]) => validity?.until ?? [])
-    return ends.length === 0 ? Number.NaN : Math.round((Math.min(...ends) - this.#parts.clock.now()) / 1000)
+    const ends = this.#presented.flatMap(([, , { validity }]) => validity?.until ?? [])
+    return ends.length === 0 ? Number.NaN : Math.round((Math.min(...ends) - this.#deps.clock.now()) / 1000)
   }
 
   /** Schedules the next poll if any files are configured. */
-  #lookLater(): void {
-    this.#due?.cancel()
+  #schedulePoll(): void {
+    this.#timer?.cancel()
     const { https, internalRpc } = this.#settings
     if (![https, internalRpc].some(({ certFile, caFile, caPath }) => `${certFile}${caFile}${caPath}` !== '')) return
-    const { clock, metrics, changed } = this.#parts
+    const { clock, metrics, changed } = this.#deps
     if (`${https.certFile}${internalRpc.certFile}` !== '')
       metrics.gauge(
         'agent.tls.cert.expiry',
         "Seconds until the first of the agent's file-based certificates expires",
         () => this.#secondsLeft,
       )
-    this.#due = clock.after(lookEvery, () => {
+    this.#timer = clock.after(pollIntervalMs, () => {
       const before = this.#seen
-      this.#seen = textOf([this.https.look(), this.internalRpc.look(), ...this.#expiries()])
+      this.#seen = joinMessages([this.https.look(), this.internalRpc.look(), ...this.#expiries()])
       // A certificate and its key briefly mismatch while they are replaced one after the other.
-      if (this.#seen !== this.#told && (this.#seen === before || this.#seen === '')) changed()
-      this.#lookLater()
+      if (this.#seen !== this.#reported && (this.#seen === before || this.#seen === '')) changed()
+      this.#schedulePoll()
     })
   }
 }
 
-const textOf = (said: readonly ({ readonly message: string } | undefined)[]): string =>
+const joinMessages = (said: readonly ({ readonly message: string } | undefined)[]): string =>
   said.map(one => one?.message ?? '').join('')
 
 /** Converts a file error to a diagnostic at the config position that names the file. */
@@ -161,12 +161,12 @@ function diagnostic(
     code: 'bad-certificate',
     message: fault.message,
     hint: `${fault.hint === undefined ? '' : `${fault.hint}; `}until this is fixed, the agent keeps using the previous certificates`,
-    ...placeOf(fileFaults[fault.code as keyof typeof fileFaults], listener, origin),
+    ...positionOf(tlsFileErrorCodes[fault.code as keyof typeof tlsFileErrorCodes], listener, origin),
   }
 }
 
 /** Returns the config key that names a listener's file, and its position. */
-function placeOf(
+function positionOf(
   name: string,
   listener: Listener,
   origin: (key: string) => Origin | undefined,

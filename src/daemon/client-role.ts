@@ -4,8 +4,8 @@ import {
   coordinateUpdateMethod,
   measureServer,
   remoteQueries,
-  RefusalReports,
-  RemoteRights,
+  DenialReporter,
+  RemoteTokenResolver,
   remoteSyncTarget,
   ServerChoice,
   serverFeed,
@@ -15,20 +15,20 @@ import {
   upstreams,
 } from '../cluster/index.js'
 import type { Caller } from '../common/access.js'
-import { DnsRights } from '../dns/index.js'
+import { DnsPermissions } from '../dns/index.js'
 import { joinedThrough } from './history.js'
 import { openCoordinates } from './own-coordinates.js'
-import { ownerOf } from './owner-of.js'
-import { refusedOverDns } from './refused-access.js'
+import { nodeAgentUpstream } from './owner-of.js'
+import { recordDnsDenial } from './refused-access.js'
 import { clientRemoteViews } from './remote-views.js'
-import type { Role, RoleParts } from './role.js'
+import type { Role, RoleDeps } from './role.js'
 import { selfInfo } from './self.js'
 
 /** Opens the role of a client agent, which stores no catalog and queries the servers. */
-export async function clientRole(parts: RoleParts): Promise<Role> {
+export async function clientRole(parts: RoleDeps): Promise<Role> {
   const { settings, calls, clock, log, opened } = parts
   const pool = await openPool(parts)
-  const rights = rightsOf(parts, pool)
+  const rights = openPermissions(parts, pool)
   const membership = openMembership(parts, pool)
   const servers = {
     addresses: () => pool.addresses(),
@@ -59,7 +59,7 @@ export async function clientRole(parts: RoleParts): Promise<Role> {
     forward: {
       servers: upstreams(calls.client, choice),
       views,
-      owner: node => ownerOf(membership, calls.anyone, node),
+      owner: node => nodeAgentUpstream(membership, calls.anyone, node),
     },
     places: {
       get own() {
@@ -82,15 +82,15 @@ export async function clientRole(parts: RoleParts): Promise<Role> {
 }
 
 /** Returns a resolver that fetches token permissions from the servers; undefined if ACLs are disabled. */
-function rightsOf(
-  { settings: { acl }, calls, refusals, clock, opened }: RoleParts,
+function openPermissions(
+  { settings: { acl }, calls, refusals, clock, opened }: RoleDeps,
   pool: ServerPool,
-): RemoteRights | undefined {
+): RemoteTokenResolver | undefined {
   const { enabled, ttl, downPolicy, defaultPolicy } = acl
   if (!enabled) return undefined
-  const rights = new RemoteRights({ ttl, downPolicy, defaultPolicy, pool, clock })
+  const rights = new RemoteTokenResolver({ ttl, downPolicy, defaultPolicy, pool, clock })
   calls.access.decideBy(rights)
-  const reports = new RefusalReports({ pool, secretOf: accessor => rights.secretOf(accessor), clock })
+  const reports = new DenialReporter({ pool, secretOf: accessor => rights.secretOf(accessor), clock })
   opened.add('reports of refusals', () => {
     reports.close()
   })
@@ -99,9 +99,9 @@ function rightsOf(
 }
 
 /** Serves DNS from live views, which contain only what the DNS token may read. */
-function dnsOf(parts: RoleParts, pool: ServerPool, views: Views, rights: RemoteRights | undefined): Role['dns'] {
+function dnsOf(parts: RoleDeps, pool: ServerPool, views: Views, rights: RemoteTokenResolver | undefined): Role['dns'] {
   const token = (): string => parts.tokens.dns
-  const onRefused = refusedOverDns(parts.refusals)
+  const onRefused = recordDnsDenial(parts.refusals)
   let seenBy: Caller['authorizer'] | undefined
   /** Renews the views when the token's permissions change, since an empty view would never receive an update. */
   const renewed = (): void => {
@@ -118,7 +118,7 @@ function dnsOf(parts: RoleParts, pool: ServerPool, views: Views, rights: RemoteR
     return known === undefined ? ready() : known.then(ready)
   })
   return {
-    ...(rights && { access: new DnsRights({ rights: { of: secret => rights.known(secret) }, token, onRefused }) }),
+    ...(rights && { access: new DnsPermissions({ rights: { of: secret => rights.known(secret) }, token, onRefused }) }),
     views: remote,
     remote: datacenter => remote.of(datacenter),
     queries: remoteQueries(pool, parts.settings.nodeName, token),
@@ -126,7 +126,7 @@ function dnsOf(parts: RoleParts, pool: ServerPool, views: Views, rights: RemoteR
 }
 
 /** Opens the server pool with the servers known at the last shutdown. */
-async function openPool({ settings, nodeId, tokens, calls, clock, log, opened }: RoleParts): Promise<ServerPool> {
+async function openPool({ settings, nodeId, tokens, calls, clock, log, opened }: RoleDeps): Promise<ServerPool> {
   const file = serversFile(settings.dataDir, clock, log.child('cluster'))
   opened.add('list of servers', () => file.close())
   return new ServerPool({
@@ -141,7 +141,7 @@ async function openPool({ settings, nodeId, tokens, calls, clock, log, opened }:
   })
 }
 
-function openMembership(parts: RoleParts, pool: ServerPool): ClientMembership {
+function openMembership(parts: RoleDeps, pool: ServerPool): ClientMembership {
   const { settings, nodeId, calls, clock, random, log, opened, serversChanged, giveUp } = parts
   const { cluster, dataDir } = settings
   const self = () => selfInfo(settings, nodeId, calls.server)

@@ -11,29 +11,29 @@ import { createHttpServer, type HttpServer } from '../http/index.js'
 import type { Logger, LogHub, Metrics } from '../telemetry/index.js'
 import { watchPlan, Watches } from '../watch/index.js'
 import { AgentTokens } from './agent-tokens.js'
-import { connectionsPerClient, openCalls } from './calls.js'
+import { connectionsPerClient, openAgentRpc } from './calls.js'
 import { AgentCertificates } from './certificates.js'
 import { clientRole } from './client-role.js'
 import { Closers } from './closers.js'
-import { measureCluster } from './cluster-metrics.js'
+import { registerClusterMetrics } from './cluster-metrics.js'
 import { DeclaredAccessFiles } from './declared-access.js'
-import { loneMembership } from './lone-membership.js'
+import { unassignedRoleMembership } from './lone-membership.js'
 import { acceptSecondServer, noteMissingEtcd } from './move-to-etcd.js'
-import { PacedViews } from './paced-views.js'
-import { markFormat, removeRemains } from './data-dir.js'
+import { RateLimitedViews } from './paced-views.js'
+import { markFormat, removeStaleTempFiles } from './data-dir.js'
 import { openIdentities } from './identity.js'
 import { rememberRole } from './history.js'
-import { isAlone, type Settings } from '../config/index.js'
+import { isSingleServer, type Settings } from '../config/index.js'
 import { openMetrics } from './open-metrics.js'
-import { openPage } from './page-files.js'
-import { openRefusals } from './refused-access.js'
-import { warnIfOpen } from './open-to-others.js'
-import { openAccess } from './open-access.js'
+import { openWebUi } from './page-files.js'
+import { openDenials } from './refused-access.js'
+import { warnIfApiExposed } from './open-to-others.js'
+import { openHttpAcl } from './open-access.js'
 import type { StartConfig } from './read-config.js'
-import type { Role, RoleParts } from './role.js'
+import type { Role, RoleDeps } from './role.js'
 import { externalKind } from './external-kind.js'
-import { ownApi } from './own-api.js'
-import { openOwnStore, ownKind } from './own-kind.js'
+import { withAgentToken } from './own-api.js'
+import { openSingleServerStore, singleServerKind } from './own-kind.js'
 import { raftKind } from './raft-kind.js'
 import { serverRole } from './server-role.js'
 
@@ -83,20 +83,20 @@ async function start(options: DaemonOptions, opened: Closers): Promise<Daemon> {
   const { settings } = config
   const log = logs.root
   const metrics = openMetrics(settings, { clock, log: log.child('metrics'), opened })
-  const own = isAlone(settings) ? await openOwnStore(settings, log.child('store')) : undefined
+  const own = isSingleServer(settings) ? await openSingleServerStore(settings, log.child('store')) : undefined
   if (own !== undefined) opened.add('store', () => own.close())
   // Read after opening the store, which fails if another agent owns the directory.
   const nodeId = resolveNodeId(settings)
-  const refusals = openRefusals(clock, log.child('acl'))
+  const refusals = openDenials(clock, log.child('acl'))
   let running: Agent | undefined
   const changed = (): void => running?.namedFilesChanged()
   const certificates = openCertificates(settings, opened, { clock, metrics, changed })
   const tokens = new AgentTokens(settings, log.child('acl'))
   const identities = openIdentities(settings, { nodeId, clock, log, files: certificates.internalRpc, tokens })
-  const calls = await openCalls(settings, { clock, log, metrics, opened, refusals, identity: identities.agent })
+  const calls = await openAgentRpc(settings, { clock, log, metrics, opened, refusals, identity: identities.agent })
   const serversChanged = (): void => running?.serversChanged()
-  const views = new PacedViews(settings, tokens)
-  const parts: RoleParts = {
+  const views = new RateLimitedViews(settings, tokens)
+  const parts: RoleDeps = {
     settings,
     tokens,
     views,
@@ -113,18 +113,18 @@ async function start(options: DaemonOptions, opened: Closers): Promise<Daemon> {
     giveUp,
     serversChanged,
   }
-  const role = await openRole(parts, own && (await ownKind(parts, own)))
+  const role = await openRole(parts, own && (await singleServerKind(parts, own)))
   // The directory is not locked until this point, by the store or by etcd.
-  if (settings.dataDir !== '') for (const step of [removeRemains, markFormat]) step(settings.dataDir, log)
+  if (settings.dataDir !== '') for (const step of [removeStaleTempFiles, markFormat]) step(settings.dataDir, log)
   config.persistLastGood()
   const membership = openMembership(role, parts, options)
   const context: Context = { options, nodeId, role, membership, metrics, tokens, certificates }
   const agent = (running = createAgent(context))
   config.knownServices(() => agent.services().keys())
-  const servers = createServers(context, agent, openAccess(role, parts))
+  const servers = createServers(context, agent, openHttpAcl(role, parts))
   calls.server.serveApi(servers.http.serve, servers.http.read)
-  followSettings(agent, servers, parts, options)
-  await startParts(context, agent, servers, opened)
+  propagateSettings(agent, servers, parts, options)
+  await startComponents(context, agent, servers, opened)
   opened.add('requests that agents hand on', () => calls.server.retire())
   return {
     agent,
@@ -139,20 +139,20 @@ async function start(options: DaemonOptions, opened: Closers): Promise<Daemon> {
 /** Returns the role's membership, extended with the joins that restart the agent in another role. */
 function openMembership(
   { membership, catalog }: Role,
-  parts: RoleParts,
+  parts: RoleDeps,
   { config, startAnew }: DaemonOptions,
 ): Membership {
   const { server, engine, lone } = parts.settings
   if (server && engine !== 'etcd') acceptSecondServer(parts, config, startAnew)
   noteMissingEtcd(parts)
-  return lone ? loneMembership(membership, { ...parts, catalog, startAnew }) : membership
+  return lone ? unassignedRoleMembership(membership, { ...parts, catalog, startAnew }) : membership
 }
 
 /** Propagates reloaded settings and agent token changes to every component. */
-function followSettings(
+function propagateSettings(
   agent: Agent,
   { dns, http }: Servers,
-  { tokens, declaredAccess, views, calls }: RoleParts,
+  { tokens, declaredAccess, views, calls }: RoleDeps,
   { logs }: DaemonOptions,
 ): void {
   tokens.onSet(() => {
@@ -231,7 +231,7 @@ const mayAnswer = ({ alone, catalog }: Role, agent: Agent): boolean =>
 function createServers(
   { options, role, membership, metrics, certificates, tokens }: Context,
   agent: Agent,
-  access: ReturnType<typeof openAccess>,
+  access: ReturnType<typeof openHttpAcl>,
 ): Servers {
   const { config, logs, clock, random } = options
   const { settings } = config
@@ -259,7 +259,7 @@ function createServers(
     metrics,
     clock,
     random,
-    page: openPage(settings),
+    page: openWebUi(settings),
     lookUp: settings.ports.dns < 0 ? undefined : (name, type) => lookUp(dns, name, type),
     internalEvents: event => {
       remoteExec?.take(event)
@@ -267,7 +267,7 @@ function createServers(
   })
   const remoteExec = settings.cluster.disableRemoteExec
     ? undefined
-    : new RemoteExec({ api: ownApi(http, tokens), node: settings.nodeName, clock, log: log.child('exec') })
+    : new RemoteExec({ api: withAgentToken(http, tokens), node: settings.nodeName, clock, log: log.child('exec') })
   return { dns, http, remoteExec }
 }
 
@@ -275,7 +275,7 @@ function createServers(
  * Starts the components. DNS and HTTP start before the role, so that they respond while it joins the cluster. Watches
  * start last because they use the HTTP API.
  */
-async function startParts(
+async function startComponents(
   { options, nodeId, role, membership, metrics }: Context,
   agent: Agent,
   { dns, http, remoteExec }: Servers,
@@ -283,11 +283,11 @@ async function startParts(
 ): Promise<void> {
   const { config, logs, clock } = options
   const log = logs.root
-  measureCluster(metrics, membership, role.catalog)
+  registerClusterMetrics(metrics, membership, role.catalog)
   await dns.start()
   opened.add('dns', () => dns.close())
   await http.start()
-  warnIfOpen(config.settings, http, log.child('http'))
+  warnIfApiExposed(config.settings, http, log.child('http'))
   opened.add('http', () => http.close())
   await role.begin()
   const changes = logChanges({ self: nodeId, membership, catalog: role.catalog, clock, log: log.child('cluster') })
@@ -300,10 +300,10 @@ async function startParts(
   const watches = new Watches({ source: http, log: log.child('watch'), clock })
   opened.add('watches', () => watches.close())
   if (remoteExec !== undefined) opened.add('jobs of other agents', () => remoteExec.close())
-  followWatches(agent, watches, log.child('watch'))
+  runDeclaredWatches(agent, watches, log.child('watch'))
 }
 
-async function openRole(parts: RoleParts, own: Awaited<ReturnType<typeof ownKind>> | undefined): Promise<Role> {
+async function openRole(parts: RoleDeps, own: Awaited<ReturnType<typeof singleServerKind>> | undefined): Promise<Role> {
   if (own !== undefined) return serverRole(parts, own)
   switch (parts.settings.engine) {
     case 'external':
@@ -332,7 +332,7 @@ async function startAgent(agent: Agent, role: Role, log: Logger): Promise<void> 
 }
 
 /** Runs the declared watches and updates them on each reload. An invalid watch is logged and skipped. */
-function followWatches(agent: Agent, watches: Watches, log: Logger): void {
+function runDeclaredWatches(agent: Agent, watches: Watches, log: Logger): void {
   const update = (): void => {
     watches.update(
       agent.declared.watches.flatMap(declared => {

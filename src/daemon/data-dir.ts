@@ -25,7 +25,7 @@ export function openDataDir(dataDir: string, clock: Clock, log: Logger): Persist
     if (error instanceof MusterError && error.code === 'DATA_FORMAT') throw error
     throw new MusterError('DATA_DIR', `cannot use the data directory ${dataDir}: ${errorMessage(error)}`, {
       cause: error,
-      hint: remedy(dataDir, error),
+      hint: hintFor(dataDir, error),
     })
   }
 }
@@ -69,7 +69,7 @@ const folders: readonly { readonly folder: string; readonly names?: readonly str
  * Removes the temporary files left by a killed agent. Call it only after establishing, as far as possible, that no
  * other agent uses the directory.
  */
-export function removeRemains(dataDir: string, log: Logger): void {
+export function removeStaleTempFiles(dataDir: string, log: Logger): void {
   const removed = folders.flatMap(({ folder, names }) =>
     removeTemporaries(
       path.join(dataDir, folder),
@@ -83,7 +83,7 @@ export function removeRemains(dataDir: string, log: Logger): void {
     log.info('removed temporary files left by a killed agent', { files: removed.length, first: removed[0] })
 }
 
-function remedy(dataDir: string, error: unknown): string {
+function hintFor(dataDir: string, error: unknown): string {
   if (error instanceof MusterError && error.hint !== undefined) return error.hint
   switch (errorCode(error)) {
     case 'EACCES':

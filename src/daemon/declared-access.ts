@@ -1,5 +1,5 @@
 import { statSync } from 'node:fs'
-import type { AclOrigin, DeclaredAccessSource, PlacedAccess } from '../catalog/index.js'
+import type { AclOrigin, DeclaredAccessSource, DeclaredAclEntry } from '../catalog/index.js'
 import { deferred, type Deferred } from '../common/deferred.js'
 import { MusterError } from '../common/errors.js'
 import { readSmallFile } from '../common/small-files.js'
@@ -9,15 +9,15 @@ import type { Declared } from '../config/index.js'
 /** The ACL objects declared in this agent's config files, as of the last load. */
 export class DeclaredAccessFiles implements DeclaredAccessSource {
   #declared: Declared['access']
-  #entries: readonly PlacedAccess[]
+  #entries: readonly DeclaredAclEntry[]
   #changed: Deferred<void> = deferred()
 
   constructor(declared: Declared['access']) {
     this.#declared = declared
-    this.#entries = placed(declared)
+    this.#entries = withPositions(declared)
   }
 
-  get entries(): readonly PlacedAccess[] {
+  get entries(): readonly DeclaredAclEntry[] {
     return this.#entries
   }
 
@@ -32,13 +32,13 @@ export class DeclaredAccessFiles implements DeclaredAccessSource {
   update(declared: Declared['access'], { isAsked }: { readonly isAsked: boolean }): void {
     if (declared === this.#declared && !isAsked) return
     this.#declared = declared
-    this.#entries = placed(declared)
+    this.#entries = withPositions(declared)
     this.#changed.resolve()
     this.#changed = deferred()
   }
 }
 
-const placed = (declared: Declared['access']): readonly PlacedAccess[] =>
+const withPositions = (declared: Declared['access']): readonly DeclaredAclEntry[] =>
   [...declared.values()].map(({ definition, origin }) => ({ definition, place: `${origin.file}:${origin.line}` }))
 
 /**
@@ -53,7 +53,9 @@ export function readSecretFile(file: string): string {
       hint: `create a secret: (umask 077; cat /proc/sys/kernel/random/uuid > ${file})`,
     })
   if ((stats.mode & 0o077) !== 0)
-    throw new MusterError('SECRET_FILE', `${file} is accessible to users other than its owner`, { hint: `chmod 600 ${file}` })
+    throw new MusterError('SECRET_FILE', `${file} is accessible to users other than its owner`, {
+      hint: `chmod 600 ${file}`,
+    })
   const secret = text.trim()
   if (!isUuid(secret))
     throw new MusterError('SECRET_FILE', `${file} does not contain a UUID`, {
@@ -64,6 +66,6 @@ export function readSecretFile(file: string): string {
 
 /** Returns the log fields for an ACL object. They never include a secret. */
 export const logFields = (
-  { kind, name }: PlacedAccess['definition'] | AclOrigin,
+  { kind, name }: DeclaredAclEntry['definition'] | AclOrigin,
   place: string,
 ): Readonly<Record<string, unknown>> => ({ kind, name, at: place })

@@ -2,13 +2,13 @@ import type { Catalog } from '../catalog/index.js'
 import { MusterError, errorMessage } from '../common/errors.js'
 import type { TlsFiles } from '../common/tls-settings.js'
 import { readTlsFiles, type KeyMaterial } from '../tls/index.js'
-import { followStore, openQuorum, standingFrom } from './follow-store.js'
+import { openSharedCatalog, openQuorum, statusSourceFrom } from './follow-store.js'
 import { openSharedStore, sharedPeers } from './shared-store.js'
-import type { RoleParts } from './role.js'
+import type { RoleDeps } from './role.js'
 import type { ServerKind } from './server-role.js'
 
 /** A server backed by an external etcd, through which it also discovers the other servers. */
-export function externalKind(parts: RoleParts): ServerKind {
+export function externalKind(parts: RoleDeps): ServerKind {
   const { settings } = parts
   const { endpoints, caFile, certFile, keyFile, user, password } = settings.etcd
   const { ca, pair } = readEtcdTls({ caFile, caPath: '', certFile, keyFile })
@@ -26,9 +26,9 @@ export function externalKind(parts: RoleParts): ServerKind {
     sharedPeers(parts, () => catalog),
   )
   parts.opened.add('store', () => store.close())
-  const catalog: Catalog = followStore(parts, Promise.resolve(store))
+  const catalog: Catalog = openSharedCatalog(parts, Promise.resolve(store))
   const quorum = openQuorum(parts, catalog)
-  const standing = standingFrom(() => ({
+  const standing = statusSourceFrom(() => ({
     // The external etcd elects its own Raft leader, so a server knows only whether etcd responds.
     state: undefined,
     led: true,

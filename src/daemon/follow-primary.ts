@@ -1,14 +1,14 @@
-import { copiedKinds, followPrimary, type Catalog, type PrimaryAnswer } from '../catalog/index.js'
+import { replicatedKinds, replicateFromPrimary, type Catalog, type PrimaryResponse } from '../catalog/index.js'
 import type { Wan } from '../cluster/index.js'
 import { tokenForHeader, tokenHeader } from '../common/token-header.js'
 import type { Clock } from '../common/clock.js'
 import { errorMessage, MusterError } from '../common/errors.js'
 import { untilClosed } from '../common/until-closed.js'
 import { isSecondary, type Settings } from '../config/index.js'
-import { Repeats, type Logger } from '../telemetry/index.js'
+import { DeduplicatingLog, type Logger } from '../telemetry/index.js'
 import type { AgentTokens } from './agent-tokens.js'
 
-interface FollowingParts {
+interface AclReplicationDeps {
   readonly settings: Settings
   readonly catalog: Catalog
   readonly wan: Pick<Wan, 'route'>
@@ -21,11 +21,11 @@ interface FollowingParts {
  * Leader task that replicates ACLs from the primary datacenter. Restarts whenever an agent token changes, since a
  * rejected token may have been replaced.
  */
-export const startFollowingPrimary = (parts: FollowingParts): { close(): void } =>
+export const startAclReplication = (parts: AclReplicationDeps): { close(): void } =>
   untilClosed(async closed => {
     const { settings, tokens, log, clock } = parts
     if (!settings.acl.enabled || !isSecondary(settings)) return
-    const repeats = new Repeats(log, clock)
+    const repeats = new DeduplicatingLog(log, clock)
     while (!closed.aborted) {
       const over = new AbortController()
       const end = (): void => {
@@ -33,25 +33,25 @@ export const startFollowingPrimary = (parts: FollowingParts): { close(): void } 
       }
       const listening = tokens.onSet(end)
       closed.addEventListener('abort', end)
-      await follow(parts, repeats, over.signal)
+      await replicate(parts, repeats, over.signal)
       listening.close()
       closed.removeEventListener('abort', end)
     }
   })
 
-function follow(
-  { settings, catalog, wan, tokens, clock, log }: FollowingParts,
-  repeats: Repeats,
+function replicate(
+  { settings, catalog, wan, tokens, clock, log }: AclReplicationDeps,
+  repeats: DeduplicatingLog,
   closed: AbortSignal,
 ): Promise<void> {
   const { primaryDatacenter: source, acl } = settings
   const token = tokens.replication
-  return followPrimary(
+  return replicateFromPrimary(
     {
       catalog,
       source,
-      kinds: copiedKinds.filter(kind => kind !== 'tokens' || acl.enableTokenReplication),
-      ask: async (target, signal): Promise<PrimaryAnswer | undefined> => {
+      kinds: replicatedKinds.filter(kind => kind !== 'tokens' || acl.enableTokenReplication),
+      ask: async (target, signal): Promise<PrimaryResponse | undefined> => {
         if (token === '') throw noToken(source)
         return wan.route(source)?.ask({ method: 'GET', target, headers: [tokenHeader, tokenForHeader(token)] }, signal)
       },

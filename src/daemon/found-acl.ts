@@ -1,15 +1,15 @@
 import { randomBytes, randomUUID } from 'node:crypto'
-import { followFiles, foundAcl, foundClusterKey, type Catalog } from '../catalog/index.js'
+import { reconcileDeclaredAcls, initializeAcls, initializeClusterKey, type Catalog } from '../catalog/index.js'
 import type { Clock } from '../common/clock.js'
 import { errorMessage, MusterError } from '../common/errors.js'
 import { pause } from '../common/pause.js'
 import { untilClosed } from '../common/until-closed.js'
 import { isSecondary, type Settings } from '../config/index.js'
 import { assertSelector } from '../login/index.js'
-import { Repeats, type Logger } from '../telemetry/index.js'
+import { DeduplicatingLog, type Logger } from '../telemetry/index.js'
 import { logFields, readSecretFile, type DeclaredAccessFiles } from './declared-access.js'
 
-interface FoundingParts {
+interface AclInitDeps {
   readonly settings: Settings
   readonly catalog: Pick<Catalog, 'execute'>
   readonly clock: Clock
@@ -23,18 +23,18 @@ const retryAfter = 1000
  * Creates or repairs the cluster key and the built-in ACL objects. Does nothing if ACLs are disabled. A secondary
  * datacenter gets only the cluster key, since it replicates the rest.
  */
-export async function foundAccess({ settings, catalog, clock }: FoundingParts): Promise<void> {
+export async function initializeServerAcls({ settings, catalog, clock }: AclInitDeps): Promise<void> {
   const { acl } = settings
   if (!acl.enabled) return
-  await catalog.execute(foundClusterKey(randomBytes(32).toString('base64url')))
+  await catalog.execute(initializeClusterKey(randomBytes(32).toString('base64url')))
   if (isSecondary(settings)) return
   const secret = acl.tokens.initialManagement
   await catalog.execute(
-    foundAcl({ now: clock.now(), ...(secret !== '' && { initial: { accessor: randomUUID(), secret } }) }),
+    initializeAcls({ now: clock.now(), ...(secret !== '' && { initial: { accessor: randomUUID(), secret } }) }),
   )
 }
 
-export interface AccessDutyParts extends FoundingParts {
+export interface AclLeaderTaskDeps extends AclInitDeps {
   readonly catalog: Catalog
   readonly declared: DeclaredAccessFiles
   readonly nodeId: string
@@ -44,12 +44,12 @@ export interface AccessDutyParts extends FoundingParts {
  * Leader task that creates the built-in ACL objects, then keeps the declared ones in sync with the config files until
  * closed.
  */
-export const startAccessDuty = (parts: AccessDutyParts): { close(): void } =>
+export const startAclLeaderTask = (parts: AclLeaderTaskDeps): { close(): void } =>
   untilClosed(async closed => {
     if (!parts.settings.acl.enabled) return
-    await foundAtLast(parts, closed)
-    const repeats = new Repeats(parts.log, parts.clock)
-    await followFiles(
+    await initializeWithRetry(parts, closed)
+    const repeats = new DeduplicatingLog(parts.log, parts.clock)
+    await reconcileDeclaredAcls(
       {
         catalog: parts.catalog,
         source: parts.declared,
@@ -74,10 +74,10 @@ export const startAccessDuty = (parts: AccessDutyParts): { close(): void } =>
   })
 
 /** Retries creating the built-in ACL objects until it succeeds or `closed` aborts. */
-async function foundAtLast(parts: FoundingParts, closed: AbortSignal): Promise<void> {
+async function initializeWithRetry(parts: AclInitDeps, closed: AbortSignal): Promise<void> {
   while (!closed.aborted) {
     try {
-      await foundAccess(parts)
+      await initializeServerAcls(parts)
       return
     } catch (error) {
       parts.log.warn('failed to write the built-in ACL objects', { error: errorMessage(error) })

@@ -1,7 +1,7 @@
 import { Writable } from 'node:stream'
 
 /** Buffers log lines until released, so that the banner is printed first. */
-export class HeldOutput extends Writable {
+export class BufferedOutput extends Writable {
   readonly #target: NodeJS.WritableStream
   #held: Buffer[] | undefined = []
 

@@ -13,12 +13,12 @@ import { storeFolder } from './data-dir.js'
 const roleFile = 'role.json'
 
 /** The content of the role file. `joined` lists the addresses through which a client agent found its servers. */
-interface Told {
+interface SavedRole {
   readonly role: 'server' | 'client' | undefined
   readonly joined: readonly string[]
 }
 
-const nothing: Told = { role: undefined, joined: [] }
+const noSavedRole: SavedRole = { role: undefined, joined: [] }
 
 /** Marks a single server's store for import into etcd. The marker is moved aside with the store after the import. */
 export const moveMarker = (dataDir: string): string => path.join(dataDir, storeFolder, 'move-to-etcd')
@@ -26,22 +26,22 @@ export const moveMarker = (dataDir: string): string => path.join(dataDir, storeF
 /** Reads what the data directory records about the agent's earlier runs. */
 export const readHistory = (dataDir: string): AgentHistory => ({
   etcd: hasEtcdData(path.join(dataDir, 'etcd')) || fs.existsSync(moveMarker(dataDir)),
-  role: readTold(dataDir).role,
+  role: readSavedRole(dataDir).role,
 })
 
 /** Returns the addresses through which the agent joined as a client agent, if any. */
-export const joinedThrough = (dataDir: string): readonly string[] => readTold(dataDir).joined
+export const joinedThrough = (dataDir: string): readonly string[] => readSavedRole(dataDir).joined
 
 /** An unreadable file counts as empty. */
-function readTold(dataDir: string): Told {
+function readSavedRole(dataDir: string): SavedRole {
   try {
     const text = readSmallFile(path.join(dataDir, roleFile))
     const legacy = text === undefined ? readSmallFile(path.join(dataDir, legacyClientFile)) : undefined
     const { role, joined } = legacy === undefined ? fieldsOf(JSON.parse(text ?? '')) : legacyClientRole(legacy)
-    if (role !== 'server' && role !== 'client') return nothing
+    if (role !== 'server' && role !== 'client') return noSavedRole
     return { role, joined: Array.isArray(joined) ? joined.filter(address => typeof address === 'string') : [] }
   } catch {
-    return nothing
+    return noSavedRole
   }
 }
 
@@ -50,7 +50,7 @@ function readTold(dataDir: string): Told {
  * @throws MusterError DATA_DIR
  */
 export const becomeClient = (dataDir: string, joined: readonly string[]): void => {
-  note(dataDir, { role: 'client', joined })
+  writeRoleFile(dataDir, { role: 'client', joined })
 }
 
 /**
@@ -61,7 +61,7 @@ export const becomeClient = (dataDir: string, joined: readonly string[]): void =
 export function rememberRole({ dataDir, dev, server, lone, cluster }: Settings): void {
   if (dev || dataDir === '' || lone) return
   const configured = [...cluster.startJoin, ...cluster.retryJoin]
-  note(
+  writeRoleFile(
     dataDir,
     server
       ? { role: 'server', joined: [] }
@@ -70,7 +70,7 @@ export function rememberRole({ dataDir, dev, server, lone, cluster }: Settings):
 }
 
 /** Writes the role file if it changed. The write is durable on return, because the agent then acts in that role. */
-function note(dataDir: string, told: Told): void {
+function writeRoleFile(dataDir: string, told: SavedRole): void {
   const file = path.join(dataDir, roleFile)
   const text = `${JSON.stringify(told)}\n`
   try {

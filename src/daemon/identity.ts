@@ -6,10 +6,10 @@ import type { Logger } from '../telemetry/index.js'
 import {
   ClusterIdentity,
   FileIdentity,
-  HandedIdentity,
+  AutoEncryptIdentity,
   type AgentIdentity,
   type AgentNames,
-  type KeptCertificates,
+  type CertificateReloader,
   type KeyIdentity,
 } from '../tls/index.js'
 import type { AgentTokens } from './agent-tokens.js'
@@ -23,12 +23,12 @@ export interface Identities {
   readonly raft: Pick<ClusterIdentity, 'keys' | 'verifyOutgoing'> | undefined
 }
 
-interface IdentityParts {
+interface IdentityDeps {
   readonly nodeId: string
   readonly clock: Clock
   readonly log: Logger
   /** The certificates of `tls.internal_rpc`. */
-  readonly files: KeptCertificates
+  readonly files: CertificateReloader
   readonly tokens: Pick<AgentTokens, 'agent'>
 }
 
@@ -37,7 +37,7 @@ interface IdentityParts {
  * file-based certificates between agents, which then replace the key on the cluster ports.
  * @throws MusterError KEYRING_FILE if the keyring is unusable
  */
-export function openIdentities(settings: Settings, parts: IdentityParts): Identities {
+export function openIdentities(settings: Settings, parts: IdentityDeps): Identities {
   const { tls, autoEncrypt, server, nodeName, datacenter, domain, advertiseAddr, advertiseAddrWan } = settings
   const { nodeId, files } = parts
   const { internalRpc: rules } = tls
@@ -66,7 +66,7 @@ const raftIdentity = (byKey: ClusterIdentity, agent: AgentIdentity): Identities[
 function identityByKey(
   settings: Settings,
   names: AgentNames,
-  { clock, log }: IdentityParts,
+  { clock, log }: IdentityDeps,
 ): ClusterIdentity | undefined {
   const keyring = openKeyring(settings, log.child('cluster'))
   if (keyring === undefined) return undefined
@@ -91,9 +91,9 @@ function identityByKey(
 const identityByServers = (
   applicant: AgentIdentity,
   names: AgentNames,
-  { clock, tokens }: IdentityParts,
-): HandedIdentity =>
-  new HandedIdentity(
+  { clock, tokens }: IdentityDeps,
+): AutoEncryptIdentity =>
+  new AutoEncryptIdentity(
     async address => {
       const client = createRpcClient({ clock, secured: { identity: applicant, trusted: 'servers' } })
       try {

@@ -9,7 +9,7 @@ import { openLmdbStore, type Snapshot } from '../store/index.js'
  * Returns a snapshot of a single server's store for the cluster that it bootstraps, without the entries that apply only
  * to the single server. Returns undefined if there is nothing to import.
  */
-export async function savedAlone(directory: string): Promise<Snapshot | undefined> {
+export async function readSingleServerSnapshot(directory: string): Promise<Snapshot | undefined> {
   const store = await openLmdbStore({ directory })
   try {
     const { revision, entries } = await store.load()

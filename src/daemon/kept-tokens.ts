@@ -19,15 +19,15 @@ const names: Readonly<Record<AgentToken, readonly [string, ...string[]]>> = {
 }
 
 /** Agent tokens that were set through the API and persist across restarts. */
-export class KeptTokens {
+export class PersistedTokens {
   /** Undefined if token persistence is off. */
   readonly #file: string | undefined
-  readonly #keepsAll: boolean
+  readonly #persistsAll: boolean
   #tokens: ReadonlyMap<AgentToken, string> = new Map()
 
   /** @throws MusterError AGENT_TOKENS_FILE if the file cannot be read */
   constructor({ dataDir, acl }: Pick<Settings, 'dataDir' | 'acl'>) {
-    this.#keepsAll = acl.tokensKept === 'all'
+    this.#persistsAll = acl.tokensKept === 'all'
     if (dataDir === '' || !acl.enabled || acl.tokensKept === 'none') return
     this.#file = path.join(dataDir, fileName)
     this.#tokens = readTokens(this.#file)
@@ -47,7 +47,7 @@ export class KeptTokens {
   set(kind: AgentToken, secret: string, asked: boolean): boolean {
     if (this.#file === undefined) return false
     const standing = this.#tokens.get(kind)
-    if (!this.#keepsAll && !asked && standing === undefined) return false
+    if (!this.#persistsAll && !asked && standing === undefined) return false
     if (secret === (standing ?? '')) return true
     const next = new Map(this.#tokens)
     if (secret === '') next.delete(kind)

@@ -8,7 +8,7 @@ import type { Logger } from '../telemetry/index.js'
 import { Keyring, readEncryptionKey, type Keys } from '../tls/index.js'
 
 /** Consul's keyring file: a JSON array with the primary key first. */
-const fileIn = (dataDir: string): string => path.join(dataDir, 'serf', 'local.keyring')
+const keyringPath = (dataDir: string): string => path.join(dataDir, 'serf', 'local.keyring')
 
 /**
  * Opens the agent's keyring; undefined if it has no keys. The keyring file takes precedence because the keys may have
@@ -17,7 +17,7 @@ const fileIn = (dataDir: string): string => path.join(dataDir, 'serf', 'local.ke
  */
 export function openKeyring({ dataDir, encryption }: Settings, log: Logger): Keyring | undefined {
   const { encrypt, disableKeyringFile } = encryption
-  const file = dataDir === '' || disableKeyringFile ? undefined : fileIn(dataDir)
+  const file = dataDir === '' || disableKeyringFile ? undefined : keyringPath(dataDir)
   const keep = (texts: readonly string[]): void => {
     if (file !== undefined) write(file, texts)
   }

@@ -6,7 +6,7 @@ import type { Logger } from '../telemetry/index.js'
 import { listenToSignals } from './signals.js'
 
 /** Why the agent stops. */
-export type End = 'left' | 'stopped' | 'gave up' | 'anew'
+export type StopReason = 'left' | 'stopped' | 'gave up' | 'anew'
 
 /** Timeout for a graceful leave. */
 const leaveTimeoutMs = 15_000
@@ -16,15 +16,15 @@ const leaveTimeoutMs = 15_000
  * beginning, including during startup.
  */
 export class Lifecycle {
-  readonly #ended = deferred<End>()
-  readonly ended: Promise<End> = this.#ended.promise
+  readonly #ended = deferred<StopReason>()
+  readonly ended: Promise<StopReason> = this.#ended.promise
   /** Aborted on a second stop request, to skip all remaining waits. */
   readonly forced = new AbortController()
   readonly #log: Logger
   readonly #signals: { close(): void }
   #agent: Agent | undefined
   /** Requests received before the agent was running. */
-  #early: { reload: boolean; stop: 'SIGINT' | 'SIGTERM' | undefined } = { reload: false, stop: undefined }
+  #pending: { reload: boolean; stop: 'SIGINT' | 'SIGTERM' | undefined } = { reload: false, stop: undefined }
 
   constructor(log: Logger) {
     this.#log = log
@@ -47,11 +47,11 @@ export class Lifecycle {
   /** Marks the agent as running and handles the requests received during startup. */
   running(agent: Agent): void {
     this.#agent = agent
-    if (this.#early.reload) this.#reload()
-    if (this.#early.stop !== undefined) this.#stop(this.#early.stop)
+    if (this.#pending.reload) this.#reload()
+    if (this.#pending.stop !== undefined) this.#stop(this.#pending.stop)
   }
 
-  end(how: End): void {
+  end(how: StopReason): void {
     this.#ended.resolve(how)
   }
 
@@ -61,7 +61,7 @@ export class Lifecycle {
 
   #reload(): void {
     if (this.#agent === undefined) {
-      this.#early.reload = true
+      this.#pending.reload = true
       return
     }
     this.#agent.reload('signal').catch((error: unknown) => {
@@ -72,7 +72,7 @@ export class Lifecycle {
   #stop(signal: 'SIGINT' | 'SIGTERM'): void {
     const agent = this.#agent
     if (agent === undefined) {
-      this.#early.stop = signal
+      this.#pending.stop = signal
       return
     }
     const leaves = signal === 'SIGINT' ? !agent.settings.skipLeaveOnInterrupt : agent.settings.leaveOnTerminate

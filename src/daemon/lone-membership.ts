@@ -4,10 +4,10 @@ import {
   clientTags,
   decorated,
   heartbeat,
-  isRefusal,
+  isPermanentRejection,
   joinAddresses,
   memberMethods,
-  readHelloAnswer,
+  readHelloResponse,
   serverMethods,
   ServerPool,
   type AgentInfo,
@@ -18,16 +18,16 @@ import type { Timer } from '../common/clock.js'
 import { hostPort } from '../common/host-port.js'
 import { MusterError, errorMessage } from '../common/errors.js'
 import { becomeClient } from './history.js'
-import type { RoleParts } from './role.js'
+import type { RoleDeps } from './role.js'
 import { selfServer } from './self.js'
 
-interface LoneParts extends RoleParts {
+interface UnassignedRoleDeps extends RoleDeps {
   readonly catalog: Catalog
   readonly startAnew: () => void
 }
 
 /** Time for the `join` response to be sent before the agent restarts. */
-const answerTime = 100
+const responseDelayMs = 100
 
 const leaveTimeoutMs = 5000
 
@@ -42,7 +42,7 @@ interface Joined {
  * Membership of an agent with no configured role. It is a single server until asked to join a cluster; it then becomes
  * a client agent, unless data in its catalog would be lost.
  */
-export function loneMembership(inner: Membership, parts: LoneParts): Membership {
+export function unassignedRoleMembership(inner: Membership, parts: UnassignedRoleDeps): Membership {
   let joined: Joined | undefined
   return decorated(inner, {
     join: async (addresses, wan) => {
@@ -66,14 +66,14 @@ export function loneMembership(inner: Membership, parts: LoneParts): Membership 
   })
 }
 
-function isOwn(address: string, { settings, calls }: LoneParts): boolean {
+function isOwn(address: string, { settings, calls }: UnassignedRoleDeps): boolean {
   const { advertiseAddr, bindAddr } = settings
   return [advertiseAddr, bindAddr].some(own => address === own || address === hostPort(own, calls.server.ports.lan))
 }
 
-async function becomeMember(addresses: readonly string[], parts: LoneParts): Promise<Joined> {
+async function becomeMember(addresses: readonly string[], parts: UnassignedRoleDeps): Promise<Joined> {
   const { settings, nodeId, calls, clock, log, catalog, startAnew } = parts
-  refuseLoss(catalog, settings.nodeName)
+  assertNoDataLoss(catalog, settings.nodeName)
   if (calls.server.ports.lan === 0) {
     throw new MusterError('CLUSTER_JOIN_FAILED', 'this agent has no cluster port: another process is using it', {
       hint: 'start it with another -bind address, or another ports.serf_lan',
@@ -90,7 +90,7 @@ async function becomeMember(addresses: readonly string[], parts: LoneParts): Pro
         datacenter,
         self: other,
         servers: known,
-      } = readHelloAnswer(await calls.anyone.call(address, serverMethods.hello, { from: self, known: [] }))
+      } = readHelloResponse(await calls.anyone.call(address, serverMethods.hello, { from: self, known: [] }))
       if (datacenter !== settings.datacenter)
         throw new MusterError(
           'CLUSTER_WRONG_DATACENTER',
@@ -105,7 +105,7 @@ async function becomeMember(addresses: readonly string[], parts: LoneParts): Pro
   await announce(self, pool, parts)
   becomeClient(settings.dataDir, greeted)
   log.info('join requested; restarting as a client agent', { addresses: greeted })
-  return { count: joined, pool, restart: clock.after(answerTime, startAnew) }
+  return { count: joined, pool, restart: clock.after(responseDelayMs, startAnew) }
 }
 
 /**
@@ -113,17 +113,17 @@ async function becomeMember(addresses: readonly string[], parts: LoneParts): Pro
  * cluster without a leader admits the agent after its restart instead. If a server rejects the agent, the promise
  * rejects and the agent keeps its role.
  */
-async function announce(self: AgentInfo, pool: ServerPool, { log }: LoneParts): Promise<void> {
+async function announce(self: AgentInfo, pool: ServerPool, { log }: UnassignedRoleDeps): Promise<void> {
   try {
     await heartbeat(pool, self, clientTags(self))
   } catch (error) {
-    if (error instanceof MusterError && isRefusal(error)) throw error
+    if (error instanceof MusterError && isPermanentRejection(error)) throw error
     log.warn('no server has accepted this agent as a member yet', { error: errorMessage(error) })
   }
 }
 
 /** @throws MusterError if the catalog holds data other than this agent's own registrations */
-function refuseLoss(catalog: Catalog, node: string): void {
+function assertNoDataLoss(catalog: Catalog, node: string): void {
   const keys = [...catalog.kv.keysBelow('')].length
   const nodes = [...catalog.nodes.all()].filter(one => one.node.toLowerCase() !== node.toLowerCase()).length
   const queries = catalog.queries.all().length

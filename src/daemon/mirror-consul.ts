@@ -5,10 +5,10 @@ import { pause } from '../common/pause.js'
 import { untilClosed } from '../common/until-closed.js'
 import type { Settings } from '../config/index.js'
 import { endMirroring, mirrorConsul } from '../migration/index.js'
-import { Repeats, type Logger } from '../telemetry/index.js'
+import { DeduplicatingLog, type Logger } from '../telemetry/index.js'
 import { readTlsFiles } from '../tls/index.js'
 
-interface MirroringParts {
+interface MirroringDeps {
   readonly settings: Settings
   readonly catalog: Catalog
   readonly clock: Clock
@@ -21,10 +21,10 @@ const retryAfter = 5000
 const maxNamed = 5
 
 /** Leader task that mirrors the configured Consul cluster. If none is configured, it ends any previous mirroring. */
-export const startMirroring = (parts: MirroringParts): { close(): void } =>
+export const startMirroring = (parts: MirroringDeps): { close(): void } =>
   untilClosed(async closed => {
     const { catalog, clock, log, settings } = parts
-    const repeats = new Repeats(log, clock)
+    const repeats = new DeduplicatingLog(log, clock)
     while (!closed.aborted) {
       try {
         if (settings.mirror.address === '') {
@@ -34,18 +34,18 @@ export const startMirroring = (parts: MirroringParts): { close(): void } =>
         await mirror(parts, closed)
       } catch (error) {
         if (closed.aborted) return
-        tellFault(repeats, 'catalog', error)
+        logMirrorError(repeats, 'catalog', error)
         await pause(clock, retryAfter, closed)
       }
     }
   })
 
-function mirror({ settings, catalog, clock, log }: MirroringParts, closed: AbortSignal): Promise<void> {
+function mirror({ settings, catalog, clock, log }: MirroringDeps, closed: AbortSignal): Promise<void> {
   const { address, token, caFile, kvPrefixes } = settings.mirror
   const caCert = readTlsFiles({ caFile, caPath: '', certFile: '', keyFile: '' }).ca?.join('') ?? ''
-  const repeats = new Map<string, Repeats>()
-  const repeatsOf = (part: string): Repeats => {
-    const told = repeats.get(part) ?? new Repeats(log, clock)
+  const repeats = new Map<string, DeduplicatingLog>()
+  const repeatsOf = (part: string): DeduplicatingLog => {
+    const told = repeats.get(part) ?? new DeduplicatingLog(log, clock)
     repeats.set(part, told)
     return told
   }
@@ -60,7 +60,7 @@ function mirror({ settings, catalog, clock, log }: MirroringParts, closed: Abort
         log.info('mirrored data from Consul', { address, part, objects, ownHere: left })
       },
       onFault: (part, error) => {
-        tellFault(repeatsOf(part), part, error)
+        logMirrorError(repeatsOf(part), part, error)
       },
       onHidden: (part, names) => {
         const told = repeatsOf(`hidden ${part}`)
@@ -89,7 +89,7 @@ function mirror({ settings, catalog, clock, log }: MirroringParts, closed: Abort
   )
 }
 
-function tellFault(repeats: Repeats, part: string, error: unknown): void {
+function logMirrorError(repeats: DeduplicatingLog, part: string, error: unknown): void {
   const why = errorMessage(error)
   repeats.tell('warn', 'failed to mirror Consul; retrying', why, {
     part,

@@ -1,16 +1,16 @@
 import fs from 'node:fs'
 import path from 'node:path'
-import { answerSecondServer, decideToBootstrap, type ServerInfo } from '../cluster/index.js'
+import { registerSecondServerHandler, decideToBootstrap, type ServerInfo } from '../cluster/index.js'
 import { replaceFileSync } from '../common/durable-files.js'
 import { MusterError, errorMessage } from '../common/errors.js'
 import { hostPort } from '../common/host-port.js'
 import type { Settings } from '../config/index.js'
 import { etcdVersion, isListenable } from '../etcd/index.js'
-import { Repeats } from '../telemetry/index.js'
+import { DeduplicatingLog } from '../telemetry/index.js'
 import { storeFolder } from './data-dir.js'
 import { moveMarker } from './history.js'
 import type { StartConfig } from './read-config.js'
-import type { RoleParts } from './role.js'
+import type { RoleDeps } from './role.js'
 import { selfServer } from './self.js'
 
 /** Time for the response to be sent before the agent restarts. */
@@ -21,10 +21,10 @@ const responseMs = 100
  * imports its LMDB store into etcd. The decision is persisted first, so a killed agent completes the move at its next
  * start. Servers that cannot do this reject the caller with the reason.
  */
-export function acceptSecondServer(parts: RoleParts, config: StartConfig, restart: () => void): void {
+export function acceptSecondServer(parts: RoleDeps, config: StartConfig, restart: () => void): void {
   const { settings, nodeId, calls, clock } = parts
   const log = parts.log.child('cluster')
-  const rejections = new Repeats(log, clock)
+  const rejections = new DeduplicatingLog(log, clock)
   const move = async (joiner: ServerInfo): Promise<void> => {
     await checkCanMove(settings, config)
     decideToBootstrap(settings.dataDir, nodeId)
@@ -33,7 +33,7 @@ export function acceptSecondServer(parts: RoleParts, config: StartConfig, restar
     clock.after(responseMs, restart)
   }
   let moving: Promise<void> | undefined
-  answerSecondServer(
+  registerSecondServerHandler(
     calls.server,
     () => selfServer(settings, nodeId, calls.server),
     joiner =>
@@ -69,7 +69,7 @@ async function checkCanMove(settings: Settings, config: StartConfig): Promise<vo
 const cannot = (reason: string, hint: string): MusterError => new MusterError('CLUSTER_JOIN_FAILED', reason, { hint })
 
 /** Logs that a configured single server could not accept a second one because the etcd program is missing. */
-export function noteMissingEtcd({ settings, log }: Pick<RoleParts, 'settings' | 'log'>): void {
+export function noteMissingEtcd({ settings, log }: Pick<RoleDeps, 'settings' | 'log'>): void {
   const { engine, lone, etcd } = settings
   if (engine !== 'lmdb' || lone) return
   const folders = etcd.program.includes('/') ? ['.'] : (process.env.PATH ?? '').split(path.delimiter)

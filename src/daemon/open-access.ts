@@ -1,12 +1,12 @@
-import { gatherRefusals } from '../cluster/index.js'
+import { collectDenials } from '../cluster/index.js'
 import type { HttpServerOptions } from '../http/index.js'
 import { ask, Logins } from '../login/index.js'
-import type { Role, RoleParts } from './role.js'
+import type { Role, RoleDeps } from './role.js'
 
 /** Returns the HTTP server's ACL options; empty if ACLs are disabled. */
-export function openAccess(
+export function openHttpAcl(
   { catalog, rights, callers }: Role,
-  { settings, nodeId, calls, tokens, refusals, clock, opened }: RoleParts,
+  { settings, nodeId, calls, tokens, refusals, clock, opened }: RoleDeps,
 ): Pick<HttpServerOptions, 'acl' | 'access'> {
   const { acl, datacenter } = settings
   if (callers === undefined) return {}
@@ -23,7 +23,7 @@ export function openAccess(
       rights,
       logins: new Logins({ catalog, datacenter, ask, clock, closing: closing.signal }),
       refused: accessor =>
-        gatherRefusals(
+        collectDenials(
           { own: refusals, servers: () => catalog.members.servers(), id: nodeId, rpc: calls.client, clock },
           accessor,
         ),

@@ -3,7 +3,14 @@ import type { Clock } from '../common/clock.js'
 import { parseHostPort } from '../common/host-port.js'
 import { registerReaderMetric } from '../compat/reader-metric.js'
 import { statsdPort, type Settings } from '../config/index.js'
-import { createMetrics, Repeats, StatsdSink, type Logger, type Metrics, type StatsdTarget } from '../telemetry/index.js'
+import {
+  createMetrics,
+  DeduplicatingLog,
+  StatsdSink,
+  type Logger,
+  type Metrics,
+  type StatsdTarget,
+} from '../telemetry/index.js'
 import type { Closers } from './closers.js'
 
 /** Creates the agent's metrics and sends them to the configured statsd and DogStatsD servers. */
@@ -13,7 +20,7 @@ export function openMetrics(
 ): Metrics {
   const { telemetry } = settings
   const hostname = telemetry.disableHostname ? '' : os.hostname()
-  const faults = new Repeats(log, clock)
+  const faults = new DeduplicatingLog(log, clock)
   const sinks = targets(telemetry, hostname).map(
     target =>
       new StatsdSink(target, ({ message }) => {

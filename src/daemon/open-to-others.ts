@@ -3,14 +3,14 @@ import type { Settings } from '../config/index.js'
 import type { HttpServer } from '../http/index.js'
 import type { Logger } from '../telemetry/index.js'
 
-const ownMachine = networks(['127.0.0.0/8', '::1'])
+const loopbackNetworks = networks(['127.0.0.0/8', '::1'])
 
 /**
  * Warns once at startup if other machines can reach the HTTP API while ACLs are disabled, which gives them full read
  * and write access.
  */
-export function warnIfOpen({ acl }: Settings, { addresses }: Pick<HttpServer, 'addresses'>, log: Logger): void {
-  const open = addresses.filter(({ kind, host }) => kind === 'tcp' && ownMachine?.has(host) === false)
+export function warnIfApiExposed({ acl }: Settings, { addresses }: Pick<HttpServer, 'addresses'>, log: Logger): void {
+  const open = addresses.filter(({ kind, host }) => kind === 'tcp' && loopbackNetworks?.has(host) === false)
   if (acl.enabled || open.length === 0) return
   log.warn('ACLs are disabled: any machine that can reach the HTTP API can read and change everything', {
     addresses: open.map(({ url }) => url),

@@ -1,10 +1,10 @@
 import type { HttpServer } from '../http/index.js'
 import type { AgentTokens } from './agent-tokens.js'
 
-type OwnApi = Pick<HttpServer, 'get' | 'put'>
+type LocalApi = Pick<HttpServer, 'get' | 'put'>
 
 /** Wraps the local HTTP API for remote exec jobs. Requests use the agent token, since a job carries none. */
-export function ownApi(api: OwnApi, tokens: Pick<AgentTokens, 'agent'>): OwnApi {
+export function withAgentToken(api: LocalApi, tokens: Pick<AgentTokens, 'agent'>): LocalApi {
   const signed = (path: string): string => {
     const { agent } = tokens
     return agent === '' ? path : `${path}${path.includes('?') ? '&' : '?'}token=${encodeURIComponent(agent)}`

@@ -1,10 +1,10 @@
 import type { CoordinateUpdate } from '../catalog/index.js'
 import { createCoordinates, type Coordinates, type Membership } from '../cluster/index.js'
-import type { RoleParts } from './role.js'
+import type { RoleDeps } from './role.js'
 
 /** Opens this agent's network coordinate, which closes with the agent. `send` publishes each update. */
 export function openCoordinates(
-  { settings, nodeId, calls, clock, random, log, opened }: RoleParts,
+  { settings, nodeId, calls, clock, random, log, opened }: RoleDeps,
   membership: Membership,
   send: (update: CoordinateUpdate) => Promise<void>,
 ): Coordinates {

@@ -1,36 +1,36 @@
 import fs from 'node:fs'
 import path from 'node:path'
 import { Catalog } from '../catalog/index.js'
-import type { StandingSource } from '../cluster/index.js'
+import type { ReadinessSource } from '../cluster/index.js'
 import { errorMessage } from '../common/errors.js'
 import { openLmdbStore, openMemoryStore, type Store } from '../store/index.js'
 import { isKnownNode, storeFolder } from './data-dir.js'
-import { foundAccess } from './found-acl.js'
-import { unreadable } from './follow-store.js'
-import type { RoleParts } from './role.js'
+import { initializeServerAcls } from './found-acl.js'
+import { logUnreadableEntry } from './follow-store.js'
+import type { RoleDeps } from './role.js'
 import type { ServerKind } from './server-role.js'
 
 /** A single server on an already open store. */
-export async function ownKind(
-  { settings, clock, log, opened }: Pick<RoleParts, 'settings' | 'clock' | 'log' | 'opened'>,
+export async function singleServerKind(
+  { settings, clock, log, opened }: Pick<RoleDeps, 'settings' | 'clock' | 'log' | 'opened'>,
   store: Store,
 ): Promise<ServerKind> {
-  const catalog = await Catalog.open({ store, clock, onUnreadable: unreadable(log) })
+  const catalog = await Catalog.open({ store, clock, onUnreadable: logUnreadableEntry(log) })
   opened.add('catalog', () => {
     catalog.close()
   })
   return {
     store: 'own',
     catalog,
-    standing: ownStanding(store),
-    begin: () => foundAccess({ settings, catalog, clock, log }),
+    standing: singleServerStatus(store),
+    begin: () => initializeServerAcls({ settings, catalog, clock, log }),
   }
 }
 
 /** Opens a single server's store. Logs if the store is missing, and whenever it stops or resumes accepting writes. */
-export function openOwnStore(
+export function openSingleServerStore(
   { dev, dataDir }: { readonly dev: boolean; readonly dataDir: string },
-  log: RoleParts['log'],
+  log: RoleDeps['log'],
 ): Promise<Store> {
   if (dev) return Promise.resolve(openMemoryStore())
   const directory = path.join(dataDir, storeFolder)
@@ -57,7 +57,7 @@ export function openOwnStore(
 }
 
 /** An in-process store is writable as long as its files are. */
-const ownStanding = (store: Store): StandingSource => ({
+const singleServerStatus = (store: Store): ReadinessSource => ({
   unheard: () => undefined,
   standing: async () => {
     const refused = (reason: string) =>

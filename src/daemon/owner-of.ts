@@ -4,7 +4,7 @@ import { sameName } from '../common/same-name.js'
 import type { RpcClient } from '../rpc/index.js'
 
 /** Returns an upstream for a node's agent if the member is alive or leaving; a leaving agent still responds. */
-export function ownerOf(membership: Membership, client: RpcClient, node: string) {
+export function nodeAgentUpstream(membership: Membership, client: RpcClient, node: string) {
   const member = membership
     .members()
     .find(({ name, status }) => (status === 'alive' || status === 'leaving') && sameName(name, node))

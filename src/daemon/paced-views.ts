@@ -5,7 +5,7 @@ import type { AgentTokens } from './agent-tokens.js'
 import type { Settings } from '../config/index.js'
 
 /** Opens the agent's views and rate-limits their updates according to the current cache settings. */
-export class PacedViews {
+export class RateLimitedViews {
   #cache: Settings['cache']
   readonly #tokens: Pick<AgentTokens, 'dns'>
   readonly #open: Views[] = []

@@ -2,7 +2,7 @@ import fs from 'node:fs'
 import path from 'node:path'
 import { MusterError } from '../common/errors.js'
 import type { Settings } from '../config/index.js'
-import type { Page, PageFile } from '../http/index.js'
+import type { WebUi, WebUiFile } from '../http/index.js'
 
 const types: Readonly<Record<string, string>> = {
   '.html': 'text/html; charset=utf-8',
@@ -25,22 +25,22 @@ const types: Readonly<Record<string, string>> = {
 const typeOf = (name: string): string => types[path.extname(name).toLowerCase()] ?? 'application/octet-stream'
 
 /** Tells the web UI how many path segments deep it is served, so that it can locate the API. */
-const depthMark = 'data-depth="1"'
+const depthPlaceholder = 'data-depth="1"'
 
 /**
  * Opens the configured web UI: the built-in one, one from a user's directory, or none.
  * @throws MusterError PAGE_MISSING if the files do not exist
  */
-export function openPage({ ui }: Pick<Settings, 'ui'>): Page | undefined {
-  if (ui.dir !== '') return folderPage(ui.dir)
+export function openWebUi({ ui }: Pick<Settings, 'ui'>): WebUi | undefined {
+  if (ui.dir !== '') return customUi(ui.dir)
   return ui.enabled
-    ? builtPage(path.join(path.dirname(fs.realpathSync(process.argv[1] ?? '')), 'ui'), ui.contentPath)
+    ? builtInUi(path.join(path.dirname(fs.realpathSync(process.argv[1] ?? '')), 'ui'), ui.contentPath)
     : undefined
 }
 
 /** Reads the built-in web UI into memory once. The files are small and come with precompressed variants. */
-function builtPage(folder: string, contentPath: string): Page {
-  const files = new Map<string, PageFile>()
+function builtInUi(folder: string, contentPath: string): WebUi {
+  const files = new Map<string, WebUiFile>()
   let names: readonly string[]
   try {
     names = fs.readdirSync(folder)
@@ -54,7 +54,7 @@ function builtPage(folder: string, contentPath: string): Page {
     const isIndex = name === 'index.html'
     files.set(name, {
       type: typeOf(name),
-      bytes: isIndex ? Buffer.from(bytes.toString().replace(depthMark, depth)) : bytes,
+      bytes: isIndex ? Buffer.from(bytes.toString().replace(depthPlaceholder, depth)) : bytes,
       isHashed: !isIndex,
       ...(names.includes(`${name}.gz`) && { gzip: fs.readFileSync(path.join(folder, `${name}.gz`)) }),
     })
@@ -63,7 +63,7 @@ function builtPage(folder: string, contentPath: string): Page {
 }
 
 /** Serves a custom web UI. Files are read on every request, so edits show up immediately. */
-function folderPage(folder: string): Page {
+function customUi(folder: string): WebUi {
   let root: string
   try {
     root = fs.realpathSync(folder)
@@ -77,7 +77,7 @@ const missing = (folder: string, hint: string, cause: unknown): MusterError =>
   new MusterError('PAGE_MISSING', `cannot find the web UI in ${JSON.stringify(folder)}`, { hint, cause })
 
 /** Does not follow symlinks that point outside the directory. */
-async function readBelow(root: string, name: string): Promise<PageFile | undefined> {
+async function readBelow(root: string, name: string): Promise<WebUiFile | undefined> {
   if (name.includes('\0')) return undefined
   try {
     const file = await fs.promises.realpath(path.join(root, name))

@@ -1,7 +1,7 @@
 import fs from 'node:fs'
 import { basename } from 'node:path'
 import { MusterError, errorMessage } from '../common/errors.js'
-import { readableText } from '../common/readable-text.js'
+import { tryReadFile } from '../common/readable-text.js'
 import { readSmallFile } from '../common/small-files.js'
 
 /**
@@ -53,6 +53,6 @@ function textOf(path: string): string | undefined {
 
 /** Whether the process runs the same executable with an `agent` argument. False if /proc is unavailable. */
 function isAgent(pid: number): boolean {
-  const words = readableText(`/proc/${pid}/cmdline`)?.split('\0') ?? []
+  const words = tryReadFile(`/proc/${pid}/cmdline`)?.split('\0') ?? []
   return words.includes('agent') && words.some(word => basename(word) === basename(process.argv[1] ?? ''))
 }

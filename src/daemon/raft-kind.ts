@@ -7,39 +7,39 @@ import {
   EtcdFailover,
   openFormation,
   type OpenedFormation,
-  type StandingSource,
+  type ReadinessSource,
 } from '../cluster/index.js'
-import { openEtcdProcess, type EtcdProcess, lacksRoom } from '../etcd/index.js'
+import { openEtcdProcess, type EtcdProcess, isDiskLow } from '../etcd/index.js'
 import type { Store } from '../store/index.js'
 import { storeFolder } from './data-dir.js'
-import { followStore, openQuorum, standingFrom } from './follow-store.js'
-import { moveAside, savedAlone } from './import-alone.js'
-import type { RoleParts } from './role.js'
+import { openSharedCatalog, openQuorum, statusSourceFrom } from './follow-store.js'
+import { moveAside, readSingleServerSnapshot } from './import-alone.js'
+import type { RoleDeps } from './role.js'
 import { selfServer } from './self.js'
 import type { ServerKind } from './server-role.js'
 import { openSharedStore, sharedPeers } from './shared-store.js'
 
 /** A server in a cluster where each server runs its own etcd. */
-export function raftKind(parts: RoleParts): ServerKind {
+export function raftKind(parts: RoleDeps): ServerKind {
   const { clock, opened } = parts
   const full = { is: false }
   const store = deferred<Store>()
   const process = openProcess(parts)
-  const catalog = followStore(parts, store.promise)
-  const formation = openPlace(parts, process, catalog, full)
+  const catalog = openSharedCatalog(parts, store.promise)
+  const formation = openRaftMembership(parts, process, catalog, full)
   opened.add('place among the servers', () => formation.close())
   opened.add('store', async () => {
     if (formation.state.phase === 'member') await (await formation.store).close()
   })
   store.resolve(formation.store)
-  measureRaft(parts, formation)
+  registerRaftMetrics(parts, formation)
   startFailover(parts, formation, process)
   let heard = clock.monotonic()
   return {
     store: 'raft',
     catalog,
     formation,
-    standing: standingOf(parts, formation, catalog, full),
+    standing: raftStatusSource(parts, formation, catalog, full),
     begin: () => formation.started,
     lastContact: () => {
       const now = clock.monotonic()
@@ -49,7 +49,7 @@ export function raftKind(parts: RoleParts): ServerKind {
   }
 }
 
-function startFailover(parts: RoleParts, formation: OpenedFormation, process: EtcdProcess): void {
+function startFailover(parts: RoleDeps, formation: OpenedFormation, process: EtcdProcess): void {
   const { nodeId, calls, clock, log, opened } = parts
   const failover = new EtcdFailover({
     self: nodeId,
@@ -65,14 +65,16 @@ function startFailover(parts: RoleParts, formation: OpenedFormation, process: Et
   })
 }
 
-function measureRaft({ metrics, settings }: RoleParts, formation: OpenedFormation): void {
-  metrics.gauge('raft.is_leader', '1 if this server is the Raft leader, 0 otherwise', () => Number(formation.leader.self))
+function registerRaftMetrics({ metrics, settings }: RoleDeps, formation: OpenedFormation): void {
+  metrics.gauge('raft.is_leader', '1 if this server is the Raft leader, 0 otherwise', () =>
+    Number(formation.leader.self),
+  )
   metrics.gauge('etcd.size_bytes', 'Bytes of its quota that the local etcd uses', () => formation.size ?? Number.NaN)
   const { quotaBytes } = settings.etcd
   metrics.gauge('etcd.quota_bytes', 'Quota of the local etcd in bytes (store.etcd.quota)', () => quotaBytes)
 }
 
-function openProcess({ settings, nodeId, identities, clock, log, metrics }: RoleParts): EtcdProcess {
+function openProcess({ settings, nodeId, identities, clock, log, metrics }: RoleDeps): EtcdProcess {
   const { cluster, etcd, nodeName: node, datacenter } = settings
   return openEtcdProcess({
     program: etcd.program,
@@ -91,7 +93,12 @@ function openProcess({ settings, nodeId, identities, clock, log, metrics }: Role
 }
 
 /** `full.is` is whether etcd last reported that it rejects writes for lack of space. */
-function openPlace(parts: RoleParts, process: EtcdProcess, catalog: Catalog, full: { is: boolean }): OpenedFormation {
+function openRaftMembership(
+  parts: RoleDeps,
+  process: EtcdProcess,
+  catalog: Catalog,
+  full: { is: boolean },
+): OpenedFormation {
   const { settings, nodeId, calls, clock, log, giveUp } = parts
   const { cluster } = settings
   const peers = sharedPeers(parts, () => catalog)
@@ -115,25 +122,28 @@ function openPlace(parts: RoleParts, process: EtcdProcess, catalog: Catalog, ful
     configuration: catalogConfiguration(catalog, cluster.autopilot),
     holdTimeout: cluster.rpcHoldTimeout,
     memberStatus: id => statusOf(catalog, id),
-    ...(fs.existsSync(former) && { importFrom: () => savedAlone(former), importDone: () => moveAside(former) }),
+    ...(fs.existsSync(former) && {
+      importFrom: () => readSingleServerSnapshot(former),
+      importDone: () => moveAside(former),
+    }),
   })
   return formation
 }
 
-function standingOf(
-  parts: RoleParts,
+function raftStatusSource(
+  parts: RoleDeps,
   formation: OpenedFormation,
   catalog: Catalog,
   full: { readonly is: boolean },
-): StandingSource {
+): ReadinessSource {
   const quorum = openQuorum(parts, catalog)
-  return standingFrom(() => ({
+  return statusSourceFrom(() => ({
     state: formation.state,
     led: formation.leader.address !== '',
     silence: quorum.silence,
     loaded: catalog.loaded,
     full: full.is,
-    isDiskFull: () => lacksRoom(parts.settings.dataDir),
+    isDiskFull: () => isDiskLow(parts.settings.dataDir),
     now: parts.clock.now(),
     heard: formation
       .servers()

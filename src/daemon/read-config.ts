@@ -55,7 +55,7 @@ export function readStartConfig(flags: ParsedFlags, clock: Clock, log: Logger): 
       history,
       ...(format !== undefined && { format }),
     })
-  let late = new LateLastGood([])
+  let late = new BufferedLastGood([])
   let source = open(late)
   let load = source.load()
   const dataDir = flagIsSet(flags, 'dev')
@@ -65,13 +65,13 @@ export function readStartConfig(flags: ParsedFlags, clock: Clock, log: Logger): 
   const registered = isClean(load) ? [] : persistence.restore().services.map(({ id }) => id)
   known = () => registered
   if (!isClean(load) && (persistence.lastGood.all().length > 0 || registered.length > 0)) {
-    late = new LateLastGood(persistence.lastGood.all())
+    late = new BufferedLastGood(persistence.lastGood.all())
     source = open(late)
     load = source.load()
   }
   if (!load.mayStart || load.settings === undefined) {
     void persistence.discard()
-    throw new ConfigRefused(load)
+    throw new ConfigRejectedError(load)
   }
   return {
     source,
@@ -83,7 +83,7 @@ export function readStartConfig(flags: ParsedFlags, clock: Clock, log: Logger): 
     knownServices: ids => {
       known = ids
     },
-    preview: history => open(new LateLastGood(persistence.lastGood.all()), () => history).load(),
+    preview: history => open(new BufferedLastGood(persistence.lastGood.all()), () => history).load(),
     persistLastGood: () => {
       late.become(persistence.lastGood)
     },
@@ -91,7 +91,7 @@ export function readStartConfig(flags: ParsedFlags, clock: Clock, log: Logger): 
 }
 
 /** The configuration has errors that prevent startup. */
-export class ConfigRefused extends MusterError {
+export class ConfigRejectedError extends MusterError {
   constructor(readonly load: ConfigLoad) {
     super('CONFIG_REFUSED', 'the configuration has errors', {
       hint: 'nothing was started; fix the errors above ("muster validate" checks the files without an agent)',
@@ -113,23 +113,23 @@ function configFormat(text: string | undefined): ConfigFormat | undefined {
 }
 
 /** Buffers last good contents until the data directory is known and locked. */
-class LateLastGood implements LastGoodStore {
-  #gathered: Map<string, string | undefined> | undefined
+class BufferedLastGood implements LastGoodStore {
+  #buffered: Map<string, string | undefined> | undefined
   #store: LastGoodStore | undefined
 
   constructor(persisted: ReturnType<LastGoodStore['all']>) {
-    this.#gathered = new Map(persisted.map(({ path, text }) => [path, text]))
+    this.#buffered = new Map(persisted.map(({ path, text }) => [path, text]))
   }
 
   all(): ReturnType<LastGoodStore['all']> {
     return (
       this.#store?.all()
-      ?? [...(this.#gathered ?? [])].flatMap(([path, text]) => (text === undefined ? [] : { path, text }))
+      ?? [...(this.#buffered ?? [])].flatMap(([path, text]) => (text === undefined ? [] : { path, text }))
     )
   }
 
   set(path: string, text: string | undefined): void {
-    if (this.#store === undefined) this.#gathered?.set(path, text)
+    if (this.#store === undefined) this.#buffered?.set(path, text)
     else this.#store.set(path, text)
   }
 
@@ -137,8 +137,8 @@ class LateLastGood implements LastGoodStore {
   become(store: LastGoodStore): void {
     this.#store = store
     const known = new Map(store.all().map(({ path, text }) => [path, text]))
-    for (const path of known.keys()) if (!this.#gathered?.has(path)) store.set(path, undefined)
-    for (const [path, text] of this.#gathered ?? []) if (known.get(path) !== text) store.set(path, text)
-    this.#gathered = undefined
+    for (const path of known.keys()) if (!this.#buffered?.has(path)) store.set(path, undefined)
+    for (const [path, text] of this.#buffered ?? []) if (known.get(path) !== text) store.set(path, text)
+    this.#buffered = undefined
   }
 }

@@ -1,18 +1,18 @@
-import { Refusals, ruleFor, type AccessDenied } from '../acl/index.js'
+import { DenialTracker, ruleFor, type AccessDenied } from '../acl/index.js'
 import type { Clock } from '../common/clock.js'
-import type { DnsRefused } from '../dns/index.js'
-import { Repeats, type Logger } from '../telemetry/index.js'
+import type { DnsDenialListener } from '../dns/index.js'
+import { DeduplicatingLog, type Logger } from '../telemetry/index.js'
 
 /** Records a denied sync of a node's entries without logging it, since that node's agent logs it. */
-export const rememberedBy =
-  (refusals: Refusals) =>
+export const recordSyncDenial =
+  (refusals: DenialTracker) =>
   ({ accessor, lacked }: AccessDenied): void => {
     refusals.remember(accessor, lacked)
   }
 
 /** Records results hidden from DNS as denials. */
-export const refusedOverDns =
-  (refusals: Refusals): DnsRefused =>
+export const recordDnsDenial =
+  (refusals: DenialTracker): DnsDenialListener =>
   (accessor, resource, name) => {
     refusals.add(accessor, { resource, access: 'read', name, isPrefix: false }, { over: 'DNS' })
   }
@@ -24,9 +24,9 @@ const maxReasons = 1000
  * Opens the record of ACL denials. Logs the first denial for each token and permission, then a count once a minute, so
  * that a client trying many names cannot flood the log.
  */
-export function openRefusals(clock: Clock, log: Logger): Refusals {
-  const repeats = new Repeats(log, clock, maxReasons)
-  return new Refusals(
+export function openDenials(clock: Clock, log: Logger): DenialTracker {
+  const repeats = new DeduplicatingLog(log, clock, maxReasons)
+  return new DenialTracker(
     () => clock.now(),
     (accessor, lacked, where) => {
       const { resource, access, name } = lacked

@@ -1,6 +1,6 @@
 import { Catalog, type CatalogReads } from '../catalog/index.js'
 import {
-  askDatacenters,
+  fetchDatacenters,
   ViewHub,
   type ServerPool,
   type ViewHubOptions,
@@ -11,8 +11,8 @@ import {
 import { hostPort } from '../common/host-port.js'
 import { errorMessage } from '../common/errors.js'
 import type { DnsViews } from '../dns/index.js'
-import { Repeats } from '../telemetry/index.js'
-import type { RoleParts } from './role.js'
+import { DeduplicatingLog } from '../telemetry/index.js'
+import type { RoleDeps } from './role.js'
 
 /** Live views of other datacenters for DNS, limited to the names that were queried. */
 export interface RemoteViews extends DnsViews {
@@ -21,7 +21,7 @@ export interface RemoteViews extends DnsViews {
 }
 
 type Ready = Views['ready']
-type Parts = Pick<RoleParts, 'calls' | 'views' | 'clock' | 'log' | 'opened'>
+type RemoteViewsDeps = Pick<RoleDeps, 'calls' | 'views' | 'clock' | 'log' | 'opened'>
 /** One datacenter's views. `ready` is like {@link Views.ready} but also waits for the catalog to load. */
 interface Remote {
   readonly catalog: Catalog
@@ -29,8 +29,8 @@ interface Remote {
 }
 
 /** Opens each datacenter's views on the first query for it. */
-function openOnce(
-  { calls, views: paced, clock, log, opened }: Parts,
+function openLazily(
+  { calls, views: paced, clock, log, opened }: RemoteViewsDeps,
   from: (datacenter: string) => Pick<ViewsOptions, 'servers' | 'datacenter'>,
 ): Remotes {
   const remotes = new Map<string, Remote>()
@@ -43,7 +43,7 @@ function openOnce(
       opened.add(`views of ${datacenter}`, () => {
         views.close()
       })
-      const failures = new Repeats(log, clock)
+      const failures = new DeduplicatingLog(log, clock)
       const catalog = Catalog.follow({
         store: Promise.resolve(views.store),
         clock,
@@ -81,11 +81,11 @@ interface Remotes {
  * @param callerOf resolves a token; undefined if ACLs are disabled
  */
 export function serverRemoteViews(
-  parts: Parts,
+  parts: RemoteViewsDeps,
   wan: Wan,
   callerOf: ViewHubOptions['callerOf'],
 ): RemoteViews & { hub(datacenter: string): ViewHub | undefined } {
-  const remotes = openOnce(parts, datacenter => ({
+  const remotes = openLazily(parts, datacenter => ({
     servers: {
       addresses: () => wan.servers(datacenter).map(({ wanAddress, ports }) => hostPort(wanAddress, ports.wan)),
     },
@@ -117,9 +117,9 @@ export function serverRemoteViews(
 const knownDatacentersTtlMs = 10_000
 
 /** Opens a client agent's views of other datacenters, forwarded by its servers. `own` covers the local datacenter. */
-export function clientRemoteViews(parts: Parts, pool: ServerPool, own: Ready): RemoteViews {
+export function clientRemoteViews(parts: RemoteViewsDeps, pool: ServerPool, own: Ready): RemoteViews {
   const { clock } = parts
-  const remotes = openOnce(parts, datacenter => ({
+  const remotes = openLazily(parts, datacenter => ({
     datacenter,
     servers: {
       addresses: () => pool.addresses(),
@@ -133,7 +133,7 @@ export function clientRemoteViews(parts: Parts, pool: ServerPool, own: Ready): R
   let asking: Promise<void> | undefined
   const ask = async (): Promise<void> => {
     try {
-      names = new Set(await askDatacenters(pool))
+      names = new Set(await fetchDatacenters(pool))
       asked = clock.monotonic()
     } catch {
       // Keep the last known list of datacenters.

@@ -1,12 +1,12 @@
-import type { Refusals } from '../acl/index.js'
-import type { Catalog, RemoteDatacenters, SyncTarget, TokenRights } from '../catalog/index.js'
+import type { DenialTracker } from '../acl/index.js'
+import type { Catalog, RemoteDatacenters, SyncTarget, TokenPermissions } from '../catalog/index.js'
 import type {
   EventFeed,
   KeyringOperator,
   Membership,
-  CallRights,
+  RpcTokenResolver,
   ServerCoordinates,
-  StandingSource,
+  ReadinessSource,
 } from '../cluster/index.js'
 import type { MusterError } from '../common/errors.js'
 import type { Clock } from '../common/clock.js'
@@ -15,26 +15,26 @@ import type { DnsServerDeps } from '../dns/index.js'
 import type { Forwarding } from '../http/index.js'
 import type { Logger, Metrics } from '../telemetry/index.js'
 import type { AgentTokens } from './agent-tokens.js'
-import type { Calls } from './calls.js'
+import type { AgentRpc } from './calls.js'
 import type { Closers } from './closers.js'
 import type { Identities } from './identity.js'
 import type { DeclaredAccessFiles } from './declared-access.js'
-import type { PacedViews } from './paced-views.js'
+import type { RateLimitedViews } from './paced-views.js'
 
-export interface RoleParts {
+export interface RoleDeps {
   readonly settings: Settings
   readonly nodeId: string
-  readonly calls: Calls
+  readonly calls: AgentRpc
   readonly identities: Identities
   readonly clock: Clock
   /** In [0, 1). */
   readonly random: () => number
   readonly tokens: AgentTokens
-  readonly views: PacedViews
+  readonly views: RateLimitedViews
   /** The ACL objects declared in config files. */
   readonly declaredAccess: DeclaredAccessFiles
   /** ACL denials from all interfaces. */
-  readonly refusals: Refusals
+  readonly refusals: DenialTracker
   readonly log: Logger
   readonly metrics: Metrics
   readonly opened: Closers
@@ -61,12 +61,12 @@ export interface Role {
   /** DNS dependencies other than the catalog. */
   readonly dns: Pick<DnsServerDeps, 'queries' | 'remote' | 'views' | 'freshness' | 'access'>
   /** Token permissions. Absent if ACLs are disabled or other agents resolve them. */
-  readonly rights?: TokenRights
+  readonly rights?: TokenPermissions
   /** Resolves the caller of a request. Absent if ACLs are disabled. */
-  readonly callers?: CallRights
+  readonly callers?: RpcTokenResolver
   readonly lastContact?: () => number
   /** Reports whether writes would succeed and whether member statuses are reliable. */
-  readonly standing: StandingSource
+  readonly standing: ReadinessSource
   /** Whether the catalog is available as soon as the agent starts. If so, startup waits until the agent is ready. */
   readonly alone: boolean
   /**

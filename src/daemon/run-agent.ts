@@ -7,9 +7,9 @@ import { createLogHub, type Logger, type LogHub } from '../telemetry/index.js'
 import { banner } from './banner.js'
 import { startDaemon, type Daemon } from './daemon.js'
 import { EarlyLog } from './early-log.js'
-import { HeldOutput } from './held-output.js'
+import { BufferedOutput } from './held-output.js'
 import { writePidFile } from './pid-file.js'
-import { ConfigRefused, readStartConfig, type StartConfig } from './read-config.js'
+import { ConfigRejectedError, readStartConfig, type StartConfig } from './read-config.js'
 import { Lifecycle } from './lifecycle.js'
 import { ServiceManager } from './service-manager.js'
 
@@ -25,7 +25,7 @@ export interface DaemonIo {
  * leaving (as in Consul) or a failed start.
  */
 export async function runAgent(flags: ParsedFlags, io: DaemonIo): Promise<number> {
-  outliveReaders()
+  ignoreOutputErrors()
   const manager = new ServiceManager(process.env, systemClock)
   try {
     for (;;) {
@@ -47,7 +47,7 @@ async function runOnce(flags: ParsedFlags, io: DaemonIo, manager: ServiceManager
     return 1
   }
   const { settings } = config
-  const output = new HeldOutput(process.stdout)
+  const output = new BufferedOutput(process.stdout)
   const logs = tryLog(config, output, io)
   if (logs === undefined) {
     lifecycle.close()
@@ -58,7 +58,7 @@ async function runOnce(flags: ParsedFlags, io: DaemonIo, manager: ServiceManager
   let started = false
   try {
     if (settings.pidFile !== '') removePidFile = writePidFile(settings.pidFile)
-    warnOfOpenScripts(settings, logs)
+    warnIfScriptChecksExposed(settings, logs)
     const daemon = await startDaemon({
       config,
       logs,
@@ -71,7 +71,7 @@ async function runOnce(flags: ParsedFlags, io: DaemonIo, manager: ServiceManager
         lifecycle.end('anew')
       },
       giveUp: error => {
-        tell(error, io)
+        printError(error, io)
         lifecycle.end('gave up')
       },
     })
@@ -84,7 +84,7 @@ async function runOnce(flags: ParsedFlags, io: DaemonIo, manager: ServiceManager
     return await untilStopped(daemon, logs, lifecycle)
   } catch (error) {
     output.release()
-    tell(error, io)
+    printError(error, io)
     return 1
   } finally {
     lifecycle.close()
@@ -95,7 +95,7 @@ async function runOnce(flags: ParsedFlags, io: DaemonIo, manager: ServiceManager
 }
 
 /** Keeps the agent running when the process reading its output pipe exits. */
-function outliveReaders(): void {
+function ignoreOutputErrors(): void {
   for (const stream of [process.stdout, process.stderr]) {
     stream.removeAllListeners('error')
     stream.on('error', () => undefined)
@@ -106,9 +106,9 @@ function tryConfig(flags: ParsedFlags, early: EarlyLog, io: DaemonIo): StartConf
   try {
     return readStartConfig(flags, systemClock, early.child('config'))
   } catch (error) {
-    if (!(error instanceof ConfigRefused)) {
+    if (!(error instanceof ConfigRejectedError)) {
       if (error instanceof MusterError && error.code === 'USAGE') throw error
-      tell(error, io)
+      printError(error, io)
       return undefined
     }
     const { diagnostics, files } = error.load
@@ -118,23 +118,23 @@ function tryConfig(flags: ParsedFlags, early: EarlyLog, io: DaemonIo): StartConf
   }
 }
 
-function tryLog(config: StartConfig, stream: HeldOutput, io: DaemonIo): LogHub | undefined {
+function tryLog(config: StartConfig, stream: BufferedOutput, io: DaemonIo): LogHub | undefined {
   try {
     return openLog(config.settings, stream, io)
   } catch (error) {
     void config.persistence.discard()
-    tell(error, io)
+    printError(error, io)
     return undefined
   }
 }
 
 /** Prints an error and its hint. */
-function tell(error: unknown, io: DaemonIo): void {
+function printError(error: unknown, io: DaemonIo): void {
   io.err(`==> ${errorMessage(error)}\n`)
   if (error instanceof MusterError && error.hint !== undefined) io.err(`    ${error.hint}\n`)
 }
 
-function openLog(settings: Settings, stream: HeldOutput, io: DaemonIo): LogHub {
+function openLog(settings: Settings, stream: BufferedOutput, io: DaemonIo): LogHub {
   const { level, json, file, rotateBytes, rotateDuration, rotateMaxFiles } = settings.log
   return createLogHub({
     level,
@@ -146,7 +146,7 @@ function openLog(settings: Settings, stream: HeldOutput, io: DaemonIo): LogHub {
   })
 }
 
-function warnOfOpenScripts(settings: Settings, logs: LogHub): void {
+function warnIfScriptChecksExposed(settings: Settings, logs: LogHub): void {
   if (!settings.enableScriptChecks || settings.http.allowWriteHttpFrom.length > 0) return
   logs.root
     .child('agent')
@@ -168,12 +168,12 @@ const bannerOf = ({ agent, nodeId, http, dns, cluster }: Daemon, { settings }: S
     configPaths: agent.configPaths,
     files: agent.files,
     declared: agent.declared,
-    answered: answeredService(agent),
+    answered: exampleService(agent),
     took: performance.now(),
   })
 
 /** Returns a declared service that has no critical check, or `consul`. */
-function answeredService(agent: Daemon['agent']): string {
+function exampleService(agent: Daemon['agent']): string {
   const healthy = [...agent.declared.services.values()].find(({ definition }) =>
     agent.checksOfService(definition.id).every(({ status }) => status !== 'critical'),
   )

@@ -1,38 +1,38 @@
-import { aclNotFound, type Catalog, type TokenRights } from '../catalog/index.js'
-import { RemoteRights, type CallRights, type Wan } from '../cluster/index.js'
+import { aclNotFound, type Catalog, type TokenPermissions } from '../catalog/index.js'
+import { RemoteTokenResolver, type RpcTokenResolver, type Wan } from '../cluster/index.js'
 import type { Caller } from '../common/access.js'
 import type { Clock } from '../common/clock.js'
 import { keepNewest } from '../common/keep-newest.js'
 import { isSecondary, type Settings } from '../config/index.js'
-import { askPrimary } from './ask-primary.js'
+import { primaryTokenResolver } from './ask-primary.js'
 
-interface ServerRightsParts {
+interface ServerPermissionsDeps {
   readonly settings: Settings
   readonly catalog: Catalog
   /** Both resolve tokens from the catalog: `own` immediately, `callers` after waiting for a lagging catalog. */
-  readonly own: TokenRights
-  readonly callers: CallRights
+  readonly own: TokenPermissions
+  readonly callers: RpcTokenResolver
   readonly wan: Pick<Wan, 'route'>
   readonly clock: Clock
 }
 
 /** Maximum number of tokens cached for synchronous callers (DNS and prepared queries). */
-const maxRemembered = 1000
+const maxCachedTokens = 1000
 
 /**
  * Resolves token permissions on a server: from its catalog, or through the primary datacenter if tokens are not
  * replicated or have not been yet.
  */
-export class ServerRights implements CallRights {
-  readonly #parts: ServerRightsParts
+export class ServerPermissions implements RpcTokenResolver {
+  readonly #deps: ServerPermissionsDeps
   /** Resolves tokens through the primary datacenter. */
-  readonly #primary: RemoteRights
+  readonly #primary: RemoteTokenResolver
   readonly #last = new Map<string, Caller>()
 
-  constructor(parts: ServerRightsParts) {
-    this.#parts = parts
+  constructor(parts: ServerPermissionsDeps) {
+    this.#deps = parts
     const { settings, wan, clock } = parts
-    this.#primary = new RemoteRights({ ...settings.acl, pool: askPrimary(settings, wan), clock })
+    this.#primary = new RemoteTokenResolver({ ...settings.acl, pool: primaryTokenResolver(settings, wan), clock })
   }
 
   /**
@@ -40,7 +40,7 @@ export class ServerRights implements CallRights {
    * @throws MusterError ACL_NOT_FOUND or ACL_DENIED (403) if the token is not valid here
    */
   of(secret: string): Caller | Promise<Caller> {
-    return this.#isElsewhere(secret) ? this.#primary.of(secret) : this.#parts.callers.of(secret)
+    return this.#resolvesInPrimary(secret) ? this.#primary.of(secret) : this.#deps.callers.of(secret)
   }
 
   /**
@@ -48,11 +48,11 @@ export class ServerRights implements CallRights {
    * @throws as {@link ServerPermissions.of}, and also for a token that has not been resolved yet
    */
   now(secret: string): Caller {
-    if (!this.#isElsewhere(secret)) return this.#parts.own.of(secret)
+    if (!this.#resolvesInPrimary(secret)) return this.#deps.own.of(secret)
     const found = this.#primary.of(secret)
-    if (!(found instanceof Promise)) return this.#remember(secret, found)
+    if (!(found instanceof Promise)) return this.#cache(secret, found)
     found.then(
-      caller => this.#remember(secret, caller),
+      caller => this.#cache(secret, caller),
       () => this.#last.delete(secret),
     )
     const last = this.#last.get(secret)
@@ -65,23 +65,25 @@ export class ServerRights implements CallRights {
    * @throws as {@link ServerPermissions.of}
    */
   describe(secret: string): unknown {
-    const { own, settings, wan } = this.#parts
-    return this.#isElsewhere(secret) ? askPrimary(settings, wan).call('', {}, { token: secret }) : own.describe(secret)
+    const { own, settings, wan } = this.#deps
+    return this.#resolvesInPrimary(secret)
+      ? primaryTokenResolver(settings, wan).call('', {}, { token: secret })
+      : own.describe(secret)
   }
 
   /** Refreshes a cached token. Only tokens resolved through the primary datacenter are cached. */
   async refresh(secret: string): Promise<void> {
-    if (this.#isElsewhere(secret)) await this.#primary.refresh(secret)
+    if (this.#resolvesInPrimary(secret)) await this.#primary.refresh(secret)
   }
 
-  #remember(secret: string, caller: Caller): Caller {
+  #cache(secret: string, caller: Caller): Caller {
     this.#last.set(secret, caller)
-    keepNewest(this.#last, maxRemembered)
+    keepNewest(this.#last, maxCachedTokens)
     return caller
   }
 
-  #isElsewhere(secret: string): boolean {
-    const { settings, catalog } = this.#parts
+  #resolvesInPrimary(secret: string): boolean {
+    const { settings, catalog } = this.#deps
     if (!isSecondary(settings)) return false
     // Tokens left over from when replication was enabled are stale.
     if (!settings.acl.enableTokenReplication) return true

@@ -1,11 +1,17 @@
 import { catalogTarget } from '../agent/index.js'
-import { managementPolicyId, preparedQueries, TokenRights, type Catalog, type SyncTarget } from '../catalog/index.js'
 import {
-  answerRefusals,
+  managementPolicyId,
+  preparedQueries,
+  TokenPermissions,
+  type Catalog,
+  type SyncTarget,
+} from '../catalog/index.js'
+import {
+  registerDenialHandlers,
   answerServerTimes,
   asAgent,
   ClusterMembership,
-  type CallRights,
+  type RpcTokenResolver,
   catalogDirectory,
   createCoordinateBatch,
   createWan,
@@ -13,36 +19,36 @@ import {
   registerDatacenters,
   registerQueryHandler,
   registerSyncHandlers,
-  registerTokenRights,
+  registerTokenHandler,
   serveEvents,
   ViewHub,
   wanStats,
   Keyrings,
   memberMethods,
-  openCall,
-  type Duty,
+  openRpc,
+  type LeaderTask,
   type Formation,
   type Membership,
   type ServerInfo,
-  type StandingSource,
+  type ReadinessSource,
   type Wan,
   type WanDirectory,
 } from '../cluster/index.js'
 import type { Caller } from '../common/access.js'
 import { MusterError, errorMessage } from '../common/errors.js'
-import { DnsRights, seesFound } from '../dns/index.js'
-import { handOutCertificates } from '../rpc/index.js'
-import { startFollowingPrimary } from './follow-primary.js'
-import { foundAccess, startAccessDuty } from './found-acl.js'
+import { DnsPermissions, queryResultFilter } from '../dns/index.js'
+import { registerCertificateHandler } from '../rpc/index.js'
+import { startAclReplication } from './follow-primary.js'
+import { initializeServerAcls, startAclLeaderTask } from './found-acl.js'
 import { startMirroring } from './mirror-consul.js'
 import { openCoordinates } from './own-coordinates.js'
-import { ownerOf } from './owner-of.js'
-import { refusedOverDns, rememberedBy } from './refused-access.js'
+import { nodeAgentUpstream } from './owner-of.js'
+import { recordDnsDenial, recordSyncDenial } from './refused-access.js'
 import { serverRemoteViews } from './remote-views.js'
-import type { Role, RoleParts } from './role.js'
+import type { Role, RoleDeps } from './role.js'
 import { selfServer } from './self.js'
-import { ServerRights } from './server-rights.js'
-import { tellUnwrittenAccess } from './unwritten-access.js'
+import { ServerPermissions } from './server-rights.js'
+import { warnOfUnappliedAcls } from './unwritten-access.js'
 
 /** The parts of a server that depend on its store: the catalog, and how it joins other servers. */
 export interface ServerKind {
@@ -51,13 +57,13 @@ export interface ServerKind {
   readonly formation?: Formation
   /** Joins the other servers. Rejects if the agent must exit. */
   readonly begin: () => Promise<void>
-  readonly duties?: readonly Duty[]
+  readonly duties?: readonly LeaderTask[]
   readonly lastContact?: () => number
-  readonly standing: StandingSource
+  readonly standing: ReadinessSource
 }
 
 /** Opens the role of a server, which stores the catalog and serves it to client agents and other datacenters. */
-export function serverRole(parts: RoleParts, kind: ServerKind): Role {
+export function serverRole(parts: RoleDeps, kind: ServerKind): Role {
   const { settings } = parts
   const { catalog } = kind
   const wan: Wan = openWan(parts, kind, () => membership)
@@ -67,16 +73,23 @@ export function serverRole(parts: RoleParts, kind: ServerKind): Role {
     batch.add(update)
     return Promise.resolve()
   })
-  const rights = rightsOf(parts, catalog)
+  const rights = tokenPermissionsOf(parts, catalog)
   const callers =
     rights
-    && new ServerRights({ settings, catalog, own: rights, callers: callersOf(kind, rights), wan, clock: parts.clock })
+    && new ServerPermissions({
+      settings,
+      catalog,
+      own: rights,
+      callers: callersOf(kind, rights),
+      wan,
+      clock: parts.clock,
+    })
   parts.calls.key.follow(() => catalog.clusterKey.get())
   if (callers !== undefined) parts.calls.access.decideBy(callers)
   const queriesOf = queriesFor(parts, catalog, wan, callers)
   const views = serverRemoteViews(parts, wan, callers && (token => callers.of(token)))
   registerHandlers(parts, kind, { membership, wan, views, queriesOf, rights: callers })
-  if (kind.store !== 'own') lookAtDeclaredAccess(parts, catalog)
+  if (kind.store !== 'own') monitorDeclaredAcls(parts, catalog)
   return {
     catalog,
     membership: withWan(membership, wan),
@@ -86,7 +99,7 @@ export function serverRole(parts: RoleParts, kind: ServerKind): Role {
     alone: kind.store === 'own',
     forward: {
       datacenter: name => wan.route(name),
-      owner: node => ownerOf(membership, parts.calls.anyone, node),
+      owner: node => nodeAgentUpstream(membership, parts.calls.anyone, node),
     },
     places: {
       get own() {
@@ -99,7 +112,7 @@ export function serverRole(parts: RoleParts, kind: ServerKind): Role {
     ...(rights && { rights }),
     ...(callers && { callers }),
     dns: {
-      ...(callers && { access: dnsRightsOf(parts, callers) }),
+      ...(callers && { access: dnsPermissionsOf(parts, callers) }),
       queries: queriesOf(settings.nodeName, () => parts.tokens.dns),
       remote: datacenter => views.of(datacenter),
       views,
@@ -118,10 +131,10 @@ export function serverRole(parts: RoleParts, kind: ServerKind): Role {
   }
 }
 
-const dnsRightsOf = ({ refusals, tokens }: RoleParts, rights: ServerRights): DnsRights =>
-  new DnsRights({
+const dnsPermissionsOf = ({ refusals, tokens }: RoleDeps, rights: ServerPermissions): DnsPermissions =>
+  new DnsPermissions({
     rights: { of: secret => rights.now(secret) },
-    onRefused: refusedOverDns(refusals),
+    onRefused: recordDnsDenial(refusals),
     token: () => tokens.dns,
   })
 
@@ -130,15 +143,15 @@ const dnsRightsOf = ({ refusals, tokens }: RoleParts, rights: ServerRights): Dns
  * cluster the ACLs are initialized first, so that the configured token is valid as soon as the server is ready.
  */
 function targetOf(
-  { settings, clock, log, refusals }: RoleParts,
+  { settings, clock, log, refusals }: RoleDeps,
   { catalog, store }: ServerKind,
-  rights: ServerRights | undefined,
+  rights: ServerPermissions | undefined,
 ): SyncTarget {
   const target = catalogTarget(
     catalog,
     rights && {
       callerOf: token => rights.of(token),
-      onRefused: rememberedBy(refusals),
+      onRefused: recordSyncDenial(refusals),
     },
   )
   if (store === 'own' || !settings.acl.enabled) return target
@@ -146,7 +159,8 @@ function targetOf(
     ...target,
     read: async (node, token) => {
       await catalog.barrier()
-      if (catalog.policies.get(managementPolicyId) === undefined) await foundAccess({ settings, catalog, clock, log })
+      if (catalog.policies.get(managementPolicyId) === undefined)
+        await initializeServerAcls({ settings, catalog, clock, log })
       return target.read(node, token)
     },
   }
@@ -154,7 +168,7 @@ function targetOf(
 
 /** Returns a factory for prepared query runners, each for one source node and filtered by one token. */
 const queriesFor =
-  ({ settings, random }: RoleParts, catalog: Catalog, wan: Wan, rights: ServerRights | undefined) =>
+  ({ settings, random }: RoleDeps, catalog: Catalog, wan: Wan, rights: ServerPermissions | undefined) =>
   (nodeName: string, token: () => string) =>
     preparedQueries({
       catalog,
@@ -163,14 +177,14 @@ const queriesFor =
       nodeName,
       others: wan.remote,
       token,
-      ...(rights && { sees: seesFound({ of: secret => rights.now(secret) }, token) }),
+      ...(rights && { sees: queryResultFilter({ of: secret => rights.now(secret) }, token) }),
     })
 
 /**
  * Resolves tokens once the catalog is loaded. An unknown token is retried after a barrier, because another server may
  * have just created it.
  */
-const callersOf = ({ catalog, store }: ServerKind, rights: TokenRights): CallRights => {
+const callersOf = ({ catalog, store }: ServerKind, rights: TokenPermissions): RpcTokenResolver => {
   const later = (secret: string): Promise<Caller> => catalog.barrier().then(() => rights.of(secret))
   return {
     of: secret => {
@@ -185,10 +199,10 @@ const callersOf = ({ catalog, store }: ServerKind, rights: TokenRights): CallRig
   }
 }
 
-function openClusterMembership(parts: RoleParts, kind: ServerKind, wan: Wan): ClusterMembership {
+function openClusterMembership(parts: RoleDeps, kind: ServerKind, wan: Wan): ClusterMembership {
   const { settings, nodeId, calls, tokens, clock, random, log, opened } = parts
   const membership = new ClusterMembership({
-    self: () => shownServer(selfServer(settings, nodeId, calls.server), settings),
+    self: () => listedServer(selfServer(settings, nodeId, calls.server), settings),
     expect: settings.bootstrapExpect,
     store: kind.store,
     catalog: kind.catalog,
@@ -204,7 +218,7 @@ function openClusterMembership(parts: RoleParts, kind: ServerKind, wan: Wan): Cl
     ...(kind.formation !== undefined && { formation: kind.formation }),
     duties: [
       () =>
-        startAccessDuty({
+        startAclLeaderTask({
           settings,
           catalog: kind.catalog,
           declared: parts.declaredAccess,
@@ -212,7 +226,7 @@ function openClusterMembership(parts: RoleParts, kind: ServerKind, wan: Wan): Cl
           clock,
           log: log.child('acl'),
         }),
-      () => startFollowingPrimary({ settings, catalog: kind.catalog, wan, tokens, clock, log: log.child('acl') }),
+      () => startAclReplication({ settings, catalog: kind.catalog, wan, tokens, clock, log: log.child('acl') }),
       () => startMirroring({ settings, catalog: kind.catalog, clock, log: log.child('mirror') }),
       ...(kind.duties ?? []),
     ],
@@ -223,7 +237,7 @@ function openClusterMembership(parts: RoleParts, kind: ServerKind, wan: Wan): Cl
 
 /** Returns the cluster-wide keyring operator, if this agent has a keyring. */
 function keyringsOf(
-  { settings, nodeId, calls, identities, clock }: RoleParts,
+  { settings, nodeId, calls, identities, clock }: RoleDeps,
   membership: ClusterMembership,
   wan: Wan,
 ): Pick<Role, 'keyrings'> {
@@ -243,15 +257,18 @@ function keyringsOf(
 }
 
 /** Returns the token resolver; undefined if ACLs are disabled. */
-const rightsOf = ({ settings: { acl, datacenter }, clock }: RoleParts, catalog: Catalog): TokenRights | undefined =>
+const tokenPermissionsOf = (
+  { settings: { acl, datacenter }, clock }: RoleDeps,
+  catalog: Catalog,
+): TokenPermissions | undefined =>
   acl.enabled
-    ? new TokenRights({ state: catalog, datacenter, defaultPolicy: acl.defaultPolicy, now: () => clock.now() })
+    ? new TokenPermissions({ state: catalog, datacenter, defaultPolicy: acl.defaultPolicy, now: () => clock.now() })
     : undefined
 
 /** Only the leader writes declared ACL objects, from its own files, which may differ from this server's. */
-function lookAtDeclaredAccess({ settings, declaredAccess, clock, log, opened }: RoleParts, catalog: Catalog): void {
+function monitorDeclaredAcls({ settings, declaredAccess, clock, log, opened }: RoleDeps, catalog: Catalog): void {
   if (!settings.acl.enabled) return
-  const telling = tellUnwrittenAccess({ catalog, declared: declaredAccess, clock, log: log.child('acl') })
+  const telling = warnOfUnappliedAcls({ catalog, declared: declaredAccess, clock, log: log.child('acl') })
   opened.add('look at declared access', () => {
     telling.close()
   })
@@ -259,7 +276,7 @@ function lookAtDeclaredAccess({ settings, declaredAccess, clock, log, opened }: 
 
 /** Registers the RPC handlers for client agents and other servers. */
 function registerHandlers(
-  { settings: { autoEncrypt, datacenter }, calls: { server }, identities: { raft }, clock, refusals }: RoleParts,
+  { settings: { autoEncrypt, datacenter }, calls: { server }, identities: { raft }, clock, refusals }: RoleDeps,
   { catalog, standing }: ServerKind,
   {
     membership,
@@ -269,21 +286,21 @@ function registerHandlers(
     rights,
   }: {
     readonly membership: ClusterMembership
-    readonly rights: ServerRights | undefined
+    readonly rights: ServerPermissions | undefined
     readonly wan: Wan
     readonly views: ReturnType<typeof serverRemoteViews>
     readonly queriesOf: ReturnType<typeof queriesFor>
   },
 ): void {
-  registerSyncHandlers(server, catalog, rememberedBy(refusals))
+  registerSyncHandlers(server, catalog, recordSyncDenial(refusals))
   if (rights !== undefined) {
-    registerTokenRights(server, secret => rights.describe(secret))
-    answerRefusals(server, refusals, clock)
+    registerTokenHandler(server, secret => rights.describe(secret))
+    registerDenialHandlers(server, refusals, clock)
   }
   serveEvents(server, catalog, clock, node => {
     membership.connectionLost(node)
   })
-  server.handle(memberMethods.standing, { ...openCall, anyServer: true }, () => standing.standing())
+  server.handle(memberMethods.standing, { ...openRpc, anyServer: true }, () => standing.standing())
   answerServerTimes(server, catalog, clock)
   registerQueryHandler(server, (node, { secret }) => queriesOf(node, () => secret))
   new ViewHub({ catalog, clock, ...(rights && { callerOf: token => rights.of(token) }) }).register(server, datacenter =>
@@ -291,14 +308,19 @@ function registerHandlers(
   )
   registerDatacenters(server, () => wan.datacenters().slice(1))
   if (autoEncrypt.allowTls && raft !== undefined)
-    handOutCertificates(server, { needs: asAgent.needs, key: () => raft.keys[0], datacenter, now: () => clock.now() })
+    registerCertificateHandler(server, {
+      needs: asAgent.needs,
+      key: () => raft.keys[0],
+      datacenter,
+      now: () => clock.now(),
+    })
 }
 
 /**
  * Returns the server as member lists show it. If another process holds its cluster ports, the lists show the configured
  * ports instead of 0, although the server is not reachable there.
  */
-const shownServer = (self: ServerInfo, { ports }: RoleParts['settings']): ServerInfo => ({
+const listedServer = (self: ServerInfo, { ports }: RoleDeps['settings']): ServerInfo => ({
   ...self,
   ports: {
     ...self.ports,
@@ -308,7 +330,7 @@ const shownServer = (self: ServerInfo, { ports }: RoleParts['settings']): Server
 })
 
 /** Starts membership once the catalog is loaded. Does not block startup, since the other servers may be down. */
-function startOnceLoaded(catalog: Catalog, membership: Membership, { log, serversChanged }: RoleParts): void {
+function startOnceLoaded(catalog: Catalog, membership: Membership, { log, serversChanged }: RoleDeps): void {
   catalog.whenLoaded
     .then(() => membership.start())
     .then(serversChanged, (error: unknown) => {
@@ -322,7 +344,7 @@ function startOnceLoaded(catalog: Catalog, membership: Membership, { log, server
 }
 
 function openWan(
-  { settings, nodeId, calls, tokens, clock, random, log, opened }: RoleParts,
+  { settings, nodeId, calls, tokens, clock, random, log, opened }: RoleDeps,
   { catalog }: ServerKind,
   membership: () => ClusterMembership,
 ): Wan {
@@ -355,7 +377,7 @@ function openWan(
 }
 
 /** Batches coordinate updates from client agents and this server into catalog writes. */
-function openCoordinateBatch({ calls, clock, log, opened }: RoleParts, catalog: Catalog) {
+function openCoordinateBatch({ calls, clock, log, opened }: RoleDeps, catalog: Catalog) {
   const batch = createCoordinateBatch({ catalog, server: calls.server, clock, log: log.child('coordinates') })
   opened.add('coordinates on their way', () => {
     batch.close()

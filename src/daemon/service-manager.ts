@@ -45,8 +45,8 @@ export class ServiceManager {
     const isFirst = this.#log === undefined
     this.#log = log
     if (!isFirst) return
-    void this.#tell('READY=1')
-    if (this.#interval > 0) this.#showLife()
+    void this.#notify('READY=1')
+    if (this.#interval > 0) this.#scheduleWatchdog()
   }
 
   close(): void {
@@ -54,14 +54,14 @@ export class ServiceManager {
     this.#closed.abort()
   }
 
-  #showLife(): void {
+  #scheduleWatchdog(): void {
     this.#timer = this.#clock.after(this.#interval, () => {
-      void this.#tell('WATCHDOG=1')
-      this.#showLife()
+      void this.#notify('WATCHDOG=1')
+      this.#scheduleWatchdog()
     })
   }
 
-  async #tell(message: string): Promise<void> {
+  async #notify(message: string): Promise<void> {
     const limits = { signal: this.#closed, timeout: messageTimeout, outputMaxSize: 1000, env: this.#env }
     const { how, output } = await runProcess(['systemd-notify', message], limits)
     if (this.#closed.aborted || (how.type === 'exit' && how.code === 0)) return

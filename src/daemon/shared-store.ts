@@ -3,7 +3,7 @@ import { lanAddress, readPeers } from '../cluster/index.js'
 import { milliseconds } from '../common/duration.js'
 import { allRespectReadLease } from '../compat/read-lease.js'
 import { openEtcdStore, type EtcdConnection, type EtcdStoreEvent, type ReadPeers, type Store } from '../store/index.js'
-import type { RoleParts } from './role.js'
+import type { RoleDeps } from './role.js'
 import { selfServer } from './self.js'
 
 /**
@@ -11,7 +11,7 @@ import { selfServer } from './self.js'
  * `isLeaving` is whether this server is leaving the cluster, in which case losing the store is expected.
  */
 export function openSharedStore(
-  { settings, nodeId, clock, log, metrics, giveUp }: RoleParts,
+  { settings, nodeId, clock, log, metrics, giveUp }: RoleDeps,
   full: { is: boolean },
   connection: EtcdConnection,
   peers: ReadPeers,
@@ -30,7 +30,7 @@ export function openSharedStore(
     report: event => {
       if (event.kind === 'full' || event.kind === 'writable') full.is = event.kind === 'full'
       if (event.kind === 'lost' && isLeaving()) storeLog.debug(event.message)
-      else tell(event, storeLog, gauge)
+      else logStoreEvent(event, storeLog, gauge)
     },
   })
 }
@@ -39,7 +39,7 @@ export function openSharedStore(
  * Returns the other servers of a shared store. This server advertises its address, and so may acquire the read lease,
  * once its cluster port is bound and all servers respect the lease.
  */
-export const sharedPeers = ({ settings, nodeId, calls }: RoleParts, catalog: () => Catalog): ReadPeers =>
+export const sharedPeers = ({ settings, nodeId, calls }: RoleDeps, catalog: () => Catalog): ReadPeers =>
   readPeers(calls, () =>
     calls.server.ports.lan > 0 && allRespectReadLease(catalog().members.servers())
       ? lanAddress(selfServer(settings, nodeId, calls.server))
@@ -57,9 +57,9 @@ const levels: Readonly<Record<EtcdStoreEvent['kind'], 'debug' | 'info' | 'warn' 
   'lease-broken': 'info',
 }
 
-function tell(
+function logStoreEvent(
   { kind, message, hint }: EtcdStoreEvent,
-  log: RoleParts['log'],
+  log: RoleDeps['log'],
   full: { set(value: number): void },
 ): void {
   if (kind === 'full' || kind === 'writable') full.set(kind === 'full' ? 1 : 0)

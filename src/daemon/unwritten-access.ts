@@ -5,7 +5,7 @@ import { pause } from '../common/pause.js'
 import { untilClosed } from '../common/until-closed.js'
 import type { Logger } from '../telemetry/index.js'
 
-export interface UnwrittenAccessParts {
+export interface UnappliedAclDeps {
   readonly catalog: Pick<Catalog, 'aclOrigins' | 'whenLoaded'>
   readonly declared: DeclaredAccessSource
   readonly clock: Clock
@@ -21,7 +21,7 @@ const maxNamed = 3
  * Warns about ACL objects that this server's files declare but that are not in the catalog. The leader writes them from
  * its own files only, so declarations on other servers alone have no effect.
  */
-export const tellUnwrittenAccess = ({ catalog, declared, clock, log }: UnwrittenAccessParts): { close(): void } =>
+export const warnOfUnappliedAcls = ({ catalog, declared, clock, log }: UnappliedAclDeps): { close(): void } =>
   untilClosed(async closed => {
     // Rejects if the agent closes first.
     await catalog.whenLoaded.catch(() => undefined)

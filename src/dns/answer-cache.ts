@@ -1,4 +1,4 @@
-import type { KeptAnswer } from './kept-answer.js'
+import type { CachedAnswer } from './kept-answer.js'
 
 /** Limits for each of the cache's two generations. */
 export interface CacheLimits {
@@ -7,13 +7,13 @@ export interface CacheLimits {
 }
 
 /** Clients choose the names, so the cache must be bounded. These limits exceed what a busy agent needs. */
-const usualLimits: CacheLimits = { entries: 4096, bytes: 32 * 1024 * 1024 }
+const defaultLimits: CacheLimits = { entries: 4096, bytes: 32 * 1024 * 1024 }
 
 /**
  * Size of the hash filter that records seen questions, and how many slots may be set before it is cleared. The ratio
  * keeps false positives to at most 1 in 16.
  */
-const marks = { places: 65_536, used: 4096 }
+const seenFilter = { places: 65_536, used: 4096 }
 
 /**
  * Caches answers by question in two generations. When the young generation is full, it replaces the old one. A hit in
@@ -22,17 +22,17 @@ const marks = { places: 65_536, used: 4096 }
  */
 export class AnswerCache {
   readonly #limits: CacheLimits
-  #young = new Map<string, KeptAnswer>()
-  #old = new Map<string, KeptAnswer>()
+  #young = new Map<string, CachedAnswer>()
+  #old = new Map<string, CachedAnswer>()
   #youngBytes = 0
-  readonly #asked = new Uint8Array(marks.places)
-  #marked = 0
+  readonly #seen = new Uint8Array(seenFilter.places)
+  #seenCount = 0
 
-  constructor(limits: CacheLimits = usualLimits) {
+  constructor(limits: CacheLimits = defaultLimits) {
     this.#limits = limits
   }
 
-  get(key: string): KeptAnswer | undefined {
+  get(key: string): CachedAnswer | undefined {
     const kept = this.#young.get(key)
     if (kept !== undefined) return kept
     const older = this.#old.get(key)
@@ -51,17 +51,17 @@ export class AnswerCache {
     if (this.#young.has(key) || this.#old.has(key)) return true
     let number = 0
     for (let at = 0; at < key.length; at++) number = (Math.imul(number, 31) + key.charCodeAt(at)) | 0
-    const place = (number ^ (number >>> 16)) & (marks.places - 1)
-    if (this.#asked[place] === 1) return true
-    if (++this.#marked > marks.used) {
-      this.#asked.fill(0)
-      this.#marked = 1
+    const place = (number ^ (number >>> 16)) & (seenFilter.places - 1)
+    if (this.#seen[place] === 1) return true
+    if (++this.#seenCount > seenFilter.used) {
+      this.#seen.fill(0)
+      this.#seenCount = 1
     }
-    this.#asked[place] = 1
+    this.#seen[place] = 1
     return false
   }
 
-  put(key: string, answer: KeptAnswer): void {
+  put(key: string, answer: CachedAnswer): void {
     const bytes = answer.bytes + key.length
     if (bytes > this.#limits.bytes) return
     if (this.#young.size >= this.#limits.entries || this.#youngBytes + bytes > this.#limits.bytes) {

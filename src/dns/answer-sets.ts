@@ -1,4 +1,4 @@
-import type { Gathering } from './gathering.js'
+import type { LookupContext } from './gathering.js'
 import { rcode } from './protocol.js'
 import { unitsOf, type AnswerSet, type DnsRecord } from './records.js'
 
@@ -6,7 +6,7 @@ import { unitsOf, type AnswerSet, type DnsRecord } from './records.js'
  * The question being resolved: its name in the original case, its type, whether the client uses EDNS, and how many more
  * names may be followed.
  */
-export interface Ask {
+export interface ZoneQuestion {
   readonly name: string
   readonly zone: string
   readonly type: number
@@ -15,7 +15,7 @@ export interface Ask {
 }
 
 /** Creates a set; omitted fields get their defaults. */
-export function answerSet(gathering: Gathering, parts: Partial<AnswerSet>): AnswerSet {
+export function answerSet(gathering: LookupContext, parts: Partial<AnswerSet>): AnswerSet {
   const { units = [] } = parts
   return {
     rcode: rcode.NOERROR,
@@ -38,25 +38,29 @@ export function answerSet(gathering: Gathering, parts: Partial<AnswerSet>): Answ
 
 /** Returns a set with the records in a fixed order. */
 export const fixedAnswers = (
-  gathering: Gathering,
+  gathering: LookupContext,
   records: readonly DnsRecord[],
   parts: Partial<AnswerSet> = {},
 ): AnswerSet => answerSet(gathering, { ...parts, units: unitsOf(records) })
 
 /** Returns an NXDOMAIN set. */
-export const noSuchName = (gathering: Gathering, ask: Ask): AnswerSet => {
+export const noSuchName = (gathering: LookupContext, ask: ZoneQuestion): AnswerSet => {
   const authority = [soaRecord(gathering, ask)]
   return answerSet(gathering, { rcode: rcode.NXDOMAIN, authority })
 }
 
 /** Returns a NODATA set: the name exists but has no records of the requested type. */
-export const noData = (gathering: Gathering, ask: Ask, additional: readonly DnsRecord[] = []): AnswerSet => {
+export const noData = (
+  gathering: LookupContext,
+  ask: ZoneQuestion,
+  additional: readonly DnsRecord[] = [],
+): AnswerSet => {
   const authority = [soaRecord(gathering, ask)]
   return answerSet(gathering, { authority, additional })
 }
 
 /** Returns a non-authoritative failure, which is never cached. */
-export const failure = (gathering: Gathering, code: number): AnswerSet => ({
+export const failure = (gathering: LookupContext, code: number): AnswerSet => ({
   ...answerSet(gathering, { rcode: code, authoritative: false }),
   maxAge: 0,
 })
@@ -69,7 +73,7 @@ const defaultNegativeTtl = 1
  * they are resolvers that would otherwise repeat every lookup. Other clients get Consul's 0; old stub resolvers do not
  * cache anyway.
  */
-export function soaRecord(gathering: Gathering, ask: Ask): DnsRecord {
+export function soaRecord(gathering: LookupContext, ask: ZoneQuestion): DnsRecord {
   const { soa } = gathering.profile
   const minimum = soa.minTtl ?? (ask.edns ? defaultNegativeTtl : 0)
   return {

@@ -21,13 +21,13 @@ const metricName = (name: Name): string => `dns.${name.replace(/[A-Z]/g, letter 
 export type DnsMetrics = Pick<Metrics, 'counter'> & Partial<Pick<Metrics, 'distribution'>>
 
 /** Flush interval in milliseconds. */
-const flushEvery = 1000
+const flushIntervalMs = 1000
 
 /**
  * DNS counters. They are plain numbers on the query path and are flushed to the metrics once a second, because updating
  * a metric would be a significant share of the cost of an answer.
  */
-export class Counts {
+export class DnsCounters {
   readonly #clock: Clock
   queries = 0
   cacheHits = 0
@@ -54,7 +54,7 @@ export class Counts {
   }
 
   start(): void {
-    this.#timer = this.#clock.after(flushEvery, () => {
+    this.#timer = this.#clock.after(flushIntervalMs, () => {
       this.flush()
       this.start()
     })

@@ -1,6 +1,6 @@
 import type { Instance } from '../catalog/index.js'
-import { noData, noSuchName, type Ask } from './answer-sets.js'
-import type { Gathering } from './gathering.js'
+import { noData, noSuchName, type ZoneQuestion } from './answer-sets.js'
+import type { LookupContext } from './gathering.js'
 import { hasTag, isHealthy } from './health.js'
 import { readName, type NamedQuestion } from './names.js'
 import { rcode, recordType } from './protocol.js'
@@ -10,13 +10,18 @@ import type { AnswerSet } from './records.js'
  * Turns NXDOMAIN into NODATA where names exist below the name. A resolver takes NXDOMAIN to cover the whole subtree
  * (RFC 8020), and with QNAME minimisation it queries every ancestor first.
  */
-export function withEmptyNames(gathering: Gathering, ask: Ask, named: NamedQuestion, set: AnswerSet): AnswerSet {
+export function withEmptyNames(
+  gathering: LookupContext,
+  ask: ZoneQuestion,
+  named: NamedQuestion,
+  set: AnswerSet,
+): AnswerSet {
   if (set.rcode !== rcode.NXDOMAIN) return set
   // Built again in either case, since the lookup may add to what a cached answer depends on.
   return exists(gathering, ask, named) ? noData(gathering, ask) : noSuchName(gathering, ask)
 }
 
-function exists(gathering: Gathering, ask: Ask, named: NamedQuestion): boolean {
+function exists(gathering: LookupContext, ask: ZoneQuestion, named: NamedQuestion): boolean {
   if (named.kind === 'node') return gathering.hasNodeBelow(named.datacenter, named.node)
   if (named.kind === 'service') {
     // `_tcp.service` and `_tag.service` are the parents of RFC 2782 names.
@@ -39,8 +44,8 @@ const branches = new Set(['service', 'node', 'query', 'addr'])
 
 type ServiceName = NamedQuestion & { readonly kind: 'service' }
 
-const healthy = (gathering: Gathering, { datacenter, service }: ServiceName): readonly Instance[] =>
+const healthy = (gathering: LookupContext, { datacenter, service }: ServiceName): readonly Instance[] =>
   (gathering.instances(datacenter, service) ?? []).filter(one => isHealthy(one, gathering.profile.onlyPassing))
 
-const tagsOf = (gathering: Gathering, named: ServiceName): readonly string[] =>
+const tagsOf = (gathering: LookupContext, named: ServiceName): readonly string[] =>
   healthy(gathering, named).flatMap(({ service }) => service.tags)

@@ -1,5 +1,5 @@
 import { clientSubnetOption, headerFlag, headerSize, optSize, recordClass, recordType } from './protocol.js'
-import { repeatedFlags, type Query } from './query.js'
+import { echoedFlags, type Query } from './query.js'
 import { srvPriority, type DnsRecord } from './records.js'
 
 /** A response ready to encode: its records in order, and the header fields that are not copied from the query. */
@@ -40,7 +40,7 @@ export function encodeMessage(message: Message, compress: boolean): Buffer {
 export function encodeBareHeader(id: number, flags: number, code: number): Buffer {
   const packet = Buffer.alloc(headerSize)
   packet.writeUInt16BE(id, 0)
-  packet.writeUInt16BE(headerFlag.response | repeatedFlags(flags) | (code & 15), 2)
+  packet.writeUInt16BE(headerFlag.response | echoedFlags(flags) | (code & 15), 2)
   return packet
 }
 
@@ -85,7 +85,7 @@ function dataSize(record: DnsRecord): number {
 function headerFlags(message: Message): number {
   return (
     headerFlag.response
-    | repeatedFlags(message.query.flags)
+    | echoedFlags(message.query.flags)
     | (message.rcode & 15)
     | (message.authoritative ? headerFlag.authoritative : 0)
     | (message.truncated ? headerFlag.truncated : 0)

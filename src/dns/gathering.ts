@@ -46,7 +46,7 @@ export interface Sources {
 }
 
 /** Data fetched for a question, keyed by {@link externalKey} or query name. Empty on the first attempt. */
-export interface Learned {
+export interface FetchedData {
   readonly names: ReadonlyMap<string, readonly DnsRecord[]>
   readonly queries: ReadonlyMap<string, ResolvedQuery | undefined>
   /** Whether each requested view could be fetched. */
@@ -64,7 +64,7 @@ export interface ExternalName {
 export const externalKey = ({ name, type }: ExternalName): string => `${type} ${name.toLowerCase()}`
 
 /** Maximum cache lifetime in ms of an answer built from views, so that views in use are accessed and not evicted. */
-const maxFromViews = 30_000
+const viewAnswerMaxAgeMs = 30_000
 
 /**
  * Maximum recursor queries per question; a name needs two if both families are wanted. Any further host names are
@@ -77,7 +77,7 @@ const maxExternalQuestions = 32
  * that must first be fetched from other agents. Reads only from memory; the caller fetches the missing data and
  * retries.
  */
-export class Gathering {
+export class LookupContext {
   readonly #sources: Sources
   readonly profile: Profile
   readonly now: number
@@ -85,8 +85,8 @@ export class Gathering {
   /** The most records that the response can hold. */
   readonly maxAnswers: number
   readonly #client: QueryClient
-  readonly #learned: Learned
-  readonly inside: (gathering: Gathering, name: string, type: number, depth: number) => AnswerSet | undefined
+  readonly #fetched: FetchedData
+  readonly inside: (gathering: LookupContext, name: string, type: number, depth: number) => AnswerSet | undefined
   readonly topics = new Set<Topic>()
   /** How long the answer may be cached, in milliseconds. */
   maxAge = Number.POSITIVE_INFINITY
@@ -105,9 +105,9 @@ export class Gathering {
     now: number,
     random: () => number,
     { maxAnswers, ...client }: QueryClient & { readonly maxAnswers: number },
-    learned: Learned,
+    learned: FetchedData,
     /** Resolves a host name inside the zone; returns undefined for a name outside it. */
-    inside: (gathering: Gathering, name: string, type: number, depth: number) => AnswerSet | undefined,
+    inside: (gathering: LookupContext, name: string, type: number, depth: number) => AnswerSet | undefined,
   ) {
     this.#sources = sources
     this.profile = profile
@@ -115,7 +115,7 @@ export class Gathering {
     this.random = random
     this.maxAnswers = maxAnswers
     this.#client = client
-    this.#learned = learned
+    this.#fetched = learned
     this.inside = inside
   }
 
@@ -136,12 +136,12 @@ export class Gathering {
 
   /** Whether a datacenter, '' for the local one, is known, also to an agent that has no view of it yet. */
   hasDatacenter(datacenter: string): boolean {
-    return this.isLocal(datacenter) || (this.#isThere(datacenter, 'service', 'consul') && this.isKnown(datacenter))
+    return this.isLocal(datacenter) || (this.#isAvailable(datacenter, 'service', 'consul') && this.isKnown(datacenter))
   }
 
   /** Whether the name of a visible node ends in this domain, as `web1.example.com` does in `com`. */
   hasNodeBelow(datacenter: string, domain: string): boolean {
-    if (!this.#isThere(datacenter, 'node', domain)) return false
+    if (!this.#isAvailable(datacenter, 'node', domain)) return false
     const { access } = this.#sources
     const nodes = this.#catalog(datacenter)?.nodes.below(domain) ?? []
     return nodes.some(({ node }) => access?.node(node) !== false)
@@ -150,7 +150,7 @@ export class Gathering {
   /** The instances of a service, healthy or not; undefined when the datacenter is not known. */
   instances(datacenter: string, service: string): readonly Instance[] | undefined {
     // The list of datacenters may have to be fetched first.
-    if (!this.#isThere(datacenter, 'service', service)) return []
+    if (!this.#isAvailable(datacenter, 'service', service)) return []
     const catalog = this.#catalog(datacenter)
     if (catalog === undefined) return undefined
     const { access } = this.#sources
@@ -167,7 +167,7 @@ export class Gathering {
   }
 
   node(datacenter: string, nameOrId: string): Node | undefined {
-    if (!this.#isThere(datacenter, 'node', nameOrId)) return undefined
+    if (!this.#isAvailable(datacenter, 'node', nameOrId)) return undefined
     const catalog = this.#catalog(datacenter)
     if (catalog === undefined) return undefined
     const node = catalog.nodes.find(nameOrId)
@@ -182,13 +182,13 @@ export class Gathering {
   nameOf(address: string): { readonly node: string } | { readonly service: string } | undefined {
     const { access } = this.#sources
     const catalog = this.#catalog('')
-    if (catalog === undefined || !this.#isThere('', 'address', address)) return undefined
+    if (catalog === undefined || !this.#isAvailable('', 'address', address)) return undefined
     const node = catalog.nodes.at(address).find(({ node: name }) => access?.node(name) !== false)
     this.topics.add(node === undefined ? catalog.topics.all() : catalog.nodes.topics.all())
     if (node !== undefined) return { node: node.node }
     const service = catalog.services
       .at(address)
-      .find(one => access === undefined || seesInstance(access, one.node, one.name))
+      .find(one => access === undefined || canReadInstance(access, one.node, one.name))
     return service === undefined ? undefined : { service: service.name }
   }
 
@@ -197,8 +197,8 @@ export class Gathering {
     this.perClient = true
     this.maxAge = 0
     if (this.#sources.queries === undefined) return undefined
-    if (this.#learned.failed) this.unavailable = true
-    if (this.#learned.queries.has(name)) return this.#learned.queries.get(name)
+    if (this.#fetched.failed) this.unavailable = true
+    if (this.#fetched.queries.has(name)) return this.#fetched.queries.get(name)
     const outcome = this.#sources.queries.resolve(name, this.#client)
     if (!(outcome instanceof Promise)) return outcome
     this.wantedQueries.set(name, outcome)
@@ -209,7 +209,7 @@ export class Gathering {
   external(wanted: ExternalName): readonly DnsRecord[] {
     if (!this.profile.recursionAvailable) return []
     this.maxAge = 0
-    const known = this.#learned.names.get(externalKey(wanted))
+    const known = this.#fetched.names.get(externalKey(wanted))
     if (known === undefined && this.wantedNames.size < maxExternalQuestions)
       this.wantedNames.set(externalKey(wanted), wanted)
     return known ?? []
@@ -235,13 +235,13 @@ export class Gathering {
   }
 
   /** Whether the catalog has the entry. If not, records that it must be fetched. */
-  #isThere(datacenter: string, kind: ViewKind, name: string): boolean {
+  #isAvailable(datacenter: string, kind: ViewKind, name: string): boolean {
     const { views } = this.#sources
     const local = this.isLocal(datacenter) ? '' : datacenter
     if (views?.partial(local) !== true) return true
-    this.keepFor(maxFromViews)
+    this.keepFor(viewAnswerMaxAgeMs)
     const key = `${local} ${kind} ${name}`
-    if (this.#learned.views.get(key) === false) {
+    if (this.#fetched.views.get(key) === false) {
       this.unavailable = true
       return false
     }
@@ -263,7 +263,7 @@ export class Gathering {
  * Whether an instance is readable, which requires both permissions. Both are always checked, so that both denials are
  * reported at once.
  */
-function seesInstance(access: DnsAccess, node: string, service: string): boolean {
+function canReadInstance(access: DnsAccess, node: string, service: string): boolean {
   const [seesService, seesNode] = [access.service(service), access.node(node)]
   return seesService && seesNode
 }

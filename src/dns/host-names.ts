@@ -1,7 +1,7 @@
 import { shuffled } from '../common/shuffled.js'
-import type { Ask } from './answer-sets.js'
-import type { Gathering } from './gathering.js'
-import type { Place } from './instance-addresses.js'
+import type { ZoneQuestion } from './answer-sets.js'
+import type { LookupContext } from './gathering.js'
+import type { DnsTarget } from './instance-addresses.js'
 import { isDomainName } from './names.js'
 import { recordType } from './protocol.js'
 import type { DnsRecord } from './records.js'
@@ -10,9 +10,9 @@ import type { DnsRecord } from './records.js'
  * Classifies a name that is queried for a non-address type: an alias of a host name, an IP address (so not an alias),
  * or nothing that DNS can express. `placeFor` returns the address for a question type.
  */
-export function leadsTo(
-  ask: Ask,
-  placeFor: (type: number) => Place | undefined,
+export function classifyTarget(
+  ask: ZoneQuestion,
+  placeFor: (type: number) => DnsTarget | undefined,
 ): 'address' | 'nowhere' | { readonly host: string } {
   const places = [recordType.A, recordType.AAAA, recordType.ANY].flatMap(type => placeFor(type) ?? [])
   const [first] = places
@@ -29,7 +29,7 @@ const maxPlainRecords = 5
  * catalog, up to three levels deep, with the TTL of the referring record. Other names go to the recursors, if any, and
  * get the smaller of that TTL and their own.
  */
-export function followHost(gathering: Gathering, ask: Ask, host: string, ttl: number): DnsRecord[] {
+export function followHost(gathering: LookupContext, ask: ZoneQuestion, host: string, ttl: number): DnsRecord[] {
   const wanted = ask.type === recordType.A || ask.type === recordType.AAAA ? ask.type : recordType.ANY
   const records = recordsOf(gathering, ask, host, wanted, ttl).filter(
     record => record.type === 'CNAME' || record.type === 'A' || record.type === 'AAAA',
@@ -37,7 +37,13 @@ export function followHost(gathering: Gathering, ask: Ask, host: string, ttl: nu
   return records.slice(0, ask.edns ? records.length : maxPlainRecords)
 }
 
-function recordsOf(gathering: Gathering, ask: Ask, host: string, type: number, ttl: number): readonly DnsRecord[] {
+function recordsOf(
+  gathering: LookupContext,
+  ask: ZoneQuestion,
+  host: string,
+  type: number,
+  ttl: number,
+): readonly DnsRecord[] {
   const set = ask.depth > 0 ? gathering.inside(gathering, host, type, ask.depth - 1) : undefined
   if (set !== undefined) {
     // The target's records are shuffled only once, so the answer must not be cached for long.
@@ -67,7 +73,7 @@ function withoutRepeats(records: readonly DnsRecord[]): DnsRecord[] {
   })
 }
 
-function isInside(gathering: Gathering, host: string): boolean {
+function isInside(gathering: LookupContext, host: string): boolean {
   const lower = host.toLowerCase()
   return [gathering.profile.domain, gathering.profile.altDomain].some(zone => zone !== '' && lower.endsWith(`.${zone}`))
 }

@@ -1,20 +1,20 @@
-import { filled } from '../common/filled.js'
-import { remotePerspective, localPerspective, type Instance, type Node, type Service } from '../catalog/index.js'
+import { isNonEmpty } from '../common/filled.js'
+import { wanTranslation, noTranslation, type Instance, type Node, type Service } from '../catalog/index.js'
 import { parseAddress } from '../common/address-bytes.js'
 import { addressToHex } from './addresses.js'
 import { recordType } from './protocol.js'
 
 /** An IP address, or a host name that resolves to one. */
-export type Place = IpPlace | { readonly host: string }
+export type DnsTarget = IpTarget | { readonly host: string }
 
-interface IpPlace {
+interface IpTarget {
   readonly ip: Uint8Array
   readonly text: string
   readonly hex: string
 }
 
 /** The default address and the per-family addresses. */
-type Choices = Readonly<Record<'any' | 'ipv4' | 'ipv6', Place | undefined>>
+type Choices = Readonly<Record<'any' | 'ipv4' | 'ipv6', DnsTarget | undefined>>
 
 /** Parsed addresses by catalog row. Rows are immutable, and a check change replaces neither nodes nor services. */
 const parsed = { lan: new WeakMap<Node | Service, Choices>(), wan: new WeakMap<Node | Service, Choices>() }
@@ -24,15 +24,15 @@ const parsed = { lan: new WeakMap<Node | Service, Choices>(), wan: new WeakMap<N
  * address if it is of that family or a host name. With `wan` (across datacenters with `translate_wan_addrs`), WAN
  * addresses take precedence.
  */
-export const servicePlace = ({ service }: Instance, type: number, wan: boolean): Place | undefined =>
-  place(choicesOf(service, wan), type)
+export const serviceDnsAddress = ({ service }: Instance, type: number, wan: boolean): DnsTarget | undefined =>
+  selectTarget(choicesOf(service, wan), type)
 
 /** Like {@link serviceDnsAddress}, for a node. */
-export const nodePlace = (node: Node, type: number, wan: boolean): Place | undefined =>
-  place(choicesOf(node, wan), type)
+export const nodeDnsAddress = (node: Node, type: number, wan: boolean): DnsTarget | undefined =>
+  selectTarget(choicesOf(node, wan), type)
 
 export function servicePort(instance: Instance, wan: boolean): number {
-  return (wan ? remotePerspective : localPerspective).service(instance.service).port
+  return (wan ? wanTranslation : noTranslation).service(instance.service).port
 }
 
 function choicesOf(row: Node | Service, wan: boolean): Choices {
@@ -47,16 +47,16 @@ function parseChoices({ address, taggedAddresses }: Node | Service, wan: boolean
     const value = taggedAddresses?.[name]
     return typeof value === 'object' ? value.address : value
   }
-  const first = (...names: string[]): Place | undefined => placeOf(names.map(tagged).find(filled) ?? '')
-  if (!wan) return { any: placeOf(address), ipv4: first('lan_ipv4'), ipv6: first('lan_ipv6') }
+  const first = (...names: string[]): DnsTarget | undefined => parseTarget(names.map(tagged).find(isNonEmpty) ?? '')
+  if (!wan) return { any: parseTarget(address), ipv4: first('lan_ipv4'), ipv6: first('lan_ipv6') }
   return {
-    any: first('wan') ?? placeOf(address),
+    any: first('wan') ?? parseTarget(address),
     ipv4: first('wan_ipv4', 'lan_ipv4'),
     ipv6: first('wan_ipv6', 'lan_ipv6'),
   }
 }
 
-function place({ any: found, ipv4, ipv6 }: Choices, type: number): Place | undefined {
+function selectTarget({ any: found, ipv4, ipv6 }: Choices, type: number): DnsTarget | undefined {
   if (type === recordType.A && ipv4 !== undefined) return ipv4
   if (type === recordType.AAAA && ipv6 !== undefined) return ipv6
   if (found === undefined || 'host' in found) return found
@@ -64,7 +64,7 @@ function place({ any: found, ipv4, ipv6 }: Choices, type: number): Place | undef
   return type === recordType.AAAA && found.ip.length !== 16 ? undefined : found
 }
 
-function placeOf(text: string): Place | undefined {
+function parseTarget(text: string): DnsTarget | undefined {
   if (text === '') return undefined
   const ip = parseAddress(text)
   return ip === undefined ? { host: text.replace(/\.$/, '') } : { ip, text, hex: addressToHex(ip) }

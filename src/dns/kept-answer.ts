@@ -5,7 +5,7 @@ import type { AnswerSet } from './records.js'
 import { serialAt, serialOf } from './serial.js'
 
 /** Target number of encoded orderings per answer. More are used if needed for each instance to come first in one. */
-const usualVariants = 16
+const defaultVariants = 16
 /** Maximum total size of one answer's variants; large answers get fewer variants. */
 const maxBytes = 128 * 1024
 /**
@@ -24,7 +24,7 @@ const minAge = 100
  * An encoded answer set, ready to send. Variants with different record orders are encoded on demand and served at
  * random. It stays valid until its topics or the settings change, or it expires.
  */
-export class KeptAnswer {
+export class CachedAnswer {
   readonly #epoch: number
   readonly #expires: number
   /** Never expires and contains no serial number. */
@@ -86,7 +86,7 @@ export class KeptAnswer {
     }
     if (this.#isTimeless) return true
     const now = this.#clock.monotonic()
-    if (this.#isDated && now >= this.#secondEnds) this.#date(now)
+    if (this.#isDated && now >= this.#secondEnds) this.#updateSerial(now)
     return now < this.#expires
   }
 
@@ -111,7 +111,7 @@ export class KeptAnswer {
   }
 
   /** Updates the serial number in all variants, which is cheaper than re-encoding them every second. */
-  #date(now: number): void {
+  #updateSerial(now: number): void {
     const wall = this.#clock.now()
     this.#secondEnds = now + 1000 - (wall % 1000)
     for (const variant of this.#variants) if (variant !== undefined) writeSerial(variant, wall)
@@ -132,6 +132,6 @@ function writeSerial(packet: Buffer, now: number): void {
 function variantCount(rounds: number, size: number): number {
   if (rounds === 1) return 1
   const affordable = Math.max(2, Math.floor(maxBytes / size))
-  const wanted = rounds * Math.max(1, Math.floor(usualVariants / rounds))
+  const wanted = rounds * Math.max(1, Math.floor(defaultVariants / rounds))
   return Math.min(affordable, wanted)
 }

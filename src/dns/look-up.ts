@@ -2,7 +2,7 @@ import packet, { type Answer, type RecordType } from 'dns-packet'
 import type { DnsServer } from './server.js'
 
 /** A DNS answer in human-readable form. */
-interface Found {
+interface LookupResult {
   /** `NOERROR`, `NXDOMAIN` and so on. */
   readonly code: string
   /** The answer section in zone file notation; `ttl` is in seconds. */
@@ -20,15 +20,15 @@ const loopback = '127.0.0.1'
  * Queries the in-process DNS server as a local TCP client would. The answer is not truncated, and recursion is not
  * requested.
  */
-export async function lookUp(server: Pick<DnsServer, 'answer'>, name: string, type: string): Promise<Found> {
+export async function lookUp(server: Pick<DnsServer, 'answer'>, name: string, type: string): Promise<LookupResult> {
   const question = packet.encode({ type: 'query', id: 1, questions: [{ name, type: type as RecordType, class: 'IN' }] })
   const answer = await server.answer(question, 'tcp', loopback)
   if (answer === undefined) return { code: 'SERVFAIL', records: [] }
   const { rcode, answers = [] } = packet.decode(answer) as packet.DecodedPacket & { readonly rcode: string }
-  return { code: rcode, records: answers.map(shown) }
+  return { code: rcode, records: answers.map(formatRecord) }
 }
 
-function shown(answer: Answer): Found['records'][number] {
+function formatRecord(answer: Answer): LookupResult['records'][number] {
   const { name, type } = answer
   return { name, type, ttl: 'ttl' in answer ? (answer.ttl ?? 0) : 0, data: dataOf(answer) }
 }

@@ -1,12 +1,12 @@
 import type { Settings } from '../config/index.js'
-import type { Cutting } from './truncate.js'
+import type { TruncationSettings } from './truncate.js'
 import type { Zones } from './names.js'
 
 /**
  * The settings that answers depend on, preprocessed: TTLs in whole seconds and service TTLs sorted. Rebuilt when the
  * settings change.
  */
-export interface Profile extends Zones, Cutting {
+export interface Profile extends Zones, TruncationSettings {
   readonly datacenter: string
   readonly nodeTtl: number
   /** Returns the TTL for a lowercase service name. */

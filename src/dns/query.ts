@@ -54,7 +54,7 @@ export const newLayout = (): Layout => ({
  * Fills in the layout of a query. Returns false unless the packet holds exactly one well-formed question. Trailing
  * bytes are ignored.
  */
-export function layOut(packet: Buffer, layout: Layout): boolean {
+export function scanQuery(packet: Buffer, layout: Layout): boolean {
   if (packet.length < headerSize + 5 || packet[4] !== 0 || packet[5] !== 1) return false
   const nameEnd = endOfName(packet, headerSize, false)
   if (nameEnd < 0 || nameEnd + 4 > packet.length) return false
@@ -167,5 +167,5 @@ export const isQuery = (packet: Buffer): boolean => packet.length >= headerSize 
 export const isStandardQuery = (flags: number): boolean => (flags & opcodeMask) === 0
 
 /** Returns the flags that an answer copies from its query: opcode, RD and CD. */
-export const repeatedFlags = (flags: number): number =>
+export const echoedFlags = (flags: number): number =>
   flags & (opcodeMask | headerFlag.recursionDesired | headerFlag.checkingDisabled)

@@ -17,7 +17,7 @@ import { exchange, type Upstream } from './upstream.js'
 /** Maximum concurrent recursor queries. Further ones fail immediately instead of piling up sockets. */
 const maxInFlight = 512
 /** Minimum interval in ms between warnings about the same recursor. */
-const reportEvery = 10_000
+const reportIntervalMs = 10_000
 /** EDNS payload size of muster's own recursor queries. It avoids fragmentation on common network paths. */
 const ownUdpSize = 1232
 
@@ -48,7 +48,7 @@ export class Recursors {
    */
   async forward(query: Query, transport: 'udp' | 'tcp', udpAnswerSize: number): Promise<Buffer | undefined> {
     const size = udpSizeOf(query, udpAnswerSize)
-    const answer = await this.#ask(upstreamQuery(query, size), query.question, transport)
+    const answer = await this.#query(upstreamQuery(query, size), query.question, transport)
     if (answer === undefined) return undefined
     const reply = transport === 'udp' && answer.length > size ? withoutRecords(answer, query) : Buffer.from(answer)
     reply.writeUInt16BE(query.id, 0)
@@ -78,7 +78,7 @@ export class Recursors {
     })
     // Only the question lies between the header and the OPT record.
     const question = request.subarray(headerSize, request.length - 11)
-    const answer = await this.#ask(request, question, transport)
+    const answer = await this.#query(request, question, transport)
     if (answer === undefined) return []
     try {
       return (packet.decode(answer).answers ?? []).flatMap(recordOf)
@@ -91,7 +91,7 @@ export class Recursors {
     }
   }
 
-  async #ask(request: Buffer, question: Buffer, transport: 'udp' | 'tcp'): Promise<Buffer | undefined> {
+  async #query(request: Buffer, question: Buffer, transport: 'udp' | 'tcp'): Promise<Buffer | undefined> {
     if (this.#inFlight >= maxInFlight) return undefined
     this.#inFlight++
     try {
@@ -132,7 +132,7 @@ export class Recursors {
 
   #report(upstream: RecursorAddress, reason: string): void {
     const now = this.#deps.clock.monotonic()
-    if (now - (this.#reported.get(upstream.text) ?? Number.NEGATIVE_INFINITY) < reportEvery) return
+    if (now - (this.#reported.get(upstream.text) ?? Number.NEGATIVE_INFINITY) < reportIntervalMs) return
     this.#reported.set(upstream.text, now)
     this.#deps.log.warn('recursor failed', { recursor: upstream.text, reason })
   }

@@ -1,6 +1,6 @@
-import { answerSet, failure, noSuchName, type Ask } from './answer-sets.js'
+import { answerSet, failure, noSuchName, type ZoneQuestion } from './answer-sets.js'
 import { withEmptyNames } from './empty-names.js'
-import type { Gathering } from './gathering.js'
+import type { LookupContext } from './gathering.js'
 import { readName, type NamedQuestion } from './names.js'
 import { answerAddress, answerNode } from './node-records.js'
 import { rcode, recordType } from './protocol.js'
@@ -10,21 +10,21 @@ import { answerQuery, answerService } from './service-records.js'
 import { answerApex, answerReverse } from './zone-records.js'
 
 /** Maximum length of a chain of names followed inside the zone. */
-const deepest = 3
+const maxDepth = 3
 
 /** An answer, or the reason to use the recursors: the name is outside the zone, or a reverse lookup found no name. */
 export type Resolution = AnswerSet | 'outside' | 'nameless'
 
 /** Answers a question from the catalog. */
-export function resolve(gathering: Gathering, query: Query): Resolution {
+export function resolve(gathering: LookupContext, query: Query): Resolution {
   const named = readName(query.labels, query.type, gathering.profile)
   const zone = 'zone' in named ? named.zone : gathering.profile.domain
-  const ask: Ask = {
+  const ask: ZoneQuestion = {
     name: query.labels.join('.'),
     zone,
     type: query.type,
     edns: query.edns !== undefined,
-    depth: deepest,
+    depth: maxDepth,
   }
   const found = answer(gathering, ask, named)
   const resolution = typeof found === 'string' ? found : withEmptyNames(gathering, ask, named, found)
@@ -32,7 +32,12 @@ export function resolve(gathering: Gathering, query: Query): Resolution {
 }
 
 /** Resolves a name in the zone that is used as an address; returns undefined for any other name. */
-export function resolveInside(gathering: Gathering, name: string, type: number, depth: number): AnswerSet | undefined {
+export function resolveInside(
+  gathering: LookupContext,
+  name: string,
+  type: number,
+  depth: number,
+): AnswerSet | undefined {
   const named = readName(name.split('.'), type, gathering.profile)
   if (!('zone' in named)) return undefined
   // The caller truncates the records of a followed name, since it knows whether the client supports EDNS.
@@ -40,7 +45,7 @@ export function resolveInside(gathering: Gathering, name: string, type: number, 
   return typeof resolution === 'string' ? undefined : resolution
 }
 
-function answer(gathering: Gathering, ask: Ask, named: NamedQuestion): Resolution {
+function answer(gathering: LookupContext, ask: ZoneQuestion, named: NamedQuestion): Resolution {
   switch (named.kind) {
     case 'service':
       return answerService(gathering, ask, named)
@@ -66,7 +71,7 @@ function answer(gathering: Gathering, ask: Ask, named: NamedQuestion): Resolutio
 }
 
 /** Only local prepared queries are served; they fail over to other datacenters themselves. */
-const isForeign = (gathering: Gathering, datacenter: string): boolean => !gathering.isLocal(datacenter)
+const isForeign = (gathering: LookupContext, datacenter: string): boolean => !gathering.isLocal(datacenter)
 
 /** Whether the question class is IN or ANY. */
 export const isAnsweredClass = (question: number): boolean => question === 1 || question === recordType.ANY

@@ -2,18 +2,18 @@ import type { ResolvedQuery } from '../catalog/index.js'
 import type { Clock } from '../common/clock.js'
 import { errorMessage, MusterError } from '../common/errors.js'
 import type { Settings } from '../config/index.js'
-import { Repeats, type Logger } from '../telemetry/index.js'
+import { DeduplicatingLog, type Logger } from '../telemetry/index.js'
 import { AnswerCache } from './answer-cache.js'
 import { echoSubnet, subnetAddress } from './client-subnet.js'
-import type { Counts } from './counts.js'
+import type { DnsCounters } from './counts.js'
 import { encodeBareHeader, encodeMessage } from './encode.js'
-import { externalKey, Gathering, type Learned, type Sources } from './gathering.js'
-import { KeptAnswer } from './kept-answer.js'
+import { externalKey, LookupContext, type FetchedData, type Sources } from './gathering.js'
+import { CachedAnswer } from './kept-answer.js'
 import { readName } from './names.js'
 import { Orders } from './orders.js'
 import { profileOf, type Profile } from './profile.js'
 import { rcode } from './protocol.js'
-import { isQuery, isStandardQuery, layOut, newLayout, readQuery, type Query } from './query.js'
+import { isQuery, isStandardQuery, scanQuery, newLayout, readQuery, type Query } from './query.js'
 import type { AnswerSet, DnsRecord } from './records.js'
 import type { Recursors } from './recursors.js'
 import { isAnsweredClass, resolve, resolveInside, type Resolution } from './resolve.js'
@@ -35,13 +35,13 @@ export interface ResponderDeps {
   readonly ready: () => boolean
   readonly freshness?: Freshness
   readonly recursors: Recursors
-  readonly counts: Counts
+  readonly counts: DnsCounters
   readonly log: Logger
   readonly clock: Clock
   readonly random: () => number
 }
 
-interface Asked {
+interface DnsRequest {
   readonly query: Query
   readonly transport: Transport
   readonly client: string
@@ -51,7 +51,7 @@ interface Asked {
 /** Maximum fetch rounds for one question: a name may lead to a prepared query, whose instances lead to more names. */
 const maxRounds = 3
 
-const nothingLearned: Learned = { names: new Map(), queries: new Map(), views: new Map(), failed: false }
+const nothingFetched: FetchedData = { names: new Map(), queries: new Map(), views: new Map(), failed: false }
 
 /** Answers DNS packets from the cache if possible, otherwise from the catalog or the recursors. */
 export class Responder {
@@ -61,11 +61,11 @@ export class Responder {
   #epoch = 0
   readonly #caches = { udp: new AnswerCache(), tcp: new AnswerCache() }
   readonly #layout = newLayout()
-  readonly #repeats: Repeats
+  readonly #repeats: DeduplicatingLog
 
   constructor(settings: Settings, deps: ResponderDeps) {
     this.#deps = deps
-    this.#repeats = new Repeats(deps.log, deps.clock)
+    this.#repeats = new DeduplicatingLog(deps.log, deps.clock)
     this.#settings = settings
     this.#profile = profileOf(settings)
     deps.recursors.update(settings)
@@ -90,7 +90,7 @@ export class Responder {
     if (!isQuery(packet)) return undefined
     counts.queries++
     const layout = this.#layout
-    if (!layOut(packet, layout)) {
+    if (!scanQuery(packet, layout)) {
       counts.malformed++
       return encodeBareHeader(packet.readUInt16BE(0), packet.readUInt16BE(2), rcode.FORMERR)
     }
@@ -108,7 +108,7 @@ export class Responder {
         return ready
       }
     }
-    const asked: Asked = {
+    const asked: DnsRequest = {
       query: readQuery(packet, layout),
       transport,
       client,
@@ -118,7 +118,7 @@ export class Responder {
   }
 
   /** Client input must never crash the process, so any exception is logged and becomes SERVFAIL. */
-  #attempt(asked: Asked): Buffer | Promise<Buffer> {
+  #attempt(asked: DnsRequest): Buffer | Promise<Buffer> {
     const failed = (thrown: unknown): Buffer => {
       if (thrown instanceof MusterError && thrown.code === 'ACL_NOT_FOUND') return this.#withoutToken(asked.query)
       this.#deps.log.error('DNS query failed', {
@@ -126,7 +126,7 @@ export class Responder {
         type: asked.query.type,
         reason: errorMessage(thrown),
       })
-      return this.#plain(asked.query, rcode.SERVFAIL)
+      return this.#emptyAnswer(asked.query, rcode.SERVFAIL)
     }
     try {
       const answer = this.#answer(asked)
@@ -141,26 +141,26 @@ export class Responder {
     this.#repeats.tell('warn', 'DNS queries are failing: the DNS token was deleted or has expired', '', {
       hint: 'run "muster acl agent-tokens", or "muster acl set-agent-token dns TOKEN"',
     })
-    return this.#plain(query, rcode.SERVFAIL, { authoritative: true })
+    return this.#emptyAnswer(query, rcode.SERVFAIL, { authoritative: true })
   }
 
-  #answer(asked: Asked): Buffer | Promise<Buffer> {
+  #answer(asked: DnsRequest): Buffer | Promise<Buffer> {
     const { query } = asked
-    if (!isStandardQuery(query.flags)) return this.#plain(query, rcode.NOTIMP)
-    if (query.edns !== undefined && query.edns.version > 0) return this.#plain(query, rcode.BADVERS)
+    if (!isStandardQuery(query.flags)) return this.#emptyAnswer(query, rcode.NOTIMP)
+    if (query.edns !== undefined && query.edns.version > 0) return this.#emptyAnswer(query, rcode.BADVERS)
     if (!isAnsweredClass(query.class)) return this.#refuse(query)
     if (!this.#deps.ready() && readName(query.labels, query.type, this.#profile).kind !== 'outside')
-      return this.#plain(query, rcode.SERVFAIL)
+      return this.#emptyAnswer(query, rcode.SERVFAIL)
     const { freshness } = this.#deps
-    if (freshness === undefined || !this.#needsBarrier()) return this.#fromCatalog(asked, nothingLearned, 0)
-    return freshness.barrier().then(() => this.#fromCatalog(asked, nothingLearned, 0))
+    if (freshness === undefined || !this.#needsBarrier()) return this.#fromCatalog(asked, nothingFetched, 0)
+    return freshness.barrier().then(() => this.#fromCatalog(asked, nothingFetched, 0))
   }
 
-  #fromCatalog(asked: Asked, learned: Learned, round: number): Buffer | Promise<Buffer> {
+  #fromCatalog(asked: DnsRequest, learned: FetchedData, round: number): Buffer | Promise<Buffer> {
     const { query, client } = asked
     const subnet = query.edns?.subnet === undefined ? undefined : subnetAddress(query.edns.subnet)
     const { sources, clock, random } = this.#deps
-    const gathering = new Gathering(
+    const gathering = new LookupContext(
       sources,
       this.#profile,
       clock.now(),
@@ -172,12 +172,14 @@ export class Responder {
     const resolution = resolve(gathering, query)
     const complete =
       gathering.wantedNames.size === 0 && gathering.wantedQueries.size === 0 && gathering.wantedViews.size === 0
-    if (gathering.wantedViews.size > 0 && round >= maxRounds) return this.#plain(query, rcode.SERVFAIL)
+    if (gathering.wantedViews.size > 0 && round >= maxRounds) return this.#emptyAnswer(query, rcode.SERVFAIL)
     if (complete || round >= maxRounds) return this.#finish(asked, resolution)
-    return this.#learn(gathering, learned, asked.transport).then(more => this.#fromCatalog(asked, more, round + 1))
+    return this.#fetchMissing(gathering, learned, asked.transport).then(more =>
+      this.#fromCatalog(asked, more, round + 1),
+    )
   }
 
-  async #learn(gathering: Gathering, before: Learned, transport: Transport): Promise<Learned> {
+  async #fetchMissing(gathering: LookupContext, before: FetchedData, transport: Transport): Promise<FetchedData> {
     const names = [...gathering.wantedNames.values()].map(async (name): Promise<[string, readonly DnsRecord[]]> => [
       externalKey(name),
       await this.#deps.recursors.lookUp(name, transport),
@@ -202,31 +204,31 @@ export class Responder {
     }
   }
 
-  #finish(asked: Asked, resolution: Resolution): Buffer | Promise<Buffer> {
+  #finish(asked: DnsRequest, resolution: Resolution): Buffer | Promise<Buffer> {
     if (typeof resolution === 'string') return this.#recurse(asked, resolution)
     if (resolution.rcode === rcode.NXDOMAIN && this.#deps.sources.access?.isTokenInvalid === true)
       return this.#withoutToken(asked.query)
-    if (resolution.rcode === rcode.SERVFAIL) return this.#plain(asked.query, rcode.SERVFAIL)
+    if (resolution.rcode === rcode.SERVFAIL) return this.#emptyAnswer(asked.query, rcode.SERVFAIL)
     const packet =
       asked.key === undefined || !(resolution.maxAge > 0) || !this.#caches[asked.transport].isWorthKeeping(asked.key)
         ? this.#writeOnce(asked, resolution)
-        : this.#keep(asked, asked.key, resolution)
+        : this.#cache(asked, asked.key, resolution)
     if (isTruncated(packet)) this.#deps.counts.truncated++
     return packet
   }
 
-  #writeOnce(asked: Asked, set: AnswerSet): Buffer {
+  #writeOnce(asked: DnsRequest, set: AnswerSet): Buffer {
     return this.#writer(asked, set)(new Orders(set.units.length, !set.shuffled, this.#deps.random).next())
   }
 
-  #keep(asked: Asked, key: string, set: AnswerSet): Buffer {
+  #cache(asked: DnsRequest, key: string, set: AnswerSet): Buffer {
     const { clock, random } = this.#deps
-    const kept = new KeptAnswer(set, this.#currentEpoch(), this.#writer(asked, set), random, clock)
+    const kept = new CachedAnswer(set, this.#currentEpoch(), this.#writer(asked, set), random, clock)
     this.#caches[asked.transport].put(key, kept)
     return kept.first
   }
 
-  #writer({ query, transport }: Asked, set: AnswerSet): (order: readonly number[]) => Buffer {
+  #writer({ query, transport }: DnsRequest, set: AnswerSet): (order: readonly number[]) => Buffer {
     const limits = limitsFor(query, transport, this.#profile)
     const subnet =
       query.edns?.subnet === undefined
@@ -235,22 +237,24 @@ export class Responder {
     return order => writeAnswer(set, order, query, limits, this.#profile, subnet)
   }
 
-  #recurse({ query, transport }: Asked, why: 'outside' | 'nameless'): Buffer | Promise<Buffer> {
+  #recurse({ query, transport }: DnsRequest, why: 'outside' | 'nameless'): Buffer | Promise<Buffer> {
     if (!this.#profile.recursionAvailable)
-      return why === 'outside' ? this.#refuse(query) : this.#plain(query, rcode.SERVFAIL, { recursionAvailable: true })
+      return why === 'outside'
+        ? this.#refuse(query)
+        : this.#emptyAnswer(query, rcode.SERVFAIL, { recursionAvailable: true })
     this.#deps.counts.recursed++
     return this.#deps.recursors
       .forward(query, transport, this.#profile.udpAnswerSize)
-      .then(answer => answer ?? this.#plain(query, rcode.SERVFAIL))
+      .then(answer => answer ?? this.#emptyAnswer(query, rcode.SERVFAIL))
   }
 
   #refuse(query: Query): Buffer {
     this.#deps.counts.refused++
-    return this.#plain(query, rcode.REFUSED)
+    return this.#emptyAnswer(query, rcode.REFUSED)
   }
 
   /** Encodes an answer with a response code and no records. */
-  #plain(
+  #emptyAnswer(
     query: Query,
     code: number,
     { recursionAvailable = this.#profile.recursionAvailable, authoritative = false } = {},

@@ -6,12 +6,12 @@ import type { DnsAccess } from './gathering.js'
 type Holder = Pick<Caller, 'authorizer' | 'token'>
 
 /** Called for each entry hidden by ACLs. `accessor` identifies the token, or is '' if there is none. */
-export type DnsRefused = (accessor: string, resource: 'node' | 'service', name: string) => void
+export type DnsDenialListener = (accessor: string, resource: 'node' | 'service', name: string) => void
 
-interface DnsRightsParts {
+interface DnsPermissionsDeps {
   /** @throws MusterError if the token does not exist */
   readonly rights: { of(secret: string): Pick<Caller, 'authorizer' | 'token'> }
-  readonly onRefused?: DnsRefused
+  readonly onRefused?: DnsDenialListener
   /** Returns the token that filters DNS answers; '' for none. */
   readonly token: () => string
 }
@@ -20,47 +20,47 @@ interface DnsRightsParts {
  * Filters DNS answers by the DNS token. The token is resolved for every query, so expiry, deletion and permission
  * changes take effect immediately. If the token does not exist, queries fail.
  */
-export class DnsRights implements DnsAccess {
-  readonly #parts: DnsRightsParts
+export class DnsPermissions implements DnsAccess {
+  readonly #deps: DnsPermissionsDeps
   #last: Holder['authorizer'] | undefined
   #epoch = 0
   #isInvalid = false
 
-  constructor(parts: DnsRightsParts) {
-    this.#parts = parts
+  constructor(parts: DnsPermissionsDeps) {
+    this.#deps = parts
   }
 
   get epoch(): number {
-    this.#now()
+    this.#current()
     return this.#epoch
   }
 
   get isTokenInvalid(): boolean {
-    this.#now()
+    this.#current()
     return this.#isInvalid
   }
 
   node(name: string): boolean {
-    return this.#may(this.#required(), 'node', name)
+    return this.#canRead(this.#required(), 'node', name)
   }
 
   service(name: string): boolean {
-    return this.#may(this.#required(), 'service', name)
+    return this.#canRead(this.#required(), 'service', name)
   }
 
-  #may({ authorizer, token }: Holder, resource: Parameters<DnsRefused>[1], name: string): boolean {
+  #canRead({ authorizer, token }: Holder, resource: Parameters<DnsDenialListener>[1], name: string): boolean {
     const may = authorizer.allows(resource, 'read', name)
-    if (!may) this.#parts.onRefused?.(token?.accessor ?? '', resource, name)
+    if (!may) this.#deps.onRefused?.(token?.accessor ?? '', resource, name)
     return may
   }
 
   #required(): Holder {
-    const found = this.#now()
+    const found = this.#current()
     if (found === undefined) throw aclNotFound()
     return found
   }
 
-  #now(): Holder | undefined {
+  #current(): Holder | undefined {
     const result = this.#lookUp()
     const found = result instanceof MusterError ? undefined : result
     const isInvalid = result instanceof MusterError && result.code.startsWith('ACL_')
@@ -74,7 +74,7 @@ export class DnsRights implements DnsAccess {
 
   #lookUp(): Holder | MusterError {
     try {
-      return this.#parts.rights.of(this.#parts.token())
+      return this.#deps.rights.of(this.#deps.token())
     } catch (error) {
       if (error instanceof MusterError) return error
       throw error
@@ -86,8 +86,8 @@ export class DnsRights implements DnsAccess {
  * Returns a filter for prepared query results that uses the query's token, or the caller's if the query has none.
  * Throws ACL_NOT_FOUND if that token does not exist.
  */
-export const seesFound =
-  (rights: DnsRightsParts['rights'], asker: () => string) =>
+export const queryResultFilter =
+  (rights: DnsPermissionsDeps['rights'], asker: () => string) =>
   ({ token }: Pick<PreparedQuery, 'token'>, { node, service }: Instance): boolean => {
     const { authorizer } = rights.of(token || asker())
     return authorizer.allows('node', 'read', node.node) && authorizer.allows('service', 'read', service.name)

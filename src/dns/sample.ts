@@ -1,6 +1,6 @@
 import type { Instance } from '../catalog/index.js'
 import { shuffled } from '../common/shuffled.js'
-import type { Gathering } from './gathering.js'
+import type { LookupContext } from './gathering.js'
 import type { Unit } from './records.js'
 
 /** Services with up to this many instances are never sampled. */
@@ -14,7 +14,7 @@ const sampleLifetime = 250
  * @param shuffle pick instances at random; otherwise take the first ones
  */
 export function sampleUnits(
-  gathering: Gathering,
+  gathering: LookupContext,
   instances: readonly Instance[],
   shuffle: boolean,
   unitOf: (instance: Instance) => Unit | undefined,

@@ -1,10 +1,10 @@
 import type { CatalogReads } from '../catalog/index.js'
 import type { Clock } from '../common/clock.js'
 import { errorCode, errorMessage, MusterError } from '../common/errors.js'
-import { listenRemedy } from '../common/listen-remedy.js'
+import { listenErrorHint } from '../common/listen-remedy.js'
 import type { Settings } from '../config/index.js'
 import type { Logger } from '../telemetry/index.js'
-import { Counts, type DnsMetrics } from './counts.js'
+import { DnsCounters, type DnsMetrics } from './counts.js'
 import type { DnsAccess, DnsViews, PreparedQueries } from './gathering.js'
 import { Recursors } from './recursors.js'
 import { Responder, type Freshness, type Transport } from './responder.js'
@@ -74,7 +74,7 @@ class Listeners implements DnsServer {
   readonly #deps: DnsServerDeps
   addresses: readonly DnsAddress[] = []
   #listeners: readonly Listener[] = []
-  readonly #counts: Counts
+  readonly #counts: DnsCounters
   readonly #responder: Responder
   readonly #log: Logger
 
@@ -83,7 +83,7 @@ class Listeners implements DnsServer {
 
     const { settings, catalog, remote, access, queries, views, freshness, ready, clock, random } = deps
     this.#log = deps.log.child('dns')
-    this.#counts = new Counts(deps.metrics, clock)
+    this.#counts = new DnsCounters(deps.metrics, clock)
     this.#responder = new Responder(settings, {
       sources: {
         catalog,
@@ -168,7 +168,7 @@ class BindFailure extends Error {
 }
 
 function listenError({ address, port, message, cause }: BindFailure): MusterError {
-  const hint = listenRemedy(cause, {
+  const hint = listenErrorHint(cause, {
     host: address,
     addressKeys: 'addresses.dns or client_addr (-client)',
     portKey: 'ports.dns (-dns-port)',

@@ -1,11 +1,11 @@
 import { sameName } from '../common/same-name.js'
 import type { Instance, ResolvedQuery } from '../catalog/index.js'
 import { addressRecord, addressToHex, isLoopback } from './addresses.js'
-import { answerSet, noData, noSuchName, type Ask } from './answer-sets.js'
-import type { Gathering } from './gathering.js'
+import { answerSet, noData, noSuchName, type ZoneQuestion } from './answer-sets.js'
+import type { LookupContext } from './gathering.js'
 import { hasTag, isHealthy, weightOf } from './health.js'
-import { followHost, leadsTo } from './host-names.js'
-import { nodePlace, servicePlace, servicePort, type Place } from './instance-addresses.js'
+import { followHost, classifyTarget } from './host-names.js'
+import { nodeDnsAddress, serviceDnsAddress, servicePort, type DnsTarget } from './instance-addresses.js'
 import type { NamedQuestion } from './names.js'
 import { isDomainName } from './names.js'
 import { metadataRecords } from './node-records.js'
@@ -15,16 +15,20 @@ import type { AnswerSet, DnsRecord, Unit } from './records.js'
 import { sampleUnits } from './sample.js'
 
 /** Context shared by all instances in one answer. */
-interface Shared {
-  readonly gathering: Gathering
-  readonly ask: Ask
+interface AnswerContext {
+  readonly gathering: LookupContext
+  readonly ask: ZoneQuestion
   readonly ttl: number
   readonly datacenter: string
   readonly wan: boolean
 }
 
 /** Answers `<service>.service` and its longer forms. */
-export function answerService(gathering: Gathering, ask: Ask, named: NamedQuestion & { kind: 'service' }): AnswerSet {
+export function answerService(
+  gathering: LookupContext,
+  ask: ZoneQuestion,
+  named: NamedQuestion & { kind: 'service' },
+): AnswerSet {
   const { onlyPassing } = gathering.profile
   const healthy = gathering
     .instances(named.datacenter, named.service)
@@ -40,7 +44,11 @@ export function answerService(gathering: Gathering, ask: Ask, named: NamedQuesti
 }
 
 /** Answers a prepared query, whose result may come from another datacenter. */
-export function answerQuery(gathering: Gathering, ask: Ask, outcome: ResolvedQuery | undefined): AnswerSet {
+export function answerQuery(
+  gathering: LookupContext,
+  ask: ZoneQuestion,
+  outcome: ResolvedQuery | undefined,
+): AnswerSet {
   const service = outcome?.instances[0]?.service.name.toLowerCase() ?? ''
   const ttl = outcome?.ttl === undefined ? gathering.profile.serviceTtl(service) : wholeSeconds(outcome.ttl)
   return answerInstances(
@@ -54,8 +62,8 @@ export function answerQuery(gathering: Gathering, ask: Ask, outcome: ResolvedQue
 }
 
 function answerInstances(
-  gathering: Gathering,
-  ask: Ask,
+  gathering: LookupContext,
+  ask: ZoneQuestion,
   instances: readonly Instance[],
   ttl: number,
   datacenter: string,
@@ -63,7 +71,7 @@ function answerInstances(
 ): AnswerSet {
   if (instances.length === 0) return noSuchName(gathering, ask)
   const local = gathering.isLocal(datacenter)
-  const shared: Shared = {
+  const shared: AnswerContext = {
     gathering,
     ask,
     ttl,
@@ -96,34 +104,34 @@ const answersAddress = (type: number): boolean =>
 /**
  * Returns the CNAME for a non-address question about a service whose instances all have host names (RFC 1034, 3.6.2).
  */
-function aliasUnit(shared: Shared, instance: Instance): Unit | undefined {
+function aliasUnit(shared: AnswerContext, instance: Instance): Unit | undefined {
   const target = targetOf(shared, instance)
   if (typeof target === 'string') return undefined
   const cname: DnsRecord = { type: 'CNAME', name: shared.ask.name, ttl: shared.ttl, target: target.host }
   return { key: target.host.toLowerCase(), answers: [cname], additional: [] }
 }
 
-const targetOf = (shared: Shared, instance: Instance): ReturnType<typeof leadsTo> =>
-  leadsTo(shared.ask, type => placeOf(shared, instance, type))
+const targetOf = (shared: AnswerContext, instance: Instance): ReturnType<typeof classifyTarget> =>
+  classifyTarget(shared.ask, type => instanceAddress(shared, instance, type))
 
 /** Returns an instance's address for a question type. */
-function placeOf({ ask, wan }: Shared, instance: Instance, type: number): Place | undefined {
-  const own = servicePlace(instance, type, wan)
-  const node = nodePlace(instance.node, type, wan)
+function instanceAddress({ ask, wan }: AnswerContext, instance: Instance, type: number): DnsTarget | undefined {
+  const own = serviceDnsAddress(instance, type, wan)
+  const node = nodeDnsAddress(instance.node, type, wan)
   // A service whose address is its own DNS name would cause a loop, so use the node's address.
   return own === undefined ? (instance.service.address === '' ? node : undefined) : isItself(own, ask) ? node : own
 }
 
-function addressUnit(shared: Shared, instance: Instance): Unit | undefined {
+function addressUnit(shared: AnswerContext, instance: Instance): Unit | undefined {
   const { ask, ttl } = shared
-  const place = placeOf(shared, instance, ask.type)
+  const place = instanceAddress(shared, instance, ask.type)
   if (place === undefined || 'host' in place) return undefined
   return { key: place.hex, answers: [addressRecord(ask.name, ttl, place.ip)], additional: [] }
 }
 
-function hostUnit(shared: Shared, instance: Instance): Unit | undefined {
+function hostUnit(shared: AnswerContext, instance: Instance): Unit | undefined {
   const { gathering, ask, ttl } = shared
-  const place = placeOf(shared, instance, ask.type)
+  const place = instanceAddress(shared, instance, ask.type)
   if (place === undefined || 'ip' in place || !isDomainName(place.host) || isItself(place, ask)) return undefined
   const cname: DnsRecord = { type: 'CNAME', name: ask.name, ttl, target: place.host }
   return {
@@ -133,10 +141,10 @@ function hostUnit(shared: Shared, instance: Instance): Unit | undefined {
   }
 }
 
-const isItself = (place: { ip: Uint8Array } | { host: string }, ask: Ask): boolean =>
+const isItself = (place: { ip: Uint8Array } | { host: string }, ask: ZoneQuestion): boolean =>
   'host' in place && sameName(place.host, ask.name)
 
-function srvUnit(shared: Shared, instance: Instance): Unit | undefined {
+function srvUnit(shared: AnswerContext, instance: Instance): Unit | undefined {
   const { gathering, ask, ttl, wan } = shared
   const target = srvTarget(shared, instance)
   if (target === undefined) return undefined
@@ -159,10 +167,10 @@ interface Target {
   readonly records: readonly DnsRecord[]
 }
 
-function srvTarget(shared: Shared, instance: Instance): Target | undefined {
+function srvTarget(shared: AnswerContext, instance: Instance): Target | undefined {
   const { gathering, ask, ttl, wan } = shared
-  const own = servicePlace(instance, recordType.ANY, wan)
-  const node = nodePlace(instance.node, recordType.ANY, wan)
+  const own = serviceDnsAddress(instance, recordType.ANY, wan)
+  const node = nodeDnsAddress(instance.node, recordType.ANY, wan)
   if (own === undefined || isItself(own, ask))
     return node === undefined ? undefined : nodeTarget(shared, instance, node)
   // A loopback address is useless to clients on other machines, so return the node's address.
@@ -173,7 +181,7 @@ function srvTarget(shared: Shared, instance: Instance): Target | undefined {
 }
 
 function nodeTarget(
-  shared: Shared,
+  shared: AnswerContext,
   instance: Instance,
   node: { ip: Uint8Array; text: string } | { host: string },
 ): Target | undefined {
@@ -192,10 +200,10 @@ function nodeTarget(
   }
 }
 
-function addressTarget({ gathering, ttl, datacenter }: Shared, ip: Uint8Array): Target {
+function addressTarget({ gathering, ttl, datacenter }: AnswerContext, ip: Uint8Array): Target {
   const name = `${addressToHex(ip)}.addr.${datacenter}.${gathering.profile.domain}`
   return { name, records: [gathering.once(name, () => addressRecord(name, ttl, ip))] }
 }
 
-const nodeName = ({ gathering, datacenter }: Shared, { node }: Instance): string =>
+const nodeName = ({ gathering, datacenter }: AnswerContext, { node }: Instance): string =>
   `${node.node}.node.${datacenter}.${gathering.profile.domain}`

@@ -20,7 +20,7 @@ export interface TcpLimits {
   readonly perTurn: number
 }
 
-const usualLimits: TcpLimits = { connections: 1024, idle: 10_000, pending: 64, perTurn: 32 }
+const defaultLimits: TcpLimits = { connections: 1024, idle: 10_000, pending: 64, perTurn: 32 }
 
 /** Serves DNS over TCP, including pipelined queries. Answers are sent in completion order. */
 export class TcpListener {
@@ -42,11 +42,11 @@ export class TcpListener {
     port: number,
     responder: Responder,
     log: Logger,
-    limits = usualLimits,
+    limits = defaultLimits,
   ): Promise<TcpListener> {
     return new Promise((resolve, reject) => {
       const sockets = new Set<Socket>()
-      const turns = new Turns(limits.perTurn)
+      const turns = new RoundRobin(limits.perTurn)
       const server = createServer({ noDelay: true }, socket => {
         for (const oldest of sockets) {
           if (sockets.size < limits.connections) break
@@ -82,7 +82,7 @@ export class TcpListener {
 }
 
 /** Schedules connections round-robin, one query each, with a limit per event loop turn. */
-class Turns {
+class RoundRobin {
   readonly #perTurn: number
   readonly #waiting = new Set<Connection>()
   #scheduled = false
@@ -120,16 +120,16 @@ class Connection {
   readonly #socket: Socket
   readonly #responder: Responder
   readonly #limits: TcpLimits
-  readonly #turns: Turns
+  readonly #scheduler: RoundRobin
   #received: Buffer = Buffer.alloc(0)
   #pending = 0
   readonly #client: string
 
-  constructor(socket: Socket, responder: Responder, limits: TcpLimits, turns: Turns) {
+  constructor(socket: Socket, responder: Responder, limits: TcpLimits, turns: RoundRobin) {
     this.#socket = socket
     this.#responder = responder
     this.#limits = limits
-    this.#turns = turns
+    this.#scheduler = turns
 
     this.#client = socket.remoteAddress ?? ''
   }
@@ -159,7 +159,7 @@ class Connection {
       return
     }
     this.#socket.pause()
-    if (this.#mayAnswer()) this.#turns.add(this)
+    if (this.#mayAnswer()) this.#scheduler.add(this)
   }
 
   /** Answers one query, unless the socket has backpressure or too many answers are pending. */

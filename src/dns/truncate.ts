@@ -16,7 +16,7 @@ export interface Limits {
 }
 
 /** Settings that control how answers are truncated and encoded. */
-export interface Cutting {
+export interface TruncationSettings {
   readonly udpAnswerLimit: number
   /** Maximum size of a UDP answer in bytes, regardless of what the client advertises. */
   readonly udpAnswerSize: number
@@ -33,14 +33,14 @@ export interface Cutting {
 /** Upper bound on `udp_answer_limit` for UDP clients without EDNS. */
 const maxPlainUdpAnswers = 8
 /** Consul keeps this many bytes of a packet free. */
-const spare = 7
+const reservedBytes = 7
 /** The largest payload of a UDP packet over IPv4. */
 const maxUdpSize = 65_507
 /** 64 KiB less a header and the terminating byte, as Consul counts. */
 const maxTcpSize = 65_523
 
 /** Returns the limits for the answer to a query on a transport. */
-export function limitsFor(query: Query, transport: 'udp' | 'tcp', cutting: Cutting): Limits {
+export function limitsFor(query: Query, transport: 'udp' | 'tcp', cutting: TruncationSettings): Limits {
   const isSrv = query.type === recordType.SRV
   if (transport === 'tcp') {
     // More records never fit: an SRV record takes at least 1/1024 of the maximum size, an A record 1/4096.
@@ -57,7 +57,7 @@ export function limitsFor(query: Query, transport: 'udp' | 'tcp', cutting: Cutti
   if (size > plainUdpSize) {
     return {
       answers: Number.POSITIVE_INFINITY,
-      bytes: size - spare,
+      bytes: size - reservedBytes,
       uncompressed: false,
       marksFewerAnswers: true,
       maxBytes,
@@ -66,7 +66,7 @@ export function limitsFor(query: Query, transport: 'udp' | 'tcp', cutting: Cutti
   const answers = Math.min(maxPlainUdpAnswers, Math.max(0, cutting.udpAnswerLimit))
   return {
     answers,
-    bytes: plainUdpSize - spare,
+    bytes: plainUdpSize - reservedBytes,
     uncompressed: true,
     marksFewerAnswers: isSrv || cutting.enableTruncate === true,
     maxBytes,
@@ -98,7 +98,7 @@ export function writeAnswer(
   order: readonly number[],
   query: Query,
   limitsOfClient: Limits,
-  cutting: Cutting,
+  cutting: TruncationSettings,
   subnet?: Uint8Array,
 ): Buffer {
   const limits = set.isCounted ? limitsOfClient : { ...limitsOfClient, answers: Number.POSITIVE_INFINITY }
@@ -119,11 +119,11 @@ export function writeAnswer(
   }
   const compress = !cutting.disableCompression
   const tooMany = all.length > limits.answers
-  const marked = tells(cutting) && (limits.marksFewerAnswers || isCutShort(all, limits.answers))
+  const marked = setsTruncatedFlag(cutting) && (limits.marksFewerAnswers || isCutShort(all, limits.answers))
   const counted = tooMany
     ? cut(base, units, limits.answers, set, marked)
     : { ...base, additional: additionalOf(units, all.length, set, true) }
-  const packet = fitting(counted, limits, compress)
+  const packet = encodeIfFits(counted, limits, compress)
   if (packet !== undefined) return packet
   // A negative answer needs its SOA record, so drop the authority section only if there are answers.
   const lean: Message = { ...base, authority: all.length === 0 ? base.authority : [] }
@@ -135,19 +135,25 @@ const isCutShort = (records: readonly DnsRecord[], count: number): boolean =>
   count > 0 && records.some(isAddressRecord) && !records.slice(0, count).some(isAddressRecord)
 
 /** Encodes as many answers as fit, with their additional records. */
-function maxThatFits(lean: Message, units: readonly Unit[], set: AnswerSet, limits: Limits, cutting: Cutting): Buffer {
+function maxThatFits(
+  lean: Message,
+  units: readonly Unit[],
+  set: AnswerSet,
+  limits: Limits,
+  cutting: TruncationSettings,
+): Buffer {
   const compress = !cutting.disableCompression
   let count = estimate(lean, units, limits)
   for (;;) {
-    const message = cut(lean, units, count, set, tells(cutting) && count < lean.answers.length)
-    const packet = fitting(message, limits, compress)
+    const message = cut(lean, units, count, set, setsTruncatedFlag(cutting) && count < lean.answers.length)
+    const packet = encodeIfFits(message, limits, compress)
     if (packet !== undefined) return packet
     if (count <= 1) {
-      const truncated = message.truncated || (tells(cutting) && message.additional.length > 0)
+      const truncated = message.truncated || (setsTruncatedFlag(cutting) && message.additional.length > 0)
       const minimal = encodeMessage({ ...message, truncated, additional: [] }, compress)
       return minimal.length <= limits.maxBytes
         ? minimal
-        : encodeMessage({ ...message, truncated: tells(cutting), answers: [], additional: [] }, compress)
+        : encodeMessage({ ...message, truncated: setsTruncatedFlag(cutting), answers: [], additional: [] }, compress)
     }
     count = fewer(
       count,
@@ -179,7 +185,7 @@ function choose(set: AnswerSet, order: readonly number[], maxAnswers: number): U
 }
 
 /** Returns the encoded message if it fits. With a single answer, only the encoded size counts. */
-function fitting(message: Message, limits: Limits, compress: boolean): Buffer | undefined {
+function encodeIfFits(message: Message, limits: Limits, compress: boolean): Buffer | undefined {
   if (limits.uncompressed && message.answers.length > 1 && uncompressedSize(message) > limits.bytes) return undefined
   // Skip the encoding when even the lower bound of the size is too large.
   if (minSize(message.answers) + minSize(message.additional) > limits.bytes) return undefined
@@ -193,7 +199,7 @@ const minSize = (records: readonly DnsRecord[]): number => {
   return bytes
 }
 
-const tells = ({ enableTruncate }: Cutting): boolean => enableTruncate !== false
+const setsTruncatedFlag = ({ enableTruncate }: TruncationSettings): boolean => enableTruncate !== false
 
 /** Returns the message with only its first `count` answers. */
 function cut(message: Message, units: readonly Unit[], count: number, set: AnswerSet, truncated: boolean): Message {

@@ -24,21 +24,21 @@ export async function exchange(
   timeout: number,
   isReply: (reply: Buffer) => boolean,
 ): Promise<Buffer | string> {
-  const ask = transport === 'udp' ? askUdp : askTcp
+  const ask = transport === 'udp' ? queryUdp : queryTcp
   const ended = await withDeadline<Buffer | Error>(new End(), timeout, done => ask(upstream, request, isReply, done))
   if (Buffer.isBuffer(ended)) return ended
   return ended instanceof Error ? errorMessage(ended) : `no answer within ${timeout / 1000} s`
 }
 
 /** Sends the request and calls `done` with the reply or an error. Returns a function that closes the socket. */
-type Ask = (
+type SendQuery = (
   upstream: Upstream,
   request: Buffer,
   isReply: (reply: Buffer) => boolean,
   done: (outcome: Buffer | Error) => void,
 ) => () => void
 
-const askUdp: Ask = (upstream, request, isReply, done) => {
+const queryUdp: SendQuery = (upstream, request, isReply, done) => {
   const socket = createSocket(upstream.family === 6 ? 'udp6' : 'udp4')
   let isClosed = false
   socket.on('error', done)
@@ -57,7 +57,7 @@ const askUdp: Ask = (upstream, request, isReply, done) => {
   }
 }
 
-const askTcp: Ask = (upstream, request, isReply, done) => {
+const queryTcp: SendQuery = (upstream, request, isReply, done) => {
   const socket = connect({ host: upstream.host, port: upstream.port })
   let received: Buffer = Buffer.alloc(0)
   socket.on('error', done)

@@ -1,9 +1,9 @@
 import { shuffled } from '../common/shuffled.js'
 import { addressRecord, formatAddress } from './addresses.js'
-import { answerSet, fixedAnswers, soaRecord, type Ask } from './answer-sets.js'
-import type { Gathering } from './gathering.js'
+import { answerSet, fixedAnswers, soaRecord, type ZoneQuestion } from './answer-sets.js'
+import type { LookupContext } from './gathering.js'
 import { isHealthy } from './health.js'
-import { nodePlace } from './instance-addresses.js'
+import { nodeDnsAddress } from './instance-addresses.js'
 import { isDomainName } from './names.js'
 import { recordType } from './protocol.js'
 import { unitsOf, type AnswerSet, type DnsRecord } from './records.js'
@@ -14,7 +14,7 @@ const serversService = 'consul'
 const maxNameServers = 3
 
 /** Answers SOA and NS questions, which get the same answer for any name in the zone. */
-export function answerApex(gathering: Gathering, ask: Ask): AnswerSet {
+export function answerApex(gathering: LookupContext, ask: ZoneQuestion): AnswerSet {
   const { servers, glue } = nameServers(gathering, ask)
   // The choice of three servers is random, so the answer must not be cached for long.
   gathering.keepFor(1000)
@@ -27,7 +27,7 @@ export function answerApex(gathering: Gathering, ask: Ask): AnswerSet {
   return answerSet(gathering, { units: unitsOf(servers), additional: glue, authority })
 }
 
-function nameServers(gathering: Gathering, ask: Ask): { servers: DnsRecord[]; glue: DnsRecord[] } {
+function nameServers(gathering: LookupContext, ask: ZoneQuestion): { servers: DnsRecord[]; glue: DnsRecord[] } {
   const { domain, datacenter, nodeTtl, onlyPassing } = gathering.profile
   const servers: DnsRecord[] = []
   const glue: DnsRecord[] = []
@@ -36,7 +36,7 @@ function nameServers(gathering: Gathering, ask: Ask): { servers: DnsRecord[]; gl
     const name = `${node.node}.node.${datacenter}.${domain}`
     if (!isDomainName(name)) continue
     servers.push({ type: 'NS', name: ask.zone, ttl: nodeTtl, target: name })
-    const place = nodePlace(node, recordType.ANY, false)
+    const place = nodeDnsAddress(node, recordType.ANY, false)
     if (place !== undefined && 'ip' in place) glue.push(addressRecord(name, nodeTtl, place.ip))
     if (servers.length === maxNameServers) break
   }
@@ -47,7 +47,11 @@ function nameServers(gathering: Gathering, ask: Ask): { servers: DnsRecord[]; gl
  * Answers a reverse lookup with the node or service that has the address, regardless of the question type. Returns
  * undefined if there is none.
  */
-export function answerReverse(gathering: Gathering, ask: Ask, address: Uint8Array | undefined): AnswerSet | undefined {
+export function answerReverse(
+  gathering: LookupContext,
+  ask: ZoneQuestion,
+  address: Uint8Array | undefined,
+): AnswerSet | undefined {
   if (address === undefined) return undefined
   const { datacenter, domain } = gathering.profile
   const found = gathering.nameOf(formatAddress(address))

@@ -37,7 +37,7 @@ const maxRequestBytes = 10 * 1024 * 1024 - 4096
  * Returns the flags for every etcd start. All other flags have etcd's defaults; there is no TCP port for clients or
  * metrics. `formerUrls` are this member's previous peer URLs, which others may still dial.
  */
-export function steadyArguments(
+export function baseArguments(
   options: EtcdProcessOptions,
   security: PeerSecurity,
   formerUrls: readonly string[],

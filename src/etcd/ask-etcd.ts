@@ -4,10 +4,10 @@ import type { EtcdMember } from '../store/index.js'
 import type { PeerCallTls } from './peer-credentials.js'
 
 /** Maximum response size. */
-const maxAnswerBytes = 1_000_000
+const maxResponseBytes = 1_000_000
 
 /** What a member reports on its peer port, even without a quorum. */
-export interface PeerAnswer {
+export interface PeerResponse {
   /** The cluster ID in hex; '' if not reported. */
   readonly cluster: string
   readonly members: readonly EtcdMember[]
@@ -26,11 +26,11 @@ export async function clusterVersion(socketPath: string, timeout: number): Promi
 /**
  * Fetches the member list from etcd's peer port; undefined if it does not respond. Pass `tls` if the port is encrypted.
  */
-export async function askPeerPort(
+export async function queryPeerPort(
   { host, port }: { readonly host: string; readonly port: number },
   timeout: number,
   tls?: PeerCallTls,
-): Promise<PeerAnswer | undefined> {
+): Promise<PeerResponse | undefined> {
   const answer = await get({ host, port, path: '/members', timeout }, tls)
   if (answer === undefined) return undefined
   const header = answer.headers['x-etcd-cluster-id']
@@ -66,7 +66,7 @@ function get(
       response.setEncoding('utf8')
       response.on('data', (chunk: string) => {
         body += chunk
-        if (body.length > maxAnswerBytes) request.destroy()
+        if (body.length > maxResponseBytes) request.destroy()
       })
       response.once('end', () => {
         resolve(response.statusCode === 200 ? { headers: response.headers, body } : undefined)

@@ -1,19 +1,19 @@
 import type { Counter, Gauge } from '../telemetry/index.js'
-import { isSameEtcd, steadyArguments } from './arguments.js'
+import { isSameEtcd, baseArguments } from './arguments.js'
 import { ChildReports, startError } from './child-reports.js'
 import type { Report, StartFailure } from './child/actions.js'
-import type { ExitFacts } from './child/events.js'
+import type { ExitDetails } from './child/events.js'
 import type { ChildProcess } from './child/phases.js'
 import type { ChildEffects, LaunchedProcess, ProcessExit } from './child/runner.js'
 import { hasEtcdData } from './data.js'
-import { lacksRoom } from './disk-room.js'
-import type { EtcdQuestions } from './etcd-questions.js'
+import { isDiskLow } from './disk-room.js'
+import type { EtcdProbes } from './etcd-questions.js'
 import { findEtcds, signalEtcd, untilGone, type FoundEtcd } from './etcd-processes.js'
-import type { HeldDirectory } from './held-directory.js'
+import type { LockedDirectory } from './held-directory.js'
 import { launchEtcd } from './launch.js'
 import type { EtcdProcessOptions } from './options.js'
 import type { PeerCredentials } from './peer-credentials.js'
-import { inClear } from './peer-security.js'
+import { plaintextSecurity } from './peer-security.js'
 import type { Renumbering } from './renumbering.js'
 import type { EtcdStart, EtcdState } from './types.js'
 import { etcdVersion } from './version.js'
@@ -21,10 +21,10 @@ import { etcdVersion } from './version.js'
 /** A package upgrade can replace the program while the agent runs, so its version is cached only briefly. */
 const versionTtlMs = 5000
 
-export interface ChildEffectsParts {
+export interface ChildEffectsDeps {
   readonly options: EtcdProcessOptions
-  readonly questions: EtcdQuestions
-  readonly held: HeldDirectory
+  readonly questions: EtcdProbes
+  readonly held: LockedDirectory
   readonly renumbering: Renumbering
   readonly credentials: PeerCredentials
   /** Called with each new state, after the metrics are updated. */
@@ -33,27 +33,24 @@ export interface ChildEffectsParts {
 
 /** Performs the actions of the etcd child state machine. */
 export class EtcdChildEffects implements ChildEffects {
-  readonly #parts: ChildEffectsParts
+  readonly #deps: ChildEffectsDeps
   readonly #reports: ChildReports
   readonly #restarts: Counter
   readonly #up: Gauge
   #version = ''
   #versionReadAt = -Infinity
 
-  constructor(parts: ChildEffectsParts) {
+  constructor(parts: ChildEffectsDeps) {
     const { log, clock, metrics } = parts.options
-    this.#parts = parts
+    this.#deps = parts
     this.#reports = new ChildReports(log, clock)
-    this.#restarts = metrics.counter(
-      'etcd.restarts',
-      'Restarts of the local etcd after it exited on its own.',
-    )
+    this.#restarts = metrics.counter('etcd.restarts', 'Restarts of the local etcd after it exited on its own.')
     this.#up = metrics.gauge('etcd.up', '1 while the local etcd serves clients.')
     this.#up.set(0)
   }
 
   get hasData(): boolean {
-    return hasEtcdData(this.#parts.options.directory)
+    return hasEtcdData(this.#deps.options.directory)
   }
 
   /** The etcd version; '' before the first start. */
@@ -63,7 +60,7 @@ export class EtcdChildEffects implements ChildEffects {
 
   /** Rejects like {@link etcdVersion}. */
   async programVersion(): Promise<string> {
-    const { program, clock } = this.#parts.options
+    const { program, clock } = this.#deps.options
     if (clock.monotonic() - this.#versionReadAt >= versionTtlMs) {
       this.#version = await etcdVersion(program)
       this.#versionReadAt = clock.monotonic()
@@ -72,16 +69,16 @@ export class EtcdChildEffects implements ChildEffects {
   }
 
   async open(): Promise<readonly FoundEtcd[]> {
-    const { options, held } = this.#parts
+    const { options, held } = this.#deps
     await this.programVersion()
     held.take()
     return findEtcds(options.directory)
   }
 
   async adopt(found: FoundEtcd): Promise<boolean> {
-    const { options, held, renumbering, credentials } = this.#parts
+    const { options, held, renumbering, credentials } = this.#deps
     if (
-      !isSameEtcd(found.args, steadyArguments(options, inClear, [], this.#version))
+      !isSameEtcd(found.args, baseArguments(options, plaintextSecurity, [], this.#version))
       || !(await renumbering.adopt(found.proxyPort))
     )
       return false
@@ -92,56 +89,56 @@ export class EtcdChildEffects implements ChildEffects {
   }
 
   announce(found: FoundEtcd): Promise<void> {
-    return this.#parts.questions.announce(found)
+    return this.#deps.questions.announce(found)
   }
 
   async launch(start: EtcdStart): Promise<LaunchedProcess> {
-    return launchEtcd(this.#parts.options, start, await this.programVersion(), this.#parts)
+    return launchEtcd(this.#deps.options, start, await this.programVersion(), this.#deps)
   }
 
   untilGone(child: ChildProcess): Promise<void> {
-    return untilGone(child, this.#parts.options.clock)
+    return untilGone(child, this.#deps.options.clock)
   }
 
   signal(child: ChildProcess, signal: NodeJS.Signals): void {
     signalEtcd(child, signal)
   }
 
-  exitFacts(exit: ProcessExit): ExitFacts {
-    const { options, held } = this.#parts
+  exitFacts(exit: ProcessExit): ExitDetails {
+    const { options, held } = this.#deps
     return {
       ...exit,
       lines: held.heard?.lines ?? [],
-      lacksRoom: lacksRoom(options.directory),
+      lacksRoom: isDiskLow(options.directory),
       isInPlace: held.isInPlace,
     }
   }
 
   isUp(child: ChildProcess): Promise<boolean> {
-    return this.#parts.questions.isUp(child)
+    return this.#deps.questions.isUp(child)
   }
 
   isInPlace(): boolean {
-    return this.#parts.held.isInPlace
+    return this.#deps.held.isInPlace
   }
 
   servesClients(): Promise<boolean> {
-    this.#parts.credentials.renew()
-    return this.#parts.questions.servesClients()
+    this.#deps.credentials.renew()
+    return this.#deps.questions.servesClients()
   }
 
   readMembers(counts: () => boolean): Promise<boolean> {
-    return this.#parts.questions.readMembers(counts)
+    return this.#deps.questions.readMembers(counts)
   }
 
   readPeers(counts: () => boolean): Promise<boolean> {
-    return this.#parts.questions.readPeers(counts)
+    return this.#deps.questions.readPeers(counts)
   }
 
   release(): void {
-    this.#parts.renumbering.close()
-    this.#parts.credentials.release()
-    this.#parts.held.release()
+    this.#deps.renumbering.close()
+    this.#deps.credentials.release()
+    this.#deps.held.release()
   }
 
   countRestart(): void {
@@ -153,11 +150,11 @@ export class EtcdChildEffects implements ChildEffects {
   }
 
   startError(failure: StartFailure): unknown {
-    return startError(failure, this.#parts.options.directory)
+    return startError(failure, this.#deps.options.directory)
   }
 
   stateChanged(state: EtcdState): void {
     this.#up.set(state === 'running' ? 1 : 0)
-    this.#parts.stateChanged(state)
+    this.#deps.stateChanged(state)
   }
 }

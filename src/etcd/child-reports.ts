@@ -1,6 +1,6 @@
 import { MusterError, errorMessage } from '../common/errors.js'
 import type { Clock } from '../common/clock.js'
-import { Repeats, type Logger } from '../telemetry/index.js'
+import { DeduplicatingLog, type Logger } from '../telemetry/index.js'
 import type { Report, StartFailure } from './child/actions.js'
 import { lineText, type EtcdLine } from './log-line.js'
 
@@ -10,19 +10,22 @@ const maxReportedLines = 10
 /** Logs the lifecycle events of the agent's etcd. */
 export class ChildReports {
   readonly #log: Logger
-  readonly #failures: Repeats
+  readonly #failures: DeduplicatingLog
 
   constructor(log: Logger, clock: Clock) {
     this.#log = log
-    this.#failures = new Repeats(log, clock)
+    this.#failures = new DeduplicatingLog(log, clock)
   }
 
   report(report: Report): void {
     switch (report.what) {
       case 'replaced':
-        this.#log.info('stopping the etcd process started by a previous agent because it does not match the current configuration', {
-          pid: report.pid,
-        })
+        this.#log.info(
+          'stopping the etcd process started by a previous agent because it does not match the current configuration',
+          {
+            pid: report.pid,
+          },
+        )
         return
       case 'removed':
         // The removal may be intended; if not, the agent logs a warning elsewhere.

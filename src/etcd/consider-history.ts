@@ -1,16 +1,16 @@
 import type { EtcdStatus, Revision } from '../store/index.js'
 
 /** A database maintenance step. `compact` discards values that were superseded before the revision. */
-export type HistoryStep =
+export type CompactionStep =
   { readonly do: 'compact'; readonly revision: Revision } | { readonly do: 'defragment' } | { readonly do: 'disarm' }
 
 /** One sample of etcd's status. `at` is monotonic milliseconds; `leads` is whether this etcd is the Raft leader. */
-export interface HistoryLook extends Pick<EtcdStatus, 'revision' | 'size' | 'inUse' | 'alarms'> {
+export interface StatusSample extends Pick<EtcdStatus, 'revision' | 'size' | 'inUse' | 'alarms'> {
   readonly at: number
   readonly leads: boolean
 }
 
-interface Seen {
+interface GrowthSample {
   readonly at: number
   readonly revision: Revision
   /** Cumulative growth of the bytes in use since the first sample, ignoring any decreases. */
@@ -18,13 +18,13 @@ interface Seen {
 }
 
 /** The state carried from sample to sample. */
-export interface HistoryState {
+export interface CompactionState {
   readonly quota: number
   readonly inUse: number | undefined
   /** Recent samples, oldest first. */
-  readonly seen: readonly Seen[]
+  readonly seen: readonly GrowthSample[]
   /** The sample whose revision was last compacted to, and when that happened. */
-  readonly compacted: (Seen & { readonly done: number }) | undefined
+  readonly compacted: (GrowthSample & { readonly done: number }) | undefined
   /** Time of the last defragmentation. */
   readonly defragmented: number | undefined
 }
@@ -33,8 +33,8 @@ export interface HistoryState {
  * Compaction thresholds as fractions of the quota, for growth and for bytes in use. Followers use higher thresholds, as
  * a fallback in case the leader's agent is down.
  */
-const leading = { grown: 1 / 16, urgent: 1 / 2 }
-const following = { grown: 1 / 8, urgent: 5 / 8 }
+const leaderThresholds = { grown: 1 / 16, urgent: 1 / 2 }
+const followerThresholds = { grown: 1 / 8, urgent: 5 / 8 }
 /**
  * Fractions of the quota: the bytes in use below which defragmenting pays off, and the file size below which writes may
  * resume.
@@ -44,7 +44,7 @@ const share = { worthDefragmenting: 2 / 3, safe: 3 / 4 }
 const time = { margin: 10_000, urgentAgain: 10_000, defragmentAgain: 20_000 }
 
 /** Returns the state before the first sample. */
-export const beginHistory = (quota: number): HistoryState => ({
+export const initialCompactionState = (quota: number): CompactionState => ({
   quota,
   inUse: undefined,
   seen: [],
@@ -53,26 +53,26 @@ export const beginHistory = (quota: number): HistoryState => ({
 })
 
 /** Returns the maintenance step that a sample calls for, if any, and the next state. */
-export function considerHistory(
-  before: HistoryState,
-  look: HistoryLook,
-): { readonly state: HistoryState; readonly step: HistoryStep | undefined } {
+export function planCompaction(
+  before: CompactionState,
+  look: StatusSample,
+): { readonly state: CompactionState; readonly step: CompactionStep | undefined } {
   const { quota, compacted, defragmented } = before
   const { at, inUse, size, revision } = look
-  const now: Seen = {
+  const now: GrowthSample = {
     at,
     revision,
     grown: (before.seen.at(-1)?.grown ?? 0) + Math.max(0, inUse - (before.inUse ?? inUse)),
   }
   const aged = before.seen.findLastIndex(one => at - one.at >= time.margin)
   const seen = [...before.seen.slice(Math.max(0, aged)), now]
-  const state: HistoryState = { ...before, seen, inUse }
-  const compact = (to: Seen): ReturnType<typeof considerHistory> => ({
+  const state: CompactionState = { ...before, seen, inUse }
+  const compact = (to: GrowthSample): ReturnType<typeof planCompaction> => ({
     state: { ...state, compacted: { ...to, done: at } },
     step: { do: 'compact', revision: to.revision },
   })
 
-  const limits = look.leads ? leading : following
+  const limits = look.leads ? leaderThresholds : followerThresholds
   const isFull = look.alarms.includes('NOSPACE')
   if (isFull && size < quota * share.safe) return { state, step: { do: 'disarm' } }
   const isUrgent = isFull || inUse > quota * limits.urgent

@@ -7,7 +7,7 @@ import { statfsSync } from 'node:fs'
 const minFreeBytes = 80_000_000
 
 /** Whether a directory's disk has too little free space for etcd. False if unknown. */
-export function lacksRoom(directory: string): boolean {
+export function isDiskLow(directory: string): boolean {
   try {
     const { bavail, bsize } = statfsSync(directory)
     return bavail * bsize < minFreeBytes

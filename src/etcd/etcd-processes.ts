@@ -19,7 +19,7 @@ export interface FoundEtcd {
 type ProcessIdentity = Pick<FoundEtcd, 'pid' | 'started'>
 
 /** Poll interval for a process that is not our child. */
-const lookIntervalMs = 100
+const exitPollIntervalMs = 100
 
 /**
  * Finds the etcd processes that use a directory by scanning command lines in /proc; empty without /proc. Unlike a PID
@@ -48,7 +48,7 @@ const isAlive = ({ pid, started }: ProcessIdentity): boolean =>
 export const untilGone = (etcd: ProcessIdentity, clock: Clock): Promise<void> =>
   new Promise(resolve => {
     const look = (): void => {
-      if (isAlive(etcd)) clock.after(lookIntervalMs, look)
+      if (isAlive(etcd)) clock.after(exitPollIntervalMs, look)
       else resolve()
     }
     look()

@@ -1,18 +1,18 @@
 import { errorMessage } from '../common/errors.js'
 import type { EtcdAdmin } from '../store/index.js'
 import { flagValue } from './arguments.js'
-import { askPeerPort, servesClients, type PeerAnswer } from './ask-etcd.js'
+import { queryPeerPort, servesClients, type PeerResponse } from './ask-etcd.js'
 import type { ChildProcess } from './child/phases.js'
-import { askTimeoutMs, lookIntervalMs } from './child/timing.js'
+import { probeTimeoutMs, pollIntervalMs } from './child/timing.js'
 import type { FoundEtcd } from './etcd-processes.js'
-import type { HeldDirectory } from './held-directory.js'
-import type { History } from './history.js'
+import type { LockedDirectory } from './held-directory.js'
+import type { EtcdCompactor } from './history.js'
 import type { KnownMembers } from './known-members.js'
 import type { EtcdProcessOptions } from './options.js'
 import type { PeerCredentials } from './peer-credentials.js'
 import type { Renumbering } from './renumbering.js'
 
-export interface EtcdQuestionsParts {
+export interface EtcdProbesDeps {
   readonly options: EtcdProcessOptions
   /** Returns this member's advertised peer URL. */
   readonly peerUrl: () => string
@@ -20,19 +20,19 @@ export interface EtcdQuestionsParts {
   readonly socket: string
   /** Calls time out after `probeTimeoutMs`. */
   readonly admin: EtcdAdmin
-  readonly held: HeldDirectory
+  readonly held: LockedDirectory
   readonly members: KnownMembers
   readonly renumbering: Renumbering
   readonly credentials: PeerCredentials
-  readonly history: History
+  readonly history: EtcdCompactor
 }
 
 /** Probes the supervised etcd and keeps its peer URL up to date. */
-export class EtcdQuestions {
-  readonly #parts: EtcdQuestionsParts
+export class EtcdProbes {
+  readonly #deps: EtcdProbesDeps
 
-  constructor(parts: EtcdQuestionsParts) {
-    this.#parts = parts
+  constructor(parts: EtcdProbesDeps) {
+    this.#deps = parts
   }
 
   /**
@@ -40,12 +40,12 @@ export class EtcdQuestions {
    * previous agent.
    */
   async isUp({ isAdopted }: ChildProcess): Promise<boolean> {
-    const hasPeers = isAdopted ? (await this.askPeerPort()) !== undefined : this.#parts.held.heard?.servesPeers === true
-    return hasPeers || servesClients(this.#parts.socket, lookIntervalMs.starting)
+    const hasPeers = isAdopted ? (await this.askPeerPort()) !== undefined : this.#deps.held.heard?.servesPeers === true
+    return hasPeers || servesClients(this.#deps.socket, pollIntervalMs.starting)
   }
 
   servesClients(): Promise<boolean> {
-    return servesClients(this.#parts.socket, askTimeoutMs)
+    return servesClients(this.#deps.socket, probeTimeoutMs)
   }
 
   /**
@@ -53,8 +53,8 @@ export class EtcdQuestions {
    * if nothing is left to do. Never rejects.
    */
   async readMembers(counts: () => boolean): Promise<boolean> {
-    const { admin, history, members, renumbering, options } = this.#parts
-    const peerUrl = this.#parts.peerUrl()
+    const { admin, history, members, renumbering, options } = this.#deps
+    const peerUrl = this.#deps.peerUrl()
     try {
       const status = await admin.status()
       const { member, leader } = status
@@ -76,7 +76,7 @@ export class EtcdQuestions {
    * whether this etcd was started without the proxy needed to reach some of them.
    */
   async readPeers(counts: () => boolean): Promise<boolean> {
-    const { members, renumbering } = this.#parts
+    const { members, renumbering } = this.#deps
     const answer = await this.askPeerPort()
     if (answer === undefined || !counts()) return false
     // Until etcd has replayed its log, some members are missing or have no name.
@@ -88,8 +88,8 @@ export class EtcdQuestions {
 
   /** Records this member's new address through the etcd that is about to be stopped, which may still have a quorum. */
   async announce({ args }: FoundEtcd): Promise<void> {
-    const { admin, options } = this.#parts
-    const peerUrl = this.#parts.peerUrl()
+    const { admin, options } = this.#deps
+    const peerUrl = this.#deps.peerUrl()
     if (flagValue(args, '--initial-advertise-peer-urls') === peerUrl) return
     try {
       const { member, leader } = await admin.status()
@@ -101,13 +101,13 @@ export class EtcdQuestions {
   }
 
   /** Returns the members that etcd reports to its peers; undefined if it does not respond. */
-  askPeerPort(): Promise<PeerAnswer | undefined> {
-    const { bindAddress, advertiseAddress, port } = this.#parts.options
+  askPeerPort(): Promise<PeerResponse | undefined> {
+    const { bindAddress, advertiseAddress, port } = this.#deps.options
     const isWildcard = bindAddress === '0.0.0.0' || bindAddress === '::'
-    const { credentials } = this.#parts
-    return askPeerPort(
+    const { credentials } = this.#deps
+    return queryPeerPort(
       { host: isWildcard ? advertiseAddress : bindAddress, port },
-      askTimeoutMs,
+      probeTimeoutMs,
       credentials.now.encrypted ? credentials.forCalls : undefined,
     )
   }

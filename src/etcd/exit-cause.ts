@@ -36,7 +36,7 @@ const removal =
  * Whether a line results from the member's removal. etcd then exits, sometimes with a panic because it cannot find
  * itself in the member list.
  */
-export const tellsOfRemoval = (line: EtcdLine): boolean =>
+export const indicatesRemoval = (line: EtcdLine): boolean =>
   /permanently removed from the cluster|failed to find local ID in cluster members/.test(lineText(line))
 
 const full: Pattern = {
@@ -118,7 +118,11 @@ export function explainExit(
   if (texts.some(text => removal.test(text)))
     return { kind: 'removed', reason: 'its cluster has removed it', hint: undefined }
   const end =
-    signal !== undefined ? `it was terminated by ${signal}` : code !== undefined ? `it exited with code ${code}` : 'it exited'
+    signal !== undefined
+      ? `it was terminated by ${signal}`
+      : code !== undefined
+        ? `it exited with code ${code}`
+        : 'it exited'
   const last = lines.findLast(({ level }) => level === 'error')
   // The Go runtime prints the error before its long list of goroutines.
   const saying = lines.find(({ message }) => /^(panic|fatal error):/.test(message)) ?? last

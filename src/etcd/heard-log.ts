@@ -1,20 +1,20 @@
 import type { Clock } from '../common/clock.js'
 import type { Logger } from '../telemetry/index.js'
-import { tellsOfRemoval } from './exit-cause.js'
+import { indicatesRemoval } from './exit-cause.js'
 import { parseLine, type EtcdLine } from './log-line.js'
 import { LogTail, readLog } from './log-tail.js'
-import { readRestored, type Restored } from './waiting-status.js'
+import { readRestored, type RestoredPosition } from './waiting-status.js'
 
 /** Number of lines retained to explain an exit. */
-const maxKeptLines = 200
+const maxRetainedLines = 200
 
 /** Tails etcd's log, copies it to the agent's log, and extracts facts that are available only there. */
-export class HeardLog {
+export class EtcdLogParser {
   readonly #tail: LogTail
   readonly #log: Logger
   readonly #directory: string
   #lines: EtcdLine[] = []
-  #restored: Restored | undefined
+  #restored: RestoredPosition | undefined
   #servesPeers = false
   /**
    * Whether the cluster removed this member. etcd then logs misleading errors as it exits, and the agent reports the
@@ -26,7 +26,7 @@ export class HeardLog {
     this.#log = log
     this.#directory = directory
     this.#tail = new LogTail(directory, clock, line => {
-      this.#hear(line)
+      this.#onLine(line)
     })
   }
 
@@ -37,7 +37,7 @@ export class HeardLog {
   }
 
   /** The position of its data at startup. */
-  get restored(): Restored | undefined {
+  get restored(): RestoredPosition | undefined {
     return this.#restored
   }
 
@@ -69,11 +69,11 @@ export class HeardLog {
     this.#tail.close()
   }
 
-  #hear(line: EtcdLine): void {
-    this.#isRemoved ||= tellsOfRemoval(line)
+  #onLine(line: EtcdLine): void {
+    this.#isRemoved ||= indicatesRemoval(line)
     this.#log[this.#isRemoved ? 'debug' : line.level](line.message, line.fields)
     this.#lines.push(line)
-    if (this.#lines.length > maxKeptLines) this.#lines.splice(0, this.#lines.length - maxKeptLines)
+    if (this.#lines.length > maxRetainedLines) this.#lines.splice(0, this.#lines.length - maxRetainedLines)
     this.#restored = readRestored(line.message) ?? this.#restored
     if (line.message === 'serving peer traffic') this.#servesPeers = true
   }

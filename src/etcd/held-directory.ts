@@ -1,15 +1,15 @@
 import type { Clock } from '../common/clock.js'
 import type { Logger } from '../telemetry/index.js'
 import { lockDirectory, type DirectoryLock } from './directory-lock.js'
-import { HeardLog } from './heard-log.js'
+import { EtcdLogParser } from './heard-log.js'
 
 /** An etcd directory locked by this agent, and the tail of its log. */
-export class HeldDirectory {
+export class LockedDirectory {
   readonly #directory: string
   readonly #clock: Clock
   readonly #log: Logger
   #lock: DirectoryLock | undefined
-  #heard: HeardLog | undefined
+  #parser: EtcdLogParser | undefined
 
   constructor(directory: string, clock: Clock, log: Logger) {
     this.#directory = directory
@@ -18,8 +18,8 @@ export class HeldDirectory {
   }
 
   /** etcd's log; undefined while the directory is not locked. */
-  get heard(): HeardLog | undefined {
-    return this.#heard
+  get heard(): EtcdLogParser | undefined {
+    return this.#parser
   }
 
   /** Whether the path still leads to the locked directory, or none is locked. */
@@ -30,12 +30,12 @@ export class HeldDirectory {
   /** @throws MusterError ETCD_LOCKED while another process holds it */
   take(): void {
     this.#lock ??= lockDirectory(this.#directory)
-    this.#heard ??= new HeardLog(this.#directory, this.#clock, this.#log)
+    this.#parser ??= new EtcdLogParser(this.#directory, this.#clock, this.#log)
   }
 
   release(): void {
-    this.#heard?.close()
-    this.#heard = undefined
+    this.#parser?.close()
+    this.#parser = undefined
     this.#lock?.release()
     this.#lock = undefined
   }

@@ -2,9 +2,14 @@ import { errorMessage } from '../common/errors.js'
 import type { Clock } from '../common/clock.js'
 import type { EtcdAdmin, EtcdStatus } from '../store/index.js'
 import type { Counter, Metrics, Logger } from '../telemetry/index.js'
-import { beginHistory, considerHistory, type HistoryState, type HistoryStep } from './consider-history.js'
+import {
+  initialCompactionState,
+  planCompaction,
+  type CompactionState,
+  type CompactionStep,
+} from './consider-history.js'
 
-export interface HistoryParts {
+export interface EtcdCompactorDeps {
   /** Used for operations that may take longer than a probe. */
   readonly admin: EtcdAdmin
   /** Database quota in bytes. */
@@ -19,39 +24,36 @@ export interface HistoryParts {
  * writes can be many gigabytes, which would block all further writes. If the quota is reached anyway, this recovers as
  * far as space allows.
  */
-export class History {
-  readonly #parts: HistoryParts
+export class EtcdCompactor {
+  readonly #deps: EtcdCompactorDeps
   readonly #compactions: Counter
-  #state: HistoryState
+  #state: CompactionState
   #busy = false
 
-  constructor(parts: HistoryParts) {
-    this.#parts = parts
-    this.#state = beginHistory(parts.quota)
-    this.#compactions = parts.metrics.counter(
-      'etcd.compactions',
-      'Size-triggered compactions of the local etcd.',
-    )
+  constructor(parts: EtcdCompactorDeps) {
+    this.#deps = parts
+    this.#state = initialCompactionState(parts.quota)
+    this.#compactions = parts.metrics.counter('etcd.compactions', 'Size-triggered compactions of the local etcd.')
   }
 
   /** Starts the maintenance step that a status sample calls for. Samples that arrive during a step are ignored. */
   look(status: EtcdStatus): void {
     if (this.#busy) return
-    const { state, step } = considerHistory(this.#state, {
+    const { state, step } = planCompaction(this.#state, {
       ...status,
-      at: this.#parts.clock.monotonic(),
+      at: this.#deps.clock.monotonic(),
       leads: status.leader === status.member,
     })
     this.#state = state
     if (step === undefined) return
     this.#busy = true
-    void this.#take(step).finally(() => {
+    void this.#runStep(step).finally(() => {
       this.#busy = false
     })
   }
 
-  async #take(step: HistoryStep): Promise<void> {
-    const { admin, log } = this.#parts
+  async #runStep(step: CompactionStep): Promise<void> {
+    const { admin, log } = this.#deps
     try {
       switch (step.do) {
         case 'compact':

@@ -1,6 +1,6 @@
 import { errorMessage } from '../common/errors.js'
 import type { Logger } from '../telemetry/index.js'
-import { readMembers, withFormer, writeMembers } from './member-file.js'
+import { readMembers, withPreviousUrls, writeMembers } from './member-file.js'
 import type { Renumbering } from './renumbering.js'
 import type { KnownPeer } from './types.js'
 
@@ -39,7 +39,7 @@ export class KnownMembers {
   /** Updates the member list and persists it if it changed. */
   remember(members: readonly KnownPeer[]): void {
     const { directory, own, renumbering, log } = this.#options
-    const seen = withFormer(this.#list, members, { name: own.name, peerUrl: own.peerUrl() })
+    const seen = withPreviousUrls(this.#list, members, { name: own.name, peerUrl: own.peerUrl() })
     if (JSON.stringify(seen) === JSON.stringify(this.#list) && !this.#isUnsaved) return
     this.#list = seen
     renumbering.know(seen)
@@ -47,8 +47,7 @@ export class KnownMembers {
       writeMembers(directory, seen)
       this.#isUnsaved = false
     } catch (error) {
-      if (!this.#isUnsaved)
-        log.warn('failed to persist the list of members; retrying', { reason: errorMessage(error) })
+      if (!this.#isUnsaved) log.warn('failed to persist the list of members; retrying', { reason: errorMessage(error) })
       this.#isUnsaved = true
     }
   }

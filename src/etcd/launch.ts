@@ -1,16 +1,16 @@
 import { randomUUID } from 'node:crypto'
 import { availableParallelism } from 'node:os'
 import { MusterError } from '../common/errors.js'
-import { etcdEnvironment, initialArguments, steadyArguments } from './arguments.js'
+import { etcdEnvironment, initialArguments, baseArguments } from './arguments.js'
 import type { LaunchedProcess } from './child/runner.js'
 import { hasEtcdData, removeSocket } from './data.js'
-import type { HeldDirectory } from './held-directory.js'
+import type { LockedDirectory } from './held-directory.js'
 import type { EtcdProcessOptions } from './options.js'
 import type { PeerCredentials } from './peer-credentials.js'
 import type { Renumbering } from './renumbering.js'
 import { runEtcd } from './run-etcd.js'
 import type { EtcdStart } from './types.js'
-import { keepWholeLog } from './whole-log.js'
+import { recoverWal } from './whole-log.js'
 
 /**
  * Starts etcd on a locked directory that no etcd is using. Rejects with ETCD_FAILED if it cannot start or has no data
@@ -24,7 +24,7 @@ export async function launchEtcd(
     held,
     renumbering,
     credentials,
-  }: { readonly held: HeldDirectory; readonly renumbering: Renumbering; readonly credentials: PeerCredentials },
+  }: { readonly held: LockedDirectory; readonly renumbering: Renumbering; readonly credentials: PeerCredentials },
 ): Promise<LaunchedProcess> {
   const { program, directory, log } = options
   if (start.how === 'found' || start.how === 'enter') renumbering.know([])
@@ -34,11 +34,11 @@ export async function launchEtcd(
     })
   const { formerUrls, proxyPort } = await renumbering.prepare()
   removeSocket(directory)
-  if (start.how === 'alone') await keepWholeLog(directory, version, log)
+  if (start.how === 'alone') await recoverWal(directory, version, log)
   held.heard?.begin()
   const security = credentials.prepare()
   const args = [
-    ...steadyArguments(options, security, formerUrls, version),
+    ...baseArguments(options, security, formerUrls, version),
     ...initialArguments(options, security, start, randomUUID()),
   ]
   const machine = { architecture: process.arch, cores: availableParallelism() }

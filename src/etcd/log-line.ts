@@ -11,7 +11,7 @@ export interface EtcdLine {
  * Warnings that are expected (the socket is private to this user, etcd authentication is unused, large requests are
  * allowed), or about peer connections: the agent itself logs once when a server fails or recovers.
  */
-const meant = new Set([
+const expectedWarnings = new Set([
   'simple token is not cryptographically signed',
   'serving client traffic insecurely; this is strongly discouraged!',
   'exceeded recommended request limit',
@@ -27,7 +27,7 @@ const meant = new Set([
 ])
 
 /** Matches what a member logs about a removed member that does not know of its removal yet. */
-const ofRemoved = /(?:from|of) removed member|remote peer because it was removed/
+const removedMemberPattern = /(?:from|of) removed member|remote peer because it was removed/
 
 /** Maximum length of a field. A warning about a slow request may contain a whole state. */
 const maxFieldLength = 1000
@@ -45,7 +45,7 @@ export function parseLine(text: string): EtcdLine {
   const { level, ts: _time, caller: _caller, stacktrace: _stack, msg, ...fields } = record
   const message = typeof msg === 'string' ? msg : ''
   const line: EtcdLine = { level: levels[String(level)] ?? 'error', message, fields: shortened(fields) }
-  const isMeant = meant.has(message) || (line.level === 'warn' && ofRemoved.test(lineText(line)))
+  const isMeant = expectedWarnings.has(message) || (line.level === 'warn' && removedMemberPattern.test(lineText(line)))
   return isMeant ? { ...line, level: 'debug' } : line
 }
 

@@ -6,7 +6,7 @@ import { parseLine, type EtcdLine } from './log-line.js'
 
 const readIntervalMs = 200
 /** Sizes in bytes at which the file is truncated: when etcd is idle, and unconditionally. */
-const emptied = { whenIdle: 4 * 2 ** 20, always: 32 * 2 ** 20 }
+const truncateAtBytes = { whenIdle: 4 * 2 ** 20, always: 32 * 2 ** 20 }
 /** Read size in bytes, and the maximum line length. */
 const chunkSize = 65_536
 /** Fixed width of the saved position, so that each write fully overwrites the last. */
@@ -53,7 +53,7 @@ export class LogTail {
     const stored = Number(readSmallFile(positionFile(directory))?.trim() ?? '0')
     // Start over if the file was truncated by another process, or by an agent killed before it saved the position.
     this.#position = Number.isSafeInteger(stored) && stored <= fstatSync(this.#file).size ? stored : 0
-    this.#plan()
+    this.#scheduleRead()
   }
 
   /** Reads all available lines. */
@@ -64,12 +64,13 @@ export class LogTail {
     for (;;) {
       const read = readSync(this.#file, chunk, 0, chunk.length, this.#position + this.#rest.length)
       if (read === 0) break
-      this.#take(Buffer.concat([this.#rest, chunk.subarray(0, read)]))
+      this.#splitLines(Buffer.concat([this.#rest, chunk.subarray(0, read)]))
     }
     const { size } = fstatSync(this.#file)
     const calm = this.#position === before && this.#rest.length === 0
-    if (size === this.#position && (size > emptied.always || (size > emptied.whenIdle && calm))) this.#empty()
-    else if (this.#position !== before) this.#note()
+    if (size === this.#position && (size > truncateAtBytes.always || (size > truncateAtBytes.whenIdle && calm)))
+      this.#truncate()
+    else if (this.#position !== before) this.#savePosition()
   }
 
   close(): void {
@@ -81,41 +82,41 @@ export class LogTail {
     closeSync(this.#positions)
   }
 
-  #take(bytes: Buffer): void {
+  #splitLines(bytes: Buffer): void {
     let from = 0
     for (let end = bytes.indexOf(10); end !== -1; end = bytes.indexOf(10, from)) {
-      this.#hand(bytes.subarray(from, end))
+      this.#emitLine(bytes.subarray(from, end))
       from = end + 1
     }
     // Bound the buffer in case a line never ends.
     if (bytes.length - from >= chunkSize) {
-      this.#hand(bytes.subarray(from))
+      this.#emitLine(bytes.subarray(from))
       from = bytes.length
     }
     this.#position += from
     this.#rest = Buffer.from(bytes.subarray(from))
   }
 
-  #hand(line: Buffer): void {
+  #emitLine(line: Buffer): void {
     const text = line.toString('utf8').trim()
     if (text !== '') this.#onLine(parseLine(text))
   }
 
-  #note(): void {
+  #savePosition(): void {
     writeSync(this.#positions, `${String(this.#position).padStart(positionDigits)}\n`, 0)
   }
 
-  #empty(): void {
+  #truncate(): void {
     ftruncateSync(this.#file, 0)
     this.#position = 0
     this.#rest = Buffer.alloc(0)
-    this.#note()
+    this.#savePosition()
   }
 
-  #plan(): void {
+  #scheduleRead(): void {
     this.#timer = this.#clock.after(readIntervalMs, () => {
       this.drain()
-      this.#plan()
+      this.#scheduleRead()
     })
   }
 }

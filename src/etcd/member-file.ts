@@ -1,20 +1,24 @@
 import { join } from 'node:path'
-import { isText, isTexts } from '../common/accepts.js'
+import { isString, isStringArray } from '../common/accepts.js'
 import { removeFileSync, replaceFileSync } from '../common/durable-files.js'
 import { isObject } from '../common/plain-data.js'
 import { readSmallFile } from '../common/small-files.js'
 import type { KnownPeer } from './types.js'
 
-const fileIn = (directory: string): string => join(directory, 'members.json')
+const membersPath = (directory: string): string => join(directory, 'members.json')
 
 /** Reads the persisted member list; empty if the file is missing or unreadable. */
 export function readMembers(directory: string): readonly KnownPeer[] {
   try {
-    const read: unknown = JSON.parse(readSmallFile(fileIn(directory)) ?? '[]')
+    const read: unknown = JSON.parse(readSmallFile(membersPath(directory)) ?? '[]')
     return Array.isArray(read)
       ? read
           .filter(isPeer)
-          .map(({ name, peerUrls, formerUrls }) => ({ name, peerUrls, ...(isTexts(formerUrls) && { formerUrls }) }))
+          .map(({ name, peerUrls, formerUrls }) => ({
+            name,
+            peerUrls,
+            ...(isStringArray(formerUrls) && { formerUrls }),
+          }))
       : []
   } catch {
     return []
@@ -23,7 +27,7 @@ export function readMembers(directory: string): readonly KnownPeer[] {
 
 /** Replaces the file atomically. */
 export function writeMembers(directory: string, members: readonly KnownPeer[]): void {
-  replaceFileSync(fileIn(directory), `${JSON.stringify(members)}\n`)
+  replaceFileSync(membersPath(directory), `${JSON.stringify(members)}\n`)
 }
 
 /** Maximum previous URLs retained per member. */
@@ -33,7 +37,7 @@ const maxFormerUrls = 4
  * Returns the current members, each with its previous peer URLs. `own` is this member's current URL, which the others
  * may learn before it appears in the list.
  */
-export function withFormer(
+export function withPreviousUrls(
   before: readonly KnownPeer[],
   seen: readonly KnownPeer[],
   own: { readonly name: string; readonly peerUrl: string },
@@ -50,7 +54,8 @@ export function withFormer(
 }
 
 export const forgetMembers = (directory: string): void => {
-  removeFileSync(fileIn(directory))
+  removeFileSync(membersPath(directory))
 }
 
-const isPeer = (value: unknown): value is KnownPeer => isObject(value) && isText(value.name) && isTexts(value.peerUrls)
+const isPeer = (value: unknown): value is KnownPeer =>
+  isObject(value) && isString(value.name) && isStringArray(value.peerUrls)

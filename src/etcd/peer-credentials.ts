@@ -6,7 +6,14 @@ import { errorMessage } from '../common/errors.js'
 import { readSmallFile } from '../common/small-files.js'
 import { createAgentCertificate, type EncryptionKey } from '../tls/index.js'
 import type { EtcdProcessOptions } from './options.js'
-import { inClear, isTrustFile, ownFile, securityOf, trustFileOf, type PeerSecurity } from './peer-security.js'
+import {
+  plaintextSecurity,
+  isTrustFile,
+  memberCertFile,
+  securityOf,
+  trustFileOf,
+  type PeerSecurity,
+} from './peer-security.js'
 
 /** TLS options for requests to an encrypted peer port. */
 export interface PeerCallTls {
@@ -15,7 +22,7 @@ export interface PeerCallTls {
   readonly ca: string
 }
 
-export interface PeerCredentialParts {
+export interface PeerCredentialDeps {
   readonly options: Pick<
     EtcdProcessOptions,
     'directory' | 'identity' | 'name' | 'bindAddress' | 'advertiseAddress' | 'clock' | 'log'
@@ -46,7 +53,7 @@ const retryMs = 60_000
  * become ready.
  */
 export class PeerCredentials {
-  readonly #parts: PeerCredentialParts
+  readonly #deps: PeerCredentialDeps
   /** The settings of the running etcd; undefined if none is running. */
   #started: Omit<PeerSecurity, 'proves'> | undefined
   /** The settings planned for the next start. */
@@ -54,8 +61,8 @@ export class PeerCredentials {
   #own: OwnCertificate | undefined
   #failedAt = -Infinity
 
-  constructor(parts: PeerCredentialParts) {
-    this.#parts = parts
+  constructor(parts: PeerCredentialDeps) {
+    this.#deps = parts
   }
 
   /** The settings that etcd runs with, or will start with. */
@@ -66,9 +73,9 @@ export class PeerCredentials {
   /** The settings that this server's keyring calls for. */
   get wanted(): PeerSecurity {
     const [first] = this.#keys
-    if (first === undefined) return inClear
+    if (first === undefined) return plaintextSecurity
     return {
-      encrypted: this.#parts.options.identity?.keyring.verifyOutgoing === true,
+      encrypted: this.#deps.options.identity?.keyring.verifyOutgoing === true,
       trusts: this.#keys.map(({ id }) => id),
       proves: first.id,
     }
@@ -82,7 +89,7 @@ export class PeerCredentials {
   /** TLS options for requests to peer ports; undefined without a key. */
   get forCalls(): PeerCallTls | undefined {
     const trusts = this.#started?.trusts ?? []
-    const own = this.#read(ownFile)
+    const own = this.#read(memberCertFile)
     const ca = trusts.length === 0 ? undefined : this.#read(trustFileOf(trusts))
     return own === undefined || ca === undefined ? undefined : { cert: own, key: own, ca }
   }
@@ -94,16 +101,16 @@ export class PeerCredentials {
   prepare(): PeerSecurity {
     const next = this.#planned ?? this.#started ?? this.#atStart()
     this.#planned = undefined
-    const { directory } = this.#parts.options
+    const { directory } = this.#deps.options
     if (next.trusts.length > 0) {
-      replaceFileSync(join(directory, trustFileOf(next.trusts)), this.#authorities(next.trusts))
+      replaceFileSync(join(directory, trustFileOf(next.trusts)), this.#caCertificates(next.trusts))
       this.#own = this.#readOwn()
       const signer = this.#signer
-      if (signer !== undefined) this.#prove(signer)
+      if (signer !== undefined) this.#issueCertificate(signer)
     }
-    const kept = next.trusts.length === 0 ? [] : [ownFile, trustFileOf(next.trusts)]
+    const kept = next.trusts.length === 0 ? [] : [memberCertFile, trustFileOf(next.trusts)]
     for (const name of readdirSync(directory))
-      if ((name === ownFile || isTrustFile(name)) && !kept.includes(name)) removeFileSync(join(directory, name))
+      if ((name === memberCertFile || isTrustFile(name)) && !kept.includes(name)) removeFileSync(join(directory, name))
     this.#started = next
     if (next.trusts.length === 0) this.#own = undefined
     return this.now
@@ -134,19 +141,19 @@ export class PeerCredentials {
   /** Uses a certificate signed by the given key for new connections. Does nothing if the key is not in the keyring. */
   proveBy(id: string): void {
     const key = this.#keys.find(one => one.id === id)
-    if (key !== undefined) this.#prove(key)
+    if (key !== undefined) this.#issueCertificate(key)
   }
 
   /** Renews the certificate when due. etcd rereads it on each handshake. Never throws. */
   renew(): void {
-    const { clock, log } = this.#parts.options
+    const { clock, log } = this.#deps.options
     const signer = this.#signer
     if (this.#own === undefined || signer === undefined) return
     const { from, until } = this.#own
     const lived = (clock.now() - from) / (until - from)
     if ((lived > life.begun && lived < life.half) || clock.monotonic() - this.#failedAt < retryMs) return
     try {
-      this.#prove(signer)
+      this.#issueCertificate(signer)
     } catch (error) {
       this.#failedAt = clock.monotonic()
       log.warn('failed to renew the etcd certificate; retrying', {
@@ -163,7 +170,7 @@ export class PeerCredentials {
 
   /** The keys that can sign certificates, which a client agent's key cannot. */
   get #keys(): readonly EncryptionKey[] {
-    return (this.#parts.options.identity?.keyring.keys ?? []).filter(({ servers }) => servers.issuer !== undefined)
+    return (this.#deps.options.identity?.keyring.keys ?? []).filter(({ servers }) => servers.issuer !== undefined)
   }
 
   /**
@@ -172,7 +179,7 @@ export class PeerCredentials {
    */
   #atStart(): Omit<PeerSecurity, 'proves'> {
     const { wanted } = this
-    const [known] = this.#parts.ownUrls()
+    const [known] = this.#deps.ownUrls()
     const encrypted = known === undefined ? wanted.encrypted : known.startsWith('https:')
     const trusts = encrypted && wanted.trusts.length === 0 ? this.#lastTrusted() : wanted.trusts
     return { encrypted: encrypted && trusts.length > 0, trusts }
@@ -180,15 +187,15 @@ export class PeerCredentials {
 
   /** Returns the key IDs in the last run's trust file; empty if those files are unusable. */
   #lastTrusted(): readonly string[] {
-    const file = list(this.#parts.options.directory).find(isTrustFile)
+    const file = list(this.#deps.options.directory).find(isTrustFile)
     const own = this.#readOwn()
-    if (file === undefined || own === undefined || own.until < this.#parts.options.clock.now()) return []
+    if (file === undefined || own === undefined || own.until < this.#deps.options.clock.now()) return []
     return securityOf([`--peer-trusted-ca-file=${file}`]).trusts
   }
 
   /** Returns the CA certificates for the key IDs, from the keyring or else from the last run's files. */
-  #authorities(trusts: readonly string[]): string {
-    const former = list(this.#parts.options.directory)
+  #caCertificates(trusts: readonly string[]): string {
+    const former = list(this.#deps.options.directory)
       .filter(isTrustFile)
       .flatMap(name => this.#read(name)?.match(/-----BEGIN [^-]+-----[^-]+-----END [^-]+-----\n/g) ?? [])
     return trusts
@@ -202,19 +209,19 @@ export class PeerCredentials {
   }
 
   #readOwn(): OwnCertificate | undefined {
-    const own = this.#read(ownFile)
+    const own = this.#read(memberCertFile)
     if (own === undefined) return undefined
     const { issuer, validFrom, validTo } = new X509Certificate(own)
     return { proves: issuer.split(' ').at(-1) ?? '', from: Date.parse(validFrom), until: Date.parse(validTo) }
   }
 
-  #prove({ servers: { issuer } }: EncryptionKey): void {
-    const { directory, identity, name, clock } = this.#parts.options
+  #issueCertificate({ servers: { issuer } }: EncryptionKey): void {
+    const { directory, identity, name, clock } = this.#deps.options
     if (issuer === undefined || identity === undefined) return
     const { node, datacenter } = identity
     const names = { node, nodeId: name, datacenter, addresses: this.#addresses() }
     const { cert, key } = createAgentCertificate(issuer, names, clock.now())
-    replaceFileSync(join(directory, ownFile), cert + key)
+    replaceFileSync(join(directory, memberCertFile), cert + key)
     this.#own = this.#readOwn()
   }
 
@@ -223,13 +230,13 @@ export class PeerCredentials {
    * peers learn the new one.
    */
   #addresses(): readonly string[] {
-    const { bindAddress, advertiseAddress } = this.#parts.options
-    const former = this.#parts.ownUrls().map(url => new URL(url).hostname.replace(/^\[|\]$/g, ''))
+    const { bindAddress, advertiseAddress } = this.#deps.options
+    const former = this.#deps.ownUrls().map(url => new URL(url).hostname.replace(/^\[|\]$/g, ''))
     return [...new Set([advertiseAddress, bindAddress, ...former])].filter(one => one !== '0.0.0.0' && one !== '::')
   }
 
   #read(name: string): string | undefined {
-    return readSmallFile(join(this.#parts.options.directory, name))
+    return readSmallFile(join(this.#deps.options.directory, name))
   }
 }
 

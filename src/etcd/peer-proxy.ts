@@ -60,7 +60,7 @@ export class PeerProxy {
   }
 
   /** Returns the current address for a stored member address; undefined for any other address. */
-  #placeOf(stored: string): { readonly host: string; readonly port: number } | undefined {
+  #targetOf(stored: string): { readonly host: string; readonly port: number } | undefined {
     const target = this.#routes.get(stored)
     return target === undefined ? undefined : parseHostPort(target, 0)
   }
@@ -69,7 +69,7 @@ export class PeerProxy {
   #tunnel(stored: string, near: Duplex, first: Buffer): void {
     // This socket has no other error listener.
     near.on('error', () => near.destroy())
-    const place = this.#placeOf(stored)
+    const place = this.#targetOf(stored)
     if (place === undefined) {
       near.end('HTTP/1.1 502 Bad Gateway\r\n\r\n')
       return
@@ -95,7 +95,7 @@ export class PeerProxy {
 
   #forward(request: http.IncomingMessage, response: http.ServerResponse): void {
     const url = URL.canParse(request.url ?? '') ? new URL(request.url ?? '') : undefined
-    const place = url === undefined ? undefined : this.#placeOf(`${url.hostname}:${url.port === '' ? '80' : url.port}`)
+    const place = url === undefined ? undefined : this.#targetOf(`${url.hostname}:${url.port === '' ? '80' : url.port}`)
     if (url === undefined || place === undefined) {
       request.resume()
       // Never respond with 403 or 410: etcd would conclude that its cluster has removed it.

@@ -10,10 +10,10 @@ export interface PeerSecurity {
   readonly proves: string
 }
 
-export const inClear: PeerSecurity = { encrypted: false, trusts: [], proves: '' }
+export const plaintextSecurity: PeerSecurity = { encrypted: false, trusts: [], proves: '' }
 
 /** The member's certificate and private key in etcd's working directory, in one file so that both change atomically. */
-export const ownFile = 'own.pem'
+export const memberCertFile = 'own.pem'
 
 /**
  * Returns the name of the trusted CA file in etcd's working directory. etcd reads it only at startup, so the name lists
@@ -31,8 +31,8 @@ export const securityArguments = ({ trusts }: PeerSecurity, version: string): re
   trusts.length === 0
     ? []
     : [
-        `--peer-cert-file=${ownFile}`,
-        `--peer-key-file=${ownFile}`,
+        `--peer-cert-file=${memberCertFile}`,
+        `--peer-key-file=${memberCertFile}`,
         `${trustFlag}=${trustFileOf(trusts)}`,
         '--peer-client-cert-auth',
         // A peer may connect from an address other than its advertised one, through NAT or a second interface.

@@ -3,19 +3,19 @@ import { hostPort, parseHostPort } from '../common/host-port.js'
 import { ensureFolder } from '../common/folder.js'
 import { milliseconds } from '../common/duration.js'
 import { pause } from '../common/pause.js'
-import { openEtcdAdmin, type Brake, type EtcdAdmin } from '../store/index.js'
+import { openEtcdAdmin, type PauseWrites, type EtcdAdmin } from '../store/index.js'
 import { peerUrlOf } from './arguments.js'
-import { askPeerPort, clusterVersion } from './ask-etcd.js'
+import { queryPeerPort, clusterVersion } from './ask-etcd.js'
 import { EtcdChildEffects } from './child-effects.js'
 import { mayStart } from './child/next.js'
-import { shownState } from './child/phases.js'
+import { publicState } from './child/phases.js'
 import { ChildRunner } from './child/runner.js'
-import { askTimeoutMs } from './child/timing.js'
+import { probeTimeoutMs } from './child/timing.js'
 import { hasEtcdData, moveDataAside } from './data.js'
-import { EtcdQuestions } from './etcd-questions.js'
+import { EtcdProbes } from './etcd-questions.js'
 import { findEtcds } from './etcd-processes.js'
-import { HeldDirectory } from './held-directory.js'
-import { History } from './history.js'
+import { LockedDirectory } from './held-directory.js'
+import { EtcdCompactor } from './history.js'
 import { KnownMembers } from './known-members.js'
 import type { EtcdProcessOptions } from './options.js'
 import { PeerCredentials } from './peer-credentials.js'
@@ -23,12 +23,12 @@ import { sameKeys, type PeerSecurity } from './peer-security.js'
 import { Renumbering } from './renumbering.js'
 import { socketPath } from './socket-path.js'
 import type { EtcdProcess, EtcdStart, EtcdState, KnownPeer } from './types.js'
-import { answeringWhileWaiting } from './waiting-status.js'
-import type { EntryPlace } from './wal-records.js'
+import { withStartupFallback } from './waiting-status.js'
+import type { EntryPosition } from './wal-records.js'
 import { lastEntry } from './whole-log.js'
 
 /** Before a planned restart: how long to wait for in-flight writes, and the maximum time that new writes are paused. */
-const brakeMs = { arriving: 1000, held: 4000 } as const
+const writePauseMs = { arriving: 1000, held: 4000 } as const
 
 /**
  * Creates the etcd supervisor for a directory without starting etcd.
@@ -48,7 +48,7 @@ class EtcdChild implements EtcdProcess {
   readonly #renumbering: Renumbering
   readonly #runner: ChildRunner
   readonly #listeners: ((state: EtcdState) => void)[] = []
-  #brake: Brake = () => Promise.resolve(() => undefined)
+  #brake: PauseWrites = () => Promise.resolve(() => undefined)
   #changing: Promise<void> | undefined
   /** Resumes the writes that were paused for a restart. */
   #restarted: (() => void) | undefined
@@ -71,18 +71,18 @@ class EtcdChild implements EtcdProcess {
     )
     const members = new KnownMembers({ directory, own: { name, peerUrl }, renumbering, log })
     const credentials = new PeerCredentials({ options, ownUrls: () => members.ownUrls })
-    const held = new HeldDirectory(directory, clock, log)
+    const held = new LockedDirectory(directory, clock, log)
     const connection = { endpoints: [this.endpoint] }
-    const prober = openEtcdAdmin(connection, { timeout: milliseconds(askTimeoutMs) })
-    this.admin = answeringWhileWaiting(openEtcdAdmin(connection), {
+    const prober = openEtcdAdmin(connection, { timeout: milliseconds(probeTimeoutMs) })
+    this.admin = withStartupFallback(openEtcdAdmin(connection), {
       isWaiting: () => this.state === 'starting',
       restored: () => held.heard?.restored,
       peerAnswer: () => questions.askPeerPort(),
       version: () => effects.version,
       directory,
     })
-    const history = new History({ admin: this.admin, quota: options.quotaBytes, clock, log, metrics })
-    const questions = new EtcdQuestions({
+    const history = new EtcdCompactor({ admin: this.admin, quota: options.quotaBytes, clock, log, metrics })
+    const questions = new EtcdProbes({
       options,
       peerUrl,
       socket: socket.path,
@@ -105,7 +105,7 @@ class EtcdChild implements EtcdProcess {
       },
     })
     this.programVersion = () => effects.programVersion()
-    this.clusterVersion = () => clusterVersion(socket.path, askTimeoutMs)
+    this.clusterVersion = () => clusterVersion(socket.path, probeTimeoutMs)
     this.#members = members
     this.#credentials = credentials
     this.#renumbering = renumbering
@@ -123,7 +123,7 @@ class EtcdChild implements EtcdProcess {
     return hasEtcdData(this.#directory)
   }
   get state(): EtcdState {
-    return shownState(this.#runner.phase)
+    return publicState(this.#runner.phase)
   }
   get lastMembers(): readonly KnownPeer[] {
     return this.#members.list
@@ -139,7 +139,9 @@ class EtcdChild implements EtcdProcess {
 
   async start(start: EtcdStart): Promise<void> {
     if (!mayStart(this.#runner.phase))
-      throw new MusterError('ETCD_FAILED', 'etcd is already running', { hint: 'stop it before starting it in another mode' })
+      throw new MusterError('ETCD_FAILED', 'etcd is already running', {
+        hint: 'stop it before starting it in another mode',
+      })
     await this.#runner.start(start)
   }
 
@@ -158,7 +160,7 @@ class EtcdChild implements EtcdProcess {
     }))
   }
 
-  takeBrake(brake: Brake): void {
+  takeBrake(brake: PauseWrites): void {
     this.#brake = brake
   }
 
@@ -170,13 +172,13 @@ class EtcdChild implements EtcdProcess {
     const mayBeClear =
       !now.encrypted || this.lastMembers.some(({ peerUrls }) => peerUrls.some(url => url.startsWith('http:')))
     const answers = await Promise.all([
-      ...(mayBeClear ? [askPeerPort(place, askTimeoutMs)] : []),
-      ...(forCalls === undefined ? [] : [askPeerPort(place, askTimeoutMs, forCalls)]),
+      ...(mayBeClear ? [queryPeerPort(place, probeTimeoutMs)] : []),
+      ...(forCalls === undefined ? [] : [queryPeerPort(place, probeTimeoutMs, forCalls)]),
     ])
     return answers.some(answer => answer !== undefined)
   }
 
-  async lastEntry(): Promise<EntryPlace | undefined> {
+  async lastEntry(): Promise<EntryPosition | undefined> {
     return this.hasData ? lastEntry(this.#directory) : undefined
   }
 
@@ -201,14 +203,14 @@ class EtcdChild implements EtcdProcess {
       this.#credentials.cancelPlan()
       throw error
     }
-    await this.#holdWritesBack()
+    await this.#pauseWrites()
     this.#runner.give({ on: 'change-planned' })
   }
 
   /**
    * Pauses writes until etcd serves again or has exited for good. After a timeout they resume and get the actual error.
    */
-  async #holdWritesBack(): Promise<void> {
+  async #pauseWrites(): Promise<void> {
     const { clock } = this.#options
     const held = this.#brake()
     const release = (): void => {
@@ -218,9 +220,9 @@ class EtcdChild implements EtcdProcess {
         go()
       })
     }
-    const late = clock.after(brakeMs.held, release)
+    const late = clock.after(writePauseMs.held, release)
     this.#restarted = release
-    await Promise.race([held, pause(clock, brakeMs.arriving)])
+    await Promise.race([held, pause(clock, writePauseMs.arriving)])
   }
 }
 

@@ -26,20 +26,20 @@ export class Renumbering {
   readonly #own: OwnAddress
   readonly #log: Logger
   /** Current `host:port` by member name, without a scheme since encryption is handled separately. */
-  readonly #present = new Map<string, string>()
+  readonly #current = new Map<string, string>()
   #stored: readonly KnownPeer[] = []
   #proxy: PeerProxy | undefined
 
   constructor(own: OwnAddress, log: Logger) {
     this.#own = own
     this.#log = log
-    this.#present.set(own.name, own.reached)
+    this.#current.set(own.name, own.reached)
   }
 
   /** Whether any stored address is known to be outdated. */
   get isNeeded(): boolean {
     return this.#stored.some(({ name, peerUrls }) => {
-      const present = this.#present.get(name)
+      const present = this.#current.get(name)
       return present !== undefined && !peerUrls.some(url => hostOf(url) === present)
     })
   }
@@ -57,7 +57,7 @@ export class Renumbering {
 
   /** Records a member's current address. */
   move(name: string, address: string): void {
-    this.#present.set(name, address)
+    this.#current.set(name, address)
     this.#route()
   }
 
@@ -101,12 +101,12 @@ export class Renumbering {
     const routes = new Map<string, string>()
     // Add previous addresses first, so that current ones overwrite them.
     for (const { name, formerUrls = [] } of this.#stored)
-      for (const url of formerUrls) routes.set(hostOf(url), this.#present.get(name) ?? hostOf(url))
+      for (const url of formerUrls) routes.set(hostOf(url), this.#current.get(name) ?? hostOf(url))
     for (const { name, peerUrls } of this.#stored) {
-      for (const url of peerUrls) routes.set(hostOf(url), this.#present.get(name) ?? hostOf(url))
+      for (const url of peerUrls) routes.set(hostOf(url), this.#current.get(name) ?? hostOf(url))
     }
     // A current address routes to itself, unless it is another member's stored address.
-    for (const address of this.#present.values()) if (!routes.has(address)) routes.set(address, address)
+    for (const address of this.#current.values()) if (!routes.has(address)) routes.set(address, address)
     this.#proxy?.route(routes)
   }
 }

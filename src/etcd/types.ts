@@ -1,6 +1,6 @@
-import type { Brake, EtcdAdmin } from '../store/index.js'
+import type { PauseWrites, EtcdAdmin } from '../store/index.js'
 import type { PeerSecurity } from './peer-security.js'
-import type { EntryPlace } from './wal-records.js'
+import type { EntryPosition } from './wal-records.js'
 
 /**
  * How to start an etcd member: `found` bootstraps a cluster, `enter` joins one, and `again` restarts from its own data.
@@ -59,7 +59,7 @@ export interface EtcdProcess {
    */
   secure(next: PeerSecurity): Promise<void>
   /** Registers the function that pauses the store's writes during a restart. */
-  takeBrake(brake: Brake): void
+  takeBrake(brake: PauseWrites): void
   /** Whether the etcd at the Raft address `ip:port` responds to peers. */
   answersAt(address: string): Promise<boolean>
   /**
@@ -68,7 +68,7 @@ export interface EtcdProcess {
    */
   readonly lastMembers: readonly KnownPeer[]
   /** Returns the last Raft log entry on disk, committed or not; undefined if none can be read. */
-  lastEntry(): Promise<EntryPlace | undefined>
+  lastEntry(): Promise<EntryPosition | undefined>
   /**
    * Moves the member's data aside, retaining one old copy, so that it can join a cluster as a new member. Call only
    * while stopped.

@@ -2,7 +2,7 @@ import { MusterError, errorCode } from '../common/errors.js'
 import { runProcess } from '../common/process.js'
 
 /** The first version with learners, which joining a cluster relies on. */
-const oldest = '3.4'
+const minVersion = '3.4'
 /** Timeout for `etcd --version`, long enough for a cold disk. */
 const versionTimeoutMs = 10_000
 
@@ -36,10 +36,10 @@ export async function etcdVersion(program: string): Promise<string> {
     )
   }
   const version = found[1] ?? ''
-  if (isOlderMinor(version, oldest)) {
+  if (isOlderMinor(version, minVersion)) {
     throw new MusterError(
       'ETCD_TOO_OLD',
-      `the etcd program "${program}" is version ${version}; ${oldest} or later is needed`,
+      `the etcd program "${program}" is version ${version}; ${minVersion} or later is needed`,
       {
         hint: 'install a release from etcd.io and name it with store.etcd.program; the package of Ubuntu 22.04 is too old',
       },

@@ -2,10 +2,10 @@ import { statSync } from 'node:fs'
 import { join } from 'node:path'
 import { revision, type EtcdAdmin, type EtcdStatus } from '../store/index.js'
 import { dataFolder } from './arguments.js'
-import type { PeerAnswer } from './ask-etcd.js'
+import type { PeerResponse } from './ask-etcd.js'
 
 /** A member's Raft log position, as it logs when starting from its data. */
-export interface Restored {
+export interface RestoredPosition {
   readonly member: string
   readonly term: number
   readonly index: number
@@ -13,7 +13,7 @@ export interface Restored {
 }
 
 /** Parses Raft's `newRaft` startup line; undefined for any other line. */
-export function readRestored(message: string): Restored | undefined {
+export function readRestored(message: string): RestoredPosition | undefined {
   const found =
     /^newRaft ([0-9a-f]+) \[.*\], term: (\d+), commit: \d+, applied: (\d+), lastindex: (\d+), lastterm: \d+\]/.exec(
       message,
@@ -24,11 +24,11 @@ export function readRestored(message: string): Restored | undefined {
 }
 
 /** Sources of information about an etcd that does not serve clients yet. */
-export interface Waiting {
+export interface WaitingEtcd {
   /** False as soon as it serves clients. */
   readonly isWaiting: () => boolean
-  readonly restored: () => Restored | undefined
-  readonly peerAnswer: () => Promise<PeerAnswer | undefined>
+  readonly restored: () => RestoredPosition | undefined
+  readonly peerAnswer: () => Promise<PeerResponse | undefined>
   readonly version: () => string
   readonly directory: string
 }
@@ -38,7 +38,7 @@ export interface Waiting {
  * serves no clients then, so the results come from its peer port and its log. They stay accurate, since nothing changes
  * without a leader.
  */
-export function answeringWhileWaiting(admin: EtcdAdmin, waiting: Waiting): EtcdAdmin {
+export function withStartupFallback(admin: EtcdAdmin, waiting: WaitingEtcd): EtcdAdmin {
   return {
     status: async () => (waiting.isWaiting() ? ((await statusOf(waiting)) ?? admin.status()) : admin.status()),
     members: async linearizable => {
@@ -59,7 +59,7 @@ export function answeringWhileWaiting(admin: EtcdAdmin, waiting: Waiting): EtcdA
   }
 }
 
-async function statusOf(waiting: Waiting): Promise<EtcdStatus | undefined> {
+async function statusOf(waiting: WaitingEtcd): Promise<EtcdStatus | undefined> {
   const restored = waiting.restored()
   const answer = await waiting.peerAnswer()
   if (restored === undefined || answer === undefined || !waiting.isWaiting()) return undefined

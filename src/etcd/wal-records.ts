@@ -10,7 +10,7 @@ import { MalformedMessage, Reader, Writer } from '../common/protobuf.js'
 const kinds = { metadata: 1, entry: 2, state: 3, checksum: 4, snapshot: 5 } as const
 
 /** The position of an entry in the Raft log. */
-export interface EntryPlace {
+export interface EntryPosition {
   readonly term: number
   readonly index: number
 }
@@ -24,12 +24,12 @@ export interface RaftState {
 
 /** The last record of each type in one WAL file. */
 export interface WalPart {
-  readonly entry: EntryPlace | undefined
+  readonly entry: EntryPosition | undefined
   /**
    * The newest snapshot recorded: a periodic local one, or one received from another member, which replaces all entries
    * up to it.
    */
-  readonly snapshot: EntryPlace | undefined
+  readonly snapshot: EntryPosition | undefined
   readonly state: RaftState | undefined
   /** The offset of the next record, and the checksum that it continues from. */
   readonly end: number
@@ -40,8 +40,8 @@ export interface WalPart {
 
 /** Reads one WAL file up to its end or the first unreadable record. */
 export function readWalPart(bytes: Buffer): WalPart {
-  let entry: EntryPlace | undefined
-  let snapshot: EntryPlace | undefined
+  let entry: EntryPosition | undefined
+  let snapshot: EntryPosition | undefined
   let state: RaftState | undefined
   let checksum = 0
   let at = 0

@@ -4,14 +4,14 @@ import { replaceFile } from '../common/durable-files.js'
 import { MusterError, errorMessage } from '../common/errors.js'
 import type { Logger } from '../telemetry/index.js'
 import { dataFolder } from './arguments.js'
-import { readWalPart, stateRecord, type EntryPlace, type RaftState, type WalPart } from './wal-records.js'
+import { readWalPart, stateRecord, type EntryPosition, type RaftState, type WalPart } from './wal-records.js'
 
 /** The etcd versions whose WAL format the tests have appended to. */
 const testedVersions = /^3\.[45]\./
 
 /** The state that a member's write-ahead log describes. */
-interface Written {
-  readonly last: EntryPlace
+interface WalState {
+  readonly last: EntryPosition
   readonly state: RaftState
   readonly tail: WalPart
   readonly file: string
@@ -22,12 +22,12 @@ interface Written {
  * runs.
  * @param directory etcd's working directory
  */
-export async function lastEntry(directory: string): Promise<EntryPlace | undefined> {
+export async function lastEntry(directory: string): Promise<EntryPosition | undefined> {
   return (await readLog(directory))?.last
 }
 
 /** Runs {@link commitWholeLog} and logs the result. Rejects with ETCD_FAILED if the WAL cannot be read or written. */
-export async function keepWholeLog(directory: string, version: string, log: Logger): Promise<void> {
+export async function recoverWal(directory: string, version: string, log: Logger): Promise<void> {
   if (!testedVersions.test(version)) {
     log.warn(`not editing the WAL of etcd ${version}, which is untested; the last writes before the outage may be lost`)
     return
@@ -79,7 +79,7 @@ async function backUp(file: string, directory: string): Promise<void> {
     if (old.endsWith('.before-recovery') && old !== name) await rm(join(directory, old))
 }
 
-async function readLog(directory: string): Promise<Written | undefined> {
+async function readLog(directory: string): Promise<WalState | undefined> {
   const folder = join(dataFolder(directory), 'member', 'wal')
   // The names, `sequence-index.wal` in hex, sort in log order.
   const names = (await readdir(folder))
@@ -87,8 +87,8 @@ async function readLog(directory: string): Promise<Written | undefined> {
     .sort()
     .reverse()
   let tail: { readonly part: WalPart; readonly file: string } | undefined
-  let entry: EntryPlace | undefined
-  let snapshot: EntryPlace | undefined
+  let entry: EntryPosition | undefined
+  let snapshot: EntryPosition | undefined
   let state: RaftState | undefined
   for (const name of names) {
     const file = join(folder, name)

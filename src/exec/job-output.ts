@@ -3,7 +3,7 @@ import type { Clock } from '../common/clock.js'
 /** Limits in bytes: one chunk, the buffered output at which the process is paused, and the total output sent. */
 const maxBytes = { piece: 16 * 1024, waiting: 64 * 1024, shown: 4 * 1024 * 1024 }
 /** Output within this many milliseconds of the first byte is sent in the same chunk. */
-const gatherMs = 100
+const batchMs = 100
 
 /**
  * A job's output, read in chunks that end at a line break if possible, otherwise at a character boundary. Output beyond
@@ -13,7 +13,7 @@ export class JobOutput {
   readonly #clock: Clock
   #waiting = Buffer.alloc(0)
   #total = 0
-  #kept = 0
+  #retained = 0
   #ended = false
   #wake: () => void = () => undefined
 
@@ -27,9 +27,9 @@ export class JobOutput {
   }
 
   push(chunk: Buffer): void {
-    const fitting = chunk.subarray(0, Math.max(0, maxBytes.shown - this.#kept))
+    const fitting = chunk.subarray(0, Math.max(0, maxBytes.shown - this.#retained))
     this.#total += chunk.length
-    this.#kept += fitting.length
+    this.#retained += fitting.length
     this.#waiting = Buffer.concat([this.#waiting, fitting])
     this.#wake()
   }
@@ -38,15 +38,18 @@ export class JobOutput {
   end(): void {
     if (this.#ended) return
     this.#ended = true
-    if (this.#total > this.#kept)
-      this.#waiting = Buffer.concat([this.#waiting, Buffer.from(`\n[${this.#kept} of ${this.#total} bytes are shown]`)])
+    if (this.#total > this.#retained)
+      this.#waiting = Buffer.concat([
+        this.#waiting,
+        Buffer.from(`\n[${this.#retained} of ${this.#total} bytes are shown]`),
+      ])
     this.#wake()
   }
 
   /** Returns the next chunk: an empty one after `ms` without output, and undefined after the last. */
   async next(ms: number): Promise<Buffer | undefined> {
     if (!this.#is('begun')) await this.#until('begun', ms)
-    if (this.#waiting.length > 0) await this.#until('plenty', gatherMs)
+    if (this.#waiting.length > 0) await this.#until('plenty', batchMs)
     if (this.#waiting.length === 0) return this.#ended ? undefined : this.#waiting
     const size =
       this.#ended && this.#waiting.length <= maxBytes.piece

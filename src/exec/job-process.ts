@@ -10,7 +10,7 @@ import type { Work } from './job.js'
 /** Consul's exit code for a process that could not be started. */
 const notStarted = 255
 /** Shells report death by signal as this plus the signal number. */
-const bySignal = 128
+const signalExitBase = 128
 
 /** The process of a remote exec job. */
 export interface JobProcess {
@@ -31,10 +31,10 @@ export async function startJob(work: Work, clock: Clock): Promise<JobProcess> {
   let folder: string | undefined
   try {
     if (work.type === 'script') folder = await fs.mkdtemp(path.join(os.tmpdir(), 'muster-exec-'))
-    const [program = '', ...args] = await wordsOf(work, folder ?? '')
+    const [program = '', ...args] = await commandLineOf(work, folder ?? '')
     return running(spawn(program, args, { detached: true, stdio: ['ignore', 'pipe', 'pipe'] }), output, folder)
   } catch (error) {
-    await removed(folder)
+    await removeFolder(folder)
     output.push(Buffer.from(`cannot be started: ${errorMessage(error)}\n`))
     output.end()
     return { next: ms => output.next(ms), ended: Promise.resolve(notStarted), kill: () => Promise.resolve() }
@@ -64,11 +64,11 @@ function running(child: ChildProcess, output: JobOutput, folder: string | undefi
     })
     // Wait for "close" instead of "exit": background processes may still write to the output.
     child.once('close', (code, signal) => {
-      resolve(code ?? bySignal + (signal === null ? 0 : os.constants.signals[signal]))
+      resolve(code ?? signalExitBase + (signal === null ? 0 : os.constants.signals[signal]))
     })
   }).finally(async () => {
     output.end()
-    await removed(folder)
+    await removeFolder(folder)
   })
   return {
     ended,
@@ -88,7 +88,7 @@ function running(child: ChildProcess, output: JobOutput, folder: string | undefi
 }
 
 /** Returns the command line. A script is written to a private directory; without a `#!` line, the shell runs it. */
-async function wordsOf(work: Work, folder: string): Promise<readonly string[]> {
+async function commandLineOf(work: Work, folder: string): Promise<readonly string[]> {
   if (work.type === 'program') return work.args
   const { SHELL = '' } = process.env
   if (work.type === 'command') return [SHELL === '' ? '/bin/sh' : SHELL, '-c', work.line]
@@ -97,7 +97,7 @@ async function wordsOf(work: Work, folder: string): Promise<readonly string[]> {
   return [file]
 }
 
-const removed = async (folder: string | undefined): Promise<void> => {
+const removeFolder = async (folder: string | undefined): Promise<void> => {
   if (folder !== undefined) await fs.rm(folder, { recursive: true, force: true }).catch(() => undefined)
 }
 

@@ -1,15 +1,15 @@
 import type { Clock } from '../common/clock.js'
 import { MusterError, errorMessage } from '../common/errors.js'
-import type { JobPlace } from '../common/job-place.js'
+import type { JobLocation } from '../common/job-place.js'
 import { sameName } from '../common/same-name.js'
 
 /** In-process access to this agent's HTTP API. Rejects when `signal` is aborted. */
-export interface OwnApi {
-  get(path: string, signal: AbortSignal): Promise<OwnAnswer>
-  put(path: string, body: Buffer, signal: AbortSignal): Promise<OwnAnswer>
+export interface InProcessApi {
+  get(path: string, signal: AbortSignal): Promise<InProcessResponse>
+  put(path: string, body: Buffer, signal: AbortSignal): Promise<InProcessResponse>
 }
 
-interface OwnAnswer {
+interface InProcessResponse {
   readonly status: number
   readonly body: string
 }
@@ -17,7 +17,7 @@ interface OwnAnswer {
 /** How long servers may be unavailable during a job, and the retry delay. */
 const timingMs = { away: 15_000, retry: 500 }
 /** Maximum output chunks, limited by the five digits in their keys. */
-const maxPieces = 100_000
+const maxChunks = 100_000
 
 /**
  * Writes a job's progress to the keys that Consul agents use: `ack`, `out/00000` and `exit` under
@@ -26,12 +26,12 @@ const maxPieces = 100_000
  * error if `signal` is aborted.
  */
 export class JobReports {
-  readonly #api: OwnApi
+  readonly #api: InProcessApi
   readonly #clock: Clock
-  readonly #place: JobPlace
+  readonly #location: JobLocation
   readonly #node: string
   readonly #signal: AbortSignal
-  #pieces = 0
+  #chunks = 0
 
   constructor({
     api,
@@ -40,15 +40,15 @@ export class JobReports {
     node,
     signal,
   }: {
-    readonly api: OwnApi
+    readonly api: InProcessApi
     readonly clock: Clock
-    readonly place: JobPlace
+    readonly place: JobLocation
     readonly node: string
     readonly signal: AbortSignal
   }) {
     this.#api = api
     this.#clock = clock
-    this.#place = place
+    this.#location = place
     this.#node = node
     this.#signal = signal
   }
@@ -58,7 +58,7 @@ export class JobReports {
     const { status, body } = await this.#withRetries(() => this.#api.get(this.#path('job'), this.#signal))
     if (status !== 200) return undefined
     const [entry] = JSON.parse(body) as readonly { readonly Session?: string; readonly Value: string | null }[]
-    return entry?.Session !== undefined && sameName(entry.Session, this.#place.session)
+    return entry?.Session !== undefined && sameName(entry.Session, this.#location.session)
       ? Buffer.from(entry.Value ?? '', 'base64')
       : undefined
   }
@@ -69,8 +69,8 @@ export class JobReports {
 
   /** Writes an output chunk. An empty chunk is a heartbeat. */
   output(piece: Buffer): Promise<void> {
-    const number = this.#pieces++
-    if (number >= maxPieces) return Promise.reject(over('it produced too much output or ran for too long'))
+    const number = this.#chunks++
+    if (number >= maxChunks) return Promise.reject(jobOverError('it produced too much output or ran for too long'))
     return this.#write(`out/${String(number).padStart(5, '0')}`, piece)
   }
 
@@ -79,31 +79,31 @@ export class JobReports {
   }
 
   async #write(what: string, value: Buffer): Promise<void> {
-    const path = `${this.#path(`${encodeURIComponent(this.#node)}/${what}`)}?acquire=${this.#place.session}`
+    const path = `${this.#path(`${encodeURIComponent(this.#node)}/${what}`)}?acquire=${this.#location.session}`
     const { status, body } = await this.#withRetries(() => this.#api.put(path, value, this.#signal))
     if (status !== 200 || body.trim() !== 'true')
-      throw over(status === 200 ? 'its keys were acquired by another session' : body.trim())
+      throw jobOverError(status === 200 ? 'its keys were acquired by another session' : body.trim())
   }
 
   #path(key: string): string {
-    const prefix = this.#place.prefix.split('/').map(encodeURIComponent).join('/')
-    return `/v1/kv/${prefix}/${this.#place.session}/${key}`
+    const prefix = this.#location.prefix.split('/').map(encodeURIComponent).join('/')
+    return `/v1/kv/${prefix}/${this.#location.session}/${key}`
   }
 
   /** Retries while the servers are unavailable. */
-  async #withRetries(ask: () => Promise<OwnAnswer>): Promise<OwnAnswer> {
+  async #withRetries(ask: () => Promise<InProcessResponse>): Promise<InProcessResponse> {
     const until = this.#clock.monotonic() + timingMs.away
     for (;;) {
       let trouble: string
       try {
         const answer = await ask()
-        if (!mayPass(answer)) return answer
+        if (!isRetryable(answer)) return answer
         trouble = answer.body.trim()
       } catch (error) {
         this.#signal.throwIfAborted()
         trouble = errorMessage(error)
       }
-      if (this.#clock.monotonic() >= until) throw over(`the servers are unavailable: ${trouble}`)
+      if (this.#clock.monotonic() >= until) throw jobOverError(`the servers are unavailable: ${trouble}`)
       await new Promise<void>(resolve => {
         this.#clock.after(timingMs.retry, resolve)
       })
@@ -113,7 +113,7 @@ export class JobReports {
 }
 
 /** Whether a retry may succeed. An invalid session is permanent. */
-const mayPass = ({ status, body }: OwnAnswer): boolean =>
+const isRetryable = ({ status, body }: InProcessResponse): boolean =>
   (status >= 500 && !body.includes('invalid session')) || status === 429
 
-const over = (why: string): MusterError => new MusterError('EXEC_OVER', `the job is over: ${why}`)
+const jobOverError = (why: string): MusterError => new MusterError('EXEC_OVER', `the job is over: ${why}`)

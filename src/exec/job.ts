@@ -1,4 +1,4 @@
-import type { JobPlace } from '../common/job-place.js'
+import type { JobLocation } from '../common/job-place.js'
 import { fieldsOf, type Fields } from '../common/plain-data.js'
 import { isUuid } from '../common/uuid.js'
 
@@ -20,7 +20,7 @@ const defaultWaitMs = 2000
 const waitLimitsMs = { min: 500, max: 120_000 }
 
 /** Parses a job's KV location from a base64 event payload; undefined if the payload is invalid. */
-export function readJobPlace(payload: string): JobPlace | undefined {
+export function readJobLocation(payload: string): JobLocation | undefined {
   const { Prefix, Session } = parsedFields(Buffer.from(payload, 'base64').toString())
   if (typeof Prefix !== 'string' || typeof Session !== 'string' || Prefix === '' || !isUuid(Session)) return undefined
   return { prefix: Prefix, session: Session }

@@ -2,15 +2,15 @@ import type { UserEvent } from '../catalog/index.js'
 import type { Clock } from '../common/clock.js'
 import { closingController } from '../common/closing-controller.js'
 import { errorMessage } from '../common/errors.js'
-import { jobEvent, type JobPlace } from '../common/job-place.js'
+import { jobEvent, type JobLocation } from '../common/job-place.js'
 import { keepNewest } from '../common/keep-newest.js'
 import type { Logger } from '../telemetry/index.js'
 import { startJob } from './job-process.js'
-import { JobReports, type OwnApi } from './job-reports.js'
-import { readJob, readJobPlace } from './job.js'
+import { JobReports, type InProcessApi } from './job-reports.js'
+import { readJob, readJobLocation } from './job.js'
 
-export interface RemoteExecParts {
-  readonly api: OwnApi
+export interface RemoteExecDeps {
+  readonly api: InProcessApi
   readonly node: string
   readonly clock: Clock
   readonly log: Logger
@@ -19,27 +19,27 @@ export interface RemoteExecParts {
 /** Maximum concurrent jobs. */
 const maxJobs = 16
 /** Number of recent jobs remembered, so that a duplicate event does not run a job twice. */
-const remembered = 256
+const maxRememberedJobs = 256
 
 /**
  * Runs the jobs that `muster exec` submits: reads each from the KV store and writes its output and exit code back. When
  * a job's session ends, its process group is killed, since nothing reads the output anymore.
  */
 export class RemoteExec {
-  readonly #parts: RemoteExecParts
+  readonly #deps: RemoteExecDeps
   readonly #closed = closingController()
   readonly #running = new Map<string, Promise<void>>()
   readonly #known = new Set<string>()
 
-  constructor(parts: RemoteExecParts) {
-    this.#parts = parts
+  constructor(parts: RemoteExecDeps) {
+    this.#deps = parts
   }
 
   /** Handles an event that this agent accepted. Events of other names are ignored. */
   take(event: UserEvent): void {
     if (event.name !== jobEvent || this.#closed.signal.aborted) return
-    const place = readJobPlace(event.payload)
-    const { log } = this.#parts
+    const place = readJobLocation(event.payload)
+    const { log } = this.#deps
     if (place === undefined) {
       log.warn('remote exec event does not specify a valid job location', { event: event.id })
       return
@@ -53,7 +53,7 @@ export class RemoteExec {
       return
     }
     this.#known.add(place.session)
-    keepNewest(this.#known, remembered)
+    keepNewest(this.#known, maxRememberedJobs)
     this.#running.set(
       place.session,
       this.#run(place).finally(() => {
@@ -68,8 +68,8 @@ export class RemoteExec {
     await Promise.all(this.#running.values())
   }
 
-  async #run(place: JobPlace): Promise<void> {
-    const { api, node, clock, log } = this.#parts
+  async #run(place: JobLocation): Promise<void> {
+    const { api, node, clock, log } = this.#deps
     const { signal } = this.#closed
     try {
       const reports = new JobReports({ api, clock, place, node, signal })
@@ -82,7 +82,7 @@ export class RemoteExec {
       await reports.acknowledge()
       log.info('running remote exec job', { session: place.session, kind: job.work.type })
       const begun = clock.monotonic()
-      const code = await this.#follow(await startJob(job.work, clock), reports, job.wait)
+      const code = await this.#streamOutput(await startJob(job.work, clock), reports, job.wait)
       log.info('remote exec job finished', {
         session: place.session,
         code,
@@ -98,7 +98,11 @@ export class RemoteExec {
    * Writes the process's output and exit code. While it is silent, sends a heartbeat twice per `wait` period of the
    * caller.
    */
-  async #follow(program: Awaited<ReturnType<typeof startJob>>, reports: JobReports, wait: number): Promise<number> {
+  async #streamOutput(
+    program: Awaited<ReturnType<typeof startJob>>,
+    reports: JobReports,
+    wait: number,
+  ): Promise<number> {
     const { signal } = this.#closed
     const kill = (): void => {
       void program.kill()

@@ -103,7 +103,7 @@ function positive(field: Field, comparison: Comparison, meter: Meter): Predicate
   }
   if (field === 'number' || field === 'boolean') {
     if (test !== 'equal') return undefined
-    const wanted = field === 'number' ? integer(comparison) : truth(comparison)
+    const wanted = field === 'number' ? integer(comparison) : parseBoolean(comparison)
     return actual => (actual ?? (field === 'number' ? 0 : false)) === wanted
   }
   if (test === 'empty' && !(typeof field === 'object' && 'struct' in field)) return isEmpty
@@ -134,7 +134,7 @@ function integer(comparison: Comparison): number {
   return sign === '-' ? 0 - count : count
 }
 
-function truth(comparison: Comparison): boolean {
+function parseBoolean(comparison: Comparison): boolean {
   if (/^(1|t|T|TRUE|true|True)$/.test(comparison.value)) return true
   if (/^(0|f|F|FALSE|false|False)$/.test(comparison.value)) return false
   throw uncoercible(comparison, 'true or false')

@@ -23,7 +23,7 @@ export interface Comparison {
 /** Maximum expression length: more than anyone writes by hand, but quick to parse. */
 const maxExpressionLength = 8192
 /** Maximum nesting of parentheses and `not`, to bound the stack. */
-const deepest = 100
+const maxDepth = 100
 
 interface Operator {
   readonly pattern: RegExp
@@ -95,17 +95,17 @@ class Parser {
   #term(): Expression {
     this.#space()
     if (this.#take(/not(?=[\s(])\s*/y) !== undefined)
-      return this.#deeper(() => ({ kind: 'not', operand: this.#term() }))
+      return this.#nested(() => ({ kind: 'not', operand: this.#term() }))
     if (this.#take(/\(/y) === undefined) return this.#comparison()
-    return this.#deeper(() => {
+    return this.#nested(() => {
       const inner = this.#joined('or')
       if (this.#take(/\s*\)/y) === undefined) throw this.#expected('"and", "or" or ")"')
       return inner
     })
   }
 
-  #deeper(read: () => Expression): Expression {
-    if (++this.#depth > deepest) throw filterInvalid(`the expression is nested more than ${deepest} deep`)
+  #nested(read: () => Expression): Expression {
+    if (++this.#depth > maxDepth) throw filterInvalid(`the expression is nested more than ${maxDepth} deep`)
     const expression = read()
     this.#depth--
     return expression

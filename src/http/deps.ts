@@ -1,34 +1,34 @@
 import type { AgentApi } from '../agent/index.js'
-import type { CatalogReads, CatalogWrites, RemoteDatacenters, TokenRights } from '../catalog/index.js'
+import type { CatalogReads, CatalogWrites, RemoteDatacenters, TokenPermissions } from '../catalog/index.js'
 import type {
   EventLog,
-  GatheredRefusals,
+  CollectedDenials,
   KeyringOperator,
   Membership,
   ServerCoordinates,
-  StandingSource,
+  ReadinessSource,
 } from '../cluster/index.js'
 import type { Clock } from '../common/clock.js'
 import type { Settings } from '../config/index.js'
 import type { Logins } from '../login/index.js'
-import type { ApiAnswer, OwnRequest } from '../rpc/index.js'
+import type { InternalResponse, InternalRequest } from '../rpc/index.js'
 import type { Logger, LogHub, Metrics } from '../telemetry/index.js'
-import type { Page } from './page.js'
+import type { WebUi } from './page.js'
 import type { Callers } from './access/caller.js'
 import type { Revocations } from './access/revocations.js'
 import type { PermissionWatch } from '../catalog/index.js'
 import type { Forwarding } from './rules/forwarding.js'
 import type { FilterWork } from './reads/item-filter.js'
 import type { Reads } from './reads/reads.js'
-import type { UnreadAnswers } from './answer/unread-answers.js'
+import type { UnreadResponses } from './answer/unread-answers.js'
 import type { Fragments } from './views/fragments.js'
 
 /** Dependencies of the ACL endpoints. */
-export interface AclParts {
-  readonly rights: TokenRights
+export interface AclEndpointDeps {
+  readonly rights: TokenPermissions
   readonly logins: Logins
   /** Returns recent denials from the agents of the datacenter, for one accessor or for all. */
-  readonly refused: (accessor: string | undefined) => Promise<GatheredRefusals>
+  readonly refused: (accessor: string | undefined) => Promise<CollectedDenials>
   /** The default and down policies, for reporting only. */
   readonly defaultPolicy: string
   readonly downPolicy: string
@@ -61,7 +61,7 @@ export interface Deps {
   readonly catalog: CatalogReads & CatalogWrites
   readonly membership: Membership
   /** Undefined if ACLs are disabled. */
-  readonly acl: AclParts | undefined
+  readonly acl: AclEndpointDeps | undefined
   readonly callers: Callers
   readonly permissions: PermissionWatch
   readonly revocations: Revocations
@@ -87,15 +87,15 @@ export interface Deps {
   /** Milliseconds since this server last had contact with a leader; 0 while it has one. */
   readonly lastContact: () => number
   /** Reports whether writes would succeed and whether member statuses are reliable. */
-  readonly standing: StandingSource
+  readonly standing: ReadinessSource
   readonly forwarding: Forwarding
-  readonly unread: UnreadAnswers
+  readonly unread: UnreadResponses
   /** Handles an in-process request with the same routes and rules as any other. Rejects when `signal` is aborted. */
-  readonly ask: (request: OwnRequest, signal: AbortSignal) => Promise<ApiAnswer>
+  readonly ask: (request: InternalRequest, signal: AbortSignal) => Promise<InternalResponse>
   /** Undefined if DNS is disabled. */
   readonly lookUp: LookUp | undefined
   /** The web UI; undefined if it is disabled. */
-  readonly page: Page | undefined
+  readonly page: WebUi | undefined
   /** Aborted when the server closes, to end all waits. */
   readonly closing: AbortSignal
 }

@@ -1,5 +1,5 @@
 export { createHttpServer } from './serve/server.js'
 export type { Forwarding } from './rules/forwarding.js'
 export type { HttpServer, HttpServerOptions } from './serve/server.js'
-export type { Page, PageFile } from './page.js'
+export type { WebUi, WebUiFile } from './page.js'
 export { uploadSuffix } from './request/upload-file.js'

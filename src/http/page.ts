@@ -1,5 +1,5 @@
 /** One file of the web UI. */
-export interface PageFile {
+export interface WebUiFile {
   /** Its Content-Type. */
   readonly type: string
   readonly bytes: Buffer
@@ -10,9 +10,9 @@ export interface PageFile {
 }
 
 /** The files of the web UI. */
-export interface Page {
+export interface WebUi {
   /** Returns a file by its path relative to the UI root; undefined if it does not exist. */
-  file(path: string): PageFile | undefined | Promise<PageFile | undefined>
+  file(path: string): WebUiFile | undefined | Promise<WebUiFile | undefined>
   /** Whether this is a custom UI (`ui_config.dir`), whose scripts muster does not restrict. */
   readonly isForeign: boolean
 }

@@ -2,7 +2,7 @@ import type { Caller, Shows } from '../common/access.js'
 import type { EndSignal } from '../common/end-signal.js'
 import type { Settings } from '../config/index.js'
 import type { RpcPort } from '../rpc/index.js'
-import type { Answer } from './answer/answer.js'
+import type { ApiResponse } from './answer/answer.js'
 import type { RequestNeeds } from './access/needs.js'
 import type { Parameters } from './parameters.js'
 import type { Query } from './request/query.js'
@@ -51,13 +51,13 @@ export interface ApiRequest {
 export type Reach = 'local' | 'by-owner' | 'handed-on'
 
 /** Whether an endpoint accepts requests on the `lan` or `wan` cluster port. */
-export const isTakenOn = (reach: Reach, port: RpcPort): boolean =>
+export const isAcceptedOn = (reach: Reach, port: RpcPort): boolean =>
   reach === 'handed-on' || (reach === 'by-owner' && port === 'lan')
 
-export type Handler = (request: ApiRequest) => Answer | Promise<Answer>
+export type Handler = (request: ApiRequest) => ApiResponse | Promise<ApiResponse>
 
 /** An operation's documentation in the API reference, besides its access requirements. */
-export interface About {
+export interface OperationDocs {
   /** The purpose, such as `List the nodes`. Used as a heading, so it contains only words. */
   readonly summary: string
   /** Anything unexpected about the response. */
@@ -71,7 +71,7 @@ export interface About {
 /**
  * One method of an endpoint. `needs` and `shows` are mandatory, so that no operation is left unprotected by accident.
  */
-export interface Operation extends About {
+export interface Operation extends OperationDocs {
   readonly needs: RequestNeeds
   readonly shows: Shows
   readonly answer: Handler
@@ -80,11 +80,11 @@ export interface Operation extends About {
    * authorizes it, so it is forwarded before any local check.
    * @throws MusterError if no datacenter can handle it
    */
-  readonly home?: (asked: Addressed) => string
+  readonly home?: (asked: RoutedRequest) => string
 }
 
 /** The parts of a request that determine its home datacenter. */
-export interface Addressed {
+export interface RoutedRequest {
   readonly rest: string
   readonly body: Buffer
   /** The request's token; '' for none. */

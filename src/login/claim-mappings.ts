@@ -8,9 +8,9 @@ import { loginFailed } from './refusals.js'
  * @throws MusterError ACL_LOGIN_FAILED if a claim is not a string, number, boolean or list of those
  */
 export function identityOfClaims(claims: Fields, config: Pick<JwtConfig, 'claims' | 'listClaims'>): Identity {
-  const values = mapped(claims, config.claims, textOf)
+  const values = mapped(claims, config.claims, claimToString)
   const lists = mapped(claims, config.listClaims, (value, claim) =>
-    (Array.isArray(value) ? value : [value]).map(one => textOf(one, claim)),
+    (Array.isArray(value) ? value : [value]).map(one => claimToString(one, claim)),
   )
   return {
     selectable: { value: Object.fromEntries(values), list: Object.fromEntries(lists) },
@@ -46,7 +46,7 @@ function own(value: unknown, key: string): unknown {
   return isObject(value) && Object.hasOwn(value, key) ? value[key] : undefined
 }
 
-function textOf(value: unknown, claim: string): string {
+function claimToString(value: unknown, claim: string): string {
   switch (typeof value) {
     case 'string':
       return value

@@ -1,13 +1,13 @@
 import { isObject } from '../common/plain-data.js'
-import type { Ask } from './fetch.js'
-import type { KeySetPlace } from './key-sets.js'
-import { noAnswer } from './refusals.js'
+import type { ProviderFetch } from './fetch.js'
+import type { KeySetLocation } from './key-sets.js'
+import { providerError } from './refusals.js'
 
 /** OIDC provider metadata. */
 export interface Provider {
   readonly issuer: string
   /** Location of the provider's JWKS. */
-  readonly keys: KeySetPlace
+  readonly keys: KeySetLocation
 }
 
 /** Maximum length of an unexpected response quoted in an error. */
@@ -17,15 +17,19 @@ const maxShown = 1024
  * Fetches an OIDC provider's discovery document. The issuer in it must equal `url`.
  * @throws MusterError ACL_LOGIN_UNANSWERED
  */
-export async function discover(ask: Ask, { url, caCert }: KeySetPlace, closing: AbortSignal): Promise<Provider> {
+export async function discover(
+  ask: ProviderFetch,
+  { url, caCert }: KeySetLocation,
+  closing: AbortSignal,
+): Promise<Provider> {
   const reply = await ask({ url: `${url.replace(/\/$/, '')}/.well-known/openid-configuration`, caCert }, closing)
   const shown = reply.text.slice(0, maxShown)
-  if (reply.status !== 200) throw noAnswer(`${reply.statusLine}: ${shown}`)
+  if (reply.status !== 200) throw providerError(`${reply.statusLine}: ${shown}`)
   const { issuer, jwks_uri: keysUrl } = readObject(reply.text) ?? {}
   if (typeof issuer !== 'string' || typeof keysUrl !== 'string')
-    throw noAnswer(`oidc: failed to decode provider discovery object: it has no issuer and jwks_uri: ${shown}`)
+    throw providerError(`oidc: failed to decode provider discovery object: it has no issuer and jwks_uri: ${shown}`)
   if (issuer !== url)
-    throw noAnswer(
+    throw providerError(
       `oidc: issuer did not match the issuer returned by provider, expected ${JSON.stringify(url)} got ${JSON.stringify(issuer)}`,
     )
   return { issuer, keys: { url: keysUrl, caCert } }

@@ -3,10 +3,10 @@ import { seconds } from '../common/duration.js'
 import { errorCode, errorMessage } from '../common/errors.js'
 import { limitedSignal } from '../common/limited-signal.js'
 import { trustAnchors } from '../common/pem-certificates.js'
-import { noAnswer } from './refusals.js'
+import { providerError } from './refusals.js'
 
 /** A request to an identity provider. */
-export interface Question {
+export interface ProviderRequest {
   readonly url: string
   /** Trusted CA certificates in PEM; '' uses the system trust store. */
   readonly caCert: string
@@ -17,7 +17,7 @@ export interface Question {
 }
 
 /** A response with any status. */
-export interface Reply {
+export interface ProviderResponse {
   readonly status: number
   /** `404 Not Found` */
   readonly statusLine: string
@@ -28,7 +28,7 @@ export interface Reply {
  * Sends an HTTP or HTTPS request.
  * @throws MusterError ACL_LOGIN_UNANSWERED on a connection failure, timeout or oversized response
  */
-export type Ask = (question: Question, closing: AbortSignal) => Promise<Reply>
+export type ProviderFetch = (question: ProviderRequest, closing: AbortSignal) => Promise<ProviderResponse>
 
 /** Total request timeout. A client is waiting for its login meanwhile. */
 const timeout = seconds(10)
@@ -36,7 +36,7 @@ const timeout = seconds(10)
 const maxReplyBytes = 1024 * 1024
 
 /** Uses a new connection for each request, since logins are rare and certificates may have changed. */
-export const ask: Ask = async ({ url, caCert, body, bearer }, closing) => {
+export const ask: ProviderFetch = async ({ url, caCert, body, bearer }, closing) => {
   const { Agent, request } = await import('../common/http-client.js')
   const agent = new Agent({ connect: caCert === '' ? {} : { ca: trustAnchors(caCert) } })
   const limit = limitedSignal(closing, timeout)
@@ -56,8 +56,8 @@ export const ask: Ask = async ({ url, caCert, body, bearer }, closing) => {
     const statusLine = `${status} ${STATUS_CODES[status] ?? ''}`.trimEnd()
     return { status, statusLine, text: await readText(response.body) }
   } catch (error) {
-    if (limit.signal.aborted && !closing.aborted) throw noAnswer(`no answer within ${timeout / 1000} s`, error)
-    throw noAnswer(reasonOf(error), error)
+    if (limit.signal.aborted && !closing.aborted) throw providerError(`no answer within ${timeout / 1000} s`, error)
+    throw providerError(reasonOf(error), error)
   } finally {
     limit.release()
     await agent.destroy()
@@ -69,7 +69,7 @@ async function readText(body: AsyncIterable<Buffer>): Promise<string> {
   let size = 0
   for await (const chunk of body) {
     size += chunk.length
-    if (size > maxReplyBytes) throw noAnswer(`the response is larger than ${maxReplyBytes} bytes`)
+    if (size > maxReplyBytes) throw providerError(`the response is larger than ${maxReplyBytes} bytes`)
     chunks.push(chunk)
   }
   return Buffer.concat(chunks).toString('utf8')

@@ -3,14 +3,14 @@ import { errorMessage } from '../common/errors.js'
 import { assertClaims, assertIssuedClaims } from './claims.js'
 import { identityOfClaims } from './claim-mappings.js'
 import { discover } from './discovery.js'
-import type { Ask } from './fetch.js'
+import type { ProviderFetch } from './fetch.js'
 import type { Identity } from './identity.js'
 import type { KeySets } from './key-sets.js'
-import { invalidForLogin, loginFailed } from './refusals.js'
+import { invalidLoginConfig, loginFailed } from './refusals.js'
 import { isSignedByOne, readSignedToken, type SignedToken } from './signature.js'
 
-export interface JwtParts {
-  readonly ask: Ask
+export interface JwtDeps {
+  readonly ask: ProviderFetch
   readonly keySets: KeySets
   /** Epoch milliseconds. */
   readonly now: () => number
@@ -23,7 +23,7 @@ type Remote = Exclude<KeySource, { from: 'config' }>
  * Verifies a JWT and returns its identity.
  * @throws MusterError ACL_LOGIN_FAILED with Consul's message
  */
-export async function identifyByJwt(bearer: string, config: JwtConfig, parts: JwtParts): Promise<Identity> {
+export async function identifyByJwt(bearer: string, config: JwtConfig, parts: JwtDeps): Promise<Identity> {
   if (bearer === '') throw loginFailed('missing jwt')
   const token = readSignedToken(bearer)
   if (typeof token === 'string') throw loginFailed(`error parsing token: ${token}`)
@@ -37,13 +37,13 @@ async function assertSigned(
   token: SignedToken,
   config: JwtConfig,
   source: Exclude<KeySource, { from: 'discovery' }>,
-  { keySets, now }: JwtParts,
+  { keySets, now }: JwtDeps,
 ): Promise<void> {
   if (source.from === 'config') {
     if (!(await isSignedByOne(token, source.keys)))
       throw loginFailed('no known key successfully validated the token signature')
   } else {
-    const isSigned = await answered('error verifying token: fetching keys oidc', keySets.isSigned(token, source))
+    const isSigned = await withErrorPrefix('error verifying token: fetching keys oidc', keySets.isSigned(token, source))
     if (!isSigned) throw loginFailed('error verifying token: failed to verify id token signature')
   }
   assertClaims(token.claims, config, now())
@@ -53,15 +53,15 @@ async function assertIssued(
   token: SignedToken,
   config: JwtConfig,
   source: Remote,
-  { ask, keySets, now, closing }: JwtParts,
+  { ask, keySets, now, closing }: JwtDeps,
 ): Promise<void> {
   const words = 'error validating signature'
-  const provider = await answered(words, discover(ask, source, closing))
+  const provider = await withErrorPrefix(words, discover(ask, source, closing))
   if (!config.algorithms.includes(token.algorithm))
     throw loginFailed(
       `${words}: oidc: id token signed with unsupported algorithm, expected ${JSON.stringify(config.algorithms)} got ${JSON.stringify(token.algorithm)}`,
     )
-  if (!(await answered(words, keySets.isSigned(token, provider.keys))))
+  if (!(await withErrorPrefix(words, keySets.isSigned(token, provider.keys))))
     throw loginFailed(`${words}: failed to verify signature: failed to verify id token signature`)
   assertIssuedClaims(token.claims, config, provider.issuer, now())
 }
@@ -70,23 +70,23 @@ async function assertIssued(
  * Checks that the method's JWKS or discovery URL is reachable, as Consul does before saving an auth method.
  * @throws MusterError ACL_INVALID
  */
-export async function assertJwtSourceAnswers(
+export async function assertJwtSourceReachable(
   { source }: JwtConfig,
-  { ask, keySets, closing }: JwtParts,
+  { ask, keySets, closing }: JwtDeps,
 ): Promise<void> {
   if (source.from === 'config') return
   try {
     await (source.from === 'jwks' ? keySets.fetch(source) : discover(ask, source, closing))
   } catch (error) {
     const checked = source.from === 'jwks' ? 'JWKSURL: fetching keys oidc' : 'OIDCDiscoveryURL'
-    throw invalidForLogin(`Invalid Auth Method: error checking ${checked}: ${errorMessage(error)}`, {
+    throw invalidLoginConfig(`Invalid Auth Method: error checking ${checked}: ${errorMessage(error)}`, {
       hint: `this server has to be able to reach ${source.url}`,
       cause: error,
     })
   }
 }
 
-async function answered<Value>(words: string, answer: Promise<Value>): Promise<Value> {
+async function withErrorPrefix<Value>(words: string, answer: Promise<Value>): Promise<Value> {
   try {
     return await answer
   } catch (error) {

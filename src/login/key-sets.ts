@@ -3,12 +3,12 @@ import type { Clock } from '../common/clock.js'
 import { minutes, seconds } from '../common/duration.js'
 import { keepNewest } from '../common/keep-newest.js'
 import { isObject } from '../common/plain-data.js'
-import type { Ask } from './fetch.js'
-import { noAnswer } from './refusals.js'
+import type { ProviderFetch } from './fetch.js'
+import { providerError } from './refusals.js'
 import { isSignedByOne, type SignedToken } from './signature.js'
 
 /** Location of a JWKS. */
-export interface KeySetPlace {
+export interface KeySetLocation {
   readonly url: string
   readonly caCert: string
 }
@@ -24,7 +24,7 @@ const maxKeySets = 100
 /** Maximum keys read from one set. */
 const maxKeys = 100
 /** Limits how often tokens signed with unknown keys can trigger a fetch. */
-const leastInterval = seconds(1)
+const minRefetchInterval = seconds(1)
 /** Revoked keys stay valid for at most this long, provided that the provider is reachable. */
 const maxAge = minutes(10)
 /** Maximum length of an unexpected response quoted in an error. */
@@ -34,12 +34,12 @@ const maxShown = 1024
  * Caches the public keys of identity providers. Fetches a set on first use, and again when a token uses an unknown key.
  */
 export class KeySets {
-  readonly #ask: Ask
+  readonly #ask: ProviderFetch
   readonly #clock: Clock
   readonly #closing: AbortSignal
   readonly #sets = new Map<string, Promise<KeySet>>()
 
-  constructor(parts: { readonly ask: Ask; readonly clock: Clock; readonly closing: AbortSignal }) {
+  constructor(parts: { readonly ask: ProviderFetch; readonly clock: Clock; readonly closing: AbortSignal }) {
     this.#ask = parts.ask
     this.#clock = parts.clock
     this.#closing = parts.closing
@@ -49,35 +49,35 @@ export class KeySets {
    * Fetches and caches a key set.
    * @throws MusterError ACL_LOGIN_UNANSWERED
    */
-  async fetch(place: KeySetPlace): Promise<void> {
-    await this.#fetched(place)
+  async fetch(place: KeySetLocation): Promise<void> {
+    await this.#refresh(place)
   }
 
   /**
    * Whether a key in the set signed the token.
    * @throws MusterError ACL_LOGIN_UNANSWERED
    */
-  async isSigned(token: SignedToken, place: KeySetPlace): Promise<boolean> {
+  async isSigned(token: SignedToken, place: KeySetLocation): Promise<boolean> {
     const known = await this.#recent(place)
     if (await isSignedByOne(token, keysFor(token, known))) return true
-    if (this.#clock.monotonic() - known.fetchedAt < leastInterval) return false
-    return isSignedByOne(token, keysFor(token, await this.#fetched(place)))
+    if (this.#clock.monotonic() - known.fetchedAt < minRefetchInterval) return false
+    return isSignedByOne(token, keysFor(token, await this.#refresh(place)))
   }
 
   /** Returns the key set, refreshing it after `maxAge`. Falls back to the stale set if the refresh fails. */
-  async #recent(place: KeySetPlace): Promise<KeySet> {
+  async #recent(place: KeySetLocation): Promise<KeySet> {
     const kept = this.#sets.get(keyOf(place))
-    if (kept === undefined) return this.#fetched(place)
+    if (kept === undefined) return this.#refresh(place)
     const known = await kept
     if (this.#clock.monotonic() - known.fetchedAt < maxAge) return known
-    return this.#fetched(place).catch(() => known)
+    return this.#refresh(place).catch(() => known)
   }
 
   /** Caches the pending fetch so that concurrent lookups share it. Failures are not cached. */
-  #fetched(place: KeySetPlace): Promise<KeySet> {
+  #refresh(place: KeySetLocation): Promise<KeySet> {
     const key = keyOf(place)
     const before = this.#sets.get(key)
-    const fetching = this.#askFor(place)
+    const fetching = this.#download(place)
     this.#sets.delete(key)
     this.#sets.set(key, fetching)
     keepNewest(this.#sets, maxKeySets)
@@ -89,15 +89,16 @@ export class KeySets {
     return fetching
   }
 
-  async #askFor(place: KeySetPlace): Promise<KeySet> {
+  async #download(place: KeySetLocation): Promise<KeySet> {
     const fetchedAt = this.#clock.monotonic()
     const reply = await this.#ask(place, this.#closing)
-    if (reply.status !== 200) throw noAnswer(`get keys failed: ${reply.statusLine} ${reply.text.slice(0, maxShown)}`)
+    if (reply.status !== 200)
+      throw providerError(`get keys failed: ${reply.statusLine} ${reply.text.slice(0, maxShown)}`)
     return { fetchedAt, keys: readKeySet(reply.text) }
   }
 }
 
-const keyOf = ({ url, caCert }: KeySetPlace): string => `${url}\n${caCert}`
+const keyOf = ({ url, caCert }: KeySetLocation): string => `${url}\n${caCert}`
 
 /** Returns the key that the token names, or all keys if it names none. */
 function keysFor({ keyId }: SignedToken, { keys }: KeySet): readonly KeyObject[] {
@@ -110,7 +111,7 @@ function readKeySet(text: string): KeySet['keys'] {
   try {
     set = JSON.parse(text)
   } catch {
-    throw noAnswer(`failed to decode keys: it is not JSON: ${text.slice(0, maxShown)}`)
+    throw providerError(`failed to decode keys: it is not JSON: ${text.slice(0, maxShown)}`)
   }
   const written: readonly unknown[] = isObject(set) && Array.isArray(set.keys) ? set.keys : []
   return written.slice(0, maxKeys).flatMap(jwk => {

@@ -1,7 +1,7 @@
 import type { KubernetesConfig } from '../acl/index.js'
 import { errorMessage } from '../common/errors.js'
 import { fieldsOf, type Fields } from '../common/plain-data.js'
-import type { Ask, Question, Reply } from './fetch.js'
+import type { ProviderFetch, ProviderRequest, ProviderResponse } from './fetch.js'
 import type { Identity } from './identity.js'
 import { loginFailed } from './refusals.js'
 import { readSignedToken } from './signature.js'
@@ -22,14 +22,14 @@ const nameAnnotation = 'consul.hashicorp.com/service-name'
 export async function identifyByKubernetes(
   bearer: string,
   config: KubernetesConfig,
-  { ask, closing }: { readonly ask: Ask; readonly closing: AbortSignal },
+  { ask, closing }: { readonly ask: ProviderFetch; readonly closing: AbortSignal },
 ): Promise<Identity> {
   const token = readSignedToken(bearer)
   if (typeof token === 'string') throw loginFailed(`failed to parse and validate JWT: ${token}`)
   const { caCert, serviceAccountJwt } = config
   const host = config.host.replace(/\/$/, '')
   const call = (path: string, what: string, body?: unknown): Promise<Fields> =>
-    answerOf(ask, { url: host + path, caCert, bearer: serviceAccountJwt, body }, what, closing)
+    callKubernetes(ask, { url: host + path, caCert, bearer: serviceAccountJwt, body }, what, closing)
   const review = await call('/apis/authentication.k8s.io/v1/tokenreviews', 'post tokenreviews.authentication.k8s.io', {
     apiVersion: 'authentication.k8s.io/v1',
     kind: 'TokenReview',
@@ -64,8 +64,13 @@ function reviewedAccount(review: Fields): ServiceAccount {
   return { namespace, name, uid: typeof user.uid === 'string' ? user.uid : '' }
 }
 
-async function answerOf(ask: Ask, question: Question, what: string, closing: AbortSignal): Promise<Fields> {
-  let reply: Reply
+async function callKubernetes(
+  ask: ProviderFetch,
+  question: ProviderRequest,
+  what: string,
+  closing: AbortSignal,
+): Promise<Fields> {
+  let reply: ProviderResponse
   try {
     reply = await ask(question, closing)
   } catch (error) {

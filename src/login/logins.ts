@@ -3,9 +3,9 @@ import { methodNotFound, type AuthMethod, type BindingRule, type LoginRequest } 
 import type { Clock } from '../common/clock.js'
 import { compareText } from '../common/text-order.js'
 import { bindingsFor } from './bindings.js'
-import type { Ask } from './fetch.js'
+import type { ProviderFetch } from './fetch.js'
 import type { Identity } from './identity.js'
-import { assertJwtSourceAnswers, identifyByJwt, type JwtParts } from './jwt.js'
+import { assertJwtSourceReachable, identifyByJwt, type JwtDeps } from './jwt.js'
 import { KeySets } from './key-sets.js'
 import { identifyByKubernetes } from './kubernetes.js'
 import { loginFailed } from './refusals.js'
@@ -18,13 +18,13 @@ export interface Credentials {
   readonly meta: Readonly<Record<string, string>>
 }
 
-export interface LoginParts {
+export interface LoginDeps {
   readonly catalog: {
     readonly authMethods: { get(name: string): AuthMethod | undefined }
     readonly bindingRules: { all(): readonly BindingRule[] }
   }
   readonly datacenter: string
-  readonly ask: Ask
+  readonly ask: ProviderFetch
   readonly clock: Clock
   /** Aborted on shutdown to cancel pending provider requests. */
   readonly closing: AbortSignal
@@ -35,14 +35,14 @@ const maxMetaLength = 4096
 
 /** Verifies bearer tokens with an auth method and applies its binding rules. */
 export class Logins {
-  readonly #catalog: LoginParts['catalog']
+  readonly #catalog: LoginDeps['catalog']
   readonly #datacenter: string
-  readonly #parts: JwtParts
+  readonly #jwtDeps: JwtDeps
 
-  constructor({ catalog, datacenter, ask, clock, closing }: LoginParts) {
+  constructor({ catalog, datacenter, ask, clock, closing }: LoginDeps) {
     this.#catalog = catalog
     this.#datacenter = datacenter
-    this.#parts = { ask, keySets: new KeySets({ ask, clock, closing }), now: () => clock.now(), closing }
+    this.#jwtDeps = { ask, keySets: new KeySets({ ask, clock, closing }), now: () => clock.now(), closing }
   }
 
   /**
@@ -51,7 +51,7 @@ export class Logins {
    */
   async assertAnswers({ type, config }: Pick<AuthMethod, 'type' | 'config'>): Promise<void> {
     const read = readAuthConfig(type, config)
-    if (read.type === 'jwt') await assertJwtSourceAnswers(read, this.#parts)
+    if (read.type === 'jwt') await assertJwtSourceReachable(read, this.#jwtDeps)
   }
 
   /**
@@ -70,8 +70,8 @@ export class Logins {
   #identify(bearer: string, { type, config }: AuthMethod): Promise<Identity> {
     const read = readAuthConfig(type, config)
     return read.type === 'jwt'
-      ? identifyByJwt(bearer, read, this.#parts)
-      : identifyByKubernetes(bearer, read, this.#parts)
+      ? identifyByJwt(bearer, read, this.#jwtDeps)
+      : identifyByKubernetes(bearer, read, this.#jwtDeps)
   }
 }
 

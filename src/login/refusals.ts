@@ -5,9 +5,9 @@ export const loginFailed = (message: string, options: { hint?: string; cause?: u
   new MusterError('ACL_LOGIN_FAILED', message, options)
 
 /** An invalid binding rule or auth method. The status is 500, as in Consul. */
-export const invalidForLogin = (message: string, options: { hint?: string; cause?: unknown } = {}): MusterError =>
+export const invalidLoginConfig = (message: string, options: { hint?: string; cause?: unknown } = {}): MusterError =>
   new MusterError('ACL_INVALID', message, options)
 
 /** An identity provider returned no usable response. The caller adds context to the message. */
-export const noAnswer = (message: string, cause?: unknown): MusterError =>
+export const providerError = (message: string, cause?: unknown): MusterError =>
   new MusterError('ACL_LOGIN_UNANSWERED', message, { cause })

@@ -2,10 +2,10 @@ import type { AuthMethodType } from '../acl/index.js'
 import { MusterError } from '../common/errors.js'
 import { compileFilter, Meter } from '../filter/index.js'
 import { selectableFields, type Identity } from './identity.js'
-import { invalidForLogin } from './refusals.js'
+import { invalidLoginConfig } from './refusals.js'
 
 /** The prefix of filter errors, which is stripped here. */
-const filterWords = 'Failed to create boolean expression evaluator: '
+const filterErrorPrefix = 'Failed to create boolean expression evaluator: '
 
 /**
  * Validates a binding rule's selector against its auth method type.
@@ -16,9 +16,12 @@ export function assertSelector(selector: string, { type }: { readonly type: Auth
     compileFilter(selector, selectableFields[type], new Meter())
   } catch (error) {
     if (!(error instanceof MusterError)) throw error
-    throw invalidForLogin(`invalid Binding Rule: Selector is invalid: ${error.message.replace(filterWords, '')}`, {
-      ...(error.hint !== undefined && { hint: error.hint }),
-    })
+    throw invalidLoginConfig(
+      `invalid Binding Rule: Selector is invalid: ${error.message.replace(filterErrorPrefix, '')}`,
+      {
+        ...(error.hint !== undefined && { hint: error.hint }),
+      },
+    )
   }
 }
 

@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto'
 import { isUtf8 } from 'node:buffer'
 import { readStoredRules } from '../acl/index.js'
 import {
-  copyObjects,
+  replicateObjects,
   createBindingRule,
   createQuery,
   createSession,
@@ -31,7 +31,7 @@ import {
   tokenOf,
 } from './consul-objects.js'
 
-export interface CarryTerms {
+export interface ImportContext {
   /** Wall-clock milliseconds, for token expiry. */
   readonly now: number
   /** The target datacenter; '' for any. */
@@ -41,12 +41,12 @@ export interface CarryTerms {
 }
 
 /** Imports records of one type. */
-export interface Carrier {
+export interface RecordImporter {
   /** Human-readable name of the object type. */
   readonly what: string
   readonly nameOf: (fields: Fields) => string
   /** Returns the command that writes the object, or the reason to skip it. */
-  readonly carry: (fields: Fields, terms: CarryTerms) => Command<unknown> | string
+  readonly carry: (fields: Fields, terms: ImportContext) => Command<unknown> | string
   /** The language of the object's `Rules`, if it has any. */
   readonly rules?: 'current' | 'legacy'
 }
@@ -55,16 +55,16 @@ const byName = ({ Name }: Fields): string => text(Name)
 
 /** Plain services have an empty kind or `typical`; all others belong to the service mesh. */
 const isMesh = (kind: string): boolean => kind !== '' && kind !== 'typical'
-const ofMesh = 'of the service mesh, which muster does not have'
+const meshUnsupported = 'of the service mesh, which muster does not have'
 
-const registration: Carrier = {
+const registration: RecordImporter = {
   what: 'registration',
   nameOf: ({ Node, Service, Check }) =>
     [Node, fieldsOf(Service).ID, fieldsOf(Check).CheckID].map(text).filter(Boolean).join('/'),
-  carry: fields => (isMesh(text(fieldsOf(fields.Service).Kind)) ? ofMesh : register(registrationOf(fields))),
+  carry: fields => (isMesh(text(fieldsOf(fields.Service).Kind)) ? meshUnsupported : register(registrationOf(fields))),
 }
 
-const key: Carrier = {
+const key: RecordImporter = {
   what: 'key',
   nameOf: ({ Key }) => keyName(Key),
   carry: ({ Key, Value, Flags, Session, LockIndex }) => {
@@ -77,7 +77,7 @@ const key: Carrier = {
 
 const keyName = (value: unknown): string => (Buffer.isBuffer(value) ? value.toString() : '')
 
-const token: Carrier = {
+const token: RecordImporter = {
   what: 'token',
   rules: 'legacy',
   // Use the accessor so that the secret is never printed.
@@ -96,12 +96,12 @@ const token: Carrier = {
       && !sameName(source, datacenter)
     )
       return `valid in datacenter ${source} only`
-    return copyObjects.tokens({ wanted: [copy], surplus: [] })
+    return replicateObjects.tokens({ wanted: [copy], surplus: [] })
   },
 }
 
 /** Importers by record type, in dependency order. */
-export const carriers: ReadonlyMap<string, Carrier> = new Map<string, Carrier>([
+export const recordImporters: ReadonlyMap<string, RecordImporter> = new Map<string, RecordImporter>([
   ['Register', registration],
   [
     'Session',
@@ -123,12 +123,16 @@ export const carriers: ReadonlyMap<string, Carrier> = new Map<string, Carrier>([
       what: 'policy',
       rules: 'current',
       nameOf: byName,
-      carry: fields => copyObjects.policies({ wanted: [policyOf(fields)], surplus: [] }),
+      carry: fields => replicateObjects.policies({ wanted: [policyOf(fields)], surplus: [] }),
     },
   ],
   [
     'ACLRole',
-    { what: 'role', nameOf: byName, carry: fields => copyObjects.roles({ wanted: [roleOf(fields)], surplus: [] }) },
+    {
+      what: 'role',
+      nameOf: byName,
+      carry: fields => replicateObjects.roles({ wanted: [roleOf(fields)], surplus: [] }),
+    },
   ],
   [
     'ACLAuthMethod',
@@ -160,14 +164,14 @@ export const carriers: ReadonlyMap<string, Carrier> = new Map<string, Carrier>([
 ])
 
 /** The reason to skip each known but unsupported record type. Unlisted types come from newer Consul versions. */
-export const leftOutTypes: ReadonlyMap<string, string> = new Map([
+export const skippedTypes: ReadonlyMap<string, string> = new Map([
   ...['Intention', 'ConnectCA', 'ConnectCAProviderState', 'ConnectCAConfig', 'ConnectCALeaf', 'ConfigEntry'].map(
-    type => [type, ofMesh] as const,
+    type => [type, meshUnsupported] as const,
   ),
   ...['ServiceVirtualIP', 'FreeVirtualIP', 'KindServiceNames', 'UpdateVirtualIP', 'FederationState'].map(
-    type => [type, ofMesh] as const,
+    type => [type, meshUnsupported] as const,
   ),
-  ...['PeeringWrite', 'PeeringTrustBundleWrite', 'PeeringSecretsWrite'].map(type => [type, ofMesh] as const),
+  ...['PeeringWrite', 'PeeringTrustBundleWrite', 'PeeringSecretsWrite'].map(type => [type, meshUnsupported] as const),
   ['Area', 'a Consul Enterprise feature'],
   ['CoordinateBatchUpdate', 'measured again by the agents'],
   ...['Tombstone', 'Index', 'ChunkingState', 'SystemMetadata', 'ACLBootstrap'].map(

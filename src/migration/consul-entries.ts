@@ -1,5 +1,5 @@
 import { readStoredRules } from '../acl/index.js'
-import { Catalog, closeBootstrap, foundAcl, type Command, type SavedEntry } from '../catalog/index.js'
+import { Catalog, closeBootstrap, initializeAcls, type Command, type SavedEntry } from '../catalog/index.js'
 import { anonymousAccessor } from '../common/access.js'
 import type { Clock } from '../common/clock.js'
 import { MusterError, errorMessage } from '../common/errors.js'
@@ -10,14 +10,14 @@ import { nextTurn } from '../common/next-turn.js'
 import type { Fields } from '../common/plain-data.js'
 import { consulType, readConsulRecord, type ConsulRecord } from '../snapshot/index.js'
 import { openMemoryStore } from '../store/index.js'
-import { carriers, leftOutTypes, type Carrier, type CarryTerms } from './consul-carriers.js'
-import { LeftOutList, leftOutLine, shortList, type LeftOut } from './left-out.js'
+import { recordImporters, skippedTypes, type RecordImporter, type ImportContext } from './consul-carriers.js'
+import { SkippedRecordList, formatSkipped, shortList, type SkippedRecords } from './left-out.js'
 import { unknownFields } from './unknown-fields.js'
 
 /** A Consul snapshot converted to catalog entries. */
 export interface ConsulEntries {
   readonly entries: readonly SavedEntry[]
-  readonly leftOut: readonly LeftOut[]
+  readonly leftOut: readonly SkippedRecords[]
   /** Whether the snapshot has ACL records. It has none if ACLs were disabled. */
   readonly hasAccess: boolean
   /** Nodes that a Consul agent managed. They are removed unless a muster agent takes them over. */
@@ -39,12 +39,13 @@ export async function consulEntries(
   const catalog = await Catalog.open({ store, clock })
   try {
     const byType = grouped(records, ({ type }) => consulType(type))
-    const leftOut = new LeftOutList()
+    const leftOut = new SkippedRecordList()
     for (const [type, { length }] of byType)
-      if (!carriers.has(type)) leftOut.add('record', leftOutTypes.get(type) ?? newer, type, length)
+      if (!recordImporters.has(type))
+        leftOut.add('record', skippedTypes.get(type) ?? unknownToThisVersion, type, length)
     const terms = { now: clock.now(), datacenter, source: sourceOf(byType.get('Register') ?? []) }
-    for (const [type, carrier] of carriers)
-      await carryAll({ type, carrier, records: byType.get(type) ?? [], terms, catalog, leftOut })
+    for (const [type, carrier] of recordImporters)
+      await importRecords({ type, carrier, records: byType.get(type) ?? [], terms, catalog, leftOut })
     const hasAccess = accessTypes.some(type => byType.has(type))
     if (hasAccess) await completeAccess(catalog, byType, terms.now)
     const agentNodes = [...catalog.nodes.all()]
@@ -65,10 +66,10 @@ export const restoreNotes = ({ leftOut, agentNodes, hasAccess }: ConsulEntries):
     : [
         `${agentNodes.length} ${agentNodes.length === 1 ? 'node' : 'nodes'} of Consul agents (${shortList(agentNodes)}): each is removed within about a minute unless a muster agent has the same name`,
       ]),
-  ...leftOut.map(one => `left out: ${leftOutLine(one)}`),
+  ...leftOut.map(one => `left out: ${formatSkipped(one)}`),
 ]
 
-const newer = 'unknown to this version of muster'
+const unknownToThisVersion = 'unknown to this version of muster'
 const accessTypes = ['ACL', 'ACLToken', 'ACLPolicy', 'ACLRole', 'ACLAuthMethod', 'ACLBindingRule', 'ACLBootstrap']
 
 /** Returns the datacenter of the snapshot's nodes. */
@@ -87,30 +88,30 @@ function readRecord(record: ConsulRecord): Fields {
   }
 }
 
-interface Carrying {
+interface ImportJob {
   readonly type: string
-  readonly carrier: Carrier
+  readonly carrier: RecordImporter
   readonly records: readonly ConsulRecord[]
-  readonly terms: CarryTerms
+  readonly terms: ImportContext
   readonly catalog: Catalog
-  readonly leftOut: LeftOutList
+  readonly leftOut: SkippedRecordList
 }
 
 /** Objects to import per event loop turn, so the agent stays responsive. */
-const together = 64
+const recordsPerTurn = 64
 
-async function carryAll({ type, carrier, records, terms, catalog, leftOut }: Carrying): Promise<void> {
+async function importRecords({ type, carrier, records, terms, catalog, leftOut }: ImportJob): Promise<void> {
   for (const [i, record] of records.entries()) {
-    if (i % together === together - 1) await nextTurn()
+    if (i % recordsPerTurn === recordsPerTurn - 1) await nextTurn()
     const fields = readRecord(record)
-    const why = tenantOf(fields) ?? (await refusalOf(catalog, carrier.carry(fields, terms)))
+    const why = tenancySkipReason(fields) ?? (await tryExecute(catalog, carrier.carry(fields, terms)))
     if (why !== undefined) {
       leftOut.add(carrier.what, why, carrier.nameOf(fields))
       continue
     }
     const error = carrier.rules && rulesError(text(fields.Rules), carrier.rules)
     if (error !== undefined) leftOut.add(`${carrier.what} rule set`, error, carrier.nameOf(fields))
-    for (const field of unknownFields(type, fields)) leftOut.add(`${carrier.what} field`, newer, field)
+    for (const field of unknownFields(type, fields)) leftOut.add(`${carrier.what} field`, unknownToThisVersion, field)
   }
 }
 
@@ -125,14 +126,14 @@ function rulesError(rules: string, language: 'current' | 'legacy'): string | und
 }
 
 /** Returns a skip reason if the object belongs to a peer, namespace or partition. */
-function tenantOf({ Namespace, Partition, PeerName }: Fields): string | undefined {
+function tenancySkipReason({ Namespace, Partition, PeerName }: Fields): string | undefined {
   if (text(PeerName) !== '') return 'of a peer of the service mesh, which muster does not have'
   const isOther = [Namespace, Partition].some(name => !['', 'default'].includes(text(name)))
   return isOther ? 'of a namespace or partition, which muster does not have' : undefined
 }
 
 /** Executes a command. Returns the reason if it was skipped or rejected. */
-async function refusalOf(catalog: Catalog, command: Command<unknown> | string): Promise<string | undefined> {
+async function tryExecute(catalog: Catalog, command: Command<unknown> | string): Promise<string | undefined> {
   if (typeof command === 'string') return command
   try {
     await catalog.execute(command)
@@ -152,7 +153,7 @@ async function completeAccess(
   byType: ReadonlyMap<string, readonly ConsulRecord[]>,
   now: number,
 ): Promise<void> {
-  await catalog.execute(foundAcl({ now }))
+  await catalog.execute(initializeAcls({ now }))
   const hadTokens =
     byType.has('ACLBootstrap')
     || byType.has('ACL')

@@ -2,7 +2,7 @@ import type { RegisterCheck, RegisterRequest, RegisterService, SessionRequest } 
 import type { AuthMethodRequest, BindingRuleRequest, Policy, QueryData, Role, Token } from '../catalog/index.js'
 import type { AutopilotConfiguration } from '../common/autopilot.js'
 import { milliseconds, type Duration } from '../common/duration.js'
-import { list, number, text, texts } from '../common/field-values.js'
+import { list, number, text, stringMap } from '../common/field-values.js'
 import { fieldsOf, isObject, type Fields } from '../common/plain-data.js'
 import { revision } from '../store/index.js'
 import { consulTime } from './consul-times.js'
@@ -23,8 +23,8 @@ export function registrationOf(fields: Fields): RegisterRequest {
     node: text(fields.Node),
     id: text(fields.ID),
     address: text(fields.Address),
-    taggedAddresses: texts(fields.TaggedAddresses),
-    meta: texts(fields.NodeMeta),
+    taggedAddresses: stringMap(fields.TaggedAddresses),
+    meta: stringMap(fields.NodeMeta),
     ...(isObject(service) && { service: serviceOf(service) }),
     ...(isObject(check) && { checks: [checkOf(check)] }),
   }
@@ -45,7 +45,7 @@ export function serviceOf(fields: Fields): RegisterService {
           }),
         )
       : null,
-    meta: texts(fields.Meta),
+    meta: stringMap(fields.Meta),
     port: number(fields.Port, 0),
     socketPath: text(fields.SocketPath),
     weights: { passing: number(weights.Passing, 1), warning: number(weights.Warning, 1) },
@@ -104,8 +104,8 @@ export function queryOf(fields: Fields): QueryData {
       ignoreCheckIds: listOrNull(service.IgnoreCheckIDs),
       near: text(service.Near),
       tags: listOrNull(service.Tags),
-      nodeMeta: texts(service.NodeMeta),
-      serviceMeta: texts(service.ServiceMeta),
+      nodeMeta: stringMap(service.NodeMeta),
+      serviceMeta: stringMap(service.ServiceMeta),
       connect: service.Connect === true,
     },
     ttl: text(fieldsOf(fields.DNS).TTL),

@@ -1,3 +1,3 @@
 export { consulEntries, restoreNotes } from './consul-entries.js'
-export { LeftOutList, leftOutLine } from './left-out.js'
+export { SkippedRecordList, formatSkipped } from './left-out.js'
 export { endMirroring, mirrorConsul } from './mirror/mirror.js'

@@ -1,5 +1,5 @@
 /** Objects of one type that were skipped for the same reason. */
-export interface LeftOut {
+export interface SkippedRecords {
   /** Human-readable type, such as `policy`. */
   readonly what: string
   /** The reason, such as `expired`. */
@@ -15,18 +15,18 @@ export interface LeftOut {
 const maxNames = 5
 const maxNameLength = 60
 /** Limits the number of groups, since a reason may include an object's name. */
-const maxSorts = 40
+const maxGroups = 40
 
 /** Collects skipped objects. Memory grows with the number of reasons, not objects. */
-export class LeftOutList {
-  readonly #sorts = new Map<string, { what: string; why: string; count: number; names: string[]; hasMore: boolean }>()
+export class SkippedRecordList {
+  readonly #groups = new Map<string, { what: string; why: string; count: number; names: string[]; hasMore: boolean }>()
 
   add(what: string, reason: string, name = '', count = 1): void {
-    const isNew = !this.#sorts.has(`${what}\n${reason}`)
-    const why = isNew && this.#sorts.size >= maxSorts ? 'for other reasons' : reason
+    const isNew = !this.#groups.has(`${what}\n${reason}`)
+    const why = isNew && this.#groups.size >= maxGroups ? 'for other reasons' : reason
     const key = `${what}\n${why}`
-    const sort = this.#sorts.get(key) ?? { what, why, count: 0, names: [], hasMore: false }
-    this.#sorts.set(key, sort)
+    const sort = this.#groups.get(key) ?? { what, why, count: 0, names: [], hasMore: false }
+    this.#groups.set(key, sort)
     sort.count += count
     const short = name.length > maxNameLength ? `${name.slice(0, maxNameLength)}...` : name
     if (short === '' || sort.names.includes(short)) return
@@ -34,13 +34,13 @@ export class LeftOutList {
     else sort.hasMore = true
   }
 
-  get all(): readonly LeftOut[] {
-    return [...this.#sorts.values()]
+  get all(): readonly SkippedRecords[] {
+    return [...this.#groups.values()]
   }
 }
 
 /** Formats a group as `2 tokens (a, b): expired`. */
-export function leftOutLine({ what, why, count, names, hasMore }: LeftOut): string {
+export function formatSkipped({ what, why, count, names, hasMore }: SkippedRecords): string {
   const shown = names.length === 0 ? '' : ` (${names.join(', ')}${hasMore ? ', ...' : ''})`
   return `${count} ${count === 1 ? what : plural(what)}${shown}: ${why}`
 }

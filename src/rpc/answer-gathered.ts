@@ -1,26 +1,26 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { decodeReads, encodePart } from './gathered-format.js'
 import { readJson } from './read-json.js'
-import type { ApiReader, RpcPort, WholeAnswer } from './types.js'
+import type { ApiReader, RpcPort, CompleteResponse } from './types.js'
 
 /** Maximum size of a batch request, in bytes. */
 const bodyLimit = 1024 * 1024
 /** Larger responses gain little from batching and would delay the others. */
-const maxTogether = 16 * 1024
+const maxBatchedResponseBytes = 16 * 1024
 
 /**
  * Serves a batch of forwarded reads. Responses that are ready in the same event loop turn share one write; none waits
  * for a slower one.
  * @throws MusterError for a malformed request
  */
-export async function answerGathered(
+export async function serveReadBatch(
   request: IncomingMessage,
   response: ServerResponse,
   reader: ApiReader,
   port: RpcPort,
 ): Promise<void> {
   const reads = decodeReads(await readJson(request, bodyLimit))
-  const answers = new Answers(response, reads.length)
+  const answers = new BatchWriter(response, reads.length)
   reads.forEach((read, at) => {
     const found = reader(read, { port, address: request.socket.remoteAddress, response })
     if (found instanceof Promise)
@@ -38,11 +38,11 @@ export async function answerGathered(
 }
 
 /** Coalesces responses into as few writes as possible without delaying any. */
-class Answers {
+class BatchWriter {
   readonly #response: ServerResponse
-  #ready = new Map<number, WholeAnswer | undefined>()
+  #ready = new Map<number, CompleteResponse | undefined>()
   #missing: number
-  #isBooked = false
+  #isScheduled = false
 
   constructor(response: ServerResponse, count: number) {
     this.#response = response
@@ -50,14 +50,14 @@ class Answers {
     if (count === 0) response.end()
   }
 
-  add(at: number, answer: WholeAnswer | undefined): void {
-    this.#ready.set(at, answer !== undefined && answer.bytes.length <= maxTogether ? answer : undefined)
+  add(at: number, answer: CompleteResponse | undefined): void {
+    this.#ready.set(at, answer !== undefined && answer.bytes.length <= maxBatchedResponseBytes ? answer : undefined)
     this.#missing--
     if (this.#missing === 0) this.#write()
-    else if (!this.#isBooked) {
-      this.#isBooked = true
+    else if (!this.#isScheduled) {
+      this.#isScheduled = true
       setImmediate(() => {
-        this.#isBooked = false
+        this.#isScheduled = false
         if (this.#ready.size > 0) this.#write()
       })
     }

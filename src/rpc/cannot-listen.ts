@@ -1,6 +1,6 @@
 import { MusterError, errorMessage } from '../common/errors.js'
 import { hostPort } from '../common/host-port.js'
-import { listenRemedy } from '../common/listen-remedy.js'
+import { listenErrorHint } from '../common/listen-remedy.js'
 import type { RpcPort } from './types.js'
 
 /** Returns the error for a cluster port that cannot be opened, with a hint that names the relevant config keys. */
@@ -22,7 +22,7 @@ export function cannotListen(which: RpcPort, bind: string, port: number, cause: 
     `cannot listen for ${name} on ${hostPort(bind, port)}: ${errorMessage(cause)}`,
     {
       cause,
-      hint: listenRemedy(cause, { host: bind, addressKeys, portKey }),
+      hint: listenErrorHint(cause, { host: bind, addressKeys, portKey }),
     },
   )
 }

@@ -2,15 +2,15 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import { tokenForHeader, tokenHeader } from '../common/token-header.js'
 import type { Clock } from '../common/clock.js'
 import { MusterError } from '../common/errors.js'
-import { GatheredReads } from './gathered-reads.js'
-import { laneOf, Pools, type Exchange, type Errand, type PoolsParts, type UnderWay } from './pools.js'
+import { ReadBatcher } from './gathered-reads.js'
+import { laneOf, Pools, type Exchange, type RequestKind, type PoolsDeps, type InFlightRequest } from './pools.js'
 import { checkProtocol, decodeError, headers, methodPath, protocolRange } from './protocol.js'
 import { hasBody, proxy } from './proxy.js'
 import { readLines } from './read-lines.js'
-import type { ApiAnswer, CallOptions, OwnRequest, ProxyOptions, RpcClient } from './types.js'
+import type { InternalResponse, CallOptions, InternalRequest, ProxyOptions, RpcClient } from './types.js'
 import { unreachable } from './unreachable.js'
 
-export interface RpcClientOptions extends PoolsParts {
+export interface RpcClientOptions extends PoolsDeps {
   /**
    * Returns the proof that an RPC comes from a server of this cluster, or '' for none. Absent unless this agent is a
    * server.
@@ -20,37 +20,37 @@ export interface RpcClientOptions extends PoolsParts {
 
 const defaultTimeout = 5000
 /** RPCs with a longer timeout use separate connections. */
-const longFrom = 10_000
+const longTimeoutThresholdMs = 10_000
 /** Maximum RPC response size; enough for a node with tens of thousands of entries. */
-const maxAnswerSize = 64 * 1024 * 1024
+const maxResponseBytes = 64 * 1024 * 1024
 
 /** Creates an RPC client that connects to other agents on demand. */
-export const createRpcClient = (options: RpcClientOptions): RpcClient => new Calls(options)
+export const createRpcClient = (options: RpcClientOptions): RpcClient => new PooledRpcClient(options)
 
-interface Asked {
+interface OutgoingRequest {
   readonly address: string
   readonly method: 'GET' | 'POST' | 'PUT'
   readonly path: string
   readonly body?: string | Buffer | undefined
   readonly headers?: readonly string[]
-  readonly errand: Errand
-  readonly reserve?: OwnRequest['reserve']
+  readonly errand: RequestKind
+  readonly reserve?: InternalRequest['reserve']
   /** Milliseconds; 0 means no timeout. */
   readonly timeout: number
   readonly signal: AbortSignal | undefined
 }
 
-interface Answered {
+interface BufferedResponse {
   readonly status: number
   readonly header: (name: string) => string | undefined
   readonly body: string
 }
 
-class Calls implements RpcClient {
+class PooledRpcClient implements RpcClient {
   readonly #pools: Pools
-  readonly #gathered: GatheredReads
+  readonly #batcher: ReadBatcher
   /** Number of batchable reads in flight. */
-  #quickReads = 0
+  #batchableReads = 0
   readonly #clock: Clock
   readonly #prove: RpcClientOptions['prove']
 
@@ -58,7 +58,7 @@ class Calls implements RpcClient {
     this.#clock = parts.clock
     this.#prove = prove
     this.#pools = new Pools(parts)
-    this.#gathered = new GatheredReads(this.#pools, parts.clock)
+    this.#batcher = new ReadBatcher(this.#pools, parts.clock)
   }
 
   async call(
@@ -67,13 +67,13 @@ class Calls implements RpcClient {
     body: unknown,
     { signal, timeout = defaultTimeout, token = '', isStanding = false }: CallOptions = {},
   ): Promise<unknown> {
-    const answer = await this.#ask({
+    const answer = await this.#request({
       address,
       method: 'POST',
       path: methodPath + method,
       body: body === undefined ? '' : JSON.stringify(body),
       headers: ['content-type', 'application/json', ...this.#credentials(method, body, token)],
-      errand: isStanding ? 'standing' : timeout === 0 || timeout > longFrom ? 'long' : 'short',
+      errand: isStanding ? 'standing' : timeout === 0 || timeout > longTimeoutThresholdMs ? 'long' : 'short',
       timeout,
       signal,
     })
@@ -90,23 +90,23 @@ class Calls implements RpcClient {
   ): Promise<boolean> {
     if (options.isQuick !== true || hasBody(request)) return proxy(this.#pools, address, request, response, options)
     // With no other read in flight there is nothing to batch with, and direct forwarding is cheaper.
-    const hasCompany = this.#quickReads > 0
-    this.#quickReads++
+    const hasCompany = this.#batchableReads > 0
+    this.#batchableReads++
     try {
-      const outcome = hasCompany ? await this.#gathered.send(address, request, response, options) : 'alone'
+      const outcome = hasCompany ? await this.#batcher.send(address, request, response, options) : 'alone'
       if (outcome !== 'alone') return outcome === 'answered'
       return await proxy(this.#pools, address, request, response, options)
     } finally {
-      this.#quickReads--
+      this.#batchableReads--
     }
   }
 
   async ask(
     address: string,
-    { method, target, body, headers: given = [], reserve }: OwnRequest,
+    { method, target, body, headers: given = [], reserve }: InternalRequest,
     signal: AbortSignal,
-  ): Promise<ApiAnswer> {
-    const answer = await this.#ask({
+  ): Promise<InternalResponse> {
+    const answer = await this.#request({
       address,
       method,
       path: target,
@@ -164,10 +164,10 @@ class Calls implements RpcClient {
     ]
   }
 
-  #ask(asked: Asked): Promise<Answered> {
+  #request(asked: OutgoingRequest): Promise<BufferedResponse> {
     const { address, method, path, body, headers: more = [], errand, timeout, signal } = asked
     return new Promise((resolve, reject) => {
-      let underWay: UnderWay | undefined
+      let underWay: InFlightRequest | undefined
       let over = false
       const finish = (settle: () => void): void => {
         if (over) return
@@ -197,7 +197,7 @@ class Calls implements RpcClient {
         return
       }
       signal?.addEventListener('abort', leave)
-      const exchange = new Collect(
+      const exchange = new ResponseCollector(
         answer => {
           finish(() => {
             resolve(answer)
@@ -226,19 +226,19 @@ class Calls implements RpcClient {
 const isTooLarge = (error: Error): boolean => error instanceof MusterError && error.code.endsWith('_TOO_LARGE')
 
 /** Buffers a complete response. */
-class Collect implements Exchange {
-  readonly #done: (answer: Answered) => void
+class ResponseCollector implements Exchange {
+  readonly #done: (answer: BufferedResponse) => void
   readonly #failed: (error: Error, sent: boolean) => void
-  readonly #reserve: OwnRequest['reserve']
+  readonly #reserve: InternalRequest['reserve']
   readonly #chunks: Buffer[] = []
   #size = 0
   #status = 0
   #headers: readonly string[] = []
 
   constructor(
-    done: (answer: Answered) => void,
+    done: (answer: BufferedResponse) => void,
     failed: (error: Error, sent: boolean) => void,
-    reserve: OwnRequest['reserve'],
+    reserve: InternalRequest['reserve'],
   ) {
     this.#reserve = reserve
     this.#done = done
@@ -257,8 +257,9 @@ class Collect implements Exchange {
 
   data(chunk: Buffer): void {
     this.#size += chunk.length
-    if (this.#size <= maxAnswerSize) this.#chunks.push(chunk)
-    else this.#failed(new MusterError('CLUSTER_TOO_LARGE', `the response is larger than ${maxAnswerSize} bytes`), true)
+    if (this.#size <= maxResponseBytes) this.#chunks.push(chunk)
+    else
+      this.#failed(new MusterError('CLUSTER_TOO_LARGE', `the response is larger than ${maxResponseBytes} bytes`), true)
   }
 
   end(): void {

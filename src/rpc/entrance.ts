@@ -3,9 +3,9 @@ import type { Socket } from 'node:net'
 import type { TLSSocket } from 'node:tls'
 import type { Clock } from '../common/clock.js'
 import { MusterError } from '../common/errors.js'
-import { TlsDoor, type AgentIdentity, type Peer, type Trusted } from '../tls/index.js'
+import { TlsAcceptor, type AgentIdentity, type Peer, type Trusted } from '../tls/index.js'
 
-export interface EntranceParts {
+export interface PeerAcceptorDeps {
   readonly identity: AgentIdentity
   /** Which peers may connect. */
   readonly trusted: Trusted
@@ -22,24 +22,24 @@ export interface EntranceParts {
  * Grace period for connections whose key was removed, in milliseconds. It lets in-flight requests finish, and callers,
  * whose keys change at the same time, open new connections.
  */
-export const lastUseMs = 10_000
+export const removedKeyGraceMs = 10_000
 
 /**
  * Passes a connection to the server only after the peer authenticates as a member of this cluster. Also accepts
  * plaintext while a cluster migrates to encryption.
  */
-export class Entrance {
-  readonly #parts: EntranceParts
+export class PeerAcceptor {
+  readonly #deps: PeerAcceptorDeps
   /** The peer of each connection, and the local key that the connection uses. */
   readonly #peers = new Map<Socket, { readonly peer: Peer; readonly own: string | undefined }>()
-  readonly #door: TlsDoor
+  readonly #tlsAcceptor: TlsAcceptor
   /** All connections, including those still in the handshake. */
   readonly #open = new Set<Socket>()
   readonly #serve: (socket: Socket) => void
 
   /** Takes over connection handling for a server that is not listening yet. */
-  constructor(server: Server, parts: EntranceParts) {
-    this.#parts = parts
+  constructor(server: Server, parts: PeerAcceptorDeps) {
+    this.#deps = parts
     const { identity, trusted, handshakeMs, admit, refused, clock } = parts
     // Give the server's own listener, which parses requests, the accepted sockets instead of the raw ones.
     const listeners = server.listeners('connection')
@@ -47,7 +47,7 @@ export class Entrance {
     this.#serve = socket => {
       for (const listener of listeners) listener.call(server, socket)
     }
-    this.#door = new TlsDoor({
+    this.#tlsAcceptor = new TlsAcceptor({
       certificates: {
         get options() {
           return identity.options(trusted)
@@ -55,10 +55,10 @@ export class Entrance {
       },
       handshakeMs,
       enter: socket => {
-        this.#enter(socket)
+        this.#acceptTls(socket)
       },
       clearText: socket => {
-        this.#enterInTheClear(socket)
+        this.#acceptPlaintext(socket)
       },
       failed: (reason, caller) => {
         refused(new MusterError('PEER_HANDSHAKE', `the handshake failed: ${reason}`), caller)
@@ -66,8 +66,8 @@ export class Entrance {
     })
     identity.keyring?.onChange(change => {
       if (change === 'remove')
-        clock.after(lastUseMs, () => {
-          this.#cutUntrusted()
+        clock.after(removedKeyGraceMs, () => {
+          this.#closeUntrusted()
         })
     })
     server.on('connection', (socket: Socket) => {
@@ -75,7 +75,7 @@ export class Entrance {
       if (socket.destroyed) return
       this.#open.add(socket)
       socket.once('close', () => this.#open.delete(socket))
-      this.#door.take(socket)
+      this.#tlsAcceptor.take(socket)
     })
   }
 
@@ -86,7 +86,7 @@ export class Entrance {
 
   /** Closes the connections that have not sent anything yet. */
   close(): void {
-    this.#door.close()
+    this.#tlsAcceptor.close()
   }
 
   /** Destroys all connections. */
@@ -95,16 +95,16 @@ export class Entrance {
   }
 
   /** Closes connections that use a removed key, so their peers must authenticate again. */
-  #cutUntrusted(): void {
-    const taken = this.#parts.identity.keyring?.keys.map(({ id }) => id) ?? []
+  #closeUntrusted(): void {
+    const taken = this.#deps.identity.keyring?.keys.map(({ id }) => id) ?? []
     const isGone = (key = ''): boolean => key !== '' && !taken.includes(key)
     // A peer with a file-based certificate has no key.
     for (const [socket, { peer, own }] of this.#peers)
       if (peer.key !== '' && (isGone(peer.key) || isGone(own))) socket.destroy()
   }
 
-  #enter(socket: TLSSocket): void {
-    const { identity, trusted, refused } = this.#parts
+  #acceptTls(socket: TLSSocket): void {
+    const { identity, trusted, refused } = this.#deps
     try {
       const peer = identity.peerOf(socket, trusted, 'caller')
       if (peer !== undefined) {
@@ -119,8 +119,8 @@ export class Entrance {
     this.#serve(socket)
   }
 
-  #enterInTheClear(socket: Socket): void {
-    const { identity, refused } = this.#parts
+  #acceptPlaintext(socket: Socket): void {
+    const { identity, refused } = this.#deps
     if (!identity.verifyIncoming) {
       this.#serve(socket)
       return

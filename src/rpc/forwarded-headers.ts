@@ -3,7 +3,7 @@ import { tokenHeader } from '../common/token-header.js'
 import { headers, protocolRange } from './protocol.js'
 
 /** Hop-by-hop headers, which are never forwarded. */
-const ofTheConnection = new Set([
+const hopByHopHeaders = new Set([
   'connection',
   'keep-alive',
   'proxy-authenticate',
@@ -16,19 +16,19 @@ const ofTheConnection = new Set([
   'expect',
   'host',
 ])
-const ours = new Set<string>([headers.protocol, headers.hops, headers.error, headers.proof])
+const protocolHeaders = new Set<string>([headers.protocol, headers.hops, headers.error, headers.proof])
 
 /** Headers that identify the caller. They are forwarded even if the Connection header lists them. */
-const ofTheCaller = new Set([tokenHeader, 'authorization'])
+const credentialHeaders = new Set([tokenHeader, 'authorization'])
 
 /** Returns the additional hop-by-hop names that the Connection header lists. */
-function named(raw: readonly string[]): Set<string> {
+function connectionOptions(raw: readonly string[]): Set<string> {
   const names = new Set<string>()
   for (let i = 0; i < raw.length; i += 2) {
     if (raw[i]?.toLowerCase() === 'connection')
       for (const part of (raw[i + 1] ?? '').split(',')) {
         const name = part.trim().toLowerCase()
-        if (!ofTheCaller.has(name)) names.add(name)
+        if (!credentialHeaders.has(name)) names.add(name)
       }
   }
   return names
@@ -40,13 +40,14 @@ function named(raw: readonly string[]): Set<string> {
  * receiver would merge them
  */
 export function endToEnd(raw: readonly string[], replaced: readonly string[] = []): string[] {
-  const gone = named(raw)
+  const gone = connectionOptions(raw)
   for (let i = 0; i < replaced.length; i += 2) gone.add((replaced[i] ?? '').toLowerCase())
   const kept: string[] = []
   for (let i = 0; i < raw.length; i += 2) {
     const name = raw[i] ?? ''
     const lower = name.toLowerCase()
-    if (!ofTheConnection.has(lower) && !ours.has(lower) && !gone.has(lower)) kept.push(name, raw[i + 1] ?? '')
+    if (!hopByHopHeaders.has(lower) && !protocolHeaders.has(lower) && !gone.has(lower))
+      kept.push(name, raw[i + 1] ?? '')
   }
   return kept
 }
@@ -55,11 +56,11 @@ export function endToEnd(raw: readonly string[], replaced: readonly string[] = [
  * Like {@link forwardedHeaders}, for a batched read: names are unique and lowercase, and per-request transport headers
  * are omitted.
  */
-export function headersOfRead(request: IncomingMessage, own: readonly string[]): string[] {
+export function batchedReadHeaders(request: IncomingMessage, own: readonly string[]): string[] {
   const flat: string[] = []
   for (const [name, value = ''] of Object.entries(request.headers))
     if (name !== forwardedFor) flat.push(name, typeof value === 'string' ? value : value.join(', '))
-  return [...endToEnd(flat, own), forwardedFor, chainOf(request), ...own]
+  return [...endToEnd(flat, own), forwardedFor, forwardedForChain(request), ...own]
 }
 
 const forwardedFor = 'x-forwarded-for'
@@ -73,7 +74,7 @@ const hopsOf = (request: IncomingMessage): number => Number(request.headers[head
  */
 export function forwardedHeaders(request: IncomingMessage, own: readonly string[]): string[] {
   const kept = endToEnd(request.rawHeaders, own)
-  const chain = chainOf(request)
+  const chain = forwardedForChain(request)
   const plain: string[] = []
   for (let i = 0; i < kept.length; i += 2)
     if (kept[i]?.toLowerCase() !== forwardedFor) plain.push(kept[i] ?? '', kept[i + 1] ?? '')
@@ -83,7 +84,7 @@ export function forwardedHeaders(request: IncomingMessage, own: readonly string[
 }
 
 /** Returns the X-Forwarded-For value, client first; '' if no address is known. */
-function chainOf(request: IncomingMessage): string {
+function forwardedForChain(request: IncomingMessage): string {
   const before = request.headers[forwardedFor]
   const client = request.socket.remoteAddress
   return [

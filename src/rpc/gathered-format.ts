@@ -1,6 +1,6 @@
 import { MusterError } from '../common/errors.js'
 import { fieldsOf } from '../common/plain-data.js'
-import type { GatheredRead, WholeAnswer } from './types.js'
+import type { BatchedRead, CompleteResponse } from './types.js'
 
 /*
  * Wire format for batched reads. The request is JSON: `[[target, headers], ...]`. Responses arrive in parts as they
@@ -9,7 +9,7 @@ import type { GatheredRead, WholeAnswer } from './types.js'
  */
 
 /** Receives one response; undefined means that the read must be resent separately. */
-export type TakeAnswer = (at: number, answer: WholeAnswer | undefined) => void
+export type BatchResponseHandler = (at: number, answer: CompleteResponse | undefined) => void
 
 /**
  * Maximum reads per batch. Larger batches gain nothing and lose more on failure. All reads of a batch start in one
@@ -27,27 +27,27 @@ const malformed = (what: string): MusterError =>
     hint: 'the other agent may be running a different version',
   })
 
-const areTexts = (value: unknown): value is readonly string[] =>
+const isStringArray = (value: unknown): value is readonly string[] =>
   Array.isArray(value) && value.every(one => typeof one === 'string')
 
 /** Encodes the body of a batch request. */
-export const encodeReads = (reads: readonly GatheredRead[]): string =>
+export const encodeReads = (reads: readonly BatchedRead[]): string =>
   JSON.stringify(reads.map(({ target, headers }) => [target, headers]))
 
 /**
  * Decodes a batch request.
  * @throws MusterError CLUSTER_MESSAGE (400)
  */
-export function decodeReads(body: unknown): readonly GatheredRead[] {
+export function decodeReads(body: unknown): readonly BatchedRead[] {
   if (!Array.isArray(body) || body.length > maxReads) throw malformed('the list of reads')
   return body.map((one: unknown) => {
     const [target, headers] = Array.isArray(one) ? (one as readonly unknown[]) : []
-    if (typeof target !== 'string' || !areTexts(headers)) throw malformed('one of the reads')
+    if (typeof target !== 'string' || !isStringArray(headers)) throw malformed('one of the reads')
     return { target, headers }
   })
 }
 
-export function encodePart(answers: ReadonlyMap<number, WholeAnswer | undefined>): Buffer {
+export function encodePart(answers: ReadonlyMap<number, CompleteResponse | undefined>): Buffer {
   const heads = Array.from(answers, ([at, answer]) =>
     answer === undefined ? { at } : { at, status: answer.status, headers: answer.headers, length: answer.bytes.length },
   )
@@ -60,20 +60,20 @@ const nothing = Buffer.alloc(0)
 interface Head {
   readonly at: number
   /** Undefined if the read must be resent separately. */
-  readonly given: Pick<WholeAnswer, 'status' | 'headers'> | undefined
+  readonly given: Pick<CompleteResponse, 'status' | 'headers'> | undefined
   readonly length: number
 }
 
 /** Parses response parts incrementally. */
 export class PartReader {
-  readonly #take: TakeAnswer
+  readonly #onResponse: BatchResponseHandler
   #chunks: Buffer[] = []
   #size = 0
   /** Bytes needed before parsing can continue. */
   #needed = 1
 
-  constructor(take: TakeAnswer) {
-    this.#take = take
+  constructor(take: BatchResponseHandler) {
+    this.#onResponse = take
   }
 
   /** @throws MusterError CLUSTER_MESSAGE, or whatever the response handler throws */
@@ -95,13 +95,13 @@ export class PartReader {
       this.#needed = bytes.length + 1
       return 0
     }
-    const heads = headsIn(bytes.toString('utf8', 0, end))
+    const heads = parseHeads(bytes.toString('utf8', 0, end))
     const length = heads.reduce((sum, head) => sum + head.length, end + 1)
     this.#needed = bytes.length < length ? length : 1
     if (bytes.length < length) return 0
     let from = end + 1
     for (const { at, given, length: size } of heads) {
-      this.#take(at, given && { ...given, bytes: bytes.subarray(from, from + size) })
+      this.#onResponse(at, given && { ...given, bytes: bytes.subarray(from, from + size) })
       from += size
     }
     return length
@@ -111,14 +111,14 @@ export class PartReader {
 const isLength = (value: unknown): value is number =>
   typeof value === 'number' && Number.isInteger(value) && value >= 0 && value <= max.answer
 
-function headsIn(line: string): readonly Head[] {
+function parseHeads(line: string): readonly Head[] {
   const heads = JSON.parse(line) as unknown
   if (!Array.isArray(heads)) throw malformed('the batch response')
   return heads.map((head: unknown) => {
     const { at, status, headers, length } = fieldsOf(head)
     if (typeof at !== 'number') throw malformed('an entry in the batch response')
     if (status === undefined) return { at, given: undefined, length: 0 }
-    if (typeof status !== 'number' || !areTexts(headers) || !isLength(length))
+    if (typeof status !== 'number' || !isStringArray(headers) || !isLength(length))
       throw malformed('an entry in the batch response')
     return { at, given: { status, headers }, length }
   })

@@ -1,23 +1,23 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Clock } from '../common/clock.js'
-import { endJoined } from '../common/end-joined.js'
+import { endInOneWrite } from '../common/end-joined.js'
 import { MusterError } from '../common/errors.js'
 import { keepNewest } from '../common/keep-newest.js'
-import { headersOfRead } from './forwarded-headers.js'
+import { batchedReadHeaders } from './forwarded-headers.js'
 import { encodeReads, maxReads, PartReader } from './gathered-format.js'
-import type { Exchange, Pools, UnderWay } from './pools.js'
-import { gatheredPath, headers, protocolRange } from './protocol.js'
-import type { GatheredRead, ProxyOptions, WholeAnswer } from './types.js'
+import type { Exchange, Pools, InFlightRequest } from './pools.js'
+import { readBatchPath, headers, protocolRange } from './protocol.js'
+import type { BatchedRead, ProxyOptions, CompleteResponse } from './types.js'
 
 /** Maximum combined length of a read's target and headers. Longer reads are sent separately. */
 const maxLength = 4096
 /** How many unbatchable targets to remember, and for how many milliseconds. */
-const alone = { targets: 1024, ms: 10_000 }
+const unbatchableLimits = { targets: 1024, ms: 10_000 }
 
 /** `unreachable` means that nothing was written; `alone` means that the read must be forwarded separately. */
 type Outcome = 'answered' | 'unreachable' | 'alone'
 
-interface Waiting {
+interface QueuedRead {
   readonly target: string
   readonly request: IncomingMessage
   readonly response: ServerResponse
@@ -26,18 +26,18 @@ interface Waiting {
   readonly settle: (outcome: Outcome) => void
 }
 
-type Read = Waiting & GatheredRead
+type Read = QueuedRead & BatchedRead
 
 /**
  * Forwards all reads of one event loop turn in a single request per agent. Under load this takes a fraction of the
  * work, and even less with encryption, since the cost depends on the number of socket reads and writes rather than on
  * bytes.
  */
-export class GatheredReads {
+export class ReadBatcher {
   readonly #pools: Pools
   readonly #clock: Clock
-  readonly #waiting = new Map<string, Waiting[]>()
-  readonly #alone = new Map<string, number>()
+  readonly #waiting = new Map<string, QueuedRead[]>()
+  readonly #unbatchable = new Map<string, number>()
 
   constructor(pools: Pools, clock: Clock) {
     this.#pools = pools
@@ -51,7 +51,7 @@ export class GatheredReads {
     response: ServerResponse,
     { target = request.url ?? '/', requestHeaders = [], answerHeaders = [] }: ProxyOptions,
   ): Promise<Outcome> {
-    const aloneUntil = this.#alone.get(target)
+    const aloneUntil = this.#unbatchable.get(target)
     if (aloneUntil !== undefined && this.#clock.monotonic() < aloneUntil) return Promise.resolve('alone')
     return new Promise(settle => {
       const one = { target, request, response, requestHeaders, answerHeaders, settle }
@@ -79,60 +79,60 @@ export class GatheredReads {
         else reads.push({ ...one, headers })
       }
       for (let from = 0; from < reads.length; from += maxReads)
-        void new Journey(reads.slice(from, from + maxReads), target => {
+        void new ReadBatch(reads.slice(from, from + maxReads), target => {
           this.#remember(target)
         }).begin(this.#pools, address)
     }
   }
 
   #remember(target: string): void {
-    this.#alone.delete(target)
-    this.#alone.set(target, this.#clock.monotonic() + alone.ms)
-    keepNewest(this.#alone, alone.targets)
+    this.#unbatchable.delete(target)
+    this.#unbatchable.set(target, this.#clock.monotonic() + unbatchableLimits.ms)
+    keepNewest(this.#unbatchable, unbatchableLimits.targets)
   }
 }
 
 /** Returns the headers for a batched read, or undefined if it is too large. */
-function headersFor({ target, request, requestHeaders }: Waiting): readonly string[] | undefined {
-  const all = headersOfRead(request, requestHeaders)
+function headersFor({ target, request, requestHeaders }: QueuedRead): readonly string[] | undefined {
+  const all = batchedReadHeaders(request, requestHeaders)
   return all.reduce((sum, { length }) => sum + length, target.length) > maxLength ? undefined : all
 }
 
 /** One in-flight batch. */
-class Journey implements Exchange {
+class ReadBatch implements Exchange {
   /** Indexed by position in the request; undefined once settled. */
   readonly #reads: (Read | undefined)[]
   readonly #parts = new PartReader((at, answer) => {
-    this.#take(at, answer)
+    this.#onResponse(at, answer)
   })
-  readonly #wentAlone: (target: string) => void
+  readonly #onUnbatchable: (target: string) => void
   #status = 0
   #isRefused = false
-  #present: number
-  #underWay: UnderWay | undefined
+  #openClients: number
+  #underWay: InFlightRequest | undefined
 
   /** @param wentAlone called for each read that must be resent separately */
   constructor(reads: readonly Read[], wentAlone: (target: string) => void) {
     this.#reads = [...reads]
-    this.#present = reads.length
-    this.#wentAlone = wentAlone
+    this.#openClients = reads.length
+    this.#onUnbatchable = wentAlone
   }
 
   async begin(pools: Pools, address: string): Promise<void> {
     const reads = this.#reads.filter(read => read !== undefined)
     for (const { response } of reads)
       response.once('close', () => {
-        this.#present--
-        if (this.#present === 0) this.#leave()
+        this.#openClients--
+        if (this.#openClients === 0) this.#abandon()
       })
     const request = {
       method: 'POST',
-      path: gatheredPath,
+      path: readBatchPath,
       headers: [headers.protocol, protocolRange],
       body: encodeReads(reads),
     }
     this.#underWay = await pools.send(address, 'long', request, this)
-    if (this.#present === 0) this.#leave()
+    if (this.#openClients === 0) this.#abandon()
   }
 
   head(status: number, rawHeaders: readonly string[]): void {
@@ -152,15 +152,16 @@ class Journey implements Exchange {
     this.#settleRest('unreachable')
   }
 
-  #take(at: number, answer: WholeAnswer | undefined): void {
+  #onResponse(at: number, answer: CompleteResponse | undefined): void {
     const read = this.#reads[at]
-    if (read === undefined) throw new MusterError('CLUSTER_MESSAGE', 'the batch response has an entry that matches no read')
+    if (read === undefined)
+      throw new MusterError('CLUSTER_MESSAGE', 'the batch response has an entry that matches no read')
     this.#reads[at] = undefined
     this.#settle(read, answer !== undefined && write(read, answer) ? 'answered' : 'alone')
   }
 
   /** Called once all clients have finished or disconnected. */
-  #leave(): void {
+  #abandon(): void {
     if (this.#reads.every(read => read === undefined)) return
     this.#settleRest('answered')
     this.#underWay?.cut()
@@ -171,7 +172,7 @@ class Journey implements Exchange {
   }
 
   #settle(read: Read, outcome: Outcome): void {
-    if (outcome === 'alone') this.#wentAlone(read.target)
+    if (outcome === 'alone') this.#onUnbatchable(read.target)
     read.settle(outcome)
   }
 }
@@ -180,7 +181,7 @@ class Journey implements Exchange {
  * Writes a response to its client. Returns false without writing if it is not valid HTTP, since the client would hang
  * or mistake the excess for its next response.
  */
-function write({ response, answerHeaders }: Read, { status, headers: own, bytes }: WholeAnswer): boolean {
+function write({ response, answerHeaders }: Read, { status, headers: own, bytes }: CompleteResponse): boolean {
   if (response.destroyed) return true
   const length = own.findIndex((name, i) => i % 2 === 0 && name.toLowerCase() === 'content-length')
   if (status < 200 || (length >= 0 && own[length + 1] !== String(bytes.length))) return false
@@ -189,6 +190,6 @@ function write({ response, answerHeaders }: Read, { status, headers: own, bytes 
   } catch {
     return false
   }
-  endJoined(response, bytes)
+  endInOneWrite(response, bytes)
   return true
 }

@@ -6,19 +6,19 @@ import {
   signAgentCertificate,
   type AgentNames,
   type EncryptionKey,
-  type HandedCertificate,
+  type IssuedCertificate,
 } from '../tls/index.js'
-import { Shape } from './shape.js'
-import type { CallTerms, RpcClient, RpcServer } from './types.js'
+import { MessageReader } from './shape.js'
+import type { RpcRequirements, RpcClient, RpcServer } from './types.js'
 
 const method = 'agent/certificate'
 
 /** Maximum size of an encoded public key and certificate, in bytes. */
 const maxBytes = { key: 100, certificate: 4096 }
 
-export interface HandingParts {
+export interface CertificateIssuerDeps {
   /** Access requirements for getting a certificate. */
-  readonly needs: CallTerms['needs']
+  readonly needs: RpcRequirements['needs']
   /** Returns the primary encryption key. */
   readonly key: () => EncryptionKey
   readonly datacenter: string
@@ -29,12 +29,12 @@ export interface HandingParts {
 /**
  * Issues certificates to client agents that have none. Such a certificate identifies a client agent, never a server.
  */
-export function handOutCertificates(
+export function registerCertificateHandler(
   server: Pick<RpcServer, 'handle'>,
-  { needs, key, datacenter, now }: HandingParts,
+  { needs, key, datacenter, now }: CertificateIssuerDeps,
 ): void {
   server.handle(method, { from: 'anyone', needs, shows: 'nothing secret' }, body => {
-    const asked = new Shape(body, 'the request for a certificate')
+    const asked = new MessageReader(body, 'the request for a certificate')
     const names = {
       node: asked.text('node'),
       nodeId: asked.text('nodeId'),
@@ -58,10 +58,13 @@ export async function fetchCertificate(
   address: string,
   { node, nodeId, addresses }: Omit<AgentNames, 'datacenter'>,
   token: string,
-): Promise<HandedCertificate> {
+): Promise<IssuedCertificate> {
   const own = newKey('ed25519')
   const key = createPublicKey(own).export({ type: 'spki', format: 'der' }).toString('base64')
-  const answer = new Shape(await client.call(address, method, { node, nodeId, addresses, key }, { token }), address)
+  const answer = new MessageReader(
+    await client.call(address, method, { node, nodeId, addresses, key }, { token }),
+    address,
+  )
   const read = (name: string): string => new X509Certificate(answer.bytes(name, maxBytes.certificate)).toString()
   return {
     cert: read('certificate'),

@@ -1,15 +1,15 @@
 export type {
-  ApiAnswer,
+  InternalResponse,
   ApiListener,
   ApiReader,
-  CallAuthority,
+  RpcAuthorizer,
   CallOptions,
-  CallTerms,
+  RpcRequirements,
   Failover,
-  GatheredFrom,
-  GatheredRead,
-  JudgedCall,
-  OwnRequest,
+  BatchSource,
+  BatchedRead,
+  IncomingCall,
+  InternalRequest,
   ProxyOptions,
   RequestRoute,
   RpcCaller,
@@ -18,10 +18,10 @@ export type {
   RpcPort,
   RpcServer,
   RpcSink,
-  WholeAnswer,
+  CompleteResponse,
 } from './types.js'
 export { createRpcServer, streamsPerConnection, type RpcServerOptions } from './server.js'
 export { createRpcClient } from './client.js'
 export { isUnreachable, wasNotSent } from './unreachable.js'
-export { Shape } from './shape.js'
-export { fetchCertificate, handOutCertificates } from './handed-certificates.js'
+export { MessageReader } from './shape.js'
+export { fetchCertificate, registerCertificateHandler } from './handed-certificates.js'

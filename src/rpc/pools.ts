@@ -2,7 +2,7 @@ import type * as HttpClient from '../common/http-client.js'
 import type { Dispatcher, Pool } from 'undici'
 import type { Clock, Timer } from '../common/clock.js'
 import { MusterError } from '../common/errors.js'
-import { lastUseMs } from './entrance.js'
+import { removedKeyGraceMs } from './entrance.js'
 import { headers, pingPath, protocolRange } from './protocol.js'
 import { secureConnector, type Secured } from './secure-connector.js'
 
@@ -19,7 +19,7 @@ export const laneOf = (target: string): Lane => (/[?&]index=/.test(target) ? 'wa
  * The expected duration of a request. `standing` is a long request that the caller always has in flight, so a new one
  * does not trigger an early liveness ping.
  */
-export type Errand = Lane | 'standing'
+export type RequestKind = Lane | 'standing'
 
 /** `guests` is the number of short-lane connections that long requests may borrow. */
 const max = { addresses: 4096, connections: { short: 16, long: 512, waiting: 1024 }, guests: 8, underWay: 4096 }
@@ -59,7 +59,7 @@ interface Peer {
 
 type Connect = NonNullable<Pool.Options['connect']>
 
-export interface PoolsParts {
+export interface PoolsDeps {
   readonly clock: Clock
   /** Absent for plaintext. */
   readonly secured?: Secured | undefined
@@ -85,7 +85,7 @@ export interface Exchange {
 }
 
 /** A pending request; `cut` aborts it without calling its exchange. */
-export interface UnderWay {
+export interface InFlightRequest {
   cut(): void
   /** Whether the request has been assigned a connection. */
   readonly started: boolean
@@ -103,7 +103,7 @@ export class Pools {
   #timer: Timer | undefined
   #closed = false
 
-  constructor({ clock, secured }: PoolsParts) {
+  constructor({ clock, secured }: PoolsDeps) {
     this.#clock = clock
     this.#connect =
       secured === undefined
@@ -112,14 +112,19 @@ export class Pools {
     secured?.identity.keyring?.onChange(change => {
       if (change !== 'install') this.#retire()
       if (change === 'remove')
-        clock.after(lastUseMs, () => {
-          this.#cutRetired()
+        clock.after(removedKeyGraceMs, () => {
+          this.#destroyRetired()
         })
     })
   }
 
   /** Sends one request. If the pool is full or closed, the request fails as not sent. */
-  async send(address: string, errand: Errand, request: OutgoingRequest, exchange: Exchange): Promise<UnderWay> {
+  async send(
+    address: string,
+    errand: RequestKind,
+    request: OutgoingRequest,
+    exchange: Exchange,
+  ): Promise<InFlightRequest> {
     const lane = errand === 'standing' ? 'long' : errand
     const handler = new Handler(exchange, () => {
       this.#heard(address)
@@ -179,7 +184,7 @@ export class Pools {
     }
   }
 
-  #cutRetired(): void {
+  #destroyRetired(): void {
     const why = new MusterError('CLUSTER_KEY_GONE', 'the key of the connection was removed')
     for (const { retired } of this.#peers.values()) destroy(retired, why)
   }
@@ -232,12 +237,12 @@ export class Pools {
     if (this.#timer !== undefined || this.#closed) return
     this.#timer = this.#clock.after(1000, () => {
       this.#timer = undefined
-      this.#look()
+      this.#checkPeers()
       if (this.#peers.size > 0) this.#watch()
     })
   }
 
-  #look(): void {
+  #checkPeers(): void {
     const now = this.#clock.monotonic()
     for (const [address, peer] of this.#peers) {
       const quiet = peer.waiting > 0 ? quietAfter(now - peer.waitingSince) : quietMs.max
@@ -321,7 +326,7 @@ function destroy(pools: Iterable<Pool>, why: MusterError): void {
 }
 
 /** Adapts an {@link Exchange} to undici's handler interface. */
-class Handler implements Dispatcher.DispatchHandler, UnderWay {
+class Handler implements Dispatcher.DispatchHandler, InFlightRequest {
   readonly #exchange: Exchange
   readonly #heard: () => void
   /** Called when the request finishes. */

@@ -28,7 +28,7 @@ export const protocolRange = `${supported.lowest}-${supported.highest}`
 /** Paths for RPCs (`POST /rpc/<area>/<verb>`), the liveness ping (204) and batched API reads. */
 export const methodPath = '/rpc/'
 export const pingPath = '/rpc/ping'
-export const gatheredPath = '/rpc/reads'
+export const readBatchPath = '/rpc/reads'
 
 /**
  * A request may pass through a client agent, a server, a server of another datacenter and the agent that owns the node.
@@ -58,7 +58,7 @@ export function checkProtocol(range: string | undefined, who: string): void {
   )
 }
 
-interface ErrorOnTheWire {
+interface WireError {
   readonly code: string
   readonly status: number
   readonly message: string
@@ -72,7 +72,7 @@ export function encodeError(thrown: unknown): { readonly status: number; readonl
       ? thrown
       : new MusterError('CLUSTER_INTERNAL', thrown instanceof Error ? thrown.message : String(thrown))
   const status = error.status >= 400 && error.status <= 599 ? error.status : 500
-  const wire: ErrorOnTheWire = {
+  const wire: WireError = {
     code: error.code,
     status,
     message: error.message,

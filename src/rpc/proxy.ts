@@ -1,8 +1,8 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Dispatcher } from 'undici'
-import { endJoined, maxJoined } from '../common/end-joined.js'
+import { endInOneWrite, maxSingleWriteBytes } from '../common/end-joined.js'
 import { endToEnd, forwardedHeaders } from './forwarded-headers.js'
-import { laneOf, type Exchange, type Pools, type UnderWay } from './pools.js'
+import { laneOf, type Exchange, type Pools, type InFlightRequest } from './pools.js'
 import { headers as names } from './protocol.js'
 import type { ProxyOptions } from './types.js'
 import { endAfterUpload, isUploading } from '../common/end-after-upload.js'
@@ -21,7 +21,7 @@ export function proxy(
 ): Promise<boolean> {
   return new Promise(resolve => {
     const body = options.body === undefined && hasBody(request) ? bodyOf(request) : undefined
-    let underWay: UnderWay | undefined
+    let underWay: InFlightRequest | undefined
     let gone = false
     const leave = (): void => {
       gone = true
@@ -48,7 +48,7 @@ export function proxy(
         return
       }
       if (response.headersSent) response.destroy()
-      else lost(response, address)
+      else respondConnectionLost(response, address)
       settle(true)
     })
     const path = options.target ?? request.url ?? '/'
@@ -76,17 +76,17 @@ export const hasBody = (request: IncomingMessage): boolean =>
   request.headers['transfer-encoding'] !== undefined || Number(request.headers['content-length'] ?? 0) > 0
 
 /** Maximum body bytes buffered for a retry at another agent. */
-const maxKept = 1024 * 1024
+const maxReplayBytes = 1024 * 1024
 
 /** Request bodies that have been partly sent. */
-const begun = new WeakMap<IncomingMessage, Body>()
+const startedBodies = new WeakMap<IncomingMessage, Body>()
 
-const bodyOf = (request: IncomingMessage): Body => begun.get(request) ?? new Body(request)
+const bodyOf = (request: IncomingMessage): Body => startedBodies.get(request) ?? new Body(request)
 
 /** A replayable request body that is not read until there is a connection. */
 class Body {
   readonly #request: IncomingMessage
-  readonly #kept: Buffer[] = []
+  readonly #buffered: Buffer[] = []
   #size = 0
   touched = false
 
@@ -96,18 +96,18 @@ class Body {
 
   /** Whether the body is too large to replay. */
   get isLost(): boolean {
-    return this.#size > maxKept
+    return this.#size > maxReplayBytes
   }
 
   async *read(): AsyncIterable<Buffer> {
     this.touched = true
-    begun.set(this.#request, this)
-    yield* this.#kept
+    startedBodies.set(this.#request, this)
+    yield* this.#buffered
     if (this.#request.readableEnded) return
     for await (const chunk of this.#request.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>) {
       this.#size += chunk.length
-      if (this.isLost) this.#kept.length = 0
-      else this.#kept.push(chunk)
+      if (this.isLost) this.#buffered.length = 0
+      else this.#buffered.push(chunk)
       yield chunk
     }
   }
@@ -146,7 +146,7 @@ class Relay implements Exchange {
   }
 
   data(chunk: Buffer, control: Dispatcher.DispatchController): void {
-    if (chunk.length === this.#size && chunk.length <= maxJoined) {
+    if (chunk.length === this.#size && chunk.length <= maxSingleWriteBytes) {
       this.#whole = chunk
       return
     }
@@ -167,7 +167,7 @@ class Relay implements Exchange {
       if (this.#whole !== undefined) this.#response.write(this.#whole)
       endAfterUpload(this.#response)
     } else if (this.#whole === undefined) this.#response.end()
-    else endJoined(this.#response, this.#whole)
+    else endInOneWrite(this.#response, this.#whole)
     this.#done('ended')
   }
 
@@ -176,7 +176,7 @@ class Relay implements Exchange {
   }
 }
 
-function lost(response: ServerResponse, address: string): void {
+function respondConnectionLost(response: ServerResponse, address: string): void {
   const text = `lost the connection to server ${address} before it responded\nthe request may or may not have been applied; check before retrying`
   response.writeHead(500, { 'Content-Type': 'text/plain; charset=utf-8', 'Content-Length': Buffer.byteLength(text) })
   response.end(text)

@@ -1,5 +1,5 @@
 import type { IncomingMessage } from 'node:http'
-import { announcedBytes, arrivedBody } from '../common/arrived-body.js'
+import { declaredContentLength, takeBufferedBody } from '../common/arrived-body.js'
 import { MusterError } from '../common/errors.js'
 
 /**
@@ -10,7 +10,8 @@ export async function readJson(request: IncomingMessage, limit: number): Promise
   // A short body sent with the headers has arrived by the next microtask.
   await Promise.resolve()
   const body =
-    (announcedBytes(request) <= limit ? arrivedBody(request) : undefined) ?? (await readPieces(request, limit))
+    (declaredContentLength(request) <= limit ? takeBufferedBody(request) : undefined)
+    ?? (await readChunks(request, limit))
   if (body.length === 0) return undefined
   try {
     return JSON.parse(body.toString()) as unknown
@@ -19,7 +20,7 @@ export async function readJson(request: IncomingMessage, limit: number): Promise
   }
 }
 
-async function readPieces(request: IncomingMessage, limit: number): Promise<Buffer> {
+async function readChunks(request: IncomingMessage, limit: number): Promise<Buffer> {
   const chunks: Buffer[] = []
   let size = 0
   try {

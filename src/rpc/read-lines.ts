@@ -1,5 +1,5 @@
 import { MusterError } from '../common/errors.js'
-import type { Exchange, OutgoingRequest, Pools, UnderWay } from './pools.js'
+import type { Exchange, OutgoingRequest, Pools, InFlightRequest } from './pools.js'
 import { decodeError, headers } from './protocol.js'
 import { unreachable } from './unreachable.js'
 
@@ -15,7 +15,7 @@ export function readLines(
   signal: AbortSignal,
 ): Promise<void> {
   return new Promise((resolve, reject) => {
-    let underWay: UnderWay | undefined
+    let underWay: InFlightRequest | undefined
     let over = false
     const finish = (error?: Error): void => {
       if (over) return
@@ -83,9 +83,7 @@ class Lines implements Exchange {
     this.#rest += this.#decoder.decode(chunk, { stream: true })
     if (this.#status >= 300) return
     if (this.#rest.length > maxLineLength) {
-      this.#finish(
-        new MusterError('CLUSTER_TOO_LARGE', `a response line is longer than ${maxLineLength} characters`),
-      )
+      this.#finish(new MusterError('CLUSTER_TOO_LARGE', `a response line is longer than ${maxLineLength} characters`))
       return
     }
     const end = this.#rest.lastIndexOf('\n')

@@ -11,7 +11,7 @@ export interface Secured {
   readonly trusted: Trusted
 }
 
-interface SecureConnectorParts extends Secured {
+interface SecureConnectorDeps extends Secured {
   /** TCP connect timeout in milliseconds. */
   readonly timeout: number
   readonly clock: Clock
@@ -22,7 +22,7 @@ const handshakeTimeoutMs = 10_000
 
 /** Creates mutually authenticated TLS connections. */
 export const secureConnector =
-  (parts: SecureConnectorParts): buildConnector.connector =>
+  (parts: SecureConnectorDeps): buildConnector.connector =>
   (to, callback) => {
     const preparing = parts.identity.prepare?.(hostPort(to.hostname, Number(to.port)))
     if (preparing === undefined) open(parts, to, callback)
@@ -38,7 +38,7 @@ export const secureConnector =
   }
 
 function open(
-  { identity, trusted, timeout, clock }: SecureConnectorParts,
+  { identity, trusted, timeout, clock }: SecureConnectorDeps,
   { hostname, port }: buildConnector.Options,
   callback: buildConnector.Callback,
 ): void {

@@ -3,22 +3,22 @@ import type { IncomingMessage, Server, ServerResponse } from 'node:http'
 import type { AddressInfo, Socket } from 'node:net'
 import { tokenFromHeader, tokenHeader } from '../common/token-header.js'
 import type { Clock } from '../common/clock.js'
-import { endJoined } from '../common/end-joined.js'
+import { endInOneWrite } from '../common/end-joined.js'
 import { End } from '../common/end-signal.js'
 import { MusterError, errorMessage } from '../common/errors.js'
 import { networks } from '../common/networks.js'
 import { pause } from '../common/pause.js'
 import type { Logger, Metrics } from '../telemetry/index.js'
-import { Repeats } from '../telemetry/index.js'
-import { answerGathered } from './answer-gathered.js'
+import { DeduplicatingLog } from '../telemetry/index.js'
+import { serveReadBatch } from './answer-gathered.js'
 import { cannotListen } from './cannot-listen.js'
 import { ConnectionLimit } from './connection-limit.js'
 import { Diversion, redirectElsewhere } from './diversion.js'
-import { Entrance, type EntranceParts } from './entrance.js'
+import { PeerAcceptor, type PeerAcceptorDeps } from './entrance.js'
 import {
   checkProtocol,
   encodeError,
-  gatheredPath,
+  readBatchPath,
   headers,
   methodPath,
   maxHops,
@@ -26,12 +26,12 @@ import {
   protocolRange,
 } from './protocol.js'
 import { readJson } from './read-json.js'
-import { isTakenFrom, noCertificate, onlyServers } from './taken-from.js'
+import { peerMayCall, noCertificateError, serversOnlyError } from './taken-from.js'
 import type {
   ApiListener,
   ApiReader,
-  CallAuthority,
-  CallTerms,
+  RpcAuthorizer,
+  RpcRequirements,
   Failover,
   RpcCaller,
   RpcHandler,
@@ -58,9 +58,9 @@ export interface RpcServerOptions {
   /** Maximum connections per address and port; 0 means unlimited. A blocking query holds one while it waits. */
   readonly connectionsPerClient: number
   /** Identifies and authorizes callers. */
-  readonly authority: CallAuthority
+  readonly authority: RpcAuthorizer
   /** TLS identity and settings; absent if all RPCs are plaintext. */
-  readonly secured?: Pick<EntranceParts, 'identity' | 'handshakeMs'> | undefined
+  readonly secured?: Pick<PeerAcceptorDeps, 'identity' | 'handshakeMs'> | undefined
   readonly log: Logger
   readonly metrics: Metrics
   readonly clock: Clock
@@ -88,7 +88,7 @@ const defaultBodyLimit = 1024 * 1024
 export const createRpcServer = (options: RpcServerOptions): RpcServer => new ClusterPort(options)
 
 interface Method {
-  readonly terms: CallTerms
+  readonly terms: RpcRequirements
   readonly handler: RpcHandler | undefined
   readonly stream: RpcStreamHandler | undefined
 }
@@ -96,8 +96,8 @@ interface Method {
 class ClusterPort implements RpcServer {
   readonly #options: RpcServerOptions
   readonly #methods = new Map<string, Method>()
-  readonly #open = new Map<RpcPort, { readonly server: Server; readonly entrance: Entrance | undefined }>()
-  readonly #refusals: Repeats
+  readonly #open = new Map<RpcPort, { readonly server: Server; readonly entrance: PeerAcceptor | undefined }>()
+  readonly #refusals: DeduplicatingLog
   #ports = { lan: 0, wan: 0 }
   #api: { readonly listener: ApiListener; readonly reader: ApiReader } | undefined
   #calls = 0
@@ -110,7 +110,7 @@ class ClusterPort implements RpcServer {
   constructor(options: RpcServerOptions) {
     this.#options = options
     this.#perClient = options.connectionsPerClient
-    this.#refusals = new Repeats(options.log, options.clock)
+    this.#refusals = new DeduplicatingLog(options.log, options.clock)
     options.metrics.counter('cluster.calls', 'RPCs received from other agents', () => this.#calls)
   }
 
@@ -119,11 +119,11 @@ class ClusterPort implements RpcServer {
     return this.#ports
   }
 
-  handle(method: string, terms: CallTerms, handler: RpcHandler): void {
+  handle(method: string, terms: RpcRequirements, handler: RpcHandler): void {
     this.#register(method, { terms, handler, stream: undefined })
   }
 
-  handleStream(method: string, terms: CallTerms, stream: RpcStreamHandler): void {
+  handleStream(method: string, terms: RpcRequirements, stream: RpcStreamHandler): void {
     this.#register(method, { terms, handler: undefined, stream })
   }
 
@@ -190,7 +190,7 @@ class ClusterPort implements RpcServer {
     this.#methods.set(name, method)
   }
 
-  async #listen(which: RpcPort): Promise<{ readonly server: Server; readonly entrance: Entrance | undefined }> {
+  async #listen(which: RpcPort): Promise<{ readonly server: Server; readonly entrance: PeerAcceptor | undefined }> {
     const { bind, port, allowed } = this.#options[which]
     const server = http.createServer(
       {
@@ -207,7 +207,7 @@ class ClusterPort implements RpcServer {
       },
     )
     const { admit } = new ConnectionLimit(networks(allowed), () => this.#perClient)
-    const entrance = this.#entranceOf(server, which, admit)
+    const entrance = this.#createAcceptor(server, which, admit)
     if (entrance === undefined) server.on('connection', admit)
     server.on('clientError', (error: NodeJS.ErrnoException, socket) => {
       if (isRejected(socket)) return
@@ -229,54 +229,54 @@ class ClusterPort implements RpcServer {
     return { server, entrance }
   }
 
-  #entranceOf(server: Server, which: RpcPort, admit: (socket: Socket) => void): Entrance | undefined {
+  #createAcceptor(server: Server, which: RpcPort, admit: (socket: Socket) => void): PeerAcceptor | undefined {
     const { secured } = this.#options
     if (secured === undefined) return undefined
-    return new Entrance(server, {
+    return new PeerAcceptor(server, {
       ...secured,
       clock: this.#options.clock,
       // Only servers communicate across datacenters.
       trusted: which === 'wan' ? 'remote-servers' : 'agents',
       admit,
       refused: (reason, caller) => {
-        this.#refused(which, reason, caller)
+        this.#logRejection(which, reason, caller)
       },
     })
   }
 
-  #refused(which: RpcPort, { code, message, hint }: MusterError, caller: string): void {
+  #logRejection(which: RpcPort, { code, message, hint }: MusterError, caller: string): void {
     const fields = { port: which, caller, reason: message, ...(hint !== undefined && { remedy: hint }) }
     this.#refusals.tell('warn', 'rejected agent connection', code, fields)
   }
 
   /** Rejects an agent without a certificate, which may call only public methods. */
-  #mustHaveProved(which: RpcPort, { socket }: IncomingMessage): void {
+  #requireCertificate(which: RpcPort, { socket }: IncomingMessage): void {
     if (this.#open.get(which)?.entrance?.peerOf(socket)?.kind !== 'applicant') return
-    const reason = noCertificate()
-    this.#refused(which, reason, socket.remoteAddress ?? '')
+    const reason = noCertificateError()
+    this.#logRejection(which, reason, socket.remoteAddress ?? '')
     throw reason
   }
 
   #receive(which: RpcPort, request: IncomingMessage, response: ServerResponse): void {
     const path = request.url ?? '/'
-    const isForApi = path.startsWith('/v1/') || path === gatheredPath
+    const isForApi = path.startsWith('/v1/') || path === readBatchPath
     response.setHeader(headers.protocol, protocolRange)
     try {
       checkProtocol(
         request.headers[headers.protocol]?.toString(),
         `the caller at ${request.socket.remoteAddress ?? ''}`,
       )
-      if (path === pingPath) answer(response, 204)
+      if (path === pingPath) respond(response, 204)
       else if (isForApi) this.#serveApi(request, response, which)
       else void this.#call(which, path, request, response)
     } catch (error) {
-      if (isForApi) refuseText(response, error)
-      else refuse(response, error)
+      if (isForApi) respondTextError(response, error)
+      else respondError(response, error)
     }
   }
 
   #serveApi(request: IncomingMessage, response: ServerResponse, which: RpcPort): void {
-    this.#mustHaveProved(which, request)
+    this.#requireCertificate(which, request)
     if (this.#retired) {
       redirectElsewhere(response)
       return
@@ -288,17 +288,17 @@ class ClusterPort implements RpcServer {
         hint: 'two agents each treat the other as a server',
       })
     }
-    const isWrite = request.method !== 'GET' && request.url !== gatheredPath
+    const isWrite = request.method !== 'GET' && request.url !== readBatchPath
     if (isWrite) {
       this.#changes.add(response)
       response.once('close', () => this.#changes.delete(response))
     }
     const { listener, reader } = this.#api
     const serve = (): void => {
-      if (request.url !== gatheredPath) listener(request, response, which)
+      if (request.url !== readBatchPath) listener(request, response, which)
       else
-        answerGathered(request, response, reader, which).catch((error: unknown) => {
-          refuseText(response, error)
+        serveReadBatch(request, response, reader, which).catch((error: unknown) => {
+          respondTextError(response, error)
         })
     }
     // No other server can respond for this agent's own services and checks.
@@ -313,7 +313,7 @@ class ClusterPort implements RpcServer {
       if (method === undefined || (which === 'wan' && method.terms.wan !== true)) {
         throw new MusterError('CLUSTER_UNKNOWN_METHOD', `there is no method "${name.slice(0, 100)}"`, { status: 404 })
       }
-      if (method.terms.from !== 'anyone') this.#mustHaveProved(which, request)
+      if (method.terms.from !== 'anyone') this.#requireCertificate(which, request)
       this.#calls++
       const aborted = new End()
       response.once('close', () => {
@@ -329,7 +329,7 @@ class ClusterPort implements RpcServer {
       }
       const { authority } = this.#options
       const peer = this.#open.get(which)?.entrance?.peerOf(request.socket)
-      if (!isTakenFrom(peer, method.terms)) throw onlyServers(name)
+      if (!peerMayCall(peer, method.terms)) throw serversOnlyError(name)
       const isClient = peer !== undefined && peer.kind !== 'server'
       const caller: RpcCaller = {
         address: request.socket.remoteAddress ?? '',
@@ -345,8 +345,8 @@ class ClusterPort implements RpcServer {
         return
       }
       const result = await method.handler?.(body, caller)
-      if (result === undefined) answer(response, 204)
-      else answer(response, 200, JSON.stringify(result))
+      if (result === undefined) respond(response, 204)
+      else respond(response, 200, JSON.stringify(result))
     } catch (error) {
       if (!(error instanceof MusterError))
         this.#options.log.error('an RPC failed unexpectedly', {
@@ -354,7 +354,7 @@ class ClusterPort implements RpcServer {
           error: errorMessage(error),
           stack: error instanceof Error ? error.stack : undefined,
         })
-      refuse(response, error)
+      respondError(response, error)
     }
   }
 }
@@ -363,26 +363,29 @@ const headerOf = (request: IncomingMessage, name: string): string => request.hea
 
 const portOf = (server: Server): number => (server.address() as AddressInfo | null)?.port ?? 0
 
-function answer(response: ServerResponse, status: number, json?: string): void {
+function respond(response: ServerResponse, status: number, json?: string): void {
   if (response.destroyed || response.headersSent) return
   if (json === undefined) response.writeHead(status).end()
   else {
     const body = Buffer.from(json)
-    endJoined(response.writeHead(status, { 'content-type': 'application/json', 'content-length': body.length }), body)
+    endInOneWrite(
+      response.writeHead(status, { 'content-type': 'application/json', 'content-length': body.length }),
+      body,
+    )
   }
 }
 
-function refuse(response: ServerResponse, error: unknown): void {
+function respondError(response: ServerResponse, error: unknown): void {
   if (response.destroyed || response.headersSent) return
   const { status, json } = encodeError(error)
   response.setHeader(headers.error, '1')
   // Do not read the rest of the request's body.
   if (!response.req.complete) response.setHeader('connection', 'close')
-  answer(response, status, json)
+  respond(response, status, json)
 }
 
 /** Writes an error in the HTTP API's format, since it reaches the original client. */
-function refuseText(response: ServerResponse, error: unknown): void {
+function respondTextError(response: ServerResponse, error: unknown): void {
   const { status, hint } = error instanceof MusterError ? error : { status: 500, hint: undefined }
   const bytes = Buffer.from(hint === undefined ? errorMessage(error) : `${errorMessage(error)}\n${hint}`)
   if (!response.req.complete) response.setHeader('connection', 'close')

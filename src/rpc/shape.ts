@@ -6,7 +6,7 @@ import { isPrintable, printable } from '../common/printable.js'
  * Reads and validates the fields of a JSON message from another agent. A missing or mistyped field throws an error that
  * names it.
  */
-export class Shape {
+export class MessageReader {
   readonly #fields: Readonly<Record<string, unknown>>
   readonly #what: string
 
@@ -61,8 +61,8 @@ export class Shape {
     return this.#fields[name] !== undefined
   }
 
-  object(name: string): Shape {
-    return new Shape(this.#fields[name], `${this.#what}.${name}`)
+  object(name: string): MessageReader {
+    return new MessageReader(this.#fields[name], `${this.#what}.${name}`)
   }
 
   /** Maps the first `maxItems` items of a list. A missing list is empty. */

@@ -29,7 +29,7 @@ export interface RpcCaller {
  * - `wan`: also available on the WAN port.
  * - `bodyLimit`: in bytes.
  */
-export interface CallTerms {
+export interface RpcRequirements {
   readonly from: 'proven servers' | 'servers' | 'agents' | 'anyone'
   readonly needs: Needs<unknown> | 'server'
   readonly shows: Shows
@@ -49,7 +49,7 @@ export interface Failover {
 }
 
 /** An RPC to authorize. `token` and `proof` are '' if absent. */
-export interface JudgedCall {
+export interface IncomingCall {
   readonly method: string
   readonly body: unknown
   readonly token: string
@@ -58,11 +58,11 @@ export interface JudgedCall {
 }
 
 /** Identifies callers. All RPC authorization goes through it. */
-export interface CallAuthority {
+export interface RpcAuthorizer {
   /** @throws MusterError ACL_NOT_FOUND for an unknown token, ACL_DENIED for insufficient permissions */
-  admit(call: JudgedCall, terms: Pick<CallTerms, 'needs' | 'shows'>): Caller | Promise<Caller>
+  admit(call: IncomingCall, terms: Pick<RpcRequirements, 'needs' | 'shows'>): Caller | Promise<Caller>
   /** See {@link RpcCaller.isServer}. */
-  isServer(call: JudgedCall): boolean
+  isServer(call: IncomingCall): boolean
 }
 
 /** The port for agents of this datacenter, or the one for other datacenters. */
@@ -74,20 +74,20 @@ export type RpcPort = 'lan' | 'wan'
 export type ApiListener = (request: IncomingMessage, response: ServerResponse, port: RpcPort) => void
 
 /** One read of a forwarded batch. `headers` is a flat list of lowercase names and values. */
-export interface GatheredRead {
+export interface BatchedRead {
   readonly target: string
   readonly headers: readonly string[]
 }
 
 /** The sender of a batch: the port it called, its address and the response shared by all its reads. */
-export interface GatheredFrom {
+export interface BatchSource {
   readonly port: RpcPort
   readonly address: string | undefined
   readonly response: ServerResponse
 }
 
 /** A fully buffered API response, ready for the client. */
-export interface WholeAnswer {
+export interface CompleteResponse {
   readonly status: number
   readonly headers: readonly string[]
   readonly bytes: Buffer
@@ -98,9 +98,9 @@ export interface WholeAnswer {
  * it streams or needs further forwarding.
  */
 export type ApiReader = (
-  read: GatheredRead,
-  from: GatheredFrom,
-) => WholeAnswer | undefined | Promise<WholeAnswer | undefined>
+  read: BatchedRead,
+  from: BatchSource,
+) => CompleteResponse | undefined | Promise<CompleteResponse | undefined>
 
 /** Handles one method. A thrown MusterError reaches the caller with its code, status, message and hint. */
 export type RpcHandler = (body: unknown, caller: RpcCaller) => Promise<unknown>
@@ -122,12 +122,12 @@ export type RpcStreamHandler = (body: unknown, caller: RpcCaller, sink: RpcSink)
  * both versions.
  */
 export interface RpcServer {
-  handle(method: string, terms: CallTerms, handler: RpcHandler): void
+  handle(method: string, terms: RpcRequirements, handler: RpcHandler): void
   /**
    * Registers a streaming method. `send` writes one JSON value and returns false on backpressure; `drained` resolves
    * once the caller has caught up. The stream ends when the handler's promise settles.
    */
-  handleStream(method: string, terms: CallTerms, handler: RpcStreamHandler): void
+  handleStream(method: string, terms: RpcRequirements, handler: RpcStreamHandler): void
   /**
    * Passes requests under /v1/ on either port to `listener`, unread; the listener decides what is allowed. `reader`
    * handles batched reads; without it they are resent one by one.
@@ -181,7 +181,7 @@ export interface ProxyOptions {
  * An API request that the agent itself makes. It may be retried at a second agent if the first fails, so a PUT must be
  * idempotent.
  */
-export interface OwnRequest {
+export interface InternalRequest {
   readonly method: 'GET' | 'PUT'
   readonly target: string
   readonly body?: Buffer
@@ -192,7 +192,7 @@ export interface OwnRequest {
 }
 
 /** The response to an {@link InternalRequest}. `index` is X-Consul-Index or ''; `hint` accompanies an error. */
-export interface ApiAnswer {
+export interface InternalResponse {
   readonly status: number
   readonly index: string
   readonly body: string
@@ -212,7 +212,7 @@ export interface RequestRoute {
   /**
    * Sends this agent's own request. Resolves to undefined if no agent is reachable; rejects when `signal` is aborted.
    */
-  ask(request: OwnRequest, signal: AbortSignal): Promise<ApiAnswer | undefined>
+  ask(request: InternalRequest, signal: AbortSignal): Promise<InternalResponse | undefined>
 }
 
 /** Pooled connections to other agents' cluster ports. Addresses are `ip:port`, IPv6 in brackets. */
@@ -228,7 +228,7 @@ export interface RpcClient {
    */
   proxy(address: string, request: IncomingMessage, response: ServerResponse, options?: ProxyOptions): Promise<boolean>
   /** Sends an API request to another agent. */
-  ask(address: string, request: OwnRequest, signal: AbortSignal): Promise<ApiAnswer>
+  ask(address: string, request: InternalRequest, signal: AbortSignal): Promise<InternalResponse>
   /**
    * Calls a streaming method and passes each JSON value to `on`. Resolves when the peer ends the stream. Rejects as
    * {@link call} does, with CLUSTER_UNREACHABLE if the stream breaks, or with CLUSTER_ABORTED when `signal` is aborted.

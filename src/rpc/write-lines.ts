@@ -3,7 +3,7 @@ import { encodeError } from './protocol.js'
 import type { RpcCaller, RpcStreamHandler } from './types.js'
 
 /** Interval of the empty keepalive lines, in milliseconds. */
-const pulse = 5000
+const keepaliveMs = 5000
 
 /**
  * Streams one line of JSON per value, with empty lines as keepalives. An error before the first line is thrown; a later
@@ -17,7 +17,7 @@ export async function writeLines(
 ): Promise<void> {
   const beat = setInterval(() => {
     if (response.headersSent && !response.writableNeedDrain) response.write('\n')
-  }, pulse)
+  }, keepaliveMs)
   try {
     const sendLine = (line: string | Uint8Array): boolean => {
       if (response.destroyed) return true

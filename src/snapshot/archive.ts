@@ -14,7 +14,7 @@ const names = { meta: 'meta.json', state: 'state.bin', sums: 'SHA256SUMS' } as c
 const formatVersion = 1
 
 /** A snapshot without the derived metadata. */
-export interface Unsaved {
+export interface SnapshotContents {
   readonly records: readonly SnapshotRecord[]
   readonly meta: Omit<SnapshotMeta, 'Size' | 'Version'>
 }
@@ -23,7 +23,7 @@ export interface Unsaved {
  * Writes a snapshot in Consul's archive layout: a gzipped tar with `meta.json`, `state.bin` and their checksums.
  * @param at wall-clock milliseconds for the file timestamps
  */
-export async function writeArchive({ meta, records }: Unsaved, at: number): Promise<Buffer> {
+export async function writeArchive({ meta, records }: SnapshotContents, at: number): Promise<Buffer> {
   const state = packRecords(records)
   const about = Buffer.from(
     JSON.stringify({ Version: formatVersion, ...meta, Size: state.length } satisfies SnapshotMeta),

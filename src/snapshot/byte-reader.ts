@@ -4,22 +4,22 @@ import type { Hash } from 'node:crypto'
 export class ByteReader {
   /** While set, receives every byte that is read. */
   hash: Hash | undefined
-  readonly #pieces: AsyncIterator<Buffer>
+  readonly #chunks: AsyncIterator<Buffer>
   readonly #onRead: ((bytes: number) => void) | undefined
-  #piece: Buffer = Buffer.alloc(0)
+  #chunk: Buffer = Buffer.alloc(0)
   #read = 0
 
   /** @param onRead called after each chunk with the total bytes received */
   constructor(pieces: AsyncIterable<Buffer>, onRead?: (bytes: number) => void) {
-    this.#pieces = pieces[Symbol.asyncIterator]()
+    this.#chunks = pieces[Symbol.asyncIterator]()
     this.#onRead = onRead
   }
 
   async atEnd(): Promise<boolean> {
-    while (this.#piece.length === 0) {
-      const next = await this.#pieces.next()
+    while (this.#chunk.length === 0) {
+      const next = await this.#chunks.next()
       if (next.done === true) return true
-      this.#piece = next.value
+      this.#chunk = next.value
       this.#read += next.value.length
       this.#onRead?.(this.#read)
     }
@@ -33,9 +33,9 @@ export class ByteReader {
   async take(count: number): Promise<Buffer> {
     const parts: Buffer[] = []
     for (let left = count; left > 0;) {
-      if (this.#piece.length === 0 && (await this.atEnd())) throw new Error('unexpected EOF')
-      const part = this.#piece.subarray(0, left)
-      this.#piece = this.#piece.subarray(part.length)
+      if (this.#chunk.length === 0 && (await this.atEnd())) throw new Error('unexpected EOF')
+      const part = this.#chunk.subarray(0, left)
+      this.#chunk = this.#chunk.subarray(part.length)
       left -= part.length
       parts.push(part)
     }

@@ -5,7 +5,7 @@ import type { ConsulRecord } from './types.js'
 
 /** Flag in the type byte that lets older versions skip the record. */
 const mayBeSkipped = 0x80
-const pieceBytes = 64 * 1024
+const readChunkBytes = 64 * 1024
 /** Maximum record size; above any single Raft write, such as a KV value or the coordinates of all nodes. */
 const maxRecordBytes = 32 * 1024 * 1024
 
@@ -25,7 +25,7 @@ export async function readConsulState(
   const more = async (): Promise<void> => {
     if (missing === 0) throw new Error('unexpected EOF')
     if (held.length > maxRecordBytes) throw new Error('a record is too large')
-    const count = Math.min(missing, Math.max(pieceBytes, held.length))
+    const count = Math.min(missing, Math.max(readChunkBytes, held.length))
     held = Buffer.concat([held, await bytes.take(count)])
     missing -= count
   }

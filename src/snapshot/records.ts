@@ -59,8 +59,7 @@ async function readOwn(bytes: ByteReader, size: number, on: RecordReader['muster
     const head = await take(headBytes)
     const [keyLength, valueLength] = [head.readUInt32BE(0), head.readUInt32BE(4)]
     if (keyLength === 0) throw new Error('a record has no key')
-    if (keyLength > maxBytes.key || valueLength > maxBytes.value)
-      throw new Error('a record is too large')
+    if (keyLength > maxBytes.key || valueLength > maxBytes.value) throw new Error('a record is too large')
     const key = (await take(keyLength)).toString()
     on({
       key,

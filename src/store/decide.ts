@@ -4,7 +4,7 @@ import { isWithin } from './key-order.js'
 import { compareText } from '../common/text-order.js'
 import { revision as asRevision } from './store.js'
 import type { Change, Committed, Condition, LeaseId, Revision, Transaction, Write } from './store.js'
-import { transactionFault } from './transaction-fault.js'
+import { transactionError } from './transaction-fault.js'
 
 /** The key metadata needed to evaluate a transaction. */
 export interface KeyState {
@@ -13,7 +13,7 @@ export interface KeyState {
   readonly lease: LeaseId | undefined
 }
 
-export interface Standing {
+export interface StateBeforeBatch {
   readonly revision: Revision
   readonly key: (key: string) => KeyState | undefined
   /** Returns the existing keys in [from, to), in order. An empty `to` is unbounded. */
@@ -28,16 +28,16 @@ export type Request =
   | { readonly kind: 'end-lease'; readonly lease: LeaseId }
 
 /** A key's state and value after the last write of a batch; undefined if it was deleted. */
-export type Final = { readonly state: KeyState; readonly value: Uint8Array } | undefined
+export type FinalState = { readonly state: KeyState; readonly value: Uint8Array } | undefined
 
 /** The outcome of each request in order, and their combined effect. */
-export interface Decision {
+export interface BatchResult {
   readonly revision: Revision
   readonly outcomes: readonly (Committed | MusterError)[]
   /** All changes in order. A key may appear more than once. */
   readonly changes: readonly Change[]
   /** What to persist: one entry per changed key. */
-  readonly finals: ReadonlyMap<string, Final>
+  readonly finals: ReadonlyMap<string, FinalState>
   readonly endedLeases: ReadonlySet<LeaseId>
 }
 
@@ -46,8 +46,8 @@ export interface Decision {
  * effective write gets its own revision. A request that is invalid or fails its conditions has no effect, including on
  * the other requests.
  */
-export function decideGroup(requests: readonly Request[], standing: Standing): Decision {
-  const group = new Group(standing)
+export function evaluateBatch(requests: readonly Request[], standing: StateBeforeBatch): BatchResult {
+  const group = new BatchEvaluator(standing)
   const outcomes = requests.map(request =>
     request.kind === 'transaction' ? group.transaction(request.transaction) : group.endLease(request.lease),
   )
@@ -60,20 +60,20 @@ export function decideGroup(requests: readonly Request[], standing: Standing): D
   }
 }
 
-class Group {
+class BatchEvaluator {
   readonly changes: Change[] = []
-  readonly finals = new Map<string, Final>()
+  readonly finals = new Map<string, FinalState>()
   readonly endedLeases = new Set<LeaseId>()
   revision: Revision
-  readonly #standing: Standing
+  readonly #before: StateBeforeBatch
 
-  constructor(standing: Standing) {
-    this.#standing = standing
+  constructor(standing: StateBeforeBatch) {
+    this.#before = standing
     this.revision = standing.revision
   }
 
   transaction(transaction: Transaction): Committed | MusterError {
-    const fault = this.#fault(transaction)
+    const fault = this.#validate(transaction)
     if (fault !== undefined) return fault
     const ok = transaction.when.every(condition => this.#holds(condition))
     if (ok) this.#apply(transaction.then)
@@ -81,7 +81,7 @@ class Group {
   }
 
   endLease(lease: LeaseId): Committed {
-    const candidates = new Set([...this.#standing.keysOfLease(lease), ...this.finals.keys()])
+    const candidates = new Set([...this.#before.keysOfLease(lease), ...this.finals.keys()])
     const attached = [...candidates].filter(key => this.#state(key)?.lease === lease)
     this.endedLeases.add(lease)
     this.#apply(attached.map(key => ({ kind: 'delete', key })))
@@ -89,13 +89,13 @@ class Group {
   }
 
   #state(key: string): KeyState | undefined {
-    return this.finals.has(key) ? this.finals.get(key)?.state : this.#standing.key(key)
+    return this.finals.has(key) ? this.finals.get(key)?.state : this.#before.key(key)
   }
 
   /** Returns the keys in a range, in order, including earlier changes in this batch. */
   #keysBetween(from: string, to: string): string[] {
     const keys: string[] = []
-    for (const key of this.#standing.keysBetween(from, to)) if (!this.finals.has(key)) keys.push(key)
+    for (const key of this.#before.keysBetween(from, to)) if (!this.finals.has(key)) keys.push(key)
     let added = false
     for (const [key, final] of this.finals) {
       if (final === undefined || !isWithin(key, from, to)) continue
@@ -144,16 +144,16 @@ class Group {
     this.changes.push({ kind: 'delete', key, revision })
   }
 
-  #fault(transaction: Transaction): MusterError | undefined {
+  #validate(transaction: Transaction): MusterError | undefined {
     for (const write of transaction.then) {
       if (write.kind === 'put' && write.lease !== undefined && !this.#leaseLives(write.lease)) {
-        return transactionFault(transaction) ?? leaseLost(write.lease)
+        return transactionError(transaction) ?? leaseLost(write.lease)
       }
     }
-    return transactionFault(transaction)
+    return transactionError(transaction)
   }
 
   #leaseLives(lease: LeaseId): boolean {
-    return !this.endedLeases.has(lease) && this.#standing.leaseLives(lease)
+    return !this.endedLeases.has(lease) && this.#before.leaseLives(lease)
   }
 }

@@ -4,8 +4,8 @@ import type { Clock } from '../common/clock.js'
 import { GroupCommit } from '../common/group-commit.js'
 import type { Duration } from '../common/duration.js'
 import type { MusterError } from '../common/errors.js'
-import { decideGroup } from './decide.js'
-import type { Decision, Final, KeyState, Request } from './decide.js'
+import { evaluateBatch } from './decide.js'
+import type { BatchResult, FinalState, KeyState, Request } from './decide.js'
 import { storeClosed } from './errors.js'
 import { Leases } from './leases.js'
 import { SortedKeys } from '../common/sorted-keys.js'
@@ -26,7 +26,7 @@ import { defaultHistory, WatchHub } from './watch-hub.js'
 import type { HistoryLimits } from './watch-hub.js'
 
 /** A key that the engine held when it was opened. */
-export interface KeyFound {
+export interface StoredKey {
   readonly key: string
   readonly state: KeyState
 }
@@ -38,7 +38,7 @@ export interface Engine {
   entries(modifiedAfter: number): Entry[]
   /** Atomically persists a batch's writes and its revision. `ttlOf` returns the TTL of a lease with attached keys. */
   write(
-    finals: ReadonlyMap<string, Final>,
+    finals: ReadonlyMap<string, FinalState>,
     revision: Revision,
     ttlOf: (lease: LeaseId) => Duration | undefined,
   ): Promise<void>
@@ -48,10 +48,10 @@ export interface Engine {
 }
 
 /** An engine and its contents when it was opened. */
-export interface Opened {
+export interface OpenedEngine {
   readonly engine: Engine
   readonly revision: Revision
-  readonly keys: Iterable<KeyFound>
+  readonly keys: Iterable<StoredKey>
   readonly leases: ReadonlyMap<LeaseId, Duration>
 }
 
@@ -82,24 +82,24 @@ export class EmbeddedStore implements Store {
   #sorted: SortedKeys | undefined
   readonly #hub: WatchHub
   readonly #leases: Leases
-  readonly #groups: GroupCommit<Request, Committed>
+  readonly #batches: GroupCommit<Request, Committed>
   #closing: Promise<void> | undefined
 
-  constructor({ engine, revision, keys, leases }: Opened, options: EmbeddedOptions = {}) {
+  constructor({ engine, revision, keys, leases }: OpenedEngine, options: EmbeddedOptions = {}) {
     this.#engine = engine
     this.#hub = new WatchHub(revision, after => engine.entries(after), options.history ?? shortHistory)
-    this.#groups = new GroupCommit<Request, Committed>(requests => this.#run(requests), storeClosed)
+    this.#batches = new GroupCommit<Request, Committed>(requests => this.#run(requests), storeClosed)
     this.#leases = new Leases({
       clock: options.clock ?? systemClock,
       newId: options.newId ?? randomUUID,
-      end: lease => this.#groups.submit({ kind: 'end-lease', lease }),
+      end: lease => this.#batches.submit({ kind: 'end-lease', lease }),
     })
     for (const [id, ttl] of leases) this.#leases.resume(id, ttl)
     for (const { key, state } of keys) this.#setState(key, state)
   }
 
   load(): Promise<Snapshot> {
-    return this.#groups.between(() => ({ revision: this.#hub.revision, entries: this.#engine.entries(0) }))
+    return this.#batches.between(() => ({ revision: this.#hub.revision, entries: this.#engine.entries(0) }))
   }
 
   /** @throws MusterError STORE_CLOSED, or STORE_COMPACTED if deletions since `after` are not retained */
@@ -107,14 +107,14 @@ export class EmbeddedStore implements Store {
     if (this.#closing !== undefined) throw storeClosed()
     const watcher = this.#hub.add(after, on)
     if (watcher.behind)
-      void this.#groups.between(() => {
+      void this.#batches.between(() => {
         watcher.catchUp()
       })
     return watcher
   }
 
   commit(transaction: Transaction): Promise<Committed> {
-    return this.#groups.submit({ kind: 'transaction', transaction })
+    return this.#batches.submit({ kind: 'transaction', transaction })
   }
 
   barrier(): Promise<Revision> {
@@ -150,13 +150,13 @@ export class EmbeddedStore implements Store {
 
   async #close(): Promise<void> {
     this.#leases.close()
-    await this.#groups.close()
+    await this.#batches.close()
     this.#hub.close()
     await this.#engine.close()
   }
 
-  async #run(requests: readonly Request[]): Promise<Decision['outcomes']> {
-    const decision = decideGroup(requests, {
+  async #run(requests: readonly Request[]): Promise<BatchResult['outcomes']> {
+    const decision = evaluateBatch(requests, {
       revision: this.#hub.revision,
       key: key => this.#index.get(key),
       keysBetween: (from, to) => (this.#sorted ??= new SortedKeys(this.#index.keys())).between(from, to),
@@ -169,7 +169,7 @@ export class EmbeddedStore implements Store {
     return decision.outcomes
   }
 
-  #adopt({ finals, endedLeases, changes, revision }: Decision): void {
+  #adopt({ finals, endedLeases, changes, revision }: BatchResult): void {
     for (const [key, final] of finals) this.#setState(key, final?.state)
     for (const lease of endedLeases) this.#leases.ended(lease)
     if (changes.length > 0) this.#hub.publish({ revision, changes })

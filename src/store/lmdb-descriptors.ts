@@ -15,7 +15,7 @@ export function inheritableDescriptors(directory: string): readonly number[] {
     return (
       open !== undefined
       && files.some(file => file?.ino === open.ino && file.dev === open.dev)
-      && !closesInChildren(descriptor)
+      && !hasCloseOnExec(descriptor)
     )
   })
 }
@@ -31,7 +31,7 @@ function statOf(descriptor: number) {
   }
 }
 
-function closesInChildren(descriptor: number): boolean {
+function hasCloseOnExec(descriptor: number): boolean {
   try {
     const flags = /^flags:\s*([0-7]+)$/m.exec(readFileSync(`/proc/self/fdinfo/${descriptor}`, 'latin1'))?.[1]
     return flags !== undefined && (parseInt(flags, 8) & closeOnExec) !== 0

@@ -2,11 +2,11 @@ import { ABORT, IF_EXISTS } from 'lmdb'
 import type { Clock, Timer } from '../common/clock.js'
 import type { MusterError } from '../common/errors.js'
 import type { Duration } from '../common/duration.js'
-import type { Final } from './decide.js'
+import type { FinalState } from './decide.js'
 import type { Engine } from './embedded.js'
 import { compareText } from '../common/text-order.js'
-import { causeOfRejection, displaced, displacedCode, isInputOutput, writeFailed } from './lmdb-errors.js'
-import { displacement, growthFault, type FileIdentity } from './lmdb-file.js'
+import { causeOfRejection, displaced, displacedCode, isIoError, writeFailed } from './lmdb-errors.js'
+import { displacement, probeFileGrowth, type FileIdentity } from './lmdb-file.js'
 import { claimKey, damagedRecord, ownerKey, type Database } from './lmdb-format.js'
 import {
   decodeRecord,
@@ -24,9 +24,9 @@ import type { Entry, LeaseId, Revision } from './store.js'
 /**
  * How often to check that the data file is still in place, in milliseconds. Writes check too, but there may be none.
  */
-const lookEvery = 5_000
+const fileCheckIntervalMs = 5_000
 
-export interface LmdbParts {
+export interface LmdbEngineDeps {
   readonly database: Database
   readonly directory: string
   /** Identifies the open data file. */
@@ -41,11 +41,11 @@ export interface LmdbParts {
 }
 
 /** The LMDB storage backend of the durable store. */
-export const lmdbEngine = (parts: LmdbParts): Engine => new LmdbEngine(parts)
+export const lmdbEngine = (parts: LmdbEngineDeps): Engine => new LmdbEngine(parts)
 
 class LmdbEngine implements Engine {
   readonly name = 'lmdb'
-  readonly #parts: LmdbParts
+  readonly #deps: LmdbEngineDeps
   /** Every write is conditional on this key's existence. */
   readonly #claim: Buffer
   /** A permanent failure that blocks all further writes. */
@@ -56,21 +56,21 @@ class LmdbEngine implements Engine {
   #isFailing = false
   #timer: Timer | undefined
 
-  constructor(parts: LmdbParts) {
-    this.#parts = parts
+  constructor(parts: LmdbEngineDeps) {
+    this.#deps = parts
     this.#claim = claimKey(parts.owner.token)
-    this.#lookLater()
+    this.#scheduleCheck()
   }
 
   fault(): MusterError | undefined {
     if (this.#failure !== undefined) return this.#failure
-    const { directory, identity } = this.#parts
+    const { directory, identity } = this.#deps
     const what = displacement(identity)
     return what === undefined ? undefined : displaced(directory, what)
   }
 
   entries(modifiedAfter: number): Entry[] {
-    const { database, directory } = this.#parts
+    const { database, directory } = this.#deps
     const entries: Entry[] = []
     let unordered = false
     for (const { key: databaseKey, value: bytes } of database.getRange(entryRange)) {
@@ -89,14 +89,14 @@ class LmdbEngine implements Engine {
   }
 
   async write(
-    finals: ReadonlyMap<string, Final>,
+    finals: ReadonlyMap<string, FinalState>,
     revision: Revision,
     ttlOf: (lease: LeaseId) => Duration | undefined,
   ): Promise<void> {
     // Writes to a displaced file would be lost, so reject them until it is back.
     const fault = this.fault()
-    if (fault !== undefined) throw this.#tell(fault)
-    const { database } = this.#parts
+    if (fault !== undefined) throw this.#reportFailure(fault)
+    const { database } = this.#deps
     const writes: { readonly databaseKey: Buffer; readonly record: Buffer | undefined }[] = []
     for (const [key, final] of finals) {
       const databaseKey = entryKey(key)
@@ -113,22 +113,22 @@ class LmdbEngine implements Engine {
         }
         void database.put(revisionKey, encodeRevision(revision))
       })
-      beginNow(database)
+      startBatchNow(database)
       isOwned = await written
     } catch (rejection) {
-      throw this.#tell(
+      throw this.#reportFailure(
         this.#failed(
           await causeOfRejection(rejection),
           writes.reduce((sum, { record }) => sum + (record?.length ?? 0), 0),
         ),
       )
     }
-    if (!isOwned) throw this.#tell(this.#dispossessed())
+    if (!isOwned) throw this.#reportFailure(this.#ownershipLost())
     this.#isFailing = false
   }
 
   async close(): Promise<void> {
-    const { database, owner, closed } = this.#parts
+    const { database, owner, closed } = this.#deps
     this.#timer?.cancel()
     try {
       database.transactionSync(() => {
@@ -144,10 +144,10 @@ class LmdbEngine implements Engine {
 
   /** Returns the error for a failed write of about `bytes` bytes, and records whether the failure is permanent. */
   #failed(cause: unknown, bytes: number): MusterError {
-    const { database, directory } = this.#parts
+    const { database, directory } = this.#deps
     const error = writeFailed(
       directory,
-      isInputOutput(cause) ? (growthFault(directory, 2 * bytes + probeBytes) ?? cause) : cause,
+      isIoError(cause) ? (probeFileGrowth(directory, 2 * bytes + probeBytes) ?? cause) : cause,
     )
     try {
       // LMDB rejects all transactions after a failed write of its meta pages.
@@ -162,15 +162,15 @@ class LmdbEngine implements Engine {
    * A process in another container may have taken over a shared directory, since neither can see the other's PID. Two
    * writers would destroy each other's revisions, so the first one stops.
    */
-  #dispossessed(): MusterError {
-    const { database, directory, owner } = this.#parts
+  #ownershipLost(): MusterError {
+    const { database, directory, owner } = this.#deps
     this.#failure = locked(directory, parseOwner(database.get(ownerKey)?.toString() ?? '') ?? owner)
     return this.#failure
   }
 
   /** Reports an error unless it repeats the last one. */
-  #tell(fault: MusterError): MusterError {
-    if (fault.message !== this.#reported?.message) this.#parts.report(fault)
+  #reportFailure(fault: MusterError): MusterError {
+    if (fault.message !== this.#reported?.message) this.#deps.report(fault)
     this.#reported = fault
     this.#isFailing = true
     return fault
@@ -180,15 +180,15 @@ class LmdbEngine implements Engine {
    * Recovery is reported here rather than on the first successful write, since writes may alternately succeed and fail
    * on a nearly full disk.
    */
-  #lookLater(): void {
-    this.#timer = this.#parts.clock.after(lookEvery, () => {
+  #scheduleCheck(): void {
+    this.#timer = this.#deps.clock.after(fileCheckIntervalMs, () => {
       const fault = this.fault()
-      if (fault !== undefined) this.#tell(fault)
+      if (fault !== undefined) this.#reportFailure(fault)
       else if (this.#reported !== undefined && (!this.#isFailing || this.#reported.code === displacedCode)) {
         this.#reported = undefined
-        this.#parts.report(undefined)
+        this.#deps.report(undefined)
       }
-      this.#lookLater()
+      this.#scheduleCheck()
     })
   }
 }
@@ -197,7 +197,7 @@ class LmdbEngine implements Engine {
  * lmdb hands a batch to its writer thread on the next event loop turn, unless another batch follows. Queue an empty one
  * so that the disk is not idle while the previous batch's callers are resolved.
  */
-function beginNow(database: Database): void {
+function startBatchNow(database: Database): void {
   // The batch is empty. If it fails with the previous one, that batch's writer reports the error.
   database.batch(() => undefined).catch(causeOfRejection)
 }
@@ -208,5 +208,7 @@ const probeBytes = 1024 * 1024
 /** First byte of the database keys that already sort in key order. */
 const orderedPrefix = entryRange.start[0]
 
-const leaseTtl = (final: NonNullable<Final>, ttlOf: (lease: LeaseId) => Duration | undefined): Duration | undefined =>
-  final.state.lease === undefined ? undefined : ttlOf(final.state.lease)
+const leaseTtl = (
+  final: NonNullable<FinalState>,
+  ttlOf: (lease: LeaseId) => Duration | undefined,
+): Duration | undefined => (final.state.lease === undefined ? undefined : ttlOf(final.state.lease))

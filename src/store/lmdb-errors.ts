@@ -10,7 +10,7 @@ const codeOf = (thrown: unknown): unknown =>
   typeof thrown === 'object' && thrown !== null && 'code' in thrown ? thrown.code : undefined
 
 /** Whether the error is EIO, which LMDB also returns for a partial write. */
-export const isInputOutput = (thrown: unknown): boolean => codeOf(thrown) === 5
+export const isIoError = (thrown: unknown): boolean => codeOf(thrown) === 5
 
 /**
  * Returns the cause of a rejected LMDB write. The package rejects with a generic message and puts the cause in a
@@ -64,13 +64,9 @@ export const corrupt = (directory: string, what: string, cause?: unknown, more =
 /** The open files are not the ones in the store's directory, so writes would be lost on the next start. */
 export const displacedCode = 'STORE_DISPLACED'
 export const displaced = (directory: string, what: string): MusterError =>
-  new MusterError(
-    displacedCode,
-    `the store in ${directory} is rejecting writes: ${what}, so writes would be lost`,
-    {
-      hint: `put the directory back, or restart the agent to continue with the current contents of ${directory}`,
-    },
-  )
+  new MusterError(displacedCode, `the store in ${directory} is rejecting writes: ${what}, so writes would be lost`, {
+    hint: `put the directory back, or restart the agent to continue with the current contents of ${directory}`,
+  })
 
 /** Another program or a newer version wrote the database. */
 export const unknownFormat = (directory: string, found: string, wanted: string): MusterError =>

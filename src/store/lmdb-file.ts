@@ -31,7 +31,7 @@ export const lockFile = (directory: string): string => join(directory, 'lock.mdb
  * empty, or if neither exists. A new data file appears atomically (see {@link placeDataFile}), so an empty one was
  * truncated.
  */
-export function fileFault(directory: string): string | undefined {
+export function storeFilesError(directory: string): string | undefined {
   const data = statSync(dataFile(directory), { throwIfNoEntry: false })
   const lock = statSync(lockFile(directory), { throwIfNoEntry: false })
   for (const [name, file] of [
@@ -95,18 +95,18 @@ export function displacement({ path, dev, ino }: FileIdentity): string | undefin
 }
 
 /** LMDB's lock file is 8 KiB with the default number of readers; the rest covers file system overhead. */
-const roomForLocks = 64 * 1024
+const lockFileBytes = 64 * 1024
 
 /**
  * LMDB extends its lock file and writes to it through a memory map, which kills the process on a full disk. Checks for
  * space first if the file does not exist yet.
  * @throws the system error if there is no space
  */
-export function assertRoomForLocks(directory: string): void {
+export function assertSpaceForLockFile(directory: string): void {
   if (existsSync(lockFile(directory))) return
   const probe = join(directory, 'room.tmp')
   try {
-    writeFileSync(probe, Buffer.alloc(roomForLocks), { mode: 0o600, flush: true })
+    writeFileSync(probe, Buffer.alloc(lockFileBytes), { mode: 0o600, flush: true })
   } finally {
     rmSync(probe, { force: true })
   }
@@ -126,7 +126,7 @@ export function coverPages(directory: string, lastPage: number): void {
  * the first symptom of a full disk, as a generic I/O error; a trial append tells them apart. The appended bytes lie
  * beyond the pages in use and are truncated again. No transaction may be in progress.
  */
-export function growthFault(directory: string, bytes: number): unknown {
+export function probeFileGrowth(directory: string, bytes: number): unknown {
   let file: number
   try {
     file = openSync(dataFile(directory), 'r+')

@@ -12,7 +12,7 @@ export type Database = RootDatabase<Buffer, Buffer>
 /** Stored in every database. A new layout gets a new number. */
 export const format = 'muster-store-2'
 /** The previous format, without checksums. It is upgraded when a store is opened. */
-const former = 'muster-store-1'
+const previousFormat = 'muster-store-1'
 export const formatKey = metaKey('format')
 
 /** Records the process that has the database open. */
@@ -32,7 +32,7 @@ export function putOwner(database: Database, owner: Owner): void {
 }
 
 /** Initializes an empty database. Call within a transaction. */
-export function initialise(database: Database): void {
+export function initializeStore(database: Database): void {
   void database.put(formatKey, Buffer.from(format))
   // Revision 1 is the empty store, as in etcd: an index is never 0.
   void database.put(revisionKey, encodeRevision(revision(1)))
@@ -42,18 +42,18 @@ export function initialise(database: Database): void {
  * Whether the database has the previous format. Initializes an empty one. Call within a transaction.
  * @throws MusterError STORE_FORMAT if another program or a newer version wrote it
  */
-export function hasFormerFormat(database: Database, directory: string): boolean {
+export function hasPreviousFormat(database: Database, directory: string): boolean {
   const found = database.get(formatKey)?.toString()
-  if (found === format || found === former) return found === former
+  if (found === format || found === previousFormat) return found === previousFormat
   const foreign = foreignFormat(directory, found)
   for (const _ of database.getKeys({ limit: 1 })) if (foreign !== undefined) throw foreign
-  initialise(database)
+  initializeStore(database)
   return false
 }
 
 /** Returns the error for an unknown format, or undefined if this version supports it. */
 function foreignFormat(directory: string, found: string | undefined): MusterError | undefined {
-  return found === format || found === former
+  return found === format || found === previousFormat
     ? undefined
     : unknownFormat(directory, found ?? 'of another program', format)
 }

@@ -79,17 +79,17 @@ export function encodeRecord(
     at += longKey.copy(bytes, at)
   }
   bytes.set(value, at)
-  return sealed(databaseKey, bytes)
+  return fillChecksum(databaseKey, bytes)
 }
 
 /** Writes the checksum into the last bytes. */
-export function sealed(databaseKey: Buffer, bytes: Buffer): Buffer {
+export function fillChecksum(databaseKey: Buffer, bytes: Buffer): Buffer {
   const end = bytes.length - checksumPart
   bytes.writeUInt32BE(crc32(bytes.subarray(0, end), crc32(databaseKey)), end)
   return bytes
 }
 
-const isSealed = (databaseKey: Buffer, bytes: Buffer): boolean => {
+const hasValidChecksum = (databaseKey: Buffer, bytes: Buffer): boolean => {
   const end = bytes.length - checksumPart
   return end >= 0 && bytes.readUInt32BE(end) === crc32(bytes.subarray(0, end), crc32(databaseKey))
 }
@@ -100,7 +100,7 @@ export const recordModified = (bytes: Buffer): number =>
 
 /** Returns undefined if the record is corrupt. */
 export function decodeRecord(databaseKey: Buffer, read: Buffer): DecodedRecord | undefined {
-  if (!isSealed(databaseKey, read)) return undefined
+  if (!hasValidChecksum(databaseKey, read)) return undefined
   const bytes = read.subarray(0, read.length - checksumPart)
   const flags = bytes[0]
   if (bytes.length < fixedPart || flags === undefined || (flags & ~(hasLease | hasKey)) !== recordKind) return undefined
@@ -131,9 +131,11 @@ export function decodeRecord(databaseKey: Buffer, read: Buffer): DecodedRecord |
 export function encodeRevision(of: Revision): Buffer {
   const bytes = Buffer.allocUnsafe(6 + checksumPart)
   bytes.writeUIntBE(of, 0, 6)
-  return sealed(revisionKey, bytes)
+  return fillChecksum(revisionKey, bytes)
 }
 
 /** Returns undefined if the revision is missing or corrupt. */
 export const decodeRevision = (bytes: Buffer | undefined): Revision | undefined =>
-  bytes?.length === 6 + checksumPart && isSealed(revisionKey, bytes) ? revision(bytes.readUIntBE(0, 6)) : undefined
+  bytes?.length === 6 + checksumPart && hasValidChecksum(revisionKey, bytes)
+    ? revision(bytes.readUIntBE(0, 6))
+    : undefined

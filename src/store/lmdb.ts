@@ -9,15 +9,15 @@ import type { MusterError } from '../common/errors.js'
 import { ensureFolder } from '../common/folder.js'
 import { hideFromChildren } from '../common/spawn.js'
 import { EmbeddedStore } from './embedded.js'
-import type { EmbeddedOptions, KeyFound, Opened } from './embedded.js'
+import type { EmbeddedOptions, StoredKey, OpenedEngine } from './embedded.js'
 import { inheritableDescriptors } from './lmdb-descriptors.js'
 import { lmdbEngine } from './lmdb-engine.js'
 import { corrupt, openFailed } from './lmdb-errors.js'
 import {
-  assertRoomForLocks,
+  assertSpaceForLockFile,
   coverPages,
   dataFileIdentity,
-  fileFault,
+  storeFilesError,
   hasDataFile,
   pageSize,
   placeDataFile,
@@ -27,8 +27,8 @@ import {
 import {
   damagedRecord,
   dropFile,
-  hasFormerFormat,
-  initialise,
+  hasPreviousFormat,
+  initializeStore,
   ownerKey,
   putOwner,
   recordName,
@@ -87,9 +87,9 @@ export async function openLmdbStore(options: LmdbOptions): Promise<Store> {
 
 /** Creates the store if there is none. @throws MusterError STORE_FAILED if its files are damaged */
 async function prepareFiles(directory: string): Promise<void> {
-  const fault = fileFault(directory)
+  const fault = storeFilesError(directory)
   if (fault !== undefined) throw corrupt(directory, fault)
-  assertRoomForLocks(directory)
+  assertSpaceForLockFile(directory)
   if (!hasDataFile(directory)) return create(directory)
   const damage = await findDamage(directory)
   if (damage !== undefined) throw corrupt(directory, damage)
@@ -102,7 +102,7 @@ async function create(directory: string): Promise<void> {
     mkdirSync(unfinished, { mode: 0o700 })
     const database = openDatabase(unfinished, 1024 * 1024)
     database.transactionSync(() => {
-      initialise(database)
+      initializeStore(database)
     })
     await database.close()
     placeDataFile(unfinished, directory)
@@ -141,7 +141,7 @@ function takeOwnership(database: Database, directory: string): { readonly owner:
   let former = false
   try {
     database.transactionSync(() => {
-      former = hasFormerFormat(database, directory)
+      former = hasPreviousFormat(database, directory)
       const holder = parseOwner(database.get(ownerKey)?.toString() ?? '')
       if (holder !== undefined && isHeld(holder, systemProcesses)) throw locked(directory, holder)
       putOwner(database, owner)
@@ -153,10 +153,10 @@ function takeOwnership(database: Database, directory: string): { readonly owner:
   return { owner, former }
 }
 
-function readAll(database: Database, options: LmdbOptions, owner: Owner, closed: () => void): Opened {
+function readAll(database: Database, options: LmdbOptions, owner: Owner, closed: () => void): OpenedEngine {
   const { directory, report = () => undefined, clock = systemClock } = options
   const present = revisionOf(database, directory)
-  const keys: KeyFound[] = []
+  const keys: StoredKey[] = []
   const leases = new Map<LeaseId, Duration>()
   const damaged: Buffer[] = []
   for (const { key: databaseKey, value } of database.getRange(entryRange)) {
@@ -169,7 +169,7 @@ function readAll(database: Database, options: LmdbOptions, owner: Owner, closed:
     keys.push({ key, state })
     if (state.lease !== undefined && ttl !== undefined) leases.set(state.lease, ttl)
   }
-  drop(database, options, damaged)
+  dropDamaged(database, options, damaged)
   const engine = lmdbEngine({
     database,
     directory,
@@ -188,7 +188,7 @@ function readAll(database: Database, options: LmdbOptions, owner: Owner, closed:
 /**
  * @throws MusterError STORE_FAILED for damaged records, unless the operator created the one-time `drop-damaged` file
  */
-function drop(database: Database, { directory, dropped }: LmdbOptions, damaged: readonly Buffer[]): void {
+function dropDamaged(database: Database, { directory, dropped }: LmdbOptions, damaged: readonly Buffer[]): void {
   const [first] = damaged
   if (!existsSync(dropFile(directory))) {
     if (first !== undefined) throw damagedRecord(directory, first)

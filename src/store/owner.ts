@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto'
 import { MusterError } from '../common/errors.js'
-import { readableText } from '../common/readable-text.js'
+import { tryReadFile } from '../common/readable-text.js'
 
 /**
  * The process that holds a data directory. `boot` and `started` distinguish it from a later process with the same PID;
@@ -26,7 +26,7 @@ export interface ProcessTable {
 /** Uses /proc if available, otherwise signal 0. */
 export const systemProcesses: ProcessTable = {
   pid: process.pid,
-  boot: () => readableText('/proc/sys/kernel/random/boot_id')?.trim(),
+  boot: () => tryReadFile('/proc/sys/kernel/random/boot_id')?.trim(),
   started: pid => processStat(pid)?.started,
   lives: pid => {
     const stat = processStat(pid)
@@ -92,7 +92,7 @@ export const locked = (directory: string, owner: Owner): MusterError =>
   })
 
 function processStat(pid: number): { readonly state: string; readonly started: string } | undefined {
-  const text = readableText(`/proc/${pid}/stat`)
+  const text = tryReadFile(`/proc/${pid}/stat`)
   if (text === undefined) return undefined
   // The second field is the executable name in parentheses and may contain spaces and parentheses, so split after the
   // last one.

@@ -11,16 +11,16 @@ export class ReadOnlyStore implements Pick<Store, 'commit' | 'lease' | 'resumeLe
   }
 
   commit(): Promise<Committed> {
-    return Promise.reject(this.#refusal())
+    return Promise.reject(this.#readOnlyError())
   }
   lease(): Promise<Lease> {
-    return Promise.reject(this.#refusal())
+    return Promise.reject(this.#readOnlyError())
   }
   resumeLease(): Lease {
-    throw this.#refusal()
+    throw this.#readOnlyError()
   }
 
-  #refusal(): MusterError {
+  #readOnlyError(): MusterError {
     return new MusterError('STORE_INVALID', this.#why)
   }
 }

@@ -4,31 +4,31 @@ import { isEncodable, isKey, isWithin } from './key-order.js'
 import type { Condition, Transaction, Write } from './store.js'
 
 /** Returns the contract violation in a transaction, if any. Independent of the store's contents. */
-export function transactionFault({ when, then }: Transaction): MusterError | undefined {
+export function transactionError({ when, then }: Transaction): MusterError | undefined {
   for (const condition of when) {
-    const wrong = conditionFault(condition)
+    const wrong = conditionError(condition)
     if (wrong !== undefined) return invalid(wrong)
   }
   for (const write of then) {
-    const wrong = writeFault(write)
+    const wrong = writeError(write)
     if (wrong !== undefined) return invalid(wrong)
   }
   return then.length > 1 ? overlap(then) : undefined
 }
 
-function conditionFault(condition: Condition): string | undefined {
-  if (condition.test === 'quiet') return rangeFault(condition)
+function conditionError(condition: Condition): string | undefined {
+  if (condition.test === 'quiet') return keyRangeError(condition)
   return isKey(condition.key) ? undefined : `a condition names ${JSON.stringify(condition.key)}, which cannot be a key`
 }
 
-function writeFault(write: Write): string | undefined {
-  if (write.kind === 'delete-range') return rangeFault(write)
+function writeError(write: Write): string | undefined {
+  if (write.kind === 'delete-range') return keyRangeError(write)
   return isKey(write.key)
     ? undefined
     : `${JSON.stringify(write.key)} cannot be a key: keys are non-empty UTF-8 text that does not begin with NUL`
 }
 
-const rangeFault = ({ from, to }: { readonly from: string; readonly to: string }): string | undefined =>
+const keyRangeError = ({ from, to }: { readonly from: string; readonly to: string }): string | undefined =>
   isEncodable(from) && isEncodable(to)
     ? undefined
     : `the range from ${JSON.stringify(from)} to ${JSON.stringify(to)} has an end that is not UTF-8 text`

@@ -95,12 +95,12 @@ export class WatchHub {
   publish(batch: Batch): void {
     const before = this.revision
     this.revision = batch.revision
-    this.#remember(batch)
+    this.#record(batch)
     for (const watcher of [...this.#watchers]) {
       if (watcher.cursor === before && !watcher.loading) this.#deliver(watcher, batch)
       else this.#serve(watcher)
     }
-    this.#forget()
+    this.#trim()
   }
 
   /** Returns the revision at which a key was deleted, if that is retained and the key was not put again. */
@@ -167,7 +167,7 @@ export class WatchHub {
     return changes
   }
 
-  #remember(batch: Batch): void {
+  #record(batch: Batch): void {
     this.#history.push(batch)
     this.#historyChanges += batch.changes.length
     this.#historyBytes += valueBytes(batch)
@@ -182,14 +182,14 @@ export class WatchHub {
     }
   }
 
-  #forget(): void {
+  #trim(): void {
     while (this.#historyChanges > this.#limits.changes || this.#historyBytes > this.#limits.bytes) {
       const oldest = this.#history[this.#dropped]
       if (oldest === undefined) break
       this.#historyChanges -= oldest.changes.length
       this.#historyBytes -= valueBytes(oldest)
       this.#historyFrom = oldest.revision
-      this.#history[this.#dropped++] = nothing
+      this.#history[this.#dropped++] = droppedBatch
     }
     // Remove placeholders in bulk, since each removal shifts the whole array.
     if (this.#dropped > maxDropped) {
@@ -205,7 +205,7 @@ export class WatchHub {
 }
 
 /** Placeholder for a dropped batch. Every watcher is past revision 0. */
-const nothing: Batch = { revision: revision(0), changes: [] }
+const droppedBatch: Batch = { revision: revision(0), changes: [] }
 
 /** Maximum placeholders before the history array is compacted. */
 const maxDropped = 1024

@@ -7,7 +7,7 @@ export const secondsBounds = [0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0
  */
 export class Histogram {
   readonly #bounds: readonly number[]
-  readonly #atOnce: () => number
+  readonly #untimedCount: () => number
   /** Counts per bucket; the last bucket is unbounded. */
   readonly #counts: number[]
   #sum = 0
@@ -15,7 +15,7 @@ export class Histogram {
   /** @param atOnce returns the number of additional events that were too fast to measure */
   constructor(bounds: readonly number[], atOnce: () => number) {
     this.#bounds = bounds
-    this.#atOnce = atOnce
+    this.#untimedCount = atOnce
     this.#counts = Array.from({ length: bounds.length + 1 }, () => 0)
   }
 
@@ -28,7 +28,7 @@ export class Histogram {
 
   /** Renders the histogram in Prometheus text format 0.0.4. */
   text(name: string, help: string): string {
-    let total = this.#atOnce()
+    let total = this.#untimedCount()
     const buckets = this.#counts.map((count, i) => {
       total += count
       return `${name}_bucket{le="${this.#bounds[i] ?? '+Inf'}"} ${total}\n`

@@ -41,7 +41,7 @@ class Hub implements LogHub {
     this.#level = options.level
     if (options.file !== undefined)
       this.#file = new LogFile(options.file, options.clock, message => {
-        this.#complain(message)
+        this.#reportFileError(message)
       })
     options.stream.on('error', this.#onStreamError)
     this.#pino = pino(
@@ -58,12 +58,12 @@ class Hub implements LogHub {
         },
       },
     )
-    this.root = new PartLogger(this.#pino, undefined)
+    this.root = new ComponentLogger(this.#pino, undefined)
   }
 
   setLevel(level: LogLevel): void {
     this.#level = level
-    this.#listen()
+    this.#updateLevel()
   }
 
   subscribe(level: LogLevel, on: (line: LogLine) => void): { close(): void } {
@@ -76,12 +76,12 @@ class Hub implements LogHub {
       }),
     )
     this.#listeners.set(listener, level)
-    this.#listen()
+    this.#updateLevel()
     return {
       close: () => {
         this.#listeners.delete(listener)
         listener.close()
-        this.#listen()
+        this.#updateLevel()
       },
     }
   }
@@ -96,7 +96,7 @@ class Hub implements LogHub {
   }
 
   /** Sets pino's level to the most verbose one that the log or any listener needs. */
-  #listen(): void {
+  #updateLevel(): void {
     this.#pino.level = [this.#level, ...this.#listeners.values()].reduce((a, b) => (severity[a] <= severity[b] ? a : b))
   }
 
@@ -113,7 +113,7 @@ class Hub implements LogHub {
     }
   }
 
-  #complain(message: string): void {
+  #reportFileError(message: string): void {
     const record = { '@level': 'error', '@timestamp': timestamp(this.#options.clock), '@message': message }
     if (!this.#streamIsGone)
       this.#options.stream.write(`${this.#options.json ? JSON.stringify(record) : formatText(record)}\n`)
@@ -129,13 +129,13 @@ const line = (record: LogRecord, json = JSON.stringify(record)): LogLine => ({
 })
 
 /** All components share one pino logger, so changing the level is one assignment. */
-class PartLogger implements Logger {
+class ComponentLogger implements Logger {
   readonly #pino: pino.Logger
-  readonly #part: string | undefined
+  readonly #component: string | undefined
 
   constructor(logger: pino.Logger, part: string | undefined) {
     this.#pino = logger
-    this.#part = part
+    this.#component = part
   }
 
   get takesDebug(): boolean {
@@ -159,12 +159,12 @@ class PartLogger implements Logger {
   }
 
   child(part: string): Logger {
-    return new PartLogger(this.#pino, this.#part === undefined ? part : `${this.#part}.${part}`)
+    return new ComponentLogger(this.#pino, this.#component === undefined ? part : `${this.#component}.${part}`)
   }
 
   #log(level: LogLevel, message: string, fields: Readonly<Record<string, unknown>> | undefined): void {
     if (!this.#pino.isLevelEnabled(level)) return
     const clean = fields === undefined ? {} : cleanFields(fields)
-    this.#pino[level](this.#part === undefined ? clean : { '@module': this.#part, ...clean }, scrub(message))
+    this.#pino[level](this.#component === undefined ? clean : { '@module': this.#component, ...clean }, scrub(message))
   }
 }

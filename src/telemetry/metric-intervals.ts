@@ -13,7 +13,7 @@ export interface Aggregate {
 }
 
 /** Aggregates a counter that increased by `sum` over `ms`, treating each increment as an event with value 1. */
-export const ofCounter = (sum: number, ms: number): Aggregate => ({
+export const counterAggregate = (sum: number, ms: number): Aggregate => ({
   Count: sum,
   Rate: perSecond(sum, ms),
   Sum: sum,
@@ -24,7 +24,7 @@ export const ofCounter = (sum: number, ms: number): Aggregate => ({
 })
 
 /** Collects observed values into an aggregate. */
-export class Collected {
+export class SampleAggregator {
   count = 0
   sum = 0
   #min = Number.POSITIVE_INFINITY

@@ -3,10 +3,10 @@ import type { Clock, Timer } from '../common/clock.js'
 import { MusterError } from '../common/errors.js'
 import { legacyGauges } from '../compat/counter-gauges.js'
 import { Histogram, secondsBounds } from './histogram.js'
-import { Collected, intervalMilliseconds, ofCounter, type Aggregate } from './metric-intervals.js'
+import { SampleAggregator, intervalMilliseconds, counterAggregate, type Aggregate } from './metric-intervals.js'
 import { runtimeGauges } from './runtime-metrics.js'
-import type { GaugeFigure, IntervalFigures } from './statsd.js'
-import type { Counter, Distribution, Gauge, InfoGauge, Labelled, Metrics } from './types.js'
+import type { GaugeValue, IntervalMetrics } from './statsd.js'
+import type { Counter, Distribution, Gauge, InfoGauge, LabeledValues, Metrics } from './types.js'
 
 export interface MetricsOptions {
   /** Prefix of all names: `consul` gives `consul.dns.queries` and `consul_dns_queries`. */
@@ -20,21 +20,21 @@ export interface MetricsOptions {
   /** Omits the process and runtime metrics. */
   readonly withoutProcess?: boolean
   /** Called with each interval's metrics when it ends. */
-  readonly onInterval?: (figures: IntervalFigures) => void
+  readonly onInterval?: (figures: IntervalMetrics) => void
 }
 
-type Figures = Readonly<Record<string, Aggregate>>
+type Aggregates = Readonly<Record<string, Aggregate>>
 interface Interval {
   readonly start: number
-  readonly counters: Figures
-  readonly samples: Figures
+  readonly counters: Aggregates
+  readonly samples: Aggregates
 }
 
 /** Creates the metrics registry. `close` stops its timer; values remain readable. */
 export const createMetrics = (options: MetricsOptions): Metrics & { close(): void } => new MetricsRegistry(options)
 
 /** Counting is a plain addition; all other work happens on a scrape or at the end of an interval. */
-class CountedNumber implements Counter {
+class CounterInstrument implements Counter {
   #value = 0
   atIntervalStart = 0
   read: (() => number) | undefined
@@ -46,7 +46,7 @@ class CountedNumber implements Counter {
   }
 }
 
-class SetNumber implements Gauge {
+class GaugeInstrument implements Gauge {
   value = 0
   read: (() => number) | undefined
   set(value: number): void {
@@ -57,15 +57,15 @@ class SetNumber implements Gauge {
   }
 }
 
-class LabelledNumbers {
-  labelled: Labelled
-  constructor(labelled: Labelled) {
+class LabeledGaugeInstrument {
+  labelled: LabeledValues
+  constructor(labelled: LabeledValues) {
     this.labelled = labelled
   }
 }
 
-class Observed implements Distribution {
-  current = new Collected()
+class DistributionInstrument implements Distribution {
+  current = new SampleAggregator()
   readonly help: string
   readonly histogram: Histogram
   constructor(help: string, atOnce: () => number) {
@@ -78,7 +78,7 @@ class Observed implements Distribution {
   }
 }
 
-type Instrument = CountedNumber | SetNumber | LabelledNumbers | Observed
+type Instrument = CounterInstrument | GaugeInstrument | LabeledGaugeInstrument | DistributionInstrument
 
 class MetricsRegistry implements Metrics {
   readonly #options: MetricsOptions
@@ -100,8 +100,8 @@ class MetricsRegistry implements Metrics {
   }
 
   counter(name: string, help: string, read?: () => number): Counter {
-    const counter = this.#once(name, CountedNumber, () => {
-      const counted = new CountedNumber()
+    const counter = this.#getOrCreate(name, CounterInstrument, () => {
+      const counted = new CounterInstrument()
       new PromCounter({
         name: this.#promName(name),
         help,
@@ -118,8 +118,8 @@ class MetricsRegistry implements Metrics {
   }
 
   gauge(name: string, help: string, read?: () => number): Gauge {
-    const gauge = this.#once(name, SetNumber, () => {
-      const made = new SetNumber()
+    const gauge = this.#getOrCreate(name, GaugeInstrument, () => {
+      const made = new GaugeInstrument()
       new PromGauge({
         name: this.#promName(name),
         help,
@@ -137,9 +137,9 @@ class MetricsRegistry implements Metrics {
     return gauge
   }
 
-  gauges(name: string, help: string, labelled: Labelled): void {
-    const gauges = this.#once(name, LabelledNumbers, () => {
-      const made = new LabelledNumbers(labelled)
+  gauges(name: string, help: string, labelled: LabeledValues): void {
+    const gauges = this.#getOrCreate(name, LabeledGaugeInstrument, () => {
+      const made = new LabeledGaugeInstrument(labelled)
       new PromGauge({
         name: this.#promName(name),
         help,
@@ -157,12 +157,12 @@ class MetricsRegistry implements Metrics {
   }
 
   distribution(name: string, help: string, atOnce = () => 0): Distribution {
-    return this.#once(name, Observed, () => new Observed(help, atOnce))
+    return this.#getOrCreate(name, DistributionInstrument, () => new DistributionInstrument(help, atOnce))
   }
 
   async prometheus(extra: readonly InfoGauge[] = []): Promise<string> {
     const histograms = [...this.#instruments].flatMap(([name, made]) =>
-      made instanceof Observed ? [`\n${made.histogram.text(this.#promName(name), made.help)}`] : [],
+      made instanceof DistributionInstrument ? [`\n${made.histogram.text(this.#promName(name), made.help)}`] : [],
     )
     const registry = new Registry()
     for (const { name, help, labelNames, series } of extra) {
@@ -173,13 +173,13 @@ class MetricsRegistry implements Metrics {
   }
 
   json(extra: readonly InfoGauge[] = []): Promise<Readonly<Record<string, unknown>>> {
-    const { start, counters, samples } = this.#last ?? this.#figures()
-    const list = (figures: Figures): unknown[] =>
+    const { start, counters, samples } = this.#last ?? this.#currentInterval()
+    const list = (figures: Aggregates): unknown[] =>
       Object.entries(figures).map(([Name, figure]) => ({ Name, ...figure, Labels: {} }))
     const host = this.#options.hostname === undefined ? '' : `${this.#options.hostname}.`
     const totals = [...legacyGauges].flatMap(name => {
       const made = this.#instruments.get(name)
-      return made instanceof CountedNumber
+      return made instanceof CounterInstrument
         ? { name: `${this.#options.prefix}.${host}${name}`, value: made.value, labels: {} }
         : []
     })
@@ -209,37 +209,38 @@ class MetricsRegistry implements Metrics {
    * Returns the current gauge values.
    * @param host name prefix: '' or `name.`
    */
-  #gauges(host = ''): readonly GaugeFigure[] {
+  #gauges(host = ''): readonly GaugeValue[] {
     return [...this.#instruments].flatMap(([name, made]) =>
-      figuresOf(made).map(figure => ({ name: `${this.#options.prefix}.${host}${name}`, ...figure })),
+      gaugeValues(made).map(figure => ({ name: `${this.#options.prefix}.${host}${name}`, ...figure })),
     )
   }
 
   /** Schedules the end of the interval, whose metrics `json` then returns for the next ten seconds. */
   #tick(): void {
     this.#timer = this.#options.clock.after(intervalMilliseconds, () => {
-      this.#last = this.#figures()
+      this.#last = this.#currentInterval()
       const { prefix, onInterval } = this.#options
       onInterval?.({ prefix, gauges: this.#gauges(), ...this.#last })
       this.#intervalStart = this.#options.clock.now()
       for (const made of this.#instruments.values()) {
-        if (made instanceof CountedNumber) made.atIntervalStart = made.value
-        else if (made instanceof Observed) made.current = new Collected()
+        if (made instanceof CounterInstrument) made.atIntervalStart = made.value
+        else if (made instanceof DistributionInstrument) made.current = new SampleAggregator()
       }
       this.#tick()
     })
   }
 
   /** Aggregates the current interval. Omits instruments without activity, as Consul does. */
-  #figures(): Interval {
+  #currentInterval(): Interval {
     const took = this.#options.clock.now() - this.#intervalStart
     const counters: Record<string, Aggregate> = {}
     const samples: Record<string, Aggregate> = {}
     for (const [name, made] of this.#instruments) {
       const full = `${this.#options.prefix}.${name}`
-      if (made instanceof CountedNumber && made.value !== made.atIntervalStart) {
-        counters[full] = ofCounter(made.value - made.atIntervalStart, took)
-      } else if (made instanceof Observed && made.current.count > 0) samples[full] = made.current.aggregate(took)
+      if (made instanceof CounterInstrument && made.value !== made.atIntervalStart) {
+        counters[full] = counterAggregate(made.value - made.atIntervalStart, took)
+      } else if (made instanceof DistributionInstrument && made.current.count > 0)
+        samples[full] = made.current.aggregate(took)
     }
     return { start: this.#intervalStart, counters, samples }
   }
@@ -252,7 +253,11 @@ class MetricsRegistry implements Metrics {
    * Returns the instrument with this name, creating it if needed.
    * @throws MusterError METRIC_NAME if it has another type
    */
-  #once<Made extends Instrument>(name: string, kind: abstract new (...args: never[]) => Made, make: () => Made): Made {
+  #getOrCreate<Made extends Instrument>(
+    name: string,
+    kind: abstract new (...args: never[]) => Made,
+    make: () => Made,
+  ): Made {
     const known = this.#instruments.get(name)
     if (known instanceof kind) return known
     if (known !== undefined)
@@ -264,12 +269,12 @@ class MetricsRegistry implements Metrics {
 }
 
 /** Returns a gauge's current values; empty for other instruments. */
-function figuresOf(made: Instrument): readonly Pick<GaugeFigure, 'value' | 'labels'>[] {
-  if (made instanceof LabelledNumbers) {
+function gaugeValues(made: Instrument): readonly Pick<GaugeValue, 'value' | 'labels'>[] {
+  if (made instanceof LabeledGaugeInstrument) {
     const { label, read } = made.labelled
     return Object.entries(read()).map(([of, value]) => ({ value, labels: { [label]: of } }))
   }
-  const value = made instanceof SetNumber ? made.now() : Number.NaN
+  const value = made instanceof GaugeInstrument ? made.now() : Number.NaN
   return Number.isNaN(value) ? [] : [{ value, labels: {} }]
 }
 

@@ -9,7 +9,7 @@ const secretName = new RegExp(secretWords, 'i')
 const accessor = /accessor|_?count$|ttl$/i
 
 const maxTextLength = 8192
-const deepest = 4
+const maxDepth = 4
 const maxEntries = 64
 
 /** Masks the secrets in URLs and headers, and truncates at 8 KB so that a request cannot flood the log. */
@@ -23,7 +23,7 @@ export function scrub(text: string): string {
  * JSON cannot represent.
  */
 export function cleanFields(fields: Readonly<Record<string, unknown>>): Record<string, unknown> {
-  return cleanObject(fields, deepest)
+  return cleanObject(fields, maxDepth)
 }
 
 function cleanObject(object: object, depth: number): Record<string, unknown> {
@@ -76,7 +76,7 @@ function cleanArray(values: readonly unknown[], depth: number): unknown[] {
 /** Formats an error and its causes on one line, adding system error codes that the messages lack. */
 function describe(error: Error): string {
   const parts: string[] = []
-  for (let at: unknown = error; at instanceof Error && parts.length < deepest; at = at.cause) {
+  for (let at: unknown = error; at instanceof Error && parts.length < maxDepth; at = at.cause) {
     const code = errorCode(at)
     const message = at.message === '' ? at.name : at.message
     parts.push(code === undefined || message.includes(code) ? message : `${message} (${code})`)

@@ -8,9 +8,9 @@ const repeatAfterMs = 60_000
  * Number of reasons to remember. Beyond that the oldest is evicted, and logged again if it recurs. A loop that
  * alternates between a few servers has only a few.
  */
-const usualReasons = 16
+const defaultMaxReasons = 16
 
-interface Standing {
+interface ReasonState {
   said: number
   times: number
 }
@@ -19,14 +19,14 @@ interface Standing {
  * Deduplicates the log lines of retry loops. A new reason is logged immediately; repeats are counted and logged once a
  * minute.
  */
-export class Repeats {
+export class DeduplicatingLog {
   readonly #log: Logger
   readonly #clock: Clock
   readonly #maxReasons: number
-  readonly #reasons = new Map<string, Standing>()
+  readonly #reasons = new Map<string, ReasonState>()
 
   /** @param maxReasons number of reasons to remember, for callers that may have many */
-  constructor(log: Logger, clock: Clock, maxReasons = usualReasons) {
+  constructor(log: Logger, clock: Clock, maxReasons = defaultMaxReasons) {
     this.#maxReasons = maxReasons
     this.#log = log
     this.#clock = clock

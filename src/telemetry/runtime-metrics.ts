@@ -12,15 +12,11 @@ export function runtimeGauges(metrics: Metrics): () => void {
   let before = performance.eventLoopUtilization()
   metrics.gauge('runtime.alloc_bytes', 'Bytes of the JavaScript heap in use', () => process.memoryUsage().heapUsed)
   metrics.gauge('runtime.sys_bytes', 'Resident memory of the process in bytes', () => process.memoryUsage.rss())
-  metrics.gauge(
-    'runtime.event_loop_lag_seconds',
-    'Maximum event loop delay since the last read',
-    () => {
-      const lag = Math.max(0, delay.max - 50e6) / 1e9
-      delay.reset()
-      return lag
-    },
-  )
+  metrics.gauge('runtime.event_loop_lag_seconds', 'Maximum event loop delay since the last read', () => {
+    const lag = Math.max(0, delay.max - 50e6) / 1e9
+    delay.reset()
+    return lag
+  })
   metrics.gauge(
     'runtime.event_loop_utilization',
     'Fraction of time that the event loop was busy since the last read, 0 to 1',

@@ -3,17 +3,17 @@ import type { HostPort } from '../common/host-port.js'
 import { lookUpOne } from '../common/look-up.js'
 import type { Aggregate } from './metric-intervals.js'
 
-export interface GaugeFigure {
+export interface GaugeValue {
   readonly name: string
   readonly value: number
   readonly labels: Readonly<Record<string, string>>
 }
 
 /** The metrics of one interval. Names do not include the hostname. */
-export interface IntervalFigures {
+export interface IntervalMetrics {
   /** The prefix of all names. */
   readonly prefix: string
-  readonly gauges: readonly GaugeFigure[]
+  readonly gauges: readonly GaugeValue[]
   readonly counters: Readonly<Record<string, Aggregate>>
   /** In seconds. */
   readonly samples: Readonly<Record<string, Aggregate>>
@@ -32,7 +32,7 @@ export interface StatsdTarget extends HostPort {
 const maxPacketBytes = 1432
 
 /** Formats an interval. Timings are sent as one mean with a sample rate, in milliseconds, the protocol's only unit. */
-function statsdLines(figures: IntervalFigures, { dialect, tags, hostname }: StatsdTarget): readonly string[] {
+function statsdLines(figures: IntervalMetrics, { dialect, tags, hostname }: StatsdTarget): readonly string[] {
   const line = (name: string, value: string, labels: Readonly<Record<string, string>> = {}): string => {
     const own = Object.entries(labels)
     if (dialect === 'statsd') return `${[name, ...own.map(([, label]) => label)].join('.')}:${value}`
@@ -59,11 +59,11 @@ function statsdLines(figures: IntervalFigures, { dialect, tags, hostname }: Stat
 /** Sends each interval's metrics over UDP, without acknowledgment. */
 export class StatsdSink {
   readonly #target: StatsdTarget
-  readonly #onFault: (error: Error) => void
+  readonly #onError: (error: Error) => void
   readonly #findAddress: typeof lookUpOne
   readonly #family: 4 | 6
   readonly #socket: dgram.Socket
-  #isSearching = false
+  #isResolving = false
   #isClosed = false
 
   /**
@@ -72,7 +72,7 @@ export class StatsdSink {
    */
   constructor(target: StatsdTarget, onFault: (error: Error) => void, findAddress = lookUpOne) {
     this.#target = target
-    this.#onFault = onFault
+    this.#onError = onFault
     this.#findAddress = findAddress
     this.#family = target.host.includes(':') ? 6 : 4
     this.#socket = dgram.createSocket(`udp${this.#family}`)
@@ -84,14 +84,14 @@ export class StatsdSink {
    * Sends an interval, unless the previous DNS lookup is still pending. With an unresponsive name server, each lookup
    * blocks for seconds and delays all other lookups in this process.
    */
-  send(figures: IntervalFigures): void {
-    if (this.#isSearching) return
-    this.#isSearching = true
+  send(figures: IntervalMetrics): void {
+    if (this.#isResolving) return
+    this.#isResolving = true
     this.#findAddress(this.#target.host, { family: this.#family }, (error, address) => {
-      this.#isSearching = false
+      this.#isResolving = false
       if (this.#isClosed) return
-      if (error !== null) this.#onFault(error)
-      else for (const packet of packets(statsdLines(figures, this.#target))) this.#give(packet, address)
+      if (error !== null) this.#onError(error)
+      else for (const packet of packets(statsdLines(figures, this.#target))) this.#sendPacket(packet, address)
     })
   }
 
@@ -100,9 +100,9 @@ export class StatsdSink {
     this.#socket.close()
   }
 
-  #give(packet: string, address: string): void {
+  #sendPacket(packet: string, address: string): void {
     this.#socket.send(packet, this.#target.port, address, error => {
-      if (error !== null) this.#onFault(error)
+      if (error !== null) this.#onError(error)
     })
   }
 }

@@ -52,7 +52,7 @@ export interface Distribution {
 }
 
 /** A metric's values by label value, read at each collection. */
-export interface Labelled {
+export interface LabeledValues {
   readonly label: string
   readonly read: () => Readonly<Record<string, number>>
 }
@@ -64,7 +64,7 @@ export interface Metrics {
   /** If given, `read` supplies the value at each collection. NaN omits the metric. */
   gauge(name: string, help: string, read?: () => number): Gauge
   /** Registers a gauge with one value per label value. */
-  gauges(name: string, help: string, labelled: Labelled): void
+  gauges(name: string, help: string, labelled: LabeledValues): void
   /**
    * Registers a distribution of durations in seconds.
    * @param atOnce returns the number of additional events that were too fast to measure; read at each collection

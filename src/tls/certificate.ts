@@ -1,6 +1,6 @@
 import { createHash, createPublicKey, sign, type KeyObject } from 'node:crypto'
 import { parseAddress } from '../common/address-bytes.js'
-import { bits, context, integer, namedBits, octets, oid, sequence, setOf, time, truth, utf8 } from './der.js'
+import { bits, context, integer, namedBits, octets, oid, sequence, setOf, time, booleanTrue, utf8 } from './der.js'
 
 /** Subject alternative names. */
 export interface AlternativeNames {
@@ -118,7 +118,7 @@ function extensionsOf({ kind, key, issuer, names, purposes, permittedDomains }: 
     ...(purposes === undefined
       ? []
       : [extension('extendedKeyUsage', sequence(...purposes.map(purpose => oid(purposeIds[purpose]))))]),
-    extension('basicConstraints', authority ? sequence(truth) : sequence(), true),
+    extension('basicConstraints', authority ? sequence(booleanTrue) : sequence(), true),
     extension('subjectKeyId', octets(own)),
     extension('authorityKeyId', sequence(context(0, issuer?.keyId ?? own))),
     ...(alternative.length === 0 ? [] : [extension('alternativeNames', sequence(...alternative))]),
@@ -129,7 +129,7 @@ function extensionsOf({ kind, key, issuer, names, purposes, permittedDomains }: 
 }
 
 const extension = (name: keyof typeof extensions, value: Buffer, critical = false): Buffer =>
-  sequence(oid(extensions[name]), ...(critical ? [truth] : []), octets(value))
+  sequence(oid(extensions[name]), ...(critical ? [booleanTrue] : []), octets(value))
 
 const subtrees = (domains: readonly string[]): Buffer =>
   Buffer.concat(domains.map(domain => sequence(context(nameTags.dns, Buffer.from(domain, 'latin1')))))

@@ -7,7 +7,7 @@ import { createAgentCertificate, type AgentCertificate, type AgentNames } from '
 import type { EncryptionKey } from './encryption-key.js'
 import type { HandshakeOptions } from './kept-certificates.js'
 import type { Keyring, Keys } from './keyring.js'
-import { refusal } from './peer-refusal.js'
+import { peerError } from './peer-refusal.js'
 
 /** The role that an agent authenticates as. */
 export type AgentKind = 'server' | 'client'
@@ -24,7 +24,7 @@ export interface Peer {
   readonly proven: boolean
 }
 
-export interface ClusterIdentityParts {
+export interface ClusterIdentityDeps {
   readonly keyring: Keyring
   /** Authenticating as a server requires a full key. */
   readonly kind: AgentKind
@@ -42,36 +42,36 @@ export interface ClusterIdentityParts {
  * handshake; they renew the agent's certificate when it is due.
  */
 export class ClusterIdentity {
-  readonly #parts: ClusterIdentityParts
+  readonly #deps: ClusterIdentityDeps
   #own: AgentCertificate | undefined
   readonly #options = new Map<Trusted, HandshakeOptions>()
   readonly #contexts = new Map<Trusted, SecureContext>()
-  #authorities: readonly { readonly key: string; readonly kind: AgentKind; readonly publicKey: KeyObject }[]
+  #cas: readonly { readonly key: string; readonly kind: AgentKind; readonly publicKey: KeyObject }[]
 
-  constructor(parts: ClusterIdentityParts) {
-    this.#parts = parts
-    this.#authorities = authoritiesOf(parts.keyring.keys)
+  constructor(parts: ClusterIdentityDeps) {
+    this.#deps = parts
+    this.#cas = casOf(parts.keyring.keys)
     parts.keyring.onChange(() => {
-      this.#authorities = authoritiesOf(parts.keyring.keys)
+      this.#cas = casOf(parts.keyring.keys)
       this.#renew()
     })
   }
 
   /** The keys can change at runtime. */
   get keyring(): Keyring {
-    return this.#parts.keyring
+    return this.#deps.keyring
   }
 
   get keys(): Keys {
-    return this.#parts.keyring.keys
+    return this.#deps.keyring.keys
   }
 
   get verifyIncoming(): boolean {
-    return this.#parts.verifyIncoming
+    return this.#deps.verifyIncoming
   }
 
   get verifyOutgoing(): boolean {
-    return this.#parts.verifyOutgoing
+    return this.#deps.verifyOutgoing
   }
 
   /**
@@ -79,7 +79,7 @@ export class ClusterIdentity {
    * {@link peerOf} before reading or writing.
    */
   options(trusted: Trusted): HandshakeOptions {
-    if (this.#own === undefined || this.#parts.now() >= this.#own.renewAt) this.#renew()
+    if (this.#own === undefined || this.#deps.now() >= this.#own.renewAt) this.#renew()
     const known = this.#options.get(trusted)
     if (known !== undefined) return known
     const { cert, key } = this.#own ?? {}
@@ -123,16 +123,16 @@ export class ClusterIdentity {
    */
   judge(socket: Pick<TLSSocket, 'authorized' | 'authorizationError'>, certificate: X509Certificate | undefined): Peer {
     // Require a direct signature by the CA; certificates from intermediate CAs are not accepted.
-    const signer = certificate && this.#authorities.find(({ publicKey }) => certificate.verify(publicKey))
+    const signer = certificate && this.#cas.find(({ publicKey }) => certificate.verify(publicKey))
     if (socket.authorized && signer !== undefined) return { kind: signer.kind, key: signer.key, proven: true }
-    throw this.#refusal(
+    throw this.#rejection(
       certificate,
       String(socket.authorizationError ?? 'it is not signed directly by a CA of this cluster'),
     )
   }
 
   #renew(): void {
-    const { keyring, kind, names, now } = this.#parts
+    const { keyring, kind, names, now } = this.#deps
     const [{ servers, members }] = keyring.keys
     const issuer = kind === 'server' ? servers.issuer : members.issuer
     if (issuer === undefined) throw new MusterError('ENCRYPT_KEY', 'a server cannot use a join key')
@@ -141,33 +141,37 @@ export class ClusterIdentity {
     this.#contexts.clear()
   }
 
-  #refusal(certificate: X509Certificate | undefined, fault: string): MusterError {
+  #rejection(certificate: X509Certificate | undefined, fault: string): MusterError {
     const ids = this.keys.map(({ id }) => id)
     if (certificate === undefined)
-      return refusal('NO_CERTIFICATE', 'it showed no certificate', 'configure it with the same "encrypt" key as this agent')
+      return peerError(
+        'NO_CERTIFICATE',
+        'it showed no certificate',
+        'configure it with the same "encrypt" key as this agent',
+      )
     const { validFrom, validTo, issuer } = certificate
     const [, whose, id] = /^CN=muster (servers|members) ([0-9a-f]{8})$/.exec(issuer) ?? []
     if (id === undefined) {
       const who = printable(issuer.slice(0, 100))
-      return refusal('STRANGER', `its certificate has an unknown issuer: ${who}`, 'is it an agent of this cluster?')
+      return peerError('STRANGER', `its certificate has an unknown issuer: ${who}`, 'is it an agent of this cluster?')
     }
     if (!ids.includes(id))
-      return refusal(
+      return peerError(
         'OTHER_KEY',
         `it has another encryption key (${id}, this agent has ${ids.join(', ')})`,
         'configure both agents with the same "encrypt" key; if one was offline during a key rotation, also remove serf/local.keyring from its data directory',
       )
     const clocks = 'agents renew their certificates daily; check the clocks of both machines'
-    if (fault === 'CERT_HAS_EXPIRED') return refusal('EXPIRED', `its certificate expired at ${validTo}`, clocks)
+    if (fault === 'CERT_HAS_EXPIRED') return peerError('EXPIRED', `its certificate expired at ${validTo}`, clocks)
     if (fault === 'CERT_NOT_YET_VALID')
-      return refusal('NOT_YET_VALID', `its certificate is not valid before ${validFrom}`, clocks)
+      return peerError('NOT_YET_VALID', `its certificate is not valid before ${validFrom}`, clocks)
     if (whose === 'members')
-      return refusal('CLIENT', 'it is a client agent, but only servers are accepted here', 'specify a server instead')
-    return refusal('STRANGER', `its certificate cannot be verified: ${fault}`, 'is it an agent of this cluster?')
+      return peerError('CLIENT', 'it is a client agent, but only servers are accepted here', 'specify a server instead')
+    return peerError('STRANGER', `its certificate cannot be verified: ${fault}`, 'is it an agent of this cluster?')
   }
 }
 
-const authoritiesOf = (keys: readonly EncryptionKey[]) =>
+const casOf = (keys: readonly EncryptionKey[]) =>
   keys.flatMap(
     ({ id, servers, members }) =>
       [

@@ -29,7 +29,7 @@ export const sequence = (...parts: readonly Uint8Array[]): Buffer => tagged(tags
 export const setOf = (part: Uint8Array): Buffer => tagged(tags.set, part)
 export const octets = (bytes: Uint8Array): Buffer => tagged(tags.octets, bytes)
 export const utf8 = (text: string): Buffer => tagged(tags.utf8, Buffer.from(text))
-export const truth: Buffer = tagged(tags.boolean, Buffer.from([0xff]))
+export const booleanTrue: Buffer = tagged(tags.boolean, Buffer.from([0xff]))
 
 /** A context-specific tag. A `constructed` one holds encoded values; others hold raw bytes. */
 export const context = (number: number, content: Uint8Array, constructed = false): Buffer =>

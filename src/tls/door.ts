@@ -1,9 +1,9 @@
 import type { Socket } from 'node:net'
 import { createServer, type Server, type TLSSocket } from 'node:tls'
-import type { HandshakeOptions, KeptCertificates } from './kept-certificates.js'
+import type { HandshakeOptions, CertificateReloader } from './kept-certificates.js'
 
-export interface DoorParts {
-  readonly certificates: Pick<KeptCertificates, 'options'>
+export interface TlsAcceptorDeps {
+  readonly certificates: Pick<CertificateReloader, 'options'>
   /** Timeout for the first byte, and again for the handshake, in milliseconds. */
   readonly handshakeMs: number
   /** Receives each connection after its handshake. */
@@ -21,14 +21,14 @@ const handshakeRecord = 0x16
  * Upgrades accepted connections to TLS. Sniffs the first byte so that plaintext clients can get a useful error, and
  * checks for new certificates on each handshake.
  */
-export class TlsDoor {
-  readonly #parts: DoorParts
+export class TlsAcceptor {
+  readonly #deps: TlsAcceptorDeps
   /** Connections that have not sent anything yet. */
   readonly #silent = new Set<Socket>()
   #server: { readonly options: HandshakeOptions; readonly tls: Server } | undefined
 
-  constructor(parts: DoorParts) {
-    this.#parts = parts
+  constructor(parts: TlsAcceptorDeps) {
+    this.#deps = parts
   }
 
   /** Handles a newly accepted connection. */
@@ -36,7 +36,7 @@ export class TlsDoor {
     // HTTP servers allow half-open connections. With TLS, one whose client left during the handshake would never close.
     socket.allowHalfOpen = false
     this.#silent.add(socket)
-    socket.setTimeout(this.#parts.handshakeMs, () => {
+    socket.setTimeout(this.#deps.handshakeMs, () => {
       if (this.#silent.has(socket)) socket.destroy()
     })
     socket.on('error', () => {
@@ -56,7 +56,7 @@ export class TlsDoor {
       socket.unshift(first)
       // Emitting this event is the documented way to inject a connection into a server.
       if (first[0] === handshakeRecord) this.#current().emit('connection', socket)
-      else this.#parts.clearText(socket, first)
+      else this.#deps.clearText(socket, first)
     })
   }
 
@@ -70,7 +70,7 @@ export class TlsDoor {
    * authenticate again.
    */
   #current(): Server {
-    const { certificates, handshakeMs } = this.#parts
+    const { certificates, handshakeMs } = this.#deps
     const { options } = certificates
     if (this.#server?.options === options) return this.#server.tls
     const tls = createServer(
@@ -79,12 +79,12 @@ export class TlsDoor {
         handshakeTimeout: handshakeMs,
         ALPNProtocols: ['http/1.1'],
       },
-      this.#parts.enter,
+      this.#deps.enter,
     )
     tls.on('tlsClientError', (error: NodeJS.ErrnoException, socket: TLSSocket) => {
       // For a rejected client certificate, the error reports only that the connection closed.
       const reason = socket.authorizationError?.toString() ?? error.code ?? error.message
-      this.#parts.failed(reason, socket.remoteAddress ?? '')
+      this.#deps.failed(reason, socket.remoteAddress ?? '')
       // A connection that timed out is still open.
       socket.destroy()
     })

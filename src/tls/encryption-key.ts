@@ -1,5 +1,5 @@
 import { createHash, createPrivateKey, createPublicKey, hkdfSync, type KeyObject, X509Certificate } from 'node:crypto'
-import { base64Fault } from '../common/base64.js'
+import { base64ErrorOffset } from '../common/base64.js'
 import { MusterError } from '../common/errors.js'
 import { createCertificate, type Issuer } from './certificate.js'
 import { readIssuer } from './issuer.js'
@@ -29,23 +29,23 @@ const joinParts = { seed: 32, publicKey: 32, signature: 64 } as const
 const joinLength = joinParts.seed + joinParts.publicKey + joinParts.signature
 
 /** The DER prefixes of a raw 32-byte Ed25519 key in PKCS #8 and SPKI (RFC 8410). */
-const before = {
+const derPrefix = {
   private: Buffer.from('302e020100300506032b657004220420', 'hex'),
   public: Buffer.from('302a300506032b6570032100', 'hex'),
 } as const
 
 /** 9999-12-31T23:59:59Z, which means no expiry in RFC 5280. */
-const noEnd = Date.UTC(9999, 11, 31, 23, 59, 59)
+const noExpiry = Date.UTC(9999, 11, 31, 23, 59, 59)
 
 /**
  * Derives the CAs from a base64 key of 16, 24 or 32 bytes, or from a join key.
  * @throws MusterError ENCRYPT_KEY_SIZE for a key of another size, ENCRYPT_KEY for any other invalid string
  */
 export const readEncryptionKey = (text: string): EncryptionKey =>
-  text.startsWith(joinPrefix) ? ofJoinKey(text) : ofFullKey(text)
+  text.startsWith(joinPrefix) ? fromJoinKey(text) : fromFullKey(text)
 
-function ofFullKey(text: string): EncryptionKey {
-  const fault = base64Fault(text)
+function fromFullKey(text: string): EncryptionKey {
+  const fault = base64ErrorOffset(text)
   if (fault !== undefined) throw invalid(`illegal base64 data at input byte ${fault}`)
   const bytes = Buffer.from(text, 'base64')
   if (![16, 24, 32].includes(bytes.length)) throw invalid('key size must be 16, 24 or 32 bytes', 'ENCRYPT_KEY_SIZE')
@@ -53,8 +53,8 @@ function ofFullKey(text: string): EncryptionKey {
   const [serversKey, membersSeed] = [privateKey(seedOf('servers')), seedOf('members')]
   const membersKey = privateKey(membersSeed)
   const id = idOf(serversKey, membersKey)
-  const servers = authority('servers', id, serversKey)
-  const members = authority('members', id, membersKey)
+  const servers = createCaCertificate('servers', id, serversKey)
+  const members = createCaCertificate('members', id, membersKey)
   const signature = new X509Certificate(servers).raw.subarray(-joinParts.signature)
   const joinKey = Buffer.concat([membersSeed, rawPublic(serversKey), signature]).toString('base64url')
   return {
@@ -66,7 +66,7 @@ function ofFullKey(text: string): EncryptionKey {
   }
 }
 
-function ofJoinKey(text: string): EncryptionKey {
+function fromJoinKey(text: string): EncryptionKey {
   const encoded = text.slice(joinPrefix.length)
   const bytes = Buffer.from(encoded, 'base64url')
   if (bytes.length !== joinLength || bytes.toString('base64url') !== encoded) throw damaged()
@@ -74,10 +74,10 @@ function ofJoinKey(text: string): EncryptionKey {
   const membersKey = privateKey(bytes.subarray(0, joinParts.seed))
   const serversKey = publicKey(bytes.subarray(joinParts.seed, signatureAt))
   const id = idOf(serversKey, membersKey)
-  const servers = authority('servers', id, serversKey, bytes.subarray(signatureAt))
+  const servers = createCaCertificate('servers', id, serversKey, bytes.subarray(signatureAt))
   // The ID in the signed name derives from both keys, so this detects a wrong character anywhere.
   if (!new X509Certificate(servers).verify(serversKey)) throw damaged()
-  const members = authority('members', id, membersKey)
+  const members = createCaCertificate('members', id, membersKey)
   return {
     text,
     id,
@@ -87,14 +87,19 @@ function ofJoinKey(text: string): EncryptionKey {
   }
 }
 
-const authority = (whose: 'servers' | 'members', id: string, key: KeyObject, signature?: Uint8Array): string =>
+const createCaCertificate = (
+  whose: 'servers' | 'members',
+  id: string,
+  key: KeyObject,
+  signature?: Uint8Array,
+): string =>
   createCertificate({
     kind: 'authority',
     commonName: `muster ${whose} ${id}`,
     key,
     serial: Uint8Array.of(1),
     notBefore: 0,
-    notAfter: noEnd,
+    notAfter: noExpiry,
     ...(signature === undefined ? {} : { signature }),
   })
 
@@ -102,15 +107,15 @@ const issuerOf = (certificate: string, key: KeyObject): Issuer =>
   readIssuer(certificate, key.export({ type: 'pkcs8', format: 'pem' }).toString())
 
 const privateKey = (seed: Uint8Array): KeyObject =>
-  createPrivateKey({ key: Buffer.concat([before.private, seed]), type: 'pkcs8', format: 'der' })
+  createPrivateKey({ key: Buffer.concat([derPrefix.private, seed]), type: 'pkcs8', format: 'der' })
 
 const publicKey = (raw: Uint8Array): KeyObject =>
-  createPublicKey({ key: Buffer.concat([before.public, raw]), type: 'spki', format: 'der' })
+  createPublicKey({ key: Buffer.concat([derPrefix.public, raw]), type: 'spki', format: 'der' })
 
 const rawPublic = (key: KeyObject): Buffer =>
   (key.type === 'private' ? createPublicKey(key) : key)
     .export({ type: 'spki', format: 'der' })
-    .subarray(before.public.length)
+    .subarray(derPrefix.public.length)
 
 const idOf = (servers: KeyObject, members: KeyObject): string =>
   createHash('sha256').update(rawPublic(servers)).update(rawPublic(members)).digest('hex').slice(0, 8)

@@ -3,16 +3,16 @@ import { createSecureContext, type SecureContext, type TLSSocket } from 'node:tl
 import type { MusterError } from '../common/errors.js'
 import { printable } from '../common/printable.js'
 import type { AgentTls } from '../common/tls-settings.js'
-import { trustFault } from '../common/trust-fault.js'
+import { certificateError } from '../common/trust-fault.js'
 import type { AgentIdentity } from './agent-identity.js'
 import type { Peer, Trusted } from './cluster-identity.js'
 import type { KeyIdentity } from './handed-identity.js'
-import type { HandshakeOptions, KeptCertificates } from './kept-certificates.js'
+import type { HandshakeOptions, CertificateReloader } from './kept-certificates.js'
 import type { Keyring } from './keyring.js'
-import { refusal } from './peer-refusal.js'
+import { peerError } from './peer-refusal.js'
 
-export interface FileIdentityParts {
-  readonly files: Pick<KeptCertificates, 'options'>
+export interface FileIdentityDeps {
+  readonly files: Pick<CertificateReloader, 'options'>
   /** The identity derived from this agent's or the servers' encryption key, if any. */
   readonly byKey: KeyIdentity | undefined
   readonly rules: Pick<AgentTls, 'verifyIncoming' | 'verifyOutgoing' | 'verifyServerHostname'>
@@ -30,75 +30,75 @@ export interface FileIdentityParts {
  * key, where the rules allow it.
  */
 export class FileIdentity implements AgentIdentity {
-  readonly #parts: FileIdentityParts
-  readonly #listening = new Map<Trusted, Made<HandshakeOptions>>()
-  readonly #calling = new Map<Trusted, Made<SecureContext>>()
+  readonly #deps: FileIdentityDeps
+  readonly #listening = new Map<Trusted, Cached<HandshakeOptions>>()
+  readonly #calling = new Map<Trusted, Cached<SecureContext>>()
 
-  constructor(parts: FileIdentityParts) {
-    this.#parts = parts
+  constructor(parts: FileIdentityDeps) {
+    this.#deps = parts
   }
 
   get keyring(): Keyring | undefined {
-    return this.#parts.byKey?.keyring
+    return this.#deps.byKey?.keyring
   }
 
   get verifyIncoming(): boolean {
-    const { rules, byKey } = this.#parts
+    const { rules, byKey } = this.#deps
     return rules.verifyIncoming || byKey?.verifyIncoming === true
   }
 
   get verifyOutgoing(): boolean {
-    return this.#callsByFiles || this.#parts.byKey?.verifyOutgoing === true
+    return this.#callsByFiles || this.#deps.byKey?.verifyOutgoing === true
   }
 
   /** An agent that also has a key presents its key-derived certificate to callers that send no SNI name. */
   get callsFor(): string | undefined {
-    const { datacenter, domain } = this.#parts
+    const { datacenter, domain } = this.#deps
     return this.#callsByFiles ? `server.${datacenter}.${domain}` : undefined
   }
 
   get keysChanged(): (() => void) | undefined {
-    return this.#parts.byKey?.keysChanged
+    return this.#deps.byKey?.keysChanged
   }
 
-  readonly prepare = (address: string): Promise<void> | undefined => this.#parts.byKey?.prepare?.(address)
+  readonly prepare = (address: string): Promise<void> | undefined => this.#deps.byKey?.prepare?.(address)
 
   options(trusted: Trusted): HandshakeOptions {
-    const { files, byKey } = this.#parts
+    const { files, byKey } = this.#deps
     const sources = { files: files.options, byKey: byKey?.options(trusted) }
-    return remembered(this.#listening, trusted, sources, () => this.#listenWith(sources))
+    return getOrCreate(this.#listening, trusted, sources, () => this.#listenWith(sources))
   }
 
   context(trusted: Trusted): SecureContext {
-    const { files, byKey } = this.#parts
+    const { files, byKey } = this.#deps
     if (!this.#callsByFiles && byKey !== undefined) return byKey.context(trusted)
     const sources = { files: files.options, byKey: byKey?.options(trusted) }
-    return remembered(this.#calling, trusted, sources, () =>
+    return getOrCreate(this.#calling, trusted, sources, () =>
       createSecureContext({
         ...this.#own(sources),
         // An encryption key does not prove a server here, since client agents may have it too.
-        ca: [...authorities(sources.files), ...(trusted === 'agents' ? authorities(sources.byKey) : [])],
+        ca: [...caList(sources.files), ...(trusted === 'agents' ? caList(sources.byKey) : [])],
       }),
     )
   }
 
   peerOf(socket: TLSSocket, trusted: Trusted, end: 'caller' | 'called'): Peer | undefined {
-    const { rules, byKey, autoEncrypt } = this.#parts
+    const { rules, byKey, autoEncrypt } = this.#deps
     const certificate = socket.getPeerX509Certificate()
     if (certificate === undefined) {
       if (!this.verifyIncoming) return undefined
       if (autoEncrypt.allowTls && end === 'caller' && trusted === 'agents')
         return { kind: 'applicant', key: '', proven: true }
-      throw refusal('NO_CERTIFICATE', 'it showed no certificate', 'configure it with "cert_file" and "key_file"')
+      throw peerError('NO_CERTIFICATE', 'it showed no certificate', 'configure it with "cert_file" and "key_file"')
     }
-    if (byKey !== undefined && isOfKey(certificate))
+    if (byKey !== undefined && isKeyDerived(certificate))
       return this.#peerByKey(trusted, end, () => byKey.judge(socket, certificate))
     if (!socket.authorized) throw untrusted(certificate, String(socket.authorizationError))
     const judged = rules.verifyServerHostname && (end === 'called' || rules.verifyIncoming)
     const proven = rules.verifyServerHostname && this.#isServer(certificate, trusted)
     if (!judged || proven) return { kind: 'server', key: '', proven }
     if (trusted === 'agents') return { kind: 'client', key: '', proven: true }
-    throw refusal(
+    throw peerError(
       'CLIENT',
       `its certificate is not for ${this.#serverName(trusted)}, as that of a server has to be: ${namesOf(certificate)}`,
       'specify a server instead, or configure it with a certificate from "muster tls cert create -server"',
@@ -106,7 +106,7 @@ export class FileIdentity implements AgentIdentity {
   }
 
   get #callsByFiles(): boolean {
-    const { rules, autoEncrypt } = this.#parts
+    const { rules, autoEncrypt } = this.#deps
     return rules.verifyOutgoing || rules.verifyServerHostname || autoEncrypt.tls
   }
 
@@ -114,7 +114,7 @@ export class FileIdentity implements AgentIdentity {
     const { files, byKey } = sources
     const byFiles: HandshakeOptions = {
       ...this.#own(sources),
-      ca: [...authorities(files), ...authorities(byKey)],
+      ca: [...caList(files), ...caList(byKey)],
       requestCert: true,
       rejectUnauthorized: false,
     }
@@ -132,23 +132,23 @@ export class FileIdentity implements AgentIdentity {
 
   /** Returns the certificate and TLS options to use with peers that have file-based certificates. */
   #own({ files, byKey }: Sources): HandshakeOptions {
-    const isByKey = byKey !== undefined && (files.cert === undefined || this.#parts.autoEncrypt.tls)
+    const isByKey = byKey !== undefined && (files.cert === undefined || this.#deps.autoEncrypt.tls)
     return isByKey ? { ...files, cert: byKey.cert, key: byKey.key } : files
   }
 
   /** Verifies a peer that presented a key-derived certificate. */
   #peerByKey(trusted: Trusted, end: 'caller' | 'called', judge: () => Peer): Peer {
-    const { rules, autoEncrypt } = this.#parts
+    const { rules, autoEncrypt } = this.#deps
     const demandsFiles = end === 'called' ? this.#callsByFiles : rules.verifyIncoming
     if (!demandsFiles) return judge()
     const takesKeys = end === 'called' || autoEncrypt.allowTls || autoEncrypt.tls
     if (trusted === 'agents' && takesKeys) return { ...judge(), kind: 'client' }
-    throw keyAlone()
+    throw keyOnlyError()
   }
 
   /** Whether the certificate has a server name. */
   #isServer(certificate: X509Certificate, trusted: Trusted): boolean {
-    const { datacenter, domain } = this.#parts
+    const { datacenter, domain } = this.#deps
     const datacenters = trusted === 'remote-servers' ? datacentersIn(certificate, domain) : [datacenter]
     return datacenters.some(
       name => certificate.checkHost(`server.${name}.${domain}`, { subject: 'never' }) !== undefined,
@@ -156,7 +156,7 @@ export class FileIdentity implements AgentIdentity {
   }
 
   #serverName(trusted: Trusted): string {
-    const { datacenter, domain } = this.#parts
+    const { datacenter, domain } = this.#deps
     return `server.${trusted === 'remote-servers' ? '<datacenter>' : datacenter}.${domain}`
   }
 }
@@ -167,12 +167,12 @@ interface Sources {
 }
 
 /** A cached value, valid while its source certificates are unchanged. */
-interface Made<T> {
+interface Cached<T> {
   readonly from: Sources
   readonly value: T
 }
 
-function remembered<T>(made: Map<Trusted, Made<T>>, trusted: Trusted, from: Sources, make: () => T): T {
+function getOrCreate<T>(made: Map<Trusted, Cached<T>>, trusted: Trusted, from: Sources, make: () => T): T {
   const known = made.get(trusted)
   if (known?.from.files === from.files && known.from.byKey === from.byKey) return known.value
   const value = make()
@@ -183,9 +183,10 @@ function remembered<T>(made: Map<Trusted, Made<T>>, trusted: Trusted, from: Sour
 /**
  * Returns only the configured CAs. Never falls back to the system's, which would trust any publicly issued certificate.
  */
-const authorities = (options: HandshakeOptions | undefined): readonly string[] => [options?.ca ?? []].flat().map(String)
+const caList = (options: HandshakeOptions | undefined): readonly string[] => [options?.ca ?? []].flat().map(String)
 
-const isOfKey = ({ issuer }: X509Certificate): boolean => /^CN=muster (?:servers|members) [0-9a-f]{8}$/.test(issuer)
+const isKeyDerived = ({ issuer }: X509Certificate): boolean =>
+  /^CN=muster (?:servers|members) [0-9a-f]{8}$/.test(issuer)
 
 /** Returns the candidate datacenters in a certificate's names. The caller must still verify the server name. */
 const datacentersIn = ({ subjectAltName = '' }: X509Certificate, domain: string): readonly string[] =>
@@ -197,26 +198,30 @@ const namesOf = ({ subjectAltName, subject }: X509Certificate): string =>
   printable((subjectAltName ?? subject).slice(0, 200))
 
 function untrusted(certificate: X509Certificate, fault: string): MusterError {
-  if (isOfKey(certificate)) return keyAlone()
+  if (isKeyDerived(certificate)) return keyOnlyError()
   const { validFrom, validTo, issuer } = certificate
   if (fault === 'CERT_HAS_EXPIRED' && Date.parse(validTo) < Date.now())
-    return refusal('EXPIRED', `its certificate expired at ${validTo}`, 'replace its "cert_file" with a renewed certificate')
+    return peerError(
+      'EXPIRED',
+      `its certificate expired at ${validTo}`,
+      'replace its "cert_file" with a renewed certificate',
+    )
   if (fault === 'CERT_NOT_YET_VALID')
-    return refusal(
+    return peerError(
       'NOT_YET_VALID',
       `its certificate is not valid before ${validFrom}`,
       'check the clocks of both machines',
     )
-  const why = trustFault(fault) ?? fault
-  return refusal(
+  const why = certificateError(fault) ?? fault
+  return peerError(
     'STRANGER',
     `its certificate, signed by ${printable(issuer.slice(0, 100))}, is not trusted: ${why}`,
     'add its CA to "ca_file"',
   )
 }
 
-const keyAlone = (): MusterError =>
-  refusal(
+const keyOnlyError = (): MusterError =>
+  peerError(
     'KEY_ALONE',
     'it authenticated by an encryption key alone, but a certificate signed by "ca_file" is required',
     'configure it with "cert_file", "key_file" and "verify_outgoing"; for client agents, "auto_encrypt" on both sides also works',

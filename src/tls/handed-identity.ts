@@ -5,10 +5,10 @@ import { tlsVersions } from '../common/tls-settings.js'
 import type { AgentIdentity } from './agent-identity.js'
 import type { ClusterIdentity, Peer } from './cluster-identity.js'
 import type { HandshakeOptions } from './kept-certificates.js'
-import { refusal } from './peer-refusal.js'
+import { peerError } from './peer-refusal.js'
 
 /** A certificate that a server issued to a client agent, and the cluster's CAs, in PEM. */
-export interface HandedCertificate {
+export interface IssuedCertificate {
   readonly cert: string
   readonly key: string
   readonly servers: string
@@ -29,15 +29,15 @@ const renewAfter = { usual: 3_600_000, change: 5000 }
  * The identity of a client agent with neither files nor a key. It fetches a certificate from a server before its first
  * RPC.
  */
-export class HandedIdentity implements KeyIdentity {
+export class AutoEncryptIdentity implements KeyIdentity {
   readonly keyring = undefined
   readonly verifyIncoming = false
   readonly verifyOutgoing = true
-  readonly #fetch: (address: string) => Promise<HandedCertificate>
+  readonly #fetch: (address: string) => Promise<IssuedCertificate>
   readonly #now: () => number
   #options: HandshakeOptions = { requestCert: true, rejectUnauthorized: false, minVersion: tlsVersions.tls13 }
   #context: SecureContext | undefined
-  #authorities: readonly { readonly kind: Peer['kind']; readonly publicKey: KeyObject }[] = []
+  #cas: readonly { readonly kind: Peer['kind']; readonly publicKey: KeyObject }[] = []
   #renewAt = 0
   #fetching: Promise<void> | undefined
 
@@ -45,7 +45,7 @@ export class HandedIdentity implements KeyIdentity {
    * @param fetch requests a certificate from the server at an address
    * @param now monotonic milliseconds
    */
-  constructor(fetch: (address: string) => Promise<HandedCertificate>, now: () => number) {
+  constructor(fetch: (address: string) => Promise<IssuedCertificate>, now: () => number) {
     this.#fetch = fetch
     this.#now = now
   }
@@ -71,9 +71,13 @@ export class HandedIdentity implements KeyIdentity {
   }
 
   judge(...[socket, certificate]: Parameters<KeyIdentity['judge']>): Peer {
-    const signer = certificate && this.#authorities.find(({ publicKey }) => certificate.verify(publicKey))
+    const signer = certificate && this.#cas.find(({ publicKey }) => certificate.verify(publicKey))
     if (socket.authorized && signer !== undefined) return { kind: signer.kind, key: '', proven: true }
-    throw refusal('STRANGER', 'its certificate does not derive from the encryption key of the servers', 'is it an agent of this cluster?')
+    throw peerError(
+      'STRANGER',
+      'its certificate does not derive from the encryption key of the servers',
+      'is it an agent of this cluster?',
+    )
   }
 
   async #renew(address: string): Promise<void> {
@@ -81,7 +85,7 @@ export class HandedIdentity implements KeyIdentity {
       const { cert, key, servers, members } = await this.#fetch(address)
       this.#options = { ...this.#options, cert, key, ca: [servers, members] }
       this.#context = undefined
-      this.#authorities = [
+      this.#cas = [
         { kind: 'server', publicKey: new X509Certificate(servers).publicKey },
         { kind: 'client', publicKey: new X509Certificate(members).publicKey },
       ]

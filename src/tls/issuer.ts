@@ -4,7 +4,7 @@ import { keyIdOf, type Issuer } from './certificate.js'
 import { oid, valuesIn } from './der.js'
 
 /** Index of the subject in a TBSCertificate with a version field, which all v3 certificates have. */
-const subjectPlace = 5
+const subjectIndex = 5
 
 /**
  * Reads a signing CA from its PEM certificate and key.
@@ -16,7 +16,7 @@ export function readIssuer(certificate: string, privateKey: string): Issuer {
   if (!cert.ca) throw new MusterError('TLS_AUTHORITY', 'the certificate is not a CA certificate')
   if (!cert.checkPrivateKey(key)) throw new MusterError('TLS_AUTHORITY', 'the key does not match the certificate')
   const body = valuesIn(valuesIn(valuesIn(cert.raw)[0]?.content ?? cert.raw)[0]?.content ?? cert.raw)
-  const name = body[subjectPlace]?.whole
+  const name = body[subjectIndex]?.whole
   if (name === undefined) throw new MusterError('TLS_AUTHORITY', 'the certificate has no subject')
   return { name, key, keyId: subjectKeyId(body.at(-1)?.content) ?? keyIdOf(key) }
 }

@@ -11,7 +11,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { MusterError } from '../common/errors.js'
 import { tlsVersions, type ListenerTls, type TlsFiles, type TlsSettings } from '../common/tls-settings.js'
 import { filesBelow, readTlsFiles } from './read-files.js'
-import { systemAuthorities } from './system-authorities.js'
+import { systemCas } from './system-authorities.js'
 
 /**
  * Node.js TLS options for a handshake. They include whether client certificates are required, because those must be
@@ -22,25 +22,25 @@ export type HandshakeOptions = Readonly<
     & Pick<TlsOptions, 'requestCert' | 'rejectUnauthorized' | 'SNICallback'>
 >
 
-type Wanted = TlsSettings & Partial<ListenerTls>
+type CertificateSettings = TlsSettings & Partial<ListenerTls>
 
 /**
  * The current certificates of one listener or kind of outgoing call. Read {@link options} for every handshake: it
  * checks the files, so the next handshake uses a renewed certificate. If the files are invalid, the last good ones stay
  * in use.
  */
-export class KeptCertificates {
-  #settings: Wanted
+export class CertificateReloader {
+  #settings: CertificateSettings
   /** The files' fingerprint at the last read. */
-  #seen: string
+  #fingerprint: string
   #options: HandshakeOptions
   #context: SecureContext | undefined
-  #fault: MusterError | undefined
+  #error: MusterError | undefined
 
   /** @throws MusterError with a code from {@link tlsFileErrorCodes} if the files are invalid initially */
-  constructor(settings: Wanted) {
+  constructor(settings: CertificateSettings) {
     this.#settings = settings
-    this.#seen = looksOf(settings)
+    this.#fingerprint = filesFingerprint(settings)
     this.#options = optionsOf(settings)
   }
 
@@ -63,38 +63,38 @@ export class KeptCertificates {
     this.look()
     return (this.#context ??= createSecureContext({
       ...this.#options,
-      ca: this.#options.ca ?? [...systemAuthorities()],
+      ca: this.#options.ca ?? [...systemCas()],
     }))
   }
 
   /** Rereads the files if they changed. Returns their current error, if any. */
   look(): MusterError | undefined {
-    return looksOf(this.#settings) === this.#seen ? this.#fault : this.#read(this.#settings)
+    return filesFingerprint(this.#settings) === this.#fingerprint ? this.#error : this.#read(this.#settings)
   }
 
   /** Applies new settings and reads their files. On failure, keeps the previous certificates and returns the error. */
-  update(settings: Wanted): MusterError | undefined {
+  update(settings: CertificateSettings): MusterError | undefined {
     return isDeepStrictEqual(settings, this.#settings) ? this.look() : this.#read(settings)
   }
 
-  #read(settings: Wanted): MusterError | undefined {
+  #read(settings: CertificateSettings): MusterError | undefined {
     // Fingerprint first, so that a write during the read is detected next time.
-    const seen = looksOf(settings)
+    const seen = filesFingerprint(settings)
     try {
       this.#options = optionsOf(settings)
       this.#context = undefined
-      this.#fault = undefined
+      this.#error = undefined
     } catch (error) {
       if (!(error instanceof MusterError)) throw error
-      this.#fault = error
+      this.#error = error
     }
     this.#settings = settings
-    this.#seen = seen
-    return this.#fault
+    this.#fingerprint = seen
+    return this.#error
   }
 }
 
-function optionsOf(settings: Wanted): HandshakeOptions {
+function optionsOf(settings: CertificateSettings): HandshakeOptions {
   const { ca, pair } = readTlsFiles(settings)
   return {
     ...(ca !== undefined && { ca: [...ca] }),
@@ -108,18 +108,18 @@ function optionsOf(settings: Wanted): HandshakeOptions {
 }
 
 /** Node.js offers TLS 1.3 only if its suites are listed with the others. */
-const newSuites = ['TLS_AES_256_GCM_SHA384', 'TLS_CHACHA20_POLY1305_SHA256', 'TLS_AES_128_GCM_SHA256']
+const tls13Suites = ['TLS_AES_256_GCM_SHA384', 'TLS_CHACHA20_POLY1305_SHA256', 'TLS_AES_128_GCM_SHA256']
 
 function ciphersOf({ tlsMinVersion, tlsCipherSuites }: TlsSettings): string {
-  const suites = tlsCipherSuites.length === 0 ? DEFAULT_CIPHERS : [...newSuites, ...tlsCipherSuites].join(':')
+  const suites = tlsCipherSuites.length === 0 ? DEFAULT_CIPHERS : [...tls13Suites, ...tlsCipherSuites].join(':')
   // Versions below 1.2 sign with SHA-1, which OpenSSL rejects at its default security level.
   return tlsMinVersion === tlsVersions.tls10 || tlsMinVersion === tlsVersions.tls11 ? `${suites}:@SECLEVEL=0` : suites
 }
 
 /** Returns a string that changes whenever one of the files does. */
-function looksOf({ caFile, caPath, certFile, keyFile }: TlsFiles): string {
+function filesFingerprint({ caFile, caPath, certFile, keyFile }: TlsFiles): string {
   const authorities = caFile !== '' ? [caFile] : caPath !== '' ? listed(caPath) : []
-  return [...authorities, certFile, keyFile].map(lookOf).join()
+  return [...authorities, certFile, keyFile].map(fileFingerprint).join()
 }
 
 const listed = (folder: string): readonly string[] => {
@@ -131,7 +131,7 @@ const listed = (folder: string): readonly string[] => {
   }
 }
 
-function lookOf(file: string): string {
+function fileFingerprint(file: string): string {
   if (file === '') return ''
   try {
     const stat = statSync(file, { throwIfNoEntry: false })

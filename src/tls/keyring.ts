@@ -15,13 +15,13 @@ const maxKeys = 8
  */
 export class Keyring {
   #keys: Keys
-  readonly #keep: (texts: readonly string[]) => void
+  readonly #persist: (texts: readonly string[]) => void
   readonly #listeners = new Set<(change: KeyringChange) => void>()
 
   /** @param keep persists the keys in `encrypt` format; if it throws, nothing changes */
   constructor(keys: Keys, keep: (texts: readonly string[]) => void) {
     this.#keys = keys
-    this.#keep = keep
+    this.#persist = keep
   }
 
   /** Returns the same array until the keys change. */
@@ -74,14 +74,14 @@ export class Keyring {
   }
 
   #set(keys: Keys, change: KeyringChange): void {
-    this.#keep(keys.map(({ text }) => text))
+    this.#persist(keys.map(({ text }) => text))
     this.#keys = keys
     for (const listener of this.#listeners) listener(change)
   }
 }
 
 /** Returns the error that an agent with these keys, primary first, would give for a `use` or `remove`. */
-export function keyringRefusal(
+export function keyringChangeError(
   change: Exclude<KeyringChange, 'install'>,
   id: string,
   keys: readonly Pick<EncryptionKey, 'id'>[],

@@ -13,20 +13,20 @@ export interface KeyMaterial {
 }
 
 /** Maps the error codes for invalid files to the settings that name them. */
-export const fileFaults = {
+export const tlsFileErrorCodes = {
   TLS_CA_FILE: 'ca_file',
   TLS_CA_PATH: 'ca_path',
   TLS_CERT_FILE: 'cert_file',
   TLS_KEY_FILE: 'key_file',
 } as const
 
-type FaultCode = keyof typeof fileFaults
+type FileErrorCode = keyof typeof tlsFileErrorCodes
 
 /** Creates a file's error from a reason, which matches Consul's exactly where Consul has one. */
-type Fault = (reason: string, options?: { readonly hint?: string; readonly cause?: unknown }) => MusterError
+type ErrorFactory = (reason: string, options?: { readonly hint?: string; readonly cause?: unknown }) => MusterError
 
-const faultOf =
-  (code: FaultCode, before: string): Fault =>
+const errorFactory =
+  (code: FileErrorCode, before: string): ErrorFactory =>
   (reason, options) =>
     new MusterError(code, `${before}: ${reason}`, options)
 
@@ -36,7 +36,7 @@ const faultOf =
  */
 export function readTlsFiles({ caFile, caPath, certFile, keyFile }: TlsFiles): KeyMaterial {
   return {
-    ca: caFile !== '' ? [readAuthorities(caFile, 'TLS_CA_FILE')] : caPath !== '' ? readFolder(caPath) : undefined,
+    ca: caFile !== '' ? [readCaFile(caFile, 'TLS_CA_FILE')] : caPath !== '' ? readFolder(caPath) : undefined,
     pair: certFile !== '' && keyFile !== '' ? readPair(certFile, keyFile) : undefined,
   }
 }
@@ -56,19 +56,19 @@ export const filesBelow = (folder: string): readonly string[] =>
     .sort()
 
 function readFolder(folder: string): readonly string[] {
-  const fault = faultOf('TLS_CA_PATH', 'Error loading from CAPath')
+  const fault = errorFactory('TLS_CA_PATH', 'Error loading from CAPath')
   let files: readonly string[]
   try {
     files = filesBelow(folder)
   } catch (error) {
-    throw fault(opening(folder, error), { cause: error })
+    throw fault(openErrorText(folder, error), { cause: error })
   }
   if (files.length === 0) throw fault('no CAs found', { hint: `put CA certificates in ${folder}` })
-  return files.map(file => readAuthorities(file, 'TLS_CA_PATH'))
+  return files.map(file => readCaFile(file, 'TLS_CA_PATH'))
 }
 
-function readAuthorities(file: string, code: FaultCode): string {
-  const fault = faultOf(code, `Error loading from ${file}`)
+function readCaFile(file: string, code: FileErrorCode): string {
+  const fault = errorFactory(code, `Error loading from ${file}`)
   const text = read(file, fault)
   try {
     return trustAnchors(text)
@@ -79,7 +79,7 @@ function readAuthorities(file: string, code: FaultCode): string {
 
 function readPair(certFile: string, keyFile: string): { cert: string; key: string } {
   const failed = 'Failed to load cert/key pair'
-  const [ofCert, ofKey] = [faultOf('TLS_CERT_FILE', failed), faultOf('TLS_KEY_FILE', failed)]
+  const [ofCert, ofKey] = [errorFactory('TLS_CERT_FILE', failed), errorFactory('TLS_KEY_FILE', failed)]
   const cert = readChain(certFile, ofCert)
   const key = read(keyFile, ofKey)
   if (!new X509Certificate(cert).checkPrivateKey(privateKey(key, keyFile, ofKey))) {
@@ -90,7 +90,7 @@ function readPair(certFile: string, keyFile: string): { cert: string; key: strin
   return { cert, key }
 }
 
-function privateKey(text: string, file: string, fault: Fault): KeyObject {
+function privateKey(text: string, file: string, fault: ErrorFactory): KeyObject {
   try {
     return createPrivateKey(text)
   } catch (error) {
@@ -98,7 +98,7 @@ function privateKey(text: string, file: string, fault: Fault): KeyObject {
   }
 }
 
-function readChain(file: string, fault: Fault): string {
+function readChain(file: string, fault: ErrorFactory): string {
   const text = read(file, fault)
   try {
     return certificateChain(text)
@@ -108,14 +108,14 @@ function readChain(file: string, fault: Fault): string {
   }
 }
 
-function read(file: string, fault: Fault): string {
+function read(file: string, fault: ErrorFactory): string {
   try {
     const bytes = readFileSync(file)
     const decoded = tryDecodeText(bytes)
     // PEM is ASCII. The comments between its blocks may be in any encoding.
     return decoded.ok ? decoded.text : bytes.toString('latin1')
   } catch (error) {
-    throw fault(opening(file, error), { cause: error })
+    throw fault(openErrorText(file, error), { cause: error })
   }
 }
 
@@ -127,5 +127,5 @@ const reasons: Readonly<Record<string, string>> = {
 }
 
 /** Formats an open error as Go programs do, which operators are used to. */
-const opening = (file: string, error: unknown): string =>
+const openErrorText = (file: string, error: unknown): string =>
   `open ${file}: ${reasons[errorCode(error) ?? ''] ?? errorMessage(error)}`

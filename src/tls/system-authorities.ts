@@ -1,6 +1,6 @@
 import { rootCertificates } from 'node:tls'
 import { trustAnchors } from '../common/pem-certificates.js'
-import { readableText } from '../common/readable-text.js'
+import { tryReadFile } from '../common/readable-text.js'
 
 /** Locations of the system CA bundle. */
 const systemFiles = [
@@ -17,7 +17,7 @@ let known: readonly string[] | undefined
  * only the fallback. SSL_CERT_FILE overrides the bundle, as in OpenSSL and Go, and NODE_EXTRA_CA_CERTS adds to it, as
  * in Node.js.
  */
-export function systemAuthorities(): readonly string[] {
+export function systemCas(): readonly string[] {
   if (known !== undefined) return known
   const { SSL_CERT_FILE: named, NODE_EXTRA_CA_CERTS: further } = process.env
   const files = named === undefined || named === '' ? systemFiles : [named]
@@ -27,7 +27,7 @@ export function systemAuthorities(): readonly string[] {
 }
 
 function contentOf(file: string): string | undefined {
-  const text = readableText(file)
+  const text = tryReadFile(file)
   try {
     return text === undefined ? undefined : trustAnchors(text)
   } catch {

@@ -47,10 +47,10 @@ export const goTo = (path: readonly string[], query: Query = {}): void => {
 }
 
 /** Returns a query parameter of the route, or ''. */
-export const chosen = (name: string): string => address.value.query.get(name) ?? ''
+export const queryParam = (name: string): string => address.value.query.get(name) ?? ''
 
 /** Sets a query parameter; '' removes it. Adds no history entry, since a filter changes on every keystroke. */
-export function choose(name: string, value: string): void {
+export function setQueryParam(name: string, value: string): void {
   const { path, query } = address.peek()
   const next = linkTo(path, { ...Object.fromEntries(query), [name]: value })
   history.replaceState(history.state, '', next)

@@ -8,7 +8,7 @@ const root = new URL('../'.repeat(Number(document.documentElement.dataset.depth 
 export const urlOf = (path: string): string => new URL(path.slice(1), root).href
 
 /** A request that was rejected or failed to send. `hint` comes from the agent. */
-export class Refusal extends Error {
+export class ApiError extends Error {
   readonly status: number
   readonly hint: string
 
@@ -32,11 +32,11 @@ export async function request(method: string, path: string, body?: unknown, secr
       ...(body !== undefined && { body: typeof body === 'string' ? body : JSON.stringify(body) }),
     })
   } catch {
-    throw new Refusal(texts.lost.title, 0, texts.lost.hint)
+    throw new ApiError(texts.lost.title, 0, texts.lost.hint)
   }
   if (answer.ok) return answer
   const message = (await answer.text()).trim()
-  throw new Refusal(message || answer.statusText, answer.status, answer.headers.get('X-Muster-Hint') ?? '')
+  throw new ApiError(message || answer.statusText, answer.status, answer.headers.get('X-Muster-Hint') ?? '')
 }
 
 /**

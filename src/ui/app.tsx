@@ -1,7 +1,7 @@
 import type { ComponentChildren } from 'preact'
 import { useEffect, useRef } from 'preact/hooks'
-import { address, choose, datacenter, linkTo } from './address.js'
-import { Keys } from './keys.js'
+import { address, setQueryParam, datacenter, linkTo } from './address.js'
+import { KeyboardShortcuts } from './keys.js'
 import { lostSince, useLive } from './live/live.js'
 import { clockText } from './parts/time.js'
 import { texts } from './texts.js'
@@ -66,7 +66,7 @@ export function App() {
         {pages[current](name)}
       </main>
       <Footer />
-      <Keys />
+      <KeyboardShortcuts />
     </div>
   )
 }
@@ -112,7 +112,7 @@ function Datacenters() {
   const own = self.state === 'ready' ? self.data.Config.Datacenter : ''
   // Consul's links always name the datacenter; drop it if it is the agent's own.
   useEffect(() => {
-    if (own !== '' && datacenter.value === own) choose('dc', '')
+    if (own !== '' && datacenter.value === own) setQueryParam('dc', '')
   }, [own, datacenter.value])
   if (all.state !== 'ready' || all.data.length < 2) return null
   return (

@@ -4,10 +4,10 @@ import { Dialog } from './parts/action.js'
 import { texts } from './texts.js'
 
 /** Pages reachable with `g` followed by a letter. */
-const places: Readonly<Record<string, string>> = { o: '', s: 'services', n: 'nodes', k: 'kv', f: 'files' }
+const shortcutPages: Readonly<Record<string, string>> = { o: '', s: 'services', n: 'nodes', k: 'kv', f: 'files' }
 
 /** Handles keyboard shortcuts and shows their help dialog. */
-export function Keys() {
+export function KeyboardShortcuts() {
   const [isOpen, setOpen] = useState(false)
   useEffect(() => {
     let before = ''
@@ -17,7 +17,7 @@ export function Keys() {
       if (key === 'Escape' && isTyping) event.target.blur()
       if (isTyping || event.ctrlKey || event.metaKey || event.altKey || document.querySelector('dialog[open]') !== null)
         return
-      const place = before === 'g' ? places[key] : undefined
+      const place = before === 'g' ? shortcutPages[key] : undefined
       before = key
       if (place !== undefined) goTo(place === '' ? [] : [place])
       else if (key === '/') document.querySelector<HTMLElement>('main .search')?.focus()

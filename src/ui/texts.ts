@@ -214,7 +214,8 @@ export const texts = {
     root: 'all keys',
     search: 'Search by key prefix',
     none: 'No keys yet',
-    noneMore: 'Applications store settings and locks here. Create a key with the button, or with muster kv put NAME VALUE.',
+    noneMore:
+      'Applications store settings and locks here. Create a key with the button, or with muster kv put NAME VALUE.',
     nothingHere: (prefix: string) => `No key begins with ${prefix}`,
     newKey: 'New key',
     name: 'Key',
@@ -263,7 +264,8 @@ export const texts = {
   queries: {
     title: 'Prepared queries',
     none: 'No prepared queries',
-    noneMore: 'Prepared queries find services by your own rules, with failover to other datacenters. See POST /v1/query.',
+    noneMore:
+      'Prepared queries find services by your own rules, with failover to other datacenters. See POST /v1/query.',
     service: (name: string) => `finds ${name}`,
     template: 'template',
     run: 'Run',

@@ -56,13 +56,13 @@ export interface Instance {
 }
 
 /** An entry of `/v1/internal/ui/nodes`. */
-export interface WholeNode extends Node {
+export interface NodeDetails extends Node {
   readonly Services: readonly Service[]
   readonly Checks: readonly Check[]
 }
 
 /** `/v1/agent/service/ID`. `Origin`: `conf/web3.json:4` or `api`. */
-export interface OwnService extends Service {
+export interface AgentService extends Service {
   readonly Origin: string
   readonly OriginAccessor?: string
 }
@@ -83,7 +83,7 @@ export interface Member {
   readonly Status: number
 }
 
-export interface Finding {
+export interface ConfigDiagnostic {
   readonly Severity: 'error' | 'warning'
   readonly Code: string
   readonly File?: string
@@ -102,10 +102,10 @@ export interface ConfigFile {
   readonly Services: number
   readonly Checks: number
   readonly Hash: string
-  readonly Diagnostics: readonly Finding[]
+  readonly Diagnostics: readonly ConfigDiagnostic[]
 }
 
-export interface Waiting {
+export interface PendingRestart {
   readonly Key: string
   readonly Running: unknown
   readonly Written: unknown
@@ -132,8 +132,8 @@ export interface Configuration {
   readonly Files: readonly ConfigFile[]
   readonly Reloads: readonly Reload[]
   readonly LastReload: {
-    readonly Diagnostics: readonly Finding[]
-    readonly NeedsRestart: readonly Waiting[]
+    readonly Diagnostics: readonly ConfigDiagnostic[]
+    readonly NeedsRestart: readonly PendingRestart[]
   }
 }
 

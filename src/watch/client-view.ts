@@ -13,7 +13,7 @@ export function readEntries(text: string): unknown {
 }
 
 /** Default values for a check definition. */
-const plainDefinition = {
+const defaultDefinition = {
   HTTP: '',
   Header: null,
   Method: '',
@@ -27,17 +27,17 @@ const plainDefinition = {
 }
 
 /** Fills in each check's definition defaults. Returns other data unchanged. */
-export const wholeChecks = (checks: unknown): unknown =>
+export const checksWithDefaults = (checks: unknown): unknown =>
   Array.isArray(checks)
     ? checks.map((check: unknown) =>
-        isObject(check) ? { ...check, Definition: { ...plainDefinition, ...fieldsOf(check.Definition) } } : check,
+        isObject(check) ? { ...check, Definition: { ...defaultDefinition, ...fieldsOf(check.Definition) } } : check,
       )
     : checks
 
 /** Fills in the check definition defaults of each service instance. */
-export const wholeInstances = (instances: unknown): unknown =>
+export const instancesWithDefaults = (instances: unknown): unknown =>
   Array.isArray(instances)
     ? instances.map((instance: unknown) =>
-        isObject(instance) ? { ...instance, Checks: wholeChecks(instance.Checks) } : instance,
+        isObject(instance) ? { ...instance, Checks: checksWithDefaults(instance.Checks) } : instance,
       )
     : instances

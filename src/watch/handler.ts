@@ -8,9 +8,9 @@ import { afterRedirect, maxRedirects, target, type Hop } from '../common/redirec
 import type { WatchHandler } from './types.js'
 
 /** Bytes of handler output retained for the log. */
-const outputKept = 4096
+const maxOutputBytes = 4096
 /** After this many milliseconds, the handler's whole process group is killed. */
-const scriptLimit = 3_600_000
+const scriptTimeoutMs = 3_600_000
 
 /**
  * Runs a watch handler with the data as JSON and resolves to the last 4 KiB of its output.
@@ -31,8 +31,8 @@ export async function runHandler(
 async function runScript(args: readonly string[], body: string, index: string, signal: AbortSignal): Promise<string> {
   const { how, output } = await runProcess(args, {
     signal,
-    timeout: scriptLimit,
-    outputMaxSize: outputKept,
+    timeout: scriptTimeoutMs,
+    outputMaxSize: maxOutputBytes,
     input: `${body}\n`,
     env: { ...process.env, CONSUL_INDEX: index },
   })
@@ -61,7 +61,7 @@ async function callUrl(
   const limited = limitedSignal(signal, handler.timeout)
   try {
     const first = { url: target(handler.url), method: handler.method, headers: headersOf(handler, index), body }
-    const { status, text } = await follow(first, handler.tlsSkipVerify, limited.signal)
+    const { status, text } = await requestWithRedirects(first, handler.tlsSkipVerify, limited.signal)
     if (status >= 200 && status < 300) return text
     throw new MusterError('WATCH_HANDLER', `${where} answered ${status}`, { hint: text })
   } catch (error) {
@@ -80,7 +80,7 @@ async function callUrl(
 }
 
 /** Sends the request and follows permitted redirects. */
-async function follow(
+async function requestWithRedirects(
   first: Hop,
   tlsSkipVerify: boolean,
   signal: AbortSignal,
@@ -103,7 +103,7 @@ async function follow(
         dispatcher: agent,
         signal,
       })
-      const text = (await body.text()).slice(-outputKept)
+      const text = (await body.text()).slice(-maxOutputBytes)
       const { location } = answered
       const next =
         left === 0 ? undefined : afterRedirect(hop, statusCode, typeof location === 'string' ? location : undefined)

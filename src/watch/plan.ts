@@ -1,13 +1,13 @@
 import { MusterError } from '../common/errors.js'
 import { parseDuration } from '../common/duration.js'
-import { filled } from '../common/filled.js'
-import { meaninglessKeys } from '../common/watch-types.js'
+import { isNonEmpty } from '../common/filled.js'
+import { inapplicableKeys } from '../common/watch-types.js'
 import type { DeclaredWatch, Origin } from '../config/index.js'
-import { readEntries, wholeChecks, wholeInstances } from './client-view.js'
+import { readEntries, checksWithDefaults, instancesWithDefaults } from './client-view.js'
 import type { WatchHandler, WatchPlan, WatchQuery } from './types.js'
 
 /** A watch as written in the config. The schema has already validated the types. */
-interface Written {
+interface WatchConfig {
   readonly type?: string
   readonly datacenter?: string
   readonly stale?: boolean
@@ -37,13 +37,14 @@ interface Written {
  * @throws MusterError WATCH_INVALID with Consul's message and the declaration's position
  */
 export function watchPlan(declared: DeclaredWatch): WatchPlan {
-  const written = declared.written as Written
-  const refuse = (text: string): MusterError => new MusterError('WATCH_INVALID', `${place(declared.origin)}: ${text}`)
+  const written = declared.written as WatchConfig
+  const refuse = (text: string): MusterError =>
+    new MusterError('WATCH_INVALID', `${formatPosition(declared.origin)}: ${text}`)
   const type = written.type ?? ''
   if (type === '') throw refuse('Watch type must be specified')
   const make = Object.hasOwn(queries, type) ? queries[type] : undefined
   if (make === undefined) throw refuse(`Unsupported watch type: ${type}; known are ${Object.keys(queries).join(', ')}`)
-  const meaningless = meaninglessKeys(type, Object.keys(declared.written))
+  const meaningless = inapplicableKeys(type, Object.keys(declared.written))
   if (meaningless.length > 0) throw refuse(`Invalid parameters: [${meaningless.join(' ')}]`)
   const query = make(written, refuse)
   const handler = handlerOf(written, refuse)
@@ -51,16 +52,16 @@ export function watchPlan(declared: DeclaredWatch): WatchPlan {
     identity: JSON.stringify(sorted(declared.written)),
     label:
       `${type} ${written.key ?? written.prefix ?? written.service ?? written.name ?? written.service_id ?? ''}`.trim()
-      + ` (${place(declared.origin)})`,
+      + ` (${formatPosition(declared.origin)})`,
     query,
     handler,
   }
 }
 
-const place = ({ file, line }: Origin): string => `${file}:${line}`
+const formatPosition = ({ file, line }: Origin): string => `${file}:${line}`
 
-type Refuse = (text: string) => MusterError
-type MakeQuery = (written: Written, refuse: Refuse) => WatchQuery
+type ErrorFactory = (text: string) => MusterError
+type MakeQuery = (written: WatchConfig, refuse: ErrorFactory) => WatchQuery
 
 const same: WatchQuery['pick'] = body => body
 
@@ -89,7 +90,7 @@ const queries: Readonly<Record<string, MakeQuery>> = {
       ...[written.tag ?? []].flat().map(tag => ['tag', tag] as const),
       ...(written.passingonly === true ? [['passing', '1'] as const] : []),
     )}`,
-    pick: wholeInstances,
+    pick: instancesWithDefaults,
   }),
   agent_service: (written, refuse) => ({
     path: `/v1/agent/service/${encodeURIComponent(required(written.service_id, 'Must specify a single service ID to watch', refuse))}${search(written)}`,
@@ -104,7 +105,7 @@ const queries: Readonly<Record<string, MakeQuery>> = {
         service === ''
           ? `/v1/health/state/${encodeURIComponent(state === '' ? 'any' : state)}${search(written)}`
           : `/v1/health/checks/${encodeURIComponent(service)}${search(written)}`,
-      pick: wholeChecks,
+      pick: checksWithDefaults,
     }
   },
 }
@@ -120,7 +121,7 @@ function newEvents(before: unknown, data: unknown): unknown {
   return fresh.length === 0 ? undefined : fresh
 }
 
-function handlerOf(written: Written, refuse: Refuse): WatchHandler {
+function handlerOf(written: WatchConfig, refuse: ErrorFactory): WatchHandler {
   const http = written.http_handler_config
   const given = [written.args, written.handler, http].filter(one => one !== undefined)
   if (given.length === 0) throw refuse('Must define a watch handler')
@@ -145,16 +146,16 @@ function handlerOf(written: Written, refuse: Refuse): WatchHandler {
   }
 }
 
-function required(text: string | undefined, message: string, refuse: Refuse): string {
+function required(text: string | undefined, message: string, refuse: ErrorFactory): string {
   if (text === undefined || text === '') throw refuse(message)
   return text
 }
 
-function search(written: Written, ...more: readonly (readonly [string, string])[]): string {
+function search(written: WatchConfig, ...more: readonly (readonly [string, string])[]): string {
   const parameters = new URLSearchParams()
-  if (filled(written.datacenter)) parameters.append('dc', written.datacenter)
+  if (isNonEmpty(written.datacenter)) parameters.append('dc', written.datacenter)
   if (written.stale === true) parameters.append('stale', '')
-  if (filled(written.token)) parameters.append('token', written.token)
+  if (isNonEmpty(written.token)) parameters.append('token', written.token)
   for (const [name, value] of more) parameters.append(name, value)
   const text = parameters.toString()
   return text === '' ? '' : `?${text}`

@@ -8,13 +8,13 @@ export interface Position {
 }
 
 /** The `wait` time of each blocking query. */
-const questionWait = '5m'
+const blockingWait = '5m'
 
 /**
  * Parses a response body.
  * @throws SyntaxError
  */
-export const answered = (query: WatchQuery, text: string): unknown =>
+export const parseWatchBody = (query: WatchQuery, text: string): unknown =>
   text === '' ? null : (query.read ?? JSON.parse)(text)
 
 /** Returns the position after a response. If it is undefined, the next query does not block. */
@@ -26,14 +26,14 @@ export function nextPosition(query: WatchQuery, index: string, body: unknown): P
 
 /** Returns the blocking query parameters for a position. */
 export const waitParameters = (position: Position | undefined): Readonly<Record<string, string>> =>
-  position === undefined ? {} : { [position.by]: position.value, wait: questionWait }
+  position === undefined ? {} : { [position.by]: position.value, wait: blockingWait }
 
 /** Returns the index to pass to a handler. It is 0 for hash-based watches, as in Consul. */
 export const indexOf = (position: Position | undefined): string =>
   position === undefined ? '' : position.by === 'index' ? position.value : '0'
 
 /** Appends the blocking query parameters to a path. */
-export function waiting(path: string, position: Position | undefined): string {
+export function withWaitParameters(path: string, position: Position | undefined): string {
   const parameters = new URLSearchParams(waitParameters(position)).toString()
   return parameters === '' ? path : `${path}${path.includes('?') ? '&' : '?'}${parameters}`
 }

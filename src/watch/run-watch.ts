@@ -2,9 +2,9 @@ import type { Clock } from '../common/clock.js'
 import { errorMessage, MusterError } from '../common/errors.js'
 import { jsonText } from '../common/json/write.js'
 import { pause } from '../common/pause.js'
-import { Repeats, type Logger } from '../telemetry/index.js'
+import { DeduplicatingLog, type Logger } from '../telemetry/index.js'
 import { runHandler } from './handler.js'
-import { answered, indexOf, nextPosition, waiting, type Position } from './position.js'
+import { parseWatchBody, indexOf, nextPosition, withWaitParameters, type Position } from './position.js'
 import type { WatchPlan, WatchSource } from './types.js'
 import { PollPacer } from '../common/poll-pacer.js'
 
@@ -31,17 +31,17 @@ export async function runWatch(
   let given: string | undefined
   let before: unknown
   let failures = 0
-  const repeats = new Repeats(log, clock)
+  const repeats = new DeduplicatingLog(log, clock)
   const pacer = new PollPacer(clock)
   while (!signal.aborted) {
     try {
       await pacer.next(position?.value ?? '', signal)
-      const answer = await source.get(waiting(plan.query.path, position), signal)
+      const answer = await source.get(withWaitParameters(plan.query.path, position), signal)
       if (answer.status !== 200 && (answer.status !== 404 || plan.query.byHash === true))
         throw new MusterError('WATCH_QUERY', `answered ${answer.status}: ${answer.body}`)
       failures = 0
       repeats.over()
-      const body: unknown = answered(plan.query, answer.body)
+      const body: unknown = parseWatchBody(plan.query, answer.body)
       position = nextPosition(plan.query, answer.index, body)
       const data = plan.query.pick(body, answer.status === 200)
       const text = jsonText(data)

@@ -5,7 +5,7 @@ import { Authorizer } from '../../src/acl/authorizer.js'
 import type { DefaultPolicy } from '../../src/acl/authorizer.js'
 import { CompiledPolicy } from '../../src/acl/compiled-policy.js'
 import type { PolicyRules } from '../../src/acl/merge.js'
-import { answerQuestion } from '../../src/acl/question.js'
+import { evaluatePermissionQuery } from '../../src/acl/question.js'
 import { recoveryAuthorizer } from '../../src/acl/recovery.js'
 import { readRules } from '../../src/acl/rules/read-rules.js'
 import type { Level, NamedRule, Rule, WholeRule } from '../../src/acl/rules/types.js'
@@ -170,7 +170,7 @@ t.test('intentions', async () => {
 t.test('questions in words', async () => {
   const rights = authorizer(['key_prefix "a/" { policy = "write" } key "a/b" { policy = "read" } operator = "read"'])
   const ask = (resource: string, access: string, segment = ''): boolean =>
-    answerQuestion(rights, { resource, access, segment })
+    evaluatePermissionQuery(rights, { resource, access, segment })
   assert.equal(ask('key', 'write-prefix', 'a/'), false)
   assert.equal(ask('key', 'write-prefix', 'a/c'), true)
   assert.equal(ask('key', 'list', 'a/c'), true)

@@ -1,24 +1,24 @@
 import assert from 'node:assert/strict'
 import t from 'tap'
 import { AuthorizerCache } from '../../src/acl/authorizer-cache.js'
-import type { Part } from '../../src/acl/authorizer-cache.js'
+import type { PolicySource } from '../../src/acl/authorizer-cache.js'
 import {
   joinNodeIdentities,
   joinServiceIdentities,
-  nodeIdentityFault,
+  nodeIdentityError,
   nodeRules,
-  serviceIdentityFault,
+  serviceIdentityError,
   serviceRules,
 } from '../../src/acl/identities.js'
 import { readRules } from '../../src/acl/rules/read-rules.js'
 import {
   joinTemplatedPolicies,
   policyTemplates,
-  templatedPolicyFault,
+  templatedPolicyError,
   templateRules,
 } from '../../src/acl/templated-policies.js'
 
-const part = (id: string, rules: string): Part => ({ id, policy: id, rules, language: 'current' })
+const part = (id: string, rules: string): PolicySource => ({ id, policy: id, rules, language: 'current' })
 
 t.test('a service identity lets a service be registered and others be found', async () => {
   const rights = new AuthorizerCache('deny').get([
@@ -42,45 +42,45 @@ t.test('a node identity lets a node be registered and services be found', async 
 t.test('faults of identities, in the words of Consul', async () => {
   const faults = [
     [
-      serviceIdentityFault({ service: 'Web', datacenters: [] }, 'token', false),
+      serviceIdentityError({ service: 'Web', datacenters: [] }, 'token', false),
       'Service identity "Web" has an invalid',
     ],
-    [serviceIdentityFault({ service: 'web-', datacenters: [] }, 'token', false), 'Service identity "web-" has an inva'],
-    [serviceIdentityFault({ service: 'w'.repeat(257), datacenters: [] }, 'token', false), 'Service identity "www'],
+    [serviceIdentityError({ service: 'web-', datacenters: [] }, 'token', false), 'Service identity "web-" has an inva'],
+    [serviceIdentityError({ service: 'w'.repeat(257), datacenters: [] }, 'token', false), 'Service identity "www'],
     [
-      serviceIdentityFault({ service: '', datacenters: [] }, 'role', false),
+      serviceIdentityError({ service: '', datacenters: [] }, 'role', false),
       'Service identity is missing the service name field on this role',
     ],
     [
-      serviceIdentityFault({ service: 'web', datacenters: ['dc1'] }, 'token', true),
+      serviceIdentityError({ service: 'web', datacenters: ['dc1'] }, 'token', true),
       'Service identity "web" cannot specify a list of datacenters on a local token',
     ],
     [
-      nodeIdentityFault({ node: 'n', datacenter: '' }, 'role'),
+      nodeIdentityError({ node: 'n', datacenter: '' }, 'role'),
       'Node identity is missing the datacenter field on this role',
     ],
     [
-      nodeIdentityFault({ node: '', datacenter: 'dc1' }, 'token'),
+      nodeIdentityError({ node: '', datacenter: 'dc1' }, 'token'),
       'Node identity is missing the node name field on this token',
     ],
     [
-      nodeIdentityFault({ node: 'N!', datacenter: 'dc1' }, 'token'),
+      nodeIdentityError({ node: 'N!', datacenter: 'dc1' }, 'token'),
       "Node identity has an invalid name. Only alphanumeric characters, '-' and '_' are allowed",
     ],
     [
-      templatedPolicyFault({ template: 'mine', name: '', datacenters: [] }, 'token', false),
+      templatedPolicyError({ template: 'mine', name: '', datacenters: [] }, 'token', false),
       'no such ACL templated policy with Name "mine"',
     ],
-    [templatedPolicyFault({ template: 'builtin/node', name: '', datacenters: [] }, 'token', false), 'validation error'],
-    [templatedPolicyFault({ template: 'builtin/dns', name: 'x', datacenters: [] }, 'token', false), 'validation error'],
+    [templatedPolicyError({ template: 'builtin/node', name: '', datacenters: [] }, 'token', false), 'validation error'],
+    [templatedPolicyError({ template: 'builtin/dns', name: 'x', datacenters: [] }, 'token', false), 'validation error'],
     [
-      templatedPolicyFault({ template: 'builtin/service', name: 'a" {}', datacenters: [] }, 'token', false),
+      templatedPolicyError({ template: 'builtin/service', name: 'a" {}', datacenters: [] }, 'token', false),
       'validation error',
     ],
   ] as const
   for (const [fault, beginning] of faults) assert.ok(fault?.startsWith(beginning), `${fault}: ${beginning}`)
-  assert.equal(serviceIdentityFault({ service: 'w'.repeat(256), datacenters: ['dc1'] }, 'token', false), undefined)
-  assert.equal(nodeIdentityFault({ node: 'a_b-1', datacenter: 'dc1' }, 'token'), undefined)
+  assert.equal(serviceIdentityError({ service: 'w'.repeat(256), datacenters: ['dc1'] }, 'token', false), undefined)
+  assert.equal(nodeIdentityError({ node: 'a_b-1', datacenter: 'dc1' }, 'token'), undefined)
 })
 
 t.test('identities stand once each, in order', async () => {

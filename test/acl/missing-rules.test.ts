@@ -1,20 +1,20 @@
 import fc from 'fast-check'
 import t from 'tap'
-import { Authorizer, missingRules, readRules, type LackedRight } from '../../src/acl/index.js'
+import { Authorizer, missingRules, readRules, type MissingPermission } from '../../src/acl/index.js'
 
 const right = (
-  resource: LackedRight['resource'],
-  access: LackedRight['access'],
+  resource: MissingPermission['resource'],
+  access: MissingPermission['access'],
   name?: string,
   isPrefix = false,
-): LackedRight => ({ resource, access, name, isPrefix })
+): MissingPermission => ({ resource, access, name, isPrefix })
 
 const own = (text: string) => (text === '' ? [] : [{ policy: 'own', rules: readRules(text) }])
 
 const examples: readonly {
   readonly name: string
   readonly has?: string
-  readonly lacked: readonly LackedRight[]
+  readonly lacked: readonly MissingPermission[]
   readonly rules: readonly string[]
 }[] = [
   {
@@ -79,7 +79,7 @@ const anyRight = fc.oneof(
 )
 
 /** Whether somebody may do it, asked as the places ask that refuse it. */
-const may = (authorizer: Authorizer, { resource, access, name: of, isPrefix }: LackedRight): boolean =>
+const may = (authorizer: Authorizer, { resource, access, name: of, isPrefix }: MissingPermission): boolean =>
   isPrefix && (resource === 'key' || resource === 'service' || resource === 'node' || resource === 'session')
     ? authorizer.allowsAll(resource, access, of)
     : authorizer.allows(resource, access, of)

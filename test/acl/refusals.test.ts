@@ -1,16 +1,16 @@
 import t from 'tap'
-import { denied, everybody, Refusals, type LackedRight } from '../../src/acl/index.js'
+import { denied, unrestrictedCaller, DenialTracker, type MissingPermission } from '../../src/acl/index.js'
 
-const right = (name: string): LackedRight => ({ resource: 'key', access: 'read', name, isPrefix: false })
+const right = (name: string): MissingPermission => ({ resource: 'key', access: 'read', name, isPrefix: false })
 
 t.test('what is refused is remembered for an hour, the newest of it, and counted', async t => {
   const clock = { now: 0 }
   const told: string[] = []
-  const refusals = new Refusals(
+  const refusals = new DenialTracker(
     () => clock.now,
     (accessor, { name }, where) => told.push(`${accessor} ${name} ${where.path}`),
   )
-  const caller = { ...everybody, secret: 'never-told', token: { accessor: 'a1' } }
+  const caller = { ...unrestrictedCaller, secret: 'never-told', token: { accessor: 'a1' } }
   refusals.note(denied(caller, 'key', 'read', 'x'), { path: '/v1/kv/x' })
   refusals.note(new Error('something else'), { path: '/v1/kv/y' })
   t.strictSame(told, ['a1 x /v1/kv/x'])

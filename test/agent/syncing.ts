@@ -3,9 +3,9 @@ import type { AgentEntryTokens } from '../../src/agent/entry-tokens.js'
 import { LocalState } from '../../src/agent/local-state.js'
 import { catalogTarget } from '../../src/agent/sync-target.js'
 import { Sync } from '../../src/agent/sync.js'
-import { Catalog, TokenRights, type NodeData, type SyncRequest, type SyncTarget } from '../../src/catalog/index.js'
+import { Catalog, TokenPermissions, type NodeData, type SyncRequest, type SyncTarget } from '../../src/catalog/index.js'
 import { systemClock } from '../../src/common/clock.js'
-import { everybody } from '../../src/acl/index.js'
+import { unrestrictedCaller } from '../../src/acl/index.js'
 import { consulService, registerSyncHandlers, remoteSyncTarget } from '../../src/cluster/index.js'
 import type { Caller } from '../../src/common/access.js'
 import { End } from '../../src/common/end-signal.js'
@@ -33,13 +33,13 @@ const noTokens = { agent: '', configFileServiceRegistration: '', default: '' }
 /**
  * The catalog as a client agent reaches it, through the calls that a server answers. Errors and answers travel as text.
  */
-function throughCalls(catalog: Catalog, rights: TokenRights | undefined): SyncTarget {
+function throughCalls(catalog: Catalog, rights: TokenPermissions | undefined): SyncTarget {
   const handlers = new Map<string, RpcHandler>()
   registerSyncHandlers({ handle: (method, _terms, handler) => void handlers.set(method, handler) }, catalog)
   const sent = (value: unknown): unknown => JSON.parse(JSON.stringify(value))
   return remoteSyncTarget({
     call: async (method, body, { token = '' } = {}) => {
-      const who = (): Caller => rights?.of(token) ?? everybody
+      const who = (): Caller => rights?.of(token) ?? unrestrictedCaller
       try {
         return sent(await handlers.get(method)?.(sent(body), { ...anybody, address: '', aborted: new End(), who }))
       } catch (error) {
@@ -73,7 +73,7 @@ export async function syncing(
   const fault = { on: false }
   const node = { data: own }
   const rights =
-    tokens && new TokenRights({ state: catalog, datacenter: 'dc1', defaultPolicy: 'deny', now: () => Date.now() })
+    tokens && new TokenPermissions({ state: catalog, datacenter: 'dc1', defaultPolicy: 'deny', now: () => Date.now() })
   const real = remote
     ? throughCalls(catalog, rights)
     : catalogTarget(catalog, rights && { callerOf: token => rights.of(token), onRefused: () => undefined })

@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import t from 'tap'
-import { CommitOrder, type Place } from '../../src/catalog/commit-order.js'
+import { CommitOrder, type CommitPosition } from '../../src/catalog/commit-order.js'
 import { nextTurn } from '../../src/common/next-turn.js'
 
 interface Keys {
@@ -8,7 +8,7 @@ interface Keys {
   readonly writes: readonly string[]
 }
 
-const enter = (order: CommitOrder, { reads, writes }: Keys): Place =>
+const enter = (order: CommitOrder, { reads, writes }: Keys): CommitPosition =>
   order.enter({ when: reads.map(key => ({ test: 'present', key })), then: writes.map(key => ({ kind: 'put', key })) })
 
 const dependsOn = (one: Keys, other: Keys): boolean =>
@@ -19,7 +19,7 @@ t.test('a write waits exactly when it depends on one in flight', async t => {
   const step = fc.oneof(fc.constant(undefined), fc.record({ reads: fc.oneof(fc.constant([]), keys), writes: keys }))
   const property = fc.property(fc.array(step, { maxLength: 40, size: 'max' }), steps => {
     const order = new CommitOrder()
-    const inFlight: (Keys & { readonly place: Place })[] = []
+    const inFlight: (Keys & { readonly place: CommitPosition })[] = []
     return steps.every(arriving => {
       if (arriving === undefined) {
         inFlight.shift()?.place.leave()

@@ -6,7 +6,7 @@ import {
   kvAcquire,
   kvDeleteTree,
   kvPut,
-  placeNode,
+  upsertNode,
   register,
   removeNode,
   runTransaction,
@@ -162,7 +162,7 @@ void t.test(
 void t.test('one id has one node', async t => {
   const { catalog } = await openCatalog(t)
   const place = (name: string, id: string) =>
-    catalog.execute(drafted(draft => placeNode(draft, nodeData({ node: name, id }))))
+    catalog.execute(drafted(draft => upsertNode(draft, nodeData({ node: name, id }))))
   await place('n1', uuid('a'))
   await place('n2', uuid('a'))
   await catalog.execute(deregister({ node: 'n2' }))

@@ -5,7 +5,7 @@ import type { AddressInfo, Server } from 'node:net'
 import t, { type Test } from 'tap'
 import { encodeHealthRequest, decodeServingStatus } from '../../src/checks/grpc-health.js'
 import { kinds, type CheckTls } from '../../src/checks/index.js'
-import { KeptCertificates } from '../../src/tls/index.js'
+import { CertificateReloader } from '../../src/tls/index.js'
 import { testAuthority, writePem } from '../support/authority.js'
 import { temporaryDirectory } from '../support/temporary-directory.js'
 import { context, plainTls } from './definition.js'
@@ -25,7 +25,7 @@ void t.test('checks show the certificate of the agent, and expect the name that 
   const authority = testAuthority()
   const [own, served] = [authority.sign('agent.test'), authority.sign('served.test')]
   const files = writePem(temporaryDirectory(t), { ca: authority.ca, cert: own.cert, key: own.key })
-  const certificates = new KeptCertificates({
+  const certificates = new CertificateReloader({
     caFile: files.ca,
     caPath: '',
     certFile: files.cert,

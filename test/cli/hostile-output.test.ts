@@ -1,5 +1,5 @@
 import t from 'tap'
-import { shownText, styled } from '../../src/cli/style.js'
+import { renderText, styled } from '../../src/cli/style.js'
 import { printable, printableLines } from '../../src/common/printable.js'
 import { plainly, program } from '../support/agent-process.js'
 import { startApiStub } from '../support/api-stub.js'
@@ -111,6 +111,6 @@ t.test('what is written out, and what of our own stays', async t => {
   t.equal(printable('a\tb\n\u001b[0m\u2028'), 'a\\u0009b\\n\\u001b[0m\\u2028')
   t.equal(printableLines('a\tb\nc\rd\u0000'), 'a\tb\nc\\u000dd\\u0000')
   t.equal(printable('gr\u00fc\u00df \u{1f600} e\u0301'), 'gr\u00fc\u00df \u{1f600} e\u0301')
-  t.equal(shownText(styled('red', 'x')), '\u001b[31mx\u001b[0m')
-  t.equal(shownText(styled('red', '\u001b[32mx')), '\u001b[31m\\u001b[32mx\u001b[0m', 'user text brings no colours')
+  t.equal(renderText(styled('red', 'x')), '\u001b[31mx\u001b[0m')
+  t.equal(renderText(styled('red', '\u001b[32mx')), '\u001b[31m\\u001b[32mx\u001b[0m', 'user text brings no colours')
 })

@@ -1,6 +1,6 @@
 import t from 'tap'
 import { changeLines, changeSummary, type ChangeReport } from '../../src/cli/changes.js'
-import { shownText } from '../../src/cli/style.js'
+import { renderText } from '../../src/cli/style.js'
 import { pairs } from '../../src/cli/pairs.js'
 import { table } from '../../src/cli/table.js'
 
@@ -37,7 +37,7 @@ t.test('a plan: marks, places, pending restarts', async t => {
 conf/agent.json:3:12 ports.dns needs a restart: running 8600, file 8601
 `,
   )
-  t.match(shownText(changeLines(report, true)), '\u001b[32m+ service web3  conf/web3.json:4\u001b[0m')
+  t.match(renderText(changeLines(report, true)), '\u001b[32m+ service web3  conf/web3.json:4\u001b[0m')
   t.equal(changeSummary(report), '1 added, 1 changed, 1 removed')
 })
 

@@ -97,7 +97,7 @@ t.test('commands against an agent that answers as Consul does', async t => {
   t.match(await muster(['snapshot', 'save', file], { env }), {
     code: 0,
     out: 'Saved and verified snapshot to index 41\n',
-    err: "  note: this is a Consul archive; both Consul and muster can restore it\n",
+    err: '  note: this is a Consul archive; both Consul and muster can restore it\n',
   })
   t.ok(fs.readFileSync(file).equals(archive))
   kept.snapshot = damaged

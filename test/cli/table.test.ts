@@ -1,7 +1,7 @@
 import t from 'tap'
-import { age, type ShownCheck } from '../../src/cli/check-lines.js'
-import { standingOf } from '../../src/cli/commands/services-list.js'
-import { shownText } from '../../src/cli/style.js'
+import { age, type CheckRow } from '../../src/cli/check-lines.js'
+import { serviceStatusOf } from '../../src/cli/commands/services-list.js'
+import { renderText } from '../../src/cli/style.js'
 import { statusLayout, table } from '../../src/cli/table.js'
 
 t.test('a table fits the terminal, and is whole where there is none', async t => {
@@ -41,7 +41,7 @@ t.test('colours on a terminal only, and of statuses only', async t => {
     ['d', 'odd', ''],
   ]
   t.equal(
-    shownText(table(rows, statusLayout({ color: true, width: undefined }, 1))),
+    renderText(table(rows, statusLayout({ color: true, width: undefined }, 1))),
     [
       'Check     Status    Output',
       'critical  \u001b[31mcritical\u001b[0m  critical',
@@ -51,7 +51,7 @@ t.test('colours on a terminal only, and of statuses only', async t => {
       '',
     ].join('\n'),
   )
-  t.notMatch(shownText(table(rows, statusLayout({ color: false, width: 80 }, 1))), '\u001b')
+  t.notMatch(renderText(table(rows, statusLayout({ color: false, width: 80 }, 1))), '\u001b')
 })
 
 t.test('how long ago', async t => {
@@ -73,7 +73,7 @@ t.test('how long ago', async t => {
 })
 
 t.test('how a service stands, and why', async t => {
-  const check = (id: string, Status: string, Output: string, more: Partial<ShownCheck> = {}): ShownCheck => ({
+  const check = (id: string, Status: string, Output: string, more: Partial<CheckRow> = {}): CheckRow => ({
     Node: 'n1',
     CheckID: id,
     Name: `the ${id}`,
@@ -85,7 +85,7 @@ t.test('how a service stands, and why', async t => {
     ...more,
   })
   const mark = check('_service_maintenance:web', 'critical', '', { Notes: 'moves to\nanother rack' })
-  const cases: readonly (readonly [string, readonly ShownCheck[], string, string])[] = [
+  const cases: readonly (readonly [string, readonly CheckRow[], string, string])[] = [
     ['no checks', [], 'passing', ''],
     ['all well', [check('a', 'passing', 'ok')], 'passing', ''],
     ['another service', [check('a', 'critical', 'no', { ServiceID: 'db' })], 'passing', ''],
@@ -106,5 +106,6 @@ t.test('how a service stands, and why', async t => {
       'node maintenance: kernel',
     ],
   ]
-  for (const [what, checks, Status, Reason] of cases) t.strictSame(standingOf('web', checks), { Status, Reason }, what)
+  for (const [what, checks, Status, Reason] of cases)
+    t.strictSame(serviceStatusOf('web', checks), { Status, Reason }, what)
 })

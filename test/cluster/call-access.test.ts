@@ -1,7 +1,7 @@
 import t from 'tap'
-import { CallAccess, ClusterKey } from '../../src/cluster/index.js'
-import { Catalog, createPolicy, createToken, foundAcl, TokenRights } from '../../src/catalog/index.js'
-import type { CallTerms, JudgedCall } from '../../src/rpc/index.js'
+import { RpcAccess, ClusterKey } from '../../src/cluster/index.js'
+import { Catalog, createPolicy, createToken, initializeAcls, TokenPermissions } from '../../src/catalog/index.js'
+import type { RpcRequirements, IncomingCall } from '../../src/rpc/index.js'
 import { openMemoryStore } from '../../src/store/index.js'
 import { minutes } from '../../src/common/duration.js'
 import { FakeClock } from '../support/fake-clock.js'
@@ -29,7 +29,7 @@ const grants = {
 async function denying() {
   const clock = new FakeClock()
   const catalog = await Catalog.open({ store: openMemoryStore({ clock }), clock })
-  await catalog.execute(foundAcl({ now: clock.now() }))
+  await catalog.execute(initializeAcls({ now: clock.now() }))
   const [writesNode, operates] = ['node "n1" { policy = "write" }', 'operator = "write"']
   const rules = { [secret]: writesNode, [ops]: operates, [expired]: `${writesNode} ${operates}` }
   for (const [n, [one, text]] of Object.entries(rules).entries()) {
@@ -47,12 +47,14 @@ async function denying() {
   }
   await clock.advance(60_000)
   const key = new ClusterKey('', () => undefined)
-  const access = new CallAccess({ isOn: true, key })
-  access.decideBy(new TokenRights({ state: catalog, datacenter: 'dc1', defaultPolicy: 'deny', now: () => clock.now() }))
+  const access = new RpcAccess({ isOn: true, key })
+  access.decideBy(
+    new TokenPermissions({ state: catalog, datacenter: 'dc1', defaultPolicy: 'deny', now: () => clock.now() }),
+  )
   return { access, key }
 }
 
-const call = (parts: Partial<JudgedCall> = {}): JudgedCall => ({
+const call = (parts: Partial<IncomingCall> = {}): IncomingCall => ({
   method: 'test/call',
   body: { node: 'n1' },
   token: '',
@@ -60,18 +62,23 @@ const call = (parts: Partial<JudgedCall> = {}): JudgedCall => ({
   ...parts,
 })
 
-const writesNode: CallTerms = {
+const writesNode: RpcRequirements = {
   from: 'agents',
   needs: { resource: 'node', access: 'write', name: body => (body as { readonly node: string }).node },
   shows: 'nothing secret',
 }
-const inside: CallTerms = { from: 'agents', needs: { decidedInside: 'by its handler' }, shows: ['service'] }
-const ofServers: CallTerms = { from: 'servers', needs: 'server', shows: 'nothing secret' }
+const inside: RpcRequirements = { from: 'agents', needs: { decidedInside: 'by its handler' }, shows: ['service'] }
+const ofServers: RpcRequirements = { from: 'servers', needs: 'server', shows: 'nothing secret' }
 
 void t.test('a call is judged by its token', async t => {
   const { access } = await denying()
   const denied = { code: 'ACL_DENIED', status: 403 }
-  const cases: readonly (readonly [string, Partial<JudgedCall>, CallTerms, { readonly code: string } | undefined])[] = [
+  const cases: readonly (readonly [
+    string,
+    Partial<IncomingCall>,
+    RpcRequirements,
+    { readonly code: string } | undefined,
+  ])[] = [
     ['with the right', { token: secret }, writesNode, undefined],
     ['without a token', {}, writesNode, denied],
     ['with a token that lacks it', { token: ops }, writesNode, denied],
@@ -120,7 +127,7 @@ void t.test('servers show each other that they are such', async t => {
 })
 
 void t.test('nothing is asked where access control is off', t => {
-  const access = new CallAccess({ isOn: false, key: new ClusterKey('', () => undefined) })
+  const access = new RpcAccess({ isOn: false, key: new ClusterKey('', () => undefined) })
   t.match(access.admit(call({ token: 'x' }), writesNode), { unrestricted: true })
   t.equal(access.isServer(call()), true)
   t.end()

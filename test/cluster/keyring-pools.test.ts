@@ -1,6 +1,6 @@
 import t from 'tap'
-import { assertDone, poolsOf, shownPools } from '../../src/cluster/keyring/keyring-pools.js'
-import type { AgentAnswer, HeldKeys } from '../../src/cluster/keyring/keyring-messages.js'
+import { assertDone, poolsOf, summarizePools } from '../../src/cluster/keyring/keyring-pools.js'
+import type { AgentKeyringResponse, HeldKeys } from '../../src/cluster/keyring/keyring-messages.js'
 
 const [one, two, join]: HeldKeys = [
   { id: '1', text: 'k1=' },
@@ -9,19 +9,19 @@ const [one, two, join]: HeldKeys = [
 ]
 if (one === undefined || two === undefined || join === undefined) throw new Error('no keys')
 
-const agent = (name: string, keys: HeldKeys, server = false): AgentAnswer => ({ name, server, keys })
+const agent = (name: string, keys: HeldKeys, server = false): AgentKeyringResponse => ({ name, server, keys })
 
 t.test('keys are counted in each datacenter, and among the servers of all of them', t => {
   const answers = [
     { datacenter: 'dc1', agents: [agent('c1', [join]), agent('s1', [two, one], true)] },
     { datacenter: 'dc2', agents: [agent('s2', [one], true), { name: 'c2', server: false, error: 'it is away' }] },
   ]
-  t.strictSame(shownPools(poolsOf(answers, false)), [
+  t.strictSame(summarizePools(poolsOf(answers, false)), [
     { wan: true, datacenter: 'dc1', keys: { 'k1=': 2, 'k2=': 1 }, primaryKeys: { 'k1=': 1, 'k2=': 1 }, agents: 2 },
     { wan: false, datacenter: 'dc1', keys: { 'k1=': 2, 'k2=': 1 }, primaryKeys: { 'k1=': 1, 'k2=': 1 }, agents: 2 },
     { wan: false, datacenter: 'dc2', keys: { 'k1=': 1 }, primaryKeys: { 'k1=': 1 }, agents: 2 },
   ])
-  t.equal(shownPools(poolsOf(answers, true)).length, 2)
+  t.equal(summarizePools(poolsOf(answers, true)).length, 2)
   t.throws(
     () => {
       assertDone(poolsOf(answers, false))

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { raftIsWithout } from '../../src/cluster/keyring/raft-keys.js'
+import { waitUntilRaftDropsKey } from '../../src/cluster/keyring/raft-keys.js'
 import { MusterError } from '../../src/common/errors.js'
 import { FakeClock } from '../support/fake-clock.js'
 import { serverInfo } from './membership/samples.js'
@@ -16,7 +16,7 @@ t.test('a key is kept for as long as an etcd proves itself by it, and its server
   }
   const wait = async (): Promise<string[]> => {
     const seen: string[] = []
-    void raftIsWithout('old', { servers: () => [serverInfo('s1', '1')], client, clock }).then(
+    void waitUntilRaftDropsKey('old', { servers: () => [serverInfo('s1', '1')], client, clock }).then(
       () => seen.push('without'),
       (error: unknown) => seen.push(error instanceof MusterError ? error.code : ''),
     )

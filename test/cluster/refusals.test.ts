@@ -1,6 +1,6 @@
 import t from 'tap'
-import { mergeRefusals, Refusals, type LackedRight } from '../../src/acl/index.js'
-import { answerRefusals, gatherRefusals, RefusalReports } from '../../src/cluster/index.js'
+import { mergeDenials, DenialTracker, type MissingPermission } from '../../src/acl/index.js'
+import { registerDenialHandlers, collectDenials, DenialReporter } from '../../src/cluster/index.js'
 import type { RpcHandler, RpcServer } from '../../src/rpc/index.js'
 import { unreachable } from '../../src/rpc/unreachable.js'
 import { pause } from '../../src/common/pause.js'
@@ -8,9 +8,9 @@ import { FakeClock } from '../support/fake-clock.js'
 import { serverInfo, uuid } from './membership/samples.js'
 import { anybody } from '../support/open-calls.js'
 
-const reads = (name: string): LackedRight => ({ resource: 'key', access: 'read', name, isPrefix: false })
-const refusalsAt = (clock: FakeClock): Refusals =>
-  new Refusals(
+const reads = (name: string): MissingPermission => ({ resource: 'key', access: 'read', name, isPrefix: false })
+const refusalsAt = (clock: FakeClock): DenialTracker =>
+  new DenialTracker(
     () => clock.now(),
     () => undefined,
   )
@@ -24,7 +24,7 @@ function serverAt(clock: FakeClock) {
       methods.set(method, handler)
     },
   }
-  answerRefusals(server as unknown as RpcServer, refusals, clock)
+  registerDenialHandlers(server as unknown as RpcServer, refusals, clock)
   const call = async (method: string, body: unknown, { token = '' } = {}): Promise<unknown> => {
     const who = () => ({ ...anybody.who(), secret: token, token: { accessor: `accessor of ${token}` } })
     const sent = JSON.parse(JSON.stringify(body)) as unknown
@@ -36,7 +36,7 @@ function serverAt(clock: FakeClock) {
 
 void t.test('what several agents refused is one list, each right once, and no longer than that of one', t => {
   const refused = (name: string, count: number, last: number) => ({ lacked: reads(name), count, last })
-  const merged = mergeRefusals(
+  const merged = mergeDenials(
     [
       new Map([['a', [refused('x', 2, 50), refused('y', 1, 10)]]]),
       new Map([
@@ -52,7 +52,7 @@ void t.test('what several agents refused is one list, each right once, and no lo
   })
   const flood = (agent: number) =>
     new Map([['a', Array.from({ length: 200 }, (_, i) => refused(`${agent} ${i}`, 1, i))]])
-  t.equal(mergeRefusals([flood(1), flood(2), flood(3)], () => 60).get('a')?.length, 200)
+  t.equal(mergeDenials([flood(1), flood(2), flood(3)], () => 60).get('a')?.length, 200)
   t.end()
 })
 
@@ -64,7 +64,7 @@ void t.test(
     const calls: string[] = []
     let isAway = false
     let slow = 0
-    const reports = new RefusalReports({
+    const reports = new DenialReporter({
       clock,
       secretOf: accessor => (accessor === 'forgotten' ? undefined : accessor.replace('accessor of ', '')),
       pool: {
@@ -148,7 +148,7 @@ void t.test('all servers are asked what they refused, and those that do not say 
   }
   const asked: string[] = []
   const gathered = (accessor?: string) =>
-    gatherRefusals(
+    collectDenials(
       {
         own: here,
         id: uuid('1'),

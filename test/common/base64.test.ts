@@ -1,5 +1,5 @@
 import t from 'tap'
-import { base64Fault, decodeBase64 } from '../../src/common/base64.js'
+import { base64ErrorOffset, decodeBase64 } from '../../src/common/base64.js'
 
 t.test('base64 is padded, and holds nothing else', t => {
   for (const [text, bytes] of [
@@ -33,6 +33,6 @@ t.test('what is no base64 is found where the decoder of Go finds it', t => {
     ['YWJjZA=====', 8],
     ['AAA=', undefined],
   ] as const)
-    t.equal(base64Fault(text), at, text)
+    t.equal(base64ErrorOffset(text), at, text)
   t.end()
 })

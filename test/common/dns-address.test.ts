@@ -1,6 +1,6 @@
 import t from 'tap'
-import { aliasCircles } from '../../src/common/alias-circles.js'
-import { addressFault } from '../../src/common/dns-address.js'
+import { aliasCycles } from '../../src/common/alias-circles.js'
+import { dnsAddressError } from '../../src/common/dns-address.js'
 
 const fine = [
   '',
@@ -22,11 +22,7 @@ const faulty: readonly (readonly [address: string, why: string, hint: string])[]
   [' 10.1.2.3', 'it contains whitespace', 'write one IP address or one host name'],
   ['10.1.2.3 ', 'it contains whitespace', 'write one IP address or one host name'],
   ['two names', 'it contains whitespace', 'write one IP address or one host name'],
-  [
-    'fe80::1%eth0',
-    'the zone after "%" is only valid on this machine',
-    'write an address that others can reach',
-  ],
+  ['fe80::1%eth0', 'the zone after "%" is only valid on this machine', 'write an address that others can reach'],
   ['http://web.example/', 'it is a URL', 'write the host alone, and its port into "port"'],
   ['host..dots', 'it has an empty label', 'write an IP address or a host name'],
   ['.host', 'it has an empty label', 'write an IP address or a host name'],
@@ -44,13 +40,13 @@ const faulty: readonly (readonly [address: string, why: string, hint: string])[]
 ]
 
 t.test('addresses that DNS can carry', t => {
-  for (const address of fine) t.equal(addressFault(address), undefined, address)
+  for (const address of fine) t.equal(dnsAddressError(address), undefined, address)
   t.end()
 })
 
 t.test('addresses that it cannot, why, and what to write', t => {
   for (const [address, why, hint] of faulty) {
-    const found = addressFault(address)
+    const found = dnsAddressError(address)
     t.ok(found?.text.endsWith(` cannot be answered over DNS: ${why}`), `${address}: ${found?.text ?? 'fine'}`)
     t.equal(found?.hint, hint)
   }
@@ -79,8 +75,7 @@ const circles: readonly (readonly [
 ]
 
 t.test('circles of alias checks', t => {
-  for (const [name, targets, found] of circles)
-    t.strictSame(aliasCircles(new Map(Object.entries(targets))), found, name)
+  for (const [name, targets, found] of circles) t.strictSame(aliasCycles(new Map(Object.entries(targets))), found, name)
   t.end()
 })
 
@@ -93,7 +88,7 @@ t.test('a chain of services is walked once, however long it is', t => {
       return super.get(key)
     }
   })(targets)
-  t.strictSame(aliasCircles(counting), [])
+  t.strictSame(aliasCycles(counting), [])
   t.ok(looks <= 50_000, `${looks} looks`)
   t.end()
 })

@@ -3,7 +3,7 @@ import JSON5 from 'json5'
 import t from 'tap'
 import { LineMap } from '../../src/common/syntax/line-map.js'
 import { json5File, jsonBody } from '../../src/common/json/dialects.js'
-import { findJsonFault } from '../../src/common/json/fault-finder.js'
+import { findJsonSyntaxError } from '../../src/common/json/fault-finder.js'
 
 const isAccepted = (parse: (text: string) => unknown, text: string): boolean => {
   try {
@@ -35,15 +35,19 @@ t.test('faults of a body have places, and repeat no words of it', t => {
     ['[1 /* no */]', '1:4 expected "," or "]", found "/"'],
   ]
   for (const [source, expected] of cases) {
-    const fault = findJsonFault(source, jsonBody)
+    const fault = findJsonSyntaxError(source, jsonBody)
     if (typeof fault !== 'object') t.fail(`no fault in ${source}`)
     else {
       t.equal(`${new LineMap(source).label(fault.at)} ${fault.message}`, expected, source)
       t.equal(fault.hint, undefined)
     }
   }
-  for (const empty of ['', ' \n']) t.equal(findJsonFault(empty, jsonBody), 'empty')
-  t.equal(findJsonFault(`${'['.repeat(100_000)}${']'.repeat(100_000)}`, jsonBody), undefined, 'depth is no matter')
+  for (const empty of ['', ' \n']) t.equal(findJsonSyntaxError(empty, jsonBody), 'empty')
+  t.equal(
+    findJsonSyntaxError(`${'['.repeat(100_000)}${']'.repeat(100_000)}`, jsonBody),
+    undefined,
+    'depth is no matter',
+  )
   t.end()
 })
 
@@ -71,7 +75,7 @@ for (const [name, dialect, parse] of [
         text => {
           // A file holds an object, which is asked elsewhere.
           const whole = dialect === json5File ? `{"a": ${text}}` : text
-          return (findJsonFault(whole, dialect) === undefined) === isAccepted(parse, whole)
+          return (findJsonSyntaxError(whole, dialect) === undefined) === isAccepted(parse, whole)
         },
       ),
       { numRuns: 2000 },

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { listenRemedy } from '../../src/common/listen-remedy.js'
+import { listenErrorHint } from '../../src/common/listen-remedy.js'
 
 const place = { host: '192.0.2.77', addressKeys: 'client_addr (-client)', portKey: 'ports.dns (-dns-port)' }
 
@@ -18,7 +18,7 @@ for (const [code, says] of [
   ['EMFILE', /^set client_addr \(-client\) and ports\.dns \(-dns-port\)/],
 ] as const) {
   void t.test(`${code} names the settings and the way out`, t => {
-    t.match(listenRemedy(Object.assign(new Error(code), { code }), place), says)
+    t.match(listenErrorHint(Object.assign(new Error(code), { code }), place), says)
     t.end()
   })
 }

@@ -4,8 +4,8 @@ import { once } from 'node:events'
 import fs from 'node:fs'
 import path from 'node:path'
 import t, { type Test } from 'tap'
-import { Names } from '../../src/common/look-up.js'
-import { hostsIn, namesToAsk, nameServersIn } from '../../src/common/name-files.js'
+import { HostResolver } from '../../src/common/look-up.js'
+import { parseHosts, candidateNames, parseResolvConf } from '../../src/common/name-files.js'
 import { temporaryDirectory } from '../support/temporary-directory.js'
 
 /** A name server that knows addresses of IPv4 by name, answers nothing for names that begin with `mute`. */
@@ -40,7 +40,7 @@ t.test('names are found by the files of the machine, and a mute name server keep
   const files = { hosts: path.join(directory, 'hosts'), nameServers: path.join(directory, 'resolv.conf') }
   fs.writeFileSync(files.hosts, '127.0.0.1 localhost\n192.0.2.9 Printer p # upstairs\n')
   fs.writeFileSync(files.nameServers, `nameserver 127.0.0.1:${port}\nsearch corp.example\n`)
-  const { lookUp } = new Names(files)
+  const { lookUp } = new HostResolver(files)
   const find = (host: string, options: LookupOptions = { all: true }): Promise<string> =>
     new Promise(resolve => {
       lookUp(host, options, (error, found, family) => {
@@ -71,15 +71,15 @@ t.test('names are found by the files of the machine, and a mute name server keep
 })
 
 t.test('what the files say', t => {
-  t.strictSame(hostsIn('::1 a\n 10.0.0.1\tA b\nnonsense c\n#1.1.1.1 d').get('a'), [
+  t.strictSame(parseHosts('::1 a\n 10.0.0.1\tA b\nnonsense c\n#1.1.1.1 d').get('a'), [
     { address: '::1', family: 6 },
     { address: '10.0.0.1', family: 4 },
   ])
-  t.strictSame(nameServersIn(''), { addresses: ['127.0.0.1'], search: [], dots: 1 })
-  const servers = nameServersIn('domain x\nnameserver ::1 # first\nsearch a b\noptions rotate ndots:2')
+  t.strictSame(parseResolvConf(''), { addresses: ['127.0.0.1'], search: [], dots: 1 })
+  const servers = parseResolvConf('domain x\nnameserver ::1 # first\nsearch a b\noptions rotate ndots:2')
   t.strictSame(servers, { addresses: ['::1'], search: ['a', 'b'], dots: 2 })
-  t.strictSame(namesToAsk('web.ns', servers), ['web.ns.a', 'web.ns.b', 'web.ns'])
-  t.strictSame(namesToAsk('web.ns.svc', servers), ['web.ns.svc', 'web.ns.svc.a', 'web.ns.svc.b'])
-  t.strictSame(namesToAsk('web.', servers), ['web'])
+  t.strictSame(candidateNames('web.ns', servers), ['web.ns.a', 'web.ns.b', 'web.ns'])
+  t.strictSame(candidateNames('web.ns.svc', servers), ['web.ns.svc', 'web.ns.svc.a', 'web.ns.svc.b'])
+  t.strictSame(candidateNames('web.', servers), ['web'])
   t.end()
 })

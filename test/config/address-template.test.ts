@@ -103,7 +103,10 @@ const faults: readonly (readonly [template: string, fault: RegExp])[] = [
   ['{{ GetAllInterfaces | }}', /ends with "\|"/],
   ['{{ attr "address" }}', /attr must follow a "\|"/],
   ['{{ GetPrivateIP | limit 1 }}', /GetPrivateIP gives a text/],
-  ['{{ GetAllInterfaces | GetPrivateInterfaces | attr "address" }}', /GetPrivateInterfaces must come first in a template/],
+  [
+    '{{ GetAllInterfaces | GetPrivateInterfaces | attr "address" }}',
+    /GetPrivateInterfaces must come first in a template/,
+  ],
   ['{{ GetInterfaceIP }}', /GetInterfaceIP takes one argument, found 0/],
   ['{{ GetInterfaceIP eth0 }}', /syntax error at "eth0"/],
   ['{{ GetAllInterfaces | include "network" "10/8" | attr "address" }}', /"10\/8" is not a valid network/],

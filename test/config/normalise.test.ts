@@ -1,5 +1,5 @@
 import t from 'tap'
-import { normalise } from '../../src/config/read/normalise.js'
+import { normalize } from '../../src/config/read/normalise.js'
 
 const cases: readonly [string, Record<string, unknown>, unknown, string[]][] = [
   ['case is levelled', { Service: { NAME: 'web', Tags: ['A'] } }, { service: { name: 'web', tags: ['A'] } }, []],
@@ -61,7 +61,7 @@ const cases: readonly [string, Record<string, unknown>, unknown, string[]][] = [
 for (const [name, value, expected, codes] of cases) {
   t.test(name, t => {
     const before = JSON.stringify(value)
-    const result = normalise(value)
+    const result = normalize(value)
     t.strictSame(result.value, expected)
     t.strictSame(
       result.findings.map(({ code }) => code),
@@ -74,12 +74,12 @@ for (const [name, value, expected, codes] of cases) {
 
 t.test('what needs nothing is not copied', t => {
   const value = { service: { name: 'web', checks: [{ ttl: '5s' }] }, node_meta: { a: '1' } }
-  t.equal(normalise(value).value, value)
+  t.equal(normalize(value).value, value)
   t.end()
 })
 
 t.test('finds the way back to the text', t => {
-  const { written } = normalise({ Services: [{ Name: 'a' }, { name: 'b', Check: { ServiceID: 'x' } }], acl_token: 'y' })
+  const { written } = normalize({ Services: [{ Name: 'a' }, { name: 'b', Check: { ServiceID: 'x' } }], acl_token: 'y' })
   t.strictSame(written(['services', 0, 'name']), ['Services', 0, 'Name'])
   t.strictSame(written(['services', 1, 'name']), ['Services', 1, 'name'])
   t.strictSame(written(['services', 1, 'check', 'service_id']), ['Services', 1, 'Check', 'ServiceID'])

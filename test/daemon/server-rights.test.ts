@@ -1,8 +1,8 @@
 import t from 'tap'
-import { foundAcl, TokenRights } from '../../src/catalog/index.js'
-import { noteCopyState } from '../../src/catalog/commands/acl/copy.js'
-import type { ApiAnswer, RequestRoute } from '../../src/rpc/index.js'
-import { ServerRights } from '../../src/daemon/server-rights.js'
+import { initializeAcls, TokenPermissions } from '../../src/catalog/index.js'
+import { updateReplicationState } from '../../src/catalog/commands/acl/copy.js'
+import type { InternalResponse, RequestRoute } from '../../src/rpc/index.js'
+import { ServerPermissions } from '../../src/daemon/server-rights.js'
 import { addToken, now, run } from '../catalog/acl/requests.js'
 import { openCatalog } from '../catalog/samples.js'
 import { settingsWith } from '../http/support/settings.js'
@@ -14,9 +14,9 @@ const told = { status: 200, index: '', body: JSON.stringify({ accessor: 'a', par
 /** The rights on a server of dc2, whose access rules come from dc1, where the test answers. */
 async function secondary(enableTokenReplication: boolean) {
   const { catalog } = await openCatalog(t)
-  await run(catalog, foundAcl({ now }))
+  await run(catalog, initializeAcls({ now }))
   const clock = new FakeClock()
-  const primary: { answer: ApiAnswer | undefined; readonly asked: string[] } = { answer: told, asked: [] }
+  const primary: { answer: InternalResponse | undefined; readonly asked: string[] } = { answer: told, asked: [] }
   const route: RequestRoute = {
     proxy: () => Promise.resolve(false),
     ask: ({ target, headers = [] }) => {
@@ -26,9 +26,14 @@ async function secondary(enableTokenReplication: boolean) {
   }
   const acl = { ...settingsWith().acl, enabled: true, defaultPolicy: 'deny', enableTokenReplication } as const
   const settings = settingsWith({ datacenter: 'dc2', primaryDatacenter: 'dc1', acl })
-  const own = new TokenRights({ state: catalog, datacenter: 'dc2', defaultPolicy: 'deny', now: () => now })
+  const own = new TokenPermissions({ state: catalog, datacenter: 'dc2', defaultPolicy: 'deny', now: () => now })
   const wan = { route: () => route }
-  return { rights: new ServerRights({ settings, catalog, own, callers: own, wan, clock }), primary, clock, catalog }
+  return {
+    rights: new ServerPermissions({ settings, catalog, own, callers: own, wan, clock }),
+    primary,
+    clock,
+    catalog,
+  }
 }
 
 void t.test('without copies of tokens the primary datacenter says what a token may do', async t => {
@@ -54,7 +59,7 @@ void t.test('with copies it is asked only until the first are there', async t =>
   const local = await addToken(catalog, { local: true })
   t.equal(rights.now(local.secret).token?.accessor, local.accessor)
   t.equal(primary.asked.length, 1)
-  await run(catalog, noteCopyState('dc1', { copiedTo: { tokens: 1 } }))
+  await run(catalog, updateReplicationState('dc1', { copiedTo: { tokens: 1 } }))
   t.throws(() => rights.of('new'), { code: 'ACL_NOT_FOUND' })
   t.equal(primary.asked.length, 1)
 })

@@ -36,8 +36,6 @@ t.test('an agent that cannot tell its service manager runs on and says so', asyn
   // The one program that starting an agent here needs.
   fs.symlinkSync('/usr/bin/env', path.join(folder, 'env'))
   const agent = await startAgent(t, { env: { PATH: folder, NOTIFY_SOCKET: '/run/manager' } })
-  await until('the log says so', () =>
-    agent.output().includes('failed to notify the service manager'),
-  )
+  await until('the log says so', () => agent.output().includes('failed to notify the service manager'))
   t.match(agent.output(), /systemd-notify has to be installed/)
 })

@@ -1,13 +1,13 @@
 import t from 'tap'
-import { Catalog, foundAcl, type PlacedAccess } from '../../src/catalog/index.js'
+import { Catalog, initializeAcls, type DeclaredAclEntry } from '../../src/catalog/index.js'
 import { declareAccess } from '../../src/catalog/commands/acl/declare.js'
 import { deferred } from '../../src/common/deferred.js'
-import { tellUnwrittenAccess } from '../../src/daemon/unwritten-access.js'
+import { warnOfUnappliedAcls } from '../../src/daemon/unwritten-access.js'
 import { openMemoryStore } from '../../src/store/index.js'
 import { FakeClock } from '../support/fake-clock.js'
 import { RecordingLog } from '../support/recording-log.js'
 
-const policy = (name: string, line: number): PlacedAccess => ({
+const policy = (name: string, line: number): DeclaredAclEntry => ({
   definition: { kind: 'policy', name, description: '', rules: '', datacenters: [] },
   place: `conf/acl.hcl:${line}`,
 })
@@ -15,21 +15,21 @@ const policy = (name: string, line: number): PlacedAccess => ({
 t.test('a server says when nobody writes what its files declare', async t => {
   const clock = new FakeClock()
   const catalog = await Catalog.open({ store: openMemoryStore({ clock }), clock })
-  await catalog.execute(foundAcl({ now: clock.now() }))
+  await catalog.execute(initializeAcls({ now: clock.now() }))
   let changed = deferred<void>()
   const declared = {
-    entries: [policy('ops', 1)] as readonly PlacedAccess[],
+    entries: [policy('ops', 1)] as readonly DeclaredAclEntry[],
     get changed() {
       return changed.promise
     },
   }
-  const rewrite = (...entries: readonly PlacedAccess[]): void => {
+  const rewrite = (...entries: readonly DeclaredAclEntry[]): void => {
     declared.entries = entries
     changed.resolve()
     changed = deferred()
   }
   const log = new RecordingLog()
-  const telling = tellUnwrittenAccess({ catalog, declared, clock, log })
+  const telling = warnOfUnappliedAcls({ catalog, declared, clock, log })
   const [ops] = declared.entries
   if (ops !== undefined)
     await catalog.execute(

@@ -2,14 +2,14 @@ import packet from 'dns-packet'
 import fc from 'fast-check'
 import t from 'tap'
 import { encodeMessage, uncompressedSize, type Message } from '../../src/dns/encode.js'
-import { layOut, newLayout, readQuery, type Query } from '../../src/dns/query.js'
+import { scanQuery, newLayout, readQuery, type Query } from '../../src/dns/query.js'
 import type { DnsRecord } from '../../src/dns/records.js'
 import { encodeQuestion, readReply } from './support/dns-client.js'
 
 const queryOf = (name: string, edns = 0): Query => {
   const bytes = encodeQuestion({ name, type: 'SRV', edns })
   const layout = newLayout()
-  if (!layOut(bytes, layout)) throw new Error('not a query')
+  if (!scanQuery(bytes, layout)) throw new Error('not a query')
   return readQuery(bytes, layout)
 }
 

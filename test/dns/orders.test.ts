@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import t from 'tap'
 import { AnswerCache } from '../../src/dns/answer-cache.js'
-import { KeptAnswer } from '../../src/dns/kept-answer.js'
+import { CachedAnswer } from '../../src/dns/kept-answer.js'
 import { Orders } from '../../src/dns/orders.js'
 import { unitsOf, type AnswerSet } from '../../src/dns/records.js'
 
@@ -28,11 +28,11 @@ const setOf = (count: number, shuffled = true): AnswerSet => ({
  * Answers that say nothing but their order, as a packet of the given size. Unless told otherwise, a second passes each
  * time that somebody looks.
  */
-function keep(count: number, size = 200, now?: () => number): KeptAnswer {
+function keep(count: number, size = 200, now?: () => number): CachedAnswer {
   let seconds = 0
   const write = (order: readonly number[]): Buffer => Buffer.alloc(size, Buffer.from(order.slice(0, 16)))
   const monotonic = now ?? (() => ++seconds * 1000)
-  return new KeptAnswer(setOf(count), 0, write, Math.random, { monotonic, now: monotonic })
+  return new CachedAnswer(setOf(count), 0, write, Math.random, { monotonic, now: monotonic })
 }
 
 void t.test('after a whole round each unit has been at each place once', async t => {

@@ -1,7 +1,7 @@
 import { connect, type Socket } from 'node:net'
 import os from 'node:os'
 import t, { type Test } from 'tap'
-import type { Counts } from '../../src/dns/counts.js'
+import type { DnsCounters } from '../../src/dns/counts.js'
 import { TcpListener, type TcpLimits } from '../../src/dns/tcp.js'
 import { RecordingLog } from '../support/recording-log.js'
 import { until } from '../support/until.js'
@@ -9,7 +9,7 @@ import { encodeQuestion, framed } from './support/dns-client.js'
 import { openCatalog, startDns } from './support/fixture.js'
 import { responderOn } from './support/responder.js'
 
-async function listen(t: Test, limits: TcpLimits): Promise<{ counts: Counts; open: () => Promise<Client> }> {
+async function listen(t: Test, limits: TcpLimits): Promise<{ counts: DnsCounters; open: () => Promise<Client> }> {
   const log = new RecordingLog()
   const catalog = await openCatalog(
     t,

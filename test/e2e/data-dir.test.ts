@@ -116,10 +116,7 @@ t.test('a data directory that is removed while the agent runs: nothing is acknow
   fs.renameSync(agent.dataDir, `${agent.dataDir}.away`)
   const refused = await put(agent, '/v1/kv/lost', 'x')
   t.equal(refused.status, 500)
-  t.match(
-    await refused.text(),
-    /is rejecting writes: its data\.mdb was removed or moved away, so writes would be lost/,
-  )
+  t.match(await refused.text(), /is rejecting writes: its data\.mdb was removed or moved away, so writes would be lost/)
   t.equal((await put(agent, '/v1/agent/service/register', { Name: 'web' })).status, 500)
   t.equal((await agent.api('/v1/kv/before')).status, 200, 'it is read as before')
   await until('it is said', () => /\[ERROR\].*is rejecting writes/.test(agent.output()))

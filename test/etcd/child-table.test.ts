@@ -2,7 +2,7 @@ import t, { type Test } from 'tap'
 import type { ChildAction } from '../../src/etcd/child/actions.js'
 import type { ChildEvent } from '../../src/etcd/child/events.js'
 import { next } from '../../src/etcd/child/next.js'
-import { initialState, shownState, type AfterEnd, type Phase } from '../../src/etcd/child/phases.js'
+import { initialState, publicState, type AfterExit, type Phase } from '../../src/etcd/child/phases.js'
 import type { FoundEtcd } from '../../src/etcd/etcd-processes.js'
 import { parseLine } from '../../src/etcd/log-line.js'
 
@@ -27,8 +27,12 @@ const phases = {
   failed: { kind: 'ended', as: 'failed', isDamaged: true },
 } as const satisfies Readonly<Record<string, Phase>>
 
-const ending = (then: AfterEnd): Phase => ({ kind: 'ending', child, shown: 'running', then })
-const stopAfter = (isStarting: boolean, ...found: readonly FoundEtcd[]): AfterEnd => ({ do: 'stop', isStarting, found })
+const ending = (then: AfterExit): Phase => ({ kind: 'ending', child, shown: 'running', then })
+const stopAfter = (isStarting: boolean, ...found: readonly FoundEtcd[]): AfterExit => ({
+  do: 'stop',
+  isStarting,
+  found,
+})
 
 const exited = (line = '', at = 1000): ChildEvent => ({
   on: 'exited',
@@ -238,7 +242,7 @@ t.test('a stop, whenever it is asked for', async t => {
 t.test('what others are told meanwhile', async t => {
   const told = (phase: Phase, event: ChildEvent): string => {
     const { state } = next({ ...initialState, phase }, event)
-    return shownState(state.phase)
+    return publicState(state.phase)
   }
   t.equal(told(phases.waiting, { on: 'answered', question: 0, serves: true }), 'running')
   t.equal(told(phases.waiting, { on: 'bridge-needed' }), 'starting', 'a bridge is no restart')

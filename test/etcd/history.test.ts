@@ -1,10 +1,10 @@
 import t from 'tap'
 import {
-  beginHistory,
-  considerHistory,
-  type HistoryLook,
-  type HistoryState,
-  type HistoryStep,
+  initialCompactionState,
+  planCompaction,
+  type StatusSample,
+  type CompactionState,
+  type CompactionStep,
 } from '../../src/etcd/consider-history.js'
 import { milliseconds } from '../../src/common/duration.js'
 import { openEtcdStore, revision } from '../../src/store/index.js'
@@ -15,10 +15,10 @@ import { openChild } from './support/child.js'
 const quota = 1600
 
 /** What a series of looks, two seconds apart unless told otherwise, calls for. */
-function steps(looks: readonly Partial<HistoryLook>[]): readonly (HistoryStep | undefined)[] {
-  let state: HistoryState = beginHistory(quota)
+function steps(looks: readonly Partial<StatusSample>[]): readonly (CompactionStep | undefined)[] {
+  let state: CompactionState = initialCompactionState(quota)
   return looks.map((given, i) => {
-    const outcome = considerHistory(state, {
+    const outcome = planCompaction(state, {
       at: i * 2000,
       revision: revision(i + 1),
       size: given.inUse ?? 0,
@@ -31,14 +31,14 @@ function steps(looks: readonly Partial<HistoryLook>[]): readonly (HistoryStep | 
     return outcome.step
   })
 }
-const compact = (at: number): HistoryStep => ({ do: 'compact', revision: revision(at) })
+const compact = (at: number): CompactionStep => ({ do: 'compact', revision: revision(at) })
 const nothing = undefined
 const full = { alarms: ['NOSPACE'], size: 1600 }
 
 const rows: readonly {
   readonly title: string
-  readonly looks: readonly Partial<HistoryLook>[]
-  readonly asks: readonly (HistoryStep | undefined)[]
+  readonly looks: readonly Partial<StatusSample>[]
+  readonly asks: readonly (CompactionStep | undefined)[]
 }[] = [
   {
     title: 'what grows little is left to time',

@@ -1,13 +1,13 @@
 import fs from 'node:fs'
 import path from 'node:path'
 import t from 'tap'
-import { readMembers, withFormer, writeMembers } from '../../src/etcd/member-file.js'
+import { readMembers, withPreviousUrls, writeMembers } from '../../src/etcd/member-file.js'
 
 const url = (last: number): string => `http://10.0.0.${last}:8300`
 const own = { name: 'a', peerUrl: url(1) }
 
 void t.test('where members were is remembered', t => {
-  const first = withFormer(
+  const first = withPreviousUrls(
     [],
     [
       { name: 'a', peerUrls: [url(1)] },
@@ -23,7 +23,7 @@ void t.test('where members were is remembered', t => {
     ],
     'who never moved was nowhere else',
   )
-  const moved = withFormer(
+  const moved = withPreviousUrls(
     first,
     [
       { name: 'a', peerUrls: [url(1)] },
@@ -33,17 +33,17 @@ void t.test('where members were is remembered', t => {
   )
   t.strictSame(moved[1], { name: 'b', peerUrls: [url(3)], formerUrls: [url(2)] })
   t.strictSame(
-    withFormer(moved, [{ name: 'b', peerUrls: [url(2)] }], own),
+    withPreviousUrls(moved, [{ name: 'b', peerUrls: [url(2)] }], own),
     [{ name: 'b', peerUrls: [url(2)], formerUrls: [url(3)] }],
     'a view that is older turns them round',
   )
   t.strictSame(
-    withFormer(first, [{ name: 'a', peerUrls: [url(1)] }], { name: 'a', peerUrl: url(9) }),
+    withPreviousUrls(first, [{ name: 'a', peerUrls: [url(1)] }], { name: 'a', peerUrl: url(9) }),
     [{ name: 'a', peerUrls: [url(1)], formerUrls: [url(9)] }],
     'where this one is now, before the cluster has it',
   )
   const often = Array.from({ length: 9 }, (_, i) => url(10 + i)).reduce(
-    (known, at) => withFormer(known, [{ name: 'b', peerUrls: [at] }], own),
+    (known, at) => withPreviousUrls(known, [{ name: 'b', peerUrls: [at] }], own),
     first,
   )
   t.strictSame(often[0]?.formerUrls, [14, 15, 16, 17].map(url), 'no more than a few')

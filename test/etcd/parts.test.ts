@@ -2,13 +2,13 @@ import fs from 'node:fs'
 import http from 'node:http'
 import path from 'node:path'
 import t, { type Test } from 'tap'
-import { etcdEnvironment, initialArguments, isSameEtcd, raftTiming, steadyArguments } from '../../src/etcd/arguments.js'
+import { etcdEnvironment, initialArguments, isSameEtcd, raftTiming, baseArguments } from '../../src/etcd/arguments.js'
 import { explainExit } from '../../src/etcd/exit-cause.js'
-import { HeardLog } from '../../src/etcd/heard-log.js'
+import { EtcdLogParser } from '../../src/etcd/heard-log.js'
 import { LogTail, openLogForWriting } from '../../src/etcd/log-tail.js'
 import { lineText, parseLine } from '../../src/etcd/log-line.js'
 import { PeerProxy } from '../../src/etcd/peer-proxy.js'
-import { inClear, securityOf } from '../../src/etcd/peer-security.js'
+import { plaintextSecurity, securityOf } from '../../src/etcd/peer-security.js'
 import { etcdVersion } from '../../src/etcd/version.js'
 import { readRestored } from '../../src/etcd/waiting-status.js'
 import { systemClock } from '../../src/common/clock.js'
@@ -53,23 +53,23 @@ void t.test('a directory whose socket path is too long for a socket', async t =>
 
 void t.test('arguments', async t => {
   const options = childOptions('/data/etcd', '10.0.0.1', 'n1')
-  const steady = steadyArguments(options, inClear, [], '3.4.23')
+  const steady = baseArguments(options, plaintextSecurity, [], '3.4.23')
   t.notOk(
     steady.some(arg => /http:.*client/.test(arg)),
     'no port for clients',
   )
   t.ok(
     isSameEtcd(
-      [...steadyArguments(options, inClear, ['http://10.0.0.9:2380'], '3.4.23'), '--force-new-cluster'],
+      [...baseArguments(options, plaintextSecurity, ['http://10.0.0.9:2380'], '3.4.23'), '--force-new-cluster'],
       steady,
     ),
   )
-  t.notOk(isSameEtcd(steadyArguments({ ...options, quotaBytes: 1 }, inClear, [], '3.4.23'), steady))
-  t.notOk(isSameEtcd(steadyArguments({ ...options, bindAddress: '10.0.0.2' }, inClear, [], '3.4.23'), steady))
+  t.notOk(isSameEtcd(baseArguments({ ...options, quotaBytes: 1 }, plaintextSecurity, [], '3.4.23'), steady))
+  t.notOk(isSameEtcd(baseArguments({ ...options, bindAddress: '10.0.0.2' }, plaintextSecurity, [], '3.4.23'), steady))
   const secured = { encrypted: true, trusts: ['0a1b2c3d', '99887766'], proves: '0a1b2c3d' }
-  const encrypted = steadyArguments(options, secured, [], '3.4.23')
+  const encrypted = baseArguments(options, secured, [], '3.4.23')
   for (const [version, prefix] of Object.entries({ '3.5.30': 'experimental-', '3.6.0': '', '3.7.0-rc.1': '' })) {
-    const args = steadyArguments(options, secured, [], version)
+    const args = baseArguments(options, secured, [], version)
     t.strictSame(
       args.filter(arg => arg.includes('san-verification')),
       [`--${prefix}peer-skip-client-san-verification`],
@@ -81,14 +81,14 @@ void t.test('arguments', async t => {
   t.strictSame(securityOf(encrypted), { encrypted: true, trusts: secured.trusts })
   t.strictSame(securityOf(steady), { encrypted: false, trusts: [] })
   t.ok(
-    steadyArguments({ ...options, advertiseAddress: 'fd00::1' }, inClear, [], '3.4.23').includes(
+    baseArguments({ ...options, advertiseAddress: 'fd00::1' }, plaintextSecurity, [], '3.4.23').includes(
       '--initial-advertise-peer-urls=http://[fd00::1]:2380',
     ),
   )
   t.strictSame(
     initialArguments(
       options,
-      inClear,
+      plaintextSecurity,
       {
         how: 'enter',
         members: [
@@ -139,7 +139,7 @@ void t.test('how an etcd ends that its cluster has removed is no news', async t 
     fs.appendFileSync(path.join(directory, 'etcd.log'), lines.join(''))
   }
   const log = new RecordingLog()
-  const heard = new HeardLog(directory, new FakeClock(), log)
+  const heard = new EtcdLogParser(directory, new FakeClock(), log)
   t.teardown(() => {
     heard.close()
   })

@@ -2,7 +2,7 @@ import fs from 'node:fs'
 import path from 'node:path'
 import t, { type Test } from 'tap'
 import { crc32c, readWalPart, stateRecord } from '../../src/etcd/wal-records.js'
-import { commitWholeLog, keepWholeLog, lastEntry } from '../../src/etcd/whole-log.js'
+import { commitWholeLog, recoverWal, lastEntry } from '../../src/etcd/whole-log.js'
 import { milliseconds } from '../../src/common/duration.js'
 import { openEtcdStore, type Store } from '../../src/store/index.js'
 import { killAll, processesOf } from '../support/processes.js'
@@ -188,7 +188,7 @@ t.test('a log that is cut or altered is read up to there and left alone', async 
   t.equal(await commitWholeLog(child.directory), 0)
   t.ok(fs.readFileSync(file).equals(altered))
   fs.writeFileSync(file, whole)
-  await keepWholeLog(child.directory, '3.6.0', child.log)
+  await recoverWal(child.directory, '3.6.0', child.log)
   t.ok(fs.readFileSync(file).equals(whole), 'the WAL of an untested version is not edited')
   t.match(child.log.messages('warn').at(-1), 'etcd 3.6.0')
   t.equal(await commitWholeLog(child.directory), 1)

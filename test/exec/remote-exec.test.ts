@@ -5,7 +5,7 @@ import fc from 'fast-check'
 import t, { type Test } from 'tap'
 import { RemoteExec } from '../../src/exec/index.js'
 import { JobOutput } from '../../src/exec/job-output.js'
-import { readJob, readJobPlace } from '../../src/exec/job.js'
+import { readJob, readJobLocation } from '../../src/exec/job.js'
 import { systemClock } from '../../src/common/clock.js'
 import { revision } from '../../src/store/index.js'
 import { RecordingLog } from '../support/recording-log.js'
@@ -126,7 +126,7 @@ t.test('invalid jobs are not run', async t => {
     t.equal(kv.keys.size, 0)
   }
   for (const payload of [{}, null, 'x', { Prefix: '_rexec', Session: '../x' }, { Prefix: '', Session: session }])
-    t.equal(readJobPlace(base64(payload)), undefined)
+    t.equal(readJobLocation(base64(payload)), undefined)
   t.strictSame(readJob(Buffer.from('{"Command":"a","Wait":1}')), { work: { type: 'command', line: 'a' }, wait: 500 })
   t.strictSame(readJob(Buffer.from('{"Command":"a"}')), { work: { type: 'command', line: 'a' }, wait: 2000 })
 })

@@ -1,6 +1,6 @@
 import t from 'tap'
 import { minutes, seconds } from '../../src/common/duration.js'
-import { debugConfigView } from '../../src/http/views/debug-config-view.js'
+import { debugConfigJson } from '../../src/http/views/debug-config-view.js'
 import { EmptyArray } from '../support/empty.js'
 import { settingsWith } from './support/settings.js'
 
@@ -15,7 +15,7 @@ void t.test('clients find domain, ports and addresses where Consul has them', as
     advertiseAddrWan: '198.51.100.1',
     addresses: { dns: ['127.0.0.1'], http: ['127.0.0.1', 'unix:///run/muster.sock'], https: [] },
   })
-  const view = debugConfigView(
+  const view = debugConfigJson(
     {
       ...settings,
       ports: { ...settings.ports, dns: 8600, http: 8500 },
@@ -57,7 +57,7 @@ void t.test('clients find domain, ports and addresses where Consul has them', as
 
 void t.test('disabled listeners have no address', async t => {
   const settings = settingsWith()
-  const view = debugConfigView({ ...settings, ports: { ...settings.ports, dns: -1, http: -1, serfWan: -1 } }, id)
+  const view = debugConfigJson({ ...settings, ports: { ...settings.ports, dns: -1, http: -1, serfWan: -1 } }, id)
   t.matchStrict(view, {
     DNSAddrs: EmptyArray,
     HTTPAddrs: EmptyArray,

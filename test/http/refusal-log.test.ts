@@ -1,12 +1,12 @@
 import t from 'tap'
-import { RefusalLog } from '../../src/http/serve/refusal-log.js'
+import { RequestFailureLog } from '../../src/http/serve/refusal-log.js'
 import { FakeClock } from '../support/fake-clock.js'
 import { RecordingLog } from '../support/recording-log.js'
 
 t.test('of one reason a few lines are written, and how many others there were with the next one', async t => {
   const log = new RecordingLog()
   const clock = new FakeClock()
-  const refusals = new RefusalLog(log, clock)
+  const refusals = new RequestFailureLog(log, clock)
   for (let i = 0; i < 1000; i++) refusals.warn('STORE_FULL', { path: `/v1/kv/${i}` })
   refusals.warn('STORE_NO_LEADER', { path: '/v1/kv/a' })
   t.strictSame(

@@ -1,4 +1,4 @@
-import { wholeSight } from '../../src/acl/index.js'
+import { unfiltered } from '../../src/acl/index.js'
 import fc from 'fast-check'
 import t from 'tap'
 import { gunzipSync } from 'node:zlib'
@@ -62,7 +62,7 @@ void t.test('keys: what differs in content differs in key', t => {
       new Query(search),
       false,
       ['filter', 'near', 'node-meta', 'passing', 'tag'],
-      wholeSight,
+      unfiltered,
     )
   t.equal(key('index=5&wait=1s&stale&token=secret&dc=dc1'), key(''), 'the manner of asking is no content')
   t.equal(
@@ -92,9 +92,9 @@ void t.test('keys: what differs in content differs in key', t => {
   ]) {
     t.equal(key(one ?? ''), key(other ?? ''), `${one} says what ${other} says`)
   }
-  const list = (search: string): string => contentKey('/v1/kv/a', new Query(search), false, ['recurse'], wholeSight)
+  const list = (search: string): string => contentKey('/v1/kv/a', new Query(search), false, ['recurse'], unfiltered)
   t.equal(list('recurse=1'), list('recurse&x=3'), 'what only has to be there is the same with any value')
-  t.not(contentKey('/a', new Query(''), true, [], wholeSight), contentKey('/a', new Query(''), false, [], wholeSight))
+  t.not(contentKey('/a', new Query(''), true, [], unfiltered), contentKey('/a', new Query(''), false, [], unfiltered))
   t.end()
 })
 

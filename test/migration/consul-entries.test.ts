@@ -1,6 +1,6 @@
 import fs from 'node:fs'
 import t, { type Test } from 'tap'
-import { Catalog, TokenRights, updatePolicy, type SavedEntry } from '../../src/catalog/index.js'
+import { Catalog, TokenPermissions, updatePolicy, type SavedEntry } from '../../src/catalog/index.js'
 import { systemClock, type Clock } from '../../src/common/clock.js'
 import { consulEntries, restoreNotes } from '../../src/migration/index.js'
 import { readArchive, type ConsulRecord } from '../../src/snapshot/index.js'
@@ -189,7 +189,7 @@ void t.test('rules that Consul stored work, and those that cannot be parsed are 
     [['policy rule set', ['broken']]],
   )
   const catalog = await restored(t, read.entries)
-  const rights = new TokenRights({ state: catalog, datacenter: 'dc1', defaultPolicy: 'deny', now: Date.now })
+  const rights = new TokenPermissions({ state: catalog, datacenter: 'dc1', defaultPolicy: 'deny', now: Date.now })
   for (const secret of ['secret', 'legacy-secret']) {
     const { authorizer } = rights.of(secret)
     t.strictSame(

@@ -2,7 +2,7 @@ import t, { type Test } from 'tap'
 import { systemClock } from '../../src/common/clock.js'
 import { tlsVersions } from '../../src/common/tls-settings.js'
 import { createRpcClient, isUnreachable, type RpcServer } from '../../src/rpc/index.js'
-import { FileIdentity, KeptCertificates, type AgentIdentity, type Trusted } from '../../src/tls/index.js'
+import { FileIdentity, CertificateReloader, type AgentIdentity, type Trusted } from '../../src/tls/index.js'
 import { testAuthority, writePem, type TestAuthority } from '../support/authority.js'
 import { testIdentity, testKeys } from '../support/identity.js'
 import { openTerms } from '../support/open-calls.js'
@@ -46,7 +46,7 @@ function agent(t: Test, given: Given = {}): FileIdentity & { readonly folder: st
   const pair = name === undefined ? undefined : from.sign(name, days)
   const files: Partial<Record<string, string>> = writePem<string>(folder, { ...(trusts && { ca: trusts.ca }), ...pair })
   const identity = new FileIdentity({
-    files: new KeptCertificates({
+    files: new CertificateReloader({
       caFile: files.ca ?? '',
       caPath: '',
       certFile: files.cert ?? '',

@@ -3,7 +3,7 @@ import type { AddressInfo } from 'node:net'
 import t, { type Test } from 'tap'
 import { systemClock } from '../../src/common/clock.js'
 import { encodePart, PartReader } from '../../src/rpc/gathered-format.js'
-import { createRpcClient, type ApiReader, type RpcServer, type WholeAnswer } from '../../src/rpc/index.js'
+import { createRpcClient, type ApiReader, type RpcServer, type CompleteResponse } from '../../src/rpc/index.js'
 import { ask, type AskOptions } from '../http/support/ask.js'
 import { testRpcServer } from '../support/rpc-server.js'
 import { until } from '../support/until.js'
@@ -67,7 +67,7 @@ async function openAgent(t: Test, address: string): Promise<Get> {
   }
 }
 
-const answer = (text: string, status = 200): WholeAnswer => {
+const answer = (text: string, status = 200): CompleteResponse => {
   const bytes = Buffer.from(text, 'latin1')
   return { status, headers: ['X-Index', '7', 'Content-Length', String(bytes.length)], bytes }
 }
@@ -143,7 +143,7 @@ void t.test('what is too large, in pieces or a failure comes by itself, the next
 })
 
 void t.test('an answer that HTTP cannot carry is asked for by itself, and leaves nobody waiting', async t => {
-  const wrong: readonly WholeAnswer[] = [
+  const wrong: readonly CompleteResponse[] = [
     { ...answer('a'), status: 99 },
     { ...answer('a'), status: 101 },
     { ...answer('a'), headers: ['a b', 'c'] },

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { isAuthFault, isEndpointFault, isUnappliedForNow, isUncertain } from '../../src/store/etcd/failures.js'
+import { isAuthError, isEndpointFault, isSafeToRetry, isUncertain } from '../../src/store/etcd/failures.js'
 import { GrpcFault, grpcCode } from '../../src/store/etcd/grpc/fault.js'
 
 const { invalid, unknown, unavailable, failedPrecondition, exhausted, unauthenticated, denied, deadline } = grpcCode
@@ -31,9 +31,9 @@ void t.test('each error of etcd gets its reaction', t => {
   for (const [code, text, expected] of errors) {
     const fault = new GrpcFault(code, text)
     const reaction = [
-      ...(isAuthFault(fault) ? ['login'] : []),
+      ...(isAuthError(fault) ? ['login'] : []),
       ...(isEndpointFault(fault) ? ['switch'] : []),
-      isUnappliedForNow(fault) ? 'retry' : isUncertain(fault) ? 'uncertain' : 'fail',
+      isSafeToRetry(fault) ? 'retry' : isUncertain(fault) ? 'uncertain' : 'fail',
     ]
     t.equal(reaction.join(' '), expected, `${code} ${text}`)
   }

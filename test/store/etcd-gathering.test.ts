@@ -1,17 +1,17 @@
 import t from 'tap'
 import { systemClock } from '../../src/common/clock.js'
-import { Gathering } from '../../src/store/etcd/gathering.js'
+import { BatchDelay } from '../../src/store/etcd/gathering.js'
 import { startEtcd } from '../support/etcd.js'
 import { FakeClock } from '../support/fake-clock.js'
 import { opened } from './etcd-opened.js'
 import { always, put } from './suite.js'
 
-function gathering(): { clock: FakeClock; held: Gathering; over: () => number } {
+function gathering(): { clock: FakeClock; held: BatchDelay; over: () => number } {
   const clock = new FakeClock()
   let over = 0
   return {
     clock,
-    held: new Gathering(clock, () => {
+    held: new BatchDelay(clock, () => {
       over++
     }),
     over: () => over,

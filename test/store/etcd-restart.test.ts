@@ -1,5 +1,5 @@
 import t from 'tap'
-import { revision, type Brake } from '../../src/store/index.js'
+import { revision, type PauseWrites } from '../../src/store/index.js'
 import { startEtcd } from '../support/etcd.js'
 import { until } from '../support/until.js'
 import { codeOf, following, opened, revived, standing } from './etcd-opened.js'
@@ -58,8 +58,8 @@ void t.test(
 
 void t.test('etcd is started again on purpose, with the brake on: no write fails and none is in doubt', async t => {
   const etcd = await startEtcd(t)
-  let brake: Brake | undefined
-  const takeBrake = (given: Brake): void => {
+  let brake: PauseWrites | undefined
+  const takeBrake = (given: PauseWrites): void => {
     brake = given
   }
   const { store } = opened(t, [], { connection: { endpoints: [etcd.socket], takeBrake } })

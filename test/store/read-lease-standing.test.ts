@@ -1,6 +1,6 @@
 import t from 'tap'
 import { decodeRecord, encodeRecord, type LeaseRecord } from '../../src/store/etcd/read-lease/record.js'
-import { heedMs, leaseMs, standingAfter, type Standing } from '../../src/store/etcd/read-lease/standing.js'
+import { heedMs, leaseMs, nextLeaseStatus, type ReadLeaseStatus } from '../../src/store/etcd/read-lease/standing.js'
 
 const self = { instance: 'me', life: '1' }
 const record = (state: LeaseRecord['state'], instance: string, life: string): LeaseRecord => ({
@@ -9,12 +9,12 @@ const record = (state: LeaseRecord['state'], instance: string, life: string): Le
   life,
   address: `${instance}:8301`,
 })
-const free: Standing = { kind: 'free' }
-const own: Standing = { kind: 'own' }
-const other = (life: string, until: number): Standing => ({ kind: 'other', life, address: 'you:8301', until })
+const free: ReadLeaseStatus = { kind: 'free' }
+const own: ReadLeaseStatus = { kind: 'own' }
+const other = (life: string, until: number): ReadLeaseStatus => ({ kind: 'other', life, address: 'you:8301', until })
 
 void t.test('how the lease stands after a record', async t => {
-  const cases: readonly (readonly [string, Standing, LeaseRecord | undefined, Standing])[] = [
+  const cases: readonly (readonly [string, ReadLeaseStatus, LeaseRecord | undefined, ReadLeaseStatus])[] = [
     ['there is none', free, undefined, free],
     ['none any more', other('7', 900), undefined, free],
     ['another server takes it', free, record('held', 'you', '7'), other('7', 1000 + heedMs)],
@@ -27,7 +27,8 @@ void t.test('how the lease stands after a record', async t => {
     ['a former run of this server had it', free, record('held', 'me', '0'), free],
     ['this server lost it', own, record('broken', 'me', '1'), free],
   ]
-  for (const [name, before, found, after] of cases) t.strictSame(standingAfter(before, found, self, 1000), after, name)
+  for (const [name, before, found, after] of cases)
+    t.strictSame(nextLeaseStatus(before, found, self, 1000), after, name)
 })
 
 void t.test('others heed a lease for longer than its holder uses it', async t => {

@@ -1,6 +1,6 @@
 import { Readable } from 'node:stream'
 import { dispatch } from '../../src/cli/dispatch.js'
-import { shownText } from '../../src/cli/style.js'
+import { renderText } from '../../src/cli/style.js'
 import type { Outcome } from './run.js'
 
 /**
@@ -20,10 +20,10 @@ export async function commandLine(
   let [out, err] = ['', '']
   const code = await dispatch(args, {
     out: data => {
-      out += typeof data === 'string' ? shownText(data) : Buffer.from(data).toString()
+      out += typeof data === 'string' ? renderText(data) : Buffer.from(data).toString()
     },
     err: text => {
-      err += shownText(text)
+      err += renderText(text)
     },
     stdin: Readable.from([Buffer.from(options.input ?? '')]),
     env: { HOME: '/', MUSTER_HTTP_ADDR: port === undefined ? '' : `127.0.0.1:${port}`, ...options.env },

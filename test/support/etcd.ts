@@ -2,7 +2,7 @@ import { spawn, type ChildProcess } from 'node:child_process'
 import http from 'node:http'
 import path from 'node:path'
 import type { Test } from 'tap'
-import { endTimeoutMs } from '../../src/etcd/child/timing.js'
+import { stopTimeoutMs } from '../../src/etcd/child/timing.js'
 import { loopbackPlace, type Place } from './place.js'
 import { temporaryDirectory } from './temporary-directory.js'
 import { until } from './until.js'
@@ -153,7 +153,7 @@ function ended(child: ChildProcess, signal: NodeJS.Signals): Promise<void> {
   if (child.exitCode !== null || child.signalCode !== null) return Promise.resolve()
   return new Promise(resolve => {
     // As the agent does: etcd 3.5.30 waits 7 seconds for open watches.
-    const late = setTimeout(() => child.kill('SIGKILL'), endTimeoutMs)
+    const late = setTimeout(() => child.kill('SIGKILL'), stopTimeoutMs)
     child.once('exit', () => {
       clearTimeout(late)
       resolve()

@@ -1,6 +1,6 @@
 import type { EtcdProcess, EtcdStart, EtcdState } from '../../src/etcd/types.js'
 import type { Clock } from '../../src/common/clock.js'
-import { inClear, type PeerSecurity } from '../../src/etcd/peer-security.js'
+import { plaintextSecurity, type PeerSecurity } from '../../src/etcd/peer-security.js'
 import { MusterError } from '../../src/common/errors.js'
 import {
   openMemoryStore,
@@ -135,7 +135,7 @@ export class MemoryEtcd implements EtcdProcess {
   readonly starts: EtcdStart['how'][] = []
   state: EtcdState = 'stopped'
   isDamaged = false
-  security: EtcdProcess['security'] = { now: inClear, wanted: inClear }
+  security: EtcdProcess['security'] = { now: plaintextSecurity, wanted: plaintextSecurity }
   readonly #listeners: ((state: EtcdState) => void)[] = []
   readonly #relocated = new Map<string, string>()
 

@@ -1,11 +1,11 @@
-import { everybody } from '../../src/acl/index.js'
-import type { CallAuthority, CallTerms } from '../../src/rpc/index.js'
+import { unrestrictedCaller } from '../../src/acl/index.js'
+import type { RpcAuthorizer, RpcRequirements } from '../../src/rpc/index.js'
 
 /** Calls where access control is off. */
-export const openCalls: CallAuthority = { admit: () => everybody, isServer: () => true }
+export const openCalls: RpcAuthorizer = { admit: () => unrestrictedCaller, isServer: () => true }
 
 /** A caller there, as handlers see it. */
-export const anybody = { who: () => everybody, isServer: () => true, isClient: false } as const
+export const anybody = { who: () => unrestrictedCaller, isServer: () => true, isClient: false } as const
 
 /** Of a call that anybody may make. */
-export const openTerms: CallTerms = { from: 'agents', needs: 'nothing', shows: 'nothing secret' }
+export const openTerms: RpcRequirements = { from: 'agents', needs: 'nothing', shows: 'nothing secret' }

@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import t from 'tap'
 import { createMetrics, type MetricsOptions } from '../../src/telemetry/index.js'
-import { Collected } from '../../src/telemetry/metric-intervals.js'
+import { SampleAggregator } from '../../src/telemetry/metric-intervals.js'
 import { EmptyArray } from '../support/empty.js'
 import { FakeClock } from '../support/fake-clock.js'
 
@@ -118,7 +118,7 @@ void t.test('the process itself', async t => {
 void t.test('aggregates', t => {
   fc.assert(
     fc.property(fc.array(fc.double({ min: -1e6, max: 1e6, noNaN: true }), { minLength: 2, maxLength: 50 }), values => {
-      const collected = new Collected()
+      const collected = new SampleAggregator()
       for (const value of values) collected.observe(value)
       const { Count, Sum, Min, Max, Mean, Stddev } = collected.aggregate(10_000)
       const sum = values.reduce((a, b) => a + b, 0)
@@ -135,6 +135,6 @@ void t.test('aggregates', t => {
       )
     }),
   )
-  t.strictSame(new Collected().aggregate(10), { Count: 0, Rate: 0, Sum: 0, Min: 0, Max: 0, Mean: 0, Stddev: 0 })
+  t.strictSame(new SampleAggregator().aggregate(10), { Count: 0, Rate: 0, Sum: 0, Min: 0, Max: 0, Mean: 0, Stddev: 0 })
   t.end()
 })

@@ -1,12 +1,12 @@
 import t from 'tap'
-import { Repeats } from '../../src/telemetry/index.js'
+import { DeduplicatingLog } from '../../src/telemetry/index.js'
 import { FakeClock } from '../support/fake-clock.js'
 import { RecordingLog } from '../support/recording-log.js'
 
 const made = () => {
   const log = new RecordingLog()
   const clock = new FakeClock()
-  const repeats = new Repeats(log, clock)
+  const repeats = new DeduplicatingLog(log, clock)
   return { log, clock, repeats, shown: () => log.lines.map(({ level, message, fields }) => [level, message, fields]) }
 }
 

@@ -1,6 +1,6 @@
 import t from 'tap'
 import { jsonText } from '../../src/common/json/write.js'
-import { answered, watchPlan } from '../../src/watch/index.js'
+import { parseWatchBody, watchPlan } from '../../src/watch/index.js'
 
 const origin = { file: 'conf/w.json', line: 3, column: 5 }
 const plan = (written: Record<string, unknown>) => watchPlan({ written, origin })
@@ -34,7 +34,7 @@ t.test('what each type asks', async t => {
 t.test('what Consul tells handlers, the API leaves out where there is nothing to say', t => {
   const seen = (written: Record<string, unknown>, text: string): string => {
     const { query } = plan({ ...written, args: ['true'] })
-    return jsonText(query.pick(answered(query, text), true))
+    return jsonText(query.pick(parseWatchBody(query, text), true))
   }
   const lock = '[{"Key":"a/.lock","Flags":3304740253564472344}]'
   t.equal(

@@ -119,7 +119,8 @@ export const commandNotes = {
   'acl bootstrap':
     'accepts a secret that you provide, as in Consul 1.15 and later; also sets agent tokens for the node, the services in its files and DNS, unless you pass `-no-agent-tokens`',
   'acl token read': 'supports `-expanded`, as in Consul 1.12 and later',
-  'acl token update': 'supports `-append-...`, as in Consul 1.15 and later; keeps all links if none are given, and warns about removed ones',
+  'acl token update':
+    'supports `-append-...`, as in Consul 1.15 and later; keeps all links if none are given, and warns about removed ones',
   'acl binding-rule update': 'keeps the type unless `-bind-type` is given',
   'acl templated-policy list': 'as in Consul 1.17 and later',
   'acl templated-policy read': 'as in Consul 1.17 and later',

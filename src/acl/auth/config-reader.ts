@@ -2,7 +2,7 @@ import { milliseconds, type Duration } from '../../common/duration.js'
 import { MusterError } from '../../common/errors.js'
 
 /** The unvalidated `Config` of an auth method. */
-export type WrittenConfig = Readonly<Record<string, unknown>>
+export type RawAuthConfig = Readonly<Record<string, unknown>>
 
 /** Creates the error for an invalid auth method config, with the same status as in Consul. */
 export const invalidConfig = (problem: string): MusterError =>
@@ -16,7 +16,7 @@ export class ConfigReader {
   readonly #values = new Map<string, readonly [key: string, value: unknown]>()
 
   /** @throws MusterError ACL_INVALID if a key is not in `known` or the config is too large */
-  constructor(config: WrittenConfig, known: readonly string[]) {
+  constructor(config: RawAuthConfig, known: readonly string[]) {
     const size = Buffer.byteLength(JSON.stringify(config))
     if (size > maxConfigBytes)
       throw invalidConfig(`the Config has ${size} bytes, at most ${maxConfigBytes} are allowed`)
@@ -48,7 +48,7 @@ export class ConfigReader {
     if (value === undefined) return new Map()
     if (typeof value !== 'object' || Array.isArray(value)) throw mistyped(key, 'map[string]string', value)
     return new Map(
-      Object.entries(value as WrittenConfig).map(([name, item]) => {
+      Object.entries(value as RawAuthConfig).map(([name, item]) => {
         if (typeof item !== 'string') throw mistyped(`${key}[${name}]`, 'string', item)
         return [name, item]
       }),

@@ -1,7 +1,7 @@
 import type { KeyObject } from 'node:crypto'
 import { milliseconds, seconds, type Duration } from '../../common/duration.js'
 import { assertCertificates, readPublicKey } from './certificates.js'
-import { ConfigReader, invalidConfig, type WrittenConfig } from './config-reader.js'
+import { ConfigReader, invalidConfig, type RawAuthConfig } from './config-reader.js'
 
 /** Source of the keys that verify bearer tokens. `caCert` is PEM, or '' for the system's root CAs. */
 export type KeySource =
@@ -53,7 +53,7 @@ const defaultClockSkew = seconds(60)
  * Parses the config of a `jwt` auth method. Does not check that its URLs are reachable.
  * @throws MusterError ACL_INVALID with Consul's message
  */
-export function readJwtConfig(config: WrittenConfig): JwtConfig {
+export function readJwtConfig(config: RawAuthConfig): JwtConfig {
   const reader = new ConfigReader(config, keys)
   const source = sourceOf(reader)
   const supported = reader.texts('JWTSupportedAlgs')

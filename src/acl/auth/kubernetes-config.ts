@@ -1,5 +1,5 @@
 import { assertCertificates } from './certificates.js'
-import { ConfigReader, invalidConfig, type WrittenConfig } from './config-reader.js'
+import { ConfigReader, invalidConfig, type RawAuthConfig } from './config-reader.js'
 
 /** How to reach the Kubernetes API server that verifies bearer tokens. */
 export interface KubernetesConfig {
@@ -14,7 +14,7 @@ export interface KubernetesConfig {
  * Parses the config of a `kubernetes` auth method.
  * @throws MusterError ACL_INVALID with Consul's message
  */
-export function readKubernetesConfig(config: WrittenConfig): KubernetesConfig {
+export function readKubernetesConfig(config: RawAuthConfig): KubernetesConfig {
   const reader = new ConfigReader(config, ['Host', 'CACert', 'ServiceAccountJWT'])
   const host = required(reader, 'Host')
   const caCert = required(reader, 'CACert')

@@ -1,4 +1,4 @@
-import type { WrittenConfig } from './config-reader.js'
+import type { RawAuthConfig } from './config-reader.js'
 import { readJwtConfig, type JwtConfig } from './jwt-config.js'
 import { readKubernetesConfig, type KubernetesConfig } from './kubernetes-config.js'
 
@@ -12,7 +12,7 @@ export type AuthConfig = JwtConfig | KubernetesConfig
  * Parses and validates an auth method config without network access.
  * @throws MusterError ACL_INVALID with Consul's message
  */
-export const readAuthConfig = (type: AuthMethodType, config: WrittenConfig): AuthConfig =>
+export const readAuthConfig = (type: AuthMethodType, config: RawAuthConfig): AuthConfig =>
   type === 'jwt' ? readJwtConfig(config) : readKubernetesConfig(config)
 
 /** Returns the variables available in a binding rule's `BindName`. */

@@ -8,7 +8,7 @@ export interface Block {
 }
 
 /** A structural error in a rule block. */
-export interface Misplaced {
+export interface BlockError {
   readonly at: number
   readonly problem: string
 }
@@ -18,14 +18,14 @@ export interface Misplaced {
  * objects.
  * @throws via `refuse` if the item has any other form
  */
-export function blocksOf(item: HclItem, refuse: (misplaced: Misplaced) => never): readonly Block[] {
+export function blocksOf(item: HclItem, refuse: (misplaced: BlockError) => never): readonly Block[] {
   const [label, surplus] = item.labels
   if (surplus !== undefined) return refuse({ at: surplus.at, problem: `${item.key.text} takes one name` })
   if (label === undefined) return namedBelow(item.key.text, item.value, refuse)
   return [{ name: label.text, at: label.at, fields: fieldsOf(item.key.text, item.value, refuse) }]
 }
 
-function namedBelow(word: string, value: HclValue, refuse: (misplaced: Misplaced) => never): readonly Block[] {
+function namedBelow(word: string, value: HclValue, refuse: (misplaced: BlockError) => never): readonly Block[] {
   if (value.type === 'null') return []
   if (value.type === 'list') return value.elements.flatMap(element => namedBelow(word, element, refuse))
   if (value.type !== 'object') return refuse({ at: value.at, problem: `${word} takes a name and a block` })
@@ -40,6 +40,6 @@ function namedBelow(word: string, value: HclValue, refuse: (misplaced: Misplaced
   })
 }
 
-function fieldsOf(word: string, value: HclValue, refuse: (misplaced: Misplaced) => never): readonly HclItem[] {
+function fieldsOf(word: string, value: HclValue, refuse: (misplaced: BlockError) => never): readonly HclItem[] {
   return value.type === 'object' ? value.items : refuse({ at: value.at, problem: `${word} takes a block` })
 }

@@ -1,8 +1,8 @@
 import { MusterError } from '../../common/errors.js'
-import { FaultError } from '../../common/syntax/fault.js'
+import { SyntaxProblemError } from '../../common/syntax/fault.js'
 import { LineMap } from '../../common/syntax/line-map.js'
 import { parseHclItems, type HclItem, type HclValue } from '../../common/hcl/parser.js'
-import { blocksOf, type Misplaced } from './blocks.js'
+import { blocksOf, type BlockError } from './blocks.js'
 import type { Level, Rule } from './types.js'
 import { legacyWords, ruleWords, type RuleWord } from './words.js'
 
@@ -18,7 +18,10 @@ const maxRulesBytes = 512 * 1024
 export function readRules(text: string, language: 'current' | 'legacy' = 'current'): readonly Rule[] {
   const size = Buffer.byteLength(text)
   if (size > maxRulesBytes)
-    throw unreadable(`the rules are ${size} bytes long, at most ${maxRulesBytes} are allowed`, 'split the rules into several policies')
+    throw parseError(
+      `the rules are ${size} bytes long, at most ${maxRulesBytes} are allowed`,
+      'split the rules into several policies',
+    )
   return read(text, language, 'reject')
 }
 
@@ -52,9 +55,9 @@ class RuleReader {
     try {
       return parseHclItems(text, this.#lines)
     } catch (error) {
-      if (!(error instanceof FaultError)) throw error
+      if (!(error instanceof SyntaxProblemError)) throw error
       const { at, message, hint } = error.fault
-      throw unreadable(`At ${this.#lines.label(at)}: ${message}`, hint)
+      throw parseError(`At ${this.#lines.label(at)}: ${message}`, hint)
     }
   }
 
@@ -108,12 +111,12 @@ class RuleReader {
     throw invalid(`${what} policy`, String(value.value), this.#lines.label(value.at), mayList)
   }
 
-  readonly #refuse = ({ at, problem }: Misplaced): never => {
-    throw unreadable(`At ${this.#lines.label(at)}: ${problem}`, 'write e.g. key_prefix "a/" { policy = "read" }')
+  readonly #refuse = ({ at, problem }: BlockError): never => {
+    throw parseError(`At ${this.#lines.label(at)}: ${problem}`, 'write e.g. key_prefix "a/" { policy = "read" }')
   }
 }
 
-const unreadable = (problem: string, hint?: string): MusterError =>
+const parseError = (problem: string, hint?: string): MusterError =>
   new MusterError('ACL_RULES_INVALID', `Failed to parse ACL rules: ${problem}`, hint === undefined ? {} : { hint })
 
 const invalid = (what: string, found: string, place: string, mayList: boolean): MusterError =>

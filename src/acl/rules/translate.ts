@@ -1,5 +1,5 @@
 import { MusterError } from '../../common/errors.js'
-import { FaultError } from '../../common/syntax/fault.js'
+import { SyntaxProblemError } from '../../common/syntax/fault.js'
 import type { HclComment } from '../../common/hcl/lexer.js'
 import { LineMap } from '../../common/syntax/line-map.js'
 import { parseHclItems, type HclItem, type HclValue } from '../../common/hcl/parser.js'
@@ -21,7 +21,7 @@ export function translateLegacyRules(text: string): string {
     const items = parseHclItems(text, lines, comments)
     return new Printer(text, lines, comments).file(items.flatMap(flattened).map(inCurrentSyntax))
   } catch (error) {
-    if (!(error instanceof FaultError)) throw error
+    if (!(error instanceof SyntaxProblemError)) throw error
     const { at, message, hint } = error.fault
     throw new MusterError('ACL_RULES_INVALID', `Failed to parse rules: At ${lines.label(at)}: ${message}`, {
       status: 400,

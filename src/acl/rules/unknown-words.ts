@@ -6,7 +6,7 @@ import { ruleWords } from './words.js'
 const known = ruleWords.map(({ word }) => word)
 
 /** Maximum number of unknown keywords to report. */
-const maxTold = 5
+const maxReported = 5
 
 /**
  * Returns warnings for unknown rule keywords, since a misspelled rule silently has no effect. They are not errors
@@ -15,7 +15,7 @@ const maxTold = 5
 export function unknownRuleWords(text: string): readonly string[] {
   const lines = new LineMap(text)
   const unknown = parseHclItems(text, lines).filter(({ key }) => !known.includes(key.text.toLowerCase()))
-  return unknown.slice(0, maxTold).map(({ key }) => {
+  return unknown.slice(0, maxReported).map(({ key }) => {
     const near = nearest(key.text, known)
     const meant = near === undefined ? '' : `; did you mean ${JSON.stringify(near)}?`
     return `${lines.label(key.at)}: ${JSON.stringify(key.text)} is not a rule keyword and has no effect${meant}`

@@ -3,12 +3,12 @@ import { MusterError } from '../../common/errors.js'
 import { revision, type Entry } from '../../store/index.js'
 import type { CatalogReads } from '../api.js'
 import { decodePolicy, decodeRole, decodeToken, encodePolicy, encodeRole, encodeToken } from './acl-codec.js'
-import type { CopiedKind } from './copy-state.js'
+import type { ReplicatedKind } from './copy-state.js'
 import { isLive } from './live.js'
 import { managementPolicyId, type Policy, type Role, type Token, type TokenData } from './types.js'
 
 /** The object type of each replicated kind. */
-export interface CopiedObjects {
+export interface ReplicatedObjects {
   readonly policies: Policy
   readonly roles: Role
   readonly tokens: Token
@@ -20,7 +20,7 @@ export type ListedObject = readonly [id: string, hash: string]
 type AclState = Pick<CatalogReads, 'policies' | 'roles' | 'tokens' | 'authMethods'>
 
 /** How to replicate one kind of object. */
-interface Copying<Row> {
+interface ReplicationSpec<Row> {
   readonly table: (state: AclState) => { all(): readonly Row[]; get(id: string): Row | undefined }
   /** Whether an object is replicated at time `now` (Unix milliseconds). Defaults to true. */
   readonly isCopied?: (row: Row, state: AclState, now: number) => boolean
@@ -30,17 +30,17 @@ interface Copying<Row> {
 }
 
 /** Clears the auth method instance, since other datacenters know only the method's name. */
-const abroad = (token: Token): TokenData =>
+const forReplication = (token: Token): TokenData =>
   token.login === undefined ? token : { ...token, login: { ...token.login, instance: '' } }
 
-const copying: { readonly [Kind in CopiedKind]: Copying<CopiedObjects[Kind]> } = {
+const replicationSpecs: { readonly [Kind in ReplicatedKind]: ReplicationSpec<ReplicatedObjects[Kind]> } = {
   policies: { table: ({ policies }) => policies, idOf: ({ id }) => id, encode: encodePolicy, decode: decodePolicy },
   roles: { table: ({ roles }) => roles, idOf: ({ id }) => id, encode: encodeRole, decode: decodeRole },
   tokens: {
     table: ({ tokens }) => tokens,
     isCopied: (token, state, now) => !token.local && isLive(state, token, now),
     idOf: ({ accessor }) => accessor,
-    encode: token => encodeToken(abroad(token)),
+    encode: token => encodeToken(forReplication(token)),
     decode: decodeToken,
   },
 }
@@ -52,14 +52,14 @@ const hashes = new WeakMap<object, string>()
  * Lists the replicated objects of a kind with their content hashes.
  * @param now Unix milliseconds, used to exclude expired tokens
  */
-export const listCopied = <Kind extends CopiedKind>(
+export const listReplicated = <Kind extends ReplicatedKind>(
   state: AclState,
   kind: Kind,
   now: number,
-): readonly ListedObject[] => listed(copying[kind], state, now)
+): readonly ListedObject[] => listed(replicationSpecs[kind], state, now)
 
 function listed<Row extends object>(
-  { table, isCopied = () => true, idOf, encode }: Copying<Row>,
+  { table, isCopied = () => true, idOf, encode }: ReplicationSpec<Row>,
   state: AclState,
   now: number,
 ): readonly ListedObject[] {
@@ -80,15 +80,15 @@ function listed<Row extends object>(
 const hashLength = 22
 
 /** Encodes the requested objects that exist, for {@link decodeReplicated}. */
-export const writeCopied = <Kind extends CopiedKind>(
+export const encodeReplicated = <Kind extends ReplicatedKind>(
   state: AclState,
   kind: Kind,
   ids: readonly string[],
   now: number,
-): readonly string[] => written(copying[kind], state, ids, now)
+): readonly string[] => written(replicationSpecs[kind], state, ids, now)
 
 const written = <Row extends object>(
-  { table, isCopied = () => true, encode }: Copying<Row>,
+  { table, isCopied = () => true, encode }: ReplicationSpec<Row>,
   state: AclState,
   ids: readonly string[],
   now: number,
@@ -102,8 +102,11 @@ const written = <Row extends object>(
  * Decodes objects from the primary datacenter.
  * @throws MusterError ACL_COPY_UNREADABLE
  */
-export const readCopied = <Kind extends CopiedKind>(kind: Kind, body: string): readonly CopiedObjects[Kind][] => {
-  const { decode, idOf } = copying[kind]
+export const decodeReplicated = <Kind extends ReplicatedKind>(
+  kind: Kind,
+  body: string,
+): readonly ReplicatedObjects[Kind][] => {
+  const { decode, idOf } = replicationSpecs[kind]
   return readList(body).map(text => {
     const value = Buffer.from(typeof text === 'string' ? text : '')
     const row = decode({ key: kind, value, created: revision(1), modified: revision(1) })
@@ -144,11 +147,11 @@ const unreadable = (): MusterError =>
  * Whether the built-in ACL objects exist. They are written shortly after a datacenter starts, and there is nothing to
  * replicate before that.
  */
-export const isFounded = ({ policies }: Pick<CatalogReads, 'policies'>): boolean =>
+export const hasBuiltinAcls = ({ policies }: Pick<CatalogReads, 'policies'>): boolean =>
   policies.get(managementPolicyId) !== undefined
 
 /** The changes that bring this datacenter in line with the primary. */
-export interface CopyDifference {
+export interface ReplicationDiff {
   /** Missing or different objects, by ID, each with its local and remote hash. */
   readonly wanted: ReadonlyMap<string, string>
   /** IDs of objects to delete. */
@@ -160,11 +163,11 @@ export interface CopyDifference {
  * @param settled differences to ignore: they remained after replication because adjacent versions encode the object
  * differently
  */
-export function copyDifference(
+export function replicationDiff(
   here: readonly ListedObject[],
   there: readonly ListedObject[],
-  settled: CopyDifference['wanted'] = new Map(),
-): CopyDifference {
+  settled: ReplicationDiff['wanted'] = new Map(),
+): ReplicationDiff {
   const present = new Map(here)
   const known = new Set(there.map(([id]) => id))
   const differing = there

@@ -4,27 +4,27 @@ import { bytes, number, parse, revisionsOf, text } from '../fields.js'
 import type { Revisions } from '../types.js'
 
 /** The kinds of ACL objects replicated from the primary datacenter. Local tokens are excluded. */
-export const copiedKinds = ['policies', 'roles', 'tokens'] as const
+export const replicatedKinds = ['policies', 'roles', 'tokens'] as const
 
-export type CopiedKind = (typeof copiedKinds)[number]
+export type ReplicatedKind = (typeof replicatedKinds)[number]
 
 /** ACL replication status for operators. Times are in Unix milliseconds; 0 means never. */
-export interface CopyStateData {
+export interface ReplicationStateData {
   /** The source datacenter. */
   readonly source: string
   /** False while replication waits for the operator to supply something. */
   readonly isRunning: boolean
   /** The replicated index of the source for each kind; 0 if it is not replicated, or not yet. */
-  readonly copiedTo: Readonly<Record<CopiedKind, number>>
+  readonly copiedTo: Readonly<Record<ReplicatedKind, number>>
   readonly lastSuccess: number
   readonly lastError: number
   /** The last error message, or '' if there was none. */
   readonly reason: string
 }
 
-export interface CopyState extends CopyStateData, Revisions {}
+export interface ReplicationState extends ReplicationStateData, Revisions {}
 
-export const nothingCopied = (source: string): CopyStateData => ({
+export const initialReplicationState = (source: string): ReplicationStateData => ({
   source,
   isRunning: false,
   copiedTo: { policies: 0, roles: 0, tokens: 0 },
@@ -33,17 +33,17 @@ export const nothingCopied = (source: string): CopyStateData => ({
   reason: '',
 })
 
-export const encodeCopyState = ({
+export const encodeReplicationState = ({
   source,
   isRunning,
   copiedTo,
   lastSuccess,
   lastError,
   reason,
-}: CopyStateData): Uint8Array => bytes({ source, isRunning, copiedTo, lastSuccess, lastError, reason })
+}: ReplicationStateData): Uint8Array => bytes({ source, isRunning, copiedTo, lastSuccess, lastError, reason })
 
 /** @throws MusterError CATALOG_UNREADABLE */
-export function decodeCopyState(entry: Entry): CopyState {
+export function decodeReplicationState(entry: Entry): ReplicationState {
   const fields = parse(entry)
   const { policies, roles, tokens } = fieldsOf(fields.copiedTo)
   return {

@@ -1,4 +1,4 @@
-import { checkMay, denied } from '../../acl/index.js'
+import { checkPermission, denied } from '../../acl/index.js'
 import type { Caller } from '../../common/access.js'
 import { sameData } from '../../common/plain-data.js'
 import { sameName } from '../../common/same-name.js'
@@ -14,20 +14,20 @@ import { nodeNamed, nodeWithId } from '../named-node.js'
  * only in case, since lookups are case-insensitive.
  * @throws MusterError ACL_DENIED (403), or REGISTER_INVALID for a check of an unknown service
  */
-export function checkRegisters(caller: Caller, state: DraftReads, request: RegisterRequest): void {
+export function authorizeRegister(caller: Caller, state: DraftReads, request: RegisterRequest): void {
   const node = nodeNamed(state, request.node)
   const nodeName = node?.node ?? request.node
   if (node === undefined || changesNode(node, request))
     for (const found of nodesWritten(state, request))
-      checkMay(caller, 'node', 'write', { found, by: found === nodeName ? found : (request.id ?? '') })
+      checkPermission(caller, 'node', 'write', { found, by: found === nodeName ? found : (request.id ?? '') })
   const { service, checks = [] } = request
   const id = entryId(service ?? {})
   if (service !== undefined) {
     const { name = '' } = service
-    checkMay(caller, 'service', 'write', name)
-    for (const found of state.services.spellings(name)) checkMay(caller, 'service', 'write', { found, by: name })
+    checkPermission(caller, 'service', 'write', name)
+    for (const found of state.services.spellings(name)) checkPermission(caller, 'service', 'write', { found, by: name })
     const standing = state.services.get(nodeName, id)
-    if (standing !== undefined) checkMay(caller, 'service', 'write', { found: standing.name, by: id })
+    if (standing !== undefined) checkPermission(caller, 'service', 'write', { found: standing.name, by: id })
   }
   for (const check of checks) {
     const { serviceId = '', node: checkNode = '' } = check
@@ -37,13 +37,13 @@ export function checkRegisters(caller: Caller, state: DraftReads, request: Regis
         'REGISTER_INVALID',
         `Node '${checkNode}' for check '${checkId}' doesn't match register request node '${request.node}'`,
       )
-    checkWritesCheckAt(caller, state, nodeName, serviceId, {
+    authorizeCheckTarget(caller, state, nodeName, serviceId, {
       registered: service === undefined ? undefined : id,
       check: checkId,
     })
     const standing = state.checks.get(nodeName, checkId)
     if (standing !== undefined && standing.serviceId !== serviceId)
-      checkMayCheck(caller, nodeName, standing.serviceName, checkId)
+      authorizeCheckWrite(caller, nodeName, standing.serviceName, checkId)
   }
 }
 
@@ -63,16 +63,16 @@ export function nodesWritten(
  * Checks write permission using the node's registered name, which may differ in case.
  * @throws MusterError ACL_DENIED (403)
  */
-export const checkMayOnNode = (
+export const authorizeNodeWrite = (
   caller: Caller,
   state: Pick<DraftReads, 'nodes'>,
   name: string,
   resource: 'node' | 'session' = 'node',
 ): void => {
-  checkMay(caller, resource, 'write', nodeNamed(state, name)?.node ?? name)
+  checkPermission(caller, resource, 'write', nodeNamed(state, name)?.node ?? name)
 }
 
-function checkWritesCheckAt(
+function authorizeCheckTarget(
   caller: Caller,
   state: DraftReads,
   node: string,
@@ -80,20 +80,20 @@ function checkWritesCheckAt(
   { registered, check }: { readonly registered: string | undefined; readonly check: string },
 ): void {
   if (serviceId === '') {
-    checkMay(caller, 'node', 'write', node)
+    checkPermission(caller, 'node', 'write', node)
     return
   }
   if (serviceId === registered) return
   const service = state.services.get(node, serviceId)
   if (service === undefined)
     throw new MusterError('REGISTER_INVALID', `Unknown service '${serviceId}' for check '${check}'`)
-  checkMay(caller, 'service', 'write', { found: service.name, by: serviceId })
+  checkPermission(caller, 'service', 'write', { found: service.name, by: serviceId })
 }
 
 /** Checks write permission on the check's service, or on the node for a node check. */
-function checkMayCheck(caller: Caller, node: string, serviceName: string, id: string): void {
-  if (serviceName === '') checkMay(caller, 'node', 'write', node)
-  else checkMay(caller, 'service', 'write', { found: serviceName, by: id })
+function authorizeCheckWrite(caller: Caller, node: string, serviceName: string, id: string): void {
+  if (serviceName === '') checkPermission(caller, 'node', 'write', node)
+  else checkPermission(caller, 'service', 'write', { found: serviceName, by: id })
 }
 
 function changesNode(node: NonNullable<ReturnType<DraftReads['nodes']['find']>>, request: RegisterRequest): boolean {
@@ -111,7 +111,7 @@ function changesNode(node: NonNullable<ReturnType<DraftReads['nodes']['find']>>,
  * Authorizes a catalog deregistration. Requires write permission on the node or on the affected service.
  * @throws MusterError ACL_DENIED (403), or DEREGISTER_INVALID for an unknown entry
  */
-export function checkDeregisters(
+export function authorizeDeregister(
   caller: Caller,
   state: DraftReads,
   {
@@ -125,13 +125,13 @@ export function checkDeregisters(
   if (serviceId !== '') {
     const service = state.services.get(nodeName, serviceId)
     if (service === undefined) throw new MusterError('DEREGISTER_INVALID', `Unknown service '${serviceId}'`)
-    checkMay(caller, 'service', 'write', { found: service.name, by: serviceId })
+    checkPermission(caller, 'service', 'write', { found: service.name, by: serviceId })
     return
   }
   if (checkId !== '') {
     const check = state.checks.get(nodeName, checkId)
     if (check === undefined) throw new MusterError('DEREGISTER_INVALID', `Unknown check '${checkId}'`)
-    checkMayCheck(caller, nodeName, check.serviceName, checkId)
+    authorizeCheckWrite(caller, nodeName, check.serviceName, checkId)
     return
   }
   throw denied(caller, 'node', 'write', nodeName)

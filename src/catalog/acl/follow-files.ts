@@ -3,31 +3,35 @@ import type { Clock } from '../../common/clock.js'
 import { MusterError } from '../../common/errors.js'
 import { pause } from '../../common/pause.js'
 import type { CatalogReads, CatalogWrites, Topic } from '../api.js'
-import { declareAccess, declaredId, withdrawAccess, type DeclaringParts } from '../commands/acl/declare.js'
+import { declareAccess, declaredId, withdrawAccess, type DeclareAclDeps } from '../commands/acl/declare.js'
 import { declaredKey } from '../keys.js'
 import type { AclOrigin } from './types.js'
 
 /** A declared ACL object and its position, such as `conf/acl.hcl:4`. */
-export interface PlacedAccess {
+export interface DeclaredAclEntry {
   readonly definition: DeclaredAccess
   readonly place: string
 }
 
 /** The ACL objects that this server's config files currently declare. */
 export interface DeclaredAccessSource {
-  readonly entries: readonly PlacedAccess[]
+  readonly entries: readonly DeclaredAclEntry[]
   /** Resolves when the files no longer match {@link entries}. */
   readonly changed: Promise<void>
 }
 
-export interface FollowFilesParts extends Omit<DeclaringParts, 'place' | 'now'> {
+export interface AclReconcilerDeps extends Omit<DeclareAclDeps, 'place' | 'now'> {
   readonly catalog: CatalogReads & Pick<CatalogWrites, 'execute'>
   readonly source: DeclaredAccessSource
   readonly clock: Clock
   /** Called when an object was written or deleted. */
-  readonly onDone: (what: 'written' | 'deleted', object: PlacedAccess['definition'] | AclOrigin, place: string) => void
+  readonly onDone: (
+    what: 'written' | 'deleted',
+    object: DeclaredAclEntry['definition'] | AclOrigin,
+    place: string,
+  ) => void
   /** Called when an object could not be reconciled. It will be retried. */
-  readonly onFault: (object: PlacedAccess['definition'] | AclOrigin, place: string, error: unknown) => void
+  readonly onFault: (object: DeclaredAclEntry['definition'] | AclOrigin, place: string, error: unknown) => void
 }
 
 /** Minimum milliseconds between rounds, since every login changes the token table. */
@@ -41,11 +45,11 @@ const retryWait = 5000
  * Keeps declared ACL objects in sync with the config files. Applies the difference at the start and whenever the files
  * or the objects change. Objects created through the API are left alone. Runs on the leader until `closed`.
  */
-export async function followFiles(parts: FollowFilesParts, closed: AbortSignal): Promise<void> {
+export async function reconcileDeclaredAcls(parts: AclReconcilerDeps, closed: AbortSignal): Promise<void> {
   while (!closed.aborted) {
     const { changed } = parts.source
     const seen = topicsOf(parts.catalog).map(topic => ({ topic, index: topic.index }))
-    const isDone = await round(parts, closed)
+    const isDone = await reconcileOnce(parts, closed)
     await pause(parts.clock, minWait, closed)
     const next = new AbortController()
     const end = AbortSignal.any([closed, next.signal])
@@ -58,8 +62,8 @@ export async function followFiles(parts: FollowFilesParts, closed: AbortSignal):
 /** Returns the declared objects that have not been written yet. */
 export const unwrittenAccess = (
   { aclOrigins }: Pick<CatalogReads, 'aclOrigins'>,
-  entries: readonly PlacedAccess[],
-): readonly PlacedAccess[] => entries.filter(({ definition }) => aclOrigins.get(keyOf(definition)) === undefined)
+  entries: readonly DeclaredAclEntry[],
+): readonly DeclaredAclEntry[] => entries.filter(({ definition }) => aclOrigins.get(keyOf(definition)) === undefined)
 
 const keyOf = (definition: DeclaredAccess): string => declaredKey({ kind: definition.kind, id: declaredId(definition) })
 
@@ -67,7 +71,7 @@ const topicsOf = ({ policies, roles, authMethods, bindingRules, tokens, aclOrigi
   [policies, roles, authMethods, bindingRules, tokens, aclOrigins].map(({ topics }) => topics.all())
 
 /** Returns false if any write failed. */
-async function round(parts: FollowFilesParts, closed: AbortSignal): Promise<boolean> {
+async function reconcileOnce(parts: AclReconcilerDeps, closed: AbortSignal): Promise<boolean> {
   const { catalog, source, clock } = parts
   const wanted = [...source.entries].sort((a, b) => rank(a.definition.kind) - rank(b.definition.kind))
   const keys = new Set(wanted.map(({ definition }) => keyOf(definition)))
@@ -113,7 +117,7 @@ const rank = (kind: AccessKind): number => accessKinds.indexOf(kind)
  * Whether this server may delete an object that its files do not declare. A server with no ACL declarations leaves
  * those of other servers alone, since it may be the leader only briefly.
  */
-const isOurs = ({ server }: AclOrigin, parts: FollowFilesParts): boolean =>
+const isOurs = ({ server }: AclOrigin, parts: AclReconcilerDeps): boolean =>
   parts.source.entries.length > 0 || server === parts.server
 
 const isClosed = (error: unknown): boolean => error instanceof MusterError && error.code.endsWith('_CLOSED')

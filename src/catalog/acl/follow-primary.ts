@@ -4,52 +4,52 @@ import { limitedSignal } from '../../common/limited-signal.js'
 import { pause } from '../../common/pause.js'
 import { retryDelay } from '../../common/retry-delay.js'
 import type { CatalogReads, CatalogWrites } from '../api.js'
-import { copyObjects, noteCopyState, type CopyNews } from '../commands/acl/copy.js'
+import { replicateObjects, updateReplicationState, type ReplicationStateUpdate } from '../commands/acl/copy.js'
 import {
-  copyDifference,
-  listCopied,
-  readCopied,
+  replicationDiff,
+  listReplicated,
+  decodeReplicated,
   readListed,
-  type CopiedObjects,
-  type CopyDifference,
+  type ReplicatedObjects,
+  type ReplicationDiff,
   type ListedObject,
 } from './copies.js'
-import type { CopiedKind } from './copy-state.js'
+import type { ReplicatedKind } from './copy-state.js'
 
 /** An HTTP response from the primary datacenter. `index` is `X-Consul-Index`. */
-export interface PrimaryAnswer {
+export interface PrimaryResponse {
   readonly status: number
   readonly index: string
   readonly body: string
 }
 
-export interface FollowPrimaryParts {
+export interface AclReplicatorDeps {
   readonly catalog: CatalogReads & Pick<CatalogWrites, 'execute'>
   /** Name of the primary datacenter. */
   readonly source: string
-  readonly kinds: readonly CopiedKind[]
+  readonly kinds: readonly ReplicatedKind[]
   /**
    * Sends a request to the primary with the replication token. Resolves to undefined if no server is reachable.
    * @throws MusterError if the request cannot be attempted
    */
-  readonly ask: (target: string, signal: AbortSignal) => Promise<PrimaryAnswer | undefined>
+  readonly ask: (target: string, signal: AbortSignal) => Promise<PrimaryResponse | undefined>
   readonly clock: Clock
   /** Called when objects were written or removed. */
-  readonly onCopied: (kind: CopiedKind, counts: { readonly written: number; readonly removed: number }) => void
+  readonly onCopied: (kind: ReplicatedKind, counts: { readonly written: number; readonly removed: number }) => void
   /** Called when a round failed. It will be retried. */
-  readonly onFault: (kind: CopiedKind, error: unknown) => void
+  readonly onFault: (kind: ReplicatedKind, error: unknown) => void
 }
 
 /** Blocking query wait time, in seconds. The last success may appear this old. */
 const longestWait = 60
 /** Timeout in addition to the wait time. Detects a primary that disappeared without closing the connection. */
-const answerTimeoutMs = 30_000
+const responseTimeoutMs = 30_000
 /** Minimum milliseconds between rounds, as in Consul. */
 const minWait = 1000
 /** Retry backoff, in milliseconds. */
 const retries = { min: 1000, max: 60_000 }
 /** A token takes three keys, and an external etcd allows 128 operations per transaction. */
-const maxTogether = 40
+const maxBatchSize = 40
 /** Milliseconds between batches: 100 objects per second, as in Consul. */
 const writePause = 400
 
@@ -57,24 +57,24 @@ const writePause = 400
  * Replicates policies, roles and global tokens from the primary datacenter. Nothing changes while the primary is
  * unreachable. Runs on the leader until `closed`.
  */
-export async function followPrimary(parts: FollowPrimaryParts, closed: AbortSignal): Promise<void> {
-  const follower = new Follower(parts, closed)
+export async function replicateFromPrimary(parts: AclReplicatorDeps, closed: AbortSignal): Promise<void> {
+  const follower = new AclReplicator(parts, closed)
   await follower.note({ isRunning: true })
   await Promise.all(parts.kinds.map(kind => follower.run(kind)))
 }
 
-class Follower {
-  readonly #parts: FollowPrimaryParts
+class AclReplicator {
+  readonly #deps: AclReplicatorDeps
   readonly #closed: AbortSignal
-  readonly #settled = new Map<CopiedKind, CopyDifference['wanted']>()
+  readonly #settled = new Map<ReplicatedKind, ReplicationDiff['wanted']>()
 
-  constructor(parts: FollowPrimaryParts, closed: AbortSignal) {
-    this.#parts = parts
+  constructor(parts: AclReplicatorDeps, closed: AbortSignal) {
+    this.#deps = parts
     this.#closed = closed
   }
 
-  async run(kind: CopiedKind): Promise<void> {
-    const { clock, onFault } = this.#parts
+  async run(kind: ReplicatedKind): Promise<void> {
+    const { clock, onFault } = this.#deps
     let index = 0
     let failures = 0
     while (!this.#closed.aborted) {
@@ -96,55 +96,59 @@ class Follower {
   }
 
   /** Publishes the replication status to all servers. Failures are ignored. */
-  async note(news: CopyNews): Promise<void> {
-    const { catalog, source } = this.#parts
-    await catalog.execute(noteCopyState(source, news)).catch(() => undefined)
+  async note(news: ReplicationStateUpdate): Promise<void> {
+    const { catalog, source } = this.#deps
+    await catalog.execute(updateReplicationState(source, news)).catch(() => undefined)
   }
 
   /** Lists the primary's objects, blocking until they change after `index`. */
   async #list(
-    kind: CopiedKind,
+    kind: ReplicatedKind,
     index: number,
   ): Promise<{ readonly there: readonly ListedObject[]; readonly index: number }> {
-    const answer = await this.#ask(kind, `index=${index}&wait=${longestWait}s`)
+    const answer = await this.#request(kind, `index=${index}&wait=${longestWait}s`)
     return { there: readListed(answer.body), index: Number(answer.index) }
   }
 
-  async #copy<Kind extends CopiedKind>(kind: Kind, there: readonly ListedObject[]): Promise<void> {
-    const { catalog, clock, onCopied, source } = this.#parts
-    const { wanted, surplus } = copyDifference(listCopied(catalog, kind, clock.now()), there, this.#settled.get(kind))
+  async #copy<Kind extends ReplicatedKind>(kind: Kind, there: readonly ListedObject[]): Promise<void> {
+    const { catalog, clock, onCopied, source } = this.#deps
+    const { wanted, surplus } = replicationDiff(
+      listReplicated(catalog, kind, clock.now()),
+      there,
+      this.#settled.get(kind),
+    )
     if (wanted.size + surplus.length === 0) return
     const late: string[] = []
     // Delete first, since a new object may reuse the name or secret of a deleted one.
-    for (const ids of inParts(surplus)) await this.#write(kind, [], ids)
-    for (const ids of inParts([...wanted.keys()])) {
-      const { body } = await this.#ask(kind, ids.map(id => `id=${encodeURIComponent(id)}`).join('&'))
-      late.push(...(await this.#write(kind, readCopied(kind, body), [])))
+    for (const ids of inBatches(surplus)) await this.#write(kind, [], ids)
+    for (const ids of inBatches([...wanted.keys()])) {
+      const { body } = await this.#request(kind, ids.map(id => `id=${encodeURIComponent(id)}`).join('&'))
+      late.push(...(await this.#write(kind, decodeReplicated(kind, body), [])))
     }
     onCopied(kind, { written: wanted.size - late.length, removed: surplus.length })
-    if (late.length > 0) throw taken(source, kind, late)
-    this.#settled.set(kind, copyDifference(listCopied(catalog, kind, clock.now()), there).wanted)
+    if (late.length > 0) throw idConflictError(source, kind, late)
+    this.#settled.set(kind, replicationDiff(listReplicated(catalog, kind, clock.now()), there).wanted)
   }
 
-  async #write<Kind extends CopiedKind>(
+  async #write<Kind extends ReplicatedKind>(
     kind: Kind,
-    wanted: readonly CopiedObjects[Kind][],
+    wanted: readonly ReplicatedObjects[Kind][],
     surplus: readonly string[],
   ): Promise<readonly string[]> {
-    const { catalog, clock } = this.#parts
-    const { result } = await catalog.execute(copyObjects[kind]({ wanted, surplus }))
+    const { catalog, clock } = this.#deps
+    const { result } = await catalog.execute(replicateObjects[kind]({ wanted, surplus }))
     await pause(clock, writePause, this.#closed)
     this.#closed.throwIfAborted()
     return result
   }
 
   /** @throws MusterError with a hint for the operator */
-  async #ask(kind: CopiedKind, query: string): Promise<PrimaryAnswer> {
-    const { ask, source } = this.#parts
-    const { signal, release } = limitedSignal(this.#closed, longestWait * 1000 + answerTimeoutMs)
+  async #request(kind: ReplicatedKind, query: string): Promise<PrimaryResponse> {
+    const { ask, source } = this.#deps
+    const { signal, release } = limitedSignal(this.#closed, longestWait * 1000 + responseTimeoutMs)
     try {
       const answer = await ask(`/v1/internal/acl/copies/${kind}?${query}`, signal)
-      if (answer?.status !== 200) throw refusalOf(source, kind, answer)
+      if (answer?.status !== 200) throw replicationError(source, kind, answer)
       return answer
     } finally {
       release()
@@ -155,7 +159,7 @@ class Follower {
 /** Maximum IDs listed in a message. */
 const maxNamed = 3
 
-const taken = (source: string, kind: CopiedKind, ids: readonly string[]): MusterError =>
+const idConflictError = (source: string, kind: ReplicatedKind, ids: readonly string[]): MusterError =>
   new MusterError(
     'ACL_COPY_TAKEN',
     `${ids.length} of the ${kind} of ${source} cannot be replicated because a local token has the same ID: ${ids.slice(0, maxNamed).join(', ')}${ids.length > maxNamed ? ', ...' : ''}`,
@@ -163,7 +167,7 @@ const taken = (source: string, kind: CopiedKind, ids: readonly string[]): Muster
   )
 
 /** Creates the error for a failed replication request. */
-function refusalOf(source: string, kind: CopiedKind, answer: PrimaryAnswer | undefined): MusterError {
+function replicationError(source: string, kind: ReplicatedKind, answer: PrimaryResponse | undefined): MusterError {
   const refused = (message: string, hint: string): MusterError => new MusterError('ACL_COPY_REFUSED', message, { hint })
   const right = kind === 'tokens' ? 'acl:write' : 'acl:read'
   if (answer === undefined)
@@ -180,6 +184,6 @@ function refusalOf(source: string, kind: CopiedKind, answer: PrimaryAnswer | und
   return refused(`${source} answered ${answer.status}: ${said}`, 'see the server logs in that datacenter')
 }
 
-function* inParts(ids: readonly string[]): Iterable<readonly string[]> {
-  for (let at = 0; at < ids.length; at += maxTogether) yield ids.slice(at, at + maxTogether)
+function* inBatches(ids: readonly string[]): Iterable<readonly string[]> {
+  for (let at = 0; at < ids.length; at += maxBatchSize) yield ids.slice(at, at + maxBatchSize)
 }

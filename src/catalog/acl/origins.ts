@@ -8,7 +8,7 @@ import { declaredKey } from '../keys.js'
  * the API.
  * @param id the ID of a policy, role or binding rule, the accessor ID of a token, or the name of an auth method
  */
-export const declaredPlace = (
+export const declaredPosition = (
   { aclOrigins }: Pick<CatalogReads, 'aclOrigins'>,
   kind: AccessKind,
   id: string,
@@ -21,7 +21,7 @@ export const declaredPlace = (
 export const unlessDeclared =
   <Result>(kind: AccessKind, id: string, command: Command<Result>): Command<Result> =>
   state => {
-    const place = declaredPlace(state, kind, id)
+    const place = declaredPosition(state, kind, id)
     if (place === undefined) return command(state)
     const { name = '' } = state.aclOrigins.get(declaredKey({ kind, id })) ?? {}
     return {

@@ -12,14 +12,14 @@ export interface TokenReaperLog {
   warn(message: string, fields: Readonly<Record<string, unknown>>): void
 }
 
-export interface TokenReaperParts {
+export interface TokenReaperDeps {
   readonly catalog: Pick<CatalogReads, 'tokens' | 'authMethods' | 'wait'> & Pick<CatalogWrites, 'execute'>
   readonly clock: Clock
   readonly log?: TokenReaperLog
 }
 
 /** Tokens per transaction. Each takes three keys, and an external etcd allows 128 operations. */
-const maxTogether = 40
+const maxBatchSize = 40
 /** Tokens per round, as in Consul, so that other writes are not starved. */
 const maxInRound = 4096
 /** Minimum milliseconds between rounds, since hundreds of tokens may be created per second. */
@@ -30,22 +30,22 @@ const maxWait = 24 * 3_600_000
 /**
  * Deletes expired tokens and tokens whose auth method is gone, within about a second. Runs on one server until closed.
  */
-export const startTokenReaper = (parts: TokenReaperParts): { close(): void } =>
+export const startTokenReaper = (parts: TokenReaperDeps): { close(): void } =>
   untilClosed(closed => new TokenReaper(parts, closed).run())
 
 class TokenReaper {
-  readonly #parts: TokenReaperParts
+  readonly #deps: TokenReaperDeps
   readonly #end: AbortSignal
   /** Index of the auth method table at the last scan for orphaned tokens. */
   #methodsAt = 0
 
-  constructor(parts: TokenReaperParts, end: AbortSignal) {
-    this.#parts = parts
+  constructor(parts: TokenReaperDeps, end: AbortSignal) {
+    this.#deps = parts
     this.#end = end
   }
 
   async run(): Promise<void> {
-    const { catalog, clock } = this.#parts
+    const { catalog, clock } = this.#deps
     while (!this.#end.aborted) {
       const seen = catalog.tokens.topics.all().index
       const isDone = await this.#round()
@@ -59,21 +59,20 @@ class TokenReaper {
 
   /** Deletes invalid tokens. Returns false on failure. */
   async #round(): Promise<boolean> {
-    const { catalog, clock, log } = this.#parts
+    const { catalog, clock, log } = this.#deps
     try {
-      const over = this.#over(clock.now()).slice(0, maxInRound)
-      for (let at = 0; at < over.length && !this.#ended(); at += maxTogether)
-        await catalog.execute(reapTokens(over.slice(at, at + maxTogether), clock.now()))
+      const over = this.#reapable(clock.now()).slice(0, maxInRound)
+      for (let at = 0; at < over.length && !this.#ended(); at += maxBatchSize)
+        await catalog.execute(reapTokens(over.slice(at, at + maxBatchSize), clock.now()))
       return true
     } catch (error) {
-      if (!this.#ended())
-        log?.warn('failed to delete expired tokens; retrying', { error: errorMessage(error) })
+      if (!this.#ended()) log?.warn('failed to delete expired tokens; retrying', { error: errorMessage(error) })
       return false
     }
   }
 
-  #over(now: number): readonly Token[] {
-    const { tokens, authMethods } = this.#parts.catalog
+  #reapable(now: number): readonly Token[] {
+    const { tokens, authMethods } = this.#deps.catalog
     const expired: Token[] = []
     for (const token of tokens.expiring()) {
       if (token.expirationTime === undefined || token.expirationTime > now) break
@@ -82,7 +81,7 @@ class TokenReaper {
     if (expired.length > 0) return expired
     const methodsAt = authMethods.topics.all().index
     if (methodsAt === this.#methodsAt) return []
-    const orphans = tokens.all().filter(token => !isLive(this.#parts.catalog, token, now))
+    const orphans = tokens.all().filter(token => !isLive(this.#deps.catalog, token, now))
     if (orphans.length === 0) this.#methodsAt = methodsAt
     return orphans
   }

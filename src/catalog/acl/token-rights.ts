@@ -1,28 +1,28 @@
 import {
   AuthorizerCache,
   missingRules,
-  readPart,
+  parsePolicySource,
   type Authorizer,
   type DefaultPolicy,
-  type LackedRight,
+  type MissingPermission,
   type MissingRules,
 } from '../../acl/index.js'
 import type { Caller } from '../../common/access.js'
 import type { Revision } from '../../store/index.js'
 import { isLive } from './live.js'
 import { invalidAcl, isRootName, unknownSecret } from './names.js'
-import { partsOf, policiesOf, type AclReads } from './parts.js'
+import { policySourcesOf, policiesOf, type AclReads } from './parts.js'
 import { anonymousSecret, type Policy, type Token } from './types.js'
 
 /** A caller with its full token and authorizer. */
-export interface Rights extends Caller {
+export interface CallerPermissions extends Caller {
   /** Undefined for requests without a token, until the built-in tokens exist. */
   readonly token: Token | undefined
   readonly authorizer: Authorizer
 }
 
 /** Valid until any policy or role changes. */
-interface Known {
+interface CachedAuthorizer {
   readonly authorizer: Authorizer
   readonly policies: readonly Policy[]
   readonly policiesAt: Revision
@@ -36,13 +36,13 @@ const changesPerSweep = 16
  * Resolves tokens to permissions from the current catalog. Results are cached until a policy, a role or the token
  * changes.
  */
-export class TokenRights {
+export class TokenPermissions {
   readonly #state: AclReads
   readonly #datacenter: string
   readonly #defaultPolicy: DefaultPolicy
   readonly #now: () => number
   readonly #authorizers: AuthorizerCache
-  readonly #known = new WeakMap<Token, Known>()
+  readonly #cache = new WeakMap<Token, CachedAuthorizer>()
   #policiesAt: Revision | undefined
   #policyChanges = 0
 
@@ -65,17 +65,21 @@ export class TokenRights {
    * @throws MusterError ACL_NOT_FOUND (403) if the token does not exist, has expired or its auth method is gone;
    * ACL_INVALID (500) for a legacy root policy name
    */
-  of(secret: string): Rights {
+  of(secret: string): CallerPermissions {
     if (isRootName(secret)) throw invalidAcl('Cannot resolve root ACL')
     const token = this.#state.tokens.withSecret(secret === '' ? anonymousSecret : secret)
-    if (token === undefined && secret === '') return rightsOf(secret, token, this.#authorizers.get([]))
+    if (token === undefined && secret === '') return permissionsOf(secret, token, this.#authorizers.get([]))
     if (token === undefined || !isLive(this.#state, token, this.#now())) throw unknownSecret()
-    return rightsOf(secret, token, this.#authorizerOf(token))
+    return permissionsOf(secret, token, this.#authorizerOf(token))
   }
 
   /** Returns the rules that would grant a token the permissions it was denied. */
-  missing(token: Token, lacked: readonly LackedRight[]): MissingRules {
-    return missingRules(lacked, partsOf(this.#state, token, this.#datacenter).map(readPart), this.#defaultPolicy)
+  missing(token: Token, lacked: readonly MissingPermission[]): MissingRules {
+    return missingRules(
+      lacked,
+      policySourcesOf(this.#state, token, this.#datacenter).map(parsePolicySource),
+      this.#defaultPolicy,
+    )
   }
 
   /**
@@ -88,17 +92,17 @@ export class TokenRights {
       accessor: token?.accessor,
       ...(token?.expirationTime !== undefined && { expires: token.expirationTime }),
       defaultPolicy: this.#defaultPolicy,
-      parts: token === undefined ? [] : partsOf(this.#state, token, this.#datacenter),
+      parts: token === undefined ? [] : policySourcesOf(this.#state, token, this.#datacenter),
     }
   }
 
   #authorizerOf(token: Token): Authorizer {
     const policiesAt = this.#state.policies.topics.all().index
     const rolesAt = this.#state.roles.topics.all().index
-    const known = this.#known.get(token)
+    const known = this.#cache.get(token)
     if (known?.policiesAt === policiesAt && known.rolesAt === rolesAt) return known.authorizer
-    const authorizer = this.#authorizers.get(partsOf(this.#state, token, this.#datacenter))
-    this.#known.set(token, { authorizer, policies: policiesOf(this.#state, token), policiesAt, rolesAt })
+    const authorizer = this.#authorizers.get(policySourcesOf(this.#state, token, this.#datacenter))
+    this.#cache.set(token, { authorizer, policies: policiesOf(this.#state, token), policiesAt, rolesAt })
     if (policiesAt !== this.#policiesAt && ++this.#policyChanges % changesPerSweep === 0) this.#dropOutdated()
     this.#policiesAt = policiesAt
     return authorizer
@@ -108,11 +112,11 @@ export class TokenRights {
   #dropOutdated(): void {
     const isOutdated = (policy: Policy): boolean => this.#state.policies.get(policy.id) !== policy
     for (const token of this.#state.tokens.all())
-      if (this.#known.get(token)?.policies.some(isOutdated) === true) this.#known.delete(token)
+      if (this.#cache.get(token)?.policies.some(isOutdated) === true) this.#cache.delete(token)
   }
 }
 
-const rightsOf = (secret: string, token: Token | undefined, authorizer: Authorizer): Rights => ({
+const permissionsOf = (secret: string, token: Token | undefined, authorizer: Authorizer): CallerPermissions => ({
   secret,
   token,
   authorizer,

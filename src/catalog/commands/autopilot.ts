@@ -24,7 +24,7 @@ export const setAutopilot =
     })(state)
 
 /** Sets the initial autopilot configuration unless there is one. Returns whether it was written. */
-export const foundAutopilot =
+export const initializeAutopilot =
   (configuration: AutopilotConfiguration): Command<boolean> =>
   state =>
     drafted(draft => {

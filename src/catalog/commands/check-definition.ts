@@ -12,7 +12,7 @@ const nanoseconds = 1e6
  * Normalizes a check definition for storage. Durations become Go duration strings (`1h0m0s`; numbers are nanoseconds).
  * Empty values (empty strings, lists and maps, zero, false, null) are dropped. Other keys are unchanged.
  */
-export function normaliseDefinition(given: Definition): Definition {
+export function normalizeDefinition(given: Definition): Definition {
   const definition: Record<string, unknown> = {}
   for (const [key, value] of Object.entries(given)) {
     const known = durations.find(name => key === name || key === `${name}Duration`)

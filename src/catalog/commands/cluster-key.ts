@@ -3,7 +3,7 @@ import { clusterKeyKey } from '../keys.js'
 import { drafted } from './draft.js'
 
 /** Stores the secret that the servers of a cluster share, unless there is one. */
-export const foundClusterKey =
+export const initializeClusterKey =
   (secret: string): Command<void> =>
   state =>
     drafted(draft => {

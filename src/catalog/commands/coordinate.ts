@@ -1,4 +1,4 @@
-import { coordinateFault, sameCoordinate, type Coordinate } from '../../common/coordinate.js'
+import { coordinateError, sameCoordinate, type Coordinate } from '../../common/coordinate.js'
 import { MusterError } from '../../common/errors.js'
 import type { Command } from '../api.js'
 import { coordinateKey } from '../keys.js'
@@ -19,7 +19,7 @@ export const updateCoordinates =
   state =>
     drafted(draft => {
       for (const { node, coordinate } of new Map(updates.map(update => [update.node.toLowerCase(), update])).values()) {
-        const fault = coordinateFault(coordinate)
+        const fault = coordinateError(coordinate)
         if (fault !== undefined) throw new MusterError('COORDINATE_INVALID', fault)
         const found = draft.nodeNamed(node)
         if (found === undefined) continue

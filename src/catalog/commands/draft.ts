@@ -71,7 +71,7 @@ export class Draft extends KeyDraft {
     const key = serviceKey(data.node, data.id)
     this.#services.set(key, data)
     const standing = this.state.services.get(data.node, data.id)
-    this.#place(key, standing, standing !== undefined && sameService(standing, data), () => encodeService(data))
+    this.#putIfChanged(key, standing, standing !== undefined && sameService(standing, data), () => encodeService(data))
   }
 
   /**
@@ -88,7 +88,7 @@ export class Draft extends KeyDraft {
     // reader.
     const stored: StoredCheck = Object.assign({}, data, ofService, since === undefined ? undefined : { since })
     if (stored.status === 'critical') this.#endSessionsOf(data.node, data.id)
-    const written = this.#place(key, standing, standing !== undefined && sameCheck(standing, stored), () =>
+    const written = this.#putIfChanged(key, standing, standing !== undefined && sameCheck(standing, stored), () =>
       encodeCheck(stored),
     )
     if (written && owner?.asSeen !== undefined) this.when.set(owner.key, owner.asSeen)
@@ -156,7 +156,7 @@ export class Draft extends KeyDraft {
   }
 
   /** Adds the write unless the entry is unchanged. Returns whether it was added. */
-  #place(
+  #putIfChanged(
     key: string,
     standing: { readonly modified: Revision } | undefined,
     same: boolean,

@@ -5,7 +5,7 @@ import { encodeKv } from '../kv/kv-codec.js'
 import { encodeLock } from '../kv/lock-codec.js'
 import { assertKeyIsOwn } from '../mirrored.js'
 import type { KvData, LockData } from '../kv/types.js'
-import { uuidFault } from '../uuid-fault.js'
+import { uuidError } from '../uuid-fault.js'
 import type { Session } from '../sessions/types.js'
 import type { KeyDraft } from './key-draft.js'
 import { sameContent } from './kv-write.js'
@@ -72,7 +72,7 @@ export function releaseLock(draft: KeyDraft, key: string, lockIndex: number): vo
 
 function livingSession(draft: KeyDraft, id: string): Session {
   if (id === '') throw missingSession()
-  const fault = uuidFault(id)
+  const fault = uuidError(id)
   if (fault !== undefined) throw refusal(`failed session lookup: ${fault}`)
   const session = draft.state.sessions.get(id)
   if (session === undefined) throw refusal(`invalid session ${JSON.stringify(id)}`)

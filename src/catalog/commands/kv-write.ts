@@ -13,7 +13,7 @@ export const sameContent = (a: Pick<KvData, 'flags' | 'value'>, b: Pick<KvData, 
 
 /** Returns an unconditional write for an entry that was never locked, or no write if it is unchanged. */
 export const plainPut = (state: DraftReads, data: KvData): readonly PlannedWrite[] =>
-  stands(state, data) ? [] : [{ kind: 'put', key: kvKey(data.key), value: encodeKv(data) }]
+  isUnchanged(state, data) ? [] : [{ kind: 'put', key: kvKey(data.key), value: encodeKv(data) }]
 
 /**
  * Writes an entry if it differs. As in Consul 1.10, a session keeps its lock but LockIndex is reset. An entry that was
@@ -24,7 +24,7 @@ export function setKv(draft: KeyDraft, data: KvData): void {
   const lock = draft.state.locks.get(data.key)
   if (lock !== undefined) draft.relyOnKey(lockKey(data.key), lock.modified)
   const lockIndex = lock?.lockIndex ?? 0
-  if (lockIndex === 0 && stands(draft.state, data)) return
+  if (lockIndex === 0 && isUnchanged(draft.state, data)) return
   draft.put(kvKey(data.key), encodeKv(data))
   if (lock === undefined || lockIndex === 0) return
   if (lock.session === '') draft.delete(lockKey(data.key))
@@ -35,7 +35,7 @@ export function setKv(draft: KeyDraft, data: KvData): void {
  * Like {@link setKv}, but only if the ModifyIndex matches (0 if the key must not exist). Returns whether it matched.
  */
 export function casKv(draft: KeyDraft, data: KvData, index: number): boolean {
-  if (!standsAt(draft, data.key, index)) return false
+  if (!matchesIndex(draft, data.key, index)) return false
   setKv(draft, data)
   return true
 }
@@ -56,7 +56,7 @@ export function deleteCasKv(draft: KeyDraft, key: string, index: number): boolea
     draft.relyOnKey(kvKey(key), undefined)
     return true
   }
-  if (index === 0 || !standsAt(draft, key, index)) return false
+  if (index === 0 || !matchesIndex(draft, key, index)) return false
   deleteKv(draft, key)
   return true
 }
@@ -70,12 +70,12 @@ export function deleteTreeKv(draft: KeyDraft, prefix: string): void {
   draft.deleteRange(prefixRange(lockKey(prefix)), keys.map(lockKey))
 }
 
-function stands(state: DraftReads, data: KvData): boolean {
+function isUnchanged(state: DraftReads, data: KvData): boolean {
   const standing = state.kv.get(data.key)
   return standing !== undefined && sameContent(standing, data)
 }
 
-function standsAt(draft: KeyDraft, key: string, index: number): boolean {
+function matchesIndex(draft: KeyDraft, key: string, index: number): boolean {
   const standing: Revision | undefined = draft.state.kv.get(key)?.modified
   if ((standing ?? 0) !== index) return false
   draft.relyOnKey(kvKey(key), standing)

@@ -6,13 +6,13 @@ import { sameName } from '../../common/same-name.js'
 import type { Revision } from '../../store/index.js'
 import type { CatalogReads, Command } from '../api.js'
 import { noValue } from '../fields.js'
-import { aliveKey, assertId, memberKey, reapKey, stewardKey } from '../keys.js'
+import { aliveKey, assertId, memberKey, reapKey, leaderKey } from '../keys.js'
 import { encodeLeaseMark, encodeMember } from '../members/member-codec.js'
 import type { AgentInfo, LeaseMarkData, MemberData, MemberRecord } from '../members/types.js'
 import type { Node, ServiceData } from '../types.js'
 import { drafted } from './draft.js'
 import type { Draft } from './draft.js'
-import { placeNode } from './place-node.js'
+import { upsertNode } from './place-node.js'
 
 /** A member to mark as alive. */
 export interface MemberArrival {
@@ -68,7 +68,7 @@ export const memberAlive =
         forget(draft, state, other)
       }
       draft.relyOnKey(memberKey(info.id), standing?.modified)
-      const node = placeMember(
+      const node = upsertMemberNode(
         draft,
         info,
         superseded.some(other => nodeOf(draft, other.info) !== undefined),
@@ -86,11 +86,11 @@ export const memberAlive =
 const serverMark = 'raft_version'
 
 /** Whether this is the `consul` service that the cluster registered for a server. */
-export const standsForServer = ({ meta }: Pick<ServiceData, 'meta'>): boolean => meta !== null && serverMark in meta
+export const isServerService = ({ meta }: Pick<ServiceData, 'meta'>): boolean => meta !== null && serverMark in meta
 
 /** A service that a server declares under this id takes precedence over the generated one. */
 const mayPlace = (service: Omit<ServiceData, 'node'>, there: ServiceData | undefined): boolean =>
-  there === undefined || !standsForServer(service) || standsForServer(there)
+  there === undefined || !isServerService(service) || isServerService(there)
 
 /**
  * Marks members whose leases have lapsed as failed, which turns their liveness checks critical and invalidates
@@ -127,7 +127,7 @@ export const membersFailed =
  * Deletes the alive markers of members that have been silent too long, unless a marker has been rewritten since.
  * @param marks the last seen revision of each member's marker
  */
-export const marksEnded =
+export const expireAliveMarks =
   (marks: ReadonlyMap<string, Revision>): Command<void> =>
   state =>
     drafted(draft => {
@@ -183,13 +183,13 @@ export const reapMember =
     })(state)
 
 /** Makes this server the leader if there is none. Returns whether it did. */
-export const becomeSteward =
+export const becomeLeader =
   (mark: LeaseMarkData): Command<boolean> =>
   state =>
     drafted(draft => {
       if (state.steward.get() !== undefined) return false
-      draft.relyOnKey(stewardKey, undefined)
-      draft.put(stewardKey, encodeLeaseMark(mark), { lease: mark.lease })
+      draft.relyOnKey(leaderKey, undefined)
+      draft.put(leaderKey, encodeLeaseMark(mark), { lease: mark.lease })
       return true
     })(state)
 
@@ -217,11 +217,11 @@ function forget(draft: Draft, state: CatalogReads, record: MemberRecord): void {
  * Writes the member's node if its ID, name or address changed. Keeps its meta, and its tagged addresses unless the
  * address changed.
  */
-function placeMember(draft: Draft, { id, name, address }: AgentInfo, takenOver: boolean): string {
+function upsertMemberNode(draft: Draft, { id, name, address }: AgentInfo, takenOver: boolean): string {
   const own = draft.nodeWithId(id)
   const taggedAddresses = own?.address === address ? own.taggedAddresses : null
   const wanted = { node: name, id, address, taggedAddresses, meta: own?.meta ?? null }
-  if (!takenOver) return placeNode(draft, wanted)
+  if (!takenOver) return upsertNode(draft, wanted)
   if (own !== undefined) draft.deleteNode(own)
   draft.putNode(wanted)
   return name

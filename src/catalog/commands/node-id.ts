@@ -1,7 +1,7 @@
 const groups = [8, 4, 4, 4, 12]
 
 /** Returns Consul's UUID parse error for a node ID, or undefined if it is valid. */
-export function nodeIdFault(id: string): string | undefined {
+export function nodeIdError(id: string): string | undefined {
   if (Buffer.byteLength(id) !== 36) return 'uuid string is wrong length'
   const parts = id.split('-')
   if (parts.length !== groups.length || parts.some((part, i) => part.length !== groups[i]))

@@ -11,7 +11,7 @@ import type { Draft } from './draft.js'
  * @returns the spelling of the name to use for the node's services and checks
  * @throws MusterError CATALOG_NODE_NAME_TAKEN, CATALOG_NAME_TOO_LONG
  */
-export function placeNode(draft: Draft, wanted: NodeData): string {
+export function upsertNode(draft: Draft, wanted: NodeData): string {
   assertNodeName(wanted.node)
   const holder = draft.nodeNamed(wanted.node)
   const known = wanted.id === '' ? undefined : draft.nodeWithId(wanted.id)

@@ -1,7 +1,7 @@
 import { parseDuration } from '../../common/duration.js'
 import { MusterError } from '../../common/errors.js'
 import { goDurationError } from '../../common/go-duration.js'
-import { metaFault } from '../../common/meta-limits.js'
+import { metaError } from '../../common/meta-limits.js'
 import { assertId } from '../keys.js'
 import { compileTemplate } from '../queries/template.js'
 import { isTemplate } from '../queries/types.js'
@@ -36,7 +36,7 @@ function assertService({ service, failover, nodeMeta, serviceMeta }: ServiceQuer
     ['NodeMeta', nodeMeta],
     ['ServiceMeta', serviceMeta],
   ] as const) {
-    const fault = meta === null ? undefined : metaFault(meta, true)
+    const fault = meta === null ? undefined : metaError(meta, true)
     if (fault !== undefined) throw invalid(`Invalid ${what} filters: ${fault.text}`)
   }
 }

@@ -18,7 +18,7 @@ export const createQuery =
     drafted(draft => {
       assertQuery(data)
       draft.relyOnKey(queryKey(data.id), undefined)
-      place(draft, state, data, undefined)
+      putQuery(draft, state, data, undefined)
       return data.id
     })(state)
 
@@ -33,7 +33,7 @@ export const updateQuery =
       const standing = existing(state, data.id)
       assertQuery(data)
       draft.relyOnKey(queryKey(standing.id), standing.modified)
-      place(draft, state, { ...data, id: standing.id }, standing)
+      putQuery(draft, state, { ...data, id: standing.id }, standing)
       return true as const
     })(state)
 
@@ -52,15 +52,15 @@ function existing(state: CatalogReads, id: string): PreparedQuery {
   return found
 }
 
-function place(draft: Draft, state: CatalogReads, data: QueryData, standing: PreparedQuery | undefined): void {
+function putQuery(draft: Draft, state: CatalogReads, data: QueryData, standing: PreparedQuery | undefined): void {
   if (standing !== undefined && sameQuery(standing, data)) return
-  takeName(draft, state, data, standing)
+  claimName(draft, state, data, standing)
   if (data.session !== '') bind(draft, data)
   draft.put(queryKey(data.id), encodeQuery(data))
 }
 
 /** Names must be unique and must not equal another query's ID, since lookups accept both. */
-function takeName(draft: Draft, state: CatalogReads, data: QueryData, standing: PreparedQuery | undefined): void {
+function claimName(draft: Draft, state: CatalogReads, data: QueryData, standing: PreparedQuery | undefined): void {
   const wanted = heldName(data)
   const held = standing === undefined ? undefined : heldName(standing)
   const holder =

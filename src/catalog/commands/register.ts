@@ -4,11 +4,11 @@ import { entryId } from '../entry-id.js'
 import { assertId } from '../keys.js'
 import { assertNodeIsOwn } from '../mirrored.js'
 import type { CheckData, NodeAddresses, ServiceData, Weights } from '../types.js'
-import { checkType, normaliseDefinition } from './check-definition.js'
+import { checkType, normalizeDefinition } from './check-definition.js'
 import { drafted } from './draft.js'
 import type { Draft } from './draft.js'
-import { nodeIdFault } from './node-id.js'
-import { placeNode } from './place-node.js'
+import { nodeIdError } from './node-id.js'
+import { upsertNode } from './place-node.js'
 import { outputProblem, tagsProblem } from '../../common/entry-limits.js'
 
 /** A service in `PUT /v1/catalog/register`. Omitted fields get Consul's defaults. */
@@ -61,7 +61,7 @@ function registerNode(
   { node, id = '', address = '', taggedAddresses = null, meta = null, skipNodeUpdate }: RegisterRequest,
 ): string {
   const standing = skipNodeUpdate === true ? draft.nodeNamed(node) : undefined
-  if (standing === undefined) return placeNode(draft, { node, id, address, taggedAddresses, meta })
+  if (standing === undefined) return upsertNode(draft, { node, id, address, taggedAddresses, meta })
   draft.requireNode(standing.node)
   return standing.node
 }
@@ -69,7 +69,7 @@ function registerNode(
 function assertNode({ node, id = '', address = '', skipNodeUpdate }: RegisterRequest): void {
   if (node === '') throw invalid('Must provide node')
   if (address === '' && skipNodeUpdate !== true) throw invalid('Must provide address if SkipNodeUpdate is not set')
-  const fault = id === '' ? undefined : nodeIdFault(id)
+  const fault = id === '' ? undefined : nodeIdError(id)
   if (fault !== undefined) throw invalid(`Bad node ID: ${fault}`)
 }
 
@@ -123,7 +123,7 @@ export function completeCheck(given: RegisterCheck, requestNode: string): CheckD
   }
   if (id === '') throw invalid('failed inserting check: Must provide check id or name')
   assertId('check id', id)
-  const definition = normaliseDefinition(given.definition ?? {})
+  const definition = normalizeDefinition(given.definition ?? {})
   return {
     node,
     id,

@@ -5,7 +5,7 @@ import type { Command } from '../api.js'
 import { noValue } from '../fields.js'
 import { nodeSessionKey, sessionKey } from '../keys.js'
 import { encodeSession } from '../sessions/session-codec.js'
-import { uuidFault } from '../uuid-fault.js'
+import { uuidError } from '../uuid-fault.js'
 import { checksOf } from '../sessions/types.js'
 import type { SessionBehavior, SessionData } from '../sessions/types.js'
 import { drafted } from './draft.js'
@@ -55,7 +55,7 @@ export const destroySession = (id: string, still: () => boolean = () => true): C
 
 /** @throws MusterError SESSION_INVALID if the ID is malformed */
 export function assertSessionId(id: string): void {
-  const fault = uuidFault(id)
+  const fault = uuidError(id)
   if (fault !== undefined) throw invalid(`failed session lookup: ${fault}`)
 }
 

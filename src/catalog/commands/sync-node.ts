@@ -1,4 +1,4 @@
-import { everybody } from '../../acl/index.js'
+import { unrestrictedCaller } from '../../acl/index.js'
 import { MusterError } from '../../common/errors.js'
 import { grouped } from '../../common/grouped.js'
 import { sameName } from '../../common/same-name.js'
@@ -8,8 +8,8 @@ import { assertId } from '../keys.js'
 import type { Check, CheckData, NodeContents, NodeData, ServiceData } from '../types.js'
 import { drafted } from './draft.js'
 import type { Draft } from './draft.js'
-import { placeNode } from './place-node.js'
-import { SyncPermits, type SyncRefusal } from './sync-permits.js'
+import { upsertNode } from './place-node.js'
+import { SyncAuthorizer, type SyncRefusal } from './sync-permits.js'
 import { storedOutput } from '../../common/entry-limits.js'
 
 /**
@@ -58,9 +58,13 @@ const defaultLimits: SyncLimits = { writes: 20_000, bytes: 4 * 1024 * 1024 }
  * together, and node checks come first, so no reader sees a service without the checks that make it critical. Renaming
  * a service updates its checks, but a check's copy of the tags changes only when the check is written, as in Consul.
  */
-export const syncNode = (request: SyncRequest, limits = defaultLimits, caller = everybody): Command<SyncProgress> =>
+export const syncNode = (
+  request: SyncRequest,
+  limits = defaultLimits,
+  caller = unrestrictedCaller,
+): Command<SyncProgress> =>
   drafted(draft => {
-    const permits = new SyncPermits(draft.state, caller)
+    const permits = new SyncAuthorizer(draft.state, caller)
     const { refused } = permits
     const node = ownNode(draft, request, permits)
     if (node === undefined) return { writes: 0, complete: true, refused: withTheirNode(request, refused) }
@@ -80,7 +84,7 @@ export async function pushNode(
   catalog: CatalogWrites,
   request: SyncRequest,
   limits = defaultLimits,
-  caller = everybody,
+  caller = unrestrictedCaller,
 ): Promise<{
   readonly writes: number
   readonly revision: Revision
@@ -104,11 +108,11 @@ export async function pushNode(
  * Writes the node entry if needed and permitted, and returns the node name to use for its entries. Returns undefined if
  * the node does not exist and the caller may not create it. A node with the same name but another ID does not count.
  */
-function ownNode(draft: Draft, request: SyncRequest, permits: SyncPermits): string | undefined {
+function ownNode(draft: Draft, request: SyncRequest, permits: SyncAuthorizer): string | undefined {
   const { node, skipNodeUpdate = false } = request
   const standing = draft.nodeNamed(node.node)
   const isOwn = standing !== undefined && sameName(standing.id, node.id)
-  if (!(skipNodeUpdate && isOwn) && permits.node(node)) return placeNode(draft, node)
+  if (!(skipNodeUpdate && isOwn) && permits.node(node)) return upsertNode(draft, node)
   if (!isOwn) return undefined
   draft.requireNode(standing.node)
   return standing.node
@@ -123,7 +127,12 @@ const withTheirNode = ({ put }: SyncRequest, refused: readonly SyncRefusal[]): r
   ])
 
 /** Yields the atomic steps of a sync, in an order that is safe for readers to observe. */
-function* steps(draft: Draft, { put, remove }: SyncRequest, node: string, permits: SyncPermits): Iterable<() => void> {
+function* steps(
+  draft: Draft,
+  { put, remove }: SyncRequest,
+  node: string,
+  permits: SyncAuthorizer,
+): Iterable<() => void> {
   const putChecks = (checks: readonly CheckData[] = [], service?: ServiceData): void => {
     for (const check of checks) if (permits.check(node, check, service)) putCheck(draft, check, node)
   }

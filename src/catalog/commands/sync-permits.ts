@@ -1,7 +1,7 @@
-import { AccessDenied, toldName } from '../../acl/index.js'
+import { AccessDenied, disclosableName } from '../../acl/index.js'
 import type { Caller } from '../../common/access.js'
 import { MusterError } from '../../common/errors.js'
-import { checkDeregisters, checkRegisters } from '../acl/entry-rights.js'
+import { authorizeDeregister, authorizeRegister } from '../acl/entry-rights.js'
 import type { CheckData, NodeData, ServiceData } from '../types.js'
 import type { DraftReads } from './key-draft.js'
 import type { RegisterRequest } from './register.js'
@@ -24,7 +24,7 @@ export interface SyncRefusal {
  * Authorizes each entry of a sync like an HTTP registration or deregistration. A denied entry does not block the
  * others.
  */
-export class SyncPermits {
+export class SyncAuthorizer {
   readonly refused: SyncRefusal[] = []
   readonly #state: DraftReads
   readonly #caller: Caller
@@ -55,7 +55,7 @@ export class SyncPermits {
 
   removal(node: string, kind: 'service' | 'check', id: string): boolean {
     return this.#permits(kind, id, () => {
-      checkDeregisters(this.#caller, this.#state, {
+      authorizeDeregister(this.#caller, this.#state, {
         node,
         ...(kind === 'service' ? { serviceId: id } : { checkId: id }),
       })
@@ -77,7 +77,7 @@ export class SyncPermits {
 
   #details(denied: AccessDenied, id: string): Pick<SyncRefusal, 'accessor' | 'permission' | 'denied'> {
     const { resource, access, name = '' } = denied.lacked
-    const shown = resource === 'node' ? name : toldName(this.#caller, resource, { found: name, by: id })
+    const shown = resource === 'node' ? name : disclosableName(this.#caller, resource, { found: name, by: id })
     return {
       accessor: this.#caller.secret === '' ? '' : denied.accessor,
       ...(shown !== undefined && { permission: `${resource}:${access} on ${JSON.stringify(shown)}` }),
@@ -88,7 +88,7 @@ export class SyncPermits {
   /** @param request called only if the caller is subject to ACLs */
   #registers(kind: SyncRefusal['kind'], id: string, request: () => RegisterRequest): boolean {
     return this.#permits(kind, id, () => {
-      checkRegisters(this.#caller, this.#state, request())
+      authorizeRegister(this.#caller, this.#state, request())
     })
   }
 

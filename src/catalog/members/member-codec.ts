@@ -3,7 +3,7 @@ import { milliseconds } from '../../common/duration.js'
 import { picked } from '../../common/picked.js'
 import { isObject } from '../../common/plain-data.js'
 import type { Entry, LeaseId } from '../../store/index.js'
-import { bytes, number, parse, revisionsOf, text, texts } from '../fields.js'
+import { bytes, number, parse, revisionsOf, text, stringMap } from '../fields.js'
 import { isMemberStatus } from './types.js'
 import type {
   AgentInfo,
@@ -27,7 +27,7 @@ export function decodeMember(entry: Entry): MemberRecord {
   const state = text(fields.state)
   return {
     info: agentOf(fields.info),
-    tags: texts(fields.tags) ?? {},
+    tags: stringMap(fields.tags) ?? {},
     state: isMemberStatus(state) ? state : 'failed',
     ...revisionsOf(entry),
   }

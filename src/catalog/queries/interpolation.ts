@@ -78,7 +78,7 @@ class Reader {
     if (variable === undefined) {
       const what = this.#peek() === '(' ? 'unknown function called' : 'unknown variable accessed'
       this.#at = start
-      throw this.#fault(`${what}: ${word}`)
+      throw this.#error(`${what}: ${word}`)
     }
     return scope => scope.variables[variable]
   }
@@ -121,12 +121,12 @@ class Reader {
 
   #unexpected(wanted: string): Error {
     const found = String.fromCodePoint(this.#source.codePointAt(this.#at) ?? 0)
-    return this.#fault(
+    return this.#error(
       `expected ${wanted}, ${this.#at >= this.#source.length ? 'found end of string' : `found ${JSON.stringify(found)}`}`,
     )
   }
 
-  #fault(what: string): Error {
+  #error(what: string): Error {
     return new Error(`character ${this.#at + 1}: ${what}`)
   }
 }

@@ -1,7 +1,7 @@
 import { MusterError } from '../../common/errors.js'
 import { isUuid } from '../../common/uuid.js'
 import type { CatalogReads } from '../api.js'
-import { uuidFault } from '../uuid-fault.js'
+import { uuidError } from '../uuid-fault.js'
 import { fillTemplate } from './template.js'
 import { isTemplate } from './types.js'
 import type { PreparedQuery } from './types.js'
@@ -14,7 +14,7 @@ const maxLookup = 1024
 
 /** @throws MusterError QUERY_INVALID with Consul's message if the ID is malformed */
 export function assertQueryId(text: string): void {
-  const fault = uuidFault(text)
+  const fault = uuidError(text)
   if (fault !== undefined) throw new MusterError('QUERY_INVALID', `failed prepared query lookup: ${fault}`)
 }
 

@@ -1,5 +1,5 @@
 import { isObject } from '../../common/plain-data.js'
-import { list, number, text, texts } from '../fields.js'
+import { list, number, text, stringMap } from '../fields.js'
 import type { ServiceQuery } from './types.js'
 
 /** Decodes a service query from the store or from another datacenter. */
@@ -13,8 +13,8 @@ export function readServiceQuery(value: unknown): ServiceQuery {
     ignoreCheckIds: listOrNull(service.ignoreCheckIds),
     near: text(service.near),
     tags: listOrNull(service.tags),
-    nodeMeta: texts(service.nodeMeta),
-    serviceMeta: texts(service.serviceMeta),
+    nodeMeta: stringMap(service.nodeMeta),
+    serviceMeta: stringMap(service.serviceMeta),
     connect: service.connect === true,
   }
 }

@@ -3,7 +3,7 @@ import { maxIdBytes } from '../../common/name-limits.js'
 import { compileRegex, type Regex } from '../../common/regex.js'
 import { parseInterpolation } from './interpolation.js'
 import type { Interpolation, Scope } from './interpolation.js'
-import { mapTexts } from './texts.js'
+import { mapStrings } from './texts.js'
 import type { PreparedQuery, QueryData, ServiceQuery } from './types.js'
 
 /** In characters. */
@@ -11,9 +11,9 @@ const maxRegexpLength = 4096
 /** Maximum {@link Regex.cost} for the longest name, since a lookup blocks the event loop. */
 const maxWork = 20_000
 /** Maximum `${...}` placeholders per template. Each can expand to the length of the longest name. */
-const maxPlaces = 500
+const maxPlaceholders = 500
 
-type TemplateParts = Pick<QueryData, 'name' | 'template' | 'service'>
+type TemplateSource = Pick<QueryData, 'name' | 'template' | 'service'>
 
 export interface CompiledTemplate {
   fill(name: string): ServiceQuery
@@ -24,21 +24,21 @@ export interface CompiledTemplate {
  * @throws MusterError QUERY_TEMPLATE with Consul's message for an unknown type, an invalid regular expression or an
  * invalid `${...}`
  */
-export function compileTemplate({ name: prefix, template, service }: TemplateParts): CompiledTemplate {
+export function compileTemplate({ name: prefix, template, service }: TemplateSource): CompiledTemplate {
   if (template.type !== 'name_prefix_match')
-    throw bad(`Bad Template.Type '${template.type}'`, 'the only type is name_prefix_match')
+    throw templateError(`Bad Template.Type '${template.type}'`, 'the only type is name_prefix_match')
   const texts = new Map<string, Interpolation>()
-  mapTexts(service, (text, path) => {
+  mapStrings(service, (text, path) => {
     texts.set(path, interpolation(text, path))
     return text
   })
   const places = [...texts.values()].reduce((sum, text) => sum + text.places, 0)
-  if (places > maxPlaces) throw bad(`${places} \${...} are too many, ${maxPlaces} are allowed`)
+  if (places > maxPlaceholders) throw templateError(`${places} \${...} are too many, ${maxPlaceholders} are allowed`)
   const regexp = template.regexp === '' ? undefined : expression(template.regexp)
   return {
     fill: name => {
       const scope = scopeOf(name, prefix, regexp)
-      const filled = mapTexts(service, (text, path) => texts.get(path)?.fill(scope) ?? text)
+      const filled = mapStrings(service, (text, path) => texts.get(path)?.fill(scope) ?? text)
       return template.removeEmptyTags ? { ...filled, tags: (filled.tags ?? []).filter(tag => tag !== '') } : filled
     },
   }
@@ -72,7 +72,7 @@ function interpolation(text: string, path: string): Interpolation {
   try {
     return parseInterpolation(text)
   } catch (error) {
-    throw bad(
+    throw templateError(
       `Bad format '${text}' in Service${path}: ${errorMessage(error)}`,
       '${...} may contain name.full, name.prefix, name.suffix, agent.segment or match(N)',
     )
@@ -81,20 +81,20 @@ function interpolation(text: string, path: string): Interpolation {
 
 function expression(text: string): Regex {
   if (text.length > maxRegexpLength)
-    throw bad(`Bad Regexp: it is ${text.length} characters long, ${maxRegexpLength} are allowed`)
+    throw templateError(`Bad Regexp: it is ${text.length} characters long, ${maxRegexpLength} are allowed`)
   let regexp: Regex
   try {
     regexp = compileRegex(text)
   } catch (error) {
-    throw bad(`Bad Regexp: ${errorMessage(error)}`)
+    throw templateError(`Bad Regexp: ${errorMessage(error)}`)
   }
   if (regexp.cost(maxIdBytes) > maxWork)
-    throw bad(
+    throw templateError(
       'Bad Regexp: error parsing regexp: expression is too large',
       'the regular expression is too expensive; use fewer repetitions',
     )
   return regexp
 }
 
-const bad = (message: string, hint?: string): MusterError =>
+const templateError = (message: string, hint?: string): MusterError =>
   new MusterError('QUERY_TEMPLATE', message, hint === undefined ? {} : { hint })

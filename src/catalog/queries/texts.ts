@@ -4,7 +4,7 @@ import type { ServiceQuery } from './types.js'
 type Change = (text: string, path: string) => string
 
 /** Transforms every string in a service query except map keys. Paths use Consul's field names. */
-export function mapTexts(query: ServiceQuery, change: Change): ServiceQuery {
+export function mapStrings(query: ServiceQuery, change: Change): ServiceQuery {
   return {
     ...query,
     service: change(query.service, '.Service'),

@@ -11,7 +11,7 @@ export interface ReaperLog {
   warn(message: string, fields: Readonly<Record<string, unknown>>): void
 }
 
-export interface ReaperParts {
+export interface SessionReaperDeps {
   readonly catalog: Pick<Catalog, 'followSessions'> & Pick<CatalogWrites, 'execute'>
   readonly clock: Clock
   readonly log?: ReaperLog
@@ -27,7 +27,7 @@ const retryDelay = 1000
  * Invalidates sessions at twice their TTL after they were created, renewed or first seen by this process, so a restart
  * resets every TTL. Runs on one server until closed.
  */
-export function startSessionReaper(parts: ReaperParts): { close(): void } {
+export function startSessionReaper(parts: SessionReaperDeps): { close(): void } {
   const reaper = new SessionReaper(parts)
   const subscription = parts.catalog.followSessions(reaper)
   return {
@@ -45,18 +45,18 @@ interface Due {
 }
 
 class SessionReaper {
-  readonly #parts: ReaperParts
+  readonly #deps: SessionReaperDeps
   readonly #due = new Map<string, Due>()
 
-  constructor(parts: ReaperParts) {
-    this.#parts = parts
+  constructor(parts: SessionReaperDeps) {
+    this.#deps = parts
   }
 
   appeared(session: Session): void {
     const ttl = parseDuration(session.ttl) ?? 0
     if (ttl <= 0 || this.#due.has(session.id)) return
     const life = ttl * grace
-    this.#due.set(session.id, { life, at: this.#parts.clock.monotonic() + life, timer: this.#arm(session.id, life) })
+    this.#due.set(session.id, { life, at: this.#deps.clock.monotonic() + life, timer: this.#arm(session.id, life) })
   }
 
   gone(id: string): void {
@@ -67,7 +67,7 @@ class SessionReaper {
   /** Does not reset the timer, which checks the deadline when it fires. */
   renewed(id: string): void {
     const due = this.#due.get(id)
-    if (due !== undefined) due.at = this.#parts.clock.monotonic() + due.life
+    if (due !== undefined) due.at = this.#deps.clock.monotonic() + due.life
   }
 
   close(): void {
@@ -76,7 +76,7 @@ class SessionReaper {
   }
 
   #arm(id: string, delay: number): Timer {
-    return this.#parts.clock.after(delay, () => {
+    return this.#deps.clock.after(delay, () => {
       void this.#fired(id)
     })
   }
@@ -84,18 +84,18 @@ class SessionReaper {
   async #fired(id: string): Promise<void> {
     const due = this.#due.get(id)
     if (due === undefined) return
-    const left = due.at - this.#parts.clock.monotonic()
+    const left = due.at - this.#deps.clock.monotonic()
     if (left > 0) {
       due.timer = this.#arm(id, left)
       return
     }
     try {
-      await this.#parts.catalog.execute(destroySession(id, () => this.#isOver(id)))
+      await this.#deps.catalog.execute(destroySession(id, () => this.#isExpired(id)))
       // The session was renewed in the meantime.
-      if (this.#due.get(id) === due) due.timer = this.#arm(id, Math.max(due.at - this.#parts.clock.monotonic(), 0))
+      if (this.#due.get(id) === due) due.timer = this.#arm(id, Math.max(due.at - this.#deps.clock.monotonic(), 0))
     } catch (error) {
       if (this.#due.get(id) !== due) return
-      this.#parts.log?.warn('failed to invalidate an expired session; retrying', {
+      this.#deps.log?.warn('failed to invalidate an expired session; retrying', {
         session: id,
         error: errorMessage(error),
       })
@@ -103,8 +103,8 @@ class SessionReaper {
     }
   }
 
-  #isOver(id: string): boolean {
+  #isExpired(id: string): boolean {
     const due = this.#due.get(id)
-    return due !== undefined && due.at <= this.#parts.clock.monotonic()
+    return due !== undefined && due.at <= this.#deps.clock.monotonic()
   }
 }

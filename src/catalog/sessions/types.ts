@@ -24,7 +24,7 @@ export interface SessionData {
 export interface Session extends SessionData, Revisions {}
 
 /** Listens for session creation, invalidation and renewal. */
-export interface SessionFollower {
+export interface SessionListener {
   appeared(session: Session): void
   gone(id: string): void
   renewed(id: string): void

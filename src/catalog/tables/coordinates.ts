@@ -1,4 +1,4 @@
-import { coordinateFault, type Coordinate } from '../../common/coordinate.js'
+import { coordinateError, type Coordinate } from '../../common/coordinate.js'
 import type { Change, Entry, Revision } from '../../store/index.js'
 import { bytes, number, parse, text, unreadable } from '../fields.js'
 import { coordinateKey } from '../keys.js'
@@ -26,7 +26,7 @@ function decodeCoordinate(entry: Entry): NodeCoordinate {
     adjustment: number(fields.adjustment, Number.NaN),
     height: number(fields.height, Number.NaN),
   }
-  const fault = coordinateFault(coordinate)
+  const fault = coordinateError(coordinate)
   if (fault !== undefined) throw unreadable(entry.key, `is not a valid coordinate: ${fault}`, undefined)
   return { node: text(fields.node), coordinate, created: entry.created, modified: entry.modified }
 }

@@ -50,7 +50,7 @@ export class NodeTable implements Table<NodeReads>, NodeReads {
   readonly #byAddress = new Index<Node>()
   readonly #byDomain = new Index<Node>()
   /** IDs, by lowercase name, of nodes whose topic was requested by ID since they last changed. */
-  readonly #askedById = new Map<string, string>()
+  readonly #watchedById = new Map<string, string>()
   /** Lengths of requested IDs and prefixes that matched no single node. Usually empty. */
   readonly #missedLengths = new Set<number>()
   #ids: readonly string[] | undefined
@@ -77,13 +77,13 @@ export class NodeTable implements Table<NodeReads>, NodeReads {
   }
 
   find(nameOrId: string): Node | undefined {
-    return this.named(nameOrId) ?? (looksLikeId(nameOrId) ? this.#identified(nameOrId.toLowerCase()) : undefined)
+    return this.named(nameOrId) ?? (looksLikeId(nameOrId) ? this.#findByIdPrefix(nameOrId.toLowerCase()) : undefined)
   }
 
   apply(change: Change, touched: Touched): void {
     this.#rows.apply(change, ({ before, after }) => {
-      if (before !== undefined) this.#forget(before)
-      if (after !== undefined) this.#learn(after)
+      if (before !== undefined) this.#unindex(before)
+      if (after !== undefined) this.#index(after)
       this.#touch(before?.value, after?.value, touched)
     })
   }
@@ -93,7 +93,7 @@ export class NodeTable implements Table<NodeReads>, NodeReads {
     const found = this.find(nameOrId)
     if (found !== undefined) {
       const name = found.node.toLowerCase()
-      if (name !== nameOrId.toLowerCase()) this.#askedById.set(name, found.id.toLowerCase())
+      if (name !== nameOrId.toLowerCase()) this.#watchedById.set(name, found.id.toLowerCase())
       return this.#registry.of(topics, name)
     }
     if (!looksLikeId(nameOrId)) return this.#registry.of(topics, nameOrId.toLowerCase())
@@ -103,7 +103,7 @@ export class NodeTable implements Table<NodeReads>, NodeReads {
     return this.#registry.of(topics, nameOrId.toLowerCase(), this.topics.all().index)
   }
 
-  #identified(prefix: string): Node | undefined {
+  #findByIdPrefix(prefix: string): Node | undefined {
     const [exactly] = this.#byId.values(prefix)
     // The sorted ID list is rebuilt after every node change, so avoid it for full IDs.
     if (exactly !== undefined || prefix.length === idLength) return exactly
@@ -115,15 +115,15 @@ export class NodeTable implements Table<NodeReads>, NodeReads {
     return this.#byId.values(id)[0]
   }
 
-  #forget({ key, value }: Row<Node>): void {
-    this.#askedById.delete(value.node.toLowerCase())
+  #unindex({ key, value }: Row<Node>): void {
+    this.#watchedById.delete(value.node.toLowerCase())
     this.#ids = undefined
     this.#byId.remove(value.id.toLowerCase(), key)
     for (const address of addressesOf(value)) this.#byAddress.remove(address, key)
     for (const domain of domainsOf(value)) this.#byDomain.remove(domain, key)
   }
 
-  #learn(row: Row<Node>): void {
+  #index(row: Row<Node>): void {
     this.#ids = undefined
     if (row.value.id !== '') this.#byId.put(row.value.id.toLowerCase(), row)
     for (const address of addressesOf(row.value)) this.#byAddress.put(address, row)
@@ -141,7 +141,7 @@ export class NodeTable implements Table<NodeReads>, NodeReads {
       for (const node of [before, after]) this.#touchId(node?.id.toLowerCase() ?? '', touched)
     // Until a node named "db1" existed, that name resolved to the node with that ID prefix.
     if (before === undefined && looksLikeId(name))
-      for (const [other, id] of this.#askedById)
+      for (const [other, id] of this.#watchedById)
         if (id.startsWith(name)) touched.add(this.#services.byNodeTopics, other)
   }
 

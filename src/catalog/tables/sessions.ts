@@ -4,7 +4,7 @@ import { sessionKey } from '../keys.js'
 import { pair } from '../order.js'
 import { decodeSession } from '../sessions/session-codec.js'
 import { checksOf } from '../sessions/types.js'
-import type { Session, SessionFollower } from '../sessions/types.js'
+import type { Session, SessionListener } from '../sessions/types.js'
 import type { Topic, Topics, TopicFamily, Touched } from '../topics.js'
 import { RowStore } from './row-store.js'
 import type { Table } from './table.js'
@@ -36,7 +36,7 @@ export class SessionTable implements Table<SessionReads>, SessionReads {
   readonly #byIdTopics: TopicFamily
   /** Topics `node-sessions:<node>`. */
   readonly #byNodeTopics: TopicFamily
-  readonly followers = new Set<SessionFollower>()
+  readonly followers = new Set<SessionListener>()
   readonly #rows = new RowStore<Session>(decodeSession, session => session.id)
   readonly #byNode = new Index<Session>()
   readonly #byCheck = new Index<Session>()

@@ -1,7 +1,7 @@
 import { entryId } from '../entry-id.js'
 import type { Draft } from '../commands/draft.js'
-import { nodeIdFault } from '../commands/node-id.js'
-import { placeNode } from '../commands/place-node.js'
+import { nodeIdError } from '../commands/node-id.js'
+import { upsertNode } from '../commands/place-node.js'
 import { assertWithinLimit, completeCheck, completeService } from '../commands/register.js'
 import { checkKey, nodeKey, serviceKey } from '../keys.js'
 import { assertNodeIsOwn } from '../mirrored.js'
@@ -26,7 +26,7 @@ export function runNodeOp(draft: Draft, { verb, node: wanted, index }: NodeOp): 
     return () => node(found)
   }
   if (name === '') throw invalidOp('Must provide node')
-  const fault = id === '' ? undefined : nodeIdFault(id)
+  const fault = id === '' ? undefined : nodeIdError(id)
   if (fault !== undefined) throw invalidOp(`Bad node ID: ${fault}`)
   if (!['set', 'cas', 'delete', 'delete-cas'].includes(verb)) throw failure(`unknown Node verb ${quoted(verb)}`)
   assertNodeIsOwn(draft.state, name)
@@ -40,7 +40,7 @@ export function runNodeOp(draft: Draft, { verb, node: wanted, index }: NodeOp): 
     if (standing !== undefined) draft.deleteNode(standing)
     return none
   }
-  const placed = placeNode(draft, wanted)
+  const placed = upsertNode(draft, wanted)
   return state => node(state.nodes.find(placed))
 }
 

@@ -130,16 +130,22 @@ export class Overlay implements DraftReads {
       const entry = write.kind === 'put' ? { key, value: write.value, created: pending, modified: pending } : undefined
       switch (tableOf(key)) {
         case 'node':
-          this.#nodes.set(key, entry && since(decodeNode(entry), decoded => nodeNamed(this.#base, decoded.node)))
+          this.#nodes.set(
+            key,
+            entry && withCreateRevision(decodeNode(entry), decoded => nodeNamed(this.#base, decoded.node)),
+          )
           break
         case 'service':
           this.#services.set(
             key,
-            entry && since(decodeService(entry), ({ node, id }) => this.#base.services.get(node, id)),
+            entry && withCreateRevision(decodeService(entry), ({ node, id }) => this.#base.services.get(node, id)),
           )
           break
         case 'check':
-          this.#checks.set(key, entry && since(decodeCheck(entry), ({ node, id }) => this.#base.checks.get(node, id)))
+          this.#checks.set(
+            key,
+            entry && withCreateRevision(decodeCheck(entry), ({ node, id }) => this.#base.checks.get(node, id)),
+          )
           break
         case 'session':
           this.#sessions.set(key, entry && decodeSession(entry))
@@ -202,7 +208,7 @@ function merged<Value>(
 }
 
 /** Preserves the create revision of the entry being replaced. */
-const since = <Value extends Node | Service | Check>(
+const withCreateRevision = <Value extends Node | Service | Check>(
   value: Value,
   standing: (value: Value) => { readonly created: Node['created'] } | undefined,
 ): Value => ({ ...value, created: standing(value)?.created ?? pending })

@@ -1,4 +1,4 @@
-import type { Sight } from '../../acl/index.js'
+import type { ResultFilter } from '../../acl/index.js'
 import type { Caller } from '../../common/access.js'
 import type { CatalogReads } from '../api.js'
 import { nodesWritten } from '../acl/entry-rights.js'
@@ -45,7 +45,7 @@ export function permits({ authorizer, unrestricted }: Caller, op: TxnOp, state: 
 }
 
 /** Whether the caller may read an operation's result. */
-export function seesResult(result: TxnResult, sight: Sight): boolean {
+export function isResultVisible(result: TxnResult, sight: ResultFilter): boolean {
   switch (result.kind) {
     case 'kv':
       return sight.sees('key', result.entry.key)

@@ -16,7 +16,7 @@ const filesPolicy = {
 }
 
 /** A token that the agent needs for its own requests. */
-interface Wanted {
+interface AgentTokenSpec {
   /** The token's name in the agent API. */
   readonly kind: 'agent' | 'config_file_service_registration' | 'dns'
   readonly description: string
@@ -26,7 +26,7 @@ interface Wanted {
 }
 
 /** Output lines for each token, and whether the agent received all the tokens it needs. */
-export interface GivenTokens {
+export interface ProvisionedTokens {
   readonly lines: readonly string[]
   readonly isComplete: boolean
 }
@@ -36,7 +36,7 @@ export interface GivenTokens {
  * that an earlier run created for it.
  * @param client has a management token
  */
-export async function giveAgentTokens(client: Client): Promise<GivenTokens> {
+export async function provisionAgentTokens(client: Client): Promise<ProvisionedTokens> {
   const { NodeName: node, Datacenter: datacenter } = (await client.get<Self>('/v1/agent/self')).Config
   const existing = await client.get<readonly Token[]>('/v1/acl/tokens')
   const unmarked = await unmarkedAgentTokens(existing, node, () => client.get('/v1/catalog/datacenters'))
@@ -45,8 +45,8 @@ export async function giveAgentTokens(client: Client): Promise<GivenTokens> {
   let isComplete = true
   const warnings = new Set<string>()
   const replaced: Token[] = []
-  for (const one of wantedTokens(node, datacenter)) {
-    const { line, isGiven, warning } = await give(client, one)
+  for (const one of agentTokenSpecs(node, datacenter)) {
+    const { line, isGiven, warning } = await provisionToken(client, one)
     lines.push(line)
     isComplete &&= isGiven
     if (warning !== undefined) warnings.add(warning)
@@ -74,7 +74,7 @@ async function deleteReplaced(client: Client, { AccessorID, Description }: Token
     : `   Warning: the replaced token ${AccessorID} is still valid: ${errorMessage(unexpected(response))}`
 }
 
-function wantedTokens(node: string, datacenter: string): readonly Wanted[] {
+function agentTokenSpecs(node: string, datacenter: string): readonly AgentTokenSpec[] {
   // A later run finds the tokens to delete by this description.
   const describe = (purpose: string): string => `${purpose} ${node} in ${datacenter} (muster acl agent-tokens)`
   return [
@@ -100,7 +100,7 @@ function wantedTokens(node: string, datacenter: string): readonly Wanted[] {
 }
 
 /** The outcome for one token: its output line and any warning from the agent. */
-interface Given {
+interface ProvisionResult {
   readonly line: string
   readonly isGiven: boolean
   readonly warning?: string
@@ -116,7 +116,10 @@ export async function setAgentToken(client: Client, kind: string, secret: string
   return typeof warning === 'string' ? warning : undefined
 }
 
-async function give(client: Client, { kind, description, rights, may }: Wanted): Promise<Given> {
+async function provisionToken(
+  client: Client,
+  { kind, description, rights, may }: AgentTokenSpec,
+): Promise<ProvisionResult> {
   const answer = await client.put('/v1/acl/token', {}, { Description: description, ...rights })
   const token = JSON.parse(answer.body) as Token
   const line = `   ${kind.padEnd(33)} ${token.AccessorID}  ${may}`

@@ -4,7 +4,7 @@ import { flagValue } from '../../common/flags.js'
 import { isUuid } from '../../common/uuid.js'
 import { unexpected, type Client, type Query } from '../client.js'
 import type { Io } from '../io.js'
-import { saidAlready } from './failing.js'
+import { aclCommandError } from './failing.js'
 import type { Policy } from './objects.js'
 
 /** For each kind of object with an ID: its name in messages, its list endpoint and its ID field. */
@@ -17,8 +17,7 @@ const kinds = {
 
 type Kind = keyof typeof kinds
 
-const listed = (kind: Kind): string =>
-  `run "muster acl ${kind === 'rule' ? 'binding-rule' : kind} list" to list them`
+const listHint = (kind: Kind): string => `run "muster acl ${kind === 'rule' ? 'binding-rule' : kind} list" to list them`
 
 /**
  * Resolves an ID prefix to the full ID. A full ID is returned unchanged.
@@ -32,13 +31,14 @@ export async function fullId(client: Client, kind: Kind, beginning: string): Pro
   try {
     all = await client.get<readonly Readonly<Record<string, unknown>>[]>(`/v1/acl/${list}`)
   } catch (error) {
-    throw saidAlready(`${words}: ${errorMessage(error)}`, error instanceof MusterError ? error.hint : undefined)
+    throw aclCommandError(`${words}: ${errorMessage(error)}`, error instanceof MusterError ? error.hint : undefined)
   }
   const ids = all.map(one => String(one[id])).filter(one => one.startsWith(beginning))
   const [found, another] = ids
-  if (found === undefined) throw saidAlready(`${words}: No such ${called} ID with prefix: ${beginning}`, listed(kind))
+  if (found === undefined)
+    throw aclCommandError(`${words}: No such ${called} ID with prefix: ${beginning}`, listHint(kind))
   if (another !== undefined)
-    throw saidAlready(`${words}: ${ids.length} ${called} IDs begin with ${beginning}`, 'use a longer prefix')
+    throw aclCommandError(`${words}: ${ids.length} ${called} IDs begin with ${beginning}`, 'use a longer prefix')
   return found
 }
 
@@ -49,10 +49,10 @@ export async function fullId(client: Client, kind: Kind, beginning: string): Pro
 export async function namedId(client: Client, kind: 'policy' | 'role', flags: ParsedFlags): Promise<string> {
   const [id = '', name = ''] = [flagValue(flags, 'id'), flagValue(flags, 'name')]
   if (id !== '') return fullId(client, kind, id)
-  if (name === '') throw saidAlready('Must specify either the -id or -name parameters')
+  if (name === '') throw aclCommandError('Must specify either the -id or -name parameters')
   const answer = await client.request('GET', `/v1/acl/${kind}/name/${encodeURIComponent(name)}`)
   if (isMissing(answer))
-    throw saidAlready(`Error determining ${kind} ID: No such ${kind} with name ${name}`, listed(kind))
+    throw aclCommandError(`Error determining ${kind} ID: No such ${kind} with name ${name}`, listHint(kind))
   if (answer.status !== 200) throw unexpected(answer)
   return (JSON.parse(answer.body) as { readonly ID: string }).ID
 }
@@ -78,7 +78,7 @@ export async function readObject<Found>(
   query: Query = {},
 ): Promise<Found> {
   const answer = await client.request('GET', path, query)
-  if (answer.status === 404) throw saidAlready(missing, 'use the list command to see what exists')
+  if (answer.status === 404) throw aclCommandError(missing, 'use the list command to see what exists')
   if (answer.status !== 200) throw unexpected(answer)
   return JSON.parse(answer.body) as Found
 }

@@ -4,27 +4,27 @@ import { isObject } from '../../common/plain-data.js'
 import { readDataText } from '../data-argument.js'
 import type { Io } from '../io.js'
 import { parseUserJson } from '../parse-json.js'
-import { saidAlready } from './failing.js'
-import { textFlag } from './flags.js'
+import { aclCommandError } from './failing.js'
+import { stringFlag } from './flags.js'
 import type { AuthMethod } from './objects.js'
 
 export const authMethodFlags: readonly FlagSpec[] = [
-  textFlag('name', 'NAME', 'name of the auth method (required)'),
-  textFlag('display-name', 'TEXT', 'display name of the auth method'),
-  textFlag('description', 'TEXT', 'description of the auth method'),
-  textFlag('max-token-ttl', 'DURATION', 'lifetime of tokens created by login, 1m to 24h (default: no expiration)'),
-  textFlag('token-locality', 'local|global', 'locality of tokens created by login (default local)'),
-  textFlag('config', 'JSON', 'auth method configuration; @FILE reads a file, - reads stdin'),
-  textFlag('kubernetes-host', 'URL', 'type kubernetes: address of the API server'),
-  textFlag('kubernetes-ca-cert', 'PEM', "type kubernetes: CA of the API server's certificate; @FILE reads a file"),
-  textFlag('kubernetes-service-account-jwt', 'JWT', 'type kubernetes: JWT for authenticating to the API server'),
+  stringFlag('name', 'NAME', 'name of the auth method (required)'),
+  stringFlag('display-name', 'TEXT', 'display name of the auth method'),
+  stringFlag('description', 'TEXT', 'description of the auth method'),
+  stringFlag('max-token-ttl', 'DURATION', 'lifetime of tokens created by login, 1m to 24h (default: no expiration)'),
+  stringFlag('token-locality', 'local|global', 'locality of tokens created by login (default local)'),
+  stringFlag('config', 'JSON', 'auth method configuration; @FILE reads a file, - reads stdin'),
+  stringFlag('kubernetes-host', 'URL', 'type kubernetes: address of the API server'),
+  stringFlag('kubernetes-ca-cert', 'PEM', "type kubernetes: CA of the API server's certificate; @FILE reads a file"),
+  stringFlag('kubernetes-service-account-jwt', 'JWT', 'type kubernetes: JWT for authenticating to the API server'),
 ]
 
 /**
  * The fields of an auth method that the flags set.
  * @param current the configuration that the -kubernetes-... flags change when there is no -config
  */
-export async function givenAuthMethod(
+export async function authMethodFromFlags(
   flags: ParsedFlags,
   io: Io,
   current?: AuthMethod['Config'],
@@ -49,9 +49,9 @@ async function configOf(flags: ParsedFlags, io: Io): Promise<Readonly<Record<str
   try {
     config = parseUserJson(text, JSON.parse)
   } catch (error) {
-    throw saidAlready(`Error parsing JSON for auth method config: ${errorMessage(error)}`)
+    throw aclCommandError(`Error parsing JSON for auth method config: ${errorMessage(error)}`)
   }
-  if (!isObject(config)) throw saidAlready('Error parsing JSON for auth method config: an object was expected')
+  if (!isObject(config)) throw aclCommandError('Error parsing JSON for auth method config: an object was expected')
   return config
 }
 

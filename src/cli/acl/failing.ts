@@ -6,14 +6,14 @@ import type { Io } from '../io.js'
  * Creates an error that is printed as is, without the prefix that `runWithErrorPrefix` adds.
  * @param hint what to do next; the default suits command-line errors
  */
-export const saidAlready = (message: string, hint = '-h shows the options, with examples'): MusterError =>
+export const aclCommandError = (message: string, hint = '-h shows the options, with examples'): MusterError =>
   new MusterError('CLI_ACL', message, { hint })
 
 /**
  * Runs a command body and returns the exit code. On failure, prints the error prefixed with `tried` and returns 1.
  * Usage errors are rethrown.
  */
-export async function failingAs(io: Io, tried: string, run: () => Promise<void>): Promise<number> {
+export async function runWithErrorPrefix(io: Io, tried: string, run: () => Promise<void>): Promise<number> {
   try {
     await run()
     return 0

@@ -9,7 +9,7 @@ export const agentFlags: readonly FlagSpec[] = [...clientFlags, ...serverFlags, 
 /** Flags for ACL commands that print objects. */
 export const objectFlags: readonly FlagSpec[] = [metaFlag, formatFlag, ...agentFlags]
 
-export const textFlag = (name: string, placeholder: string, help: string): FlagSpec => ({
+export const stringFlag = (name: string, placeholder: string, help: string): FlagSpec => ({
   name,
   type: 'string',
   placeholder,
@@ -24,9 +24,8 @@ export const tokenIdFlag: FlagSpec = {
   help: 'accessor ID of the token, or a unique prefix',
 }
 
-export const yesFlag = (name: string, help: string): FlagSpec => ({ name, type: 'bool', help })
+export const boolFlag = (name: string, help: string): FlagSpec => ({ name, type: 'bool', help })
 
-export const idFlag = (what: string): FlagSpec =>
-  textFlag('id', 'ID', `ID of the ${what}, or a unique prefix`)
+export const idFlag = (what: string): FlagSpec => stringFlag('id', 'ID', `ID of the ${what}, or a unique prefix`)
 
-export const nameFlag = (what: string): FlagSpec => textFlag('name', 'NAME', `name of the ${what}`)
+export const nameFlag = (what: string): FlagSpec => stringFlag('name', 'NAME', `name of the ${what}`)

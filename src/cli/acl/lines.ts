@@ -38,7 +38,7 @@ export const linkLines = (links: Links): readonly string[] => [
   ),
   ...titled(
     'Service Identities',
-    (links.ServiceIdentities ?? []).map(one => `${one.ServiceName} (Datacenters: ${places(one.Datacenters)})`),
+    (links.ServiceIdentities ?? []).map(one => `${one.ServiceName} (Datacenters: ${datacenterList(one.Datacenters)})`),
   ),
   ...titled(
     'Node Identities',
@@ -48,12 +48,12 @@ export const linkLines = (links: Links): readonly string[] => [
     'Templated Policies',
     (links.TemplatedPolicies ?? []).map(one => {
       const name = one.TemplateVariables?.Name ?? ''
-      return `${one.TemplateName}${name === '' ? '' : ` (Name: ${name})`} (Datacenters: ${places(one.Datacenters)})`
+      return `${one.TemplateName}${name === '' ? '' : ` (Name: ${name})`} (Datacenters: ${datacenterList(one.Datacenters)})`
     }),
   ),
 ]
 
-const places = (datacenters: readonly string[] | undefined): string =>
+const datacenterList = (datacenters: readonly string[] | undefined): string =>
   datacenters === undefined || datacenters.length === 0 ? 'all' : datacenters.join(', ')
 
 const titled = (title: string, items: readonly string[]): readonly string[] =>
@@ -62,7 +62,7 @@ const titled = (title: string, items: readonly string[]): readonly string[] =>
 export const indented = (line: string): string => `   ${line}`
 
 /** Formats a time as Go does: `2026-12-01 00:07:37.08 +0000 UTC`. */
-export const shownTime = (time: string): string =>
+export const formatGoTime = (time: string): string =>
   time.replace(
     /^([^T]+)T([^.Z]+)(\.\d+)?Z$/,
     (_all, day: string, clock: string, fraction: string | undefined) =>

@@ -2,18 +2,18 @@ import { readNodeIdentity, readServiceIdentity } from '../../acl/index.js'
 import { errorMessage } from '../../common/errors.js'
 import type { FlagSpec, ParsedFlags } from '../../common/flags.js'
 import { flagValue } from '../../common/flags.js'
-import { FaultError } from '../../common/syntax/fault.js'
+import { SyntaxProblemError } from '../../common/syntax/fault.js'
 import { LineMap } from '../../common/syntax/line-map.js'
 import { parseHclItems, type HclItem, type HclValue } from '../../common/hcl/parser.js'
 import type { Client } from '../client.js'
 import { readDataText } from '../data-argument.js'
 import type { Io } from '../io.js'
 import { fullId } from './api.js'
-import { saidAlready } from './failing.js'
+import { aclCommandError } from './failing.js'
 import type { Link, NodeIdentity, ServiceIdentity, TemplatedPolicy } from './objects.js'
 
 /** Policies, roles and identities specified by flags. */
-export interface GivenLinks {
+export interface FlagLinks {
   readonly Policies: readonly Link[]
   readonly Roles: readonly Link[]
   readonly ServiceIdentities: readonly ServiceIdentity[]
@@ -28,9 +28,9 @@ export const linkLists = [
   'ServiceIdentities',
   'NodeIdentities',
   'TemplatedPolicies',
-] as const satisfies readonly (keyof GivenLinks)[]
+] as const satisfies readonly (keyof FlagLinks)[]
 
-const many = (name: string, placeholder: string, help: string): FlagSpec => ({
+const repeatableFlag = (name: string, placeholder: string, help: string): FlagSpec => ({
   name,
   type: 'string',
   placeholder,
@@ -40,17 +40,17 @@ const many = (name: string, placeholder: string, help: string): FlagSpec => ({
 
 /** Policy and identity flags, shared by tokens and roles. */
 export const grantFlags: readonly FlagSpec[] = [
-  many('policy-id', 'ID', 'ID of a policy, or a unique prefix'),
-  many('policy-name', 'NAME', 'name of a policy'),
-  many('service-identity', 'NAME[:DC,DC]', 'service identity, optionally limited to some datacenters'),
-  many('node-identity', 'NAME:DC', 'node identity, for the agent on that node'),
+  repeatableFlag('policy-id', 'ID', 'ID of a policy, or a unique prefix'),
+  repeatableFlag('policy-name', 'NAME', 'name of a policy'),
+  repeatableFlag('service-identity', 'NAME[:DC,DC]', 'service identity, optionally limited to some datacenters'),
+  repeatableFlag('node-identity', 'NAME:DC', 'node identity, for the agent on that node'),
   {
     name: 'templated-policy',
     type: 'string',
     placeholder: 'NAME',
     help: 'name of a policy template, e.g. builtin/dns; set its variables with -var',
   },
-  many('var', 'NAME:VALUE', 'variable for -templated-policy, e.g. name:web'),
+  repeatableFlag('var', 'NAME:VALUE', 'variable for -templated-policy, e.g. name:web'),
   {
     name: 'templated-policy-file',
     type: 'string',
@@ -61,12 +61,12 @@ export const grantFlags: readonly FlagSpec[] = [
 
 /** Role flags, for tokens only. */
 export const roleFlags: readonly FlagSpec[] = [
-  many('role-id', 'ID', 'ID of a role, or a unique prefix'),
-  many('role-name', 'NAME', 'name of a role'),
+  repeatableFlag('role-id', 'ID', 'ID of a role, or a unique prefix'),
+  repeatableFlag('role-name', 'NAME', 'name of a role'),
 ]
 
 /** Reads the link flags. With a `prefix`, reads the prefixed variants instead, such as `append-policy-id`. */
-export async function givenLinks(client: Client, flags: ParsedFlags, io: Io, prefix = ''): Promise<GivenLinks> {
+export async function linksFromFlags(client: Client, flags: ParsedFlags, io: Io, prefix = ''): Promise<FlagLinks> {
   const all = (name: string): readonly string[] => flags.values.get(prefix + name) ?? []
   const links = async (kind: 'policy' | 'role'): Promise<readonly Link[]> => [
     ...(await Promise.all(all(`${kind}-id`).map(async id => ({ ID: await fullId(client, kind, id) })))),
@@ -81,12 +81,12 @@ export async function givenLinks(client: Client, flags: ParsedFlags, io: Io, pre
   }
 }
 
-export const saysNothing = (links: GivenLinks): boolean => linkLists.every(list => links[list].length === 0)
+export const hasNoLinks = (links: FlagLinks): boolean => linkLists.every(list => links[list].length === 0)
 
 function serviceIdentity(text: string): ServiceIdentity {
   const read = readServiceIdentity(text)
   if (read === undefined)
-    throw saidAlready(
+    throw aclCommandError(
       `Malformed -service-identity argument: ${JSON.stringify(text)}`,
       'write NAME, or NAME:DATACENTER,DATACENTER',
     )
@@ -97,19 +97,19 @@ function serviceIdentity(text: string): ServiceIdentity {
 function nodeIdentity(text: string): NodeIdentity {
   const read = readNodeIdentity(text)
   if (read === undefined)
-    throw saidAlready(`Malformed -node-identity argument: ${JSON.stringify(text)}`, 'write NAME:DATACENTER')
+    throw aclCommandError(`Malformed -node-identity argument: ${JSON.stringify(text)}`, 'write NAME:DATACENTER')
   return { NodeName: read.node, Datacenter: read.datacenter }
 }
 
 async function templatedPolicies(flags: ParsedFlags, io: Io): Promise<readonly TemplatedPolicy[]> {
   const [template, file] = [flagValue(flags, 'templated-policy'), flagValue(flags, 'templated-policy-file')]
   if (template !== undefined && file !== undefined)
-    throw saidAlready(
+    throw aclCommandError(
       'Cannot combine the use of templated-policy flag with templated-policy-file. Use one or the other.',
     )
   const variables = flags.values.get('var') ?? []
   if (template === undefined && variables.length > 0)
-    throw saidAlready('Cannot specify variables without the templated-policy flag')
+    throw aclCommandError('Cannot specify variables without the templated-policy flag')
   if (file !== undefined) return fromFile(await readDataText(`@${file}`, io), file)
   return template === undefined ? [] : [{ TemplateName: template, ...variablesOf(variables) }]
 }
@@ -119,7 +119,7 @@ function variablesOf(texts: readonly string[]): Pick<TemplatedPolicy, 'TemplateV
   if (first === undefined) return {}
   const [name = '', value = ''] = first.split(':')
   if (more.length > 0 || name.toLowerCase() !== 'name' || value === '')
-    throw saidAlready(`Malformed -var argument: ${JSON.stringify(texts.join(' '))}`, 'write -var name:VALUE')
+    throw aclCommandError(`Malformed -var argument: ${JSON.stringify(texts.join(' '))}`, 'write -var name:VALUE')
   return { TemplateVariables: { Name: value } }
 }
 
@@ -128,14 +128,14 @@ function fromFile(text: string, file: string): readonly TemplatedPolicy[] {
   try {
     items = parseHclItems(text, new LineMap(text))
   } catch (error) {
-    const position = error instanceof FaultError ? `:${new LineMap(text).label(error.fault.at)}` : ''
-    throw saidAlready(`${file}${position} cannot be read: ${errorMessage(error)}`)
+    const position = error instanceof SyntaxProblemError ? `:${new LineMap(text).label(error.fault.at)}` : ''
+    throw aclCommandError(`${file}${position} cannot be read: ${errorMessage(error)}`)
   }
   const form = 'write TemplatedPolicy "builtin/service" { Name = "web" }'
   return items.map(({ key, labels, value }) => {
     const [label] = labels
     if (key.text !== 'TemplatedPolicy' || label === undefined || value.type !== 'object')
-      throw saidAlready(`${file}: "${key.text}" is not a valid TemplatedPolicy block`, form)
+      throw aclCommandError(`${file}: "${key.text}" is not a valid TemplatedPolicy block`, form)
     const field = (name: string): HclValue | undefined => value.items.find(item => item.key.text === name)?.value
     const [name, datacenters] = [field('Name'), field('Datacenters')]
     return {

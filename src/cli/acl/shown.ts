@@ -1,7 +1,7 @@
 import type { AuthMethod, BindingRule, Policy, PolicyTemplate, Role, Token } from './objects.js'
 import type { ParsedFlags } from '../../common/flags.js'
 import type { Io } from '../io.js'
-import { indented, lines, linkLines, metaPairs, printObjects, shownTime } from './lines.js'
+import { indented, lines, linkLines, metaPairs, printObjects, formatGoTime } from './lines.js'
 
 /*
  * Formats ACL objects as lines of text. The `xxxEntry` functions format list entries.
@@ -15,8 +15,8 @@ export const tokenLines = (token: Token, withMeta: boolean): readonly string[] =
     ['Description', token.Description],
     ['Local', String(token.Local)],
     ...(token.AuthMethod === undefined ? [] : [['Auth Method', token.AuthMethod] as const]),
-    ['Create Time', shownTime(token.CreateTime)],
-    ...(token.ExpirationTime === undefined ? [] : [['Expiration Time', shownTime(token.ExpirationTime)] as const]),
+    ['Create Time', formatGoTime(token.CreateTime)],
+    ...(token.ExpirationTime === undefined ? [] : [['Expiration Time', formatGoTime(token.ExpirationTime)] as const]),
     ...(token.Legacy === undefined ? [] : [['Legacy', String(token.Legacy)] as const]),
     ...metaPairs(token, withMeta),
   ]),

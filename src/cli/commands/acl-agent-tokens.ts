@@ -1,5 +1,5 @@
-import { giveAgentTokens } from '../acl/agent-tokens.js'
-import { failingAs, saidAlready } from '../acl/failing.js'
+import { provisionAgentTokens } from '../acl/agent-tokens.js'
+import { runWithErrorPrefix, aclCommandError } from '../acl/failing.js'
 import { agentFlags } from '../acl/flags.js'
 import { Client } from '../client.js'
 import type { Command } from '../command.js'
@@ -15,9 +15,9 @@ export const command: Command = {
   flags: agentFlags,
   refusesArguments: true,
   run: async (flags, io) =>
-    failingAs(io, 'Failed to set the agent tokens', async () => {
-      const { lines, isComplete } = await giveAgentTokens(await Client.connect(flags, io))
+    runWithErrorPrefix(io, 'Failed to set the agent tokens', async () => {
+      const { lines, isComplete } = await provisionAgentTokens(await Client.connect(flags, io))
       io.out(`${lines.join('\n')}\n`)
-      if (!isComplete) throw saidAlready('The agent lacks a token', 'see the output above for the reason')
+      if (!isComplete) throw aclCommandError('The agent lacks a token', 'see the output above for the reason')
     }),
 }

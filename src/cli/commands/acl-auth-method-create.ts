@@ -1,8 +1,8 @@
 import { flagValue } from '../../common/flags.js'
 import { putObject } from '../acl/api.js'
-import { authMethodFlags, givenAuthMethod } from '../acl/auth-method-flags.js'
-import { failingAs, saidAlready } from '../acl/failing.js'
-import { objectFlags, textFlag } from '../acl/flags.js'
+import { authMethodFlags, authMethodFromFlags } from '../acl/auth-method-flags.js'
+import { runWithErrorPrefix, aclCommandError } from '../acl/failing.js'
+import { objectFlags, stringFlag } from '../acl/flags.js'
 import { printObjects } from '../acl/lines.js'
 import type { AuthMethod } from '../acl/objects.js'
 import { authMethodLines } from '../acl/shown.js'
@@ -13,19 +13,21 @@ import { wantsJson } from '../format.js'
 export const command: Command = {
   usage: 'acl auth-method create [options]',
   description: 'Creates an auth method, which verifies the identity of clients that log in.',
-  examples: [['muster acl auth-method create -name ci -type jwt -config @ci.json -max-token-ttl 1h', 'accept signed JWTs']],
+  examples: [
+    ['muster acl auth-method create -name ci -type jwt -config @ci.json -max-token-ttl 1h', 'accept signed JWTs'],
+  ],
   flags: [
-    textFlag('type', 'jwt|kubernetes', 'how identities are verified (required)'),
+    stringFlag('type', 'jwt|kubernetes', 'how identities are verified (required)'),
     ...authMethodFlags,
     ...objectFlags,
   ],
   run: async (flags, io) =>
-    failingAs(io, 'Failed to create new auth method', async () => {
+    runWithErrorPrefix(io, 'Failed to create new auth method', async () => {
       wantsJson(flags)
       const [type = '', name = ''] = [flagValue(flags, 'type'), flagValue(flags, 'name')]
-      if (type === '') throw saidAlready("Missing required '-type' flag")
-      if (name === '') throw saidAlready("Missing required '-name' flag")
-      const body = { Name: name, Type: type, ...(await givenAuthMethod(flags, io)) }
+      if (type === '') throw aclCommandError("Missing required '-type' flag")
+      if (name === '') throw aclCommandError("Missing required '-name' flag")
+      const body = { Name: name, Type: type, ...(await authMethodFromFlags(flags, io)) }
       const client = await Client.connect(flags, io)
       printObjects(io, flags, await putObject<AuthMethod>(client, '/v1/acl/auth-method', body), authMethodLines)
     }),

@@ -1,6 +1,6 @@
 import { flagValue } from '../../common/flags.js'
 import { deleteObject } from '../acl/api.js'
-import { failingAs, saidAlready } from '../acl/failing.js'
+import { runWithErrorPrefix, aclCommandError } from '../acl/failing.js'
 import { agentFlags, nameFlag } from '../acl/flags.js'
 import { Client } from '../client.js'
 import type { Command } from '../command.js'
@@ -12,8 +12,8 @@ export const command: Command = {
   flags: [nameFlag('auth method'), ...agentFlags],
   run: async (flags, io) => {
     const name = flagValue(flags, 'name') ?? ''
-    return failingAs(io, `Error deleting auth method ${JSON.stringify(name)}`, async () => {
-      if (name === '') throw saidAlready('Must specify the -name parameter')
+    return runWithErrorPrefix(io, `Error deleting auth method ${JSON.stringify(name)}`, async () => {
+      if (name === '') throw aclCommandError('Must specify the -name parameter')
       const client = await Client.connect(flags, io)
       await deleteObject(client, `/v1/acl/auth-method/${encodeURIComponent(name)}`)
       io.out(`Auth method "${name}" deleted successfully\n`)

@@ -1,4 +1,4 @@
-import { failingAs } from '../acl/failing.js'
+import { runWithErrorPrefix } from '../acl/failing.js'
 import { objectFlags } from '../acl/flags.js'
 import { printObjects } from '../acl/lines.js'
 import type { AuthMethod } from '../acl/objects.js'
@@ -13,7 +13,7 @@ export const command: Command = {
   examples: [['muster acl auth-method list', 'all auth methods']],
   flags: objectFlags,
   run: async (flags, io) =>
-    failingAs(io, 'Failed to retrieve the auth method list', async () => {
+    runWithErrorPrefix(io, 'Failed to retrieve the auth method list', async () => {
       wantsJson(flags)
       const client = await Client.connect(flags, io)
       printObjects(io, flags, await client.get<readonly AuthMethod[]>('/v1/acl/auth-methods'), authMethodEntry)

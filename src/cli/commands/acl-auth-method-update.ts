@@ -1,9 +1,9 @@
 import { flagIsSet, flagValue } from '../../common/flags.js'
 import { putObject, readObject } from '../acl/api.js'
-import { authMethodFlags, givenAuthMethod } from '../acl/auth-method-flags.js'
+import { authMethodFlags, authMethodFromFlags } from '../acl/auth-method-flags.js'
 import { warnOfDropped } from '../acl/dropped.js'
-import { failingAs, saidAlready } from '../acl/failing.js'
-import { objectFlags, yesFlag } from '../acl/flags.js'
+import { runWithErrorPrefix, aclCommandError } from '../acl/failing.js'
+import { objectFlags, boolFlag } from '../acl/flags.js'
 import { printObjects } from '../acl/lines.js'
 import type { AuthMethod } from '../acl/objects.js'
 import { authMethodLines } from '../acl/shown.js'
@@ -15,18 +15,18 @@ export const command: Command = {
   usage: 'acl auth-method update [options]',
   description: 'Updates an auth method. Fields that you do not specify are unchanged.',
   examples: [['muster acl auth-method update -name ci -max-token-ttl 30m', 'shorten the token lifetime']],
-  flags: [yesFlag('no-merge', 'clear the fields that are not specified'), ...authMethodFlags, ...objectFlags],
+  flags: [boolFlag('no-merge', 'clear the fields that are not specified'), ...authMethodFlags, ...objectFlags],
   run: async (flags, io) => {
     const name = flagValue(flags, 'name') ?? ''
-    return failingAs(io, `Error updating auth method ${JSON.stringify(name)}`, async () => {
+    return runWithErrorPrefix(io, `Error updating auth method ${JSON.stringify(name)}`, async () => {
       wantsJson(flags)
-      if (name === '') throw saidAlready('Cannot update an auth method without specifying the -name parameter')
+      if (name === '') throw aclCommandError('Cannot update an auth method without specifying the -name parameter')
       const client = await Client.connect(flags, io)
       const path = `/v1/acl/auth-method/${encodeURIComponent(name)}`
       const missing = `Auth method not found with name ${JSON.stringify(name)}`
       const before = await readObject<AuthMethod>(client, path, missing)
       const kept: Partial<AuthMethod> = flagIsSet(flags, 'no-merge') ? { Name: before.Name, Type: before.Type } : before
-      const body = { ...kept, ...(await givenAuthMethod(flags, io, kept.Config)) }
+      const body = { ...kept, ...(await authMethodFromFlags(flags, io, kept.Config)) }
       const method = await putObject<AuthMethod>(client, path, body)
       printObjects(io, flags, method, authMethodLines)
       warnOfDropped(

@@ -1,8 +1,8 @@
 import { flagValue } from '../../common/flags.js'
 import { putObject } from '../acl/api.js'
-import { bindingRuleFlags, givenBindingRule } from '../acl/binding-rule-flags.js'
-import { failingAs, saidAlready } from '../acl/failing.js'
-import { objectFlags, textFlag } from '../acl/flags.js'
+import { bindingRuleFlags, bindingRuleFromFlags } from '../acl/binding-rule-flags.js'
+import { runWithErrorPrefix, aclCommandError } from '../acl/failing.js'
+import { objectFlags, stringFlag } from '../acl/flags.js'
 import { printObjects } from '../acl/lines.js'
 import type { BindingRule } from '../acl/objects.js'
 import { bindingRuleLines } from '../acl/shown.js'
@@ -19,15 +19,15 @@ export const command: Command = {
       'grant a role to matching identities',
     ],
   ],
-  flags: [textFlag('method', 'NAME', 'the auth method (required)'), ...bindingRuleFlags, ...objectFlags],
+  flags: [stringFlag('method', 'NAME', 'the auth method (required)'), ...bindingRuleFlags, ...objectFlags],
   run: async (flags, io) =>
-    failingAs(io, 'Failed to create new binding rule', async () => {
+    runWithErrorPrefix(io, 'Failed to create new binding rule', async () => {
       wantsJson(flags)
       const method = flagValue(flags, 'method') ?? ''
-      if (method === '') throw saidAlready("Missing required '-method' flag")
-      if ((flagValue(flags, 'bind-name') ?? '') === '') throw saidAlready("Missing required '-bind-name' flag")
+      if (method === '') throw aclCommandError("Missing required '-method' flag")
+      if ((flagValue(flags, 'bind-name') ?? '') === '') throw aclCommandError("Missing required '-bind-name' flag")
       const client = await Client.connect(flags, io)
-      const body = { AuthMethod: method, BindType: 'service', ...givenBindingRule(flags) }
+      const body = { AuthMethod: method, BindType: 'service', ...bindingRuleFromFlags(flags) }
       printObjects(io, flags, await putObject<BindingRule>(client, '/v1/acl/binding-rule', body), bindingRuleLines)
     }),
 }

@@ -1,6 +1,6 @@
 import { flagValue } from '../../common/flags.js'
 import { deleteObject, fullId } from '../acl/api.js'
-import { failingAs, saidAlready } from '../acl/failing.js'
+import { runWithErrorPrefix, aclCommandError } from '../acl/failing.js'
 import { agentFlags, idFlag } from '../acl/flags.js'
 import { Client } from '../client.js'
 import type { Command } from '../command.js'
@@ -12,8 +12,8 @@ export const command: Command = {
   flags: [idFlag('binding rule'), ...agentFlags],
   run: async (flags, io) => {
     const beginning = flagValue(flags, 'id') ?? ''
-    return failingAs(io, `Error deleting binding rule ${JSON.stringify(beginning)}`, async () => {
-      if (beginning === '') throw saidAlready('Must specify the -id parameter')
+    return runWithErrorPrefix(io, `Error deleting binding rule ${JSON.stringify(beginning)}`, async () => {
+      if (beginning === '') throw aclCommandError('Must specify the -id parameter')
       const client = await Client.connect(flags, io)
       const id = await fullId(client, 'rule', beginning)
       await deleteObject(client, `/v1/acl/binding-rule/${id}`)

@@ -1,6 +1,6 @@
 import { flagValue } from '../../common/flags.js'
-import { failingAs } from '../acl/failing.js'
-import { objectFlags, textFlag } from '../acl/flags.js'
+import { runWithErrorPrefix } from '../acl/failing.js'
+import { objectFlags, stringFlag } from '../acl/flags.js'
 import { printObjects } from '../acl/lines.js'
 import type { BindingRule } from '../acl/objects.js'
 import { bindingRuleEntry } from '../acl/shown.js'
@@ -12,9 +12,9 @@ export const command: Command = {
   usage: 'acl binding-rule list [options]',
   description: 'Lists binding rules.',
   examples: [['muster acl binding-rule list -method ci', 'the rules of one auth method']],
-  flags: [textFlag('method', 'NAME', 'list only the rules of this auth method'), ...objectFlags],
+  flags: [stringFlag('method', 'NAME', 'list only the rules of this auth method'), ...objectFlags],
   run: async (flags, io) =>
-    failingAs(io, 'Failed to retrieve the binding rule list', async () => {
+    runWithErrorPrefix(io, 'Failed to retrieve the binding rule list', async () => {
       wantsJson(flags)
       const client = await Client.connect(flags, io)
       const query = { authmethod: flagValue(flags, 'method') }

@@ -1,6 +1,6 @@
 import { flagValue } from '../../common/flags.js'
 import { fullId, readObject } from '../acl/api.js'
-import { failingAs, saidAlready } from '../acl/failing.js'
+import { runWithErrorPrefix, aclCommandError } from '../acl/failing.js'
 import { idFlag, objectFlags } from '../acl/flags.js'
 import { printObjects } from '../acl/lines.js'
 import type { BindingRule } from '../acl/objects.js'
@@ -16,9 +16,9 @@ export const command: Command = {
   flags: [idFlag('binding rule'), ...objectFlags],
   run: async (flags, io) => {
     const beginning = flagValue(flags, 'id') ?? ''
-    return failingAs(io, `Error reading binding rule ${JSON.stringify(beginning)}`, async () => {
+    return runWithErrorPrefix(io, `Error reading binding rule ${JSON.stringify(beginning)}`, async () => {
       wantsJson(flags)
-      if (beginning === '') throw saidAlready('Must specify the -id parameter')
+      if (beginning === '') throw aclCommandError('Must specify the -id parameter')
       const client = await Client.connect(flags, io)
       const id = await fullId(client, 'rule', beginning)
       const missing = `Binding rule not found with ID ${JSON.stringify(id)}`

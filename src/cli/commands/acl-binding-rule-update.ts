@@ -1,9 +1,9 @@
 import { flagIsSet, flagValue } from '../../common/flags.js'
 import { fullId, putObject, readObject } from '../acl/api.js'
-import { bindingRuleFlags, givenBindingRule } from '../acl/binding-rule-flags.js'
+import { bindingRuleFlags, bindingRuleFromFlags } from '../acl/binding-rule-flags.js'
 import { warnOfDropped } from '../acl/dropped.js'
-import { failingAs, saidAlready } from '../acl/failing.js'
-import { idFlag, objectFlags, yesFlag } from '../acl/flags.js'
+import { runWithErrorPrefix, aclCommandError } from '../acl/failing.js'
+import { idFlag, objectFlags, boolFlag } from '../acl/flags.js'
 import { printObjects } from '../acl/lines.js'
 import type { BindingRule } from '../acl/objects.js'
 import { bindingRuleLines } from '../acl/shown.js'
@@ -17,15 +17,15 @@ export const command: Command = {
   examples: [['muster acl binding-rule update -id 9b01 -bind-type role -bind-name deploy', 'bind a different role']],
   flags: [
     idFlag('binding rule'),
-    yesFlag('no-merge', 'clear the fields that are not specified'),
+    boolFlag('no-merge', 'clear the fields that are not specified'),
     ...bindingRuleFlags,
     ...objectFlags,
   ],
   run: async (flags, io) => {
     const beginning = flagValue(flags, 'id') ?? ''
-    return failingAs(io, `Error updating binding rule ${JSON.stringify(beginning)}`, async () => {
+    return runWithErrorPrefix(io, `Error updating binding rule ${JSON.stringify(beginning)}`, async () => {
       wantsJson(flags)
-      if (beginning === '') throw saidAlready('Cannot update a binding rule without specifying the -id parameter')
+      if (beginning === '') throw aclCommandError('Cannot update a binding rule without specifying the -id parameter')
       const client = await Client.connect(flags, io)
       const id = await fullId(client, 'rule', beginning)
       const missing = `Binding rule not found with ID ${JSON.stringify(id)}`
@@ -33,7 +33,7 @@ export const command: Command = {
       const kept = flagIsSet(flags, 'no-merge')
         ? { ID: id, AuthMethod: before.AuthMethod, BindType: 'service' }
         : before
-      const body = { ...kept, ...givenBindingRule(flags) }
+      const body = { ...kept, ...bindingRuleFromFlags(flags) }
       const rule = await putObject<BindingRule>(client, `/v1/acl/binding-rule/${id}`, body)
       printObjects(io, flags, rule, bindingRuleLines)
       warnOfDropped(io, before, rule, 'without -no-merge, fields that are not given stay')

@@ -1,9 +1,9 @@
 import { errorMessage, MusterError } from '../../common/errors.js'
 import { flagIsSet, type ParsedFlags } from '../../common/flags.js'
-import { giveAgentTokens } from '../acl/agent-tokens.js'
+import { provisionAgentTokens } from '../acl/agent-tokens.js'
 import { putObject } from '../acl/api.js'
-import { failingAs } from '../acl/failing.js'
-import { objectFlags, yesFlag } from '../acl/flags.js'
+import { runWithErrorPrefix } from '../acl/failing.js'
+import { objectFlags, boolFlag } from '../acl/flags.js'
 import { printObjects } from '../acl/lines.js'
 import type { Token } from '../acl/objects.js'
 import { tokenLines } from '../acl/shown.js'
@@ -22,13 +22,13 @@ export const command: Command = {
     ['muster acl bootstrap -no-agent-tokens', 'create only the management token'],
     ['muster acl bootstrap secret.txt', 'with an existing secret'],
   ],
-  flags: [yesFlag('no-agent-tokens', 'do not create tokens for the agent'), ...objectFlags],
+  flags: [boolFlag('no-agent-tokens', 'do not create tokens for the agent'), ...objectFlags],
   run: async (flags, io) =>
-    failingAs(io, 'Failed ACL bootstrapping', async () => {
+    runWithErrorPrefix(io, 'Failed ACL bootstrapping', async () => {
       wantsJson(flags)
       const [file, ...more] = flags.positional
       if (more.length > 0) throw new MusterError('USAGE', `too many arguments: ${more.join(' ')}`)
-      const secret = file === undefined ? '' : await secretIn(file === '-' ? file : `@${file}`, io)
+      const secret = file === undefined ? '' : await readSecret(file === '-' ? file : `@${file}`, io)
       const client = await Client.connect(flags, io)
       const body = secret === '' ? undefined : { BootstrapSecret: secret }
       const token = await putObject<Token>(client, '/v1/acl/bootstrap', body)
@@ -46,8 +46,8 @@ export const command: Command = {
  */
 async function showAgentTokens(client: Client, credential: string, flags: ParsedFlags, io: Io): Promise<void> {
   try {
-    const { lines } = await giveAgentTokens(client)
-    const said = ['', ...lines, ...forOthers(credential)].map(line => `${line}\n`).join('')
+    const { lines } = await provisionAgentTokens(client)
+    const said = ['', ...lines, ...otherAgentsHint(credential)].map(line => `${line}\n`).join('')
     if (wantsJson(flags)) io.err(said)
     else io.out(said)
   } catch (error) {
@@ -56,10 +56,10 @@ async function showAgentTokens(client: Client, credential: string, flags: Parsed
 }
 
 /** @param credential the flag that supplies the management token */
-const forOthers = (credential: string): readonly string[] => [
+const otherAgentsHint = (credential: string): readonly string[] => [
   '',
   'The same for each other agent, on its machine (or from here with -http-addr=ADDRESS:8500):',
   `   muster acl agent-tokens ${credential}`,
 ]
 
-const secretIn = async (argument: string, io: Io): Promise<string> => (await readDataText(argument, io)).trim()
+const readSecret = async (argument: string, io: Io): Promise<string> => (await readDataText(argument, io)).trim()

@@ -1,14 +1,14 @@
 import { MusterError } from '../../common/errors.js'
 import { flagValue } from '../../common/flags.js'
 import { fullId } from '../acl/api.js'
-import { failingAs } from '../acl/failing.js'
-import { agentFlags, textFlag } from '../acl/flags.js'
+import { runWithErrorPrefix } from '../acl/failing.js'
+import { agentFlags, stringFlag } from '../acl/flags.js'
 import { Client } from '../client.js'
 import type { Command } from '../command.js'
 import { formatFlag, printJson, wantsJson } from '../format.js'
 
 /** The response of `/v1/acl/explain`. */
-interface Explained {
+interface ExplainResponse {
   readonly Resource: string
   readonly Segment: string
   readonly Access: string
@@ -36,7 +36,7 @@ export const command: Command = {
     ['muster acl explain operator read', 'for a resource that has no names'],
   ],
   flags: [
-    textFlag('accessor', 'ID', 'check the token with this accessor ID or ID prefix'),
+    stringFlag('accessor', 'ID', 'check the token with this accessor ID or ID prefix'),
     formatFlag,
     ...agentFlags,
   ],
@@ -49,11 +49,11 @@ export const command: Command = {
     const [resource, segment] = colon < 0 ? [what, ''] : [what.slice(0, colon), what.slice(colon + 1)]
     const isJson = wantsJson(flags)
     let isAllowed = true
-    const code = await failingAs(io, 'Error checking permissions', async () => {
+    const code = await runWithErrorPrefix(io, 'Error checking permissions', async () => {
       const client = await Client.connect(flags, io)
       const beginning = flagValue(flags, 'accessor')
       const accessor = beginning === undefined ? undefined : await fullId(client, 'token', beginning)
-      const said = await client.get<Explained>('/v1/acl/explain', { resource, segment, access, accessor })
+      const said = await client.get<ExplainResponse>('/v1/acl/explain', { resource, segment, access, accessor })
       isAllowed = said.Allow
       if (isJson) printJson(io, said)
       else
@@ -67,7 +67,7 @@ export const command: Command = {
   },
 }
 
-function explanation(said: Explained): readonly string[] {
+function explanation(said: ExplainResponse): readonly string[] {
   const name = said.Segment === '' ? '' : ` on ${JSON.stringify(said.Segment)}`
   const description = said.Description === '' ? '' : ` (${said.Description})`
   return [

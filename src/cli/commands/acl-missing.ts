@@ -2,31 +2,31 @@ import { anonymousAccessor } from '../../common/access.js'
 import { flagValue } from '../../common/flags.js'
 import { printable } from '../../common/printable.js'
 import { fullId } from '../acl/api.js'
-import { failingAs } from '../acl/failing.js'
-import { agentFlags, textFlag } from '../acl/flags.js'
-import { shownTime } from '../acl/lines.js'
+import { runWithErrorPrefix } from '../acl/failing.js'
+import { agentFlags, stringFlag } from '../acl/flags.js'
+import { formatGoTime } from '../acl/lines.js'
 import { Client } from '../client.js'
 import type { Command } from '../command.js'
 import { formatFlag, printJson, wantsJson } from '../format.js'
 
-interface Right {
+interface Permission {
   readonly Resource: string
   readonly Segment?: string
   readonly Access: string
 }
 
 /** The denials recorded for one token. */
-interface Missing {
+interface TokenDenials {
   readonly AccessorID: string
   readonly Description: string
-  readonly Refused: readonly (Right & { readonly Count: number; readonly LastTime: string })[]
+  readonly Refused: readonly (Permission & { readonly Count: number; readonly LastTime: string })[]
   readonly Rules: string
-  readonly Denied: readonly (Right & { readonly Policy: string; readonly Rule: string })[]
+  readonly Denied: readonly (Permission & { readonly Policy: string; readonly Rule: string })[]
 }
 
 /** Denials across the datacenter. `Unanswered` lists the servers that did not respond. */
-interface Found {
-  readonly Tokens: readonly Missing[]
+interface DenialReport {
+  readonly Tokens: readonly TokenDenials[]
   readonly Unanswered: readonly string[]
 }
 
@@ -41,36 +41,30 @@ export const command: Command = {
       'create a policy from the missing permissions of one token',
     ],
   ],
-  flags: [
-    textFlag('accessor', 'ID', 'only the token with this accessor ID or ID prefix'),
-    formatFlag,
-    ...agentFlags,
-  ],
+  flags: [stringFlag('accessor', 'ID', 'only the token with this accessor ID or ID prefix'), formatFlag, ...agentFlags],
   refusesArguments: true,
   run: async (flags, io) =>
-    failingAs(io, 'Error listing denials', async () => {
+    runWithErrorPrefix(io, 'Error listing denials', async () => {
       const isJson = wantsJson(flags)
       const client = await Client.connect(flags, io)
       const beginning = flagValue(flags, 'accessor')
       const accessor = beginning === undefined ? undefined : await fullId(client, 'token', beginning)
-      const found = await client.get<Found>('/v1/acl/missing', { accessor })
+      const found = await client.get<DenialReport>('/v1/acl/missing', { accessor })
       if (isJson) printJson(io, found)
       else io.out(`${textOf(found)}\n`)
     }),
 }
 
-function textOf({ Tokens: tokens, Unanswered: unanswered }: Found): string {
+function textOf({ Tokens: tokens, Unanswered: unanswered }: DenialReport): string {
   const sections =
     tokens.length === 0 ? ['# No permission that was denied in the last hour is still missing.'] : tokens.map(section)
   return [
-    ...(unanswered.length === 0
-      ? []
-      : [`# Denials from ${unanswered.join(', ')} are not included: no response.`]),
+    ...(unanswered.length === 0 ? [] : [`# Denials from ${unanswered.join(', ')} are not included: no response.`]),
     ...sections,
   ].join('\n\n')
 }
 
-function section({ AccessorID: accessor, Description, Refused, Rules, Denied }: Missing): string {
+function section({ AccessorID: accessor, Description, Refused, Rules, Denied }: TokenDenials): string {
   const times = Refused.reduce((sum, { Count }) => sum + Count, 0)
   const last =
     Refused.map(({ LastTime }) => LastTime)
@@ -81,7 +75,7 @@ function section({ AccessorID: accessor, Description, Refused, Rules, Denied }: 
       ? `requests without a token (${accessor})`
       : `token ${accessor} (${printable(Description)})`
   return [
-    `# ${whose}: refused ${times === 1 ? 'once' : `${times} times`}, last at ${shownTime(last)}`,
+    `# ${whose}: refused ${times === 1 ? 'once' : `${times} times`}, last at ${formatGoTime(last)}`,
     ...(accessor === anonymousAccessor && Rules !== ''
       ? ['# These rules would apply to all anonymous requests. Prefer giving the client or agent its own token.']
       : []),

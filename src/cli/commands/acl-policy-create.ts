@@ -1,8 +1,8 @@
 import { flagIsSet, flagValue, type ParsedFlags } from '../../common/flags.js'
 import { errorMessage } from '../../common/errors.js'
 import { accessorOf, fullId, putPolicy } from '../acl/api.js'
-import { failingAs, saidAlready } from '../acl/failing.js'
-import { objectFlags, textFlag, yesFlag } from '../acl/flags.js'
+import { runWithErrorPrefix, aclCommandError } from '../acl/failing.js'
+import { objectFlags, stringFlag, boolFlag } from '../acl/flags.js'
 import { printPolicy } from '../acl/shown.js'
 import { Client } from '../client.js'
 import type { Command } from '../command.js'
@@ -18,22 +18,22 @@ export const command: Command = {
     ['muster acl policy create -name kv-read -rules @rules.hcl', 'rules from a file'],
   ],
   flags: [
-    textFlag('name', 'NAME', 'name of the policy (required)'),
-    textFlag('description', 'TEXT', 'description of the policy'),
-    textFlag('rules', 'RULES', 'policy rules; @FILE reads a file, - reads stdin'),
+    stringFlag('name', 'NAME', 'name of the policy (required)'),
+    stringFlag('description', 'TEXT', 'description of the policy'),
+    stringFlag('rules', 'RULES', 'policy rules; @FILE reads a file, - reads stdin'),
     {
-      ...textFlag('valid-datacenter', 'NAME', 'limit the policy to this datacenter; may be given more than once'),
+      ...stringFlag('valid-datacenter', 'NAME', 'limit the policy to this datacenter; may be given more than once'),
       repeatable: true,
     },
-    textFlag('from-token', 'ID', 'use the rules of a legacy token, translated to the current syntax'),
-    yesFlag('token-secret', 'with -from-token: the ID is the secret ID of the token'),
+    stringFlag('from-token', 'ID', 'use the rules of a legacy token, translated to the current syntax'),
+    boolFlag('token-secret', 'with -from-token: the ID is the secret ID of the token'),
     ...objectFlags,
   ],
   run: async (flags, io) =>
-    failingAs(io, 'Failed to create new policy', async () => {
+    runWithErrorPrefix(io, 'Failed to create new policy', async () => {
       wantsJson(flags)
       const name = flagValue(flags, 'name') ?? ''
-      if (name === '') throw saidAlready("Missing required '-name' flag")
+      if (name === '') throw aclCommandError("Missing required '-name' flag")
       const client = await Client.connect(flags, io)
       const policy = await putPolicy(client, io, '/v1/acl/policy', {
         Name: name,
@@ -47,7 +47,7 @@ export const command: Command = {
 
 async function rulesOf(client: Client, flags: ParsedFlags, io: Io): Promise<string> {
   const [written, token] = [flagValue(flags, 'rules'), flagValue(flags, 'from-token')]
-  if (written !== undefined && token !== undefined) throw saidAlready('Cannot specify both -rules and -from-token')
+  if (written !== undefined && token !== undefined) throw aclCommandError('Cannot specify both -rules and -from-token')
   if (token === undefined) return written === undefined ? '' : await readDataText(written, io)
   try {
     const accessor = flagIsSet(flags, 'token-secret')
@@ -55,8 +55,8 @@ async function rulesOf(client: Client, flags: ParsedFlags, io: Io): Promise<stri
       : await fullId(client, 'token', token)
     const answer = await client.request('GET', `/v1/acl/rules/translate/${accessor}`)
     if (answer.status === 200) return answer.body
-    throw saidAlready(`Unexpected response code: ${answer.status} (${answer.body.trim()})`)
+    throw aclCommandError(`Unexpected response code: ${answer.status} (${answer.body.trim()})`)
   } catch (error) {
-    throw saidAlready(`Error getting rules of the token: ${errorMessage(error)}`)
+    throw aclCommandError(`Error getting rules of the token: ${errorMessage(error)}`)
   }
 }

@@ -1,6 +1,6 @@
 import { flagValue } from '../../common/flags.js'
 import { deleteObject, namedId } from '../acl/api.js'
-import { failingAs } from '../acl/failing.js'
+import { runWithErrorPrefix } from '../acl/failing.js'
 import { agentFlags, idFlag, nameFlag } from '../acl/flags.js'
 import { Client } from '../client.js'
 import type { Command } from '../command.js'
@@ -12,7 +12,7 @@ export const command: Command = {
   flags: [idFlag('policy'), nameFlag('policy'), ...agentFlags],
   run: async (flags, io) => {
     const shown = JSON.stringify(flagValue(flags, 'id') ?? flagValue(flags, 'name') ?? '')
-    return failingAs(io, `Error deleting policy ${shown}`, async () => {
+    return runWithErrorPrefix(io, `Error deleting policy ${shown}`, async () => {
       const client = await Client.connect(flags, io)
       const id = await namedId(client, 'policy', flags)
       await deleteObject(client, `/v1/acl/policy/${id}`)

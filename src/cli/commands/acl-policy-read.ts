@@ -1,6 +1,6 @@
 import { flagValue } from '../../common/flags.js'
 import { namedId, readObject } from '../acl/api.js'
-import { failingAs } from '../acl/failing.js'
+import { runWithErrorPrefix } from '../acl/failing.js'
 import { idFlag, nameFlag, objectFlags } from '../acl/flags.js'
 import type { Policy } from '../acl/objects.js'
 import { printPolicy } from '../acl/shown.js'
@@ -15,7 +15,7 @@ export const command: Command = {
   flags: [idFlag('policy'), nameFlag('policy'), ...objectFlags],
   run: async (flags, io) => {
     const shown = JSON.stringify(flagValue(flags, 'id') ?? flagValue(flags, 'name') ?? '')
-    return failingAs(io, `Error reading policy ${shown}`, async () => {
+    return runWithErrorPrefix(io, `Error reading policy ${shown}`, async () => {
       wantsJson(flags)
       const client = await Client.connect(flags, io)
       const id = await namedId(client, 'policy', flags)

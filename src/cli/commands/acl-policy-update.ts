@@ -1,8 +1,8 @@
 import { flagIsSet, flagValue } from '../../common/flags.js'
 import { fullId, namedId, putPolicy } from '../acl/api.js'
 import { warnOfDropped } from '../acl/dropped.js'
-import { failingAs, saidAlready } from '../acl/failing.js'
-import { idFlag, objectFlags, textFlag, yesFlag } from '../acl/flags.js'
+import { runWithErrorPrefix, aclCommandError } from '../acl/failing.js'
+import { idFlag, objectFlags, stringFlag, boolFlag } from '../acl/flags.js'
 import type { Policy } from '../acl/objects.js'
 import { printPolicy } from '../acl/shown.js'
 import { Client } from '../client.js'
@@ -19,35 +19,39 @@ export const command: Command = {
   ],
   flags: [
     idFlag('policy'),
-    textFlag('name', 'NAME', 'name of the policy; with -id, its new name'),
-    textFlag('description', 'TEXT', 'description of the policy'),
-    textFlag('rules', 'RULES', 'policy rules; @FILE reads a file, - reads stdin'),
+    stringFlag('name', 'NAME', 'name of the policy; with -id, its new name'),
+    stringFlag('description', 'TEXT', 'description of the policy'),
+    stringFlag('rules', 'RULES', 'policy rules; @FILE reads a file, - reads stdin'),
     {
-      ...textFlag('valid-datacenter', 'NAME', 'limit the policy to this datacenter; may be given more than once'),
+      ...stringFlag('valid-datacenter', 'NAME', 'limit the policy to this datacenter; may be given more than once'),
       repeatable: true,
     },
-    yesFlag('no-merge', 'clear the fields that are not specified'),
+    boolFlag('no-merge', 'clear the fields that are not specified'),
     ...objectFlags,
   ],
   run: async (flags, io) => {
     const [beginning = '', name = ''] = [flagValue(flags, 'id'), flagValue(flags, 'name')]
-    return failingAs(io, `Error updating policy ${JSON.stringify(beginning === '' ? name : beginning)}`, async () => {
-      wantsJson(flags)
-      if (beginning === '' && name === '') throw saidAlready('Must specify either the -id or -name parameters')
-      const client = await Client.connect(flags, io)
-      const id = beginning === '' ? await namedId(client, 'policy', flags) : await fullId(client, 'policy', beginning)
-      const rules = flagValue(flags, 'rules')
-      const given = {
-        ...(name !== '' && { Name: name }),
-        ...(flagValue(flags, 'description') !== undefined && { Description: flagValue(flags, 'description') }),
-        ...(rules !== undefined && { Rules: await readDataText(rules, io) }),
-        ...(flags.values.has('valid-datacenter') && { Datacenters: flags.values.get('valid-datacenter') }),
-      }
-      const before = await client.get<Policy>(`/v1/acl/policy/${id}`)
-      const body = { ...(!flagIsSet(flags, 'no-merge') && before), ...given, ID: id }
-      const policy = await putPolicy(client, io, `/v1/acl/policy/${id}`, body)
-      printPolicy(io, flags, policy)
-      warnOfDropped(io, before, policy, '-valid-datacenter replaces the list, and -no-merge clears what is not given')
-    })
+    return runWithErrorPrefix(
+      io,
+      `Error updating policy ${JSON.stringify(beginning === '' ? name : beginning)}`,
+      async () => {
+        wantsJson(flags)
+        if (beginning === '' && name === '') throw aclCommandError('Must specify either the -id or -name parameters')
+        const client = await Client.connect(flags, io)
+        const id = beginning === '' ? await namedId(client, 'policy', flags) : await fullId(client, 'policy', beginning)
+        const rules = flagValue(flags, 'rules')
+        const given = {
+          ...(name !== '' && { Name: name }),
+          ...(flagValue(flags, 'description') !== undefined && { Description: flagValue(flags, 'description') }),
+          ...(rules !== undefined && { Rules: await readDataText(rules, io) }),
+          ...(flags.values.has('valid-datacenter') && { Datacenters: flags.values.get('valid-datacenter') }),
+        }
+        const before = await client.get<Policy>(`/v1/acl/policy/${id}`)
+        const body = { ...(!flagIsSet(flags, 'no-merge') && before), ...given, ID: id }
+        const policy = await putPolicy(client, io, `/v1/acl/policy/${id}`, body)
+        printPolicy(io, flags, policy)
+        warnOfDropped(io, before, policy, '-valid-datacenter replaces the list, and -no-merge clears what is not given')
+      },
+    )
   },
 }

@@ -1,10 +1,10 @@
 import { flagIsSet, flagValue } from '../../common/flags.js'
 import { fullId, putObject, readObject } from '../acl/api.js'
 import { warnOfDropped } from '../acl/dropped.js'
-import { failingAs, saidAlready } from '../acl/failing.js'
-import { idFlag, objectFlags, textFlag, yesFlag } from '../acl/flags.js'
+import { runWithErrorPrefix, aclCommandError } from '../acl/failing.js'
+import { idFlag, objectFlags, stringFlag, boolFlag } from '../acl/flags.js'
 import { printObjects } from '../acl/lines.js'
-import { givenLinks, grantFlags } from '../acl/link-flags.js'
+import { linksFromFlags, grantFlags } from '../acl/link-flags.js'
 import { mergedLinks } from '../acl/merge.js'
 import type { Role } from '../acl/objects.js'
 import { roleLines } from '../acl/shown.js'
@@ -22,24 +22,24 @@ export const command: Command = {
   ],
   flags: [
     idFlag('role'),
-    textFlag('name', 'NAME', 'new name of the role'),
-    textFlag('description', 'TEXT', 'description of the role'),
-    yesFlag('no-merge', 'clear the fields that are not specified'),
+    stringFlag('name', 'NAME', 'new name of the role'),
+    stringFlag('description', 'TEXT', 'description of the role'),
+    boolFlag('no-merge', 'clear the fields that are not specified'),
     ...grantFlags,
     ...objectFlags,
   ],
   run: async (flags, io) => {
     const beginning = flagValue(flags, 'id') ?? ''
-    return failingAs(io, `Error updating role ${JSON.stringify(beginning)}`, async () => {
+    return runWithErrorPrefix(io, `Error updating role ${JSON.stringify(beginning)}`, async () => {
       wantsJson(flags)
-      if (beginning === '') throw saidAlready('Cannot update a role without specifying the -id parameter')
+      if (beginning === '') throw aclCommandError('Cannot update a role without specifying the -id parameter')
       const client = await Client.connect(flags, io)
       const id = await fullId(client, 'role', beginning)
       const isMerged = !flagIsSet(flags, 'no-merge')
       const missing = `Role not found with ID ${JSON.stringify(id)}`
       const before = await readObject<Role>(client, `/v1/acl/role/${id}`, missing)
       const [name, description] = [flagValue(flags, 'name'), flagValue(flags, 'description')]
-      const { Roles: _none, ...links } = mergedLinks(before, await givenLinks(client, flags, io), () => isMerged)
+      const { Roles: _none, ...links } = mergedLinks(before, await linksFromFlags(client, flags, io), () => isMerged)
       const role = await putObject<Role>(client, `/v1/acl/role/${id}`, {
         ID: id,
         Name: name ?? (isMerged ? before.Name : ''),

@@ -1,6 +1,6 @@
 import { MusterError } from '../../common/errors.js'
 import { setAgentToken } from '../acl/agent-tokens.js'
-import { failingAs, saidAlready } from '../acl/failing.js'
+import { runWithErrorPrefix, aclCommandError } from '../acl/failing.js'
 import { Client } from '../client.js'
 import { clientFlags, serverFlags } from '../client-settings.js'
 import type { Command } from '../command.js'
@@ -21,17 +21,23 @@ export const command: Command = {
   description: `Sets a token that the agent uses for its own requests. The token persists across restarts unless the agent has token persistence disabled. TYPE is one of ${[...kinds.keys()].join(', ')}. An empty TOKEN ("") clears it.`,
   examples: [
     ['muster acl set-agent-token agent 4be3...', 'for registering its node'],
-    ['muster acl set-agent-token config_file_service_registration 4be3...', 'for the services in its configuration files'],
+    [
+      'muster acl set-agent-token config_file_service_registration 4be3...',
+      'for the services in its configuration files',
+    ],
   ],
   flags: [...clientFlags, ...serverFlags],
   run: async (flags, io) => {
     const [type, token, ...more] = flags.positional
     if (type === undefined || token === undefined || more.length > 0)
       throw new MusterError('USAGE', 'TYPE and TOKEN are required')
-    return failingAs(io, `Failed to set ACL token ${JSON.stringify(type)}`, async () => {
+    return runWithErrorPrefix(io, `Failed to set ACL token ${JSON.stringify(type)}`, async () => {
       const kind = kinds.get(type)
       if (kind === undefined)
-        throw saidAlready(`Unknown token type ${JSON.stringify(type)}`, `use one of ${[...kinds.keys()].join(', ')}`)
+        throw aclCommandError(
+          `Unknown token type ${JSON.stringify(type)}`,
+          `use one of ${[...kinds.keys()].join(', ')}`,
+        )
       const client = await Client.connect(flags, io)
       const warning = await setAgentToken(client, kind, token)
       io.out(`ACL token "${type}" set successfully\n`)

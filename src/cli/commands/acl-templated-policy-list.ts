@@ -1,4 +1,4 @@
-import { failingAs } from '../acl/failing.js'
+import { runWithErrorPrefix } from '../acl/failing.js'
 import { agentFlags } from '../acl/flags.js'
 import type { PolicyTemplate } from '../acl/objects.js'
 import { Client } from '../client.js'
@@ -11,7 +11,7 @@ export const command: Command = {
   examples: [['muster acl templated-policy list', 'list their names']],
   flags: [formatFlag, ...agentFlags],
   run: async (flags, io) =>
-    failingAs(io, 'Failed to retrieve the templated policies list', async () => {
+    runWithErrorPrefix(io, 'Failed to retrieve the templated policies list', async () => {
       const isJson = wantsJson(flags)
       const client = await Client.connect(flags, io)
       const all = await client.get<Readonly<Record<string, PolicyTemplate>>>('/v1/acl/templated-policies')

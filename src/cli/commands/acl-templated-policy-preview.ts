@@ -1,7 +1,7 @@
 import { flagValue } from '../../common/flags.js'
-import { failingAs, saidAlready } from '../acl/failing.js'
-import { objectFlags, textFlag } from '../acl/flags.js'
-import { givenLinks } from '../acl/link-flags.js'
+import { runWithErrorPrefix, aclCommandError } from '../acl/failing.js'
+import { objectFlags, stringFlag } from '../acl/flags.js'
+import { linksFromFlags } from '../acl/link-flags.js'
 import type { Policy } from '../acl/objects.js'
 import { printPolicy } from '../acl/shown.js'
 import { Client, unexpected } from '../client.js'
@@ -20,7 +20,7 @@ export const command: Command = {
       placeholder: 'NAME',
       help: 'name of the template',
     },
-    { ...textFlag('var', 'NAME:VALUE', 'template variable, e.g. name:web'), repeatable: true },
+    { ...stringFlag('var', 'NAME:VALUE', 'template variable, e.g. name:web'), repeatable: true },
     {
       name: 'templated-policy-file',
       aliases: ['file'],
@@ -32,12 +32,12 @@ export const command: Command = {
   ],
   run: async (flags, io) => {
     const name = flagValue(flags, 'templated-policy') ?? ''
-    return failingAs(io, `Failed to generate the templated policy preview ${name}`.trimEnd(), async () => {
+    return runWithErrorPrefix(io, `Failed to generate the templated policy preview ${name}`.trimEnd(), async () => {
       wantsJson(flags)
       const client = await Client.connect(flags, io)
-      const [use, another] = (await givenLinks(client, flags, io)).TemplatedPolicies
-      if (use === undefined) throw saidAlready('Must specify the -name or -file parameter')
-      if (another !== undefined) throw saidAlready('Can only preview a single templated policy at a time.')
+      const [use, another] = (await linksFromFlags(client, flags, io)).TemplatedPolicies
+      if (use === undefined) throw aclCommandError('Must specify the -name or -file parameter')
+      if (another !== undefined) throw aclCommandError('Can only preview a single templated policy at a time.')
       const path = `/v1/acl/templated-policy/preview/${encodeURIComponent(use.TemplateName)}`
       const answer = await client.request('POST', path, {}, JSON.stringify(use.TemplateVariables ?? {}))
       if (answer.status !== 200) throw unexpected(answer)

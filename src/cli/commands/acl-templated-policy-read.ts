@@ -1,6 +1,6 @@
 import { flagValue } from '../../common/flags.js'
 import { readObject } from '../acl/api.js'
-import { failingAs, saidAlready } from '../acl/failing.js'
+import { runWithErrorPrefix, aclCommandError } from '../acl/failing.js'
 import { agentFlags, nameFlag } from '../acl/flags.js'
 import { printObjects } from '../acl/lines.js'
 import type { PolicyTemplate } from '../acl/objects.js'
@@ -16,9 +16,9 @@ export const command: Command = {
   flags: [nameFlag('template'), formatFlag, ...agentFlags],
   run: async (flags, io) => {
     const name = flagValue(flags, 'name') ?? ''
-    return failingAs(io, `Error reading templated policy ${JSON.stringify(name)}`, async () => {
+    return runWithErrorPrefix(io, `Error reading templated policy ${JSON.stringify(name)}`, async () => {
       wantsJson(flags)
-      if (name === '') throw saidAlready('Must specify the -name parameter')
+      if (name === '') throw aclCommandError('Must specify the -name parameter')
       const client = await Client.connect(flags, io)
       const missing = `Templated policy not found with name ${JSON.stringify(name)}`
       const path = `/v1/acl/templated-policy/name/${encodeURIComponent(name)}`

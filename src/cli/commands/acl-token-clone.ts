@@ -1,7 +1,7 @@
 import { flagValue } from '../../common/flags.js'
 import { fullId, putObject } from '../acl/api.js'
-import { failingAs, saidAlready } from '../acl/failing.js'
-import { idFlag, objectFlags, textFlag } from '../acl/flags.js'
+import { runWithErrorPrefix, aclCommandError } from '../acl/failing.js'
+import { idFlag, objectFlags, stringFlag } from '../acl/flags.js'
 import { printObjects } from '../acl/lines.js'
 import type { Token } from '../acl/objects.js'
 import { tokenLines } from '../acl/shown.js'
@@ -15,14 +15,14 @@ export const command: Command = {
   examples: [['muster acl token clone -id 4be3 -description "second build server"', 'by ID prefix']],
   flags: [
     idFlag('token'),
-    textFlag('description', 'TEXT', 'description of the new token (default: that of the original)'),
+    stringFlag('description', 'TEXT', 'description of the new token (default: that of the original)'),
     ...objectFlags,
   ],
   run: async (flags, io) =>
-    failingAs(io, 'Error cloning token', async () => {
+    runWithErrorPrefix(io, 'Error cloning token', async () => {
       wantsJson(flags)
       const beginning = flagValue(flags, 'id') ?? ''
-      if (beginning === '') throw saidAlready('Cannot clone a token without specifying the -id parameter')
+      if (beginning === '') throw aclCommandError('Cannot clone a token without specifying the -id parameter')
       const client = await Client.connect(flags, io)
       const id = await fullId(client, 'token', beginning)
       const body = { Description: flagValue(flags, 'description') ?? '' }

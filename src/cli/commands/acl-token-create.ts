@@ -1,9 +1,9 @@
 import { flagIsSet, flagValue } from '../../common/flags.js'
 import { putObject } from '../acl/api.js'
-import { failingAs, saidAlready } from '../acl/failing.js'
-import { objectFlags, textFlag, yesFlag } from '../acl/flags.js'
+import { runWithErrorPrefix, aclCommandError } from '../acl/failing.js'
+import { objectFlags, stringFlag, boolFlag } from '../acl/flags.js'
 import { printObjects } from '../acl/lines.js'
-import { givenLinks, grantFlags, roleFlags, saysNothing } from '../acl/link-flags.js'
+import { linksFromFlags, grantFlags, roleFlags, hasNoLinks } from '../acl/link-flags.js'
 import type { Token } from '../acl/objects.js'
 import { tokenLines } from '../acl/shown.js'
 import { Client } from '../client.js'
@@ -18,22 +18,22 @@ export const command: Command = {
     ['muster acl token create -policy-name kv-read -expires-ttl 1h', 'expires after an hour'],
   ],
   flags: [
-    textFlag('description', 'TEXT', 'description of the token'),
-    textFlag('accessor', 'UUID', 'accessor ID of the token (default: random)'),
-    textFlag('secret', 'UUID', 'secret ID of the token (default: random)'),
-    yesFlag('local', 'valid in this datacenter only'),
-    textFlag('expires-ttl', 'DURATION', 'lifetime of the token, 1m to 24h (default: no expiration)'),
+    stringFlag('description', 'TEXT', 'description of the token'),
+    stringFlag('accessor', 'UUID', 'accessor ID of the token (default: random)'),
+    stringFlag('secret', 'UUID', 'secret ID of the token (default: random)'),
+    boolFlag('local', 'valid in this datacenter only'),
+    stringFlag('expires-ttl', 'DURATION', 'lifetime of the token, 1m to 24h (default: no expiration)'),
     ...grantFlags,
     ...roleFlags,
     ...objectFlags,
   ],
   run: async (flags, io) =>
-    failingAs(io, 'Failed to create new token', async () => {
+    runWithErrorPrefix(io, 'Failed to create new token', async () => {
       wantsJson(flags)
       const client = await Client.connect(flags, io)
-      const links = await givenLinks(client, flags, io)
-      if (saysNothing(links))
-        throw saidAlready(
+      const links = await linksFromFlags(client, flags, io)
+      if (hasNoLinks(links))
+        throw aclCommandError(
           'Cannot create a token without specifying -policy-name, -policy-id, -role-name, -role-id, -service-identity, or -node-identity at least once',
         )
       const ttl = flagValue(flags, 'expires-ttl')

@@ -1,4 +1,4 @@
-import { failingAs } from '../acl/failing.js'
+import { runWithErrorPrefix } from '../acl/failing.js'
 import { objectFlags } from '../acl/flags.js'
 import { printObjects } from '../acl/lines.js'
 import type { Token } from '../acl/objects.js'
@@ -13,7 +13,7 @@ export const command: Command = {
   examples: [['muster acl token list', 'all tokens']],
   flags: objectFlags,
   run: async (flags, io) =>
-    failingAs(io, 'Failed to retrieve the token list', async () => {
+    runWithErrorPrefix(io, 'Failed to retrieve the token list', async () => {
       wantsJson(flags)
       const client = await Client.connect(flags, io)
       printObjects(io, flags, await client.get<readonly Token[]>('/v1/acl/tokens'), tokenEntry, '\n')

@@ -1,8 +1,8 @@
 import { flagIsSet, flagValue } from '../../common/flags.js'
 import { fullId, readObject } from '../acl/api.js'
 import { expandedLines, type ExpandedToken } from '../acl/expanded.js'
-import { failingAs, saidAlready } from '../acl/failing.js'
-import { objectFlags, tokenIdFlag, yesFlag } from '../acl/flags.js'
+import { runWithErrorPrefix, aclCommandError } from '../acl/failing.js'
+import { objectFlags, tokenIdFlag, boolFlag } from '../acl/flags.js'
 import { printObjects } from '../acl/lines.js'
 import { tokenLines } from '../acl/shown.js'
 import { Client } from '../client.js'
@@ -19,16 +19,16 @@ export const command: Command = {
   ],
   flags: [
     tokenIdFlag,
-    yesFlag('self', 'show the token used for this request'),
-    yesFlag('expanded', 'show the full policies and roles, and the ACL defaults of the agent'),
+    boolFlag('self', 'show the token used for this request'),
+    boolFlag('expanded', 'show the full policies and roles, and the ACL defaults of the agent'),
     ...objectFlags,
   ],
   run: async (flags, io) => {
     const [id = '', isSelf] = [flagValue(flags, 'id'), flagIsSet(flags, 'self')]
     const tried = isSelf ? 'Error reading token' : `Error reading token ${JSON.stringify(id)}`
-    return failingAs(io, tried, async () => {
+    return runWithErrorPrefix(io, tried, async () => {
       wantsJson(flags)
-      if (!isSelf && id === '') throw saidAlready('Must specify the -id parameter')
+      if (!isSelf && id === '') throw aclCommandError('Must specify the -id parameter')
       const client = await Client.connect(flags, io)
       const path = `/v1/acl/token/${isSelf ? 'self' : await fullId(client, 'token', id)}`
       const isExpanded = flagIsSet(flags, 'expanded')

@@ -2,10 +2,10 @@ import { flagIsSet, flagValue, type ParsedFlags } from '../../common/flags.js'
 import { errorMessage } from '../../common/errors.js'
 import { fullId, putObject } from '../acl/api.js'
 import { warnOfDropped } from '../acl/dropped.js'
-import { failingAs, saidAlready } from '../acl/failing.js'
-import { objectFlags, textFlag, tokenIdFlag, yesFlag } from '../acl/flags.js'
+import { runWithErrorPrefix, aclCommandError } from '../acl/failing.js'
+import { objectFlags, stringFlag, tokenIdFlag, boolFlag } from '../acl/flags.js'
 import { printObjects } from '../acl/lines.js'
-import { givenLinks, grantFlags, linkLists, roleFlags, saysNothing, type GivenLinks } from '../acl/link-flags.js'
+import { linksFromFlags, grantFlags, linkLists, roleFlags, hasNoLinks, type FlagLinks } from '../acl/link-flags.js'
 import { mergedLinks, type LinkList } from '../acl/merge.js'
 import type { Token } from '../acl/objects.js'
 import { tokenLines } from '../acl/shown.js'
@@ -35,12 +35,10 @@ export const command: Command = {
   ],
   flags: [
     tokenIdFlag,
-    textFlag('description', 'TEXT', 'description of the token'),
-    ...Object.values(mergeFlags).map(name =>
-      yesFlag(name, `keep the existing ${name.slice(6).replaceAll('-', ' ')}`),
-    ),
-    yesFlag('no-merge', 'remove all policies, roles and identities that are not given'),
-    yesFlag('upgrade-legacy', 'convert a legacy token to a current one, dropping its embedded rules'),
+    stringFlag('description', 'TEXT', 'description of the token'),
+    ...Object.values(mergeFlags).map(name => boolFlag(name, `keep the existing ${name.slice(6).replaceAll('-', ' ')}`)),
+    boolFlag('no-merge', 'remove all policies, roles and identities that are not given'),
+    boolFlag('upgrade-legacy', 'convert a legacy token to a current one, dropping its embedded rules'),
     ...grantFlags,
     ...roleFlags,
     ...[...grantFlags, ...roleFlags]
@@ -50,14 +48,14 @@ export const command: Command = {
   ],
   run: async (flags, io) => {
     const beginning = flagValue(flags, 'id') ?? ''
-    return failingAs(io, `Failed to update token ${beginning}`, async () => {
+    return runWithErrorPrefix(io, `Failed to update token ${beginning}`, async () => {
       wantsJson(flags)
-      if (beginning === '') throw saidAlready('Cannot update a token without specifying the -id parameter')
+      if (beginning === '') throw aclCommandError('Cannot update a token without specifying the -id parameter')
       const client = await Client.connect(flags, io)
       const id = await fullId(client, 'token', beginning)
       const before = await current(client, id)
       if (flagIsSet(flags, 'upgrade-legacy') && (before.Rules ?? '') === '')
-        throw saidAlready("Can't use -upgrade-legacy on a non-legacy token")
+        throw aclCommandError("Can't use -upgrade-legacy on a non-legacy token")
       const { Rules: rules = '', Legacy: _legacy, ...kept } = before
       const token = await putObject<Token>(client, `/v1/acl/token/${id}`, {
         ...kept,
@@ -75,21 +73,24 @@ async function current(client: Client, id: string): Promise<Token> {
   try {
     return await client.get<Token>(`/v1/acl/token/${id}`)
   } catch (error) {
-    throw saidAlready(`Error when retrieving current token: ${errorMessage(error)}`)
+    throw aclCommandError(`Error when retrieving current token: ${errorMessage(error)}`)
   }
 }
 
 async function linksAfter(client: Client, before: Token, flags: ParsedFlags, io: Io): Promise<object> {
-  const [given, appended] = [await givenLinks(client, flags, io), await givenLinks(client, flags, io, 'append-')]
+  const [given, appended] = [
+    await linksFromFlags(client, flags, io),
+    await linksFromFlags(client, flags, io, 'append-'),
+  ]
   const isMerged = (list: LinkList): boolean => flagIsSet(flags, mergeFlags[list]) || appended[list].length > 0
   const isReplaced = (list: LinkList): boolean => given[list].length > 0 && !isMerged(list)
   // As in Consul 1.10, replacing one kind of link drops the other kinds too.
-  const replacesAll = flagIsSet(flags, 'no-merge') || (saysNothing(appended) && linkLists.some(isReplaced))
+  const replacesAll = flagIsSet(flags, 'no-merge') || (hasNoLinks(appended) && linkLists.some(isReplaced))
   const isKept = (list: LinkList): boolean => isMerged(list) || !(replacesAll || isReplaced(list))
   return mergedLinks(before, joined(given, appended), isKept)
 }
 
-const joined = (given: GivenLinks, appended: GivenLinks): GivenLinks => ({
+const joined = (given: FlagLinks, appended: FlagLinks): FlagLinks => ({
   Policies: [...given.Policies, ...appended.Policies],
   Roles: [...given.Roles, ...appended.Roles],
   ServiceIdentities: [...given.ServiceIdentities, ...appended.ServiceIdentities],

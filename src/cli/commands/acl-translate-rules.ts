@@ -2,8 +2,8 @@ import { MusterError } from '../../common/errors.js'
 import { flagValue } from '../../common/flags.js'
 import { translateLegacyRules } from '../../acl/index.js'
 import { accessorOf, fullId } from '../acl/api.js'
-import { failingAs } from '../acl/failing.js'
-import { agentFlags, textFlag } from '../acl/flags.js'
+import { runWithErrorPrefix } from '../acl/failing.js'
+import { agentFlags, stringFlag } from '../acl/flags.js'
 import { Client, unexpected } from '../client.js'
 import type { Command } from '../command.js'
 import { readDataText } from '../data-argument.js'
@@ -17,16 +17,17 @@ export const command: Command = {
     ['muster acl translate-rules -token-accessor 4be3', 'from a legacy token'],
   ],
   flags: [
-    textFlag('token-accessor', 'ID', 'translate the rules of the token with this accessor ID'),
-    textFlag('token-secret', 'ID', 'translate the rules of the token with this secret ID'),
+    stringFlag('token-accessor', 'ID', 'translate the rules of the token with this accessor ID'),
+    stringFlag('token-secret', 'ID', 'translate the rules of the token with this secret ID'),
     ...agentFlags,
   ],
   run: async (flags, io) => {
     const [accessor, secret] = [flagValue(flags, 'token-accessor'), flagValue(flags, 'token-secret')]
-    return failingAs(io, 'Error translating rules', async () => {
+    return runWithErrorPrefix(io, 'Error translating rules', async () => {
       if (accessor === undefined && secret === undefined) {
         const [rules, ...more] = flags.positional
-        if (rules === undefined || more.length > 0) throw new MusterError('USAGE', 'exactly one RULES argument is required')
+        if (rules === undefined || more.length > 0)
+          throw new MusterError('USAGE', 'exactly one RULES argument is required')
         io.out(`${translateLegacyRules(await readDataText(rules, io))}\n`)
         return
       }

@@ -4,9 +4,9 @@ import {
   diagnosticFields,
   diagnosticLine,
   diagnosticText,
-  judgeKeys,
-  type JudgedKey,
-  type KeyFate,
+  classifyKeys,
+  type ClassifiedKey,
+  type KeyStatus,
 } from '../../config/index.js'
 import type { Command } from '../command.js'
 import { formatFlag, printJson, wantsJson } from '../format.js'
@@ -30,7 +30,7 @@ export const command: Command = {
   run(flags, io) {
     const paths = flags.positional
     if (paths.length === 0) throw new MusterError('USAGE', 'Must specify at least one config file or directory')
-    const { keys, others, files } = judgeKeys(paths)
+    const { keys, others, files } = classifyKeys(paths)
     if (wantsJson(flags)) {
       const shown = keys.map(({ key, fate, notes, at }) => ({
         Key: key,
@@ -49,8 +49,7 @@ export const command: Command = {
             keys.filter(key => key.fate === fate),
           ),
         )
-      if (others.length > 0)
-        io.out(`Other diagnostics:\n${others.map(one => `  ${diagnosticLine(one)}\n`).join('')}\n`)
+      if (others.length > 0) io.out(`Other diagnostics:\n${others.map(one => `  ${diagnosticLine(one)}\n`).join('')}\n`)
       io.out(`${count(keys.length, 'key')} in ${count(files.length, 'file')}\n`)
     }
     const isRefused = keys.some(({ fate }) => fate === 'refused') || others.some(({ severity }) => severity === 'error')
@@ -61,7 +60,7 @@ export const command: Command = {
 /** Keys that need action come first. */
 const fates = ['refused', 'respelled', 'idle', 'kept'] as const
 
-const headings: Readonly<Record<KeyFate, string>> = {
+const headings: Readonly<Record<KeyStatus, string>> = {
   refused: 'Must be fixed before an agent can start:',
   respelled: 'Works, but has a newer spelling:',
   idle: 'Has no effect:',
@@ -74,7 +73,7 @@ const advice: Readonly<Record<string, string>> = {
 }
 
 /** Formats one section. A key with the same note in several files is listed once. */
-function section(fate: KeyFate, keys: readonly JudgedKey[]): string {
+function section(fate: KeyStatus, keys: readonly ClassifiedKey[]): string {
   if (keys.length === 0) return ''
   const rows = [...grouped(keys, one => `${one.key}\n${noteOf(one)}`).values()].map(([first, ...more]) => {
     if (first === undefined) return []
@@ -86,7 +85,7 @@ function section(fate: KeyFate, keys: readonly JudgedKey[]): string {
 }
 
 /** Returns the notes for a key, without the text that the heading already states. */
-const noteOf = ({ key, notes }: JudgedKey): string =>
+const noteOf = ({ key, notes }: ClassifiedKey): string =>
   [...notes.map(note => diagnosticText(note).replace(idle, '')), advice[key] ?? ''].filter(Boolean).join('. ')
 
 const idle = /^"[^"]*" has no effect in this version(: )?/

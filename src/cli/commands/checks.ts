@@ -2,7 +2,7 @@ import { firstLine } from '../../common/first-line.js'
 import { MusterError } from '../../common/errors.js'
 import { isCheckStatus } from '../../common/health.js'
 import { flagIsSet, flagValue } from '../../common/flags.js'
-import { age, checkText, type ShownCheck } from '../check-lines.js'
+import { age, checkText, type CheckRow } from '../check-lines.js'
 import { Client } from '../client.js'
 import { clientFlags } from '../client-settings.js'
 import type { Command } from '../command.js'
@@ -44,7 +44,7 @@ export const command: Command = {
       })
     const client = await Client.connect(flags, io)
     const checks = (
-      await client.get<readonly ShownCheck[]>(`/v1/health/state/${state}`, { filter: flagValue(flags, 'filter') })
+      await client.get<readonly CheckRow[]>(`/v1/health/state/${state}`, { filter: flagValue(flags, 'filter') })
     ).toSorted(worstFirst)
     const now = Date.now()
     if (json) printJson(io, checks)
@@ -72,12 +72,12 @@ export const command: Command = {
   },
 }
 
-const rank = ({ Status }: ShownCheck): number => severity.indexOf(Status)
-const place = ({ Node, ServiceID, CheckID }: ShownCheck): string => [Node, ServiceID, CheckID].join('\u0000')
+const rank = ({ Status }: CheckRow): number => severity.indexOf(Status)
+const sortKey = ({ Node, ServiceID, CheckID }: CheckRow): string => [Node, ServiceID, CheckID].join('\u0000')
 
-const worstFirst = (a: ShownCheck, b: ShownCheck): number => rank(a) - rank(b) || (place(a) < place(b) ? -1 : 1)
+const worstFirst = (a: CheckRow, b: CheckRow): number => rank(a) - rank(b) || (sortKey(a) < sortKey(b) ? -1 : 1)
 
-function detailed(check: ShownCheck, now: number): string {
+function detailed(check: CheckRow, now: number): string {
   const lines = checkText(check).trimEnd().split('\n')
   const since = check.StatusSince === undefined ? '-' : `${check.StatusSince} (${age(check.StatusSince, now)} ago)`
   return table([

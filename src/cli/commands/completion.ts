@@ -2,7 +2,7 @@ import { MusterError } from '../../common/errors.js'
 import type { Command, CommandEntry } from '../command.js'
 import { bashScript } from '../completion/bash.js'
 import { fishScript } from '../completion/fish.js'
-import { placesOf } from '../completion/places.js'
+import { completionPoints } from '../completion/places.js'
 import { zshScript } from '../completion/zsh.js'
 
 const scripts = new Map([
@@ -30,7 +30,7 @@ export const completionOf = (commands: readonly CommandEntry[]): Command => ({
       throw new MusterError('USAGE', shell === '' ? 'no shell specified' : `there is no script for ${shell}`, {
         hint: `write one of ${[...scripts.keys()].join(', ')}`,
       })
-    io.out(script(await placesOf(commands)))
+    io.out(script(await completionPoints(commands)))
     return 0
   },
 })

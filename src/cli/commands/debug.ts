@@ -27,7 +27,12 @@ export const command: Command = {
       placeholder: 'PART',
       help: `${targets.join(', ')}; repeatable (default: all)`,
     },
-    { name: 'duration', type: 'string', placeholder: 'DURATION', help: 'how long to capture, at least 10s (default 2m)' },
+    {
+      name: 'duration',
+      type: 'string',
+      placeholder: 'DURATION',
+      help: 'how long to capture, at least 10s (default 2m)',
+    },
     {
       name: 'interval',
       type: 'string',
@@ -126,7 +131,10 @@ async function reserve(output: string, archive: boolean): Promise<void> {
     else await fs.mkdir(output, { mode: 0o700 })
   } catch (cause) {
     if (errorCode(cause) === 'EEXIST')
-      throw new MusterError('CLI_DEBUG', `${output} already exists`, { cause, hint: 'choose another name with -output' })
+      throw new MusterError('CLI_DEBUG', `${output} already exists`, {
+        cause,
+        hint: 'choose another name with -output',
+      })
     throw new MusterError('CLI_DEBUG', `${output} cannot be written: ${errorMessage(cause)}`, {
       cause,
       hint: 'set -output to a path in a writable directory',

@@ -3,7 +3,7 @@ import path from 'node:path'
 import { Client } from '../client.js'
 import { clientFlags } from '../client-settings.js'
 import type { Command } from '../command.js'
-import { askAgent, examineAgent } from '../doctor/agent.js'
+import { probeAgent, examineAgent } from '../doctor/agent.js'
 import { examineCertificates } from '../doctor/certificates.js'
 import { examineConfiguration } from '../doctor/configuration.js'
 import { examineEtcd } from '../doctor/etcd.js'
@@ -11,13 +11,13 @@ import { examineClock, examineDisk, examineFileLimits } from '../doctor/machine.
 import { examineNames } from '../doctor/names.js'
 import { examinePorts } from '../doctor/ports.js'
 import { examineSync } from '../doctor/sync.js'
-import type { Examination, Finding } from '../doctor/types.js'
+import type { Examination, DoctorResult } from '../doctor/types.js'
 import { formatFlag, printJson, wantsJson } from '../format.js'
 import type { Io } from '../io.js'
 import { styled, type Style } from '../style.js'
 
 /** The configuration directory that the packages use. */
-const usualPath = '/etc/muster'
+const defaultConfigDir = '/etc/muster'
 
 const examinations: readonly Examination[] = [
   examineAgent,
@@ -48,9 +48,10 @@ export const command: Command = {
   async run(flags, io) {
     const asJson = wantsJson(flags)
     const client = await Client.connect(flags, io)
-    const paths = flags.positional.length > 0 ? flags.positional : fs.existsSync(usualPath) ? [usualPath] : []
+    const paths =
+      flags.positional.length > 0 ? flags.positional : fs.existsSync(defaultConfigDir) ? [defaultConfigDir] : []
     const { settings, finding } = examineConfiguration(paths.map(one => path.resolve(io.cwd, one)))
-    const agent = await askAgent(client)
+    const agent = await probeAgent(client)
     const findings = [finding, ...(agent.finding === undefined ? [] : [agent.finding])]
     if (settings !== undefined)
       for (const examine of examinations)
@@ -70,13 +71,13 @@ export const command: Command = {
   },
 }
 
-const marks: Readonly<Record<Finding['state'], readonly [word: string, style: Style]>> = {
+const marks: Readonly<Record<DoctorResult['state'], readonly [word: string, style: Style]>> = {
   good: ['ok', 'green'],
   warning: ['warning', 'yellow'],
   bad: ['bad', 'red'],
 }
 
-function lines({ topic, state, found, remedy }: Finding, { color }: Io): string {
+function lines({ topic, state, found, remedy }: DoctorResult, { color }: Io): string {
   const [word, style] = marks[state]
   const mark = word.padEnd('warning'.length)
   const first = `${color ? styled(style, mark) : mark}  ${topic}: ${found}\n`

@@ -78,7 +78,7 @@ export const command: Command = {
       // The event has not been sent yet, so nothing runs.
       if (io.interrupted.aborted) return 1
       say(`Fired remote execution event: ${await announceJob(client, place, to)}`)
-      const code = await follow(new Reports(client, place), wait, { io, say })
+      const code = await printReports(new Reports(client, place), wait, { io, say })
       say(`Completed in ${((performance.now() - begun) / 1000).toFixed(2)} seconds`)
       return code
     } finally {
@@ -133,13 +133,13 @@ async function jobOf(flags: ParsedFlags, io: Io, wait: number): Promise<Job> {
   }
 }
 
-interface Telling {
+interface ExecOutput {
   readonly io: Io
   readonly say: (line: string) => void
 }
 
 /** Prints reports until none arrives for `wait`, or for twice as long while an acknowledged job is still running. */
-async function follow(reports: Reports, wait: number, { io, say }: Telling): Promise<number> {
+async function printReports(reports: Reports, wait: number, { io, say }: ExecOutput): Promise<number> {
   const acknowledged = new Set<string>()
   const exits = new Map<string, number>()
   const tell = (report: Report): void => {

@@ -1,6 +1,6 @@
 import { MusterError } from '../../common/errors.js'
 import { flagIsSet, flagValue, type ParsedFlags } from '../../common/flags.js'
-import { leftOutLine } from '../../migration/index.js'
+import { formatSkipped } from '../../migration/index.js'
 import { Client } from '../client.js'
 import { clientFlags } from '../client-settings.js'
 import type { Command } from '../command.js'
@@ -39,9 +39,9 @@ export const command: Command = {
       { from: await Client.connect(flagsOfSource(flags), io), to: await Client.connect(flags, io) },
       isTrial,
     )
-    if (json) printJson(io, forPrograms(report))
+    if (json) printJson(io, reportJson(report))
     else for (const outcome of report.outcomes) io.out(summary(outcome, isTrial))
-    tellRest(report, io)
+    printProblems(report, io)
     return report.faults.length === 0 ? 0 : 1
   },
 }
@@ -65,7 +65,7 @@ function flagsOfSource(flags: ParsedFlags): ParsedFlags {
 /** Maximum number of names listed for each kind. */
 const maxNames = 20
 
-const forPrograms = ({ outcomes, leftOut, faults, mayMiss }: Report): object => ({
+const reportJson = ({ outcomes, leftOut, faults, mayMiss }: Report): object => ({
   Kinds: outcomes.map(({ title, added, changed, same }) => ({
     Kind: title,
     Added: added,
@@ -77,10 +77,12 @@ const forPrograms = ({ outcomes, leftOut, faults, mayMiss }: Report): object => 
   MayMiss: mayMiss,
 })
 
-function tellRest({ leftOut, faults, mayMiss }: Report, io: Io): void {
+function printProblems({ leftOut, faults, mayMiss }: Report, io: Io): void {
   if (mayMiss)
-    io.err('  note: the token for -from lacks the global-management policy; entries that it cannot read are not copied\n')
-  for (const one of leftOut.all) io.err(`  left out: ${leftOutLine(one)}\n`)
+    io.err(
+      '  note: the token for -from lacks the global-management policy; entries that it cannot read are not copied\n',
+    )
+  for (const one of leftOut.all) io.err(`  left out: ${formatSkipped(one)}\n`)
   for (const { title, name, message } of faults) io.err(`Error: ${title}: ${name}: ${message}\n`)
 }
 

@@ -35,7 +35,11 @@ export const command: Command = {
     { name: 'install', type: 'string', placeholder: 'KEY', help: 'add a key' },
     { name: 'use', type: 'string', placeholder: 'KEY', help: 'encrypt with this key from now on' },
     { name: 'remove', type: 'string', placeholder: 'KEY', help: 'remove a key that is not in use' },
-    { name: 'relay-factor', type: 'int', help: 'for Consul API compatibility: number of nodes that relay each response, 0 to 5' },
+    {
+      name: 'relay-factor',
+      type: 'int',
+      help: 'for Consul API compatibility: number of nodes that relay each response, 0 to 5',
+    },
     { name: 'local-only', type: 'bool', help: 'with -list: query only this datacenter' },
     formatFlag,
     ...clientFlags,

@@ -6,8 +6,7 @@ import { keyArgument, kvWrite } from '../kv.js'
 
 export const command: Command = {
   usage: 'kv delete [options] KEY_OR_PREFIX',
-  description:
-    'Deletes a key, or with -recurse all keys with a prefix. Succeeds even if the key does not exist.',
+  description: 'Deletes a key, or with -recurse all keys with a prefix. Succeeds even if the key does not exist.',
   examples: [
     ['muster kv delete app/color', 'one key'],
     ['muster kv delete -recurse app/', 'all keys with a prefix'],
@@ -23,7 +22,7 @@ export const command: Command = {
   ],
   async run(flags, io) {
     const key = keyArgument(flags.positional[0])
-    const fault = usageFault(flags, key)
+    const fault = validateUsage(flags, key)
     if (fault !== undefined) {
       io.err(`${fault}\n`)
       return 1
@@ -45,7 +44,7 @@ export const command: Command = {
   },
 }
 
-function usageFault(flags: ParsedFlags, key: string): string | undefined {
+function validateUsage(flags: ParsedFlags, key: string): string | undefined {
   const [cas, recurse, index] = [flagIsSet(flags, 'cas'), flagIsSet(flags, 'recurse'), flagValue(flags, 'modify-index')]
   // A missing prefix is more likely an unset shell variable than a request to delete every key.
   if (flags.positional.length === 0 || (key === '' && !recurse)) return 'Error! Missing KEY argument'

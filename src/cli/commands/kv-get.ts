@@ -20,7 +20,12 @@ export const command: Command = {
     { name: 'detailed', type: 'bool', help: 'show the metadata of each key' },
     { name: 'keys', type: 'bool', help: 'show names only' },
     { name: 'recurse', type: 'bool', help: 'show all keys that begin with the prefix' },
-    { name: 'separator', type: 'string', placeholder: 'TEXT', help: 'with -keys: list names only up to this separator (default "/")' },
+    {
+      name: 'separator',
+      type: 'string',
+      placeholder: 'TEXT',
+      help: 'with -keys: list names only up to this separator (default "/")',
+    },
     formatFlag,
     ...clientFlags,
     ...serverFlags,
@@ -53,7 +58,7 @@ export const command: Command = {
       return 1
     }
     if (json) {
-      printJson(io, recurse ? pairs.map(forPrograms) : pairs.map(forPrograms)[0])
+      printJson(io, recurse ? pairs.map(pairJson) : pairs.map(pairJson)[0])
       return 0
     }
     const value = (pair: KvPair): Buffer =>
@@ -72,7 +77,7 @@ export const command: Command = {
 const newline = Buffer.from('\n')
 
 /** Returns a key in the API's format, with the value in base64. */
-const forPrograms = (pair: KvPair): object => ({
+const pairJson = (pair: KvPair): object => ({
   Key: pair.key,
   Value: pair.value.toString('base64'),
   Flags: pair.flags,

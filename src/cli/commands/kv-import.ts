@@ -76,27 +76,27 @@ function readEntries(source: string, io: Io): readonly Exported[] {
   try {
     read = parseUserJson(source)
   } catch (cause) {
-    throw refused(errorMessage(cause), cause)
+    throw invalidData(errorMessage(cause), cause)
   }
-  if (!Array.isArray(read)) throw refused('a list of entries was expected')
+  if (!Array.isArray(read)) throw invalidData('a list of entries was expected')
   const ignored = new Set<string>()
   const entries = read.map((entry: unknown, i) => {
     const { key, flags, value, ...others } = fields(entry)
     const number = readUint64(flags ?? 0)
-    if (typeof key !== 'string' || key === '') throw refused(`entry ${i} has no key`)
+    if (typeof key !== 'string' || key === '') throw invalidData(`entry ${i} has no key`)
     for (const name of Object.keys(others).filter(name => !apiFields.has(name))) {
       // A misspelled "value" would overwrite the key with nothing.
-      if (value === undefined) throw refused(`"${key}" has the unknown field "${name}" and no "value"`)
+      if (value === undefined) throw invalidData(`"${key}" has the unknown field "${name}" and no "value"`)
       ignored.add(name)
     }
-    if (number === undefined) throw refused(`flags of "${key}" must be an unsigned 64-bit integer`)
+    if (number === undefined) throw invalidData(`flags of "${key}" must be an unsigned 64-bit integer`)
     const bytes =
       typeof value === 'string'
         ? unwrapBase64(value)
         : value === undefined || value === null
           ? Buffer.alloc(0)
           : undefined
-    if (bytes === undefined) throw refused(`the value of "${key}" is not in base64`)
+    if (bytes === undefined) throw invalidData(`the value of "${key}" is not in base64`)
     return { key, flags: number, value: bytes }
   })
   for (const name of ignored) io.err(`Warning: the unknown field "${printable(name)}" is ignored\n`)
@@ -110,5 +110,5 @@ const apiFields = new Set(['createindex', 'modifyindex', 'lockindex', 'session',
 const fields = (entry: unknown): Fields =>
   Object.fromEntries(Object.entries(fieldsOf(entry)).map(([name, value]) => [name.toLowerCase(), value]))
 
-const refused = (reason: string, cause?: unknown): MusterError =>
+const invalidData = (reason: string, cause?: unknown): MusterError =>
   new MusterError('CLI_DATA', `Cannot unmarshal data: ${reason}`, { cause })

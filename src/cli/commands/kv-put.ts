@@ -35,7 +35,7 @@ export const command: Command = {
   async run(flags, io) {
     const [name, argument = ''] = flags.positional
     const key = keyArgument(name)
-    const fault = usageFault(flags, key)
+    const fault = validateUsage(flags, key)
     if (fault !== undefined) {
       io.err(`Error! ${fault}\n`)
       return 1
@@ -57,12 +57,12 @@ export const command: Command = {
       )
       return 0
     }
-    io.err(`Error! ${refusal(flags, key)}\n`)
+    io.err(`Error! ${failureMessage(flags, key)}\n`)
     return 1
   },
 }
 
-function usageFault(flags: ParsedFlags, key: string): string | undefined {
+function validateUsage(flags: ParsedFlags, key: string): string | undefined {
   const how = ['acquire', 'cas', 'release'].filter(name => flagIsSet(flags, name))
   if (key === '') return 'Missing KEY argument'
   if (flags.positional.length > 2) return `Too many arguments (expected 1 or 2, got ${flags.positional.length})`
@@ -85,7 +85,7 @@ function query(flags: ParsedFlags): Query {
   }
 }
 
-function refusal(flags: ParsedFlags, key: string): string {
+function failureMessage(flags: ParsedFlags, key: string): string {
   if (flagIsSet(flags, 'acquire')) return 'Did not acquire lock'
   if (flagIsSet(flags, 'release')) return 'Did not release lock'
   return Number(flagValue(flags, 'modify-index') ?? '0') === 0

@@ -17,13 +17,13 @@ import type { Lock } from '../lock/types.js'
  * Signals that abort the wait for the lock. While the child runs they are forwarded to it, and it decides what SIGHUP
  * means.
  */
-const endings = ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT'] as const
+const stopSignals = ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT'] as const
 
 /** The longest Node.js timer, about 24 days. A longer one would fire immediately. */
 const maxTimer = 2 ** 31 - 1
 
 /** Minimum timeout in milliseconds. A shorter timeout means "try once", which still takes several requests. */
-const oneTry = 1000
+const minTimeout = 1000
 
 export const command: Command = {
   usage: 'lock [options] PREFIX PROGRAM...',
@@ -104,7 +104,7 @@ export const command: Command = {
 /** Normalizes the prefix as Consul's tools do, so that both use the same keys: `a//b/` and `a/x/../b` become `a/b`. */
 const cleanPrefix = (given: string): string => posix.normalize(`/${given}`).replace(/^\/+|\/+$/g, '')
 
-interface Waiting {
+interface LockWait {
   /** Aborted on timeout or on a termination signal. */
   readonly signal: AbortSignal
   /** Cancels the timeout once the lock is held. */
@@ -117,7 +117,7 @@ interface Waiting {
  * Starts the timeout and traps termination signals until `release`, so that they cannot kill the process while it holds
  * the lock.
  */
-function waitSignal(flags: ParsedFlags): Waiting {
+function waitSignal(flags: ParsedFlags): LockWait {
   const text = flagValue(flags, 'timeout')
   const timeout = text === undefined ? undefined : parseDuration(text)
   if (text !== undefined && timeout === undefined)
@@ -130,15 +130,17 @@ function waitSignal(flags: ParsedFlags): Waiting {
   const stop = (): void => {
     stopped.abort()
   }
-  for (const signal of endings) process.on(signal, stop)
+  for (const signal of stopSignals) process.on(signal, stop)
   const timer =
-    timeout === undefined || timeout === 0 ? undefined : setTimeout(stop, Math.min(Math.max(timeout, oneTry), maxTimer))
+    timeout === undefined || timeout === 0
+      ? undefined
+      : setTimeout(stop, Math.min(Math.max(timeout, minTimeout), maxTimer))
   const held = (): void => {
     clearTimeout(timer)
   }
   const release = (): void => {
     held()
-    for (const signal of endings) process.off(signal, stop)
+    for (const signal of stopSignals) process.off(signal, stop)
   }
   return { signal: stopped.signal, held, release }
 }
@@ -151,7 +153,7 @@ function notHeld(io: Io): number {
 interface Run {
   readonly flags: ParsedFlags
   readonly io: Io
-  readonly waiting: Waiting
+  readonly waiting: LockWait
   /** Maximum number of lock holders. */
   readonly limit: number
   readonly prefix: string

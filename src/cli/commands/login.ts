@@ -4,8 +4,8 @@ import { decodeText } from '../../common/decode-text.js'
 import { replaceFile } from '../../common/durable-files.js'
 import { errorMessage } from '../../common/errors.js'
 import { flagValue } from '../../common/flags.js'
-import { failingAs, saidAlready } from '../acl/failing.js'
-import { agentFlags, textFlag } from '../acl/flags.js'
+import { runWithErrorPrefix, aclCommandError } from '../acl/failing.js'
+import { agentFlags, stringFlag } from '../acl/flags.js'
 import type { Token } from '../acl/objects.js'
 import { Client, unexpected } from '../client.js'
 import type { Command } from '../command.js'
@@ -18,19 +18,22 @@ export const command: Command = {
     'Exchanges a bearer token that an auth method can verify, such as a JWT from a build server, for an ACL token. Writes the secret to a file that only its owner can read.',
   examples: [['muster login -method ci -bearer-token-file jwt.txt -token-sink-file muster.token', 'in a build']],
   flags: [
-    textFlag('method', 'NAME', 'the auth method (required)'),
-    textFlag('type', 'TYPE', 'type of the auth method; ignored, since the agent knows it'),
-    textFlag('bearer-token-file', 'FILE', 'file that contains the bearer token (required)'),
-    textFlag('token-sink-file', 'FILE', 'file to write the secret to (required)'),
-    { ...textFlag('meta', 'KEY=VALUE', 'metadata to set on the token; may be given more than once'), repeatable: true },
+    stringFlag('method', 'NAME', 'the auth method (required)'),
+    stringFlag('type', 'TYPE', 'type of the auth method; ignored, since the agent knows it'),
+    stringFlag('bearer-token-file', 'FILE', 'file that contains the bearer token (required)'),
+    stringFlag('token-sink-file', 'FILE', 'file to write the secret to (required)'),
+    {
+      ...stringFlag('meta', 'KEY=VALUE', 'metadata to set on the token; may be given more than once'),
+      repeatable: true,
+    },
     ...agentFlags,
   ],
   refusesArguments: true,
   run: async (flags, io) =>
-    failingAs(io, 'Error logging in', async () => {
+    runWithErrorPrefix(io, 'Error logging in', async () => {
       const [method = '', sink = ''] = [flagValue(flags, 'method'), flagValue(flags, 'token-sink-file')]
-      if (method === '') throw saidAlready("Missing required '-method' flag")
-      if (sink === '') throw saidAlready("Missing required '-token-sink-file' flag")
+      if (method === '') throw aclCommandError("Missing required '-method' flag")
+      if (sink === '') throw aclCommandError("Missing required '-token-sink-file' flag")
       const bearer = await bearerOf(flagValue(flags, 'bearer-token-file') ?? '', io)
       const client = await Client.connect(flags, io)
       const body = JSON.stringify({ AuthMethod: method, BearerToken: bearer, Meta: pairs(flags, 'meta') })
@@ -41,13 +44,13 @@ export const command: Command = {
 }
 
 async function bearerOf(file: string, io: Io): Promise<string> {
-  if (file === '') throw saidAlready("Missing required '-bearer-token-file' flag")
+  if (file === '') throw aclCommandError("Missing required '-bearer-token-file' flag")
   let bearer: string
   try {
     bearer = decodeText(await readFile(path.resolve(io.cwd, file)), file).trim()
   } catch (error) {
-    throw saidAlready(`Error reading bearer token file: ${errorMessage(error)}`)
+    throw aclCommandError(`Error reading bearer token file: ${errorMessage(error)}`)
   }
-  if (bearer === '') throw saidAlready(`No bearer token found in ${file}`)
+  if (bearer === '') throw aclCommandError(`No bearer token found in ${file}`)
   return bearer
 }

@@ -1,4 +1,4 @@
-import { failingAs } from '../acl/failing.js'
+import { runWithErrorPrefix } from '../acl/failing.js'
 import { agentFlags } from '../acl/flags.js'
 import { Client, unexpected } from '../client.js'
 import type { Command } from '../command.js'
@@ -10,7 +10,7 @@ export const command: Command = {
   flags: agentFlags,
   refusesArguments: true,
   run: async (flags, io) =>
-    failingAs(io, 'Error destroying token', async () => {
+    runWithErrorPrefix(io, 'Error destroying token', async () => {
       const client = await Client.connect(flags, io)
       const answer = await client.request('POST', '/v1/acl/logout')
       if (answer.status !== 200) throw unexpected(answer)

@@ -16,7 +16,9 @@ export const manOf = (commands: readonly CommandEntry[]): Command => ({
   flags: [],
   async run({ positional: [folder, ...more] }, io) {
     if (folder === undefined || more.length > 0)
-      throw new MusterError('USAGE', 'exactly one FOLDER argument is required', { hint: 'the folder is created if it does not exist' })
+      throw new MusterError('USAGE', 'exactly one FOLDER argument is required', {
+        hint: 'the folder is created if it does not exist',
+      })
     const place = path.resolve(io.cwd, folder)
     fs.mkdirSync(place, { recursive: true })
     const pages = await manPages(commands)

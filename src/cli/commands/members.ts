@@ -41,7 +41,12 @@ export const command: Command = {
     { name: 'detailed', type: 'bool', help: 'show every tag' },
     { name: 'status', type: 'string', placeholder: 'REGEXP', help: 'only members whose status matches (default .*)' },
     { name: 'wan', type: 'bool', help: 'list the members of the WAN pool' },
-    { name: 'segment', type: 'string', placeholder: 'NAME', help: 'only members of this network segment (default: all)' },
+    {
+      name: 'segment',
+      type: 'string',
+      placeholder: 'NAME',
+      help: 'only members of this network segment (default: all)',
+    },
     formatFlag,
     ...clientFlags,
   ],

@@ -40,7 +40,12 @@ const rules: readonly (FlagSpec & { readonly key: keyof AutopilotConfiguration }
     placeholder: 'KEY',
     help: 'stored, but has no effect',
   },
-  { name: 'disable-upgrade-migration', key: 'DisableUpgradeMigration', type: 'bool', help: 'stored, but has no effect' },
+  {
+    name: 'disable-upgrade-migration',
+    key: 'DisableUpgradeMigration',
+    type: 'bool',
+    help: 'stored, but has no effect',
+  },
   {
     name: 'upgrade-version-tag',
     key: 'UpgradeVersionTag',

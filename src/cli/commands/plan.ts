@@ -3,7 +3,7 @@ import { changeLines, changeSummary, type ChangeReport } from '../changes.js'
 import { Client } from '../client.js'
 import { clientFlags } from '../client-settings.js'
 import type { Command } from '../command.js'
-import { getOwn } from '../consul-agent.js'
+import { getMusterOnly } from '../consul-agent.js'
 import { formatFlag, printJson, wantsJson } from '../format.js'
 
 export const command: Command = {
@@ -23,7 +23,7 @@ export const command: Command = {
   async run(flags, io) {
     const json = wantsJson(flags)
     const client = await Client.connect(flags, io)
-    const report = fromAnyRelease(await getOwn<ChangeReport>(client, '/v1/agent/plan', 'reload plan'))
+    const report = fromAnyRelease(await getMusterOnly<ChangeReport>(client, '/v1/agent/plan', 'reload plan'))
     if (json) printJson(io, report)
     else {
       for (const { Text } of report.Diagnostics) io.err(`${Text}\n`)

@@ -62,10 +62,10 @@ export const command: Command = {
     const client = await Client.connect(flags, io)
     const quiet = flagValue(flags, 'quiet') === 'true'
     const until = performance.now() + wait
-    let answer = await ask(client, level)
+    let answer = await checkReady(client, level)
     while (answer !== 'ready' && performance.now() < until && !io.interrupted.aborted) {
       await pause(commandClock, pauseBetweenTries, io.interrupted)
-      answer = await ask(client, level)
+      answer = await checkReady(client, level)
     }
     const isReady = answer === 'ready'
     if (json) printJson(io, { Ready: isReady, Reason: isReady ? '' : answer })
@@ -79,11 +79,11 @@ export const command: Command = {
 }
 
 /** Returns `ready`, or the reason why the agent is not. */
-async function ask(client: Client, level: string): Promise<string> {
+async function checkReady(client: Client, level: string): Promise<string> {
   try {
     const { status, body } = await client.request('GET', '/v1/agent/ready', { level })
     if (status === 200) return 'ready'
-    if (status === 404 && (await consulVersion(client)) !== undefined) return await askConsul(client, level)
+    if (status === 404 && (await consulVersion(client)) !== undefined) return await checkConsulReady(client, level)
     return reasonIn(body) ?? (body.trim() === '' ? `it responded with status ${status}` : body.trim())
   } catch (error) {
     return errorMessage(error)
@@ -91,7 +91,7 @@ async function ask(client: Client, level: string): Promise<string> {
 }
 
 /** Consul agents have no readiness endpoint. One that responds has started, and one that has a leader is writable. */
-async function askConsul(client: Client, level: string): Promise<string> {
+async function checkConsulReady(client: Client, level: string): Promise<string> {
   if (level !== 'writable' || (await client.get<string>('/v1/status/leader')) !== '') return 'ready'
   return 'it is a Consul agent without a known leader'
 }

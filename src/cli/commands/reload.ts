@@ -15,7 +15,9 @@ export const command: Command = {
     [0, 'all changes were applied'],
     [1, 'a file was rejected, the sync of a declared service or check was denied, or the request failed'],
   ],
-  examples: [['muster reload', 'needed only with -auto-reload-config=false; otherwise file changes take effect immediately']],
+  examples: [
+    ['muster reload', 'needed only with -auto-reload-config=false; otherwise file changes take effect immediately'],
+  ],
   flags: [formatFlag, ...clientFlags],
   async run(flags, io) {
     const json = wantsJson(flags)

@@ -50,7 +50,7 @@ export const command: Command = {
     const client = await Client.connect(flags, io)
     const other = second ?? (await ownName(client, wan))
     const find = await (wan ? serverCoordinates(client, [first, other]) : nodeCoordinates(client))
-    const [from, to] = [found(find, first), found(find, other)]
+    const [from, to] = [requireCoordinate(find, first), requireCoordinate(find, other)]
     const milliseconds = (roundTrip(from, to) * 1000).toFixed(3)
     const coordinates = wan ? 'WAN' : 'LAN'
     if (json) printJson(io, { From: first, To: other, Milliseconds: Number(milliseconds), Coordinates: coordinates })
@@ -92,7 +92,7 @@ async function serverCoordinates(client: Client, names: readonly string[]): Prom
     )
 }
 
-function found(find: Find, name: string): Coordinate {
+function requireCoordinate(find: Find, name: string): Coordinate {
   const coordinate = find(name)
   if (coordinate === undefined) {
     throw new MusterError('CLI_NO_COORDINATE', `Could not find a coordinate for node "${name}"`, {

@@ -42,7 +42,7 @@ export const command: Command = {
       const done =
         flagValue(flags, 'node') === undefined && Object.hasOwn(services, one)
           ? await deregister(client, io, one, undefined)
-          : await elsewhere(client, io, one, flagValue(flags, 'node'))
+          : await deregisterOnOwner(client, io, one, flagValue(flags, 'node'))
       if (!done) code = 1
     }
     return code
@@ -63,7 +63,7 @@ async function deregister(client: Client, io: Io, id: string, node: string | und
  * Finds the node that has the service and deregisters it there. Returns false if several nodes have it or the node's
  * agent has failed.
  */
-async function elsewhere(client: Client, io: Io, id: string, wanted: string | undefined): Promise<boolean> {
+async function deregisterOnOwner(client: Client, io: Io, id: string, wanted: string | undefined): Promise<boolean> {
   const all = await serviceOwners(client, id)
   const owners = wanted === undefined ? all : all.filter(({ node }) => sameName(node, wanted))
   const [owner] = owners

@@ -1,6 +1,6 @@
 import { flagValue } from '../../common/flags.js'
 import { firstLine } from '../../common/first-line.js'
-import { checkText, isMaintenance, type ShownCheck } from '../check-lines.js'
+import { checkText, isMaintenance, type CheckRow } from '../check-lines.js'
 import { Client } from '../client.js'
 import { clientFlags } from '../client-settings.js'
 import type { Command } from '../command.js'
@@ -30,7 +30,12 @@ export const command: Command = {
   ],
   flags: [
     formatFlag,
-    { name: 'filter', type: 'string', placeholder: 'EXPRESSION', help: 'only services that match the filter expression' },
+    {
+      name: 'filter',
+      type: 'string',
+      placeholder: 'EXPRESSION',
+      help: 'only services that match the filter expression',
+    },
     ...clientFlags,
   ],
   async run(flags, io) {
@@ -38,7 +43,7 @@ export const command: Command = {
     const client = await Client.connect(flags, io)
     const [services, checks, denials] = await Promise.all([
       client.get<Record<string, Service>>('/v1/agent/services', { filter: flagValue(flags, 'filter') }),
-      client.get<Record<string, ShownCheck>>('/v1/agent/checks'),
+      client.get<Record<string, CheckRow>>('/v1/agent/checks'),
       readDenials(client),
     ])
     const denied = new Map(denials.flatMap(denial => serviceIdOf(denial, checks).map(id => [id, denial] as const)))
@@ -46,7 +51,7 @@ export const command: Command = {
       .sort((a, b) => (a.ID < b.ID ? -1 : 1))
       .map(service => ({
         ...service,
-        ...(deniedStatus(denied.get(service.ID)) ?? standingOf(service.ID, Object.values(checks))),
+        ...(deniedStatus(denied.get(service.ID)) ?? serviceStatusOf(service.ID, Object.values(checks))),
       }))
     if (json) printJson(io, rows)
     else if (rows.length === 0) io.err('No services are registered with this agent.\n')
@@ -75,7 +80,7 @@ export const command: Command = {
   },
 }
 
-function serviceIdOf({ Kind, ID }: Denial, checks: Readonly<Record<string, ShownCheck>>): readonly string[] {
+function serviceIdOf({ Kind, ID }: Denial, checks: Readonly<Record<string, CheckRow>>): readonly string[] {
   if (Kind === 'node') return []
   return [Kind === 'service' ? ID : (checks[ID]?.ServiceID ?? '')]
 }
@@ -87,12 +92,12 @@ const deniedStatus = (denial: Denial | undefined): { readonly Status: string; re
  * Returns the worst status among the service's and the node's checks, with the reason if it is not passing. Maintenance
  * outranks critical checks because an operator requested it. A service without checks is passing.
  */
-export function standingOf(
+export function serviceStatusOf(
   id: string,
-  checks: readonly ShownCheck[],
+  checks: readonly CheckRow[],
 ): { readonly Status: string; readonly Reason: string } {
   const own = checks.filter(check => check.ServiceID === id || check.ServiceID === '')
-  const rank = (check: ShownCheck): number => severity.indexOf(check.Status) + (isMaintenance(check) ? 0.5 : 0)
+  const rank = (check: CheckRow): number => severity.indexOf(check.Status) + (isMaintenance(check) ? 0.5 : 0)
   const [worst] = own.toSorted((a, b) => rank(b) - rank(a) || (a.CheckID < b.CheckID ? -1 : 1))
   if (worst === undefined || rank(worst) <= 0) return { Status: 'passing', Reason: '' }
   if (isMaintenance(worst))

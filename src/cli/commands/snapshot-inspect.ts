@@ -31,7 +31,7 @@ export const command: Command = {
     const saved = await readSnapshot(await readFile(file))
     const keys = flagIsSet(flags, 'kvdetails') ? countKv(saved, depth, flagValue(flags, 'kvfilter') ?? '') : undefined
     const notRestored = saved.writer === 'consul' ? await leftOutOf(saved.records) : undefined
-    if (json) printJson(io, counted(saved, keys, notRestored), ' '.repeat(3))
+    if (json) printJson(io, summaryJson(saved, keys, notRestored), ' '.repeat(3))
     else io.out(pretty(saved, keys, notRestored))
     return 0
   },
@@ -41,7 +41,7 @@ export const command: Command = {
  * Lists what restoring a Consul archive would skip. The module is imported lazily because only such archives need it.
  */
 async function leftOutOf(records: readonly ConsulRecord[]): Promise<readonly string[]> {
-  const { consulEntries, leftOutLine } = await import('../../migration/index.js')
+  const { consulEntries, formatSkipped: leftOutLine } = await import('../../migration/index.js')
   const { leftOut } = await consulEntries(records, { clock: commandClock, datacenter: '' })
   return leftOut.map(leftOutLine)
 }
@@ -67,9 +67,9 @@ function pretty(saved: SavedState, keys: Keys, notRestored: readonly string[] = 
       [
         ['Type', 'Count', 'Size'],
         ['----', '----', '----'],
-        ...types.map(({ type, count, size }) => [type, String(count), readable(size)]),
+        ...types.map(({ type, count, size }) => [type, String(count), formatSize(size)]),
         ['----', '----', '----'],
-        ['Total', '', readable(total(types))],
+        ['Total', '', formatSize(total(types))],
       ].map(indent),
     ),
   ]
@@ -79,9 +79,9 @@ function pretty(saved: SavedState, keys: Keys, notRestored: readonly string[] = 
         [
           ['Key Name', 'Count', 'Size'],
           ['----', '----', '----'],
-          ...keys.map(({ prefix, count, size }) => [prefix, String(count), readable(size)]),
+          ...keys.map(({ prefix, count, size }) => [prefix, String(count), formatSize(size)]),
           ['----', '----', '----'],
-          ['Total', '', readable(total(keys))],
+          ['Total', '', formatSize(total(keys))],
         ].map(indent),
       ),
     )
@@ -91,7 +91,7 @@ function pretty(saved: SavedState, keys: Keys, notRestored: readonly string[] = 
   return parts.join('\n')
 }
 
-function counted(saved: SavedState, keys: Keys, notRestored: readonly string[] | undefined): object {
+function summaryJson(saved: SavedState, keys: Keys, notRestored: readonly string[] | undefined): object {
   const { meta } = saved
   const types = countRecords(saved)
   return {
@@ -117,7 +117,7 @@ function counted(saved: SavedState, keys: Keys, notRestored: readonly string[] |
 const indent = ([first = '', ...rest]: readonly string[]): readonly string[] => [` ${first}`, ...rest]
 
 /** Formats a size such as `218B` or `3.3KB`. */
-function readable(bytes: number): string {
+function formatSize(bytes: number): string {
   const units = ['B', 'KB', 'MB', 'GB']
   let size = bytes
   let unit = 0

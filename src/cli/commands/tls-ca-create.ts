@@ -2,9 +2,9 @@ import { MusterError } from '../../common/errors.js'
 import { flagIsSet, flagValue } from '../../common/flags.js'
 import { createCertificate } from '../../tls/index.js'
 import type { Command } from '../command.js'
-import { daysFlag, domainFlag, newFileKey, randomSerial, refuseExisting, savePair, validity } from '../tls/files.js'
+import { daysFlag, domainFlag, newFileKey, randomSerial, assertPairAbsent, savePair, validity } from '../tls/files.js'
 
-const usualDays = 1825
+const defaultDays = 1825
 
 export const command: Command = {
   usage: 'tls ca create [options]',
@@ -15,7 +15,7 @@ export const command: Command = {
     ['muster tls ca create -name-constraint', 'a CA that can sign only for names in the domain'],
   ],
   flags: [
-    daysFlag(usualDays),
+    daysFlag(defaultDays),
     domainFlag,
     {
       name: 'common-name',
@@ -40,7 +40,7 @@ export const command: Command = {
     if (further.length > 0 && !constrained)
       throw new MusterError('USAGE', '-additional-name-constraint needs -name-constraint')
     const name = `${domain}-agent-ca`
-    refuseExisting(name, io)
+    assertPairAbsent(name, io)
     const serial = randomSerial()
     const key = newFileKey()
     const cluster = flagValue(flags, 'cluster-id')
@@ -49,7 +49,7 @@ export const command: Command = {
       key,
       serial,
       commonName: flagValue(flags, 'common-name') ?? `Consul Agent CA ${BigInt(`0x${serial.toString('hex')}`)}`,
-      ...validity(flags, usualDays),
+      ...validity(flags, defaultDays),
       ...(cluster !== undefined && { names: { uri: [`spiffe://${cluster}.${domain}`] } }),
       ...(constrained && { permittedDomains: [...further, domain, 'localhost'] }),
     })

@@ -6,7 +6,7 @@ import type { Command } from '../command.js'
 import type { Io } from '../io.js'
 import { daysFlag, domainFlag, freeName, newFileKey, randomSerial, readText, savePair, validity } from '../tls/files.js'
 
-const usualDays = 365
+const defaultDays = 365
 const kinds = ['server', 'client', 'cli'] as const
 type Kind = (typeof kinds)[number]
 
@@ -29,7 +29,7 @@ export const command: Command = {
     { name: 'dc', type: 'string', placeholder: 'NAME', help: 'the datacenter (default dc1)' },
     domainFlag,
     { name: 'node', type: 'string', placeholder: 'NAME', help: 'with -server: include the name of this node' },
-    daysFlag(usualDays),
+    daysFlag(defaultDays),
     { name: 'ca', type: 'string', placeholder: 'FILE', help: 'CA certificate (default DOMAIN-agent-ca.pem)' },
     { name: 'key', type: 'string', placeholder: 'FILE', help: 'CA key (default DOMAIN-agent-ca-key.pem)' },
     {
@@ -51,9 +51,9 @@ export const command: Command = {
     const kind = kindOf(flags)
     const dc = flagValue(flags, 'dc') ?? 'dc1'
     const domain = flagValue(flags, 'domain') ?? 'consul'
-    const content = { ...namesFor(kind, `${dc}.${domain}`, flags), ...validity(flags, usualDays) }
+    const content = { ...namesFor(kind, `${dc}.${domain}`, flags), ...validity(flags, defaultDays) }
     if (kind === 'server') io.err(serverWarning)
-    const issuer = authority(flags, domain, io)
+    const issuer = loadCa(flags, domain, io)
     const key = newFileKey()
     const name = freeName(number => `${dc}-${kind}-${domain}-${number}`, io)
     const certificate = createCertificate({ kind: 'end', key, serial: randomSerial(), issuer, ...content })
@@ -95,7 +95,7 @@ function namesFor(kind: Kind, zone: string, flags: ParsedFlags) {
   }
 }
 
-function authority(flags: ParsedFlags, domain: string, io: Io): Issuer {
+function loadCa(flags: ParsedFlags, domain: string, io: Io): Issuer {
   const certFile = flagValue(flags, 'ca') ?? `${domain}-agent-ca.pem`
   const keyFile = flagValue(flags, 'key') ?? `${domain}-agent-ca-key.pem`
   const certificate = readText(certFile, 'Error reading CA', io)

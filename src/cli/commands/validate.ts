@@ -1,7 +1,7 @@
 import { decodeText } from '../../common/decode-text.js'
 import { MusterError } from '../../common/errors.js'
 import { flagIsSet, flagValue, type ParsedFlags } from '../../common/flags.js'
-import { readableText } from '../../common/readable-text.js'
+import { tryReadFile } from '../../common/readable-text.js'
 import {
   report,
   reporters,
@@ -57,12 +57,12 @@ export const command: Command = {
     const format = flagValue(flags, 'config-format')
     if (format !== undefined && format !== 'json' && format !== 'hcl')
       throw new MusterError('USAGE', `-config-format: "${format}" is not known`, { hint: 'json and hcl are allowed' })
-    const { validation, stdin } = await judge(flags, io, format)
+    const { validation, stdin } = await validateInput(flags, io, format)
     const { diagnostics, files } = validation
     const valid =
       diagnostics.every(({ severity }) => severity !== 'error')
       && !(flagIsSet(flags, 'strict') && diagnostics.length > 0)
-    const sourceOf = (file: string): string | undefined => (file === stdinName ? stdin : readableText(file))
+    const sourceOf = (file: string): string | undefined => (file === stdinName ? stdin : tryReadFile(file))
     // Machine-readable formats always print a complete document. Text is omitted if there are no diagnostics, or with
     // -quiet if the files are valid.
     const silent = form === 'text' && (diagnostics.length === 0 || (valid && flagIsSet(flags, 'quiet')))
@@ -84,7 +84,7 @@ const stdinName = '<stdin>'
 
 const isReportFormat = (text: string): text is ReportFormat => Object.hasOwn(reporters, text)
 
-async function judge(
+async function validateInput(
   flags: ParsedFlags,
   io: Io,
   format: ConfigFormat | undefined,

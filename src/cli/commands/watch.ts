@@ -3,7 +3,7 @@ import { flagIsSet, flagValue, type ParsedFlags } from '../../common/flags.js'
 import { jsonText } from '../../common/json/write.js'
 import { parseBool } from '../../common/parse-bool.js'
 import {
-  answered,
+  parseWatchBody,
   indexOf,
   nextPosition,
   waitParameters,
@@ -22,7 +22,7 @@ import { pause } from '../../common/pause.js'
 import { PollPacer } from '../../common/poll-pacer.js'
 
 /** String flags that map directly to keys of a watch definition. */
-const texts = ['type', 'key', 'prefix', 'service', 'state', 'name'] as const
+const stringFlags = ['type', 'key', 'prefix', 'service', 'state', 'name'] as const
 
 export const command: Command = {
   usage: 'watch [options] [PROGRAM...]',
@@ -90,7 +90,7 @@ function queryOf(flags: ParsedFlags): WatchQuery {
   if (passing === undefined) throw new MusterError('USAGE', `-passingonly: "${given}" is neither true nor false`)
   const tags = flags.values.get('tag')
   const { service, name, ...others } = Object.fromEntries(
-    texts.flatMap(key => (flagValue(flags, key) === undefined ? [] : [[key, flagValue(flags, key)]])),
+    stringFlags.flatMap(key => (flagValue(flags, key) === undefined ? [] : [[key, flagValue(flags, key)]])),
   )
   const named =
     flagValue(flags, 'type') === 'agent_service'
@@ -145,7 +145,7 @@ async function watch(client: Client, query: WatchQuery, flags: ParsedFlags, io: 
       await pause(commandClock, Math.min(retryBase * (++failures) ** 2, retryLimit), io.interrupted)
       continue
     }
-    const body: unknown = answer.status === 404 ? null : answered(query, answer.body)
+    const body: unknown = answer.status === 404 ? null : parseWatchBody(query, answer.body)
     position = nextPosition(query, String(answer.headers['x-consul-index'] ?? ''), body)
     const data = query.pick(body, answer.status === 200)
     const text = jsonText(data)

@@ -1,8 +1,8 @@
-import { leadingWords, type Place } from './places.js'
+import { leadingWords, type CompletionPoint } from './places.js'
 
 /** Returns the bash completion script. Falls back to file names where there are no candidates. */
 export const bashScript = (
-  places: readonly Place[],
+  places: readonly CompletionPoint[],
 ): string => `# Completion of muster for bash 4.3 or newer. In ~/.bashrc:  source <(muster completion bash)
 _muster() {
   local line=\${COMP_LINE:0:COMP_POINT} place='' candidates='' word
@@ -33,7 +33,7 @@ ${places.map(placeLine).join('\n')}
 complete -o bashdefault -o default -F _muster muster
 `
 
-const placeLine = ({ after, words, options }: Place): string => {
+const placeLine = ({ after, words, options }: CompletionPoint): string => {
   const all = [
     ...words.map(({ word }) => word),
     ...options.map(({ word, takesValue }) => (takesValue ? `${word}=` : word)),
@@ -41,7 +41,7 @@ const placeLine = ({ after, words, options }: Place): string => {
   return `      ${quoted(after)}) candidates='${all.join(' ')}' ;;`
 }
 
-const valueLines = (places: readonly Place[]): string =>
+const valueLines = (places: readonly CompletionPoint[]): string =>
   places
     .flatMap(({ after, options }) =>
       options

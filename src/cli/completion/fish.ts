@@ -1,8 +1,8 @@
-import { leadingWords, type Candidate, type Place } from './places.js'
+import { leadingWords, type Candidate, type CompletionPoint } from './places.js'
 
 /** Returns the fish completion script. Falls back to file names where there are no candidates. */
 export const fishScript = (
-  places: readonly Place[],
+  places: readonly CompletionPoint[],
 ): string => `# Completion of muster for fish. In ~/.config/fish/config.fish:  muster completion fish | source
 function __muster_candidates
     set -l place ''
@@ -33,7 +33,7 @@ end
 complete -c muster -f -a '(__muster_candidates)'
 `
 
-const placeLine = ({ after, words, options }: Place): string => {
+const placeLine = ({ after, words, options }: CompletionPoint): string => {
   const all: readonly Candidate[] = [
     ...words,
     ...options.map(({ word, help, takesValue }) => ({ word: takesValue ? `${word}=` : word, help })),
@@ -43,7 +43,7 @@ const placeLine = ({ after, words, options }: Place): string => {
   return `        case ${quoted(after)}\n            printf '%s\\n' ${lines}${files}`
 }
 
-const valueLines = (places: readonly Place[]): string =>
+const valueLines = (places: readonly CompletionPoint[]): string =>
   places
     .flatMap(({ after, options }) =>
       options

@@ -14,7 +14,7 @@ export interface CandidateOption extends Candidate {
 }
 
 /** The candidates that can follow a sequence of words. */
-export interface Place {
+export interface CompletionPoint {
   /** The preceding words, each followed by a space: `kv get `. '' directly after `muster`. */
   readonly after: string
   readonly words: readonly Candidate[]
@@ -22,7 +22,7 @@ export interface Place {
 }
 
 /** Returns every command-line position that has completion candidates. */
-export async function placesOf(commands: readonly CommandEntry[]): Promise<readonly Place[]> {
+export async function completionPoints(commands: readonly CommandEntry[]): Promise<readonly CompletionPoint[]> {
   const places = new Map<string, { words: Candidate[]; options: readonly CandidateOption[] }>()
   const at = (after: string): { words: Candidate[]; options: readonly CandidateOption[] } => {
     const place = places.get(after) ?? { words: [], options: [] }
@@ -46,7 +46,7 @@ export async function placesOf(commands: readonly CommandEntry[]): Promise<reado
 }
 
 /** Returns the word sequences that lead to another completion point, such as `kv` and `kv get`. */
-export const leadingWords = (places: readonly Place[]): readonly string[] =>
+export const leadingWords = (places: readonly CompletionPoint[]): readonly string[] =>
   places.map(({ after }) => after.trimEnd()).filter(words => words !== '')
 
 const withSpace = (word: string): string => `${word} `

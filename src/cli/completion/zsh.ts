@@ -1,7 +1,7 @@
-import { leadingWords, type Candidate, type Place } from './places.js'
+import { leadingWords, type Candidate, type CompletionPoint } from './places.js'
 
 /** Returns the zsh completion script. It can be sourced or installed as `_muster` in an fpath directory. */
-export const zshScript = (places: readonly Place[]): string => `#compdef muster
+export const zshScript = (places: readonly CompletionPoint[]): string => `#compdef muster
 # Completion of muster for zsh. In ~/.zshrc, after compinit:  source <(muster completion zsh)
 _muster() {
   local place='' word
@@ -35,7 +35,7 @@ ${places.map(placeLines).join('\n')}
 if [[ $funcstack[1] == _muster ]]; then _muster "$@"; else compdef _muster muster; fi
 `
 
-const placeLines = ({ after, words, options }: Place): string => {
+const placeLines = ({ after, words, options }: CompletionPoint): string => {
   const withValue = options.filter(({ takesValue }) => takesValue).map(({ word, help }) => ({ word: `${word}=`, help }))
   return `      (${quoted(after)})
         candidates=(${described(words)})
@@ -46,7 +46,7 @@ const placeLines = ({ after, words, options }: Place): string => {
 const described = (candidates: readonly Candidate[]): string =>
   candidates.map(({ word, help }) => quoted(`${word}:${help}`)).join(' ')
 
-const valueLines = (places: readonly Place[]): string =>
+const valueLines = (places: readonly CompletionPoint[]): string =>
   places
     .flatMap(({ after, options }) =>
       options

@@ -2,25 +2,28 @@ import { errorMessage } from '../../common/errors.js'
 import { fieldsOf } from '../../common/plain-data.js'
 import { version } from '../../common/version.js'
 import type { Client } from '../client.js'
-import type { Finding, Patient } from './types.js'
+import type { DoctorResult, DoctorContext } from './types.js'
 
 /** Checks whether the agent responds, and returns a diagnostic if it does not. */
-export async function askAgent(client: Client): Promise<{ readonly answers: boolean; readonly finding?: Finding }> {
+export async function probeAgent(
+  client: Client,
+): Promise<{ readonly answers: boolean; readonly finding?: DoctorResult }> {
   try {
     await client.request('GET', '/v1/agent/ready', { level: 'started' })
     return { answers: true }
   } catch (error) {
-    const remedy = '"systemctl start muster" starts an installed agent; "journalctl -u muster" shows why it is not running'
+    const remedy =
+      '"systemctl start muster" starts an installed agent; "journalctl -u muster" shows why it is not running'
     return { answers: false, finding: { topic: 'agent', state: 'bad', found: errorMessage(error), remedy } }
   }
 }
 
 /** Checks that the agent is ready and runs the installed version. */
-export async function examineAgent({ client, answers }: Patient): Promise<readonly Finding[]> {
+export async function examineAgent({ client, answers }: DoctorContext): Promise<readonly DoctorResult[]> {
   if (!answers) return []
   const ready = await client.request('GET', '/v1/agent/ready')
   const { Reason: reason } = parsed(ready.body)
-  const findings: Finding[] = [
+  const findings: DoctorResult[] = [
     ready.status === 200
       ? { topic: 'agent', state: 'good', found: 'it is ready to accept registrations' }
       : { topic: 'agent', state: 'bad', found: typeof reason === 'string' ? reason : ready.body.trim() },

@@ -2,26 +2,26 @@ import { X509Certificate } from 'node:crypto'
 import { MusterError, errorMessage } from '../../common/errors.js'
 import type { TlsFiles } from '../../common/tls-settings.js'
 import { readTlsFiles } from '../../tls/index.js'
-import type { Finding, Patient } from './types.js'
+import type { DoctorResult, DoctorContext } from './types.js'
 
 const day = 86_400_000
 
 /** Warn this many days before expiry, since renewal may involve other people. */
-const fewDays = 14
+const expiryWarningDays = 14
 
 /** Checks that the configured certificates are usable and not about to expire. */
-export function examineCertificates({ settings: { tls } }: Patient): readonly Finding[] {
+export function examineCertificates({ settings: { tls } }: DoctorContext): readonly DoctorResult[] {
   const uses = [tls.https, tls.internalRpc].filter(({ certFile }) => certFile !== '')
   return [...new Map(uses.map(files => [files.certFile, files])).values()].map(examine)
 }
 
-function examine(files: TlsFiles): Finding {
+function examine(files: TlsFiles): DoctorResult {
   const topic = 'certificates'
   try {
     const { pair } = readTlsFiles(files)
     if (pair === undefined) return { topic, state: 'bad', found: `there is no key_file for ${files.certFile}` }
     const days = Math.floor((Date.parse(new X509Certificate(pair.cert).validTo) - Date.now()) / day)
-    if (days >= fewDays) return { topic, state: 'good', found: `${files.certFile} is valid for ${days} days` }
+    if (days >= expiryWarningDays) return { topic, state: 'good', found: `${files.certFile} is valid for ${days} days` }
     const found = days < 0 ? `${files.certFile} has expired` : `${files.certFile} expires in ${days} days`
     const remedy = 'replace the file; the next connection uses the new certificate'
     return { topic, state: days < 0 ? 'bad' : 'warning', found, remedy }

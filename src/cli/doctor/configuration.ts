@@ -1,11 +1,11 @@
 import { hostname } from 'node:os'
 import { ConfigSource, machineInterfaces, type Settings } from '../../config/index.js'
-import type { Finding } from './types.js'
+import type { DoctorResult } from './types.js'
 
 /** Loads the files as an agent would at startup. Returns the settings and a summary of the diagnostics. */
 export function examineConfiguration(paths: readonly string[]): {
   readonly settings: Settings | undefined
-  readonly finding: Finding
+  readonly finding: DoctorResult
 } {
   const { settings, files, diagnostics } = new ConfigSource({
     paths,
@@ -18,7 +18,7 @@ export function examineConfiguration(paths: readonly string[]): {
   const warnings = diagnostics.length - errors
   const where =
     paths.length === 0 ? 'no files: the agent uses its defaults' : `${files.length} files in ${paths.join(' ')}`
-  const finding: Finding = {
+  const finding: DoctorResult = {
     topic: 'configuration',
     state: errors > 0 ? 'bad' : warnings > 0 ? 'warning' : 'good',
     found: diagnostics.length === 0 ? where : `${errors} errors and ${warnings} warnings in ${where}`,

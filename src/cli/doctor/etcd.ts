@@ -1,9 +1,9 @@
 import { MusterError, errorMessage } from '../../common/errors.js'
 import { etcdVersion } from '../../etcd/index.js'
-import type { Finding, Patient } from './types.js'
+import type { DoctorResult, DoctorContext } from './types.js'
 
 /** Checks that the etcd executable is available. Only servers that use the etcd engine need it. */
-export async function examineEtcd({ settings }: Patient): Promise<readonly Finding[]> {
+export async function examineEtcd({ settings }: DoctorContext): Promise<readonly DoctorResult[]> {
   if (settings.engine !== 'etcd') return []
   const { program } = settings.etcd
   try {

@@ -2,20 +2,20 @@ import fs from 'node:fs'
 import path from 'node:path'
 import { errorMessage } from '../../common/errors.js'
 import { runProcess } from '../../common/process.js'
-import { readableText } from '../../common/readable-text.js'
-import type { Finding, Patient } from './types.js'
+import { tryReadFile } from '../../common/readable-text.js'
+import type { DoctorResult, DoctorContext } from './types.js'
 
 /** Free bytes below which the disk counts as nearly full. etcd alone can temporarily need this much. */
-const littleRoom = 1024 ** 3
+const minFreeBytes = 1024 ** 3
 
 /** File descriptors that a busy agent can need. Each waiting client uses one. */
-const fewFiles = 4096
+const minFileLimit = 4096
 
 /**
  * Checks that the clock is synchronized, since certificates and token expiry depend on it. Reports nothing if systemd
  * gives no status.
  */
-export async function examineClock(): Promise<readonly Finding[]> {
+export async function examineClock(): Promise<readonly DoctorResult[]> {
   const limits = { signal: new AbortController().signal, timeout: 5000, outputMaxSize: 1000 }
   const { output } = await runProcess(['timedatectl', 'show', '--property=NTPSynchronized', '--value'], limits)
   switch (output.text().trim()) {
@@ -36,14 +36,14 @@ export async function examineClock(): Promise<readonly Finding[]> {
 }
 
 /** Checks the free space for the data directory. */
-export function examineDisk({ settings: { dataDir } }: Patient): readonly Finding[] {
+export function examineDisk({ settings: { dataDir } }: DoctorContext): readonly DoctorResult[] {
   if (dataDir === '') return []
   try {
     const { bavail, bsize } = fs.statfsSync(nearestFolder(path.resolve(dataDir)))
     const free = bavail * bsize
     const found = `${(free / 1e9).toFixed(1)} GB are free for ${dataDir}`
     return [
-      free > littleRoom
+      free > minFreeBytes
         ? { topic: 'disk', state: 'good', found }
         : {
             topic: 'disk',
@@ -61,14 +61,17 @@ const nearestFolder = (folder: string): string =>
   fs.existsSync(folder) || folder === path.dirname(folder) ? folder : nearestFolder(path.dirname(folder))
 
 /** Checks the open file limit of agents on this machine. Reports nothing if none is running. */
-export function examineFileLimits(): readonly Finding[] {
+export function examineFileLimits(): readonly DoctorResult[] {
   const agents = agentProcesses().flatMap(pid => {
-    const limit = Number(/^Max open files +(\d+)/m.exec(readableText(`/proc/${pid}/limits`) ?? '')?.[1])
+    const limit = Number(/^Max open files +(\d+)/m.exec(tryReadFile(`/proc/${pid}/limits`) ?? '')?.[1])
     return Number.isNaN(limit) ? [] : [{ pid, limit, open: openFiles(pid) }]
   })
   if (agents.length === 0) return []
-  const few = agents.filter(({ limit, open }) => limit < fewFiles || open > limit * 0.8)
-  if (few.length === 0) return [{ topic: 'files', state: 'good', found: 'the open file limit is sufficient for the agents on this machine' }]
+  const few = agents.filter(({ limit, open }) => limit < minFileLimit || open > limit * 0.8)
+  if (few.length === 0)
+    return [
+      { topic: 'files', state: 'good', found: 'the open file limit is sufficient for the agents on this machine' },
+    ]
   return few.map(({ pid, limit, open }) => ({
     topic: 'files',
     state: 'warning',
@@ -90,6 +93,6 @@ const agentProcesses = (): readonly string[] =>
   fs.existsSync('/proc') ? fs.readdirSync('/proc').filter(pid => /^\d+$/.test(pid) && isAgent(pid)) : []
 
 function isAgent(pid: string): boolean {
-  const [, program = '', command] = (readableText(`/proc/${pid}/cmdline`) ?? '').split('\0')
+  const [, program = '', command] = (tryReadFile(`/proc/${pid}/cmdline`) ?? '').split('\0')
   return path.basename(program) === 'muster.js' && command === 'agent'
 }

@@ -3,13 +3,13 @@ import { errorCode } from '../../common/errors.js'
 import { hostPort, parseHostPort, type HostPort } from '../../common/host-port.js'
 import { machineInterfaces } from '../../config/index.js'
 import { agentListeners } from '../agent-listeners.js'
-import type { Finding, Patient } from './types.js'
+import type { DoctorResult, DoctorContext } from './types.js'
 
 /** Timeout for one DNS query, in milliseconds. */
 const timeout = 3000
 
 /** Checks that the agent answers DNS queries and that the system resolver forwards to it. */
-export async function examineNames(patient: Patient): Promise<readonly Finding[]> {
+export async function examineNames(patient: DoctorContext): Promise<readonly DoctorResult[]> {
   const listener = patient.answers ? await dnsListener(patient) : undefined
   if (listener === undefined) return []
   const { host, port, domain } = listener
@@ -17,7 +17,7 @@ export async function examineNames(patient: Patient): Promise<readonly Finding[]
   const at = hostPort(host, port)
   const agent = new Resolver({ timeout, tries: 1 })
   agent.setServers([at])
-  const direct = await ask(agent, name)
+  const direct = await tryResolve(agent, name)
   if (direct !== 'answered')
     return [
       {
@@ -27,7 +27,7 @@ export async function examineNames(patient: Patient): Promise<readonly Finding[]
         remedy: `ask it yourself: dig @${host} -p ${port} ${name}; the agent's log says what is wrong`,
       },
     ]
-  const forwarded = await ask(new Resolver({ timeout, tries: 1 }), name)
+  const forwarded = await tryResolve(new Resolver({ timeout, tries: 1 }), name)
   return [
     forwarded === 'answered'
       ? { topic: 'names', state: 'good', found: `programs on this machine can resolve names in .${domain}` }
@@ -41,7 +41,7 @@ export async function examineNames(patient: Patient): Promise<readonly Finding[]
 }
 
 /** Where this machine reaches the agent's DNS; undefined if that is off, or on the loopback of another machine. */
-async function dnsListener({ client, settings }: Patient): Promise<(HostPort & { domain: string }) | undefined> {
+async function dnsListener({ client, settings }: DoctorContext): Promise<(HostPort & { domain: string }) | undefined> {
   const { DNSAddrs: reported, DNSDomain: domain = settings.domain } = (await agentListeners(client)).DebugConfig ?? {}
   // Without agent:read, use the files; where they name no other host, the one that the command was pointed at.
   const written = settings.addresses.dns.find(one => one !== '127.0.0.1') ?? client.host
@@ -59,7 +59,7 @@ async function dnsListener({ client, settings }: Patient): Promise<(HostPort & {
 const isLoopback = (address: string): boolean => address === '::1' || address.startsWith('127.')
 
 /** Returns `answered` or the error code. */
-async function ask(resolver: Resolver, name: string): Promise<string> {
+async function tryResolve(resolver: Resolver, name: string): Promise<string> {
   try {
     await resolver.resolve4(name)
     return 'answered'

@@ -2,9 +2,9 @@ import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { createServer } from 'node:net'
 import { errorMessage } from '../../common/errors.js'
-import { listenRemedy } from '../../common/listen-remedy.js'
+import { listenErrorHint } from '../../common/listen-remedy.js'
 import type { Settings } from '../../config/index.js'
-import type { Finding, Patient } from './types.js'
+import type { DoctorResult, DoctorContext } from './types.js'
 
 interface Port {
   readonly key: string
@@ -15,9 +15,9 @@ interface Port {
 }
 
 /** Checks that the configured ports can be bound. Skipped if an agent is running, since it holds them. */
-export async function examinePorts({ settings, answers }: Patient): Promise<readonly Finding[]> {
+export async function examinePorts({ settings, answers }: DoctorContext): Promise<readonly DoctorResult[]> {
   if (answers) return []
-  const findings: Finding[] = []
+  const findings: DoctorResult[] = []
   for (const { key, addressKeys, hosts, number, isUdp } of portsOf(settings))
     for (const host of hosts) {
       const error = await tryListening(host, number, isUdp === true)
@@ -26,7 +26,7 @@ export async function examinePorts({ settings, answers }: Patient): Promise<read
           topic: 'ports',
           state: 'bad',
           found: errorMessage(error),
-          remedy: listenRemedy(error, { host, addressKeys, portKey: key }),
+          remedy: listenErrorHint(error, { host, addressKeys, portKey: key }),
         })
     }
   return findings.length > 0 ? findings : [{ topic: 'ports', state: 'good', found: 'the configured ports are free' }]

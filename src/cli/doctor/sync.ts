@@ -1,7 +1,7 @@
 import { denialText, distinctDenials, readDenials } from '../sync-denials.js'
-import type { Finding, Patient } from './types.js'
+import type { DoctorResult, DoctorContext } from './types.js'
 
-const unchecked: Finding = {
+const unchecked: DoctorResult = {
   topic: 'sync',
   state: 'warning',
   found: 'this token cannot see whether the servers deny services of the agent',
@@ -9,7 +9,7 @@ const unchecked: Finding = {
 }
 
 /** Reports the entries that the agent may not write to the catalog. */
-export async function examineSync({ client, answers }: Patient): Promise<readonly Finding[]> {
+export async function examineSync({ client, answers }: DoctorContext): Promise<readonly DoctorResult[]> {
   if (!answers) return []
   const denials = distinctDenials(await readDenials(client))
   if (denials.length === 0 && (await client.request('GET', '/v1/agent/self')).status === 403) return [unchecked]

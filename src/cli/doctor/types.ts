@@ -2,7 +2,7 @@ import type { Settings } from '../../config/index.js'
 import type { Client } from '../client.js'
 
 /** The result of one examination, with a suggested fix. */
-export interface Finding {
+export interface DoctorResult {
   /** For example `ports` or `disk`. */
   readonly topic: string
   readonly state: 'good' | 'warning' | 'bad'
@@ -11,7 +11,7 @@ export interface Finding {
 }
 
 /** What the examinations know about the agent. */
-export interface Patient {
+export interface DoctorContext {
   /** The settings that an agent would load from the files. */
   readonly settings: Settings
   readonly client: Client
@@ -20,4 +20,4 @@ export interface Patient {
 }
 
 /** Checks one aspect without changing anything. Omits what cannot be observed from this machine. */
-export type Examination = (patient: Patient) => Promise<readonly Finding[]> | readonly Finding[]
+export type Examination = (patient: DoctorContext) => Promise<readonly DoctorResult[]> | readonly DoctorResult[]

@@ -1,5 +1,5 @@
 import { MusterError } from '../../common/errors.js'
-import { jobEvent, type JobPlace } from '../../common/job-place.js'
+import { jobEvent, type JobLocation } from '../../common/job-place.js'
 import { unexpected, type Client } from '../client.js'
 import { kvQuery, kvWrite } from '../kv.js'
 import { commandClock } from '../../common/clock.js'
@@ -34,7 +34,7 @@ export type Report =
  * Writes the job for agents to read when they receive the event.
  * @throws MusterError CLI_ANSWER, CLI_UNREACHABLE
  */
-export async function writeJob(client: Client, { prefix, session }: JobPlace, job: Job): Promise<void> {
+export async function writeJob(client: Client, { prefix, session }: JobLocation, job: Job): Promise<void> {
   if (
     !(await kvWrite(client, 'PUT', `${prefix}/${session}/job`, { acquire: session }, Buffer.from(JSON.stringify(job))))
   ) {
@@ -46,7 +46,7 @@ export async function writeJob(client: Client, { prefix, session }: JobPlace, jo
  * Fires the event that points agents to the job, and returns the event ID.
  * @throws MusterError CLI_ANSWER, CLI_UNREACHABLE
  */
-export async function announceJob(client: Client, { prefix, session }: JobPlace, to: Receivers): Promise<string> {
+export async function announceJob(client: Client, { prefix, session }: JobLocation, to: Receivers): Promise<string> {
   const query = Object.fromEntries(Object.entries(to).filter(([, pattern]) => pattern !== ''))
   const answer = await client.request(
     'PUT',
@@ -66,7 +66,7 @@ export class Reports {
   readonly #pacer = new PollPacer(commandClock)
   #index = ''
 
-  constructor(client: Client, { prefix, session }: JobPlace) {
+  constructor(client: Client, { prefix, session }: JobLocation) {
     this.#client = client
     this.#prefix = `${prefix}/${session}/`
   }

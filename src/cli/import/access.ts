@@ -5,7 +5,7 @@ import { MusterError } from '../../common/errors.js'
 import { fieldsOf, isObject, sameData, type Fields } from '../../common/plain-data.js'
 import type { Client } from '../client.js'
 import { contentOf, without } from './content.js'
-import type { Held, Kind, Reading } from './held.js'
+import type { ImportItem, ImportKind, ImportReadContext } from './held.js'
 
 /*
  * Imports ACL objects. Links are by name because each cluster assigns its own IDs. Tokens keep their accessor and
@@ -26,7 +26,7 @@ const names = (links: unknown): readonly Fields[] =>
 const linked = (fields: Fields): Fields =>
   contentOf({ ...fields, Policies: names(fields.Policies), Roles: names(fields.Roles) })
 
-const withId = (id: string, { content }: Held): Fields => ({ ...content, ID: id })
+const withId = (id: string, { content }: ImportItem): Fields => ({ ...content, ID: id })
 
 function parsed(parse: typeof readRules, rules: string): ReturnType<typeof readRules> | undefined {
   try {
@@ -44,11 +44,11 @@ const rewrittenRules = (rules: string): string | undefined =>
         .join('')
     : undefined
 
-const policies: Kind = {
+const policies: ImportKind = {
   title: 'policies',
   read: async ({ client, leftOut }) => {
     const listed = (await rows(client, '/v1/acl/policies')).filter(policy => !isBuiltin(policy))
-    const held: Held[] = []
+    const held: ImportItem[] = []
     for (const { ID } of listed) {
       const policy = await client.get<Fields>(`/v1/acl/policy/${text(ID)}`)
       const Rules = rewrittenRules(text(policy.Rules))
@@ -65,7 +65,7 @@ const policies: Kind = {
   },
 }
 
-const roles: Kind = {
+const roles: ImportKind = {
   title: 'roles',
   read: async ({ client }) =>
     (await rows(client, '/v1/acl/roles')).map(role => ({
@@ -79,10 +79,10 @@ const roles: Kind = {
   },
 }
 
-const authMethods: Kind = {
+const authMethods: ImportKind = {
   title: 'auth methods',
   read: async ({ client }) => {
-    const held: Held[] = []
+    const held: ImportItem[] = []
     for (const { Name } of await rows(client, '/v1/acl/auth-methods')) {
       const name = text(Name)
       const method = await client.get<Fields>(`/v1/acl/auth-method/${encodeURIComponent(name)}`)
@@ -96,7 +96,7 @@ const authMethods: Kind = {
   },
 }
 
-const bindingRules: Kind = {
+const bindingRules: ImportKind = {
   title: 'binding rules',
   read: async ({ client }) =>
     (await rows(client, '/v1/acl/binding-rules')).map(rule => ({
@@ -112,7 +112,7 @@ const bindingRules: Kind = {
 }
 
 /** Returns why a token cannot be imported, or undefined if it can. */
-function whyLeft({ AuthMethod, ExpirationTime, Rules, Legacy }: Fields, now: number): string | undefined {
+function skipReason({ AuthMethod, ExpirationTime, Rules, Legacy }: Fields, now: number): string | undefined {
   if (text(AuthMethod) !== '') return 'created by login: its holder logs in again'
   if (text(ExpirationTime) !== '' && Date.parse(text(ExpirationTime)) <= now) return 'expired'
   if (Legacy === true || text(Rules) !== '')
@@ -120,12 +120,12 @@ function whyLeft({ AuthMethod, ExpirationTime, Rules, Legacy }: Fields, now: num
   return undefined
 }
 
-async function readTokens({ client, leftOut, now }: Reading): Promise<readonly Held[]> {
-  const held: Held[] = []
+async function readTokens({ client, leftOut, now }: ImportReadContext): Promise<readonly ImportItem[]> {
+  const held: ImportItem[] = []
   for (const { AccessorID } of await rows(client, '/v1/acl/tokens')) {
     const accessor = text(AccessorID)
     const token = await client.get<Fields>(`/v1/acl/token/${accessor}`)
-    const why = whyLeft(token, now)
+    const why = skipReason(token, now)
     if (why !== undefined) {
       leftOut.add('token', why, accessor)
       continue
@@ -152,7 +152,7 @@ const hiddenSecrets = (): MusterError =>
 
 const isManagement = ({ Policies }: Fields): boolean => names(Policies).some(({ Name }) => Name === 'global-management')
 
-const tokens: Kind = {
+const tokens: ImportKind = {
   title: 'tokens',
   read: readTokens,
   // Two clusters with the same initial management secret each chose an accessor for it.
@@ -170,10 +170,10 @@ const tokens: Kind = {
 }
 
 /** In dependency order. */
-export const accessKinds: readonly Kind[] = [policies, roles, authMethods, bindingRules, tokens]
+export const accessKinds: readonly ImportKind[] = [policies, roles, authMethods, bindingRules, tokens]
 
 /** Whether the client's token can read everything. */
-export async function seesAll(client: Client): Promise<boolean> {
+export async function canReadAll(client: Client): Promise<boolean> {
   const answer = await client.request('GET', '/v1/acl/token/self')
   // 401 means that ACLs are disabled.
   if (answer.status !== 200) return answer.status === 401

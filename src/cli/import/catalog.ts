@@ -5,7 +5,7 @@ import { serfHealthCheckId } from '../../common/health.js'
 import { fieldsOf, type Fields } from '../../common/plain-data.js'
 import { unexpected, type Client } from '../client.js'
 import { contentOf, without } from './content.js'
-import type { Held, Kind, Reading } from './held.js'
+import type { ImportItem, ImportKind, ImportReadContext } from './held.js'
 
 /** An external node (one without an agent) with its services and checks. */
 interface Registered {
@@ -17,9 +17,9 @@ interface Registered {
 /** Regular services have no kind or the kind `typical`. */
 const isMesh = ({ Kind: kind }: Fields): boolean => !['', 'typical'].includes(text(kind))
 
-async function readNodes({ client, leftOut }: Reading): Promise<readonly Held[]> {
+async function readNodes({ client, leftOut }: ImportReadContext): Promise<readonly ImportItem[]> {
   const checks = grouped(await client.get<readonly Fields[]>('/v1/health/state/any'), ({ Node }) => text(Node))
-  const held: Held[] = []
+  const held: ImportItem[] = []
   for (const { Node } of await client.get<readonly Fields[]>('/v1/catalog/nodes')) {
     const name = text(Node)
     const own = checks.get(name) ?? []
@@ -31,13 +31,13 @@ async function readNodes({ client, leftOut }: Reading): Promise<readonly Held[]>
     const services = Object.values(fieldsOf(found.Services)).map(fieldsOf)
     for (const service of services.filter(isMesh))
       leftOut.add('service', 'of the service mesh, which muster does not have', text(service.ID))
-    held.push(heldNode({ node: fieldsOf(found.Node), services: services.filter(one => !isMesh(one)), checks: own }))
+    held.push(nodeItem({ node: fieldsOf(found.Node), services: services.filter(one => !isMesh(one)), checks: own }))
   }
   return held
 }
 
 /** Keys the node's services and checks by ID so that their order does not affect comparison. */
-function heldNode({ node, services, checks }: Registered): Held {
+function nodeItem({ node, services, checks }: Registered): ImportItem {
   const ids = new Set(['', ...services.map(({ ID }) => text(ID))])
   const name = text(node.Node)
   return {
@@ -57,9 +57,16 @@ function heldNode({ node, services, checks }: Registered): Held {
   }
 }
 
-async function writeNode(client: Client, { name, content }: Held, standing: Held | undefined): Promise<void> {
+async function writeNode(
+  client: Client,
+  { name, content }: ImportItem,
+  standing: ImportItem | undefined,
+): Promise<void> {
   if (standing === undefined && (await hasAgent(client, name)))
-    throw new MusterError('CLI_ANSWER', 'an agent with this name runs in the destination cluster and manages the node itself')
+    throw new MusterError(
+      'CLI_ANSWER',
+      'an agent with this name runs in the destination cluster and manages the node itself',
+    )
   const { Meta: meta, ...node } = fieldsOf(content.node)
   const about = { ...node, NodeMeta: meta }
   await client.put('/v1/catalog/register', {}, about)
@@ -75,10 +82,10 @@ async function hasAgent(client: Client, node: string): Promise<boolean> {
 }
 
 /** External nodes with their services and checks. */
-export const nodes: Kind = { title: 'nodes without an agent', read: readNodes, write: writeNode }
+export const nodes: ImportKind = { title: 'nodes without an agent', read: readNodes, write: writeNode }
 
 /** Prepared queries. Those bound to a session are skipped because the session does not exist in the destination. */
-export const queries: Kind = {
+export const queries: ImportKind = {
   title: 'prepared queries',
   read: async ({ client, leftOut }) =>
     (await client.get<readonly Fields[]>('/v1/query')).flatMap(query => {
@@ -111,7 +118,7 @@ const configKinds = [
 ]
 
 /** Reports service mesh objects, none of which are copied. Clusters without a mesh lack these endpoints. */
-export async function reportMesh({ client, leftOut }: Reading): Promise<void> {
+export async function reportMesh({ client, leftOut }: ImportReadContext): Promise<void> {
   const why = 'of the service mesh, which muster does not have'
   const read = async (path: string): Promise<readonly Fields[]> => {
     const { status, body } = await client.request('GET', path)

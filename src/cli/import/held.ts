@@ -1,8 +1,8 @@
 import type { Client } from '../client.js'
-import type { LeftOutList } from '../../migration/index.js'
+import type { SkippedRecordList } from '../../migration/index.js'
 
 /** An object in a form that can be written to another cluster. */
-export interface Held {
+export interface ImportItem {
   /** Identifies the object in both clusters. */
   readonly name: string
   /** The object without indexes and IDs. Equal content means that nothing needs to be written. */
@@ -11,25 +11,25 @@ export interface Held {
   readonly id: string
 }
 
-export interface Reading {
+export interface ImportReadContext {
   readonly client: Client
   /** Collects the objects that cannot be imported. */
-  readonly leftOut: LeftOutList
+  readonly leftOut: SkippedRecordList
   /** Wall-clock milliseconds. */
   readonly now: number
 }
 
 /** A type of object. Objects are read all at once, compared, and written one by one. */
-export interface Kind {
+export interface ImportKind {
   /** Plural name, used as a heading. */
   readonly title: string
   /** @throws MusterError CLI_ANSWER with the HTTP status */
-  readonly read: (reading: Reading) => Promise<readonly Held[]>
+  readonly read: (reading: ImportReadContext) => Promise<readonly ImportItem[]>
   /** Whether an object with another name already serves as the wanted one. */
-  readonly isEquivalent?: (wanted: Held, present: Held) => boolean
+  readonly isEquivalent?: (wanted: ImportItem, present: ImportItem) => boolean
   /**
    * Creates the object, or replaces `standing` if given.
    * @throws MusterError CLI_ANSWER
    */
-  readonly write: (client: Client, wanted: Held, standing: Held | undefined) => Promise<void>
+  readonly write: (client: Client, wanted: ImportItem, standing: ImportItem | undefined) => Promise<void>
 }

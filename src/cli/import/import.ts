@@ -1,23 +1,23 @@
 import { errorMessage, MusterError } from '../../common/errors.js'
 import { sameData } from '../../common/plain-data.js'
-import { LeftOutList } from '../../migration/index.js'
+import { SkippedRecordList } from '../../migration/index.js'
 import type { Client } from '../client.js'
-import { accessKinds, seesAll } from './access.js'
+import { accessKinds, canReadAll } from './access.js'
 import { nodes, queries, reportMesh } from './catalog.js'
-import type { Held, Kind } from './held.js'
+import type { ImportItem, ImportKind } from './held.js'
 import { compareKeys, writeKeys } from './keys.js'
 
 /** The source and destination clusters. */
-export interface Sides {
+export interface ClusterPair {
   readonly from: Client
   readonly to: Client
 }
 
 /** The pending writes for one kind. */
 interface Step {
-  readonly kind: Kind
-  readonly added: readonly Held[]
-  readonly changed: readonly { readonly wanted: Held; readonly standing: Held }[]
+  readonly kind: ImportKind
+  readonly added: readonly ImportItem[]
+  readonly changed: readonly { readonly wanted: ImportItem; readonly standing: ImportItem }[]
   readonly same: number
 }
 
@@ -30,7 +30,7 @@ export interface Outcome {
 }
 
 /** A write that failed. */
-export interface Fault {
+export interface WriteFailure {
   readonly title: string
   readonly name: string
   readonly message: string
@@ -38,8 +38,8 @@ export interface Fault {
 
 export interface Report {
   readonly outcomes: readonly Outcome[]
-  readonly leftOut: LeftOutList
-  readonly faults: readonly Fault[]
+  readonly leftOut: SkippedRecordList
+  readonly faults: readonly WriteFailure[]
   /** The source token may not be able to read everything. */
   readonly mayMiss: boolean
 }
@@ -50,18 +50,20 @@ export interface Report {
  * @param isTrial compare only
  * @throws MusterError CLI_ANSWER if a read fails, CLI_UNREACHABLE
  */
-export async function importAll(sides: Sides, isTrial: boolean): Promise<Report> {
-  const leftOut = new LeftOutList()
+export async function importAll(sides: ClusterPair, isTrial: boolean): Promise<Report> {
+  const leftOut = new SkippedRecordList()
   const now = Date.now()
-  const mayMiss = !(await seesAll(sides.from))
+  const mayMiss = !(await canReadAll(sides.from))
   const steps: Step[] = []
   for (const kind of [...(await sharedAccess(sides, leftOut)), nodes, queries]) {
     const wanted = await read('-from', kind, () => kind.read({ client: sides.from, leftOut, now }))
-    const present = await read('here', kind, () => kind.read({ client: sides.to, leftOut: new LeftOutList(), now }))
+    const present = await read('here', kind, () =>
+      kind.read({ client: sides.to, leftOut: new SkippedRecordList(), now }),
+    )
     steps.push(compare(kind, wanted, present))
   }
   await reportMesh({ client: sides.from, leftOut, now })
-  const faults: Fault[] = []
+  const faults: WriteFailure[] = []
   if (!isTrial) for (const step of steps) await write(sides.to, step, faults)
   const keys = await importKeys(sides, isTrial, leftOut, faults)
   const refused = new Set(faults.map(({ title, name }) => `${title}\n${name}`))
@@ -73,7 +75,7 @@ export async function importAll(sides: Sides, isTrial: boolean): Promise<Report>
 }
 
 /** Returns the ACL kinds if both clusters have ACLs enabled. If only the source does, reports them as skipped. */
-async function sharedAccess({ from, to }: Sides, leftOut: LeftOutList): Promise<readonly Kind[]> {
+async function sharedAccess({ from, to }: ClusterPair, leftOut: SkippedRecordList): Promise<readonly ImportKind[]> {
   const isOff = async (client: Client): Promise<boolean> =>
     (await client.request('GET', '/v1/acl/policies')).status === 401
   if (await isOff(from)) return []
@@ -85,7 +87,7 @@ async function sharedAccess({ from, to }: Sides, leftOut: LeftOutList): Promise<
   return []
 }
 
-async function read<Found>(where: string, { title }: Kind, run: () => Promise<Found>): Promise<Found> {
+async function read<Found>(where: string, { title }: ImportKind, run: () => Promise<Found>): Promise<Found> {
   try {
     return await run()
   } catch (cause) {
@@ -97,7 +99,7 @@ async function read<Found>(where: string, { title }: Kind, run: () => Promise<Fo
   }
 }
 
-function compare(kind: Kind, wanted: readonly Held[], present: readonly Held[]): Step {
+function compare(kind: ImportKind, wanted: readonly ImportItem[], present: readonly ImportItem[]): Step {
   const standing = new Map(present.map(held => [held.name, held]))
   const { isEquivalent } = kind
   const added = wanted.filter(
@@ -117,7 +119,7 @@ const outcomeOf = ({ kind: { title }, added, changed, same }: Step): Outcome => 
   same,
 })
 
-async function write(to: Client, { kind, added, changed }: Step, faults: Fault[]): Promise<void> {
+async function write(to: Client, { kind, added, changed }: Step, faults: WriteFailure[]): Promise<void> {
   const steps = [...added.map(wanted => ({ wanted, standing: undefined })), ...changed]
   for (const { wanted, standing } of steps) {
     try {
@@ -130,17 +132,18 @@ async function write(to: Client, { kind, added, changed }: Step, faults: Fault[]
 }
 
 async function importKeys(
-  { from, to }: Sides,
+  { from, to }: ClusterPair,
   isTrial: boolean,
-  leftOut: LeftOutList,
-  faults: Fault[],
+  leftOut: SkippedRecordList,
+  faults: WriteFailure[],
 ): Promise<Outcome> {
   const [added, changed]: [string[], string[]] = [[], []]
   let same = 0
   for await (const found of compareKeys(from, to)) {
     const wanted = [...found.added, ...found.changed]
     for (const { key, session } of wanted)
-      if (session !== '') leftOut.add('lock', 'held by a session in the source: the key is copied without the lock', key)
+      if (session !== '')
+        leftOut.add('lock', 'held by a session in the source: the key is copied without the lock', key)
     if (!isTrial)
       await writeKeys(to, wanted, (name, error) => {
         if (error instanceof MusterError && error.code === 'CLI_UNREACHABLE') throw error

@@ -22,8 +22,8 @@ export async function* compareKeys(from: Client, to: Client): AsyncGenerator<Key
   for (const folder of folders)
     yield difference(await kvPairs(from, folder, { recurse: '' }), await kvPairs(to, folder, { recurse: '' }))
   const single = names.filter(name => !name.endsWith('/'))
-  for (let at = 0; at < single.length; at += together) {
-    const some = single.slice(at, at + together)
+  for (let at = 0; at < single.length; at += concurrency) {
+    const some = single.slice(at, at + concurrency)
     const both = await Promise.all(
       [from, to].map(async side => (await Promise.all(some.map(name => kvPairs(side, name, {})))).flat()),
     )
@@ -42,7 +42,7 @@ function difference(wanted: readonly KvPair[], present: readonly KvPair[]): KeyD
 }
 
 /** Number of keys read or written concurrently. */
-const together = 32
+const concurrency = 32
 
 /**
  * Writes keys with their flags concurrently.
@@ -63,5 +63,5 @@ export async function writeKeys(
       }
     }
   }
-  await Promise.all(Array.from({ length: together }, work))
+  await Promise.all(Array.from({ length: concurrency }, work))
 }

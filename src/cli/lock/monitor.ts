@@ -3,7 +3,7 @@ import { MusterError } from '../../common/errors.js'
 import { limitedSignal } from '../../common/limited-signal.js'
 import { commandClock } from '../../common/clock.js'
 import { pause } from '../../common/pause.js'
-import { answerTime, questionWait, type Lock } from './types.js'
+import { responseTimeout, blockingWait, type Lock } from './types.js'
 import { PollPacer } from '../../common/poll-pacer.js'
 
 /** All values are in milliseconds. */
@@ -16,10 +16,10 @@ export interface MonitorTimes {
   readonly change: number
 }
 
-const usual: MonitorTimes = {
+const defaultTimes: MonitorTimes = {
   pause: 1000,
-  answer: answerTime,
-  change: Math.ceil(((parseDuration(questionWait) ?? 0) * 17) / 16) + answerTime,
+  answer: responseTimeout,
+  change: Math.ceil(((parseDuration(blockingWait) ?? 0) * 17) / 16) + responseTimeout,
 }
 
 /**
@@ -30,7 +30,7 @@ export async function untilLost(
   lock: Pick<Lock, 'isHeld'>,
   retries: number,
   signal: AbortSignal,
-  times: MonitorTimes = usual,
+  times: MonitorTimes = defaultTimes,
 ): Promise<boolean> {
   let index = ''
   let failures = 0

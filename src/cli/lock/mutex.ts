@@ -3,7 +3,7 @@ import type { Client } from '../client.js'
 import { kvQuery, kvWrite, type KvPair } from '../kv.js'
 import { commandClock } from '../../common/clock.js'
 import { pause } from '../../common/pause.js'
-import { delayedRetry, overdue, questionWait, type Lock } from './types.js'
+import { delayedRetry, responseDeadline, blockingWait, type Lock } from './types.js'
 import { PollPacer } from '../../common/poll-pacer.js'
 
 /** The KV flags value that identifies a lock key to all Consul tools. */
@@ -26,8 +26,8 @@ export class Mutex implements Lock {
     const pacer = new PollPacer(commandClock)
     while (!signal.aborted) {
       await pacer.next(index, signal)
-      const { pair, now } = await this.#look(index, signal)
-      this.#judge(pair)
+      const { pair, now } = await this.#read(index, signal)
+      this.#assertLockKey(pair)
       if (pair?.session === this.#session) return true
       if (pair !== undefined && pair.session !== '') {
         index = now
@@ -40,7 +40,7 @@ export class Mutex implements Lock {
           this.key,
           { acquire: this.#session, flags: String(lockFlags) },
           undefined,
-          overdue(),
+          responseDeadline(),
         )
       )
         return true
@@ -51,7 +51,7 @@ export class Mutex implements Lock {
   }
 
   async isHeld(index: string, signal: AbortSignal): Promise<{ held: boolean; index: string }> {
-    const { pair, now } = await this.#look(index, signal)
+    const { pair, now } = await this.#read(index, signal)
     return { held: pair?.session === this.#session, index: now }
   }
 
@@ -62,26 +62,26 @@ export class Mutex implements Lock {
       this.key,
       { release: this.#session, flags: String(lockFlags) },
       undefined,
-      overdue(),
+      responseDeadline(),
     )
   }
 
   async cleanup(): Promise<boolean> {
-    const { pair } = await this.#look('', overdue())
+    const { pair } = await this.#read('', responseDeadline())
     if (pair === undefined) return true
-    this.#judge(pair)
+    this.#assertLockKey(pair)
     if (pair.session !== '') return false
-    return kvWrite(this.#client, 'DELETE', this.key, { cas: String(pair.modifyIndex) }, undefined, overdue())
+    return kvWrite(this.#client, 'DELETE', this.key, { cas: String(pair.modifyIndex) }, undefined, responseDeadline())
   }
 
   /** Reads the key. With an `index`, blocks until it changes. */
-  async #look(index: string, signal: AbortSignal): Promise<{ pair: KvPair | undefined; now: string }> {
-    const parameters = { consistent: '', ...(index !== '' && { index, wait: questionWait }) }
+  async #read(index: string, signal: AbortSignal): Promise<{ pair: KvPair | undefined; now: string }> {
+    const parameters = { consistent: '', ...(index !== '' && { index, wait: blockingWait }) }
     const { pairs, index: now } = await kvQuery(this.#client, this.key, parameters, signal)
     return { pair: pairs[0], now }
   }
 
-  #judge(pair: KvPair | undefined): void {
+  #assertLockKey(pair: KvPair | undefined): void {
     if (pair !== undefined && pair.flags !== lockFlags) {
       throw new MusterError('LOCK_FOREIGN', `Existing key does not match lock use: ${this.key}`, {
         hint: 'choose another prefix, or delete that key',

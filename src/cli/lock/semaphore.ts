@@ -3,21 +3,21 @@ import type { Client } from '../client.js'
 import { kvQuery, kvWrite, type KvPair } from '../kv.js'
 import { commandClock } from '../../common/clock.js'
 import { pause } from '../../common/pause.js'
-import { delayedRetry, overdue, questionWait, type Lock } from './types.js'
+import { delayedRetry, responseDeadline, blockingWait, type Lock } from './types.js'
 import { PollPacer } from '../../common/poll-pacer.js'
 
 /** The KV flags value that identifies semaphore keys to all Consul tools. */
 const semaphoreFlags = 16210313421097356768n
 
 /** The value of the coordination key: the slot limit and the sessions that hold a slot. */
-interface Places {
+interface Slots {
   readonly Limit: number
   readonly Holders: Readonly<Record<string, true>>
 }
 
-interface Seen {
+interface SemaphoreState {
   readonly index: string
-  readonly places: Places
+  readonly places: Slots
   /** ModifyIndex of the coordination key, or 0 if it does not exist. */
   readonly modified: number
   /** Sessions that hold or wait for a slot, each with its own key. */
@@ -51,7 +51,7 @@ export class Semaphore implements Lock {
         this.#own,
         { acquire: this.#session, flags: String(semaphoreFlags) },
         undefined,
-        overdue(),
+        responseDeadline(),
       ))
     ) {
       throw new MusterError('LOCK_FAILED', `the key ${this.#own} could not be taken for the session`)
@@ -60,8 +60,8 @@ export class Semaphore implements Lock {
     const pacer = new PollPacer(commandClock)
     while (!signal.aborted) {
       await pacer.next(index, signal)
-      const seen = await this.#look(index, signal)
-      const holders = living(seen)
+      const seen = await this.#read(index, signal)
+      const holders = liveHolders(seen)
       if (holders.includes(this.#session)) return true
       if (holders.length >= this.#limit) {
         index = seen.index
@@ -75,14 +75,14 @@ export class Semaphore implements Lock {
   }
 
   async isHeld(index: string, signal: AbortSignal): Promise<{ held: boolean; index: string }> {
-    const seen = await this.#look(index, signal)
-    return { held: living(seen).includes(this.#session), index: seen.index }
+    const seen = await this.#read(index, signal)
+    return { held: liveHolders(seen).includes(this.#session), index: seen.index }
   }
 
   async release(): Promise<void> {
     for (;;) {
-      const seen = await this.#look('', overdue())
-      const holders = living(seen)
+      const seen = await this.#read('', responseDeadline())
+      const holders = liveHolders(seen)
       if (
         !holders.includes(this.#session)
         || (await this.#write(
@@ -93,38 +93,38 @@ export class Semaphore implements Lock {
         break
       await pause(commandClock, delayedRetry / 10)
     }
-    await kvWrite(this.#client, 'DELETE', this.#own, {}, undefined, overdue())
+    await kvWrite(this.#client, 'DELETE', this.#own, {}, undefined, responseDeadline())
   }
 
   async cleanup(): Promise<boolean> {
-    const seen = await this.#look('', overdue())
+    const seen = await this.#read('', responseDeadline())
     if (seen.modified === 0) return true
-    if (living(seen).length > 0) return false
-    return kvWrite(this.#client, 'DELETE', this.key, { cas: String(seen.modified) }, undefined, overdue())
+    if (liveHolders(seen).length > 0) return false
+    return kvWrite(this.#client, 'DELETE', this.key, { cas: String(seen.modified) }, undefined, responseDeadline())
   }
 
   get #own(): string {
     return `${this.#prefix}/${this.#session}`
   }
 
-  async #look(index: string, signal: AbortSignal): Promise<Seen> {
+  async #read(index: string, signal: AbortSignal): Promise<SemaphoreState> {
     const { pairs, index: now } = await kvQuery(
       this.#client,
       `${this.#prefix}/`,
       {
         recurse: '',
         consistent: '',
-        ...(index !== '' && { index, wait: questionWait }),
+        ...(index !== '' && { index, wait: blockingWait }),
       },
       signal,
     )
     const pair = pairs.find(({ key }) => key === this.key)
     // Any key that a session holds under the prefix proves that it is alive, since not every client uses its own key.
     const contenders = new Set(pairs.filter(({ session }) => session !== '').map(({ session }) => session))
-    return { index: now, places: this.#places(pair), modified: pair?.modifyIndex ?? 0, contenders }
+    return { index: now, places: this.#slots(pair), modified: pair?.modifyIndex ?? 0, contenders }
   }
 
-  #places(pair: KvPair | undefined): Places {
+  #slots(pair: KvPair | undefined): Slots {
     if (pair === undefined) return { Limit: this.#limit, Holders: {} }
     if (pair.flags !== semaphoreFlags) {
       throw new MusterError('LOCK_FOREIGN', `Existing key does not match semaphore use: ${this.key}`, {
@@ -132,7 +132,7 @@ export class Semaphore implements Lock {
       })
     }
     if (pair.value.length === 0) return { Limit: this.#limit, Holders: {} }
-    const places = placesIn(pair.value)
+    const places = parseSlots(pair.value)
     if (places === undefined)
       throw new MusterError('LOCK_FOREIGN', `${this.key} does not contain valid semaphore data`, {
         hint: 'choose another prefix, or delete that key',
@@ -146,22 +146,23 @@ export class Semaphore implements Lock {
   }
 
   #write(holders: readonly string[], modified: number): Promise<boolean> {
-    const places: Places = { Limit: this.#limit, Holders: Object.fromEntries(holders.map(id => [id, true])) }
+    const places: Slots = { Limit: this.#limit, Holders: Object.fromEntries(holders.map(id => [id, true])) }
     return kvWrite(
       this.#client,
       'PUT',
       this.key,
       { cas: String(modified), flags: String(semaphoreFlags) },
       Buffer.from(JSON.stringify(places)),
-      overdue(),
+      responseDeadline(),
     )
   }
 }
 
 /** Returns the holders whose sessions are alive. A contender key disappears with its session. */
-const living = ({ places, contenders }: Seen): string[] => Object.keys(places.Holders).filter(id => contenders.has(id))
+const liveHolders = ({ places, contenders }: SemaphoreState): string[] =>
+  Object.keys(places.Holders).filter(id => contenders.has(id))
 
-function placesIn(value: Buffer): Places | undefined {
+function parseSlots(value: Buffer): Slots | undefined {
   try {
     const places: unknown = JSON.parse(value.toString('utf8'))
     if (typeof places !== 'object' || places === null || !('Limit' in places) || typeof places.Limit !== 'number')

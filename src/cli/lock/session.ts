@@ -3,7 +3,7 @@ import { unexpected, type Client } from '../client.js'
 import { commandClock } from '../../common/clock.js'
 import { pause } from '../../common/pause.js'
 import { sameName } from '../../common/same-name.js'
-import { overdue } from './types.js'
+import { responseDeadline } from './types.js'
 
 /** Session TTL in seconds. The session is renewed every half TTL. */
 const ttl = 15
@@ -27,7 +27,7 @@ export async function createSession(
   behavior: 'release' | 'delete',
   enough: AbortSignal,
 ): Promise<LockSession> {
-  const wanted = { Name: name, TTL: `${ttl}s`, Behavior: behavior, ...(await elsewhere(client, enough)) }
+  const wanted = { Name: name, TTL: `${ttl}s`, Behavior: behavior, ...(await remoteNodeBinding(client, enough)) }
   const answer = await client.request('PUT', '/v1/session/create', {}, JSON.stringify(wanted), enough)
   if (answer.status !== 200) throw unexpected(answer)
   const { ID: id } = JSON.parse(answer.body) as { ID: string }
@@ -40,7 +40,7 @@ export async function createSession(
     close: async () => {
       closing.abort()
       await renewing
-      const answer = await client.request('PUT', `/v1/session/destroy/${id}`, {}, undefined, overdue())
+      const answer = await client.request('PUT', `/v1/session/destroy/${id}`, {}, undefined, responseDeadline())
       if (answer.status !== 200) throw unexpected(answer)
     },
   }
@@ -50,7 +50,7 @@ export async function createSession(
  * Returns the node binding for a session in another datacenter, where the agent's own node is unknown. Binds to a
  * server there, without node checks, because renewals already show that the holder is alive.
  */
-async function elsewhere(
+async function remoteNodeBinding(
   client: Client,
   enough: AbortSignal,
 ): Promise<{ readonly Node?: string; readonly NodeChecks?: readonly string[] }> {
@@ -81,7 +81,7 @@ async function renew(client: Client, id: string, lost: AbortController, closing:
     await pause(commandClock, wait, closing)
     if (closing.aborted) return
     try {
-      const { status } = await client.request('PUT', `/v1/session/renew/${id}`, {}, undefined, overdue())
+      const { status } = await client.request('PUT', `/v1/session/renew/${id}`, {}, undefined, responseDeadline())
       if (status === 404) {
         lost.abort()
         return

@@ -15,16 +15,16 @@ export interface Lock {
 }
 
 /** Wait time for blocking queries. */
-export const questionWait = '15s'
+export const blockingWait = '15s'
 
 /**
  * Request timeout in milliseconds, excluding any blocking wait. It exceeds the 7 s that servers take to report a
  * missing leader. Without it, a hung agent would keep the holder from noticing that its session expired.
  */
-export const answerTime = 10_000
+export const responseTimeout = 10_000
 
 /** Returns a signal that aborts after the request timeout. */
-export const overdue = (): AbortSignal => AbortSignal.timeout(answerTime)
+export const responseDeadline = (): AbortSignal => AbortSignal.timeout(responseTimeout)
 
 /** Delay before retrying a lock that is free but cannot be acquired because of the lock delay. */
 export const delayedRetry = 1000

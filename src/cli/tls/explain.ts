@@ -1,21 +1,21 @@
 import { errorCode } from '../../common/errors.js'
-import { trustFault } from '../../common/trust-fault.js'
+import { certificateError } from '../../common/trust-fault.js'
 
 /** The TLS settings that the CLI connected with. */
-export interface Shown {
+export interface ClientTlsSetup {
   /** Whether a CA was configured. */
   readonly authority: boolean
   /** Whether a client certificate was configured. */
   readonly certificate: boolean
 }
 
-export interface Explained {
+export interface TlsExplanation {
   readonly message: string
   readonly hint: string
 }
 
 /** Handshake alerts, matched by their OpenSSL messages, and their explanations. */
-const alerts: readonly (readonly [words: RegExp, explain: (at: string, shown: Shown) => Explained])[] = [
+const alerts: readonly (readonly [words: RegExp, explain: (at: string, shown: ClientTlsSetup) => TlsExplanation])[] = [
   [
     /alert certificate required|alert handshake failure/,
     (at, { certificate }) =>
@@ -46,13 +46,14 @@ const alerts: readonly (readonly [words: RegExp, explain: (at: string, shown: Sh
   ],
 ]
 
-const accepted = 'use -client-cert and -client-key with a valid certificate signed by a CA in the "ca_file" of the agent'
+const accepted =
+  'use -client-cert and -client-key with a valid certificate signed by a CA in the "ca_file" of the agent'
 
 /** Explains a failed TLS connection. Returns undefined if TLS is not the cause. */
-export function explainTls(error: Error, at: string, shown: Shown): Explained | undefined {
+export function explainTls(error: Error, at: string, shown: ClientTlsSetup): TlsExplanation | undefined {
   const code = errorCode(error) ?? ''
   if (code === 'ERR_TLS_CERT_ALTNAME_INVALID') return wrongName(error, at)
-  const fault = trustFault(code)
+  const fault = certificateError(code)
   if (fault !== undefined) {
     return {
       message: `the certificate of the agent at ${at} is not trusted: ${fault}`,
@@ -67,11 +68,14 @@ export function explainTls(error: Error, at: string, shown: Shown): Explained | 
   if (refused !== undefined) return refused[1](at, shown)
   // Node.js closes the connection without an alert if it does not trust the client certificate.
   if (code === 'ECONNRESET' && shown.certificate)
-    return { message: `the agent at ${at} closed the connection after receiving the client certificate`, hint: accepted }
+    return {
+      message: `the agent at ${at} closed the connection after receiving the client certificate`,
+      hint: accepted,
+    }
   return undefined
 }
 
-function wrongName(error: Error, at: string): Explained {
+function wrongName(error: Error, at: string): TlsExplanation {
   const names = namesIn(error)
   const [first = 'NAME'] = names
   return {

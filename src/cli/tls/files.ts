@@ -52,7 +52,7 @@ export interface NamedPair {
 }
 
 /** @throws MusterError CLI_FILE if either file already exists */
-export function refuseExisting(name: string, io: Io): void {
+export function assertPairAbsent(name: string, io: Io): void {
   const there = filesOf(name).find(file => existsSync(path.resolve(io.cwd, file)))
   if (there !== undefined)
     throw new MusterError('CLI_FILE', `${there} already exists.`, { hint: 'move it away, or work in another folder' })

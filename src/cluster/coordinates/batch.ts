@@ -1,4 +1,4 @@
-import { checkMayOnNode, updateCoordinates } from '../../catalog/index.js'
+import { authorizeNodeWrite, updateCoordinates } from '../../catalog/index.js'
 import type { CatalogReads, CatalogWrites, CoordinateUpdate } from '../../catalog/index.js'
 import type { Clock, Timer } from '../../common/clock.js'
 import { readCoordinate } from '../../common/coordinate.js'
@@ -79,7 +79,7 @@ export function createCoordinateBatch({ catalog, server, clock, log }: Coordinat
     },
     async (body, { who }) => {
       const update = readUpdate(body)
-      checkMayOnNode(await who(), catalog, update.node)
+      authorizeNodeWrite(await who(), catalog, update.node)
       add(update)
       return undefined
     },

@@ -7,10 +7,10 @@ import { jittered } from '../../common/jittered.js'
 import type { Logger } from '../../telemetry/index.js'
 import type { RpcClient, RpcServer } from '../../rpc/index.js'
 import { hostPort } from '../../common/host-port.js'
-import { openCall } from '../call-terms.js'
+import { openRpc } from '../call-terms.js'
 import type { Member } from '../types.js'
-import { Neighbours } from './neighbours.js'
-import { Place } from './place.js'
+import { Neighbors } from './neighbours.js'
+import { CoordinateEstimator } from './place.js'
 import { movedEnough } from './moved-enough.js'
 
 export interface CoordinatesOptions {
@@ -48,19 +48,19 @@ const pingMethod = 'coordinate/ping'
  */
 const pace = { first: 1000, firstMeasures: 30, usual: 5000, timeout: 3000 }
 /** Above this many members, measurements become less frequent. */
-const plentiful = 128
+const largeClusterSize = 128
 /** As in Consul, the whole cluster sends this many coordinates per second, and each agent at most one every 15 s. */
 const report = { perSecond: 64, minMs: 15_000, maxMs: 600_000 }
 
 /**
  * Creates the coordinate tracker. It responds to pings immediately but measures only after {@link Coordinates.start}.
  */
-export const createCoordinates = (options: CoordinatesOptions): Coordinates => new Measuring(options)
+export const createCoordinates = (options: CoordinatesOptions): Coordinates => new CoordinateTracker(options)
 
-class Measuring implements Coordinates {
+class CoordinateTracker implements Coordinates {
   readonly #options: CoordinatesOptions
-  readonly #place: Place
-  readonly #neighbours: Neighbours<Member>
+  readonly #estimator: CoordinateEstimator
+  readonly #neighbours: Neighbors<Member>
   readonly #closed = closingController()
   #timers: { measure?: Timer; report?: Timer } = {}
   #measures = 0
@@ -71,21 +71,21 @@ class Measuring implements Coordinates {
   constructor(options: CoordinatesOptions) {
     const { random, server } = options
     this.#options = options
-    this.#place = new Place(random)
-    this.#neighbours = new Neighbours({
+    this.#estimator = new CoordinateEstimator(random)
+    this.#neighbours = new Neighbors({
       maxNeighbours: 8,
       turnsPerChange: 40,
       random,
       lost: id => {
-        this.#place.forget(id)
+        this.#estimator.forget(id)
       },
     })
     // No permission is needed: anyone who can reach this agent can already measure the round trip.
-    server.handle(pingMethod, { ...openCall, bodyLimit: 1024 }, () => Promise.resolve(this.own ?? null))
+    server.handle(pingMethod, { ...openRpc, bodyLimit: 1024 }, () => Promise.resolve(this.own ?? null))
   }
 
   get own(): Coordinate | undefined {
-    return this.#options.enabled ? this.#place.coordinate : undefined
+    return this.#options.enabled ? this.#estimator.coordinate : undefined
   }
 
   start(): void {
@@ -103,7 +103,7 @@ class Measuring implements Coordinates {
   #measureLater(): void {
     if (this.#closed.signal.aborted) return
     const { clock, random } = this.#options
-    const usual = pace.usual * Math.max(1, 1 + Math.log2(Math.max(1, this.#members) / plentiful))
+    const usual = pace.usual * Math.max(1, 1 + Math.log2(Math.max(1, this.#members) / largeClusterSize))
     const delay = this.#measures < pace.firstMeasures ? pace.first : usual
     this.#timers.measure = clock.after(jittered(delay, 0.25, random()), () => {
       void this.#measure().finally(() => {
@@ -132,7 +132,7 @@ class Measuring implements Coordinates {
       const other = readCoordinate(answer)
       if (other === undefined) return
       this.#measures++
-      this.#place.measured(peer.id, took / 1000, other)
+      this.#estimator.measured(peer.id, took / 1000, other)
     } catch (error) {
       log.debug('failed to measure round-trip time', { peer: peer.name, error: errorMessage(error) })
     }
@@ -151,7 +151,7 @@ class Measuring implements Coordinates {
 
   async #report(): Promise<void> {
     const { clock, log, node, send } = this.#options
-    const { coordinate } = this.#place
+    const { coordinate } = this.#estimator
     const now = clock.monotonic()
     if (
       this.#sent !== undefined

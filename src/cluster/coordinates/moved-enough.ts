@@ -1,7 +1,7 @@
 import { rawRoundTrip, type Coordinate } from '../../common/coordinate.js'
 
 /** A distance in seconds that is too small to affect sorting by proximity. */
-const unnoticed = 50e-6
+const noiseFloor = 50e-6
 
 /**
  * Whether a coordinate differs from the last reported one by more than measurement noise: 2% of its magnitude, and at
@@ -15,5 +15,5 @@ export function movedEnough(told: Coordinate, now: Coordinate): boolean {
     + Math.abs(told.height - now.height)
     + Math.abs(told.adjustment - now.adjustment)
   const size = Math.hypot(...told.vec) + told.height
-  return way > Math.max(unnoticed, size / 50) || Math.abs(told.error - now.error) > 0.05
+  return way > Math.max(noiseFloor, size / 50) || Math.abs(told.error - now.error) > 0.05
 }

@@ -7,7 +7,7 @@ interface Candidate {
  * Selects the peers to measure. A small set is measured repeatedly so that outliers have little weight, and one is
  * replaced periodically to cover the whole cluster.
  */
-export class Neighbours<Peer extends Candidate> {
+export class Neighbors<Peer extends Candidate> {
   readonly #maxNeighbours: number
   readonly #turnsPerChange: number
   readonly #random: () => number

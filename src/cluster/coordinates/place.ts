@@ -5,7 +5,7 @@ import { isRoundTrip, moved, startPlacement } from './vivaldi.js'
 const filterSize = 3
 
 /** Estimates this agent's network coordinate from measured round-trip times. */
-export class Place {
+export class CoordinateEstimator {
   readonly #random: () => number
   readonly #recent = new Map<string, readonly number[]>()
   #placement = startPlacement

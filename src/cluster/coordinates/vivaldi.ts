@@ -1,8 +1,8 @@
 import {
-  coordinateFault,
+  coordinateError,
   dimensions,
-  greatestError,
-  leastHeight,
+  maxCoordinateError,
+  minCoordinateHeight,
   rawRoundTrip,
   startCoordinate,
   type Coordinate,
@@ -48,21 +48,21 @@ export function moved(
   roundTrip: number,
   random: () => number,
 ): Placement | undefined {
-  if (!isRoundTrip(roundTrip) || coordinateFault(other) !== undefined) return undefined
+  if (!isRoundTrip(roundTrip) || coordinateError(other) !== undefined) return undefined
   const measured = Math.max(roundTrip, tiny)
   const pulled = withForce(placement.coordinate, other, measured, random)
   const residues = [...placement.residues, measured - rawRoundTrip(pulled, other)].slice(-window)
   const adjustment = residues.reduce((sum, one) => sum + one, 0) / (2 * window)
   const coordinate = towardsOrigin({ ...pulled, adjustment }, random)
   // Malicious peers can cause invalid values. Reset to the origin instead of keeping them.
-  return coordinateFault(coordinate) === undefined ? { coordinate, residues } : startPlacement
+  return coordinateError(coordinate) === undefined ? { coordinate, residues } : startPlacement
 }
 
 function withForce(own: Coordinate, other: Coordinate, measured: number, random: () => number): Coordinate {
   const estimate = rawRoundTrip(own, other)
   const trust = own.error / Math.max(own.error + other.error, tiny)
   const wrongness = Math.abs(estimate - measured) / measured
-  const error = Math.min(errorGain * trust * wrongness + own.error * (1 - errorGain * trust), greatestError)
+  const error = Math.min(errorGain * trust * wrongness + own.error * (1 - errorGain * trust), maxCoordinateError)
   return pushed({ ...own, error }, other, forceGain * trust * (measured - estimate), random)
 }
 
@@ -78,7 +78,9 @@ function pushed(own: Coordinate, from: Coordinate, force: number, random: () => 
   const { direction, distance } = away(own.vec, from.vec, random)
   const vec = own.vec.map((one, i) => one + (direction[i] ?? 0) * force)
   const height =
-    distance > tiny ? Math.max(((own.height + from.height) * force) / distance + own.height, leastHeight) : own.height
+    distance > tiny
+      ? Math.max(((own.height + from.height) * force) / distance + own.height, minCoordinateHeight)
+      : own.height
   return { ...own, vec, height }
 }
 

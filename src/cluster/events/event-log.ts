@@ -8,7 +8,7 @@ export interface EventFeed {
   follow(on: (event: UserEvent) => void): { close(): void }
 }
 
-export interface EventLogParts {
+export interface EventLogDeps {
   readonly feed: EventFeed
   readonly node: () => string
   /** Services that run on this agent. */
@@ -19,7 +19,7 @@ export interface EventLogParts {
 }
 
 /** Maximum number of events that an agent retains. */
-const maxKept = 256
+const maxEvents = 256
 
 /**
  * Holds the latest 256 events that this agent accepted, in memory. Internal events are passed to `internal` and never
@@ -31,7 +31,7 @@ export class EventLog {
   readonly #listeners = new Set<() => void>()
   #events: readonly UserEvent[] = []
 
-  constructor({ feed, node, services, clock, internal }: EventLogParts) {
+  constructor({ feed, node, services, clock, internal }: EventLogDeps) {
     this.#clock = clock
     this.#subscription = feed.follow(event => {
       if (!acceptsEvent(event, node(), services())) return
@@ -39,7 +39,7 @@ export class EventLog {
         internal?.(event)
         return
       }
-      this.#events = [...this.#events, event].slice(-maxKept)
+      this.#events = [...this.#events, event].slice(-maxEvents)
       for (const listener of [...this.#listeners]) listener()
     })
   }

@@ -1,4 +1,4 @@
-import { Sight, wholeSight } from '../../acl/index.js'
+import { ResultFilter, unfiltered } from '../../acl/index.js'
 import { readEvents, type CatalogReads, type UserEvent } from '../../catalog/index.js'
 import type { Clock } from '../../common/clock.js'
 import { errorMessage } from '../../common/errors.js'
@@ -24,10 +24,10 @@ type Reads = Pick<CatalogReads, 'loaded' | 'revision' | 'events' | 'topics' | 'w
 
 /** The event feed of a server, read from its catalog. */
 export const catalogFeed = (catalog: Reads, clock: Clock): EventFeed => ({
-  follow: on => untilClosed(closed => followCatalog(catalog, clock, on, closed)),
+  follow: on => untilClosed(closed => watchCatalog(catalog, clock, on, closed)),
 })
 
-async function followCatalog(
+async function watchCatalog(
   catalog: Reads,
   clock: Clock,
   on: (event: UserEvent) => void,
@@ -86,14 +86,14 @@ export function serveEvents(
       const asking = typeof node === 'string' ? node : ''
       const isAgent = caller.authorizer.allows('node', 'write', asking)
       if (aborted.aborted && isAgent) lost(asking)
-      const sight = isAgent ? wholeSight : Sight.of(caller, shownEvents)
+      const sight = isAgent ? unfiltered : ResultFilter.of(caller, shownEvents)
       const events = sight.of(catalog.events.since(from), ({ name }) => sight.sees('event', name))
       return { revision: catalog.revision, events }
     },
   )
 }
 
-export interface ServerFeedParts {
+export interface ServerFeedDeps {
   /** Sends an RPC to any server. */
   readonly call: (
     method: string,
@@ -110,12 +110,12 @@ export interface ServerFeedParts {
  * The event feed of a client agent, long-polled from a server. Events fired while no server was reachable are delivered
  * later.
  */
-export const serverFeed = (parts: ServerFeedParts): EventFeed => ({
-  follow: on => untilClosed(closed => followServer(parts, on, closed)),
+export const serverFeed = (parts: ServerFeedDeps): EventFeed => ({
+  follow: on => untilClosed(closed => pollServer(parts, on, closed)),
 })
 
-async function followServer(
-  { call, node, clock, log }: ServerFeedParts,
+async function pollServer(
+  { call, node, clock, log }: ServerFeedDeps,
   on: (event: UserEvent) => void,
   closed: AbortSignal,
 ): Promise<void> {

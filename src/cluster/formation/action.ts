@@ -1,6 +1,6 @@
 import type { RecordChange } from './formation-record.js'
 import type { SurvivingServer } from './recovery-file.js'
-import type { ShownPhase } from './state.js'
+import type { ReportedPhase } from './state.js'
 
 /** An asynchronous action. Each completes with one event, which is `failed` if it rejects. */
 export type Job =
@@ -41,7 +41,7 @@ export type Step =
   | { readonly do: 'record'; readonly change: RecordChange }
   | { readonly do: 'log'; readonly level: 'info' | 'warn'; readonly message: string; readonly fields?: LogFields }
   /** Logs a failure, rate-limiting repeats. */
-  | { readonly do: 'log-failure'; readonly phase: ShownPhase; readonly error: unknown }
+  | { readonly do: 'log-failure'; readonly phase: ReportedPhase; readonly error: unknown }
   /** Resets the rate limit so that the next failure is logged. */
   | { readonly do: 'forget-failures' }
   /** Reloads the search's bootstrap votes from the record on disk. */

@@ -4,19 +4,19 @@ import type { Logger } from '../../telemetry/index.js'
 import type { RpcClient } from '../../rpc/index.js'
 import type { ServerInfo } from '../types.js'
 import { lanAddress } from '../addresses.js'
-import type { Contacts } from './contacts.js'
-import { methods, type EnterAnswer } from '../server-messages.js'
-import { Shape } from '../../rpc/index.js'
+import type { KnownLanServers } from './contacts.js'
+import { methods, type RaftJoinResponse } from '../server-messages.js'
+import { MessageReader } from '../../rpc/index.js'
 
 export interface AdmissionOptions {
   readonly admin: EtcdAdmin
-  readonly contacts: Contacts
+  readonly contacts: KnownLanServers
   readonly rpc: Pick<RpcClient, 'call'>
   readonly log: Logger
 }
 
 /** A server that requests to join, with its etcd peer URL and the token of this attempt. */
-export interface Entrant {
+export interface JoiningServer {
   readonly server: ServerInfo
   readonly peerUrl: string
   readonly token: string
@@ -42,7 +42,7 @@ export class Admission {
     const known = this.#options.contacts.get(server.id)
     if (known === undefined || lanAddress(known) !== lanAddress(server)) return false
     try {
-      return await this.#isEntering(known, token)
+      return await this.#isJoining(known, token)
     } catch (error) {
       this.#options.log.debug('failed to call back a joining server', {
         server: server.name,
@@ -53,20 +53,20 @@ export class Admission {
   }
 
   /** Processes requests serially. */
-  enter(entrant: Entrant, cluster: string): Promise<EnterAnswer> {
-    const turn = this.#last.then(() => this.#enter(entrant, cluster))
+  enter(entrant: JoiningServer, cluster: string): Promise<RaftJoinResponse> {
+    const turn = this.#last.then(() => this.#admit(entrant, cluster))
     this.#last = turn.catch(() => undefined)
     return turn
   }
 
-  async #enter(entrant: Entrant, cluster: string): Promise<EnterAnswer> {
+  async #admit(entrant: JoiningServer, cluster: string): Promise<RaftJoinResponse> {
     const { admin, log } = this.#options
     const { server, peerUrl } = entrant
     const members = await admin.members(true)
     const place = members.find(({ name, learner, peerUrls }) => name === '' && learner && peerUrls.includes(peerUrl))
     if (place !== undefined) return { cluster, members: named(members, place, server.id) }
     const former = members.find(({ name, peerUrls }) => name === server.id || peerUrls.includes(peerUrl))
-    if (former !== undefined) return { wait: await this.#clear(former, entrant) }
+    if (former !== undefined) return { wait: await this.#removeStale(former, entrant) }
     const other = members.find(({ learner }) => learner)
     if (other !== undefined)
       return { wait: `server ${this.#options.contacts.get(other.name)?.name ?? other.peerUrls.join(', ')} is entering` }
@@ -79,12 +79,12 @@ export class Admission {
    * Removes the stale member that this server, or another at its address, had before losing its data. Returns why the
    * joining server must retry.
    */
-  async #clear(former: EtcdMember, { server, token }: Entrant): Promise<string> {
+  async #removeStale(former: EtcdMember, { server, token }: JoiningServer): Promise<string> {
     const { admin, contacts, log } = this.#options
     if (former.name !== server.id && contacts.isReachable(former.name))
       return `its Raft address is still in use by server ${former.name}`
     // The request may be outdated because the server has since joined, so check its current state.
-    if (!(await this.#isEntering(server, token))) return 'it is no longer trying to join'
+    if (!(await this.#isJoining(server, token))) return 'it is no longer trying to join'
     await admin.remove(former.id)
     log.warn('a server returned without its data; removed its previous Raft membership', {
       server: server.name,
@@ -93,9 +93,9 @@ export class Admission {
     return 'its previous Raft membership is being removed first'
   }
 
-  async #isEntering(server: ServerInfo, token: string): Promise<boolean> {
+  async #isJoining(server: ServerInfo, token: string): Promise<boolean> {
     const answer = await this.#options.rpc.call(lanAddress(server), methods.entering, { token }, { timeout: 2000 })
-    return new Shape(answer, 'the response').flag('entering')
+    return new MessageReader(answer, 'the response').flag('entering')
   }
 }
 

@@ -1,7 +1,7 @@
 import { errorMessage } from '../../common/errors.js'
 import { lanAddress } from '../addresses.js'
 import { pause } from '../../common/pause.js'
-import type { MemberLife } from './member-life.js'
+import type { MemberContext } from './member-life.js'
 import { methods } from '../server-messages.js'
 
 /** `announce` limits how long to try announcing a new address before etcd starts anyway. */
@@ -20,7 +20,7 @@ export async function announceAddress({
   clock,
   log,
   signal,
-}: MemberLife): Promise<boolean> {
+}: MemberContext): Promise<boolean> {
   const end = clock.monotonic() + timingMs.announce
   do {
     await contacts.round(signal)
@@ -46,7 +46,7 @@ export async function announceAddress({
 }
 
 /** Persists this server's peer URL once the Raft member list has it. The etcd supervisor updates that list. */
-export function noteAddress({ process, member, record }: MemberLife): void {
+export function recordPeerUrl({ process, member, record }: MemberContext): void {
   const own = member.members.find(({ id }) => id === member.status?.member)
   if (own?.peerUrls.includes(process.peerUrl) === true) record.set({ peerUrl: process.peerUrl })
 }

@@ -5,7 +5,14 @@ import type { CallOptions, RpcClient } from '../../rpc/index.js'
 import type { AgentInfo, ServerInfo } from '../types.js'
 import { lanAddress } from '../addresses.js'
 import type { Reachable } from './founding-promises.js'
-import { methods, maxServers, readHello, readHelloAnswer, type Hello, type HelloAnswer } from '../server-messages.js'
+import {
+  methods,
+  maxServers,
+  readHello,
+  readHelloResponse,
+  type Hello,
+  type HelloResponse,
+} from '../server-messages.js'
 
 /** What a server reports about itself in a handshake. */
 export interface Introduction {
@@ -14,7 +21,7 @@ export interface Introduction {
   readonly carries: boolean
 }
 
-export interface ContactsOptions {
+export interface KnownLanServersOptions {
   readonly self: ServerInfo
   readonly rpc: Pick<RpcClient, 'call'>
   /** An RPC client that can also reach client agents. */
@@ -33,7 +40,7 @@ const timingMs = { hello: 2000, reachable: 5000, forget: 3_600_000, ignoreForgot
 /** Maximum number of alternative addresses to try if a server does not respond at its current one. */
 const maxAddresses = 4
 
-interface Contact {
+interface KnownServerEntry {
   info: ServerInfo
   /** Other reported addresses, tried in turn while the current one does not respond. */
   otherAddresses: ServerInfo[]
@@ -51,13 +58,13 @@ interface Contact {
  * Tracks the known servers in the datacenter through periodic handshakes. Servers are identified by node ID. A server's
  * address is the one it last responded from or, until it responds, the one that others report.
  */
-export class Contacts {
-  readonly #options: ContactsOptions
-  readonly #contacts = new Map<string, Contact>()
+export class KnownLanServers {
+  readonly #options: KnownLanServersOptions
+  readonly #contacts = new Map<string, KnownServerEntry>()
   /** When each server was forgotten. */
   readonly #forgotten = new Map<string, number>()
 
-  constructor(options: ContactsOptions, known: readonly ServerInfo[]) {
+  constructor(options: KnownLanServersOptions, known: readonly ServerInfo[]) {
     this.#options = options
     for (const info of known) if (info.id !== options.self.id) this.#contacts.set(info.id, this.#newContact(info))
   }
@@ -126,14 +133,14 @@ export class Contacts {
    * receive the server list.
    * @throws MusterError CLUSTER_WRONG_DATACENTER, CLUSTER_ID_CONFLICT, CLUSTER_DIFFERENT
    */
-  readonly greeted = (body: unknown, isHeeded: boolean): HelloAnswer => {
+  readonly greeted = (body: unknown, isHeeded: boolean): HelloResponse => {
     const { from, cluster, known } = readHello(body)
     const { self, introduction } = this.#options
     const own = introduction()
     if (from !== undefined) {
-      this.#admit(from, cluster)
+      this.#assertCompatible(from, cluster)
       if (isHeeded) {
-        if (from.server && from.id !== self.id) this.#hearOf({ ...from, server: true }, true)
+        if (from.server && from.id !== self.id) this.#upsert({ ...from, server: true }, true)
         for (const info of known) this.#learnFromOthers(info)
       }
     }
@@ -149,14 +156,14 @@ export class Contacts {
 
   /** Adds a server that is allowed to join. */
   welcome(server: ServerInfo): void {
-    if (server.id !== this.#options.self.id) this.#hearOf(server, true)
+    if (server.id !== this.#options.self.id) this.#upsert(server, true)
   }
 
   /** Handshakes with the server at an address. Rejects if the RPC fails or the two are incompatible. */
-  async hello(address: string, signal?: AbortSignal): Promise<HelloAnswer> {
+  async hello(address: string, signal?: AbortSignal): Promise<HelloResponse> {
     const { self, rpc } = this.#options
-    const answer = await this.#introduce(rpc, address, signal)
-    if (answer.self.server && answer.self.id !== self.id) this.#heard({ ...answer.self, server: true }, answer)
+    const answer = await this.#sendHello(rpc, address, signal)
+    if (answer.self.server && answer.self.id !== self.id) this.#recordResponse({ ...answer.self, server: true }, answer)
     return answer
   }
 
@@ -164,15 +171,15 @@ export class Contacts {
    * Handshakes with any agent. If it claims to be a server, repeats the handshake so that it must authenticate as one.
    */
   async greet(address: string, signal: AbortSignal): Promise<void> {
-    const { self } = await this.#introduce(this.#options.anyone, address, signal)
+    const { self } = await this.#sendHello(this.#options.anyone, address, signal)
     if (self.server) await this.hello(address, signal)
   }
 
-  async #introduce(
+  async #sendHello(
     rpc: Pick<RpcClient, 'call'>,
     address: string,
     signal: AbortSignal | undefined,
-  ): Promise<HelloAnswer> {
+  ): Promise<HelloResponse> {
     const { self, introduction } = this.#options
     const { cluster } = introduction()
     const hello: Hello = {
@@ -181,22 +188,22 @@ export class Contacts {
       known: this.others().slice(0, maxServers),
     }
     const options: CallOptions = { timeout: timingMs.hello, ...(signal !== undefined && { signal }) }
-    const answer = readHelloAnswer(await rpc.call(address, methods.hello, hello, options))
-    this.#admit(answer.self, answer.cluster)
+    const answer = readHelloResponse(await rpc.call(address, methods.hello, hello, options))
+    this.#assertCompatible(answer.self, answer.cluster)
     for (const info of answer.servers) this.#learnFromOthers(info)
     return answer
   }
 
   /** Handshakes with every known server once. */
   async round(signal: AbortSignal): Promise<void> {
-    await Promise.all([...this.#contacts.values()].map(contact => this.#greet(contact, signal)))
+    await Promise.all([...this.#contacts.values()].map(contact => this.#handshake(contact, signal)))
     const now = this.#options.clock.monotonic()
     for (const [id, contact] of this.#contacts) {
       if (now - (contact.heard ?? contact.since) > timingMs.forget) this.forget(id)
     }
   }
 
-  async #greet(contact: Contact, signal: AbortSignal): Promise<void> {
+  async #handshake(contact: KnownServerEntry, signal: AbortSignal): Promise<void> {
     const { id } = contact.info
     const candidates = [contact.info, ...contact.otherAddresses]
     for (const candidate of candidates) {
@@ -224,7 +231,7 @@ export class Contacts {
     contact.answering = false
   }
 
-  #differs(contact: Contact, error: MusterError): void {
+  #differs(contact: KnownServerEntry, error: MusterError): void {
     this.#options.log.warn('a known server belongs to another cluster; forgetting it', {
       server: contact.info.name,
       reason: error.message,
@@ -233,7 +240,7 @@ export class Contacts {
   }
 
   /** @throws MusterError if the other agent's datacenter, node ID or cluster conflicts with this one's */
-  #admit(other: AgentInfo, cluster: string | undefined): void {
+  #assertCompatible(other: AgentInfo, cluster: string | undefined): void {
     const { self, introduction } = this.#options
     if (other.datacenter !== self.datacenter) {
       throw new MusterError(
@@ -266,8 +273,8 @@ export class Contacts {
   }
 
   /** Records a server's response, which overrides what others reported about it. */
-  #heard(info: ServerInfo, { expect, carries, cluster }: HelloAnswer): void {
-    const contact = this.#hearOf(info)
+  #recordResponse(info: ServerInfo, { expect, carries, cluster }: HelloResponse): void {
+    const contact = this.#upsert(info)
     if (contact === undefined) return
     const moved = !same(contact.info, info)
     if (expect !== 0 && contact.expect !== expect) this.#compareExpect(info, expect)
@@ -293,10 +300,10 @@ export class Contacts {
   #learnFromOthers(info: ServerInfo): void {
     const { self, clock } = this.#options
     if (info.id === self.id || info.datacenter !== self.datacenter) return
-    if (clock.monotonic() - (this.#forgotten.get(info.id) ?? -Infinity) > timingMs.ignoreForgotten) this.#hearOf(info)
+    if (clock.monotonic() - (this.#forgotten.get(info.id) ?? -Infinity) > timingMs.ignoreForgotten) this.#upsert(info)
   }
 
-  #newContact(info: ServerInfo): Contact {
+  #newContact(info: ServerInfo): KnownServerEntry {
     return {
       info,
       otherAddresses: [],
@@ -310,7 +317,7 @@ export class Contacts {
   }
 
   /** `calling` means that the server contacted this one directly, so its address is current. */
-  #hearOf(info: ServerInfo, calling = false): Contact | undefined {
+  #upsert(info: ServerInfo, calling = false): KnownServerEntry | undefined {
     const known = this.#contacts.get(info.id)
     if (known === undefined) {
       if (this.#contacts.size >= maxServers - 1) return undefined

@@ -1,10 +1,10 @@
-import type { EffectParts } from './effect-parts.js'
+import type { EffectDeps } from './effect-parts.js'
 import { jobEffects } from './jobs.js'
 import type { Effects } from './runner.js'
 import { stepEffects } from './steps.js'
 
 /** Implements the actions of the state machine. */
-export function formationEffects(parts: EffectParts): Effects {
+export function formationEffects(parts: EffectDeps): Effects {
   const stop = { begun: Promise.resolve() }
   return { steps: stepEffects(parts, stop), jobs: jobEffects(parts, stop) }
 }

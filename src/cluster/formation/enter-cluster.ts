@@ -2,9 +2,9 @@ import { MusterError, errorMessage } from '../../common/errors.js'
 import type { ServerInfo } from '../types.js'
 import { lanAddress } from '../addresses.js'
 import { pause } from '../../common/pause.js'
-import { startOver, watchUntil, type MemberLife } from './member-life.js'
-import { methods, maxServers, readEnterAnswer } from '../server-messages.js'
-import { Shape } from '../../rpc/index.js'
+import { startOver, watchUntil, type MemberContext } from './member-life.js'
+import { methods, maxServers, readRaftJoinResponse } from '../server-messages.js'
+import { MessageReader } from '../../rpc/index.js'
 
 /**
  * The delay between join requests, and how long to wait for membership and then for promotion before searching again.
@@ -16,12 +16,12 @@ const timingMs = { retry: 300, place: 30_000, vote: 120_000 }
  * Resolves with the cluster ID, or undefined if the attempt must be repeated. Progress is retained so that a retry
  * continues from it.
  */
-export async function enterCluster(life: MemberLife, through: ServerInfo, token: string): Promise<string | undefined> {
+export async function joinRaft(life: MemberContext, through: ServerInfo, token: string): Promise<string | undefined> {
   const { process, record, rpc, clock, log, signal, token: credentials } = life
   if (process.hasData) await startOver(life)
   const end = clock.monotonic() + timingMs.place
   while (!signal.aborted && clock.monotonic() < end) {
-    const answer = readEnterAnswer(
+    const answer = readRaftJoinResponse(
       await rpc.call(
         lanAddress(through),
         methods.enter,
@@ -50,7 +50,7 @@ export async function enterCluster(life: MemberLife, through: ServerInfo, token:
 /**
  * Waits until the local etcd member is promoted to voter. Returns the cluster ID, or undefined if that does not happen.
  */
-export async function becomeVoter(life: MemberLife): Promise<string | undefined> {
+export async function becomeVoter(life: MemberContext): Promise<string | undefined> {
   const { process, member, record, log } = life
   member.start()
   const over = (): boolean => process.state === 'removed' || process.state === 'failed'
@@ -69,7 +69,7 @@ export async function becomeVoter(life: MemberLife): Promise<string | undefined>
 
 /** Whether another server in the cluster knows a leader, meaning that the cluster works without this one. */
 export async function othersHaveLeader(
-  { contacts, rpc, log, signal }: MemberLife,
+  { contacts, rpc, log, signal }: MemberContext,
   cluster: string | undefined,
 ): Promise<boolean> {
   for (const other of contacts.answering().filter(one => one.cluster !== undefined && one.cluster === cluster)) {
@@ -91,7 +91,7 @@ export async function othersHaveLeader(
  * confirmed lacks it. Earlier releases send a list that may be stale on etcd 3.4, so theirs does not count.
  */
 export async function wasRemoved(
-  { contacts, rpc, log, signal }: MemberLife,
+  { contacts, rpc, log, signal }: MemberContext,
   own: { readonly cluster: string; readonly member: string },
 ): Promise<boolean> {
   for (const { info, cluster } of contacts.answering()) {
@@ -111,7 +111,7 @@ function isListOfOthers(
   answer: unknown,
   { cluster, member }: { readonly cluster: string; readonly member: string },
 ): boolean {
-  const list = new Shape(answer, 'the list of members')
+  const list = new MessageReader(answer, 'the list of members')
   const members = list.list('members', maxServers, String)
   if (!list.has('linearizable') || !list.flag('linearizable')) return false
   return list.text('cluster') === cluster && members.length > 0 && !members.includes(member)

@@ -5,7 +5,7 @@ import type { EtcdProcess } from '../../etcd/index.js'
 import type { Failover, RpcClient } from '../../rpc/index.js'
 import type { Logger } from '../../telemetry/index.js'
 import { lanAddress } from '../addresses.js'
-import { methods, readStanding } from '../server-messages.js'
+import { methods, readServerRaftStatus } from '../server-messages.js'
 import type { Formation } from './types.js'
 
 const timingMs = {
@@ -118,7 +118,7 @@ export class EtcdFailover implements Failover {
     const others = formation.servers().filter(({ id }) => id !== self)
     return Promise.any(
       others.map(async server => {
-        const other = readStanding(await rpc.call(lanAddress(server), methods.status, {}, options))
+        const other = readServerRaftStatus(await rpc.call(lanAddress(server), methods.status, {}, options))
         const isUsable = own === 'down' || other.leader === other.member
         if (!isUsable || other.learner || other.cluster !== cluster) throw new Error('not usable')
         return true

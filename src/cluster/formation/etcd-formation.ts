@@ -2,19 +2,19 @@ import type { Store } from '../../store/index.js'
 import type { ClusterOperator, ServerInfo } from '../types.js'
 import { Admission } from './admission.js'
 import { Deferred } from './deferred.js'
-import type { Waiting } from './effect-parts.js'
+import type { PendingCalls } from './effect-parts.js'
 import { formationEffects } from './effects.js'
-import { makeParts, type FormationParts } from './formation-parts.js'
-import { answerServers } from './member-calls.js'
+import { createFormationDeps, type FormationDeps } from './formation-parts.js'
+import { registerServerHandlers } from './member-calls.js'
 import { MemberStore } from './member-store.js'
 import type { FormationOptions } from './options.js'
 import { raftStats } from './raft-stats.js'
 import { Runner } from './runner.js'
-import { clusterOf, shownPhase } from './state.js'
+import { clusterOf, reportedPhase } from './state.js'
 import type { Formation, FormationState } from './types.js'
 
 /** Phases in which a server is leaving or stopping. The loss of its store may be noticed some time later. */
-const ending: ReadonlySet<string> = new Set(['departing', 'leaving', 'left', 'closing', 'closed'])
+const leavingPhases: ReadonlySet<string> = new Set(['departing', 'leaving', 'left', 'closing', 'closed'])
 
 /** `started` resolves once etcd is running again (if this server was a member) and the initial joins are done. */
 export type OpenedFormation = Formation & { readonly started: Promise<void> }
@@ -24,17 +24,17 @@ export class EtcdFormation implements OpenedFormation {
   readonly store: Promise<Store>
   readonly started: Promise<void>
   readonly #expect: number
-  readonly #parts: FormationParts
-  readonly #waiting: Waiting = { start: new Deferred(), leave: undefined, close: undefined }
+  readonly #deps: FormationDeps
+  readonly #waiting: PendingCalls = { start: new Deferred(), leave: undefined, close: undefined }
   readonly #runner: Runner
 
   constructor(options: FormationOptions) {
     this.#expect = options.expect
-    const parts = (this.#parts = makeParts(options, () => {
+    const parts = (this.#deps = createFormationDeps(options, () => {
       if (this.#cluster !== undefined) void parts.duties.tend(parts.life.member)
     }))
     const { life } = parts
-    this.#answerServers(options)
+    this.#registerHandlers(options)
     options.process.onState(state => {
       if (state === 'removed' || state === 'running') life.member.soon()
     })
@@ -56,42 +56,42 @@ export class EtcdFormation implements OpenedFormation {
 
   get state(): FormationState {
     const { state } = this.#runner
-    const phase = shownPhase(state)
+    const phase = reportedPhase(state)
     if (phase === 'member') return { phase, cluster: clusterOf(state) ?? '' }
-    const { conflict } = this.#parts.search
+    const { conflict } = this.#deps.search
     if (phase === 'waiting')
       return { phase, expect: this.#expect, known: this.servers(), ...(conflict && { conflict }) }
     return { phase }
   }
   get isLeaving(): boolean {
-    return ending.has(this.#runner.state.phase)
+    return leavingPhases.has(this.#runner.state.phase)
   }
   get operator(): ClusterOperator {
-    return this.#parts.raft
+    return this.#deps.raft
   }
   get leader(): { readonly address: string; readonly self: boolean } {
-    return this.#parts.life.member.leader
+    return this.#deps.life.member.leader
   }
   get size(): number | undefined {
-    return this.#parts.life.member.status?.size
+    return this.#deps.life.member.status?.size
   }
   servers(): readonly ServerInfo[] {
-    return this.#parts.life.contacts.list()
+    return this.#deps.life.contacts.list()
   }
   isReachable(id: string): boolean {
-    return this.#parts.life.contacts.isReachable(id)
+    return this.#deps.life.contacts.isReachable(id)
   }
   peers(): readonly string[] {
-    return this.#parts.life.member.peers()
+    return this.#deps.life.member.peers()
   }
   join(addresses: readonly string[]): Promise<number> {
-    return this.#parts.group.join(addresses)
+    return this.#deps.group.join(addresses)
   }
   remove(nodeId: string): Promise<boolean> {
-    return this.#parts.raft.remove(nodeId)
+    return this.#deps.raft.remove(nodeId)
   }
   stats(): Promise<Readonly<Record<string, string>>> {
-    return Promise.resolve(raftStats(this.#parts.life.member))
+    return Promise.resolve(raftStats(this.#deps.life.member))
   }
 
   async leave(): Promise<void> {
@@ -118,15 +118,15 @@ export class EtcdFormation implements OpenedFormation {
   async #start(): Promise<void> {
     // Let the caller register its handlers first.
     await Promise.resolve()
-    const joined = this.#parts.group.joinAtStart()
+    const joined = this.#deps.group.joinAtStart()
     joined.catch(() => undefined)
     await this.#waiting.start.promise
     await joined
   }
 
-  #answerServers({ process: { admin }, client: rpc, log }: FormationOptions): void {
-    const { group, life, search, raft } = this.#parts
-    answerServers(group, {
+  #registerHandlers({ process: { admin }, client: rpc, log }: FormationOptions): void {
+    const { group, life, search, raft } = this.#deps
+    registerServerHandlers(group, {
       life,
       admission: new Admission({ admin, contacts: life.contacts, rpc, log }),
       operator: raft,

@@ -3,25 +3,25 @@ import { MusterError } from '../../common/errors.js'
 import { Autopilot } from './autopilot/index.js'
 import { lanAddress, raftAddress } from '../addresses.js'
 import { votedIn } from './formation-record.js'
-import { Group } from './group.js'
-import { LeaderDuties } from './leader-duties.js'
+import { ServerGroup } from './group.js'
+import { RaftLeaderTasks } from './leader-duties.js'
 import { Learners } from './learners.js'
-import { standing } from './member-calls.js'
-import type { MemberLife } from './member-life.js'
-import { methods, readStanding, type ServerStanding } from '../server-messages.js'
+import { localServerStatus } from './member-calls.js'
+import type { MemberContext } from './member-life.js'
+import { methods, readServerRaftStatus, type ServerRaftStatus } from '../server-messages.js'
 import type { FormationOptions } from './options.js'
-import { OwnMember } from './own-member.js'
+import { LocalEtcdMember } from './own-member.js'
 import { RaftOperator } from './raft-operator.js'
 import { Search } from './search.js'
 import { SecureServers } from './secure-servers.js'
 
 /** The components of cluster formation, apart from its state. */
-export interface FormationParts {
-  readonly group: Group
-  readonly life: MemberLife
+export interface FormationDeps {
+  readonly group: ServerGroup
+  readonly life: MemberContext
   readonly search: Search
   readonly raft: RaftOperator
-  readonly duties: LeaderDuties
+  readonly duties: RaftLeaderTasks
   /**
    * Updates etcd with the other servers' current addresses. This overrides the Raft member list, which cannot change
    * without a quorum.
@@ -35,12 +35,12 @@ const callTimeoutMs = 2000
  * `onLook` runs after each poll of the local etcd.
  * @throws MusterError CLUSTER_RECORD
  */
-export function makeParts(options: FormationOptions, onLook: () => void): FormationParts {
+export function createFormationDeps(options: FormationOptions, onLook: () => void): FormationDeps {
   const { process, clock } = options
   const tellAddresses = (): void => {
     for (const info of group.contacts.others()) process.relocate(info.id, raftAddress(info))
   }
-  const group: Group = new Group(
+  const group: ServerGroup = new ServerGroup(
     options,
     () => ({
       cluster: votedIn(group.record.facts),
@@ -49,12 +49,16 @@ export function makeParts(options: FormationOptions, onLook: () => void): Format
     }),
     tellAddresses,
   )
-  const member = new OwnMember({ admin: process.admin, clock, known: id => group.contacts.get(id), onLook })
-  const life = makeLife(options, group, member)
+  const member = new LocalEtcdMember({ admin: process.admin, clock, known: id => group.contacts.get(id), onLook })
+  const life = createMemberContext(options, group, member)
   return { group, life, search: new Search(life, options.expect), tellAddresses, ...leadership(options, life) }
 }
 
-const makeLife = (options: FormationOptions, group: Group, member: OwnMember): MemberLife => ({
+const createMemberContext = (
+  options: FormationOptions,
+  group: ServerGroup,
+  member: LocalEtcdMember,
+): MemberContext => ({
   self: options.self,
   files: group.files,
   process: options.process,
@@ -80,11 +84,11 @@ const makeLife = (options: FormationOptions, group: Group, member: OwnMember): M
 })
 
 /** Builds the cluster-wide operations, which run automatically on the leader and at an operator's request elsewhere. */
-function leadership(options: FormationOptions, life: MemberLife): Pick<FormationParts, 'raft' | 'duties'> {
+function leadership(options: FormationOptions, life: MemberContext): Pick<FormationDeps, 'raft' | 'duties'> {
   const { configuration, holdTimeout, etcdAnswers = address => options.process.answersAt(address) } = options
   const { self, admin, member, contacts, rpc, clock, log } = life
-  const standingOf = async (id: string): Promise<ServerStanding> =>
-    id === self.id ? standing(life) : readStanding(await askStanding(life, id))
+  const standingOf = async (id: string): Promise<ServerRaftStatus> =>
+    id === self.id ? localServerStatus(life) : readServerRaftStatus(await fetchServerStatus(life, id))
   const silence = (id: string): number | undefined => contacts.silence(id)
   const autopilot: Autopilot = new Autopilot({
     clock,
@@ -111,10 +115,10 @@ function leadership(options: FormationOptions, life: MemberLife): Pick<Formation
   })
   const learners = new Learners({ admin, clock, log, silence, mayVote: id => autopilot.mayVote(id) })
   const secure = new SecureServers({ life, standing: standingOf, moveLeader: to => raft.moveLeader(to) })
-  return { raft, duties: new LeaderDuties(autopilot, learners, secure) }
+  return { raft, duties: new RaftLeaderTasks(autopilot, learners, secure) }
 }
 
-async function askStanding({ contacts, rpc, signal }: MemberLife, id: string): Promise<unknown> {
+async function fetchServerStatus({ contacts, rpc, signal }: MemberContext, id: string): Promise<unknown> {
   const info = contacts.get(id)
   if (info === undefined) throw new MusterError('CLUSTER_UNREACHABLE', `server ${id} is not known`)
   return rpc.call(lanAddress(info), methods.status, {}, { timeout: callTimeoutMs, signal })

@@ -1,9 +1,9 @@
 import { MusterError, errorMessage } from '../../common/errors.js'
 import type { ServerInfo } from '../types.js'
 import type { FormationFiles } from './files.js'
-import type { FoundingRecord } from './founding-promises.js'
+import type { BootstrapRecord } from './founding-promises.js'
 import { maxServers, readServer } from '../server-messages.js'
-import { Shape } from '../../rpc/index.js'
+import { MessageReader } from '../../rpc/index.js'
 
 /** The formation state that a server persists across restarts and crashes. */
 export interface FormationFacts {
@@ -11,7 +11,7 @@ export interface FormationFacts {
   readonly cluster?: string
   /** Peer URL that the cluster knows this server by. */
   readonly peerUrl?: string
-  readonly founding: FoundingRecord
+  readonly founding: BootstrapRecord
   /** It has requested to join a cluster and is not a voter yet. */
   readonly entering?: true
   /** It was removed from a cluster and has not rejoined, so it must not bootstrap another. */
@@ -81,7 +81,7 @@ export class FormationRecord {
 }
 
 function readFacts(value: unknown): FormationFacts {
-  const read = new Shape(value, 'it')
+  const read = new MessageReader(value, 'it')
   if (read.number('version') !== 1) throw new MusterError('CLUSTER_RECORD', 'it was written by a newer version')
   const cluster = read.optionalText('cluster')
   const peerUrl = read.optionalText('peerUrl')

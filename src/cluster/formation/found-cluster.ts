@@ -1,12 +1,12 @@
 import { MusterError, errorMessage } from '../../common/errors.js'
 import { importSnapshot } from './import-catalog.js'
-import { startOver, watchUntil, type MemberLife } from './member-life.js'
+import { startOver, watchUntil, type MemberContext } from './member-life.js'
 
 /**
  * Bootstraps a single-member cluster for the other servers to join, and resolves with its ID. No server joins and no
  * client reads until the record marks it complete, so an attempt interrupted by a crash is discarded and repeated.
  */
-export async function foundCluster(life: MemberLife): Promise<string> {
+export async function bootstrapCluster(life: MemberContext): Promise<string> {
   const { process, member, record, log, importFrom, importDone } = life
   if (process.hasData) {
     // The etcd of a killed agent may still be running. Adopt it first, since only then can it be stopped.

@@ -9,18 +9,18 @@
  */
 
 /** The persisted vote. `promise.to` is a node ID: the server's own while it is a candidate. */
-export interface FoundingRecord {
+export interface BootstrapRecord {
   readonly promise?: { readonly to: string; readonly token: string }
   /** It holds enough votes and is bootstrapping, or has bootstrapped, the cluster. */
   readonly decided?: true
 }
 
 /** A server's in-memory election state. */
-export interface Founding {
+export interface BootstrapState {
   readonly self: string
   /** It has a single-server catalog to import into the cluster. */
   readonly carries: boolean
-  readonly record: FoundingRecord
+  readonly record: BootstrapRecord
   /** The servers that voted for this server's current token. */
   readonly granted: ReadonlySet<string>
 }
@@ -37,7 +37,7 @@ export interface Reachable {
 }
 
 /** A snapshot of the other servers. */
-export interface Surroundings {
+export interface PeerSnapshot {
   readonly expect: number
   readonly reachable: readonly Reachable[]
   /** Number of known servers, reachable or not, including this one. */
@@ -47,7 +47,7 @@ export interface Surroundings {
 }
 
 /** The next action, to be taken after the record is persisted. */
-export type FoundingAction =
+export type BootstrapAction =
   | { readonly do: 'ask'; readonly ids: readonly string[]; readonly token: string }
   /** Asks the candidate that this server voted for whether its token is still valid. */
   | { readonly do: 'verify'; readonly id: string; readonly token: string }
@@ -55,10 +55,10 @@ export type FoundingAction =
   | { readonly do: 'enter'; readonly id: string; readonly cluster: string }
 
 /** The response to a vote request. */
-export type PromiseAnswer = { readonly promised: true } | { readonly promised: false; readonly to: string }
+export type VoteResponse = { readonly promised: true } | { readonly promised: false; readonly to: string }
 
 /** Returns the initial state from the persisted record. */
-export const beginFounding = (self: string, carries: boolean, record: FoundingRecord): Founding => ({
+export const initialBootstrapState = (self: string, carries: boolean, record: BootstrapRecord): BootstrapState => ({
   self,
   carries,
   record,
@@ -78,13 +78,13 @@ const isBefore = (
  * Returns the votes that a candidate needs, including its own: the greater of `expect` and a majority of the known
  * servers.
  */
-export const promisesNeeded = (expect: number, known: number): number => Math.max(expect, Math.floor(known / 2) + 1)
+export const votesNeeded = (expect: number, known: number): number => Math.max(expect, Math.floor(known / 2) + 1)
 
 /** Returns the next state and actions. Called periodically. */
-export function considerFounding(
-  founding: Founding,
-  around: Surroundings,
-): { readonly founding: Founding; readonly actions: readonly FoundingAction[] } {
+export function planBootstrap(
+  founding: BootstrapState,
+  around: PeerSnapshot,
+): { readonly founding: BootstrapState; readonly actions: readonly BootstrapAction[] } {
   const { self, record } = founding
   if (record.decided === true) return { founding, actions: [{ do: 'found' }] }
   const formed = around.reachable.find(({ cluster }) => cluster !== undefined)
@@ -93,16 +93,16 @@ export function considerFounding(
   if (record.promise !== undefined && record.promise.to !== self) {
     return { founding, actions: [{ do: 'verify', id: record.promise.to, token: record.promise.token }] }
   }
-  if (!isFounder(founding, around)) return { founding: giveUp(founding), actions: [] }
-  return gather(record.promise === undefined ? begin(founding, around.token) : founding, around)
+  if (!isBootstrapServer(founding, around)) return { founding: giveUp(founding), actions: [] }
+  return collectVotes(record.promise === undefined ? begin(founding, around.token) : founding, around)
 }
 
 /** Handles a vote request. The response may be sent only after the record is persisted. */
-export function askedToPromise(
-  founding: Founding,
+export function handleVoteRequest(
+  founding: BootstrapState,
   asking: { readonly id: string; readonly carries: boolean },
   token: string,
-): { readonly founding: Founding; readonly answer: PromiseAnswer } {
+): { readonly founding: BootstrapState; readonly answer: VoteResponse } {
   const { self, carries, record } = founding
   const from = asking.id
   const promise = record.promise
@@ -117,18 +117,18 @@ export function askedToPromise(
 }
 
 /** Records another server's vote for a token. */
-export function promiseGranted(founding: Founding, by: string, token: string, around: Surroundings): Founding {
+export function recordVote(founding: BootstrapState, by: string, token: string, around: PeerSnapshot): BootstrapState {
   const { self, record } = founding
   if (record.decided === true || record.promise?.to !== self || record.promise.token !== token) return founding
   return decide({ ...founding, granted: new Set([...founding.granted, by]) }, around)
 }
 
 /** Whether this server is still a candidate with this token. Servers that voted for it poll this. */
-export const isPromiseValid = (founding: Founding, token: string): boolean =>
+export const isVoteValid = (founding: BootstrapState, token: string): boolean =>
   founding.record.promise?.to === founding.self && founding.record.promise.token === token
 
 /** Withdraws this server's vote after the candidate has abandoned the token. */
-export function withoutPromise(founding: Founding, to: string, token: string): Founding {
+export function withdrawVote(founding: BootstrapState, to: string, token: string): BootstrapState {
   const { promise } = founding.record
   return promise?.to === to && promise.token === token && to !== founding.self
     ? { ...founding, record: {}, granted: new Set() }
@@ -136,34 +136,34 @@ export function withoutPromise(founding: Founding, to: string, token: string): F
 }
 
 /** Whether this server should be the candidate: enough servers respond, and no eligible one takes precedence. */
-function isFounder({ self, carries }: Founding, { expect, reachable, known }: Surroundings): boolean {
-  if (expect === 0 || reachable.length + 1 < promisesNeeded(expect, known)) return false
+function isBootstrapServer({ self, carries }: BootstrapState, { expect, reachable, known }: PeerSnapshot): boolean {
+  if (expect === 0 || reachable.length + 1 < votesNeeded(expect, known)) return false
   return reachable.every(other => other.expect === 0 || isBefore({ id: self, carries }, other))
 }
 
-const begin = (founding: Founding, token: string): Founding => ({
+const begin = (founding: BootstrapState, token: string): BootstrapState => ({
   ...founding,
   record: { promise: { to: founding.self, token } },
   granted: new Set(),
 })
 
-function giveUp(founding: Founding): Founding {
+function giveUp(founding: BootstrapState): BootstrapState {
   return founding.record.promise?.to === founding.self && founding.record.decided !== true
     ? { ...founding, record: {}, granted: new Set() }
     : founding
 }
 
-function gather(
-  founding: Founding,
-  around: Surroundings,
-): { readonly founding: Founding; readonly actions: readonly FoundingAction[] } {
+function collectVotes(
+  founding: BootstrapState,
+  around: PeerSnapshot,
+): { readonly founding: BootstrapState; readonly actions: readonly BootstrapAction[] } {
   const decided = decide(founding, around)
   if (decided.record.decided === true) return { founding: decided, actions: [{ do: 'found' }] }
   const ids = around.reachable.filter(({ id }) => !founding.granted.has(id)).map(({ id }) => id)
   return { founding, actions: [{ do: 'ask', ids, token: founding.record.promise?.token ?? '' }] }
 }
 
-function decide(founding: Founding, { expect, known }: Surroundings): Founding {
-  const enough = expect > 0 && founding.granted.size + 1 >= promisesNeeded(expect, known)
+function decide(founding: BootstrapState, { expect, known }: PeerSnapshot): BootstrapState {
+  const enough = expect > 0 && founding.granted.size + 1 >= votesNeeded(expect, known)
   return enough ? { ...founding, record: { ...founding.record, decided: true } } : founding
 }

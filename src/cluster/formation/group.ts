@@ -1,20 +1,20 @@
 import { MusterError, errorMessage } from '../../common/errors.js'
-import { Repeats } from '../../telemetry/index.js'
+import { DeduplicatingLog } from '../../telemetry/index.js'
 import { lanAddress } from '../addresses.js'
-import { Contacts, type Introduction } from './contacts.js'
+import { KnownLanServers, type Introduction } from './contacts.js'
 import { directoryFiles, type FormationFiles } from './files.js'
 import { FormationRecord } from './formation-record.js'
 import { joinAddresses, retryJoin } from '../join.js'
 import { methods } from '../server-messages.js'
 import type { FormationOptions } from './options.js'
-import { Shape, type CallTerms, type RpcHandler } from '../../rpc/index.js'
-import { amongServers, openCall } from '../call-terms.js'
+import { MessageReader, type RpcRequirements, type RpcHandler } from '../../rpc/index.js'
+import { amongServers, openRpc } from '../call-terms.js'
 
 /**
  * Manages the known servers of the datacenter independently of the storage engine: persistence, handshakes and joining.
  */
-export class Group {
-  readonly contacts: Contacts
+export class ServerGroup {
+  readonly contacts: KnownLanServers
   readonly files: FormationFiles
   readonly record: FormationRecord
   readonly #options: FormationOptions
@@ -27,7 +27,7 @@ export class Group {
     this.files = options.files ?? directoryFiles(options.dataDir)
     this.record = FormationRecord.open(this.files)
     const { left, known } = this.record.facts
-    this.contacts = new Contacts(
+    this.contacts = new KnownLanServers(
       {
         self,
         rpc: client,
@@ -36,18 +36,18 @@ export class Group {
         log,
         introduction,
         onChange: () => {
-          this.#remember()
+          this.#persist()
           onChange()
         },
       },
       left === true && !options.rejoinAfterLeave ? [] : known,
     )
     this.record.set({ left: undefined, known: this.contacts.others() })
-    this.handle(methods.hello, openCall, (body, { isClient, isServer }) =>
+    this.handle(methods.hello, openRpc, (body, { isClient, isServer }) =>
       Promise.resolve(this.contacts.greeted(body, !isClient && (introduction().cluster === undefined || isServer()))),
     )
     this.handle(methods.gone, amongServers, body => {
-      this.contacts.forget(new Shape(body, 'a farewell').text('id'))
+      this.contacts.forget(new MessageReader(body, 'a farewell').text('id'))
       return Promise.resolve({})
     })
   }
@@ -58,7 +58,7 @@ export class Group {
   }
 
   /** Registers an RPC handler that rejects requests once the server is stopping. */
-  handle(method: string, terms: CallTerms, answer: RpcHandler): void {
+  handle(method: string, terms: RpcRequirements, answer: RpcHandler): void {
     this.#options.server.handle(method, terms, (body, caller) => {
       if (this.signal.aborted)
         throw new MusterError('CLUSTER_CLOSED', 'the server is stopping', { status: 503, hint: 'try another server' })
@@ -79,7 +79,7 @@ export class Group {
   async joinAtStart(): Promise<void> {
     const { startJoin, retryJoin: retry, clock, log, onJoinExhausted } = this.#options
     if (retry.addresses.length > 0) {
-      const failures = new Repeats(log, clock)
+      const failures = new DeduplicatingLog(log, clock)
       retryJoin(retry, addresses => this.join(addresses), {
         clock,
         signal: this.signal,
@@ -117,7 +117,7 @@ export class Group {
     this.#stopped.abort()
   }
 
-  #remember(): void {
+  #persist(): void {
     try {
       this.record.set({ known: this.contacts.others() })
     } catch (error) {

@@ -1,7 +1,7 @@
 import { isMemberStatus } from '../../catalog/index.js'
 import type { ServerHealth } from '../types.js'
 import { maxServers } from '../server-messages.js'
-import { Shape } from '../../rpc/index.js'
+import { MessageReader } from '../../rpc/index.js'
 
 export interface ClusterHealth {
   readonly healthy: boolean
@@ -14,7 +14,7 @@ export interface ClusterHealth {
  * @throws MusterError CLUSTER_MESSAGE
  */
 export function readHealth(body: unknown): ClusterHealth {
-  const read = new Shape(body, 'the health of the servers')
+  const read = new MessageReader(body, 'the health of the servers')
   return {
     healthy: read.flag('healthy'),
     failureTolerance: read.number('failureTolerance'),
@@ -23,7 +23,7 @@ export function readHealth(body: unknown): ClusterHealth {
 }
 
 function readServerHealth(item: unknown): ServerHealth {
-  const one = new Shape(item, 'the health of a server')
+  const one = new MessageReader(item, 'the health of a server')
   const status = one.text('status')
   return {
     id: one.text('id'),

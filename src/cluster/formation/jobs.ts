@@ -1,15 +1,15 @@
 import { announceAddress } from './announce-address.js'
-import type { EffectParts } from './effect-parts.js'
-import { enterCluster } from './enter-cluster.js'
-import { foundCluster } from './found-cluster.js'
+import type { EffectDeps } from './effect-parts.js'
+import { joinRaft } from './enter-cluster.js'
+import { bootstrapCluster } from './found-cluster.js'
 import { pause } from '../../common/pause.js'
-import { giveBackPlace, leaveCluster } from './leave-cluster.js'
+import { releaseMembership, leaveCluster } from './leave-cluster.js'
 import { startOver } from './member-life.js'
 import { readDisk } from './read-disk.js'
 import { recover } from './recover-cluster.js'
 import { awaitVote, resume } from './resume.js'
 import type { Effects } from './runner.js'
-import { tend } from './member-upkeep.js'
+import { runUpkeep } from './member-upkeep.js'
 
 type Jobs = Effects['jobs']
 type StartJobs = Pick<Jobs, 'read-disk' | 'recover' | 'announce-address' | 'resume'>
@@ -17,13 +17,13 @@ type MemberJobs = Pick<Jobs, 'search' | 'found' | 'enter' | 'await-vote' | 'tend
 type EndJobs = Pick<Jobs, 'depart' | 'give-back' | 'say-farewell' | 'stop-etcd'>
 
 /** Implements the jobs of the state machine. `stop.begun` is the pending stop of etcd. */
-export const jobEffects = (parts: EffectParts, stop: { readonly begun: Promise<void> }): Jobs => ({
+export const jobEffects = (parts: EffectDeps, stop: { readonly begun: Promise<void> }): Jobs => ({
   ...startJobs(parts),
   ...memberJobs(parts),
   ...endJobs(parts, stop),
 })
 
-const startJobs = ({ life, tell }: EffectParts): StartJobs => ({
+const startJobs = ({ life, tell }: EffectDeps): StartJobs => ({
   'read-disk': async () => ({ type: 'disk-read', disk: await readDisk(life) }),
   'recover': async ({ listed }) => {
     const outcome = await recover(life, listed, position => {
@@ -40,7 +40,7 @@ const startJobs = ({ life, tell }: EffectParts): StartJobs => ({
   'resume': () => resume(life),
 })
 
-function memberJobs({ life, search }: EffectParts): MemberJobs {
+function memberJobs({ life, search }: EffectDeps): MemberJobs {
   const { clock, signal, contacts, newToken } = life
   return {
     'search': async () => {
@@ -50,14 +50,14 @@ function memberJobs({ life, search }: EffectParts): MemberJobs {
         ? { type: 'may-found' }
         : { type: 'cluster-found', through: found.id, token: newToken() }
     },
-    'found': async () => ({ type: 'founded', cluster: await foundCluster(life), at: clock.monotonic() }),
+    'found': async () => ({ type: 'founded', cluster: await bootstrapCluster(life), at: clock.monotonic() }),
     'enter': async ({ through, token }) => {
       const server = contacts.get(through)
-      const cluster = server === undefined ? undefined : await enterCluster(life, server, token)
+      const cluster = server === undefined ? undefined : await joinRaft(life, server, token)
       return cluster === undefined ? { type: 'not-entered' } : { type: 'entered', cluster, at: clock.monotonic() }
     },
     'await-vote': () => awaitVote(life),
-    'tend': ({ since }) => tend(life, since),
+    'tend': ({ since }) => runUpkeep(life, since),
     'pause': async ({ ms }) => {
       await pause(clock, ms, signal)
       return { type: 'paused' }
@@ -69,13 +69,13 @@ function memberJobs({ life, search }: EffectParts): MemberJobs {
   }
 }
 
-const endJobs = ({ life, group, raft }: EffectParts, stop: { readonly begun: Promise<void> }): EndJobs => ({
+const endJobs = ({ life, group, raft }: EffectDeps, stop: { readonly begun: Promise<void> }): EndJobs => ({
   'depart': async () => {
     await leaveCluster(life, raft)
     return { type: 'departed' }
   },
   'give-back': async ({ when }) => {
-    if (when === 'always' || life.record.facts.entering === true) await giveBackPlace(life)
+    if (when === 'always' || life.record.facts.entering === true) await releaseMembership(life)
     return { type: 'place-given-back' }
   },
   'say-farewell': async () => {

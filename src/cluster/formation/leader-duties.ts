@@ -1,14 +1,14 @@
 import type { Autopilot } from './autopilot/index.js'
 import type { Learners } from './learners.js'
-import type { OwnMember } from './own-member.js'
+import type { LocalEtcdMember } from './own-member.js'
 import type { SecureServers } from './secure-servers.js'
 
 /** Runs the leader tasks for Raft, one round at a time. */
-export class LeaderDuties {
+export class RaftLeaderTasks {
   readonly #autopilot: Autopilot
   readonly #learners: Learners
   readonly #secure: SecureServers
-  #underWay = false
+  #running = false
 
   constructor(autopilot: Autopilot, learners: Learners, secure: SecureServers) {
     this.#autopilot = autopilot
@@ -16,15 +16,15 @@ export class LeaderDuties {
     this.#secure = secure
   }
 
-  async tend(member: OwnMember): Promise<void> {
-    if (this.#underWay) return
-    this.#underWay = true
+  async tend(member: LocalEtcdMember): Promise<void> {
+    if (this.#running) return
+    this.#running = true
     try {
       await this.#autopilot.tend(member.leadingSince)
       if (member.leader.self) await this.#learners.tend(member.members)
       if (member.leader.self) await this.#secure.tend()
     } finally {
-      this.#underWay = false
+      this.#running = false
     }
   }
 }

@@ -59,7 +59,10 @@ export class Learners {
         raft: peerUrls.join(','),
       })
     } catch (error) {
-      this.#options.log.debug('failed to remove a server that never finished joining', { id: name, reason: errorMessage(error) })
+      this.#options.log.debug('failed to remove a server that never finished joining', {
+        id: name,
+        reason: errorMessage(error),
+      })
     }
   }
 }

@@ -1,6 +1,6 @@
 import { MusterError, errorMessage } from '../../common/errors.js'
 import { lanAddress } from '../addresses.js'
-import type { MemberLife } from './member-life.js'
+import type { MemberContext } from './member-life.js'
 import { methods } from '../server-messages.js'
 import type { RaftOperator } from './raft-operator.js'
 
@@ -10,7 +10,7 @@ import type { RaftOperator } from './raft-operator.js'
  * wait forever. Rejects with STORE_NO_LEADER without a quorum; the membership then remains, and so must the data.
  */
 export async function leaveCluster(
-  { self, member, contacts, rpc, log, admin }: MemberLife,
+  { self, member, contacts, rpc, log, admin }: MemberContext,
   raft: RaftOperator,
 ): Promise<void> {
   await member.look()
@@ -44,12 +44,12 @@ export async function leaveCluster(
  * Releases the Raft membership of a server that leaves before it has finished joining. The others may already count it
  * as a voter and would wait for it forever. Logs a warning if no server can be notified.
  */
-export async function giveBackPlace({
+export async function releaseMembership({
   self,
   contacts,
   rpc,
   log,
-}: Pick<MemberLife, 'self' | 'contacts' | 'rpc' | 'log'>): Promise<void> {
+}: Pick<MemberContext, 'self' | 'contacts' | 'rpc' | 'log'>): Promise<void> {
   for (const info of contacts.others()) {
     try {
       await rpc.call(lanAddress(info), methods.remove, { id: self.id }, { timeout: 10_000 })

@@ -1,30 +1,30 @@
-import { checkMay } from '../../acl/index.js'
+import { checkPermission } from '../../acl/index.js'
 import type { Caller } from '../../common/access.js'
 import { MusterError } from '../../common/errors.js'
 import type { Admission } from './admission.js'
-import { askedToPromise, isPromiseValid, type Founding } from './founding-promises.js'
+import { handleVoteRequest, isVoteValid, type BootstrapState } from './founding-promises.js'
 import { versionConflict } from './etcd-versions.js'
-import type { Group } from './group.js'
-import type { MemberLife } from './member-life.js'
-import { methods, readServer, type ServerStanding } from '../server-messages.js'
+import type { ServerGroup } from './group.js'
+import type { MemberContext } from './member-life.js'
+import { methods, readServer, type ServerRaftStatus } from '../server-messages.js'
 import type { RaftOperator } from './raft-operator.js'
 import type { Position } from './position.js'
 import { readSecurity } from './security-messages.js'
-import { Shape, type CallTerms } from '../../rpc/index.js'
+import { MessageReader, type RpcRequirements } from '../../rpc/index.js'
 import { amongServers, openToServers } from '../call-terms.js'
 import type { ServerInfo } from '../types.js'
 import { unknownPeer } from './unknown-peer.js'
 
 /** Dependencies of the handlers for server-to-server RPCs. */
-export interface MemberCalls {
-  readonly life: MemberLife
+export interface MemberRpcDeps {
+  readonly life: MemberContext
   readonly admission: Admission
   readonly operator: RaftOperator
   /** The cluster in which this server is a voter. */
   readonly cluster: () => string | undefined
-  readonly founding: () => Founding
+  readonly founding: () => BootstrapState
   /** Persists a changed bootstrap vote before it returns. */
-  readonly keep: (founding: Founding) => void
+  readonly keep: (founding: BootstrapState) => void
   /** Reports why this server cannot join the server that would bootstrap the cluster. */
   readonly reportConflict: (error: MusterError) => void
   /** Whether this server may cast a bootstrap vote. */
@@ -36,16 +36,16 @@ export interface MemberCalls {
 }
 
 /** Registers the RPCs that servers use during and after cluster formation. */
-export function answerServers(group: Group, calls: MemberCalls): void {
-  answerFounders(group, calls)
-  answerEntrants(group, calls)
-  answerMembers(group, calls)
+export function registerServerHandlers(group: ServerGroup, calls: MemberRpcDeps): void {
+  registerBootstrapHandlers(group, calls)
+  registerJoinHandlers(group, calls)
+  registerMemberHandlers(group, calls)
 }
 
-function answerFounders(group: Group, calls: MemberCalls): void {
+function registerBootstrapHandlers(group: ServerGroup, calls: MemberRpcDeps): void {
   const { life, founding, keep, mayPromise, reportConflict, cluster, position } = calls
   group.handle(methods.promise, openToServers, async body => {
-    const asked = new Shape(body, 'a bootstrap vote request')
+    const asked = new MessageReader(body, 'a bootstrap vote request')
     const version = await life.process.programVersion()
     const formed = cluster()
     if (formed !== undefined) return { cluster: formed }
@@ -59,7 +59,7 @@ function answerFounders(group: Group, calls: MemberCalls): void {
       reportConflict(conflict)
       throw conflict
     }
-    const { founding: after, answer } = askedToPromise(
+    const { founding: after, answer } = handleVoteRequest(
       founding(),
       { id: from, carries: asked.flag('carries') },
       asked.text('token'),
@@ -68,27 +68,31 @@ function answerFounders(group: Group, calls: MemberCalls): void {
     return answer
   })
   group.handle(methods.meant, openToServers, body =>
-    Promise.resolve({ meant: isPromiseValid(founding(), new Shape(body, 'a bootstrap vote query').text('token')) }),
+    Promise.resolve({
+      meant: isVoteValid(founding(), new MessageReader(body, 'a bootstrap vote query').text('token')),
+    }),
   )
   group.handle(methods.recovery, openToServers, () => {
     const own = position()
     return own === undefined
       ? Promise.reject(
-          new MusterError('CLUSTER_NOT_RECOVERING', 'this server is not recovering from raft/peers.json', { status: 409 }),
+          new MusterError('CLUSTER_NOT_RECOVERING', 'this server is not recovering from raft/peers.json', {
+            status: 409,
+          }),
         )
       : Promise.resolve(own)
   })
 }
 
-function answerEntrants(group: Group, { life, admission, cluster, entering }: MemberCalls): void {
-  group.handle(methods.enter, entry, async (body, caller) => {
-    const asked = new Shape(body, 'a join request')
+function registerJoinHandlers(group: ServerGroup, { life, admission, cluster, entering }: MemberRpcDeps): void {
+  group.handle(methods.enter, joinRequirements, async (body, caller) => {
+    const asked = new MessageReader(body, 'a join request')
     const formed = cluster()
     if (formed === undefined) return { wait: `server ${life.self.name} is not part of the cluster yet` }
     const server = readServer((body as { readonly server: unknown }).server)
     checkDatacenter(server, life.self)
     const token = asked.text('token')
-    if (!caller.isServer() && !(await admission.isKnown(server, token))) checkMayEnter(await caller.who(), server)
+    if (!caller.isServer() && !(await admission.isKnown(server, token))) checkMayJoin(await caller.who(), server)
     const conflict = versionConflict(
       { name: `server ${server.name}`, version: asked.optionalText('etcd') },
       { name: 'the cluster', version: await life.process.clusterVersion() },
@@ -99,10 +103,10 @@ function answerEntrants(group: Group, { life, admission, cluster, entering }: Me
     return admission.enter({ server, peerUrl: asked.text('peerUrl'), token }, formed)
   })
   group.handle(methods.entering, openToServers, body =>
-    Promise.resolve({ entering: entering() === new Shape(body, 'a join status query').text('token') }),
+    Promise.resolve({ entering: entering() === new MessageReader(body, 'a join status query').text('token') }),
   )
   group.handle(methods.readdress, amongServers, async body => {
-    const asked = new Shape(body, 'a change of address')
+    const asked = new MessageReader(body, 'a change of address')
     requireLeader(life)
     const members = await life.admin.members(true)
     const member = members.find(({ name }) => name === asked.text('id'))
@@ -117,7 +121,7 @@ function answerEntrants(group: Group, { life, admission, cluster, entering }: Me
  * A joining server receives the entire catalog, including token secrets. Known servers (bootstrap participants and
  * previous members) need no token, because none exists before ACLs are bootstrapped.
  */
-export const entry: CallTerms = {
+export const joinRequirements: RpcRequirements = {
   from: 'servers',
   needs: { decidedInside: 'a server that is known may, at the address where it is known; others need acl:write' },
   shows: 'nothing secret',
@@ -130,27 +134,27 @@ export function checkDatacenter({ name, datacenter }: ServerInfo, self: ServerIn
 }
 
 /** @throws MusterError ACL_DENIED */
-export const checkMayEnter = (caller: Caller, { name }: ServerInfo): void => {
-  checkMay(caller, 'acl', 'write', undefined, {
+export const checkMayJoin = (caller: Caller, { name }: ServerInfo): void => {
+  checkPermission(caller, 'acl', 'write', undefined, {
     message: `Permission denied: server '${name}' is new to this cluster and would receive the entire catalog: set its acl.tokens.agent to a token with acl:write until it has joined`,
   })
 }
 
-function answerMembers(group: Group, { life, operator, cluster }: MemberCalls): void {
-  group.handle(methods.status, openToServers, async () => standing(life))
+function registerMemberHandlers(group: ServerGroup, { life, operator, cluster }: MemberRpcDeps): void {
+  group.handle(methods.status, openToServers, async () => localServerStatus(life))
   group.handle(methods.members, openToServers, async () => {
     requireLeader(life)
     const members = await life.admin.members(true)
     return { cluster: cluster() ?? '', members: members.map(({ id }) => id), linearizable: true }
   })
   group.handle(methods.remove, amongServers, async body => {
-    if (!(await operator.remove(new Shape(body, 'a removal').text('id'))))
+    if (!(await operator.remove(new MessageReader(body, 'a removal').text('id'))))
       throw new MusterError('CLUSTER_UNKNOWN_PEER', 'the server is not a Raft member')
     await life.member.look()
     return {}
   })
   group.handle(methods.moveLeader, amongServers, async body => {
-    await operator.moveLeader(new Shape(body, 'a hand-over').text('to'))
+    await operator.moveLeader(new MessageReader(body, 'a hand-over').text('to'))
     return {}
   })
   group.handle(methods.health, amongServers, () => operator.ownHealth())
@@ -166,11 +170,11 @@ function answerMembers(group: Group, { life, operator, cluster }: MemberCalls): 
 }
 
 /** Returns this server's current Raft status. */
-export async function standing({
+export async function localServerStatus({
   self,
   admin,
   member,
-}: Pick<MemberLife, 'self' | 'admin' | 'member'>): Promise<ServerStanding> {
+}: Pick<MemberContext, 'self' | 'admin' | 'member'>): Promise<ServerRaftStatus> {
   const status = await admin.status()
   return {
     id: self.id,
@@ -184,6 +188,6 @@ export async function standing({
   }
 }
 
-function requireLeader({ member }: MemberLife): void {
+function requireLeader({ member }: MemberContext): void {
   if (member.leader.address === '') throw new MusterError('STORE_NO_LEADER', 'No cluster leader')
 }

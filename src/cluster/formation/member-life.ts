@@ -5,19 +5,19 @@ import type { EtcdProcess } from '../../etcd/index.js'
 import type { RpcClient } from '../../rpc/index.js'
 import type { ServerInfo } from '../types.js'
 import { pause } from '../../common/pause.js'
-import type { Contacts } from './contacts.js'
+import type { KnownLanServers } from './contacts.js'
 import type { FormationFiles } from './files.js'
 import type { FormationRecord } from './formation-record.js'
-import type { OwnMember } from './own-member.js'
+import type { LocalEtcdMember } from './own-member.js'
 
 /** Dependencies shared by bootstrapping, joining and recovery. */
-export interface MemberLife {
+export interface MemberContext {
   readonly self: ServerInfo
   readonly files: FormationFiles
   readonly process: EtcdProcess
   readonly admin: EtcdAdmin
-  readonly member: OwnMember
-  readonly contacts: Contacts
+  readonly member: LocalEtcdMember
+  readonly contacts: KnownLanServers
   readonly record: FormationRecord
   readonly rpc: Pick<RpcClient, 'call'>
   readonly clock: Clock
@@ -33,7 +33,7 @@ export interface MemberLife {
 
 /** Polls the local etcd until `holds` is true. Returns false on abort or after `ms`. */
 export async function watchUntil(
-  { member, clock, signal }: Pick<MemberLife, 'member' | 'clock' | 'signal'>,
+  { member, clock, signal }: Pick<MemberContext, 'member' | 'clock' | 'signal'>,
   holds: () => boolean,
   ms = Infinity,
 ): Promise<boolean> {
@@ -48,7 +48,7 @@ export async function watchUntil(
 }
 
 /** Stops the local etcd, if it is running, and moves its data aside. */
-export async function startOver({ process, member }: Pick<MemberLife, 'process' | 'member'>): Promise<void> {
+export async function startOver({ process, member }: Pick<MemberContext, 'process' | 'member'>): Promise<void> {
   member.stop()
   await process.stop()
   if (process.hasData) process.discard()

@@ -51,7 +51,7 @@ export function nextSecurityStep(servers: readonly SecuredServer[]): SecuritySte
 
   const restarts = changes.filter(({ server: { security }, next }) => !isSame(security.now, next))
   const restart = restarts.find(({ server }) => !server.leader) ?? restarts[0]
-  if (restart === undefined || !canMiss(restart.server, servers)) return undefined
+  if (restart === undefined || !canRestart(restart.server, servers)) return undefined
   const { server, next } = restart
   const successor = servers.find(({ id, voter, healthy }) => id !== server.id && voter && healthy)
   if (server.leader && successor !== undefined) return { do: 'hand-over', to: successor.id }
@@ -82,7 +82,7 @@ function nextSecurity(
 }
 
 /** Whether Raft stays available while this server's etcd restarts. A cluster of one or two servers pauses briefly. */
-function canMiss({ id, voter }: SecuredServer, servers: readonly SecuredServer[]): boolean {
+function canRestart({ id, voter }: SecuredServer, servers: readonly SecuredServer[]): boolean {
   if (!voter) return true
   const voters = servers.filter(server => server.voter)
   const others = voters.filter(server => server.id !== id)

@@ -38,7 +38,7 @@ const table: { readonly [Name in Phase]: Row<Name> } = {
 }
 
 /** The initial transition. */
-export const beginning: Transition = go({ phase: 'starting' }, run({ do: 'read-disk' }))
+export const initialTransition: Transition = go({ phase: 'starting' }, run({ do: 'read-disk' }))
 
 /**
  * The pure transition function: returns the next state and the actions to run. In every phase except `left`, `halted`

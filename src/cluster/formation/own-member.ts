@@ -3,7 +3,7 @@ import type { EtcdAdmin, EtcdMember, EtcdStatus } from '../../store/index.js'
 import type { AgentInfo, RaftServer } from '../types.js'
 import { peerAddress, raftAddress } from '../addresses.js'
 
-export interface OwnMemberOptions {
+export interface LocalEtcdMemberOptions {
   readonly admin: EtcdAdmin
   readonly clock: Clock
   /** Returns a server's name and latest address by node ID. */
@@ -13,25 +13,25 @@ export interface OwnMemberOptions {
 }
 
 /** Poll intervals in milliseconds, during changes and otherwise. Fast polling continues for `settle` after a change. */
-const every = { changing: 250, calm: 1000, settle: 3000 }
+const pollIntervals = { changing: 250, calm: 1000, settle: 3000 }
 /** The member list is read every this many polls even if nothing appears to have changed. */
 const readMembersEvery = 4
 
 /** Caches the Raft state as the local etcd sees it. Polls every second, or every 250 ms during changes. */
-export class OwnMember {
-  readonly #options: OwnMemberOptions
+export class LocalEtcdMember {
+  readonly #options: LocalEtcdMemberOptions
   #timer: Timer | undefined
   #running = false
-  #looking: Promise<void> | undefined
+  #polling: Promise<void> | undefined
   #status: EtcdStatus | undefined
   #members: readonly EtcdMember[] = []
   #leader = { address: '', self: false }
-  #looks = 0
+  #polls = 0
   #changedAt = 0
   #leaderSeen: number | undefined
   #leadingSince: number | undefined
 
-  constructor(options: OwnMemberOptions) {
+  constructor(options: LocalEtcdMemberOptions) {
     this.#options = options
   }
 
@@ -99,7 +99,7 @@ export class OwnMember {
   soon(): void {
     this.#changedAt = this.#options.clock.monotonic()
     this.#timer?.cancel()
-    if (this.#running && this.#looking === undefined)
+    if (this.#running && this.#polling === undefined)
       this.#timer = this.#options.clock.after(0, () => {
         void this.look()
       })
@@ -107,14 +107,14 @@ export class OwnMember {
 
   /** Polls immediately. Never rejects. */
   look(): Promise<void> {
-    this.#looking ??= this.#look().finally(() => {
-      this.#looking = undefined
-      this.#plan()
+    this.#polling ??= this.#poll().finally(() => {
+      this.#polling = undefined
+      this.#schedule()
     })
-    return this.#looking
+    return this.#polling
   }
 
-  async #look(): Promise<void> {
+  async #poll(): Promise<void> {
     const { admin, clock } = this.#options
     const before = {
       leader: this.#status?.leader,
@@ -128,7 +128,7 @@ export class OwnMember {
         || before.count === 0
         || before.learners
         || this.#isChanging()
-        || this.#looks++ % readMembersEvery === 0
+        || this.#polls++ % readMembersEvery === 0
       const members = readMembers ? await admin.members(false) : this.#members
       if (!this.#running) return
       if (
@@ -138,7 +138,7 @@ export class OwnMember {
         || members.some(({ learner }) => learner)
       )
         this.#changedAt = clock.monotonic()
-      this.#see(status, members)
+      this.#update(status, members)
     } catch {
       // The etcd process logs its own failures. Here it only means that no status is available.
       if (!this.#running) return
@@ -150,7 +150,7 @@ export class OwnMember {
     this.#options.onLook()
   }
 
-  #see(status: EtcdStatus, members: readonly EtcdMember[]): void {
+  #update(status: EtcdStatus, members: readonly EtcdMember[]): void {
     const now = this.#options.clock.monotonic()
     this.#status = status
     this.#members = members
@@ -161,16 +161,16 @@ export class OwnMember {
     this.#leadingSince = self ? (this.#leadingSince ?? now) : undefined
   }
 
-  #plan(): void {
+  #schedule(): void {
     if (!this.#running) return
     this.#timer?.cancel()
-    this.#timer = this.#options.clock.after(this.#isChanging() ? every.changing : every.calm, () => {
+    this.#timer = this.#options.clock.after(this.#isChanging() ? pollIntervals.changing : pollIntervals.calm, () => {
       void this.look()
     })
   }
 
   #isChanging(): boolean {
-    return this.#options.clock.monotonic() - this.#changedAt < every.settle
+    return this.#options.clock.monotonic() - this.#changedAt < pollIntervals.settle
   }
 
   /** Returns the latest Raft address: the one that the server reported, or else the one in etcd. */

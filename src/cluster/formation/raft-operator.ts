@@ -2,27 +2,27 @@ import { MusterError } from '../../common/errors.js'
 import type { Clock } from '../../common/clock.js'
 import type { EtcdAdmin } from '../../store/index.js'
 import {
-  configurationInForce,
+  effectiveConfiguration,
   quorum,
   type Autopilot,
   type ConfigurationStore,
-  type KeptConfiguration,
+  type StoredConfiguration,
 } from './autopilot/index.js'
 import type { RpcClient } from '../../rpc/index.js'
 import { isUnreachable } from '../../rpc/index.js'
 import type { AutopilotConfiguration, ClusterOperator, RaftServer, ServerHealth } from '../types.js'
 import { lanAddress } from '../addresses.js'
-import type { Contacts } from './contacts.js'
+import type { KnownLanServers } from './contacts.js'
 import { methods } from '../server-messages.js'
-import type { OwnMember } from './own-member.js'
+import type { LocalEtcdMember } from './own-member.js'
 import { readHealth, type ClusterHealth } from './health-message.js'
 import { unknownPeer } from './unknown-peer.js'
 
 export interface RaftOperatorOptions {
   readonly self: string
   readonly admin: EtcdAdmin
-  readonly member: OwnMember
-  readonly contacts: Contacts
+  readonly member: LocalEtcdMember
+  readonly contacts: KnownLanServers
   readonly rpc: Pick<RpcClient, 'call'>
   readonly clock: Clock
   readonly autopilot: Autopilot
@@ -78,7 +78,7 @@ export class RaftOperator implements ClusterOperator {
     if (target.id === member.status?.leader) {
       await this.transferLeader(undefined)
       // Ask the new leader: the leaving server could stop before the others know of the removal.
-      await this.#askLeader(methods.remove, { id })
+      await this.#callLeader(methods.remove, { id })
     } else {
       await admin.remove(target.id)
     }
@@ -93,7 +93,7 @@ export class RaftOperator implements ClusterOperator {
     const target = this.#successor(id, before)
     if (target === before) return
     if (before === this.#options.self) await this.moveLeader(target)
-    else await this.#askLeader(methods.moveLeader, { to: target })
+    else await this.#callLeader(methods.moveLeader, { to: target })
     await this.#until(() => member.leader.address !== '' && member.leaderNode !== before)
   }
 
@@ -106,8 +106,8 @@ export class RaftOperator implements ClusterOperator {
     member.soon()
   }
 
-  autopilot(): Promise<KeptConfiguration> {
-    return configurationInForce(this.#options.configuration)
+  autopilot(): Promise<StoredConfiguration> {
+    return effectiveConfiguration(this.#options.configuration)
   }
 
   setAutopilot(configuration: AutopilotConfiguration, cas?: number): Promise<boolean> {
@@ -123,7 +123,7 @@ export class RaftOperator implements ClusterOperator {
     const { autopilot, member } = this.#options
     if (member.leader.self) return autopilot.health()
     try {
-      return readHealth(await this.#askLeader(methods.health, {}))
+      return readHealth(await this.#callLeader(methods.health, {}))
     } catch (error) {
       if (!isUnreachable(error)) throw error
       // The leader's agent may be down while its etcd still leads. Operators need health most at that time, so check
@@ -177,7 +177,7 @@ export class RaftOperator implements ClusterOperator {
     return target.name
   }
 
-  async #askLeader(method: string, body: unknown): Promise<unknown> {
+  async #callLeader(method: string, body: unknown): Promise<unknown> {
     const { member, contacts, rpc } = this.#options
     const leader = contacts.get(member.leaderNode)
     if (leader === undefined) throw noLeader()

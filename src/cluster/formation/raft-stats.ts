@@ -1,4 +1,4 @@
-import type { OwnMember } from './own-member.js'
+import type { LocalEtcdMember } from './own-member.js'
 
 /** Formats the Raft servers as `consul info` does. */
 export const configurationText = (
@@ -7,7 +7,7 @@ export const configurationText = (
   `[${servers.map(({ id, address, voter }) => `{Suffrage:${voter ? 'Voter' : 'Nonvoter'} ID:${id} Address:${address}}`).join(' ')}]`
 
 /** Returns the `raft` section of `info`, using Consul's keys where etcd has an equivalent. */
-export function raftStats(member: OwnMember): Readonly<Record<string, string>> {
+export function raftStats(member: LocalEtcdMember): Readonly<Record<string, string>> {
   const { status, leader, members, lastContact } = member
   if (status === undefined) return { state: 'Shutdown', num_peers: '0' }
   const state = leader.self ? 'Leader' : status.leader === '' ? 'Candidate' : 'Follower'

@@ -1,12 +1,12 @@
 import type { Disk } from './event.js'
-import type { MemberLife } from './member-life.js'
+import type { MemberContext } from './member-life.js'
 import { survivors } from './recover-cluster.js'
 
 /**
  * Reads the persisted state at startup.
  * @throws MusterError CLUSTER_RECOVERY_FILE if `raft/peers.json` is unusable
  */
-export async function readDisk(life: Pick<MemberLife, 'files' | 'self' | 'process' | 'record'>): Promise<Disk> {
+export async function readDisk(life: Pick<MemberContext, 'files' | 'self' | 'process' | 'record'>): Promise<Disk> {
   const { process, record } = life
   // Let the caller register its handlers first.
   await Promise.resolve()

@@ -3,11 +3,11 @@ import { hostPort, parseHostPort } from '../../common/host-port.js'
 import { lanAddress, raftAddress } from '../addresses.js'
 import { wasRemoved } from './enter-cluster.js'
 import { pause } from '../../common/pause.js'
-import { watchUntil, type MemberLife } from './member-life.js'
+import { watchUntil, type MemberContext } from './member-life.js'
 import { methods } from '../server-messages.js'
 import { isFurther, type Position } from './position.js'
 import { readSurvivors, type SurvivingServer } from './recovery-file.js'
-import { Shape } from '../../rpc/index.js'
+import { MessageReader } from '../../rpc/index.js'
 
 /** Relative to the data directory. */
 const recoveryFile = 'raft/peers.json'
@@ -19,7 +19,7 @@ const recoveryFile = 'raft/peers.json'
 export async function survivors({
   files,
   self,
-}: Pick<MemberLife, 'files' | 'self'>): Promise<readonly SurvivingServer[] | undefined> {
+}: Pick<MemberContext, 'files' | 'self'>): Promise<readonly SurvivingServer[] | undefined> {
   const file = files.path(recoveryFile)
   let text: string | undefined
   try {
@@ -43,7 +43,7 @@ export async function survivors({
   return listed
 }
 
-export const deleteRecoveryFile = ({ files }: Pick<MemberLife, 'files'>): void => {
+export const deleteRecoveryFile = ({ files }: Pick<MemberContext, 'files'>): void => {
   files.remove(recoveryFile)
 }
 
@@ -53,7 +53,7 @@ export const deleteRecoveryFile = ({ files }: Pick<MemberLife, 'files'>): void =
  * server continued, `superseded` if another did, or `quorum` if no recovery was needed.
  */
 export async function recover(
-  life: MemberLife,
+  life: MemberContext,
   listed: readonly SurvivingServer[],
   publish: (position: Position) => void,
 ): Promise<'alone' | 'superseded' | 'quorum'> {
@@ -76,7 +76,7 @@ export async function recover(
 }
 
 async function agree(
-  life: MemberLife,
+  life: MemberContext,
   others: readonly SurvivingServer[],
   publish: (position: Position) => void,
 ): Promise<'alone' | 'superseded' | 'quorum'> {
@@ -100,7 +100,7 @@ async function agree(
     if (process.state === 'removed') return 'superseded'
     if (status !== undefined && (await wasRemoved(life, { cluster: status.cluster, member: status.member })))
       return 'superseded'
-    const positions = await Promise.all(others.map(other => askPosition(life, other)))
+    const positions = await Promise.all(others.map(other => fetchPosition(life, other)))
     if (positions.every(one => one !== undefined) && positions.every(one => isFurther(own, one))) return 'alone'
     if (round % 50 === 25)
       log.warn('waiting for the other servers listed in raft/peers.json', {
@@ -114,15 +114,18 @@ async function agree(
   throw new MusterError('CLUSTER_CLOSED', 'the server is stopping')
 }
 
-async function askPosition(
-  { self, contacts, rpc, signal }: MemberLife,
+async function fetchPosition(
+  { self, contacts, rpc, signal }: MemberContext,
   other: SurvivingServer,
 ): Promise<Position | undefined> {
   const known = contacts.others().find(info => info.id === other.id || raftAddress(info) === other.address)
   const address =
     known === undefined ? hostPort(parseHostPort(other.address, 0)?.host ?? '', self.ports.lan) : lanAddress(known)
   try {
-    const answer = new Shape(await rpc.call(address, methods.recovery, {}, { timeout: 1000, signal }), 'a position')
+    const answer = new MessageReader(
+      await rpc.call(address, methods.recovery, {}, { timeout: 1000, signal }),
+      'a position',
+    )
     return { id: answer.text('id'), term: answer.number('term'), index: answer.number('index') }
   } catch {
     // The server is not up yet, or not recovering. Retry later.
@@ -130,5 +133,5 @@ async function askPosition(
   }
 }
 
-const isSelf = ({ id, address }: SurvivingServer, self: MemberLife['self']): boolean =>
+const isSelf = ({ id, address }: SurvivingServer, self: MemberContext['self']): boolean =>
   id === self.id || address === raftAddress(self)

@@ -29,7 +29,8 @@ export async function readSurvivors(file: string, text: string): Promise<readonl
     const place = error as { readonly line?: number; readonly column?: number; readonly message: string }
     throw refuse({ line: place.line ?? 1, column: place.column ?? 1 }, place.message.replace(/ \(\d+:\d+\)$/, ''))
   }
-  if (body.type !== 'Array' || body.elements.length === 0) throw refuse(body.loc.start, 'expected a non-empty list of servers')
+  if (body.type !== 'Array' || body.elements.length === 0)
+    throw refuse(body.loc.start, 'expected a non-empty list of servers')
   return body.elements.map(({ value }) => {
     const survivor = readSurvivor(evaluate(value))
     if (typeof survivor === 'string') throw refuse(value.loc.start, survivor)

@@ -1,10 +1,10 @@
 import { MusterError } from '../../common/errors.js'
 import { becomeVoter, othersHaveLeader, wasRemoved } from './enter-cluster.js'
 import type { Outcome } from './event.js'
-import type { MemberLife } from './member-life.js'
+import type { MemberContext } from './member-life.js'
 
 /** Starts etcd as the existing member. Rejects with etcd's error if it fails to start and its data is still needed. */
-export async function resume(life: MemberLife): Promise<Outcome> {
+export async function resume(life: MemberContext): Promise<Outcome> {
   const { process, member, clock } = life
   try {
     await process.start({ how: 'again' })
@@ -19,7 +19,7 @@ export async function resume(life: MemberLife): Promise<Outcome> {
 }
 
 /** Waits for the promotion of a learner that was added before a crash, unless it has since been removed. */
-export async function awaitVote(life: MemberLife): Promise<Outcome> {
+export async function awaitVote(life: MemberContext): Promise<Outcome> {
   const { contacts, signal, member, clock } = life
   await contacts.round(signal)
   const cluster = await becomeVoter(life)
@@ -31,7 +31,7 @@ export async function awaitVote(life: MemberLife): Promise<Outcome> {
 }
 
 /** Whether the local data is damaged and can be replaced from the other servers. */
-export async function isReplaceable(life: MemberLife): Promise<boolean> {
+export async function isReplaceable(life: MemberContext): Promise<boolean> {
   const { process, contacts, record, signal } = life
   if (!process.isDamaged) return false
   await contacts.round(signal)

@@ -1,6 +1,6 @@
 import type { Action, Job, JobName, Step } from './action.js'
 import type { Event, Outcome } from './event.js'
-import { beginning, next } from './next.js'
+import { initialTransition, next } from './next.js'
 import type { Transition } from './phases/transition.js'
 import type { State } from './state.js'
 
@@ -13,11 +13,11 @@ export interface Effects {
 /** Runs the actions of the state machine and feeds their outcomes back as events. */
 export class Runner {
   readonly #effects: Effects
-  #state: State = beginning.state
+  #state: State = initialTransition.state
 
   constructor(effects: Effects) {
     this.#effects = effects
-    this.#follow(beginning, undefined)
+    this.#apply(initialTransition, undefined)
   }
 
   get state(): State {
@@ -26,16 +26,16 @@ export class Runner {
 
   /** Dispatches an event. */
   tell(event: Event): void {
-    this.#follow(next(this.#state, event), undefined)
+    this.#apply(next(this.#state, event), undefined)
   }
 
   /** `ended` is the job that led to this transition. It counts as failed if a step throws. */
-  #follow({ state, actions }: Transition, ended: JobName | undefined): void {
+  #apply({ state, actions }: Transition, ended: JobName | undefined): void {
     try {
       for (const action of actions) if (action.do !== 'run') this.#step(action)
     } catch (error) {
       if (ended === undefined) throw error
-      this.#follow(next(this.#state, { type: 'failed', job: ended, error }), ended)
+      this.#apply(next(this.#state, { type: 'failed', job: ended, error }), ended)
       return
     }
     this.#state = state
@@ -55,6 +55,6 @@ export class Runner {
     } catch (error) {
       outcome = { type: 'failed', job: job.do, error }
     }
-    this.#follow(next(this.#state, outcome), job.do)
+    this.#apply(next(this.#state, outcome), job.do)
   }
 }

@@ -1,18 +1,18 @@
 import { MusterError, errorMessage } from '../../common/errors.js'
 import { lanAddress } from '../addresses.js'
 import {
-  beginFounding,
-  considerFounding,
-  promiseGranted,
-  withoutPromise,
-  type Founding,
-  type FoundingAction,
-  type Surroundings,
+  initialBootstrapState,
+  planBootstrap,
+  recordVote,
+  withdrawVote,
+  type BootstrapState,
+  type BootstrapAction,
+  type PeerSnapshot,
 } from './founding-promises.js'
-import type { MemberLife } from './member-life.js'
+import type { MemberContext } from './member-life.js'
 import { methods } from '../server-messages.js'
-import { Repeats } from '../../telemetry/index.js'
-import { Shape } from '../../rpc/index.js'
+import { DeduplicatingLog } from '../../telemetry/index.js'
+import { MessageReader } from '../../rpc/index.js'
 
 /** Number of rounds between log messages about what the search is waiting for. */
 const explainEvery = 200
@@ -20,26 +20,26 @@ const explainEvery = 200
 const callTimeout = 2000
 
 /** The result of a search: bootstrap a cluster, or join through another server. */
-export type Found = Extract<FoundingAction, { readonly do: 'found' | 'enter' }>
+export type SearchResult = Extract<BootstrapAction, { readonly do: 'found' | 'enter' }>
 
 /** Searches for other servers until one of them belongs to a cluster or enough have voted for a bootstrap server. */
 export class Search {
-  readonly #life: MemberLife
+  readonly #context: MemberContext
   readonly #expect: number
-  #founding: Founding
+  #bootstrap: BootstrapState
   #rounds = 0
-  readonly #conflicts: Repeats
+  readonly #conflicts: DeduplicatingLog
   #conflict: MusterError | undefined
 
-  constructor(life: MemberLife, expect: number) {
-    this.#life = life
+  constructor(life: MemberContext, expect: number) {
+    this.#context = life
     this.#expect = expect
-    this.#conflicts = new Repeats(life.log, life.clock)
-    this.#founding = this.#remembered()
+    this.#conflicts = new DeduplicatingLog(life.log, life.clock)
+    this.#bootstrap = this.#load()
   }
 
-  get founding(): Founding {
-    return this.#founding
+  get founding(): BootstrapState {
+    return this.#bootstrap
   }
 
   /** The last conflict of etcd versions that prevented the bootstrap. */
@@ -55,54 +55,54 @@ export class Search {
 
   /** Resets the state from the persisted record. */
   begin(): void {
-    this.#founding = this.#remembered()
+    this.#bootstrap = this.#load()
   }
 
   /** Updates the state, persisting a changed record before it returns. */
-  keep(founding: Founding): void {
-    if (founding.record !== this.#founding.record) this.#life.record.set({ founding: founding.record })
-    this.#founding = founding
+  keep(founding: BootstrapState): void {
+    if (founding.record !== this.#bootstrap.record) this.#context.record.set({ founding: founding.record })
+    this.#bootstrap = founding
   }
 
   /** Handshakes with all known servers and decides what to do next. */
-  async round(): Promise<Found | undefined> {
-    const { contacts, signal, record, newToken } = this.#life
+  async round(): Promise<SearchResult | undefined> {
+    const { contacts, signal, record, newToken } = this.#context
     await contacts.round(signal)
     if (++this.#rounds % explainEvery === 0) this.#explain()
     if (record.facts.removed === true) {
       const formed = contacts.answering().find(({ cluster }) => cluster !== undefined)
       return formed?.cluster === undefined ? undefined : { do: 'enter', id: formed.id, cluster: formed.cluster }
     }
-    const { founding, actions } = considerFounding(this.#founding, { ...this.#around(), token: newToken() })
+    const { founding, actions } = planBootstrap(this.#bootstrap, { ...this.#peers(), token: newToken() })
     this.keep(founding)
     for (const action of actions) {
       if (action.do === 'found' || action.do === 'enter') return action
       if (action.do === 'verify') await this.#verify(action.id, action.token)
-      else await Promise.all(action.ids.map(id => this.#askPromise(id, action.token)))
+      else await Promise.all(action.ids.map(id => this.#requestVote(id, action.token)))
     }
     return undefined
   }
 
-  #remembered(): Founding {
-    const { self, importFrom, record } = this.#life
-    return beginFounding(self.id, importFrom !== undefined, record.facts.founding)
+  #load(): BootstrapState {
+    const { self, importFrom, record } = this.#context
+    return initialBootstrapState(self.id, importFrom !== undefined, record.facts.founding)
   }
 
-  #around(): Omit<Surroundings, 'token'> {
-    const { contacts } = this.#life
+  #peers(): Omit<PeerSnapshot, 'token'> {
+    const { contacts } = this.#context
     return { expect: this.#expect, reachable: contacts.answering(), known: contacts.list().length }
   }
 
-  async #askPromise(id: string, token: string): Promise<void> {
-    const { self, newToken, importFrom, process, log } = this.#life
+  async #requestVote(id: string, token: string): Promise<void> {
+    const { self, newToken, importFrom, process, log } = this.#context
     try {
       const etcd = await process.programVersion()
-      const answer = new Shape(
-        await this.#ask(id, methods.promise, { from: self.id, carries: importFrom !== undefined, token, etcd }),
+      const answer = new MessageReader(
+        await this.#call(id, methods.promise, { from: self.id, carries: importFrom !== undefined, token, etcd }),
         'the response to a bootstrap vote request',
       )
       if (!answer.has('cluster') && answer.flag('promised'))
-        this.keep(promiseGranted(this.#founding, id, token, { ...this.#around(), token: newToken() }))
+        this.keep(recordVote(this.#bootstrap, id, token, { ...this.#peers(), token: newToken() }))
     } catch (error) {
       if (error instanceof MusterError && error.code === 'ETCD_VERSION') this.reportConflict(error)
       else log.debug('bootstrap vote request failed', { id, reason: errorMessage(error) })
@@ -111,23 +111,26 @@ export class Search {
 
   async #verify(id: string, token: string): Promise<void> {
     try {
-      const answer = new Shape(await this.#ask(id, methods.meant, { token }), 'the response to a bootstrap vote query')
-      if (!answer.flag('meant')) this.keep(withoutPromise(this.#founding, id, token))
+      const answer = new MessageReader(
+        await this.#call(id, methods.meant, { token }),
+        'the response to a bootstrap vote query',
+      )
+      if (!answer.flag('meant')) this.keep(withdrawVote(this.#bootstrap, id, token))
     } catch (error) {
-      this.#life.log.debug('the bootstrap server does not respond', { id, reason: errorMessage(error) })
+      this.#context.log.debug('the bootstrap server does not respond', { id, reason: errorMessage(error) })
     }
   }
 
-  #ask(id: string, method: string, body: unknown): Promise<unknown> {
-    const { contacts, rpc, signal } = this.#life
+  #call(id: string, method: string, body: unknown): Promise<unknown> {
+    const { contacts, rpc, signal } = this.#context
     const info = contacts.get(id)
     if (info === undefined) return Promise.reject(new MusterError('CLUSTER_UNREACHABLE', `server ${id} is not known`))
     return rpc.call(lanAddress(info), method, body, { timeout: callTimeout, signal })
   }
 
   #explain(): void {
-    const { contacts, log, record, self } = this.#life
-    const { promise } = this.#founding.record
+    const { contacts, log, record, self } = this.#context
+    const { promise } = this.#bootstrap.record
     const fields = {
       expect: this.#expect,
       known: contacts

@@ -1,14 +1,14 @@
 import { errorMessage } from '../../common/errors.js'
 import { lanAddress } from '../addresses.js'
-import { methods, type ServerStanding } from '../server-messages.js'
-import type { MemberLife } from './member-life.js'
+import { methods, type ServerRaftStatus } from '../server-messages.js'
+import type { MemberContext } from './member-life.js'
 import { nextSecurityStep, type SecuredServer, type ServerSecurity } from './next-security.js'
 import { readServerSecurity } from './security-messages.js'
 
-export interface SecureServersParts {
-  readonly life: Pick<MemberLife, 'self' | 'process' | 'member' | 'contacts' | 'rpc' | 'clock' | 'log' | 'signal'>
+export interface SecureServersDeps {
+  readonly life: Pick<MemberContext, 'self' | 'process' | 'member' | 'contacts' | 'rpc' | 'clock' | 'log' | 'signal'>
   /** Fetches a server's Raft status. Rejects if the server does not respond. */
-  readonly standing: (id: string) => Promise<ServerStanding>
+  readonly standing: (id: string) => Promise<ServerRaftStatus>
   /** Transfers leadership to another server. */
   readonly moveLeader: (to: string) => Promise<void>
 }
@@ -21,18 +21,18 @@ const maxBehind = 250
 
 /** Rolls out key changes to the servers' peer connections without an outage. Runs only on the leader. */
 export class SecureServers {
-  readonly #parts: SecureServersParts
-  #lookedAt = -Infinity
+  readonly #deps: SecureServersDeps
+  #polledAt = -Infinity
 
-  constructor(parts: SecureServersParts) {
-    this.#parts = parts
+  constructor(parts: SecureServersDeps) {
+    this.#deps = parts
   }
 
   async tend(): Promise<void> {
-    const { life, moveLeader } = this.#parts
+    const { life, moveLeader } = this.#deps
     const now = life.clock.monotonic()
-    if (!this.#isOfUse() || now - this.#lookedAt < timingMs.look) return
-    this.#lookedAt = now
+    if (!this.#isNeeded() || now - this.#polledAt < timingMs.look) return
+    this.#polledAt = now
     try {
       const step = nextSecurityStep(await this.#servers())
       if (step?.do === 'hand-over') await moveLeader(step.to)
@@ -52,8 +52,8 @@ export class SecureServers {
   }
 
   /** There is nothing to change if the servers have never had a key. */
-  #isOfUse(): boolean {
-    const { process, member } = this.#parts.life
+  #isNeeded(): boolean {
+    const { process, member } = this.#deps.life
     const { now, wanted } = process.security
     return (
       now.trusts.length + wanted.trusts.length > 0
@@ -62,7 +62,7 @@ export class SecureServers {
   }
 
   #servers(): Promise<readonly SecuredServer[]> {
-    const { life, standing } = this.#parts
+    const { life, standing } = this.#deps
     const leader = life.member.status
     return Promise.all(
       life.member.members.map(async ({ id: member, name: id, learner }) => {
@@ -81,12 +81,12 @@ export class SecureServers {
   }
 
   async #securityOf(id: string): Promise<ServerSecurity> {
-    const { self, process } = this.#parts.life
+    const { self, process } = this.#deps.life
     return id === self.id ? process.security : readServerSecurity(await this.#call(id, methods.security, {}))
   }
 
   async #call(id: string, method: string, body: unknown): Promise<unknown> {
-    const { contacts, rpc, signal } = this.#parts.life
+    const { contacts, rpc, signal } = this.#deps.life
     const info = contacts.get(id)
     return info === undefined ? undefined : rpc.call(lanAddress(info), method, body, { timeout: timingMs.call, signal })
   }

@@ -1,5 +1,5 @@
 import type { PeerSecurity } from '../../etcd/index.js'
-import { Shape } from '../../rpc/index.js'
+import { MessageReader } from '../../rpc/index.js'
 import type { ServerSecurity } from './next-security.js'
 
 /** Upper bound for a server's keys. It normally has two during a rotation. */
@@ -16,7 +16,7 @@ export function readServerSecurity(body: unknown): ServerSecurity {
 
 /** @throws MusterError CLUSTER_MESSAGE */
 export function readSecurity(value: unknown): PeerSecurity {
-  const read = new Shape(value, 'the security of a server')
+  const read = new MessageReader(value, 'the security of a server')
   return {
     encrypted: read.flag('encrypted'),
     trusts: read.list('trusts', maxKeys, String),

@@ -40,7 +40,7 @@ export type Phase = State['phase']
 export type StateOf<Name extends Phase> = Extract<State, { readonly phase: Name }>
 
 /** The phase as reported and logged. */
-export type ShownPhase = 'waiting' | 'forming' | 'entering' | 'member' | 'left'
+export type ReportedPhase = 'waiting' | 'forming' | 'entering' | 'member' | 'left'
 
 const shown = {
   'starting': 'waiting',
@@ -57,11 +57,11 @@ const shown = {
   'leaving': 'left',
   'left': 'left',
   'halted': 'waiting',
-} as const satisfies Record<Exclude<Phase, 'closing' | 'closed'>, ShownPhase>
+} as const satisfies Record<Exclude<Phase, 'closing' | 'closed'>, ReportedPhase>
 
 /** Returns the reported phase. A stopping server keeps its previous phase. */
-export const shownPhase = (state: State): ShownPhase =>
-  state.phase === 'closing' || state.phase === 'closed' ? shownPhase(state.was) : shown[state.phase]
+export const reportedPhase = (state: State): ReportedPhase =>
+  state.phase === 'closing' || state.phase === 'closed' ? reportedPhase(state.was) : shown[state.phase]
 
 /** Returns the cluster in which this server considers itself a voter, if any. */
 export const clusterOf = (state: State): string | undefined =>

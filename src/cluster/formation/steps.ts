@@ -1,7 +1,7 @@
 import { MusterError, errorMessage } from '../../common/errors.js'
-import { Repeats } from '../../telemetry/index.js'
-import type { EffectParts } from './effect-parts.js'
-import type { MemberLife } from './member-life.js'
+import { DeduplicatingLog } from '../../telemetry/index.js'
+import type { EffectDeps } from './effect-parts.js'
+import type { MemberContext } from './member-life.js'
 import { deleteRecoveryFile } from './recover-cluster.js'
 import type { Effects } from './runner.js'
 
@@ -14,25 +14,24 @@ type RecordSteps = Pick<
 type EndSteps = Pick<Steps, 'open-store' | 'refuse-store' | 'abort' | 'begin-stop' | 'answer'>
 
 /** Implements the steps of the state machine. Sets `stop.begun` when etcd starts stopping. */
-export const stepEffects = (parts: EffectParts, stop: { begun: Promise<void> }): Steps => ({
+export const stepEffects = (parts: EffectDeps, stop: { begun: Promise<void> }): Steps => ({
   ...logSteps(parts.life),
   ...recordSteps(parts),
   ...endSteps(parts, stop),
 })
 
-function logSteps({ log, clock }: MemberLife): LogSteps {
-  const failures = new Repeats(log, clock)
+function logSteps({ log, clock }: MemberContext): LogSteps {
+  const failures = new DeduplicatingLog(log, clock)
   return {
     'log': ({ level, message, fields }) => {
       log[level](message, fields)
     },
     'log-failure': ({ phase, error }) => {
-      failures.tell(
-        'warn',
-        'failed to join or maintain Raft membership; retrying',
-        errorMessage(error),
-        { phase, error: errorMessage(error), hint: error instanceof MusterError ? error.hint : undefined },
-      )
+      failures.tell('warn', 'failed to join or maintain Raft membership; retrying', errorMessage(error), {
+        phase,
+        error: errorMessage(error),
+        hint: error instanceof MusterError ? error.hint : undefined,
+      })
     },
     'forget-failures': () => {
       failures.over()
@@ -40,7 +39,7 @@ function logSteps({ log, clock }: MemberLife): LogSteps {
   }
 }
 
-function recordSteps({ life, search, tellAddresses }: EffectParts): RecordSteps {
+function recordSteps({ life, search, tellAddresses }: EffectDeps): RecordSteps {
   const { record, process, log, importDone } = life
   return {
     'record': ({ change }) => {
@@ -65,7 +64,7 @@ function recordSteps({ life, search, tellAddresses }: EffectParts): RecordSteps 
   }
 }
 
-function endSteps({ life, group, store, waiting }: EffectParts, stop: { begun: Promise<void> }): EndSteps {
+function endSteps({ life, group, store, waiting }: EffectDeps, stop: { begun: Promise<void> }): EndSteps {
   const { member, process } = life
   return {
     'open-store': () => {

@@ -1,6 +1,6 @@
 import type { RpcServer } from '../../rpc/index.js'
 import type { Keyring } from '../../tls/index.js'
-import { keyringMethods, keyringTerms, readChange, type HeldKeys, type KeyChange } from './keyring-messages.js'
+import { keyringMethods, keyringRequirements, readChange, type HeldKeys, type KeyChange } from './keyring-messages.js'
 
 /** Returns an agent's keys as they are reported to a server. */
 export const heldKeys = ({ keys }: Keyring): HeldKeys => keys.map(({ id, text }) => ({ id, text }))
@@ -15,9 +15,9 @@ export function changeKeyring(keyring: Keyring, change: KeyChange): void {
 }
 
 /** Registers the RPCs that let servers list and change this agent's keys. */
-export function answerKeyring(server: Pick<RpcServer, 'handle'>, keyring: Keyring): void {
-  server.handle(keyringMethods.list, keyringTerms, () => Promise.resolve({ keys: heldKeys(keyring) }))
-  server.handle(keyringMethods.change, keyringTerms, body => {
+export function registerKeyringHandlers(server: Pick<RpcServer, 'handle'>, keyring: Keyring): void {
+  server.handle(keyringMethods.list, keyringRequirements, () => Promise.resolve({ keys: heldKeys(keyring) }))
+  server.handle(keyringMethods.change, keyringRequirements, body => {
     changeKeyring(keyring, readChange(body))
     return Promise.resolve({ keys: heldKeys(keyring) })
   })
@@ -27,9 +27,9 @@ export function answerKeyring(server: Pick<RpcServer, 'handle'>, keyring: Keyrin
  * Registers the keyring RPCs for an agent that has no keys and gets its certificates from servers.
  * @param changed called when the other agents change their keys
  */
-export function answerWithoutKeys(server: Pick<RpcServer, 'handle'>, changed: () => void): void {
-  server.handle(keyringMethods.list, keyringTerms, () => Promise.resolve({ keys: [] }))
-  server.handle(keyringMethods.change, keyringTerms, () => {
+export function registerKeylessHandlers(server: Pick<RpcServer, 'handle'>, changed: () => void): void {
+  server.handle(keyringMethods.list, keyringRequirements, () => Promise.resolve({ keys: [] }))
+  server.handle(keyringMethods.change, keyringRequirements, () => {
     changed()
     return Promise.resolve({ keys: [] })
   })

@@ -1,5 +1,5 @@
 import { MusterError } from '../../common/errors.js'
-import { Shape, type CallTerms } from '../../rpc/index.js'
+import { MessageReader, type RpcRequirements } from '../../rpc/index.js'
 
 /**
  * `list` returns an agent's keys, and `change` changes them. `datacenter` makes a server run either on all agents in
@@ -14,12 +14,12 @@ export const keyringMethods = {
 /**
  * No token is needed: an authenticated server already has the server keys, which allow everything that a token could.
  */
-export const keyringTerms = {
+export const keyringRequirements = {
   from: 'proven servers',
   needs: 'nothing',
   shows: 'nothing secret',
   bodyLimit: 4096,
-} as const satisfies CallTerms
+} as const satisfies RpcRequirements
 
 /** A keyring operation. `id` is an EncryptionKey ID, and `key` is in the format of `encrypt`. */
 export type KeyChange =
@@ -29,14 +29,14 @@ export type KeyChange =
 export type HeldKeys = readonly { readonly id: string; readonly text: string }[]
 
 /** One agent's keys, or its error. */
-export type AgentAnswer = { readonly name: string; readonly server: boolean } & (
+export type AgentKeyringResponse = { readonly name: string; readonly server: boolean } & (
   { readonly keys: HeldKeys } | { readonly error: string }
 )
 
 /** The responses of all agents in a datacenter. */
-export interface DatacenterAnswer {
+export interface DatacenterKeyringResponse {
   readonly datacenter: string
-  readonly agents: readonly AgentAnswer[]
+  readonly agents: readonly AgentKeyringResponse[]
 }
 
 /** Message limits, above any real number of keys or agents. */
@@ -44,27 +44,29 @@ const max = { keys: 64, agents: 100_000 }
 
 /** @throws MusterError CLUSTER_MESSAGE */
 export function readChange(body: unknown): KeyChange {
-  const shape = new Shape(body, 'a keyring change')
+  const shape = new MessageReader(body, 'a keyring change')
   const change = shape.text('change')
   if (change === 'install') return { change, key: shape.text('key') }
   if (change === 'use' || change === 'remove') return { change, id: shape.text('id') }
-  throw new MusterError('CLUSTER_MESSAGE', `a keyring change: unknown operation ${JSON.stringify(change)}`, { status: 400 })
+  throw new MusterError('CLUSTER_MESSAGE', `a keyring change: unknown operation ${JSON.stringify(change)}`, {
+    status: 400,
+  })
 }
 
 /** @throws MusterError CLUSTER_MESSAGE */
 export const readHeldKeys = (body: unknown): HeldKeys =>
-  new Shape(body, 'the keys of an agent').list('keys', max.keys, item => {
-    const key = new Shape(item, 'a key')
+  new MessageReader(body, 'the keys of an agent').list('keys', max.keys, item => {
+    const key = new MessageReader(item, 'a key')
     return { id: key.text('id'), text: key.text('text') }
   })
 
 /** @throws MusterError CLUSTER_MESSAGE */
-export function readDatacenterAnswer(body: unknown): DatacenterAnswer {
-  const shape = new Shape(body, 'the keys of a datacenter')
+export function readDatacenterResponse(body: unknown): DatacenterKeyringResponse {
+  const shape = new MessageReader(body, 'the keys of a datacenter')
   return {
     datacenter: shape.text('datacenter'),
     agents: shape.list('agents', max.agents, item => {
-      const agent = new Shape(item, 'an agent with keys')
+      const agent = new MessageReader(item, 'an agent with keys')
       const [name, server] = [agent.text('name'), agent.flag('server')]
       return agent.has('error')
         ? { name, server, error: agent.text('error') }

@@ -1,6 +1,6 @@
 import { MusterError } from '../../common/errors.js'
-import { keyringRefusal } from '../../tls/index.js'
-import type { AgentAnswer, DatacenterAnswer, HeldKeys, KeyChange } from './keyring-messages.js'
+import { keyringChangeError } from '../../tls/index.js'
+import type { AgentKeyringResponse, DatacenterKeyringResponse, HeldKeys, KeyChange } from './keyring-messages.js'
 
 /**
  * The keys of one pool, as Consul reports them. A pool is all agents in a datacenter, or the servers of all
@@ -19,11 +19,11 @@ export interface KeyringPool {
 interface Pool {
   readonly wan: boolean
   readonly datacenter: string
-  readonly agents: readonly AgentAnswer[]
+  readonly agents: readonly AgentKeyringResponse[]
 }
 
 /** Returns the WAN pool, unless `localOnly`, followed by the datacenter pools with the local one first. */
-export function poolsOf(answers: readonly DatacenterAnswer[], localOnly: boolean): readonly Pool[] {
+export function poolsOf(answers: readonly DatacenterKeyringResponse[], localOnly: boolean): readonly Pool[] {
   const local = answers.map(answer => ({ wan: false, ...answer }))
   if (localOnly) return local
   const agents = answers.flatMap(({ datacenter, agents }) =>
@@ -33,8 +33,8 @@ export function poolsOf(answers: readonly DatacenterAnswer[], localOnly: boolean
 }
 
 /** Counts the agents that have each key. Agents that did not respond count toward the total only. */
-export function shownPools(pools: readonly Pool[]): readonly KeyringPool[] {
-  const texts = textsOf(pools.flatMap(({ agents }) => agents.flatMap(heldBy)))
+export function summarizePools(pools: readonly Pool[]): readonly KeyringPool[] {
+  const texts = keysById(pools.flatMap(({ agents }) => agents.flatMap(heldBy)))
   const counted = (keys: HeldKeys): Readonly<Record<string, number>> => {
     const counts: Record<string, number> = {}
     for (const { id, text } of keys) {
@@ -57,15 +57,15 @@ export function shownPools(pools: readonly Pool[]): readonly KeyringPool[] {
  * @throws MusterError KEYRING_FAILED
  */
 export function assertPossible(
-  answers: readonly DatacenterAnswer[],
+  answers: readonly DatacenterKeyringResponse[],
   { change, id }: Extract<KeyChange, { readonly id: string }>,
 ): void {
   assertDone(
     answers.map(({ datacenter, agents }) => ({
       datacenter,
-      agents: agents.map((agent): AgentAnswer => {
+      agents: agents.map((agent): AgentKeyringResponse => {
         if ('error' in agent) return { ...agent, keys: [] }
-        const refusal = keyringRefusal(change, id, agent.keys)
+        const refusal = keyringChangeError(change, id, agent.keys)
         return refusal === undefined ? agent : { name: agent.name, server: agent.server, error: refusal.message }
       }),
     })),
@@ -76,7 +76,7 @@ export function assertPossible(
  * Throws if any agent reported a failure, using Consul's wording.
  * @throws MusterError KEYRING_FAILED
  */
-export function assertDone(answers: readonly DatacenterAnswer[]): void {
+export function assertDone(answers: readonly DatacenterKeyringResponse[]): void {
   const faults = poolsOf(answers, false).flatMap(({ wan, datacenter, agents }) => {
     const failed = agents.flatMap(agent => ('error' in agent ? [`${agent.name}: ${agent.error}`] : []))
     if (failed.length === 0) return []
@@ -94,10 +94,10 @@ export const keyringFailed = (faults: readonly string[]): MusterError =>
     { hint: 'muster keyring -list shows how many agents have each key; it is safe to repeat the change' },
   )
 
-const heldBy = (agent: AgentAnswer): HeldKeys => ('keys' in agent ? agent.keys : [])
+const heldBy = (agent: AgentKeyringResponse): HeldKeys => ('keys' in agent ? agent.keys : [])
 
 /** Maps key IDs to keys. A client agent's join key is shown as the key that it was derived from. */
-function textsOf(keys: HeldKeys): ReadonlyMap<string, string> {
+function keysById(keys: HeldKeys): ReadonlyMap<string, string> {
   const texts = new Map<string, string>()
   for (const { id, text } of keys) if (!texts.has(id) || !text.startsWith('join')) texts.set(id, text)
   return texts

@@ -10,18 +10,25 @@ import type { Wan } from '../wan/types.js'
 import { changeKeyring, heldKeys } from './answer-keyring.js'
 import {
   keyringMethods,
-  keyringTerms,
+  keyringRequirements,
   readChange,
-  readDatacenterAnswer,
+  readDatacenterResponse,
   readHeldKeys,
-  type AgentAnswer,
-  type DatacenterAnswer,
+  type AgentKeyringResponse,
+  type DatacenterKeyringResponse,
   type KeyChange,
 } from './keyring-messages.js'
-import { assertDone, assertPossible, keyringFailed, poolsOf, shownPools, type KeyringPool } from './keyring-pools.js'
-import { raftIsWithout } from './raft-keys.js'
+import {
+  assertDone,
+  assertPossible,
+  keyringFailed,
+  poolsOf,
+  summarizePools,
+  type KeyringPool,
+} from './keyring-pools.js'
+import { waitUntilRaftDropsKey } from './raft-keys.js'
 
-export interface KeyringsParts {
+export interface KeyringsDeps {
   /** This server's keyring. */
   readonly keyring: Keyring
   /** Whether outgoing RPCs are encrypted. */
@@ -51,12 +58,12 @@ export type KeyringOperator = Pick<Keyrings, 'list' | 'change'>
 
 /** Lists and changes the keys of all agents. Works on any server. */
 export class Keyrings {
-  readonly #parts: KeyringsParts
+  readonly #deps: KeyringsDeps
 
   /** Registers the RPC handler for servers in other datacenters. */
-  constructor(parts: KeyringsParts) {
-    this.#parts = parts
-    parts.server.handle(keyringMethods.datacenter, { ...keyringTerms, wan: true }, body =>
+  constructor(parts: KeyringsDeps) {
+    this.#deps = parts
+    parts.server.handle(keyringMethods.datacenter, { ...keyringRequirements, wan: true }, body =>
       this.#ownDatacenter(body === null ? undefined : readChange(body)),
     )
   }
@@ -67,7 +74,7 @@ export class Keyrings {
    */
   async list(localOnly: boolean): Promise<readonly KeyringPool[]> {
     this.#assertEncrypted()
-    return shownPools(poolsOf(await this.#ask(undefined, localOnly), localOnly))
+    return summarizePools(poolsOf(await this.#broadcast(undefined, localOnly), localOnly))
   }
 
   /**
@@ -79,8 +86,8 @@ export class Keyrings {
   async change(kind: KeyChange['change'], text: string): Promise<void> {
     this.#assertEncrypted()
     const change = this.#changeOf(kind, text)
-    if (change.change !== 'install') assertPossible(await this.#ask(undefined, false), change)
-    assertDone(await this.#ask(change, false))
+    if (change.change !== 'install') assertPossible(await this.#broadcast(undefined, false), change)
+    assertDone(await this.#broadcast(change, false))
   }
 
   #changeOf(change: KeyChange['change'], text: string): KeyChange {
@@ -88,33 +95,36 @@ export class Keyrings {
       const key = readEncryptionKey(text)
       if (change !== 'install') return { change, id: key.id }
       if (key.servers.issuer !== undefined) return { change, key: text }
-      throw new MusterError('ENCRYPT_KEY', 'a join key cannot authenticate servers: install the key that it was derived from')
+      throw new MusterError(
+        'ENCRYPT_KEY',
+        'a join key cannot authenticate servers: install the key that it was derived from',
+      )
     } catch (error) {
-      const { datacenter } = this.#parts.self()
+      const { datacenter } = this.#deps.self()
       throw keyringFailed([`WAN error: ${errorMessage(error)}`, `${datacenter} (LAN) error: ${errorMessage(error)}`])
     }
   }
 
   /** Keys are secrets and must not be sent in plaintext. */
   #assertEncrypted(): void {
-    if (this.#parts.verifyOutgoing) return
+    if (this.#deps.verifyOutgoing) return
     throw new MusterError('KEYRING_CLEAR', 'keys would be sent in plaintext: encrypt_verify_outgoing is false', {
       hint: 'set it to true on all agents first',
     })
   }
 
-  #ask(change: KeyChange | undefined, localOnly: boolean): Promise<readonly DatacenterAnswer[]> {
-    const [, ...others] = localOnly ? [] : this.#parts.wan.datacenters()
+  #broadcast(change: KeyChange | undefined, localOnly: boolean): Promise<readonly DatacenterKeyringResponse[]> {
+    const [, ...others] = localOnly ? [] : this.#deps.wan.datacenters()
     return Promise.all([this.#ownDatacenter(change), ...others.map(name => this.#otherDatacenter(name, change))])
   }
 
-  async #otherDatacenter(datacenter: string, change: KeyChange | undefined): Promise<DatacenterAnswer> {
-    const { remote, wan } = this.#parts
+  async #otherDatacenter(datacenter: string, change: KeyChange | undefined): Promise<DatacenterKeyringResponse> {
+    const { remote, wan } = this.#deps
     let last: unknown = new MusterError('CLUSTER_NO_SERVERS', 'no known servers in this datacenter')
     for (const server of wan.servers(datacenter)) {
       try {
         const options = { timeout: max.datacenter }
-        return readDatacenterAnswer(
+        return readDatacenterResponse(
           await remote.call(wanAddress(server), keyringMethods.datacenter, change ?? null, options),
         )
       } catch (error) {
@@ -125,12 +135,12 @@ export class Keyrings {
     return { datacenter, agents: [{ name: datacenter, server: true, error: errorMessage(last) }] }
   }
 
-  async #ownDatacenter(change: KeyChange | undefined): Promise<DatacenterAnswer> {
-    const { self, servers } = this.#parts
+  async #ownDatacenter(change: KeyChange | undefined): Promise<DatacenterKeyringResponse> {
+    const { self, servers } = this.#deps
     const { datacenter } = self()
     try {
       if (change?.change === 'remove')
-        await raftIsWithout(change.id, { ...this.#parts, servers: () => this.#livingServers() })
+        await waitUntilRaftDropsKey(change.id, { ...this.#deps, servers: () => this.#livingServers() })
     } catch (error) {
       return { datacenter, agents: [{ name: datacenter, server: true, error: errorMessage(error) }] }
     }
@@ -144,20 +154,20 @@ export class Keyrings {
   }
 
   #living(): readonly Member[] {
-    return this.#parts.members().filter(({ status }) => status === 'alive' || status === 'leaving')
+    return this.#deps.members().filter(({ status }) => status === 'alive' || status === 'leaving')
   }
 
   #livingServers(): readonly ServerInfo[] {
     const living = new Set(this.#living().map(({ id }) => id))
-    return this.#parts.servers().filter(({ id }) => living.has(id))
+    return this.#deps.servers().filter(({ id }) => living.has(id))
   }
 
   async #agent(
     { id, name, address, port }: Member,
     server: boolean,
     change: KeyChange | undefined,
-  ): Promise<AgentAnswer> {
-    const { keyring, self, client, anyone } = this.#parts
+  ): Promise<AgentKeyringResponse> {
+    const { keyring, self, client, anyone } = this.#deps
     try {
       if (id === self().id) {
         if (change !== undefined) changeKeyring(keyring, change)

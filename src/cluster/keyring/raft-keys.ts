@@ -7,7 +7,7 @@ import { readServerSecurity } from '../formation/security-messages.js'
 import { methods } from '../server-messages.js'
 import type { ServerInfo } from '../types.js'
 
-interface RaftKeysParts {
+interface RaftKeysDeps {
   /** Only the live servers. */
   readonly servers: () => readonly ServerInfo[]
   readonly client: Pick<RpcClient, 'call'>
@@ -23,17 +23,17 @@ const timingMs = { change: 180_000, look: 500, call: 5000 }
  * @param id an EncryptionKey ID
  * @throws MusterError KEYRING_RAFT on timeout
  */
-export async function raftIsWithout(id: string, parts: RaftKeysParts): Promise<void> {
+export async function waitUntilRaftDropsKey(id: string, parts: RaftKeysDeps): Promise<void> {
   const { clock } = parts
   const begun = clock.monotonic()
-  while (!(await isWithout(id, parts))) {
+  while (!(await isKeyUnused(id, parts))) {
     if (clock.monotonic() - begun > timingMs.change)
       throw new MusterError('KEYRING_RAFT', 'its servers have not switched to the primary key yet')
     await pause(clock, timingMs.look)
   }
 }
 
-async function isWithout(key: string, { servers, client }: RaftKeysParts): Promise<boolean> {
+async function isKeyUnused(key: string, { servers, client }: RaftKeysDeps): Promise<boolean> {
   const proofs = await Promise.all(
     servers().map(server =>
       client.call(lanAddress(server), methods.security, {}, { timeout: timingMs.call }).then(

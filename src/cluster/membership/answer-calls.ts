@@ -1,18 +1,18 @@
-import { checkMay } from '../../acl/index.js'
+import { checkPermission } from '../../acl/index.js'
 import type { Catalog } from '../../catalog/index.js'
 import { MusterError } from '../../common/errors.js'
 import type { Logger } from '../../telemetry/index.js'
-import type { CallTerms, RpcServer } from '../../rpc/index.js'
-import { amongServers, asAgent, openCall } from '../call-terms.js'
-import { methods, maxServers, readHello, type HelloAnswer } from '../server-messages.js'
+import type { RpcRequirements, RpcServer } from '../../rpc/index.js'
+import { amongServers, asAgent, openRpc } from '../call-terms.js'
+import { methods, maxServers, readHello, type HelloResponse } from '../server-messages.js'
 import type { Member, Membership, ServerInfo } from '../types.js'
 import type { Heartbeats } from './heartbeats.js'
 import { heartbeatInterval } from './lease-ttl.js'
 import { readForceLeave, readHeartbeat, readId } from './membership-messages.js'
-import { notSteward } from './renewals.js'
-import { memberMethods, type HeartbeatAnswer, type MemberList } from './types.js'
+import { notLeaderError } from './renewals.js'
+import { memberMethods, type HeartbeatResponse, type MemberList } from './types.js'
 
-export interface CallParts {
+export interface MembershipRpcDeps {
   readonly membership: Pick<Membership, 'servers' | 'leader' | 'peers' | 'datacenters' | 'forceLeave'>
   /** The member list for client agents, which cache it until the members change. */
   readonly members: () => readonly Member[]
@@ -29,23 +29,23 @@ export interface CallParts {
 }
 
 /** For RPCs about a member. The caller needs write permission on the member's node. */
-const aboutMember: CallTerms = {
+const aboutMember: RpcRequirements = {
   from: 'agents',
   needs: { decidedInside: 'the right is that on the node of the member, which the message names by id' },
   shows: 'nothing secret',
   anyServer: true,
 }
 
-const byOperators: CallTerms = {
+const byOperators: RpcRequirements = {
   from: 'agents',
   needs: { resource: 'operator', access: 'write' },
   shows: 'nothing secret',
 }
 
 /** Registers a server's membership RPCs. */
-export function answerCalls(
+export function registerMembershipHandlers(
   server: RpcServer,
-  { membership, members, heartbeats, catalog, isSteward, hasLeft, self, leave, hello, log }: CallParts,
+  { membership, members, heartbeats, catalog, isSteward, hasLeft, self, leave, hello, log }: MembershipRpcDeps,
 ): void {
   const revision = (): number => catalog.members.topics.all().index
   const nodeOf = (id: string): string => catalog.members.get(id)?.info.name ?? ''
@@ -54,13 +54,13 @@ export function answerCalls(
   const mustBePresent = (): void => {
     if (hasLeft()) throw new MusterError('CLUSTER_UNREACHABLE', 'this server has left the cluster', { status: 503 })
   }
-  server.handle(memberMethods.heartbeat, aboutMember, async (body, { who }): Promise<HeartbeatAnswer> => {
+  server.handle(memberMethods.heartbeat, aboutMember, async (body, { who }): Promise<HeartbeatResponse> => {
     mustBePresent()
     const beat = readHeartbeat(body, self().datacenter)
     const { id, name } = beat.info
     const caller = await who()
     // A renamed member replaces its previous node, so the caller needs permission on both names.
-    for (const node of new Set([name, nodeOf(id) || name])) checkMay(caller, 'node', 'write', node)
+    for (const node of new Set([name, nodeOf(id) || name])) checkPermission(caller, 'node', 'write', node)
     const ttl = await heartbeats.beat(beat)
     return {
       ttl,
@@ -82,7 +82,7 @@ export function answerCalls(
     const id = readId(body)
     // The member may have joined through another server a moment ago.
     if (nodeOf(id) === '') await catalog.barrier()
-    checkMay(await who(), 'node', 'write', nodeOf(id))
+    checkPermission(await who(), 'node', 'write', nodeOf(id))
     log.debug('a member is leaving', { id })
     await leave(id)
     return {}
@@ -94,15 +94,18 @@ export function answerCalls(
   })
   server.handle(memberMethods.renewSession, amongServers, body => {
     const id = readId(body)
-    if (!isSteward()) return Promise.reject(notSteward())
+    if (!isSteward()) return Promise.reject(notLeaderError())
     catalog.sessionRenewed(id)
     return Promise.resolve({})
   })
-  if (hello) answerHello(server, { membership, self })
+  if (hello) registerHelloHandler(server, { membership, self })
 }
 
-function answerHello(server: RpcServer, { membership, self }: Pick<CallParts, 'membership' | 'self'>): void {
-  server.handle(methods.hello, openCall, (body): Promise<HelloAnswer> => {
+function registerHelloHandler(
+  server: RpcServer,
+  { membership, self }: Pick<MembershipRpcDeps, 'membership' | 'self'>,
+): void {
+  server.handle(methods.hello, openRpc, (body): Promise<HelloResponse> => {
     readHello(body)
     return Promise.resolve({
       self: self(),

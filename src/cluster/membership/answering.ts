@@ -5,14 +5,19 @@ import type { AgentInfo } from '../types.js'
 import type { MembershipOptions } from './types.js'
 
 /** Handshake timeout in milliseconds. */
-const within = 2500
+const probeTimeout = 2500
 
 /** Returns a function that probes whether an agent is alive. Any response counts, including an error. */
-export const answering =
+export const agentProbe =
   (calls: MembershipOptions['calls']) =>
   async (agent: AgentInfo): Promise<boolean> => {
     try {
-      await (calls?.anyone ?? calls?.client)?.call(lanAddress(agent), methods.hello, { known: [] }, { timeout: within })
+      await (calls?.anyone ?? calls?.client)?.call(
+        lanAddress(agent),
+        methods.hello,
+        { known: [] },
+        { timeout: probeTimeout },
+      )
       return true
     } catch (error) {
       return !isUnreachable(error)

@@ -1,4 +1,4 @@
-import { foundAutopilot, setAutopilot, type Catalog } from '../../catalog/index.js'
+import { initializeAutopilot, setAutopilot, type Catalog } from '../../catalog/index.js'
 import type { ConfigurationStore } from '../formation/autopilot/index.js'
 import type { AutopilotConfiguration } from '../types.js'
 
@@ -10,5 +10,5 @@ export const catalogConfiguration = (catalog: Catalog, initial: AutopilotConfigu
     return catalog.autopilot.get()
   },
   write: async (configuration, cas) =>
-    (await catalog.execute(cas === 0 ? foundAutopilot(configuration) : setAutopilot(configuration, cas))).result,
+    (await catalog.execute(cas === 0 ? initializeAutopilot(configuration) : setAutopilot(configuration, cas))).result,
 })

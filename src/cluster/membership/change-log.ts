@@ -35,7 +35,7 @@ const interval = 1000
  * Debounce time for member changes, in milliseconds. It grows with the cluster because each poll compares the full
  * member lists.
  */
-const gather = { min: 100, perMember: 0.5, max: 1000 } as const
+const debounce = { min: 100, perMember: 0.5, max: 1000 } as const
 /**
  * Maximum log lines per poll; the rest are only counted. An agent that joins a large cluster sees thousands of changes
  * at once.
@@ -97,7 +97,7 @@ export function leaderChange(old: string, now: string, members: readonly Member[
   return { node: nameOf(now === '' ? old : now), old, new: now, reason }
 }
 
-interface ChangeLogParts {
+interface ChangeLogDeps {
   /** This agent's node ID. */
   readonly self: string
   readonly membership: Pick<Membership, 'members' | 'leader'>
@@ -107,36 +107,37 @@ interface ChangeLogParts {
 }
 
 /** Logs one line for each change of a member's status or of the leader that this agent sees. */
-export const logChanges = (parts: ChangeLogParts): { close(): void } => untilClosed(closed => run(parts, closed))
+export const logChanges = (parts: ChangeLogDeps): { close(): void } => untilClosed(closed => run(parts, closed))
 
-async function run({ self, membership, catalog, clock, log }: ChangeLogParts, signal: AbortSignal): Promise<void> {
+async function run({ self, membership, catalog, clock, log }: ChangeLogDeps, signal: AbortSignal): Promise<void> {
   let members = membership.members()
   let leader = membership.leader()
   while (!signal.aborted) {
     const topic = catalog.members.topics.all()
     const at = topic.index
     const [nextMembers, nextLeader] = [membership.members(), membership.leader()]
-    tellMembers(memberChanges(members, nextMembers), log)
+    logMemberChanges(memberChanges(members, nextMembers), log)
     // An agent that has left knows no leader, which is not worth a warning.
     if (nextMembers.find(({ id }) => id === self)?.status === 'left') return
-    tellLeader(leaderChange(leader, nextLeader, nextMembers), log)
+    logLeaderChange(leaderChange(leader, nextLeader, nextMembers), log)
     members = nextMembers
     leader = nextLeader
     if (catalog.loaded) await catalog.wait(topic, at, interval, signal)
     // Also pause, because waits return immediately on a closed catalog.
-    await pause(clock, catalog.loaded ? gathering(members.length) : interval, signal)
+    await pause(clock, catalog.loaded ? debounceDelay(members.length) : interval, signal)
   }
 }
 
-const gathering = (members: number): number => Math.min(gather.max, Math.max(gather.min, members * gather.perMember))
+const debounceDelay = (members: number): number =>
+  Math.min(debounce.max, Math.max(debounce.min, members * debounce.perMember))
 
-function tellMembers(changes: readonly MemberChange[], log: Logger): void {
+function logMemberChanges(changes: readonly MemberChange[], log: Logger): void {
   for (const one of changes.slice(0, maxLines))
     log[one.new === 'failed' ? 'warn' : 'info']('the status of a member has changed', { ...one })
   if (changes.length > maxLines)
     log.info('the status of more members has changed', { count: changes.length - maxLines })
 }
 
-function tellLeader(change: LeaderChange | undefined, log: Logger): void {
+function logLeaderChange(change: LeaderChange | undefined, log: Logger): void {
   if (change !== undefined) log[change.new === '' ? 'warn' : 'info']('the leader has changed', { ...change })
 }

@@ -12,22 +12,22 @@ import { serfHealthCheckId } from '../../common/health.js'
 import type { RpcServer } from '../../rpc/index.js'
 import { raftAddress } from '../addresses.js'
 import type { ClusterOperator, Member, Membership, MemberStatus, ServerInfo } from '../types.js'
-import { answering } from './answering.js'
-import { answerCalls } from './answer-calls.js'
+import { agentProbe } from './answering.js'
+import { registerMembershipHandlers } from './answer-calls.js'
 import { catalogConfiguration } from './autopilot-configuration.js'
-import { LeaseElection, ownElection, raftElection, type Election } from './election.js'
+import { LeaseElection, singleServerElection, raftElection, type Election } from './election.js'
 import { Heartbeats } from './heartbeats.js'
-import { joinMembers, storeIsOwn, storeIsShared } from './lan-join.js'
-import { livenessDuty } from './liveness-duty.js'
-import { LoneOperator } from './lone-operator.js'
-import { byName, foremost, lanMember, wanMember } from '../member-view.js'
+import { joinMembers, singleServerJoinError, sharedStoreJoinError } from './lan-join.js'
+import { livenessTask } from './liveness-duty.js'
+import { NoRaftOperator } from './lone-operator.js'
+import { byName, preferredRecord, lanMember, wanMember } from '../member-view.js'
 import { serverTags } from '../member-tags.js'
 import { membershipStats } from './membership-stats.js'
 import { OwnHeartbeat } from './own-heartbeat.js'
-import { forgetAfter, reconcileDuty } from './reconcile-duty.js'
+import { forgetAfter, reconcileTask } from './reconcile-duty.js'
 import { RefutedLeaves } from './refuted-leaves.js'
-import { renewAtSteward } from './renewals.js'
-import { Steward } from './steward.js'
+import { renewAtLeader } from './renewals.js'
+import { LeaderTasks } from './steward.js'
 import type { MembershipOptions } from './types.js'
 
 /**
@@ -38,7 +38,7 @@ export class ClusterMembership implements Membership {
   readonly #options: MembershipOptions
   readonly #catalog: Catalog
   readonly #election: Election
-  readonly #steward: Steward
+  readonly #leaderTasks: LeaderTasks
   readonly #heartbeats: Heartbeats
   readonly #own: OwnHeartbeat
   readonly #refuted: RefutedLeaves
@@ -59,21 +59,21 @@ export class ClusterMembership implements Membership {
       catalog,
       countsAsAlive,
       holder: options.self().id,
-      answers: answering(options.calls),
+      answers: agentProbe(options.calls),
       clock,
       random,
       log,
     })
     this.#own = new OwnHeartbeat({ beat: () => this.#heartbeats.beat(this.#heartbeat()), clock, random, log })
     const parts = { catalog, countsAsAlive, reconnectTimeout, answeringSince: () => this.#began, clock, log }
-    this.#steward = new Steward({
+    this.#leaderTasks = new LeaderTasks({
       election: this.#election,
       ready: () => catalog.loaded,
       clock,
       log,
       duties: [
-        livenessDuty(parts),
-        reconcileDuty(parts),
+        livenessTask(parts),
+        reconcileTask(parts),
         () => startSessionReaper({ catalog, clock, log }),
         () => startTokenReaper({ catalog, clock, log }),
         ...(options.duties ?? []),
@@ -81,7 +81,7 @@ export class ClusterMembership implements Membership {
     })
     this.operator =
       formation?.operator
-      ?? new LoneOperator({
+      ?? new NoRaftOperator({
         catalog,
         configuration: catalogConfiguration(catalog, options.autopilot),
         leader: () => this.leader(),
@@ -89,8 +89,8 @@ export class ClusterMembership implements Membership {
         servers: () => this.#serverRecords(),
       })
     catalog.forwardRenewals(id =>
-      renewAtSteward(id, {
-        here: () => this.#steward.active,
+      renewAtLeader(id, {
+        here: () => this.#leaderTasks.active,
         renewed: session => {
           catalog.sessionRenewed(session)
         },
@@ -100,12 +100,12 @@ export class ClusterMembership implements Membership {
         clock,
       }),
     )
-    if (options.calls !== undefined) this.#answer(options.calls.server)
+    if (options.calls !== undefined) this.#registerHandlers(options.calls.server)
   }
 
   /** Whether this server is the leader, which runs the leader tasks. */
   get isSteward(): boolean {
-    return this.#steward.active
+    return this.#leaderTasks.active
   }
 
   /** Reports that a node's agent dropped its event long poll to this server, so it may have failed. */
@@ -170,14 +170,14 @@ export class ClusterMembership implements Membership {
       client: calls?.anyone ?? calls?.client,
       isMember: id => this.#catalog.members.get(id) !== undefined,
       acceptsServers: store === 'own',
-      refusal: store === 'own' ? storeIsOwn() : storeIsShared(),
+      refusal: store === 'own' ? singleServerJoinError() : sharedStoreJoinError(),
     })
   }
 
   async forceLeave(name: string, prune: boolean): Promise<void> {
     if (!this.#catalog.loaded) await this.#catalog.barrier()
     const { self, formation } = this.#options
-    const record = foremost(this.#catalog.members.named(bareName(name, self().datacenter)))
+    const record = preferredRecord(this.#catalog.members.named(bareName(name, self().datacenter)))
     if (record === undefined) {
       throw new MusterError('CLUSTER_UNKNOWN_MEMBER', `agent: No node found with name '${name}'`, {
         hint: '`muster members` lists the names of all members',
@@ -199,20 +199,20 @@ export class ClusterMembership implements Membership {
   async start(): Promise<void> {
     this.#began = this.#options.clock.monotonic()
     if (this.#options.store === 'own') {
-      await this.#removeFormerSelves()
+      await this.#removePreviousIds()
       await this.#heartbeats.arrive(this.#heartbeat())
     } else {
       this.#own.start()
     }
     this.#election.start()
-    this.#steward.start()
+    this.#leaderTasks.start()
   }
 
   async leave(): Promise<void> {
     const { formation, self } = this.#options
     this.#status = 'leaving'
     await this.#own.close()
-    this.#steward.close()
+    this.#leaderTasks.close()
     if (this.#catalog.loaded || formation === undefined) {
       await this.#catalog.execute(memberLeft(self().id, forgetAfter))
       await this.#catalog.execute(deregister({ node: self().name }))
@@ -222,20 +222,20 @@ export class ClusterMembership implements Membership {
   }
 
   async close(): Promise<void> {
-    this.#steward.close()
+    this.#leaderTasks.close()
     this.#heartbeats.close()
     this.#catalog.forwardRenewals(undefined)
     await Promise.all([this.#own.close(), this.#election.close()])
   }
 
-  #answer(server: RpcServer): void {
+  #registerHandlers(server: RpcServer): void {
     const { self, formation, log } = this.#options
-    answerCalls(server, {
+    registerMembershipHandlers(server, {
       membership: this,
       members: () => this.#current(),
       heartbeats: this.#heartbeats,
       catalog: this.#catalog,
-      isSteward: () => this.#steward.active,
+      isSteward: () => this.#leaderTasks.active,
       hasLeft: () => this.#status === 'left',
       self,
       leave: id => this.#leaveOther(id),
@@ -264,7 +264,9 @@ export class ClusterMembership implements Membership {
 
   async #leaveOther(id: string): Promise<void> {
     if (id === this.#options.self().id)
-      throw new MusterError('CLUSTER_UNKNOWN_MEMBER', 'a server cannot be made to leave by another agent', { status: 400 })
+      throw new MusterError('CLUSTER_UNKNOWN_MEMBER', 'a server cannot be made to leave by another agent', {
+        status: 400,
+      })
     await this.#catalog.execute(memberLeft(id, forgetAfter))
   }
 
@@ -274,7 +276,7 @@ export class ClusterMembership implements Membership {
     const shown = records.filter(
       ({ info, state }) =>
         info.id !== self.info.id
-        && (state !== 'left' || foremost(this.#catalog.members.named(info.name))?.info.id === info.id),
+        && (state !== 'left' || preferredRecord(this.#catalog.members.named(info.name))?.info.id === info.id),
     )
     return [
       ...shown.map(({ info, tags, state }) => lanMember(info, tags, state)),
@@ -328,7 +330,7 @@ export class ClusterMembership implements Membership {
    * A local store has only one server, so any other server ID in it is this server's previous node ID. No other server
    * would ever mark that entry failed, and it would keep holding the name.
    */
-  async #removeFormerSelves(): Promise<void> {
+  async #removePreviousIds(): Promise<void> {
     const { self, log } = this.#options
     const { id: now } = self()
     const warn = (node: string, former: string): void => {
@@ -357,7 +359,7 @@ export class ClusterMembership implements Membership {
 }
 
 function electionOf({ store, self, formation, catalog, clock, log }: MembershipOptions): Election {
-  if (store === 'own') return ownElection(self)
+  if (store === 'own') return singleServerElection(self)
   if (store === 'shared') return new LeaseElection({ self, catalog, clock, log })
   if (formation === undefined) throw new TypeError('the raft store requires a formation')
   return raftElection(formation, catalog, self)

@@ -1,4 +1,4 @@
-import { becomeSteward, type Catalog, type CatalogReads } from '../../catalog/index.js'
+import { becomeLeader, type Catalog, type CatalogReads } from '../../catalog/index.js'
 import { compareText } from '../../common/text-order.js'
 import type { Clock } from '../../common/clock.js'
 import { closingController } from '../../common/closing-controller.js'
@@ -28,7 +28,7 @@ export interface Election {
 }
 
 /** A single server is always the leader. */
-export const ownElection = (self: () => ServerInfo): Election => ({
+export const singleServerElection = (self: () => ServerInfo): Election => ({
   self: true,
   settled: true,
   address: () => lanAddress(self()),
@@ -74,7 +74,7 @@ export function raftElection(formation: Formation, catalog: CatalogReads, self: 
 /** The leader's lease TTL, which bounds the time without a leader. The leader renews it three times per term. */
 const term = milliseconds(6000)
 
-export interface LeaseElectionParts {
+export interface LeaseElectionDeps {
   readonly self: () => ServerInfo
   readonly catalog: Catalog
   readonly clock: Clock
@@ -84,19 +84,19 @@ export interface LeaseElectionParts {
 /** An election in a shared store. The first server to write a leased key is the leader until its lease expires. */
 export class LeaseElection implements Election {
   readonly settled = false
-  readonly #parts: LeaseElectionParts
+  readonly #deps: LeaseElectionDeps
   readonly #closed = closingController()
   #lease: LeaseId | undefined
   /** The earliest time that the lease can expire, in monotonic milliseconds. */
   #until = 0
   #running: Promise<void> = Promise.resolve()
 
-  constructor(parts: LeaseElectionParts) {
-    this.#parts = parts
+  constructor(parts: LeaseElectionDeps) {
+    this.#deps = parts
   }
 
   get self(): boolean {
-    return this.#lease !== undefined && this.#parts.clock.monotonic() < this.#until
+    return this.#lease !== undefined && this.#deps.clock.monotonic() < this.#until
   }
 
   address(): string {
@@ -118,14 +118,14 @@ export class LeaseElection implements Election {
     await this.#running
     if (this.#lease === undefined) return
     try {
-      await this.#parts.catalog.revoke(this.#lease, term)
+      await this.#deps.catalog.revoke(this.#lease, term)
     } catch (error) {
-      this.#parts.log.debug('failed to revoke the leader lease', { error: errorMessage(error) })
+      this.#deps.log.debug('failed to revoke the leader lease', { error: errorMessage(error) })
     }
   }
 
   #holder(): ServerInfo | undefined {
-    const { catalog, self } = this.#parts
+    const { catalog, self } = this.#deps
     const id = catalog.steward.get()?.holder
     if (id === undefined) return undefined
     if (id === self().id) return self()
@@ -134,7 +134,7 @@ export class LeaseElection implements Election {
   }
 
   async #run(): Promise<void> {
-    const { catalog, clock, log } = this.#parts
+    const { catalog, clock, log } = this.#deps
     const { signal } = this.#closed
     const pacer = new PollPacer(clock, term / 6)
     while (!signal.aborted) {
@@ -143,7 +143,7 @@ export class LeaseElection implements Election {
       if (this.#closed.signal.aborted) return
       const at = catalog.steward.topics.ends().index
       try {
-        await (this.#lease === undefined ? this.#stand() : this.#hold(this.#lease))
+        await (this.#lease === undefined ? this.#campaign() : this.#renew(this.#lease))
       } catch (error) {
         log.debug('failed to take part in the leader election', { error: errorMessage(error) })
         await pause(clock, term / 6, signal)
@@ -154,13 +154,13 @@ export class LeaseElection implements Election {
     }
   }
 
-  async #stand(): Promise<void> {
-    const { catalog, clock, self } = this.#parts
+  async #campaign(): Promise<void> {
+    const { catalog, clock, self } = this.#deps
     if (!catalog.loaded) await catalog.barrier()
     if (catalog.steward.get() !== undefined) return
     const asked = clock.monotonic()
     const lease = await catalog.lease(term)
-    const { result } = await catalog.execute(becomeSteward({ lease, ttl: term, holder: self().id }))
+    const { result } = await catalog.execute(becomeLeader({ lease, ttl: term, holder: self().id }))
     if (!result) {
       await catalog.revoke(lease, term)
       return
@@ -169,8 +169,8 @@ export class LeaseElection implements Election {
     this.#until = asked + term
   }
 
-  async #hold(lease: LeaseId): Promise<void> {
-    const { catalog, clock } = this.#parts
+  async #renew(lease: LeaseId): Promise<void> {
+    const { catalog, clock } = this.#deps
     const asked = clock.monotonic()
     if (await catalog.keepAlive(lease, term)) this.#until = asked + term
     else this.#lease = undefined

@@ -20,7 +20,7 @@ import { heartbeatInterval, heartbeatJitter, leaseStays, leaseTtl } from './leas
 import { LostConnections } from './lost-connections.js'
 import type { Heartbeat } from './types.js'
 
-export interface HeartbeatParts {
+export interface HeartbeatDeps {
   readonly catalog: Catalog
   /** Whether a member counts as alive without a lease. */
   readonly countsAsAlive: (id: string) => boolean
@@ -43,15 +43,15 @@ const maxMembers = 50_000
  * joins, returns, moves to another server or changes its data.
  */
 export class Heartbeats {
-  readonly #parts: HeartbeatParts
-  readonly #underWay = new Map<string, Promise<Duration>>()
+  readonly #deps: HeartbeatDeps
+  readonly #inFlight = new Map<string, Promise<Duration>>()
   /** For each member record, the revision at which a heartbeat last had nothing to write. */
-  readonly #inLineAt = new WeakMap<MemberRecord, Revision>()
+  readonly #inSyncAt = new WeakMap<MemberRecord, Revision>()
   readonly #groups: LeaseGroups
   readonly #lost: LostConnections
 
-  constructor(parts: HeartbeatParts) {
-    this.#parts = parts
+  constructor(parts: HeartbeatDeps) {
+    this.#deps = parts
     this.#groups = new LeaseGroups(parts)
     this.#lost = new LostConnections({ ...parts, groups: this.#groups })
   }
@@ -63,25 +63,25 @@ export class Heartbeats {
   beat(beat: Heartbeat): Promise<Duration> {
     const { id } = beat.info
     // A member retries if a heartbeat is slow, so give both the same result.
-    const before = this.#underWay.get(id)
+    const before = this.#inFlight.get(id)
     if (before !== undefined) return before
     const done = this.#beat(beat).finally(() => {
-      this.#underWay.delete(id)
+      this.#inFlight.delete(id)
     })
-    this.#underWay.set(id, done)
+    this.#inFlight.set(id, done)
     return done
   }
 
   /** Returns the milliseconds until the next heartbeat of a client agent with this TTL. */
   dueIn(ttl: Duration): number {
-    const { catalog, clock, random } = this.#parts
+    const { catalog, clock, random } = this.#deps
     const wanted = jittered(heartbeatInterval(ttl), heartbeatJitter, random())
     return delayToSlot(wanted, clock.monotonic(), catalog.members.count)
   }
 
   /** Registers a member that is alive without a lease. */
   async arrive(beat: Heartbeat): Promise<void> {
-    const { catalog } = this.#parts
+    const { catalog } = this.#deps
     const known = catalog.members.get(beat.info.id)
     const { result } = await catalog.execute(memberAlive(this.#arrival(beat)))
     if (result) this.#announce(beat, known?.state)
@@ -99,7 +99,7 @@ export class Heartbeats {
   }
 
   async #beat(beat: Heartbeat): Promise<Duration> {
-    const { catalog, random } = this.#parts
+    const { catalog, random } = this.#deps
     if (!catalog.loaded) await catalog.barrier()
     const members = catalog.members.count
     const due = leaseTtl(members)
@@ -114,52 +114,52 @@ export class Heartbeats {
         { status: 503 },
       )
     }
-    const kept = mark?.ttl === ttl && (await this.#keeps(beat, mark, known))
-    if (kept && this.#isStillInLine(beat)) return ttl
+    const kept = mark?.ttl === ttl && (await this.#renewLease(beat, mark, known))
+    if (kept && this.#isStillInSync(beat)) return ttl
     const arrival = this.#arrival(beat)
     const plan = memberAlive(arrival)(catalog)
     if (kept && 'result' in plan && plan.then.length === 0) {
-      if (known !== undefined) this.#inLineAt.set(known, catalog.revision)
+      if (known !== undefined) this.#inSyncAt.set(known, catalog.revision)
       return ttl
     }
     // Throw any rejection before a lease is granted.
     if (kept || 'refusal' in plan) await catalog.execute(memberAlive(arrival))
     if (!kept) {
-      if (beat.info.server) await this.#leaseAlone(arrival, ttl, known?.info.server === true ? mark : undefined)
-      else await this.#leaseTogether(arrival, ttl)
+      if (beat.info.server) await this.#grantOwnLease(arrival, ttl, known?.info.server === true ? mark : undefined)
+      else await this.#grantSharedLease(arrival, ttl)
     }
     this.#announce(beat, known?.state)
     return ttl
   }
 
   /** Whether the member, its record and its node are unchanged since a heartbeat that had nothing to write. */
-  #isStillInLine({ info, tags }: Heartbeat): boolean {
-    const { members, nodes } = this.#parts.catalog
+  #isStillInSync({ info, tags }: Heartbeat): boolean {
+    const { members, nodes } = this.#deps.catalog
     const record = members.get(info.id)
     return (
       record !== undefined
-      && nodes.topics.one(info.name).index <= (this.#inLineAt.get(record) ?? 0)
+      && nodes.topics.one(info.name).index <= (this.#inSyncAt.get(record) ?? 0)
       && sameData(record.info, info)
       && sameData(record.tags, tags)
     )
   }
 
   /** Renews the member's current lease. Resolves with false if this heartbeat cannot use it. */
-  #keeps({ info }: Heartbeat, mark: LeaseMark, known: MemberRecord | undefined): Promise<boolean> {
+  #renewLease({ info }: Heartbeat, mark: LeaseMark, known: MemberRecord | undefined): Promise<boolean> {
     if (!info.server) return this.#groups.heard(info.id, mark)
     // A server that was previously a client agent still has a shared lease.
-    return known?.info.server === true ? this.#parts.catalog.keepAlive(mark.lease, mark.ttl) : Promise.resolve(false)
+    return known?.info.server === true ? this.#deps.catalog.keepAlive(mark.lease, mark.ttl) : Promise.resolve(false)
   }
 
-  async #leaseTogether(arrival: MemberArrival, ttl: Duration): Promise<void> {
-    const { catalog, holder } = this.#parts
+  async #grantSharedLease(arrival: MemberArrival, ttl: Duration): Promise<void> {
+    const { catalog, holder } = this.#deps
     const lease = await this.#groups.enter(arrival.info.id, ttl)
     await catalog.execute(memberAlive({ ...arrival, mark: { lease, ttl, holder } }))
   }
 
   /** @param mark the marker of the lease being replaced */
-  async #leaseAlone(arrival: MemberArrival, ttl: Duration, mark: LeaseMark | undefined): Promise<void> {
-    const { catalog, holder } = this.#parts
+  async #grantOwnLease(arrival: MemberArrival, ttl: Duration, mark: LeaseMark | undefined): Promise<void> {
+    const { catalog, holder } = this.#deps
     const lease = await catalog.lease(ttl)
     try {
       await catalog.execute(memberAlive({ ...arrival, mark: { lease, ttl, holder } }))
@@ -173,9 +173,9 @@ export class Heartbeats {
   /** An unused lease expires on its own. */
   async #revoke(lease: LeaseId, ttl: Duration): Promise<void> {
     try {
-      await this.#parts.catalog.revoke(lease, ttl)
+      await this.#deps.catalog.revoke(lease, ttl)
     } catch (error) {
-      this.#parts.log.debug('failed to revoke an unused lease', { error: errorMessage(error) })
+      this.#deps.log.debug('failed to revoke an unused lease', { error: errorMessage(error) })
     }
   }
 
@@ -184,15 +184,15 @@ export class Heartbeats {
     return {
       info,
       tags,
-      countsAsAlive: this.#parts.countsAsAlive,
-      now: this.#parts.clock.now(),
+      countsAsAlive: this.#deps.countsAsAlive,
+      now: this.#deps.clock.now(),
       ...(service !== undefined && { service }),
     }
   }
 
   #announce({ info: { name, id, address } }: Heartbeat, before: string | undefined): void {
     if (before === 'alive') return
-    this.#parts.log.debug(before === undefined ? 'a member has joined' : 'a member is back', {
+    this.#deps.log.debug(before === undefined ? 'a member has joined' : 'a member is back', {
       node: name,
       id,
       address,

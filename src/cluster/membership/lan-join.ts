@@ -2,11 +2,11 @@ import { MusterError } from '../../common/errors.js'
 import type { RpcClient } from '../../rpc/index.js'
 import { hostPort } from '../../common/host-port.js'
 import { joinAddresses } from '../join.js'
-import { methods, readHelloAnswer } from '../server-messages.js'
+import { methods, readHelloResponse } from '../server-messages.js'
 import type { AgentInfo } from '../types.js'
 
 /** Dependencies for joining when the servers do not form their own Raft cluster. */
-export interface LanJoinParts {
+export interface LanJoinDeps {
   readonly self: AgentInfo
   readonly isMember: (id: string) => boolean
   readonly client: RpcClient | undefined
@@ -22,7 +22,7 @@ export interface LanJoinParts {
  */
 export function joinMembers(
   addresses: readonly string[],
-  { self, isMember, client, refusal, acceptsServers = false }: LanJoinParts,
+  { self, isMember, client, refusal, acceptsServers = false }: LanJoinDeps,
 ): Promise<number> {
   const own = hostPort(self.address, self.ports.lan)
   return joinAddresses(addresses, {
@@ -30,7 +30,7 @@ export function joinMembers(
     greet: async address => {
       if (address === own) return
       if (client === undefined) throw refusal
-      const answer = readHelloAnswer(await client.call(address, methods.hello, { from: self, known: [] }))
+      const answer = readHelloResponse(await client.call(address, methods.hello, { from: self, known: [] }))
       if (answer.datacenter !== self.datacenter) {
         throw new MusterError(
           'CLUSTER_DATACENTER',
@@ -48,13 +48,13 @@ export function joinMembers(
 }
 
 /** The join error of a single server, whose catalog cannot be merged with another. */
-export const storeIsOwn = (): MusterError =>
+export const singleServerJoinError = (): MusterError =>
   new MusterError('CLUSTER_JOIN_FAILED', 'it has its own catalog or belongs to another cluster', {
     hint: 'only one server may be started with -bootstrap; start the others with -server -retry-join on an empty data directory, and run `muster join` on an unconfigured agent itself',
   })
 
 /** The join error of servers on an external etcd, where sharing that etcd defines the cluster. */
-export const storeIsShared = (): MusterError =>
+export const sharedStoreJoinError = (): MusterError =>
   new MusterError('CLUSTER_JOIN_FAILED', 'it is not a member of this cluster', {
     hint: 'servers in a cluster must use the same etcd and prefix (store.etcd); client agents join a server, not the reverse',
   })

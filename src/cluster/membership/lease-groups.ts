@@ -1,11 +1,11 @@
-import { marksEnded, type Catalog, type LeaseMark } from '../../catalog/index.js'
+import { expireAliveMarks, type Catalog, type LeaseMark } from '../../catalog/index.js'
 import type { Clock, Timer } from '../../common/clock.js'
 import { milliseconds, type Duration } from '../../common/duration.js'
 import { MusterError, errorMessage } from '../../common/errors.js'
 import type { LeaseId, Revision } from '../../store/index.js'
 import type { Logger } from '../../telemetry/index.js'
 
-export interface LeaseGroupsParts {
+export interface LeaseGroupsDeps {
   readonly catalog: Catalog
   readonly clock: Clock
   readonly log: Logger
@@ -17,13 +17,13 @@ export interface LeaseGroupsParts {
  * server stops, the lease expires, but by then its agents have moved to the leases of other servers.
  */
 export class LeaseGroups {
-  readonly #parts: LeaseGroupsParts
+  readonly #deps: LeaseGroupsDeps
   readonly #groups = new Map<Duration, Promise<LeaseGroup>>()
   readonly #open = new Map<LeaseId, LeaseGroup>()
   #closed = false
 
-  constructor(parts: LeaseGroupsParts) {
-    this.#parts = parts
+  constructor(parts: LeaseGroupsDeps) {
+    this.#deps = parts
   }
 
   /**
@@ -63,7 +63,7 @@ export class LeaseGroups {
   }
 
   #groupOf(id: string): LeaseGroup | undefined {
-    const mark = this.#parts.catalog.aliveMarks.get(id)
+    const mark = this.#deps.catalog.aliveMarks.get(id)
     return mark && this.#open.get(mark.lease)
   }
 
@@ -71,8 +71,8 @@ export class LeaseGroups {
     const forget = (): void => {
       if (this.#groups.get(ttl) === begun) this.#groups.delete(ttl)
     }
-    const begun = this.#parts.catalog.lease(lifeOf(ttl)).then(lease => {
-      const group = new LeaseGroup(this.#parts, lease, ttl, () => {
+    const begun = this.#deps.catalog.lease(lifeOf(ttl)).then(lease => {
+      const group = new LeaseGroup(this.#deps, lease, ttl, () => {
         this.#open.delete(lease)
         forget()
       })
@@ -91,7 +91,7 @@ const lifeOf = (ttl: Duration): Duration => milliseconds(ttl * 1.25)
 /** Number of lease renewals per TTL. */
 const renewals = 8
 /** Milliseconds to wait so that members that go silent together are handled in one batch. */
-const gather = 100
+const batchDelay = 100
 /**
  * Heartbeats succeed without a renewal while the last one is younger than this fraction of the TTL. An agent that is
  * rejected after that still has time to reach a server that is not partitioned.
@@ -103,7 +103,7 @@ const batch = 32
 /** The members that share one lease. */
 class LeaseGroup {
   readonly lease: LeaseId
-  readonly #parts: LeaseGroupsParts
+  readonly #deps: LeaseGroupsDeps
   readonly #ttl: Duration
   readonly #ended: () => void
   /** Each member's last heartbeat, in {@link #uptime} milliseconds, oldest first. */
@@ -117,20 +117,20 @@ class LeaseGroup {
    * Total milliseconds in which no heartbeat could be accepted because this server stalled or its store did not
    * respond.
    */
-  #deaf = 0
+  #downtime = 0
   #timer: Timer | undefined
-  #isLooking = false
+  #isChecking = false
   /** Whether markers are waiting to be deleted soon. */
   #isHurried = false
   #isOver = false
 
-  constructor(parts: LeaseGroupsParts, lease: LeaseId, ttl: Duration, ended: () => void) {
-    this.#parts = parts
+  constructor(parts: LeaseGroupsDeps, lease: LeaseId, ttl: Duration, ended: () => void) {
+    this.#deps = parts
     this.lease = lease
     this.#ttl = ttl
     this.#ended = ended
     this.#renewed = parts.clock.monotonic()
-    this.#lookIn(ttl / renewals)
+    this.#scheduleCheck(ttl / renewals)
   }
 
   /** Returns false if the group is closed. */
@@ -139,14 +139,14 @@ class LeaseGroup {
     this.#silent.delete(id)
     // Delete first to move the key to the end of the map's insertion order.
     this.#heard.delete(id)
-    this.#heard.set(id, this.#listened())
+    this.#heard.set(id, this.#uptime())
     return true
   }
 
   /** Records a heartbeat. Returns false if the member is not in this group. */
   async heard(id: string): Promise<boolean> {
     if (!this.#heard.has(id)) return false
-    const certain = this.#parts.clock.monotonic() - this.#renewed < this.#ttl * certainShare
+    const certain = this.#deps.clock.monotonic() - this.#renewed < this.#ttl * certainShare
     return (certain || (await this.#renew())) && this.#heard.has(id) && this.enter(id)
   }
 
@@ -158,7 +158,7 @@ class LeaseGroup {
     this.#fellSilent(id)
     this.#isHurried = true
     // A running check schedules the next one itself.
-    if (!this.#isLooking) this.#lookIn(gather)
+    if (!this.#isChecking) this.#scheduleCheck(batchDelay)
   }
 
   close(): void {
@@ -166,36 +166,36 @@ class LeaseGroup {
     this.#timer?.cancel()
   }
 
-  #listened(): number {
-    return this.#parts.clock.monotonic() - this.#deaf
+  #uptime(): number {
+    return this.#deps.clock.monotonic() - this.#downtime
   }
 
-  #lookIn(ms: number): void {
+  #scheduleCheck(ms: number): void {
     this.#timer?.cancel()
-    this.#timer = this.#parts.clock.after(ms, () => {
-      void this.#look()
+    this.#timer = this.#deps.clock.after(ms, () => {
+      void this.#check()
     })
   }
 
-  async #look(): Promise<void> {
-    this.#isLooking = true
+  async #check(): Promise<void> {
+    this.#isChecking = true
     this.#isHurried = false
     let next = this.#ttl / renewals
     try {
       if (await this.#renew()) {
         this.#findSilent()
-        await this.#takeMarks()
+        await this.#deleteMarkers()
         if (this.#heard.size === 0) await this.#end()
         const [oldest = Number.POSITIVE_INFINITY] = this.#heard.values()
-        next = Math.max(gather, Math.min(next, oldest + this.#ttl - this.#listened()))
+        next = Math.max(batchDelay, Math.min(next, oldest + this.#ttl - this.#uptime()))
       }
     } catch (error) {
-      this.#parts.log.debug('failed to maintain the shared lease of client agents; retrying', {
+      this.#deps.log.debug('failed to maintain the shared lease of client agents; retrying', {
         error: errorMessage(error),
       })
     }
-    this.#isLooking = false
-    if (!this.#isOver) this.#lookIn(this.#isHurried ? gather : next)
+    this.#isChecking = false
+    if (!this.#isOver) this.#scheduleCheck(this.#isHurried ? batchDelay : next)
   }
 
   /** Concurrent callers share one renewal. Returns false if the lease has expired, along with all its markers. */
@@ -206,35 +206,35 @@ class LeaseGroup {
   }
 
   async #renewNow(): Promise<boolean> {
-    const { catalog, clock } = this.#parts
+    const { catalog, clock } = this.#deps
     const begun = clock.monotonic()
     if (!(await catalog.keepAlive(this.lease, lifeOf(this.#ttl)))) {
       this.#over()
       return false
     }
-    this.#deaf += Math.max(0, begun - this.#renewed - this.#ttl * certainShare)
+    this.#downtime += Math.max(0, begun - this.#renewed - this.#ttl * certainShare)
     this.#renewed = begun
     return true
   }
 
   #findSilent(): void {
     for (const [id, at] of this.#heard) {
-      if (this.#listened() - at < this.#ttl) return
+      if (this.#uptime() - at < this.#ttl) return
       this.#fellSilent(id)
     }
   }
 
   #fellSilent(id: string): void {
     this.#heard.delete(id)
-    const mark = this.#parts.catalog.aliveMarks.get(id)
+    const mark = this.#deps.catalog.aliveMarks.get(id)
     // A member that moved to another server has a different lease.
     if (mark?.lease === this.lease) this.#silent.set(id, mark.modified)
   }
 
-  async #takeMarks(): Promise<void> {
+  async #deleteMarkers(): Promise<void> {
     for (const marks = [...this.#silent]; marks.length > 0;) {
       const some = marks.splice(0, batch)
-      await this.#parts.catalog.execute(marksEnded(new Map(some)))
+      await this.#deps.catalog.execute(expireAliveMarks(new Map(some)))
       for (const [id, modified] of some) if (this.#silent.get(id) === modified) this.#silent.delete(id)
     }
   }
@@ -242,7 +242,7 @@ class LeaseGroup {
   /** Revokes the lease of an empty group. */
   async #end(): Promise<void> {
     this.#over()
-    await this.#parts.catalog.revoke(this.lease, lifeOf(this.#ttl))
+    await this.#deps.catalog.revoke(this.lease, lifeOf(this.#ttl))
   }
 
   #over(): void {

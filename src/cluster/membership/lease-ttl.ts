@@ -3,14 +3,16 @@ import { milliseconds, type Duration } from '../../common/duration.js'
 /** The member TTL in a small cluster. */
 const minTtlMs = 8000
 /** Up to this many members, the cost of heartbeats is negligible. */
-const plenty = 128
+const smallClusterSize = 128
 
 /**
  * Returns how long a member's lease lasts without a heartbeat. It grows by one step each time the cluster doubles, to
  * limit the heartbeat load on the servers.
  */
 export const leaseTtl = (members: number): Duration =>
-  milliseconds(members <= plenty ? minTtlMs : minTtlMs * (Math.ceil(Math.log2(members / plenty)) + 1))
+  milliseconds(
+    members <= smallClusterSize ? minTtlMs : minTtlMs * (Math.ceil(Math.log2(members / smallClusterSize)) + 1),
+  )
 
 /** On average, one in this many heartbeats switches to a changed TTL. */
 const heartbeatsOfLease = 32

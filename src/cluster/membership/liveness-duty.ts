@@ -2,13 +2,13 @@ import { membersFailed, reapMember, type Catalog } from '../../catalog/index.js'
 import type { Clock } from '../../common/clock.js'
 import type { Duration } from '../../common/duration.js'
 import { errorMessage } from '../../common/errors.js'
-import { Repeats, type Logger } from '../../telemetry/index.js'
+import { DeduplicatingLog, type Logger } from '../../telemetry/index.js'
 import { pause } from '../../common/pause.js'
 import { untilClosed } from '../../common/until-closed.js'
 import { leaseTtl } from './lease-ttl.js'
-import type { Duty } from './types.js'
+import type { LeaderTask } from './types.js'
 
-export interface LivenessParts {
+export interface LivenessDeps {
   readonly catalog: Catalog
   readonly countsAsAlive: (id: string) => boolean
   readonly reconnectTimeout: Duration
@@ -24,7 +24,7 @@ export interface LivenessParts {
  */
 const batch = 32
 /** Milliseconds to wait for more leases to expire after the first. */
-const gather = 100
+const batchDelay = 100
 /** Interval of the full scan of all members, in milliseconds. */
 const sweep = 5000
 
@@ -33,27 +33,31 @@ const sweep = 5000
  * server that just started accepting heartbeats first waits one lease TTL, because after a restart of all servers no
  * member has been able to send one.
  */
-export const livenessDuty =
-  (parts: LivenessParts): Duty =>
+export const livenessTask =
+  (parts: LivenessDeps): LeaderTask =>
   () =>
     untilClosed(closed => run(parts, closed))
 
-async function run(parts: LivenessParts, signal: AbortSignal): Promise<void> {
+async function run(parts: LivenessDeps, signal: AbortSignal): Promise<void> {
   const { catalog, clock, log, answeringSince } = parts
   const topic = catalog.aliveMarks.topics.ends()
-  const failures = new Repeats(log, clock)
+  const failures = new DeduplicatingLog(log, clock)
   await pause(clock, Math.max(0, answeringSince() + leaseTtl(catalog.members.count) - clock.monotonic()), signal)
   while (!signal.aborted) {
     const at = topic.index
-    await tend(parts, failures, signal)
+    await handleExpiredLeases(parts, failures, signal)
     await catalog.wait(topic, at, sweep, signal)
     // Pause so that leases that expire together are handled together. Also, waits return immediately on a closed
     // catalog.
-    await pause(clock, gather, signal)
+    await pause(clock, batchDelay, signal)
   }
 }
 
-async function tend(parts: LivenessParts, failures: Repeats, signal: AbortSignal): Promise<void> {
+async function handleExpiredLeases(
+  parts: LivenessDeps,
+  failures: DeduplicatingLog,
+  signal: AbortSignal,
+): Promise<void> {
   const { catalog, countsAsAlive, reconnectTimeout, clock, log } = parts
   const members = catalog.members.all()
   const lapsed = members.filter(
@@ -85,12 +89,9 @@ async function tend(parts: LivenessParts, failures: Repeats, signal: AbortSignal
     failures.over()
   } catch (error) {
     if (signal.aborted) return
-    failures.tell(
-      'warn',
-      'failed to update failed or departed members; retrying',
-      errorMessage(error),
-      { error: errorMessage(error) },
-    )
+    failures.tell('warn', 'failed to update failed or departed members; retrying', errorMessage(error), {
+      error: errorMessage(error),
+    })
     await pause(clock, 1000, signal)
   }
 }

@@ -1,6 +1,6 @@
 import type { Catalog } from '../../catalog/index.js'
 import { MusterError } from '../../common/errors.js'
-import { configurationInForce, type ConfigurationStore } from '../formation/autopilot/index.js'
+import { effectiveConfiguration, type ConfigurationStore } from '../formation/autopilot/index.js'
 import { raftAddress } from '../addresses.js'
 import { unknownPeer } from '../formation/unknown-peer.js'
 import type {
@@ -12,7 +12,7 @@ import type {
   ServerInfo,
 } from '../types.js'
 
-export interface LoneOperatorParts {
+export interface NoRaftOperatorDeps {
   readonly catalog: Catalog
   readonly configuration: ConfigurationStore
   /** Returns all servers with their status, including this one. */
@@ -27,19 +27,19 @@ export interface LoneOperatorParts {
  * Implements the operator API where muster runs no Raft: on a single server, or on servers that use an external etcd
  * whose members muster does not manage.
  */
-export class LoneOperator implements ClusterOperator {
-  readonly #parts: LoneOperatorParts
+export class NoRaftOperator implements ClusterOperator {
+  readonly #deps: NoRaftOperatorDeps
 
-  constructor(parts: LoneOperatorParts) {
-    this.#parts = parts
+  constructor(parts: NoRaftOperatorDeps) {
+    this.#deps = parts
   }
 
   async raft({ stale = false }: { readonly stale?: boolean } = {}): Promise<{
     readonly index: number
     readonly servers: readonly RaftServer[]
   }> {
-    if (!stale) await this.#parts.catalog.barrier()
-    return { index: this.#parts.catalog.revision, servers: this.#servers() }
+    if (!stale) await this.#deps.catalog.barrier()
+    return { index: this.#deps.catalog.revision, servers: this.#servers() }
   }
 
   removePeer(by: { readonly id: string } | { readonly address: string }): Promise<void> {
@@ -65,13 +65,13 @@ export class LoneOperator implements ClusterOperator {
   }
 
   autopilot() {
-    return configurationInForce(this.#parts.configuration)
+    return effectiveConfiguration(this.#deps.configuration)
   }
 
   async setAutopilot(configuration: AutopilotConfiguration, cas?: number): Promise<boolean> {
     // Create the default configuration first, so that `cas` has something to compare with.
-    await configurationInForce(this.#parts.configuration)
-    return this.#parts.configuration.write(configuration, cas)
+    await effectiveConfiguration(this.#deps.configuration)
+    return this.#deps.configuration.write(configuration, cas)
   }
 
   async health(): Promise<{
@@ -79,9 +79,9 @@ export class LoneOperator implements ClusterOperator {
     readonly failureTolerance: number
     readonly servers: readonly ServerHealth[]
   }> {
-    await this.#parts.catalog.barrier()
-    const { catalog, since, leader } = this.#parts
-    const servers = this.#parts.servers().map(({ info, status }): ServerHealth => ({
+    await this.#deps.catalog.barrier()
+    const { catalog, since, leader } = this.#deps
+    const servers = this.#deps.servers().map(({ info, status }): ServerHealth => ({
       id: info.id,
       name: info.name,
       address: raftAddress(info),
@@ -103,7 +103,7 @@ export class LoneOperator implements ClusterOperator {
   }
 
   #servers(): readonly RaftServer[] {
-    const { servers, leader } = this.#parts
+    const { servers, leader } = this.#deps
     return servers().map(({ info }) => ({
       id: info.id,
       node: info.name,

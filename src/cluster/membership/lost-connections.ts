@@ -3,7 +3,7 @@ import type { Clock, Timer } from '../../common/clock.js'
 import type { LeaseGroups } from './lease-groups.js'
 import { leaseTtl } from './lease-ttl.js'
 
-export interface LostConnectionsParts {
+export interface LostConnectionsDeps {
   readonly catalog: Catalog
   readonly groups: LeaseGroups
   /** Whether an agent responds on its cluster port. */
@@ -12,7 +12,7 @@ export interface LostConnectionsParts {
 }
 
 /** How long an agent has to send a heartbeat after losing its connection: the TTL of a small cluster. */
-const respite = leaseTtl(0)
+const gracePeriod = leaseTtl(0)
 
 /**
  * Detects failed agents sooner than the long leases of a large cluster would. Each client agent holds an event long
@@ -20,24 +20,24 @@ const respite = leaseTtl(0)
  * server. One that sends none and does not respond to a probe has failed.
  */
 export class LostConnections {
-  readonly #parts: LostConnectionsParts
+  readonly #deps: LostConnectionsDeps
   readonly #suspected = new Map<string, Timer>()
 
-  constructor(parts: LostConnectionsParts) {
-    this.#parts = parts
+  constructor(parts: LostConnectionsDeps) {
+    this.#deps = parts
   }
 
   /** Reports that the connection of a node's agent closed. */
   lost(node: string): void {
-    const { catalog, groups, clock } = this.#parts
+    const { catalog, groups, clock } = this.#deps
     const agent = catalog.members.named(node).find(({ state }) => state === 'alive')?.info
     if (agent === undefined || this.#suspected.has(agent.id)) return
     const heard = groups.heardAt(agent.id)
     const ttl = catalog.aliveMarks.get(agent.id)?.ttl ?? 0
     // Agents under another server's lease are that server's responsibility.
-    if (heard === undefined || ttl <= respite) return
-    const timer = clock.after(respite, () => {
-      void this.#judge(agent, heard)
+    if (heard === undefined || ttl <= gracePeriod) return
+    const timer = clock.after(gracePeriod, () => {
+      void this.#probe(agent, heard)
     })
     this.#suspected.set(agent.id, timer)
   }
@@ -47,8 +47,8 @@ export class LostConnections {
     this.#suspected.clear()
   }
 
-  async #judge(agent: AgentInfo, heard: number): Promise<void> {
-    const { groups, answers } = this.#parts
+  async #probe(agent: AgentInfo, heard: number): Promise<void> {
+    const { groups, answers } = this.#deps
     const isSilent = (): boolean => groups.heardAt(agent.id) === heard
     if (isSilent() && !(await answers(agent)) && isSilent()) groups.dismiss(agent.id)
     this.#suspected.delete(agent.id)

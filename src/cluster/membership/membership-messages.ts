@@ -2,7 +2,7 @@ import { MusterError } from '../../common/errors.js'
 import { isPrintable, printable } from '../../common/printable.js'
 import { isUuid } from '../../common/uuid.js'
 import { readAgent } from '../server-messages.js'
-import { Shape } from '../../rpc/index.js'
+import { MessageReader } from '../../rpc/index.js'
 import type { Heartbeat } from './types.js'
 
 /** Limits for the number and length of a member's tags, several times what an agent sends. */
@@ -14,11 +14,11 @@ const maxTagLength = 512
  * @throws MusterError CLUSTER_MESSAGE; CLUSTER_DATACENTER for an agent in another datacenter
  */
 export function readHeartbeat(body: unknown, datacenter: string): Heartbeat {
-  const shape = new Shape(body, 'a heartbeat')
+  const shape = new MessageReader(body, 'a heartbeat')
   const { info, tags } = body as { readonly info: unknown; readonly tags: unknown }
   const agent = readAgent(info)
-  if (!isUuid(agent.id)) throw refused(`a heartbeat: ${JSON.stringify(agent.id)} is not a valid node ID`)
-  if (agent.server) throw refused('a heartbeat: servers write their own')
+  if (!isUuid(agent.id)) throw invalidMessage(`a heartbeat: ${JSON.stringify(agent.id)} is not a valid node ID`)
+  if (agent.server) throw invalidMessage('a heartbeat: servers write their own')
   if (agent.datacenter !== datacenter) {
     throw new MusterError(
       'CLUSTER_DATACENTER',
@@ -37,8 +37,8 @@ export function readHeartbeat(body: unknown, datacenter: string): Heartbeat {
  * @throws MusterError CLUSTER_MESSAGE
  */
 export function readId(body: unknown): string {
-  const id = new Shape(body, 'a message about a member').text('id')
-  if (!isUuid(id)) throw refused(`${JSON.stringify(id)} is not a valid ID`)
+  const id = new MessageReader(body, 'a message about a member').text('id')
+  if (!isUuid(id)) throw invalidMessage(`${JSON.stringify(id)} is not a valid ID`)
   return id
 }
 
@@ -47,25 +47,25 @@ export function readId(body: unknown): string {
  * @throws MusterError CLUSTER_MESSAGE
  */
 export function readForceLeave(body: unknown): { readonly name: string; readonly prune: boolean } {
-  const shape = new Shape(body, 'a message about a member')
+  const shape = new MessageReader(body, 'a message about a member')
   return { name: shape.text('name'), prune: shape.flag('prune') }
 }
 
 function readTags(value: unknown): Readonly<Record<string, string>> {
   if (typeof value !== 'object' || value === null || Array.isArray(value))
-    throw refused('a heartbeat: tags must be an object')
+    throw invalidMessage('a heartbeat: tags must be an object')
   const tags = Object.entries(value)
-  if (tags.length > maxTags) throw refused(`a heartbeat: ${tags.length} tags, at most ${maxTags} are allowed`)
+  if (tags.length > maxTags) throw invalidMessage(`a heartbeat: ${tags.length} tags, at most ${maxTags} are allowed`)
   return Object.fromEntries(
     tags.map(([name, text]: [string, unknown]) => {
       if (typeof text !== 'string' || name.length + text.length > maxTagLength)
-        throw refused(`a heartbeat: tag ${JSON.stringify(name.slice(0, 40))} is too long or not a string`)
+        throw invalidMessage(`a heartbeat: tag ${JSON.stringify(name.slice(0, 40))} is too long or not a string`)
       if (!isPrintable(name + text))
-        throw refused(`a heartbeat: tag ${printable(JSON.stringify(name.slice(0, 40)))} has control characters`)
+        throw invalidMessage(`a heartbeat: tag ${printable(JSON.stringify(name.slice(0, 40)))} has control characters`)
       return [name, text]
     }),
   )
 }
 
-const refused = (what: string): MusterError =>
+const invalidMessage = (what: string): MusterError =>
   new MusterError('CLUSTER_MESSAGE', what, { status: 400, hint: 'the other agent may be running a different version' })

@@ -4,7 +4,7 @@ import { configurationText } from '../formation/raft-stats.js'
 import type { Formation } from '../formation/types.js'
 import type { Member, Membership, ServerInfo } from '../types.js'
 
-export interface StatsParts {
+export interface MembershipStatsDeps {
   readonly membership: Pick<Membership, 'members' | 'wanMembers' | 'leader' | 'peers' | 'datacenters'>
   readonly catalog: CatalogReads
   readonly formation: Formation | undefined
@@ -31,7 +31,7 @@ const raftVersions = {
 }
 
 /** A single server has been the leader since it started. */
-const aloneTerms = { term: '1', last_log_term: '1' }
+const singleServerTerms = { term: '1', last_log_term: '1' }
 
 /** Returns the cluster sections of `info`, using Consul's names where the meaning is the same. */
 export async function membershipStats({
@@ -42,7 +42,7 @@ export async function membershipStats({
   expect,
   store,
   encrypted,
-}: StatsParts): Promise<Readonly<Record<string, Readonly<Record<string, string>>>>> {
+}: MembershipStatsDeps): Promise<Readonly<Record<string, Readonly<Record<string, string>>>>> {
   const leader = membership.leader()
   const leads = leader !== '' && leader === raftAddress(self)
   const revision = String(catalog.revision)
@@ -56,7 +56,7 @@ export async function membershipStats({
     ...raftVersions,
     ...(store === 'own' && {
       last_contact: '0',
-      ...aloneTerms,
+      ...singleServerTerms,
       latest_configuration: configurationText([{ id: self.id, address: raftAddress(self), voter: true }]),
     }),
   }

@@ -6,7 +6,7 @@ import type { Logger } from '../../telemetry/index.js'
 import { pause } from '../../common/pause.js'
 import { heartbeatInterval } from './lease-ttl.js'
 
-export interface OwnHeartbeatParts {
+export interface OwnHeartbeatDeps {
   readonly beat: () => Promise<Duration>
   readonly clock: Clock
   readonly random: () => number
@@ -18,13 +18,13 @@ const retryDelay = 1000
 
 /** Sends a server's own heartbeats. If the server stops, its lease expires like any member's. */
 export class OwnHeartbeat {
-  readonly #parts: OwnHeartbeatParts
+  readonly #deps: OwnHeartbeatDeps
   readonly #closed = closingController()
   #running: Promise<void> = Promise.resolve()
-  #lastFault = ''
+  #lastError = ''
 
-  constructor(parts: OwnHeartbeatParts) {
-    this.#parts = parts
+  constructor(parts: OwnHeartbeatDeps) {
+    this.#deps = parts
   }
 
   start(): void {
@@ -38,7 +38,7 @@ export class OwnHeartbeat {
   }
 
   async #run(): Promise<void> {
-    const { clock, random } = this.#parts
+    const { clock, random } = this.#deps
     const { signal } = this.#closed
     while (!signal.aborted) {
       const wait = await this.#beat()
@@ -49,25 +49,25 @@ export class OwnHeartbeat {
   /** Sends one heartbeat and resolves with the milliseconds until the next. */
   async #beat(): Promise<number> {
     try {
-      const ttl = await this.#parts.beat()
-      this.#lastFault = ''
+      const ttl = await this.#deps.beat()
+      this.#lastError = ''
       return heartbeatInterval(ttl)
     } catch (error) {
-      this.#complain(error)
+      this.#logFailure(error)
       return retryDelay
     }
   }
 
   /** Logs a repeated error only once. A missing leader is logged elsewhere. */
-  #complain(error: unknown): void {
+  #logFailure(error: unknown): void {
     const fault = errorMessage(error)
-    if (fault === this.#lastFault || this.#closed.signal.aborted) return
-    this.#lastFault = fault
+    if (fault === this.#lastError || this.#closed.signal.aborted) return
+    this.#lastError = fault
     const hint = error instanceof MusterError && error.hint !== undefined ? { hint: error.hint } : {}
     const expected = error instanceof MusterError && error.code.startsWith('STORE_')
-    this.#parts.log[expected ? 'debug' : 'error'](
-      'failed to register this server as a member; retrying',
-      { error: fault, ...hint },
-    )
+    this.#deps.log[expected ? 'debug' : 'error']('failed to register this server as a member; retrying', {
+      error: fault,
+      ...hint,
+    })
   }
 }

@@ -5,7 +5,7 @@ import { pause } from '../../common/pause.js'
 /** Probe interval in milliseconds. */
 const interval = 1000
 
-export interface QuorumParts {
+export interface QuorumDeps {
   /** Resolves when a majority has responded. May block or reject. */
   readonly ask: () => Promise<unknown>
   readonly clock: Clock
@@ -16,17 +16,17 @@ export interface QuorumParts {
  * have to.
  */
 export class Quorum {
-  readonly #parts: QuorumParts
+  readonly #deps: QuorumDeps
   readonly #closed = closingController()
   #heard: number | undefined
 
-  constructor(parts: QuorumParts) {
-    this.#parts = parts
+  constructor(parts: QuorumDeps) {
+    this.#deps = parts
   }
 
   /** Milliseconds since the last response, or undefined if there was none since startup. */
   get silence(): number | undefined {
-    return this.#heard === undefined ? undefined : this.#parts.clock.monotonic() - this.#heard
+    return this.#heard === undefined ? undefined : this.#deps.clock.monotonic() - this.#heard
   }
 
   start(): void {
@@ -37,7 +37,7 @@ export class Quorum {
   }
 
   async #run(): Promise<void> {
-    const { ask, clock } = this.#parts
+    const { ask, clock } = this.#deps
     const { signal } = this.#closed
     while (!signal.aborted) {
       await ask().then(

@@ -12,14 +12,14 @@ import { hours, type Duration } from '../../common/duration.js'
 import { errorMessage } from '../../common/errors.js'
 import { serfHealthCheckId } from '../../common/health.js'
 import { nextTurn } from '../../common/next-turn.js'
-import { Repeats, type Logger } from '../../telemetry/index.js'
+import { DeduplicatingLog, type Logger } from '../../telemetry/index.js'
 import { pause } from '../../common/pause.js'
 import { untilClosed } from '../../common/until-closed.js'
 import { consulService } from './consul-service.js'
 import { leaseTtl } from './lease-ttl.js'
-import type { Duty } from './types.js'
+import type { LeaderTask } from './types.js'
 
-export interface ReconcileParts {
+export interface ReconcileDeps {
   readonly catalog: Catalog
   readonly countsAsAlive: (id: string) => boolean
   readonly reconnectTimeout: Duration
@@ -40,14 +40,14 @@ const membersPerTurn = 100
  * The leader task that reconciles the catalog with the members once a minute. Each member gets its node and liveness
  * check, and nodes that have such a check but are not members are removed.
  */
-export const reconcileDuty =
-  (parts: ReconcileParts): Duty =>
+export const reconcileTask =
+  (parts: ReconcileDeps): LeaderTask =>
   () =>
     untilClosed(closed => run(parts, closed))
 
-async function run(parts: ReconcileParts, signal: AbortSignal): Promise<void> {
+async function run(parts: ReconcileDeps, signal: AbortSignal): Promise<void> {
   const { catalog, clock, log } = parts
-  const failures = new Repeats(log, clock)
+  const failures = new DeduplicatingLog(log, clock)
   await pause(clock, leaseTtl(catalog.members.count), signal)
   while (!signal.aborted) {
     try {
@@ -67,7 +67,7 @@ async function run(parts: ReconcileParts, signal: AbortSignal): Promise<void> {
 }
 
 /** Runs one reconciliation pass. */
-export async function reconcile(parts: ReconcileParts, signal: AbortSignal): Promise<void> {
+export async function reconcile(parts: ReconcileDeps, signal: AbortSignal): Promise<void> {
   const { catalog, log } = parts
   for (const [at, { info }] of catalog.members.all().entries()) {
     if ((at + 1) % membersPerTurn === 0) await nextTurn()
@@ -76,7 +76,7 @@ export async function reconcile(parts: ReconcileParts, signal: AbortSignal): Pro
     const member = catalog.members.get(info.id)
     if (member === undefined) continue
     try {
-      await bringInLine(member, parts)
+      await reconcileMember(member, parts)
     } catch (error) {
       if (!signal.aborted)
         log.warn('failed to reconcile a member with the catalog', {
@@ -106,9 +106,9 @@ export async function reconcile(parts: ReconcileParts, signal: AbortSignal): Pro
   }
 }
 
-async function bringInLine(
+async function reconcileMember(
   { info, tags, state }: MemberRecord,
-  { catalog, countsAsAlive, reconnectTimeout, clock }: ReconcileParts,
+  { catalog, countsAsAlive, reconnectTimeout, clock }: ReconcileDeps,
 ): Promise<void> {
   switch (state) {
     case 'alive': {

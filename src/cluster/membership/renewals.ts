@@ -5,7 +5,7 @@ import type { RpcClient } from '../../rpc/index.js'
 import { pause } from '../../common/pause.js'
 import { memberMethods } from './types.js'
 
-export interface RenewalParts {
+export interface RenewalDeps {
   /** Whether this server is the leader. */
   readonly here: () => boolean
   /** Records the renewal of a session locally. */
@@ -24,9 +24,9 @@ const pace = { between: 200, attempt: 2000 }
  * Forwards a session renewal to the current leader, which expires sessions. Rejects with STORE_NO_LEADER if there is no
  * leader within the hold timeout.
  */
-export async function renewAtSteward(
+export async function renewAtLeader(
   id: string,
-  { here, renewed, steward, client, holdTimeout, clock }: RenewalParts,
+  { here, renewed, steward, client, holdTimeout, clock }: RenewalDeps,
 ): Promise<void> {
   const end = clock.monotonic() + holdTimeout
   for (;;) {
@@ -54,5 +54,4 @@ export async function renewAtSteward(
 }
 
 /** The error that a server returns if it is not the leader. */
-export const notSteward = (): MusterError =>
-  new MusterError('CLUSTER_NOT_STEWARD', 'this server is not the leader')
+export const notLeaderError = (): MusterError => new MusterError('CLUSTER_NOT_STEWARD', 'this server is not the leader')

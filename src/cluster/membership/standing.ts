@@ -1,6 +1,6 @@
-import { Shape } from '../../rpc/index.js'
+import { MessageReader } from '../../rpc/index.js'
 import type { FormationState } from '../formation/types.js'
-import type { ClusterStanding, Unheard } from '../types.js'
+import type { ClusterReadiness, LostContact } from '../types.js'
 
 /**
  * How long a majority may be silent before this server counts as partitioned: two probes a second apart, plus time for
@@ -28,7 +28,7 @@ export interface ServerFacts {
 }
 
 /** Returns whether a server can serve writes and, if not, the reason and what to do. */
-export function serverStanding(facts: ServerFacts): ClusterStanding {
+export function serverReadiness(facts: ServerFacts): ClusterReadiness {
   const { state, loaded, full, heard, silence, now } = facts
   const at = {
     writable: false,
@@ -89,7 +89,7 @@ export function serverStanding(facts: ServerFacts): ClusterStanding {
 }
 
 /** Returns when contact with the majority was lost, or undefined while there is contact. */
-export function serverUnheard(facts: ServerFacts): Unheard | undefined {
+export function serverUnheard(facts: ServerFacts): LostContact | undefined {
   const { state, silence, now, heard } = facts
   if ((state !== undefined && state.phase !== 'member') || seesQuorum(facts)) return undefined
   return { ...(silence !== undefined && { since: now - silence }), heard }
@@ -103,8 +103,8 @@ const timeOf = (ms: number): string => new Date(ms).toISOString()
  * Parses the response to `member/standing`.
  * @throws MusterError CLUSTER_MESSAGE
  */
-export function readStanding(body: unknown): ClusterStanding {
-  const read = new Shape(body, 'the readiness of a server')
+export function readServerReadiness(body: unknown): ClusterReadiness {
+  const read = new MessageReader(body, 'the readiness of a server')
   if (read.flag('writable')) return { writable: true }
   return {
     writable: false,

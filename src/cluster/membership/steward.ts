@@ -1,15 +1,15 @@
 import type { Clock, Timer } from '../../common/clock.js'
 import type { Logger } from '../../telemetry/index.js'
 import type { Election } from './election.js'
-import type { Duty } from './types.js'
+import type { LeaderTask } from './types.js'
 
 /** Leadership poll interval in milliseconds, which bounds the delay after a leader change. */
 const interval = 250
 
 /** Starts the leader tasks when this server becomes the leader, and stops them when it loses leadership. */
-export class Steward {
+export class LeaderTasks {
   readonly #election: Election
-  readonly #duties: readonly Duty[]
+  readonly #tasks: readonly LeaderTask[]
   readonly #ready: () => boolean
   readonly #clock: Clock
   readonly #log: Logger
@@ -19,14 +19,14 @@ export class Steward {
   /** @param parts `ready` returns whether the catalog is loaded */
   constructor(parts: {
     readonly election: Election
-    readonly duties: readonly Duty[]
+    readonly duties: readonly LeaderTask[]
     readonly ready: () => boolean
     readonly clock: Clock
     readonly log: Logger
   }) {
     this.#election = parts.election
     this.#ready = parts.ready
-    this.#duties = parts.duties
+    this.#tasks = parts.duties
     this.#clock = parts.clock
     this.#log = parts.log
   }
@@ -37,29 +37,29 @@ export class Steward {
   }
 
   start(): void {
-    this.#look()
+    this.#poll()
   }
 
   close(): void {
     this.#timer?.cancel()
-    this.#end()
+    this.#stopTasks()
   }
 
-  #look(): void {
+  #poll(): void {
     if (this.#election.self && this.#active === undefined && this.#ready()) {
       this.#log.info('cluster leadership acquired')
-      this.#active = this.#duties.map(begin => begin())
+      this.#active = this.#tasks.map(begin => begin())
     } else if (!this.#election.self && this.#active !== undefined) {
       this.#log.info('cluster leadership lost')
-      this.#end()
+      this.#stopTasks()
     }
     if (this.#active !== undefined && this.#election.settled) return
     this.#timer = this.#clock.after(interval, () => {
-      this.#look()
+      this.#poll()
     })
   }
 
-  #end(): void {
+  #stopTasks(): void {
     for (const duty of this.#active ?? []) duty.close()
     this.#active = undefined
   }

@@ -16,7 +16,7 @@ export interface WanPart {
 }
 
 /** Work that only the leader does. Started when this server becomes the leader, and closed when it loses leadership. */
-export type Duty = () => { close(): void }
+export type LeaderTask = () => { close(): void }
 
 export interface MembershipOptions {
   /** Returns this server's addresses. A function because the ports are known only once they are bound. */
@@ -47,7 +47,7 @@ export interface MembershipOptions {
   readonly autopilot: AutopilotConfiguration
   /** Whether traffic between agents is encrypted, for `info`. */
   readonly encrypted: boolean
-  readonly duties?: readonly Duty[]
+  readonly duties?: readonly LeaderTask[]
   readonly clock: Clock
   /** Returns a value in [0, 1). */
   readonly random: () => number
@@ -61,7 +61,7 @@ export interface Heartbeat {
 }
 
 /** The response to `member/heartbeat`. Times are in milliseconds. */
-export interface HeartbeatAnswer {
+export interface HeartbeatResponse {
   /** How long the agent counts as alive without another heartbeat. */
   readonly ttl: number
   /** The average heartbeat interval. */

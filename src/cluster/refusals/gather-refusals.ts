@@ -1,19 +1,19 @@
-import { mergeRefusals, type Refusals, type RefusalsByHolder } from '../../acl/index.js'
+import { mergeDenials, type DenialTracker, type DenialsByAccessor } from '../../acl/index.js'
 import type { MemberRecord } from '../../catalog/index.js'
 import type { Clock } from '../../common/clock.js'
 import type { RpcClient } from '../../rpc/index.js'
 import { lanAddress } from '../addresses.js'
-import { readHolders, refusalMethods } from './refusal-messages.js'
+import { readDenialsByToken, denialMethods } from './refusal-messages.js'
 
 /** ACL denials on all agents of a datacenter in the last hour. */
-export interface GatheredRefusals {
-  readonly refused: RefusalsByHolder
+export interface CollectedDenials {
+  readonly refused: DenialsByAccessor
   /** Names of the servers that did not respond. */
   readonly unanswered: readonly string[]
 }
 
-export interface GatherParts {
-  readonly own: Pick<Refusals, 'recent'>
+export interface CollectDenialsDeps {
+  readonly own: Pick<DenialTracker, 'recent'>
   /**
    * All servers of the datacenter, including this one, from the records they wrote themselves: any agent can claim to
    * be a server.
@@ -32,17 +32,17 @@ const timeoutMs = 2000
  * Merges the denials known to all servers, including those reported by their client agents.
  * @param accessor the token to query, or undefined for all tokens
  */
-export async function gatherRefusals(
-  { own, servers, id, rpc, clock }: GatherParts,
+export async function collectDenials(
+  { own, servers, id, rpc, clock }: CollectDenialsDeps,
   accessor: string | undefined,
-): Promise<GatheredRefusals> {
+): Promise<CollectedDenials> {
   const unanswered: string[] = []
-  const ask = async ({ info, state }: Pick<MemberRecord, 'info' | 'state'>): Promise<RefusalsByHolder> => {
+  const ask = async ({ info, state }: Pick<MemberRecord, 'info' | 'state'>): Promise<DenialsByAccessor> => {
     try {
       if (state !== 'failed') {
         const body = accessor === undefined ? {} : { accessor }
-        const answer = await rpc.call(lanAddress(info), refusalMethods.list, body, { timeout: timeoutMs })
-        return readHolders(answer, clock.now())
+        const answer = await rpc.call(lanAddress(info), denialMethods.list, body, { timeout: timeoutMs })
+        return readDenialsByToken(answer, clock.now())
       }
     } catch {
       // The caller does not need the cause: it affects every request to that server.
@@ -52,7 +52,7 @@ export async function gatherRefusals(
   }
   const others = servers().filter(({ info, state }) => info.id !== id && state !== 'left')
   const lists = await Promise.all(others.map(ask))
-  const refused = mergeRefusals([own.recent(), ...lists], () => clock.now())
+  const refused = mergeDenials([own.recent(), ...lists], () => clock.now())
   return {
     refused: accessor === undefined ? refused : new Map([...refused].filter(([holder]) => holder === accessor)),
     unanswered: unanswered.sort(),

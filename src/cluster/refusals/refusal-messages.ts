@@ -1,13 +1,13 @@
-import { maxNameLength, maxRights, type Refusal, type RefusalsByHolder } from '../../acl/index.js'
+import { maxNameLength, maxDenialsPerToken, type DenialRecord, type DenialsByAccessor } from '../../acl/index.js'
 import type { Access, Resource } from '../../common/access.js'
 import { MusterError } from '../../common/errors.js'
 import { fieldsOf } from '../../common/plain-data.js'
-import { Shape } from '../../rpc/index.js'
+import { MessageReader } from '../../rpc/index.js'
 
 /**
  * `report`: a client agent reports denials for the calling token. `list`: returns the denials that a server knows of.
  */
-export const refusalMethods = { report: 'refusals/report', list: 'refusals/list' } as const
+export const denialMethods = { report: 'refusals/report', list: 'refusals/list' } as const
 
 /** Maximum tokens per response; more than a server tracks. */
 const maxHolders = 1000
@@ -18,10 +18,14 @@ const maxHolders = 1000
 const maxCount = 1e9
 
 /** Wire format of a denial. `ago` is its age in ms, because clocks differ between agents. */
-type Sent = Omit<Refusal['lacked'], 'name'> & { readonly name?: string; readonly count: number; readonly ago: number }
+type WireDenial = Omit<DenialRecord['lacked'], 'name'> & {
+  readonly name?: string
+  readonly count: number
+  readonly ago: number
+}
 
 /** Converts denials to their wire format. */
-export const sentRefusals = (refused: readonly Refusal[], now: number): readonly Sent[] =>
+export const encodeDenials = (refused: readonly DenialRecord[], now: number): readonly WireDenial[] =>
   refused.map(({ lacked: { name, ...lacked }, count, last }) => ({
     ...lacked,
     ...(name !== undefined && { name }),
@@ -33,18 +37,18 @@ export const sentRefusals = (refused: readonly Refusal[], now: number): readonly
  * Parses another agent's denials for one token.
  * @throws MusterError CLUSTER_MESSAGE
  */
-export const readRefusals = (body: unknown, now: number): readonly Refusal[] =>
-  new Shape(body, 'a denial report').list('refused', maxRights, item => readRefusal(item, now))
+export const readDenials = (body: unknown, now: number): readonly DenialRecord[] =>
+  new MessageReader(body, 'a denial report').list('refused', maxDenialsPerToken, item => readDenial(item, now))
 
 /**
  * Parses the response to `denialMethods.list`.
  * @throws MusterError CLUSTER_MESSAGE
  */
-export const readHolders = (body: unknown, now: number): RefusalsByHolder =>
+export const readDenialsByToken = (body: unknown, now: number): DenialsByAccessor =>
   new Map(
-    new Shape(body, 'the denials of a server').list('holders', maxHolders, item => [
-      new Shape(item, 'a token holder').text('accessor'),
-      readRefusals(item, now),
+    new MessageReader(body, 'the denials of a server').list('holders', maxHolders, item => [
+      new MessageReader(item, 'a token holder').text('accessor'),
+      readDenials(item, now),
     ]),
   )
 
@@ -65,10 +69,11 @@ const resources: Readonly<Record<Resource, true>> = {
 }
 const accesses: Readonly<Record<Access, true>> = { read: true, list: true, write: true }
 
-function readRefusal(value: unknown, now: number): Refusal {
-  const shape = new Shape(value, 'a refusal')
+function readDenial(value: unknown, now: number): DenialRecord {
+  const shape = new MessageReader(value, 'a refusal')
   const { resource, access, name } = fieldsOf(value)
-  if (!isOneOf(resources, resource) || !isOneOf(accesses, access)) throw malformed('has an unknown resource or access level')
+  if (!isOneOf(resources, resource) || !isOneOf(accesses, access))
+    throw malformed('has an unknown resource or access level')
   if (name !== undefined && (typeof name !== 'string' || name.length > maxNameLength))
     throw malformed('has an invalid name')
   return {

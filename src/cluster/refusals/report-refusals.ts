@@ -1,11 +1,11 @@
-import { RefusalMemory, type Refusal } from '../../acl/index.js'
+import { DenialHistory, type DenialRecord } from '../../acl/index.js'
 import type { Clock, Timer } from '../../common/clock.js'
 import { retryDelay } from '../../common/retry-delay.js'
 import { isUnreachable } from '../../rpc/index.js'
 import type { ServerPool } from '../remote/server-pool.js'
-import { refusalMethods, sentRefusals } from './refusal-messages.js'
+import { denialMethods, encodeDenials } from './refusal-messages.js'
 
-export interface RefusalReportsParts {
+export interface DenialReporterDeps {
   readonly pool: Pick<ServerPool, 'call'>
   /** Returns the secret of a token used on this agent, or undefined if it is not cached. */
   readonly secretOf: (accessor: string) => string | undefined
@@ -24,22 +24,22 @@ const quietPauses = 10
  * Reports this agent's ACL denials to a server, so that they can be queried centrally. Each report is sent with the
  * denied token and contains the denials since the previous report.
  */
-export class RefusalReports {
-  readonly #parts: RefusalReportsParts
-  #waiting: RefusalMemory
+export class DenialReporter {
+  readonly #deps: DenialReporterDeps
+  #waiting: DenialHistory
   #timer: Timer | undefined
   /** Reports since the last backoff reset, and the monotonic time at which the latest was due. */
   #reports = 0
   #last = -Infinity
   #closed = false
 
-  constructor(parts: RefusalReportsParts) {
-    this.#parts = parts
+  constructor(parts: DenialReporterDeps) {
+    this.#deps = parts
     this.#waiting = this.#empty()
   }
 
   /** Queues a denial for the next report. */
-  readonly add = (accessor: string, refusal: Refusal): void => {
+  readonly add = (accessor: string, refusal: DenialRecord): void => {
     this.#waiting.add(accessor, refusal)
     this.#schedule()
   }
@@ -49,13 +49,13 @@ export class RefusalReports {
     this.#timer?.cancel()
   }
 
-  #empty(): RefusalMemory {
-    return new RefusalMemory(() => this.#parts.clock.now())
+  #empty(): DenialHistory {
+    return new DenialHistory(() => this.#deps.clock.now())
   }
 
   #schedule(): void {
     if (this.#timer !== undefined || this.#closed) return
-    const { clock } = this.#parts
+    const { clock } = this.#deps
     const quiet = clock.monotonic() - this.#last
     this.#reports = quiet > quietPauses * retryDelay(pauseMs, this.#reports) ? 1 : this.#reports + 1
     const pause = retryDelay(pauseMs, this.#reports)
@@ -70,7 +70,7 @@ export class RefusalReports {
 
   /** Sends the queued denials. They stay queued if no server is reachable. */
   async #report(): Promise<void> {
-    const { pool, secretOf, clock } = this.#parts
+    const { pool, secretOf, clock } = this.#deps
     const waiting = this.#waiting.recent()
     this.#waiting = this.#empty()
     let isReached = true
@@ -78,8 +78,8 @@ export class RefusalReports {
       const token = secretOf(accessor)
       if (token === undefined) continue
       try {
-        const body = { refused: sentRefusals(refused, clock.now()) }
-        if (isReached) await pool.call(refusalMethods.report, body, { token })
+        const body = { refused: encodeDenials(refused, clock.now()) }
+        if (isReached) await pool.call(denialMethods.report, body, { token })
       } catch (error) {
         // Do not retry a report that a server rejected.
         if (isUnreachable(error)) isReached = false

@@ -1,26 +1,26 @@
-import { checkMay } from '../../acl/index.js'
+import { checkPermission } from '../../acl/index.js'
 import type { Caller } from '../../common/access.js'
 import type { Clock } from '../../common/clock.js'
 import { closingController } from '../../common/closing-controller.js'
 import { MusterError, errorMessage } from '../../common/errors.js'
-import { Repeats, type Logger } from '../../telemetry/index.js'
-import type { CallTerms, RpcCaller, RpcClient, RpcServer } from '../../rpc/index.js'
+import { DeduplicatingLog, type Logger } from '../../telemetry/index.js'
+import type { RpcRequirements, RpcCaller, RpcClient, RpcServer } from '../../rpc/index.js'
 import { clientTags } from '../member-tags.js'
-import { readStanding } from '../membership/standing.js'
+import { readServerReadiness } from '../membership/standing.js'
 import { memberMethods } from '../membership/types.js'
 import { hostPort } from '../../common/host-port.js'
 import { lanAddress } from '../addresses.js'
 import { joinAddresses, retryJoin } from '../join.js'
-import { methods, readHello, readHelloAnswer, type HelloAnswer } from '../server-messages.js'
+import { methods, readHello, readHelloResponse, type HelloResponse } from '../server-messages.js'
 import type {
   AgentInfo,
   ClusterOperator,
-  ClusterStanding,
+  ClusterReadiness,
   Member,
   Membership,
   ServerInfo,
-  StandingSource,
-  Unheard,
+  ReadinessSource,
+  LostContact,
 } from '../types.js'
 import { Heartbeats } from './heartbeats.js'
 import { MemberList } from './member-list.js'
@@ -53,22 +53,25 @@ export interface ClientMembershipOptions {
 }
 
 /** Consecutive missed heartbeats (about five seconds) before asking other agents for new server addresses. */
-const lost = 4
+const missesBeforeSearch = 4
 /** Timeout in ms for a server's status, which it reports from local state. */
-const standingWithin = 2000
-const byAnybody: CallTerms = {
+const statusTimeoutMs = 2000
+const handshakeAccess: RpcRequirements = {
   from: 'agents',
-  needs: { decidedInside: 'anyone who can reach the port may send a handshake; the servers it names are accepted only with permission' },
+  needs: {
+    decidedInside:
+      'anyone who can reach the port may send a handshake; the servers it names are accepted only with permission',
+  },
   shows: 'nothing secret',
 }
 /** Timeout in ms for a graceful leave. After it the agent exits anyway, and servers mark it as failed. */
-const leaveWithin = 5000
+const leaveTimeoutMs = 5000
 
 /**
  * Cluster membership of a client agent: tracks the known servers, sends heartbeats to one and fetches the member list
  * from it.
  */
-export class ClientMembership implements Membership, StandingSource {
+export class ClientMembership implements Membership, ReadinessSource {
   readonly operator: ClusterOperator | undefined = undefined
   readonly #options: ClientMembershipOptions
   readonly #heartbeats: Heartbeats
@@ -78,12 +81,12 @@ export class ClientMembership implements Membership, StandingSource {
   #peers: readonly string[] = []
   #datacenters: readonly string[] = []
   #searching = false
-  readonly #ignored: Repeats
+  readonly #ignored: DeduplicatingLog
 
   constructor(options: ClientMembershipOptions) {
     this.#options = options
     const { pool, self, clock, random, log } = options
-    this.#ignored = new Repeats(log, clock)
+    this.#ignored = new DeduplicatingLog(log, clock)
     const tags = (): Readonly<Record<string, string>> => clientTags(self())
     this.#list = new MemberList(pool, clock, () => ({ ...memberOf(self()), tags: tags() }))
     this.#heartbeats = new Heartbeats({
@@ -102,13 +105,15 @@ export class ClientMembership implements Membership, StandingSource {
       },
       missed: times => {
         this.#leader = ''
-        if (times >= lost) void this.#search()
+        if (times >= missesBeforeSearch) void this.#search()
       },
     })
     pool.onFailure(() => {
       this.#heartbeats.reassure()
     })
-    options.server.handle(methods.hello, byAnybody, (body, { who }) => Promise.resolve(this.#greeted(body, who)))
+    options.server.handle(methods.hello, handshakeAccess, (body, { who }) =>
+      Promise.resolve(this.#handleHandshake(body, who)),
+    )
   }
 
   members(): readonly Member[] {
@@ -131,11 +136,13 @@ export class ClientMembership implements Membership, StandingSource {
   }
 
   /** Returns the cluster status from the server that would receive this agent's writes. */
-  async standing(): Promise<ClusterStanding> {
+  async standing(): Promise<ClusterReadiness> {
     const { pool, self } = this.#options
     const since = this.#heartbeats.lastAnswer
     try {
-      return readStanding(await pool.call(memberMethods.standing, {}, { timeout: standingWithin, mayRepeat: true }))
+      return readServerReadiness(
+        await pool.call(memberMethods.standing, {}, { timeout: statusTimeoutMs, mayRepeat: true }),
+      )
     } catch (error) {
       // An older server lacks this RPC, but it accepted a heartbeat, so it can write.
       if (error instanceof MusterError && error.code === 'CLUSTER_UNKNOWN_METHOD' && this.connected)
@@ -151,7 +158,7 @@ export class ClientMembership implements Membership, StandingSource {
     }
   }
 
-  unheard(): Unheard | undefined {
+  unheard(): LostContact | undefined {
     if (this.connected) return undefined
     const since = this.#heartbeats.lastAnswer
     return { ...(since !== undefined && { since }), heard: [this.#options.self().id] }
@@ -177,7 +184,7 @@ export class ClientMembership implements Membership, StandingSource {
         status: 500,
         hint: 'join -wan on a server',
       })
-    const joined = await this.#greetAll(addresses)
+    const joined = await this.#handshakeAll(addresses)
     // Send a heartbeat now: operators check the list of members after a join.
     await this.#heartbeats.now()
     return joined
@@ -195,7 +202,7 @@ export class ClientMembership implements Membership, StandingSource {
    */
   async start(): Promise<void> {
     const { startJoin, log } = this.#options
-    if (startJoin.length > 0) log.info('joined', { agents: await this.#greetAll(startJoin) })
+    if (startJoin.length > 0) log.info('joined', { agents: await this.#handshakeAll(startJoin) })
     void this.#retryJoin()
     await this.#heartbeats.start()
   }
@@ -204,9 +211,11 @@ export class ClientMembership implements Membership, StandingSource {
     await this.#heartbeats.stop()
     const { pool, self, log } = this.#options
     try {
-      await pool.call(memberMethods.leave, { id: self().id }, { timeout: leaveWithin, mayRepeat: true })
+      await pool.call(memberMethods.leave, { id: self().id }, { timeout: leaveTimeoutMs, mayRepeat: true })
     } catch (error) {
-      log.warn('failed to notify a server of the leave; this agent will be marked as failed', { error: errorMessage(error) })
+      log.warn('failed to notify a server of the leave; this agent will be marked as failed', {
+        error: errorMessage(error),
+      })
     }
   }
 
@@ -216,14 +225,14 @@ export class ClientMembership implements Membership, StandingSource {
     await this.#heartbeats.stop()
   }
 
-  #greetAll(addresses: readonly string[]): Promise<number> {
-    return joinAddresses(addresses, { port: this.#options.port, greet: address => this.#greet(address) })
+  #handshakeAll(addresses: readonly string[]): Promise<number> {
+    return joinAddresses(addresses, { port: this.#options.port, greet: address => this.#handshake(address) })
   }
 
-  async #greet(address: string): Promise<void> {
+  async #handshake(address: string): Promise<void> {
     const { anyone, pool, self } = this.#options
     const mine = self()
-    const answer = readHelloAnswer(
+    const answer = readHelloResponse(
       await anyone.call(address, methods.hello, { from: mine, known: pool.servers() }, { timeout: 5000 }),
     )
     if (answer.datacenter !== mine.datacenter) throw wrongDatacenter(answer.self)
@@ -231,7 +240,7 @@ export class ClientMembership implements Membership, StandingSource {
   }
 
   /** Handles the handshake of an agent that joins through this one. */
-  #greeted(body: unknown, who: RpcCaller['who']): HelloAnswer {
+  #handleHandshake(body: unknown, who: RpcCaller['who']): HelloResponse {
     const { pool, self } = this.#options
     const mine = self()
     const { from, known } = readHello(body)
@@ -241,7 +250,7 @@ export class ClientMembership implements Membership, StandingSource {
     )
     const before = new Set(pool.servers().map(server => `${server.id} ${lanAddress(server)}`))
     const news = told.filter(server => !before.has(`${server.id} ${lanAddress(server)}`))
-    if (news.length > 0) this.#hearOf(news, who)
+    if (news.length > 0) this.#addServersIfTrusted(news, who)
     this.#heartbeats.sendSoon()
     return { self: mine, datacenter: mine.datacenter, expect: 0, carries: false, servers: pool.servers() }
   }
@@ -251,7 +260,7 @@ export class ClientMembership implements Membership, StandingSource {
    * this requires the same permission as a join. An agent with no known or configured servers cannot resolve a token
    * and accepts them unchecked.
    */
-  #hearOf(servers: readonly ServerInfo[], who: RpcCaller['who']): void {
+  #addServersIfTrusted(servers: readonly ServerInfo[], who: RpcCaller['who']): void {
     const { pool, self, startJoin, retryJoin: configured } = this.#options
     const learn = (): void => {
       pool.add(servers)
@@ -266,7 +275,7 @@ export class ClientMembership implements Membership, StandingSource {
       })
     }
     const judge = (caller: Caller): void => {
-      checkMay(caller, 'agent', 'write', self().name)
+      checkPermission(caller, 'agent', 'write', self().name)
       learn()
     }
     if (pool.servers().length + startJoin.length + configured.length === 0) {
@@ -285,7 +294,7 @@ export class ClientMembership implements Membership, StandingSource {
   async #retryJoin(): Promise<void> {
     const { retryJoin: addresses, retryInterval, retryMax, clock, log, onGivenUp } = this.#options
     if (addresses.length === 0) return
-    const failures = new Repeats(log, clock)
+    const failures = new DeduplicatingLog(log, clock)
     try {
       const joined = await retryJoin(
         { addresses, interval: retryInterval, maxAttempts: retryMax },

@@ -1,7 +1,7 @@
 import type { ServerPool } from './server-pool.js'
 import type { RpcServer } from '../../rpc/index.js'
-import { Shape } from '../../rpc/index.js'
-import { openCall } from '../call-terms.js'
+import { MessageReader } from '../../rpc/index.js'
+import { openRpc } from '../call-terms.js'
 import { viewMethods } from './views/view-messages.js'
 
 /** Far above any real federation. */
@@ -9,14 +9,14 @@ const maxDatacenters = 1024
 
 /** Registers the RPC that lists the other datacenters whose views client agents can request. */
 export function registerDatacenters(server: RpcServer, others: () => readonly string[]): void {
-  server.handle(viewMethods.datacenters, openCall, () =>
+  server.handle(viewMethods.datacenters, openRpc, () =>
     Promise.resolve({ datacenters: others().slice(0, maxDatacenters) }),
   )
 }
 
 /** Returns the other datacenters known to a server, in lowercase. Rejects if no server responds. */
-export async function askDatacenters(pool: ServerPool): Promise<readonly string[]> {
-  const answer = new Shape(
+export async function fetchDatacenters(pool: ServerPool): Promise<readonly string[]> {
+  const answer = new MessageReader(
     await pool.call(viewMethods.datacenters, {}, { timeout: 2000, mayRepeat: true }),
     'a list of datacenters',
   )

@@ -2,11 +2,11 @@ import type { Clock, Timer } from '../../common/clock.js'
 import { MusterError, errorMessage } from '../../common/errors.js'
 import { jittered } from '../../common/jittered.js'
 import { retryDelay } from '../../common/retry-delay.js'
-import { Repeats, type Logger } from '../../telemetry/index.js'
+import { DeduplicatingLog, type Logger } from '../../telemetry/index.js'
 import { heartbeatJitter } from '../membership/lease-ttl.js'
-import { memberMethods, type HeartbeatAnswer } from '../membership/types.js'
+import { memberMethods, type HeartbeatResponse } from '../membership/types.js'
 import { readServer } from '../server-messages.js'
-import { Shape } from '../../rpc/index.js'
+import { MessageReader } from '../../rpc/index.js'
 import type { AgentInfo } from '../types.js'
 import type { ServerPool } from './server-pool.js'
 
@@ -19,7 +19,7 @@ export interface HeartbeatsOptions {
   readonly random: () => number
   readonly log: Logger
   /** Called for each response. `appeared` is true for the first one and after a failure. */
-  readonly answered: (answer: HeartbeatAnswer, appeared: boolean) => void
+  readonly answered: (answer: HeartbeatResponse, appeared: boolean) => void
   /** Called after each failure with the number of consecutive failures. */
   readonly missed: (times: number) => void
 }
@@ -37,26 +37,26 @@ export class Heartbeats {
   readonly #options: HeartbeatsOptions
   #timer: Timer | undefined
   #misses = 0
-  #answers = 0
-  #answered: number | undefined
-  readonly #failures: Repeats
+  #responses = 0
+  #lastResponseAt: number | undefined
+  readonly #failures: DeduplicatingLog
   #membersRevision = 0
   #stopped = false
   #beating: Promise<void> = Promise.resolve()
 
   constructor(options: HeartbeatsOptions) {
     this.#options = options
-    this.#failures = new Repeats(options.log, options.clock)
+    this.#failures = new DeduplicatingLog(options.log, options.clock)
   }
 
   /** Wall-clock time of the last response in ms, or undefined if there was none since startup. */
   get lastAnswer(): number | undefined {
-    return this.#answered
+    return this.#lastResponseAt
   }
 
   /** Whether the last heartbeat succeeded. */
   get connected(): boolean {
-    return this.#answers > 0 && this.#misses === 0
+    return this.#responses > 0 && this.#misses === 0
   }
 
   /**
@@ -65,7 +65,7 @@ export class Heartbeats {
    */
   async start(): Promise<void> {
     const failed = await this.#beat()
-    if (failed instanceof MusterError && isRefusal(failed)) throw failed
+    if (failed instanceof MusterError && isPermanentRejection(failed)) throw failed
   }
 
   /** Skips the retry delay. Call it after learning of a server. */
@@ -79,7 +79,7 @@ export class Heartbeats {
    * this agent's liveness. Jittered over one second, because a server that exits affects thousands of agents.
    */
   reassure(): void {
-    if (this.#answers > 0) this.#schedule(this.#options.random() * 1000)
+    if (this.#responses > 0) this.#schedule(this.#options.random() * 1000)
   }
 
   /**
@@ -106,10 +106,10 @@ export class Heartbeats {
     let failure: unknown
     try {
       const answer = await heartbeat(pool, self(), tags(), this.#membersRevision)
-      const appeared = this.#misses > 0 || this.#answers === 0
+      const appeared = this.#misses > 0 || this.#responses === 0
       this.#misses = 0
-      this.#answers++
-      this.#answered = this.#options.clock.now()
+      this.#responses++
+      this.#lastResponseAt = this.#options.clock.now()
       this.#failures.over()
       this.#membersRevision = answer.membersRevision
       pool.replace(answer.servers)
@@ -157,8 +157,8 @@ export async function heartbeat(
   info: AgentInfo,
   tags: Readonly<Record<string, string>>,
   membersRevision = 0,
-): Promise<HeartbeatAnswer> {
-  return readAnswer(
+): Promise<HeartbeatResponse> {
+  return readHeartbeatResponse(
     await pool.call(
       memberMethods.heartbeat,
       { info, tags, members: membersRevision },
@@ -171,12 +171,12 @@ export async function heartbeat(
  * Whether a server rejected the agent permanently. Other errors may be transient, including ACL errors: a running agent
  * can be given a token.
  */
-export const isRefusal = ({ status, code }: MusterError): boolean =>
+export const isPermanentRejection = ({ status, code }: MusterError): boolean =>
   status >= 400 && status < 500 && code !== 'CLUSTER_UNKNOWN_METHOD' && !code.startsWith('ACL_')
 
 /** @throws MusterError CLUSTER_MESSAGE */
-function readAnswer(body: unknown): HeartbeatAnswer {
-  const answer = new Shape(body, 'a heartbeat response')
+function readHeartbeatResponse(body: unknown): HeartbeatResponse {
+  const answer = new MessageReader(body, 'a heartbeat response')
   return {
     ttl: answer.number('ttl'),
     every: answer.number('every'),

@@ -2,7 +2,7 @@ import { isMemberStatus } from '../../catalog/index.js'
 import type { Clock, Timer } from '../../common/clock.js'
 import { fieldsOf } from '../../common/plain-data.js'
 import { memberMethods } from '../membership/types.js'
-import { Shape } from '../../rpc/index.js'
+import { MessageReader } from '../../rpc/index.js'
 import type { Member } from '../types.js'
 import type { ServerPool } from './server-pool.js'
 
@@ -43,13 +43,13 @@ export class MemberList {
   /** Records the member list revision from a heartbeat response. */
   changed(revision: number): void {
     this.#wanted = revision
-    this.#soon()
+    this.#scheduleFetch()
   }
 
   /** Forces a refetch after a change made through this agent. */
   stale(): void {
     this.#revision = -1
-    this.#soon()
+    this.#scheduleFetch()
   }
 
   close(): void {
@@ -57,7 +57,7 @@ export class MemberList {
     this.#timer?.cancel()
   }
 
-  #soon(): void {
+  #scheduleFetch(): void {
     if (this.#closed || this.#fetching || this.#timer !== undefined || this.#revision === this.#wanted) return
     const wait =
       this.#fetched
@@ -73,7 +73,7 @@ export class MemberList {
     this.#fetching = true
     this.#fetched = this.#clock.monotonic()
     try {
-      const answer = new Shape(
+      const answer = new MessageReader(
         await this.#pool.call(memberMethods.list, { node: this.#self().name }, { mayRepeat: true }),
         'the list of members',
       )
@@ -90,7 +90,7 @@ export class MemberList {
 
 /** @throws MusterError CLUSTER_MESSAGE */
 function readMember(value: unknown): Member {
-  const one = new Shape(value, 'a member')
+  const one = new MessageReader(value, 'a member')
   const status = one.text('status')
   const tags = (value as { readonly tags?: unknown }).tags
   return {

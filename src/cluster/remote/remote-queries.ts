@@ -2,9 +2,9 @@ import type { preparedQueries, Instance } from '../../catalog/index.js'
 import type { Caller } from '../../common/access.js'
 import { MusterError } from '../../common/errors.js'
 import type { Duration } from '../../common/duration.js'
-import type { CallTerms, RpcServer } from '../../rpc/index.js'
+import type { RpcRequirements, RpcServer } from '../../rpc/index.js'
 import type { ServerPool } from './server-pool.js'
-import { Shape } from '../../rpc/index.js'
+import { MessageReader } from '../../rpc/index.js'
 
 const method = 'query/resolve'
 
@@ -15,7 +15,7 @@ type LocalQueries = ReturnType<typeof preparedQueries>
 type Resolved = Awaited<ReturnType<LocalQueries['resolve']>>
 type Client = Parameters<LocalQueries['resolve']>[1]
 
-const terms: CallTerms = {
+const queryAccess: RpcRequirements = {
   from: 'agents',
   needs: { decidedInside: 'results are filtered by the token of the caller or of the query' },
   shows: ['node', 'service'],
@@ -30,8 +30,8 @@ export function registerQueryHandler(
   server: RpcServer,
   queriesOf: (nodeName: string, caller: Caller) => LocalQueries,
 ): void {
-  server.handle(method, terms, async (body, { who }) => {
-    const request = new Shape(body, 'a prepared query request')
+  server.handle(method, queryAccess, async (body, { who }) => {
+    const request = new MessageReader(body, 'a prepared query request')
     const client = request.object('client')
     const found = await queriesOf(request.text('agent'), await who()).resolve(request.text('name'), {
       address: client.text('address'),
@@ -60,7 +60,7 @@ export function remoteQueries(
 ): { resolve(nameOrId: string, client: Client): Promise<Resolved> } {
   return {
     resolve: async (name, client) => {
-      const answer = new Shape(
+      const answer = new MessageReader(
         await pool.call(method, { name, agent: nodeName, client }, { timeout: 2000, mayRepeat: true, token: token() }),
         'a prepared query result',
       )

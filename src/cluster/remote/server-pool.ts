@@ -25,7 +25,7 @@ export interface ServerPoolOptions {
   readonly changed?: (servers: readonly ServerInfo[]) => void
 }
 
-interface Known {
+interface PoolEntry {
   readonly info: ServerInfo
   readonly address: string
   readonly rank: number
@@ -39,7 +39,7 @@ interface Known {
  */
 export class ServerPool {
   readonly #options: ServerPoolOptions
-  #known = new Map<string, Known>()
+  #known = new Map<string, PoolEntry>()
   #onFailure: () => void = () => undefined
 
   constructor(options: ServerPoolOptions) {
@@ -54,7 +54,7 @@ export class ServerPool {
   /** Returns addresses in order of preference, with recently failed servers last. */
   addresses(): readonly string[] {
     const now = this.#options.clock.monotonic()
-    const late = ({ failed }: Known): number => (now - failed < failedPenaltyMs ? failed : -Infinity)
+    const late = ({ failed }: PoolEntry): number => (now - failed < failedPenaltyMs ? failed : -Infinity)
     return [...this.#known.values()]
       .sort((a, b) => compare(late(a), late(b)) || a.rank - b.rank)
       .map(({ address }) => address)
@@ -115,18 +115,18 @@ export class ServerPool {
     throw last
   }
 
-  #set(known: Map<string, Known>): void {
+  #set(known: Map<string, PoolEntry>): void {
     for (const [id, one] of known) {
       const before = this.#known.get(id)
       if (before?.address === one.address) one.failed = before.failed
     }
-    const text = (from: Map<string, Known>): string => JSON.stringify([...from.values()].map(({ info }) => info))
+    const text = (from: Map<string, PoolEntry>): string => JSON.stringify([...from.values()].map(({ info }) => info))
     const same = text(this.#known) === text(known)
     this.#known = known
     if (!same) this.#options.changed?.(this.servers())
   }
 
-  #rankAll(servers: readonly ServerInfo[]): Map<string, Known> {
+  #rankAll(servers: readonly ServerInfo[]): Map<string, PoolEntry> {
     const sorted = [...servers].slice(0, maxServers).sort((a, b) => compare(a.id, b.id))
     return new Map(
       sorted.map(info => [

@@ -1,7 +1,7 @@
 import type { CatalogWrites } from '../../catalog/index.js'
 import type { Clock } from '../../common/clock.js'
-import { Shape, type RpcClient, type RpcServer } from '../../rpc/index.js'
-import { openCall } from '../call-terms.js'
+import { MessageReader, type RpcClient, type RpcServer } from '../../rpc/index.js'
+import { openRpc } from '../call-terms.js'
 
 /** How long a server takes, as a client agent sees it, in milliseconds. */
 export interface ServerTimes {
@@ -18,7 +18,7 @@ const timeoutMs = 1000
 
 /** Has a server answer {@link measureServer}: it passes a barrier, and says how long that took. */
 export function answerServerTimes(server: RpcServer, catalog: Pick<CatalogWrites, 'barrier'>, clock: Clock): void {
-  server.handle(method, openCall, async () => {
+  server.handle(method, openRpc, async () => {
     const begun = clock.monotonic()
     await catalog.barrier()
     return { barrier: clock.monotonic() - begun }
@@ -30,5 +30,5 @@ export async function measureServer(rpc: RpcClient, address: string, clock: Cloc
   const begun = clock.monotonic()
   const answer = await rpc.call(address, method, {}, { timeout: timeoutMs })
   const read = clock.monotonic() - begun
-  return { roundTrip: Math.max(0, read - new Shape(answer, 'the times of a server').number('barrier')), read }
+  return { roundTrip: Math.max(0, read - new MessageReader(answer, 'the times of a server').number('barrier')), read }
 }

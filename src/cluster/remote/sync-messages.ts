@@ -11,8 +11,8 @@ import type {
   SyncRequest,
 } from '../../catalog/index.js'
 import { MusterError } from '../../common/errors.js'
-import { nodeNameFault } from '../../common/name-limits.js'
-import { Shape } from '../../rpc/index.js'
+import { nodeNameError } from '../../common/name-limits.js'
+import { MessageReader } from '../../rpc/index.js'
 
 export const syncMethods = { read: 'sync/read', write: 'sync/write' } as const
 
@@ -24,7 +24,7 @@ const maxEntries = 100_000
  * @throws MusterError CLUSTER_MESSAGE
  */
 export function readChanges(body: unknown): SyncRequest {
-  const changes = new Shape(body, 'changes of a node')
+  const changes = new MessageReader(body, 'changes of a node')
   const put = changes.object('put')
   const remove = changes.object('remove')
   const { node, skipNodeUpdate } = body as { readonly node: unknown; readonly skipNodeUpdate?: unknown }
@@ -45,7 +45,7 @@ export function readChanges(body: unknown): SyncRequest {
  * @throws MusterError CLUSTER_MESSAGE
  */
 export function readRemoteNode(body: unknown): NodeContents {
-  const answer = new Shape(body, 'the entries of a node')
+  const answer = new MessageReader(body, 'the entries of a node')
   const { node, leftOut } = body as { readonly node?: Node | null; readonly leftOut?: unknown }
   return {
     node: node ?? undefined,
@@ -59,22 +59,22 @@ export function readRemoteNode(body: unknown): NodeContents {
  * Parses the rejected entries in a `sync/write` response.
  * @throws MusterError CLUSTER_MESSAGE
  */
-export const readRefusals = (body: unknown): readonly SyncRefusal[] =>
-  new Shape(body, 'a sync result').list('refused', maxEntries, item => item as SyncRefusal)
+export const readSyncRejections = (body: unknown): readonly SyncRefusal[] =>
+  new MessageReader(body, 'a sync result').list('refused', maxEntries, item => item as SyncRefusal)
 
 function readNode(value: unknown): NodeData {
-  const shape = new Shape(value, 'a node')
+  const shape = new MessageReader(value, 'a node')
   const { taggedAddresses, meta } = value as NodeData
   assertMaps({ taggedAddresses, meta })
   const [name, address] = [shape.text('node'), shape.text('address')]
-  const fault = isIP(address) === 0 ? `${JSON.stringify(address)} is not an IP address` : nodeNameFault(name)
+  const fault = isIP(address) === 0 ? `${JSON.stringify(address)} is not an IP address` : nodeNameError(name)
   if (fault !== undefined) throw new MusterError('CLUSTER_MESSAGE', `a node: ${fault}`, { status: 400 })
   return { node: name, id: shape.text('id'), address, taggedAddresses, meta }
 }
 
 function readService(value: unknown): ServiceData {
   const service = value as ServiceData
-  const shape = new Shape(value, 'a service')
+  const shape = new MessageReader(value, 'a service')
   const weights = shape.object('weights')
   assertMaps({
     taggedAddresses: service.taggedAddresses,
@@ -100,7 +100,7 @@ function readService(value: unknown): ServiceData {
 
 function readCheck(value: unknown): CheckData {
   const check = value as CheckData
-  const shape = new Shape(value, 'a check')
+  const shape = new MessageReader(value, 'a check')
   assertMaps({ definition: check.definition })
   return {
     node: shape.text('node'),

@@ -10,9 +10,9 @@ import {
   type SyncRequest,
   type SyncTarget,
 } from '../../catalog/index.js'
-import { Shape } from '../../rpc/index.js'
-import type { CallTerms, RpcServer } from '../../rpc/index.js'
-import { readChanges, readRefusals, readRemoteNode, syncMethods } from './sync-messages.js'
+import { MessageReader } from '../../rpc/index.js'
+import type { RpcRequirements, RpcServer } from '../../rpc/index.js'
+import { readChanges, readSyncRejections, readRemoteNode, syncMethods } from './sync-messages.js'
 import type { ServerPool } from './server-pool.js'
 
 /** Entries per RPC: enough to amortize the round trip, few enough that the server can serve others in between. */
@@ -31,7 +31,9 @@ export function remoteSyncTarget(pool: Pick<ServerPool, 'call'>): SyncTarget {
       const refused: SyncRefusal[] = []
       for (const batch of batches(changes, batchSize))
         refused.push(
-          ...readRefusals(await pool.call(syncMethods.write, batch, { timeout: timeoutMs, mayRepeat: true, token })),
+          ...readSyncRejections(
+            await pool.call(syncMethods.write, batch, { timeout: timeoutMs, mayRepeat: true, token }),
+          ),
         )
       return refused
     },
@@ -42,7 +44,7 @@ export function remoteSyncTarget(pool: Pick<ServerPool, 'call'>): SyncTarget {
 const charactersPerEntry = 4096
 
 /** Services and checks sent in one RPC, and their weight in entries. */
-class Portion {
+class SyncBatch {
   readonly services: ServiceData[] = []
   readonly checks: CheckData[] = []
   weight = 0
@@ -69,11 +71,11 @@ class Portion {
  */
 function* batches({ put, remove, ...ofNode }: SyncRequest, size: number): Iterable<SyncRequest> {
   const nothing = { services: [], checks: [] }
-  let portion = new Portion()
-  for (const [service, checks] of together(put)) {
+  let portion = new SyncBatch()
+  for (const [service, checks] of groupByService(put)) {
     if (portion.weight >= size) {
       yield { ...ofNode, put: portion.put, remove: nothing }
-      portion = new Portion()
+      portion = new SyncBatch()
     }
     portion.add(service, checks)
   }
@@ -94,7 +96,7 @@ function* batches({ put, remove, ...ofNode }: SyncRequest, size: number): Iterab
 /**
  * Yields the node checks, then each service with its checks, then the checks of services that are not in the request.
  */
-function* together({
+function* groupByService({
   services,
   checks,
 }: SyncRequest['put']): Iterable<readonly [ServiceData | undefined, readonly CheckData[]]> {
@@ -108,7 +110,7 @@ function* together({
   for (const group of given.values()) yield [undefined, group]
 }
 
-const readTerms: CallTerms = {
+const readAccess: RpcRequirements = {
   from: 'agents',
   needs: { decidedInside: 'results are filtered by the permissions of the caller' },
   shows: ['node', 'service'],
@@ -121,8 +123,8 @@ export function registerSyncHandlers(
   catalog: CatalogReads & CatalogWrites,
   onRefused?: (denied: NonNullable<SyncRefusal['denied']>) => void,
 ): void {
-  server.handle(syncMethods.read, readTerms, async (body, { who }) => {
-    const node = new Shape(body, 'a node request').text('node')
+  server.handle(syncMethods.read, readAccess, async (body, { who }) => {
+    const node = new MessageReader(body, 'a node request').text('node')
     await catalog.barrier()
     const { node: found = null, ...contents } = nodeContents(catalog, node, await who())
     return { ...contents, node: found }

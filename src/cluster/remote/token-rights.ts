@@ -1,10 +1,10 @@
-import { AuthorizerCache, type DefaultPolicy, type Part } from '../../acl/index.js'
+import { AuthorizerCache, type DefaultPolicy, type PolicySource } from '../../acl/index.js'
 import type { Caller } from '../../common/access.js'
 import type { Clock } from '../../common/clock.js'
 import { MusterError } from '../../common/errors.js'
 import { keepNewest } from '../../common/keep-newest.js'
 import { fieldsOf } from '../../common/plain-data.js'
-import { Shape, type CallTerms, type RpcServer } from '../../rpc/index.js'
+import { MessageReader, type RpcRequirements, type RpcServer } from '../../rpc/index.js'
 import type { ServerPool } from './server-pool.js'
 
 /** A server's description of a token, with everything another agent needs to make the same ACL decisions. */
@@ -14,11 +14,11 @@ export interface DescribedToken {
   /** Unix time in ms. */
   readonly expires?: number
   readonly defaultPolicy: DefaultPolicy
-  readonly parts: readonly Part[]
+  readonly parts: readonly PolicySource[]
 }
 
 const method = 'acl/token'
-const terms: CallTerms = {
+const tokenAccess: RpcRequirements = {
   from: 'agents',
   needs: { decidedInside: 'any token may query its own permissions' },
   shows: 'nothing secret',
@@ -28,11 +28,11 @@ const terms: CallTerms = {
 const maxParts = 10_000
 
 /** Registers the RPC that returns the calling token's permissions to client agents. */
-export function registerTokenRights(server: RpcServer, describe: (secret: string) => unknown): void {
-  server.handle(method, terms, async (_body, { who }) => describe((await who()).secret))
+export function registerTokenHandler(server: RpcServer, describe: (secret: string) => unknown): void {
+  server.handle(method, tokenAccess, async (_body, { who }) => describe((await who()).secret))
 }
 
-export interface RemoteRightsParts {
+export interface RemoteTokenResolverDeps {
   readonly pool: Pick<ServerPool, 'call'>
   /** Cache TTL in ms; 0 disables caching. */
   readonly ttl: number
@@ -44,7 +44,7 @@ export interface RemoteRightsParts {
 }
 
 /** A cached resolution: the caller, or the error for an unknown token. */
-interface Known {
+interface CachedToken {
   readonly caller: Caller | MusterError
   readonly until: number
   readonly expires: number
@@ -55,22 +55,22 @@ const maxTokens = 4096
 /** RPC timeout in ms. */
 const timeoutMs = 3000
 /** How long an unknown token is cached, in ms. Short because it may be created at any time. */
-const unknownFor = 1000
+const notFoundTtlMs = 1000
 /** Delay between lookups of a token while no server responds, in ms. */
 const retryMs = 1000
 
 /** Resolves tokens through the servers and caches the results. Concurrent lookups of a token share one RPC. */
-export class RemoteRights {
-  readonly #parts: RemoteRightsParts
-  readonly #known = new Map<string, Known>()
-  readonly #asking = new Map<string, Promise<Caller>>()
+export class RemoteTokenResolver {
+  readonly #deps: RemoteTokenResolverDeps
+  readonly #cache = new Map<string, CachedToken>()
+  readonly #inFlight = new Map<string, Promise<Caller>>()
   readonly #authorizers = {
     allow: new AuthorizerCache('allow'),
     deny: new AuthorizerCache('deny'),
   }
 
-  constructor(parts: RemoteRightsParts) {
-    this.#parts = parts
+  constructor(parts: RemoteTokenResolverDeps) {
+    this.#deps = parts
   }
 
   /**
@@ -78,12 +78,12 @@ export class RemoteRights {
    * @throws MusterError ACL_NOT_FOUND (403) for an unknown token
    */
   readonly of = (secret: string): Caller | Promise<Caller> => {
-    const known = this.#known.get(secret)
-    if (known !== undefined && this.#counts(known)) return callerOf(known)
-    if (this.#parts.downPolicy !== 'async-cache' || known === undefined || this.#hasExpired(known))
-      return this.#ask(secret)
+    const known = this.#cache.get(secret)
+    if (known !== undefined && this.#isFresh(known)) return callerOf(known)
+    if (this.#deps.downPolicy !== 'async-cache' || known === undefined || this.#hasExpired(known))
+      return this.#resolve(secret)
     // Refresh in the background for the next request. No caller is waiting for an error.
-    this.#ask(secret).catch(() => undefined)
+    this.#resolve(secret).catch(() => undefined)
     return callerOf(known)
   }
 
@@ -106,39 +106,39 @@ export class RemoteRights {
    * @throws MusterError ACL_NOT_FOUND (403) for an unknown token; NOT_READY if the token is not cached
    */
   known(secret: string): Caller {
-    const known = this.#known.get(secret)
+    const known = this.#cache.get(secret)
     if (known === undefined) throw new MusterError('NOT_READY', 'the token has not been resolved yet')
     return callerOf(known)
   }
 
   /** Returns the cached authorizer, or undefined if the token is unknown or not cached. */
   authorizerOf(secret: string): Caller['authorizer'] | undefined {
-    const caller = this.#known.get(secret)?.caller
+    const caller = this.#cache.get(secret)?.caller
     return caller instanceof MusterError ? undefined : caller?.authorizer
   }
 
   /** Returns the secret of a cached token by its accessor, or undefined if it is not cached. */
   secretOf(accessor: string): string | undefined {
-    for (const [secret, { caller }] of this.#known)
+    for (const [secret, { caller }] of this.#cache)
       if (!(caller instanceof MusterError) && caller.token?.accessor === accessor) return secret
     return undefined
   }
 
-  #counts({ until }: Known): boolean {
-    return this.#parts.clock.monotonic() < until
+  #isFresh({ until }: CachedToken): boolean {
+    return this.#deps.clock.monotonic() < until
   }
 
-  #hasExpired({ expires }: Known): boolean {
-    return this.#parts.clock.now() >= expires
+  #hasExpired({ expires }: CachedToken): boolean {
+    return this.#deps.clock.now() >= expires
   }
 
-  #ask(secret: string): Promise<Caller> {
+  #resolve(secret: string): Promise<Caller> {
     const asking =
-      this.#asking.get(secret)
-      ?? this.#askServers(secret).finally(() => {
-        this.#asking.delete(secret)
+      this.#inFlight.get(secret)
+      ?? this.#fetchOrFallBack(secret).finally(() => {
+        this.#inFlight.delete(secret)
       })
-    this.#asking.set(secret, asking)
+    this.#inFlight.set(secret, asking)
     return asking
   }
 
@@ -147,14 +147,14 @@ export class RemoteRights {
     await this.#fetch(secret).catch(() => undefined)
   }
 
-  async #askServers(secret: string): Promise<Caller> {
+  async #fetchOrFallBack(secret: string): Promise<Caller> {
     const known = await this.#fetch(secret)
-    return known === undefined ? this.#whileDown(secret) : callerOf(known)
+    return known === undefined ? this.#applyDownPolicy(secret) : callerOf(known)
   }
 
   /** Fetches a token from a server and caches it. Returns undefined if no server responds. */
-  async #fetch(secret: string): Promise<Known | undefined> {
-    const { pool, ttl } = this.#parts
+  async #fetch(secret: string): Promise<CachedToken | undefined> {
+    const { pool, ttl } = this.#deps
     try {
       const answer = await pool.call(method, {}, { timeout: timeoutMs, mayRepeat: true, token: secret })
       const described = readDescribed(answer)
@@ -165,48 +165,49 @@ export class RemoteRights {
         authorizer: this.#authorizers[defaultPolicy].get(parts),
         unrestricted: false,
       }
-      return this.#keep(secret, { caller, expires }, Math.min(ttl, expires - this.#parts.clock.now()))
+      return this.#store(secret, { caller, expires }, Math.min(ttl, expires - this.#deps.clock.now()))
     } catch (error) {
       if (!(error instanceof MusterError)) throw error
-      if (isAnswer(error)) return this.#keep(secret, { caller: error, expires: Infinity }, Math.min(ttl, unknownFor))
+      if (isAclError(error))
+        return this.#store(secret, { caller: error, expires: Infinity }, Math.min(ttl, notFoundTtlMs))
       return undefined
     }
   }
 
-  #keep(secret: string, known: Pick<Known, 'caller' | 'expires'>, ttl: number): Known {
-    const kept = { ...known, until: this.#parts.clock.monotonic() + ttl }
-    this.#known.delete(secret)
-    this.#known.set(secret, kept)
-    keepNewest(this.#known, maxTokens)
+  #store(secret: string, known: Pick<CachedToken, 'caller' | 'expires'>, ttl: number): CachedToken {
+    const kept = { ...known, until: this.#deps.clock.monotonic() + ttl }
+    this.#cache.delete(secret)
+    this.#cache.set(secret, kept)
+    keepNewest(this.#cache, maxTokens)
     return kept
   }
 
   /** Applies the down policy. The result is cached briefly, so that not every request tries the servers. */
-  #whileDown(secret: string): Caller {
-    const { downPolicy, defaultPolicy } = this.#parts
-    const known = this.#known.get(secret)
+  #applyDownPolicy(secret: string): Caller {
+    const { downPolicy, defaultPolicy } = this.#deps
+    const known = this.#cache.get(secret)
     const isExtended = downPolicy === 'extend-cache' || downPolicy === 'async-cache'
     if (isExtended && known !== undefined && !this.#hasExpired(known)) {
-      return callerOf(this.#keep(secret, known, retryMs))
+      return callerOf(this.#store(secret, known, retryMs))
     }
     const authorizer = this.#authorizers[isExtended ? defaultPolicy : downPolicy].get([])
     const caller: Caller = { secret, token: undefined, authorizer, unrestricted: false, unresolved: true }
-    return callerOf(this.#keep(secret, { caller, expires: Infinity }, retryMs))
+    return callerOf(this.#store(secret, { caller, expires: Infinity }, retryMs))
   }
 }
 
 /** @throws MusterError the server's error for an unknown token */
-function callerOf({ caller }: Pick<Known, 'caller'>): Caller {
+function callerOf({ caller }: Pick<CachedToken, 'caller'>): Caller {
   if (caller instanceof MusterError) throw caller
   return caller
 }
 
 /** Whether the error is a server's verdict on the token rather than a failed lookup. */
-const isAnswer = ({ code }: MusterError): boolean => code.startsWith('ACL_')
+const isAclError = ({ code }: MusterError): boolean => code.startsWith('ACL_')
 
 /** @throws MusterError CLUSTER_MESSAGE */
 function readDescribed(body: unknown): DescribedToken {
-  const answer = new Shape(body, 'a token description')
+  const answer = new MessageReader(body, 'a token description')
   return {
     accessor: answer.optionalText('accessor'),
     ...(answer.has('expires') && { expires: answer.number('expires') }),
@@ -215,7 +216,7 @@ function readDescribed(body: unknown): DescribedToken {
   }
 }
 
-function readPart(value: unknown): Part {
+function readPart(value: unknown): PolicySource {
   const { id, policy, rules, language } = fieldsOf(value)
   if (typeof id !== 'string' || typeof policy !== 'string' || typeof rules !== 'string')
     throw new MusterError('CLUSTER_MESSAGE', 'a policy of a token is missing its rules', { status: 400 })

@@ -21,7 +21,7 @@ export function catalogDirectory(catalog: CatalogReads & Pick<CatalogWrites, 'ex
         .all()
         .filter(({ info }) => info.server)
         .map(({ info }) => serverOf(info)),
-    follow: on => untilClosed(closed => follow(catalog, on, closed)),
+    follow: on => untilClosed(closed => watchDirectory(catalog, on, closed)),
     put: async server => {
       await catalog.execute(putWanServer(server, { ttl }))
     },
@@ -34,18 +34,18 @@ export function catalogDirectory(catalog: CatalogReads & Pick<CatalogWrites, 'ex
   }
 }
 
-const kept = new WeakMap<object, ServerInfo>()
+const serverCache = new WeakMap<object, ServerInfo>()
 
 /** Returns the same object for the same record, so that writes can be detected by identity. */
 function serverOf(info: Omit<ServerInfo, 'server'> & { readonly server: boolean }): ServerInfo {
-  const known = kept.get(info)
+  const known = serverCache.get(info)
   if (known !== undefined) return known
   const server: ServerInfo = { ...info, server: true }
-  kept.set(info, server)
+  serverCache.set(info, server)
   return server
 }
 
-async function follow(catalog: CatalogReads, on: () => void, closed: AbortSignal): Promise<void> {
+async function watchDirectory(catalog: CatalogReads, on: () => void, closed: AbortSignal): Promise<void> {
   const topic = catalog.wanServers.topics.all()
   for (let seen = topic.index; !closed.aborted;) {
     const moved = await catalog.wait(topic, seen, waitMs, closed)

@@ -8,7 +8,7 @@ import type { WanDirectory } from './types.js'
 /** Delay in ms before retrying failed writes, for example while there is no leader. */
 const retryMs = 5000
 
-interface DirectoryParts {
+interface DirectorySyncDeps {
   readonly directory: WanDirectory
   readonly known: KnownServers
   /** Checks whether a server is alive. */
@@ -24,7 +24,7 @@ interface DirectoryParts {
 
 /** Synchronizes the known servers of other datacenters with their records in the store. */
 export class DirectorySync {
-  readonly #parts: DirectoryParts
+  readonly #deps: DirectorySyncDeps
   readonly #waiting = new Map<string, () => Promise<void>>()
   /** When each record was last seen or written, for scheduling renewals. */
   readonly #fresh = new Map<string, number>()
@@ -34,13 +34,13 @@ export class DirectorySync {
   #writing = false
   #closed = false
 
-  constructor(parts: DirectoryParts) {
-    this.#parts = parts
+  constructor(parts: DirectorySyncDeps) {
+    this.#deps = parts
   }
 
   start(): void {
     this.#read()
-    this.#subscription = this.#parts.directory.follow(() => {
+    this.#subscription = this.#deps.directory.follow(() => {
       this.#read()
     })
   }
@@ -53,17 +53,17 @@ export class DirectorySync {
 
   /** Persists a server's record. */
   keep(server: ServerInfo): void {
-    if (this.#parts.isForeign(server)) this.#write(server.id, () => this.#parts.directory.put(server))
+    if (this.#deps.isForeign(server)) this.#write(server.id, () => this.#deps.directory.put(server))
   }
 
   /** Deletes a server's record. */
   drop(server: ServerInfo): void {
-    if (this.#parts.isForeign(server)) this.#write(server.id, () => this.#parts.directory.remove(server))
+    if (this.#deps.isForeign(server)) this.#write(server.id, () => this.#deps.directory.remove(server))
   }
 
   /** Renews the records of live servers that are due. */
   renew(): void {
-    const { clock, directory, known, random, renewEvery } = this.#parts
+    const { clock, directory, known, random, renewEvery } = this.#deps
     const now = clock.monotonic()
     for (const { info, status } of known.all()) {
       const since = this.#fresh.get(info.id)
@@ -79,7 +79,7 @@ export class DirectorySync {
    * unresponsive for a long time.
    */
   #read(): void {
-    const { clock, directory, known, isForeign, random, renewEvery } = this.#parts
+    const { clock, directory, known, isForeign, random, renewEvery } = this.#deps
     const now = clock.monotonic()
     const recorded = new Map(
       directory
@@ -97,13 +97,13 @@ export class DirectorySync {
       if (recorded.has(id)) continue
       this.#fresh.delete(id)
       const gone = known.get(id)
-      if (gone !== undefined) void this.#gone(gone)
+      if (gone !== undefined) void this.#onRecordRemoved(gone)
     }
     this.#recorded = recorded
   }
 
-  async #gone(server: KnownServer): Promise<void> {
-    const { clock, confirm, known } = this.#parts
+  async #onRecordRemoved(server: KnownServer): Promise<void> {
+    const { clock, confirm, known } = this.#deps
     if (server.status === 'failed') known.forget(server.info.id)
     if (server.status !== 'alive') return
     if (await confirm(server)) this.keep(server.info)
@@ -116,7 +116,7 @@ export class DirectorySync {
   }
 
   async #work(): Promise<void> {
-    const { clock, log } = this.#parts
+    const { clock, log } = this.#deps
     this.#writing = true
     try {
       for (const [id, write] of this.#waiting) {

@@ -1,10 +1,10 @@
 import type { Clock, Timer } from '../../common/clock.js'
 import { MusterError, errorMessage } from '../../common/errors.js'
-import { Repeats, type Logger } from '../../telemetry/index.js'
+import { DeduplicatingLog, type Logger } from '../../telemetry/index.js'
 import { joinAddresses } from '../join.js'
 import type { WanOptions } from './types.js'
 
-interface JoiningParts {
+interface WanJoinerDeps {
   readonly options: Pick<
     WanOptions,
     'self' | 'resolve' | 'startJoin' | 'retryJoin' | 'retryInterval' | 'retryMax' | 'gaveUp'
@@ -16,15 +16,15 @@ interface JoiningParts {
 }
 
 /** Joins other datacenters through the addresses of some of their servers. */
-export class Joining {
-  readonly #parts: JoiningParts
-  readonly #failures: Repeats
+export class WanJoiner {
+  readonly #deps: WanJoinerDeps
+  readonly #failures: DeduplicatingLog
   #timer: Timer | undefined
   #closed = false
 
-  constructor(parts: JoiningParts) {
-    this.#parts = parts
-    this.#failures = new Repeats(parts.log, parts.clock)
+  constructor(parts: WanJoinerDeps) {
+    this.#deps = parts
+    this.#failures = new DeduplicatingLog(parts.log, parts.clock)
   }
 
   /** Joins the configured addresses. Failures are logged, and `retry_join_wan` is retried. */
@@ -32,7 +32,7 @@ export class Joining {
     const {
       options: { startJoin, retryJoin },
       log,
-    } = this.#parts
+    } = this.#deps
     if (startJoin.length > 0) {
       void this.join(startJoin).then(
         joined => {
@@ -56,7 +56,7 @@ export class Joining {
     const {
       greet,
       options: { self, resolve },
-    } = this.#parts
+    } = this.#deps
     // As on the LAN, the default port is this server's own.
     return joinAddresses(addresses, { port: self().ports.wan, greet, ...(resolve !== undefined && { resolve }) })
   }
@@ -66,7 +66,7 @@ export class Joining {
       clock,
       log,
       options: { retryInterval, retryJoin, retryMax },
-    } = this.#parts
+    } = this.#deps
     try {
       log.info('joined other datacenters', { joined: await this.join(retryJoin), attempt })
     } catch (error) {
@@ -90,7 +90,7 @@ export class Joining {
     const {
       log,
       options: { gaveUp, retryJoin },
-    } = this.#parts
+    } = this.#deps
     log.error('giving up on retry_join_wan: no address responded', { attempts, error: errorMessage(cause) })
     gaveUp?.(
       new MusterError('CLUSTER_JOIN_EXHAUSTED', 'agent: max join WAN retry exhausted, exiting', {

@@ -26,7 +26,7 @@ export const wanAddress = ({ wanAddress: address, ports }: ServerInfo): string =
 export const wanName = ({ name, datacenter }: ServerInfo): string => `${name}.${datacenter}`
 
 /** The source of an update about a server: the server itself, another server, or the store. */
-export type NewsFrom = 'self' | 'other' | 'store'
+export type UpdateSource = 'self' | 'other' | 'store'
 
 /**
  * The effect of an update. `new`: previously unknown. `changed`: a different name or address, or alive again.
@@ -58,7 +58,7 @@ export class KnownServers {
    * apply only while it is failed, so that stale data never moves a live server. Only the server itself can rejoin
    * after leaving.
    */
-  learn(info: ServerInfo, from: NewsFrom, now: number): Learned {
+  learn(info: ServerInfo, from: UpdateSource, now: number): Learned {
     const known = this.#servers.get(info.id)
     if (known === undefined) return this.#add(info, from, now)
     const differs = !sameServer(known.info, info)
@@ -82,7 +82,7 @@ export class KnownServers {
     server.since = now
   }
 
-  #add(info: ServerInfo, from: NewsFrom, now: number): Learned {
+  #add(info: ServerInfo, from: UpdateSource, now: number): Learned {
     if (this.#servers.size >= maxServers) return 'refused'
     // A reinstalled server has a new ID, so drop the entry with its old one.
     if (from === 'self')

@@ -3,16 +3,16 @@ import { closingController } from '../../common/closing-controller.js'
 import { errorMessage } from '../../common/errors.js'
 import { jittered } from '../../common/jittered.js'
 import type { Logger } from '../../telemetry/index.js'
-import type { Place } from '../coordinates/place.js'
+import type { CoordinateEstimator } from '../coordinates/place.js'
 import type { RpcClient } from '../../rpc/index.js'
 import type { ServerInfo } from '../types.js'
 import { wanAddress, wanName, type KnownServer, type KnownServers } from './known-servers.js'
 import { methods, readPong } from './wan-messages.js'
 
-export interface PingsParts {
+export interface PingsDeps {
   readonly self: () => ServerInfo
   readonly known: KnownServers
-  readonly place: Place
+  readonly place: CoordinateEstimator
   readonly client: RpcClient
   readonly token: () => string
   /** Called with the description that a server gives of itself. */
@@ -23,27 +23,27 @@ export interface PingsParts {
 }
 
 /** In milliseconds. A failed ping is retried quickly, and three in a row mark the server as failed. */
-const pace = { usual: 5000, failed: 10_000, retry: 1000, timeout: 3000, tick: 500 }
+const timingMs = { usual: 5000, failed: 10_000, retry: 1000, timeout: 3000, tick: 500 }
 const missesToFail = 3
 /** Above this many servers the ping interval grows, so that each server sends only a few pings a second. */
-const plentiful = 32
+const scaleThreshold = 32
 /** Idle connections are closed after a while, and a ping that has to reconnect is not a valid RTT sample. */
-const warmFor = 20_000
+const warmConnectionMs = 20_000
 
 /** Pings all WAN servers periodically to check liveness and measure round-trip times. */
 export class Pings {
-  readonly #parts: PingsParts
-  readonly #underWay = new Map<string, Promise<void>>()
+  readonly #deps: PingsDeps
+  readonly #inFlight = new Map<string, Promise<void>>()
   readonly #closed = closingController()
   #timer: Timer | undefined
 
-  constructor(parts: PingsParts) {
-    this.#parts = parts
+  constructor(parts: PingsDeps) {
+    this.#deps = parts
   }
 
   start(): void {
     if (this.#closed.signal.aborted) return
-    this.#timer = this.#parts.clock.after(pace.tick, () => {
+    this.#timer = this.#deps.clock.after(timingMs.tick, () => {
       this.#tick()
       this.start()
     })
@@ -53,11 +53,11 @@ export class Pings {
   ask(server: KnownServer): Promise<void> {
     const { id } = server.info
     const asked =
-      this.#underWay.get(id)
+      this.#inFlight.get(id)
       ?? this.#ping(server).finally(() => {
-        this.#underWay.delete(id)
+        this.#inFlight.delete(id)
       })
-    this.#underWay.set(id, asked)
+    this.#inFlight.set(id, asked)
     return asked
   }
 
@@ -65,26 +65,26 @@ export class Pings {
   async close(): Promise<void> {
     this.#closed.abort()
     this.#timer?.cancel()
-    await Promise.allSettled(this.#underWay.values())
+    await Promise.allSettled(this.#inFlight.values())
   }
 
   #tick(): void {
-    const { clock, known } = this.#parts
+    const { clock, known } = this.#deps
     const now = clock.monotonic()
     for (const server of known.all()) if (server.status !== 'left' && server.due <= now) void this.ask(server)
   }
 
   async #ping(server: KnownServer): Promise<void> {
-    const { client, clock, heard, known, log, place, self, token } = this.#parts
+    const { client, clock, heard, known, log, place, self, token } = this.#deps
     const { info } = server
     const before = clock.monotonic()
-    const warm = server.heard !== undefined && before - server.heard < warmFor
+    const warm = server.heard !== undefined && before - server.heard < warmConnectionMs
     try {
       const answer = await client.call(
         wanAddress(info),
         methods.ping,
         { self: self() },
-        { timeout: pace.timeout, signal: this.#closed.signal, token: token() },
+        { timeout: timingMs.timeout, signal: this.#closed.signal, token: token() },
       )
       const now = clock.monotonic()
       const { self: who, coordinate } = readPong(answer)
@@ -92,12 +92,12 @@ export class Pings {
       if (who.id !== info.id) throw new Error(`the address now belongs to ${wanName(who)}`)
       server.coordinate = coordinate ?? server.coordinate
       if (warm && coordinate !== undefined) place.measured(info.id, (now - before) / 1000, coordinate)
-      Object.assign(server, { misses: 0, heard: now, due: now + this.#interval(pace.usual) })
+      Object.assign(server, { misses: 0, heard: now, due: now + this.#interval(timingMs.usual) })
     } catch (error) {
       if (this.#closed.signal.aborted || server.status === 'left') return
       server.misses++
       const failed = server.misses >= missesToFail
-      server.due = clock.monotonic() + (failed ? this.#interval(pace.failed) : pace.retry)
+      server.due = clock.monotonic() + (failed ? this.#interval(timingMs.failed) : timingMs.retry)
       if (!failed || server.status !== 'alive') return
       known.mark(server, 'failed', clock.monotonic())
       log.warn('WAN server is not responding', {
@@ -109,7 +109,7 @@ export class Pings {
   }
 
   #interval(usual: number): number {
-    const { known, random } = this.#parts
-    return jittered(usual * Math.max(1, known.all().length / plentiful), 0.1, random())
+    const { known, random } = this.#deps
+    return jittered(usual * Math.max(1, known.all().length / scaleThreshold), 0.1, random())
   }
 }

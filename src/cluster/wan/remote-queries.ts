@@ -1,4 +1,4 @@
-import { Sight } from '../../acl/index.js'
+import { ResultFilter } from '../../acl/index.js'
 import {
   readInstances,
   readServiceQuery,
@@ -13,7 +13,7 @@ import type { RpcClient, RpcServer } from '../../rpc/index.js'
 import { methods } from './wan-messages.js'
 import type { Routes } from './routes.js'
 
-interface RemoteQueriesParts {
+interface RemoteQueriesDeps {
   readonly server: RpcServer
   readonly client: RpcClient
   readonly routes: Routes
@@ -27,7 +27,7 @@ interface RemoteQueriesParts {
 /** Timeout per datacenter in ms. The client waits for every datacenter that is tried. */
 const timeoutMs = 3000
 const queryLimit = 64 * 1024
-const shownByQueries = ['node', 'service'] as const
+const queryResources = ['node', 'service'] as const
 
 /** Runs prepared queries across datacenters: serves requests from other datacenters and sends this one's. */
 export function remoteQueries({
@@ -38,13 +38,13 @@ export function remoteQueries({
   nearest,
   random,
   log,
-}: RemoteQueriesParts): RemoteDatacenters {
+}: RemoteQueriesDeps): RemoteDatacenters {
   server.handle(
     methods.query,
     {
       from: 'servers',
       needs: { decidedInside: 'results are filtered by the permissions of the caller' },
-      shows: shownByQueries,
+      shows: queryResources,
       wan: true,
       bodyLimit: queryLimit,
     },
@@ -52,7 +52,7 @@ export function remoteQueries({
       const { query, limit } = fieldsOf(body)
       const wanted = readServiceQuery(query)
       await catalog.barrier()
-      const sight = Sight.of(await who(), shownByQueries)
+      const sight = ResultFilter.of(await who(), queryResources)
       const found = sight.of(selectForQuery(catalog, wanted, random), ({ node, service }) =>
         sight.seesInstance(node.node, service.name),
       )

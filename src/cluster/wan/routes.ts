@@ -11,11 +11,11 @@ import { wanAddress, wanName, type KnownServer, type KnownServers } from './know
  * How long requests to a datacenter prefer the same servers, in ms. Long enough for a client to read its own writes,
  * short enough to spread load.
  */
-const steady = 120_000
+const stickyMs = 120_000
 /** Maximum servers of a datacenter tried per request. */
 const maxTries = 4
 
-interface RoutesParts {
+interface RoutesDeps {
   readonly known: KnownServers
   readonly client: RpcClient
   /** Called when a server is unreachable. */
@@ -30,16 +30,16 @@ interface RoutesParts {
  * the next.
  */
 export class Routes {
-  readonly #parts: RoutesParts
+  readonly #deps: RoutesDeps
   readonly #orders = new Map<string, { readonly ranks: Map<string, number>; readonly until: number }>()
 
-  constructor(parts: RoutesParts) {
-    this.#parts = parts
+  constructor(parts: RoutesDeps) {
+    this.#deps = parts
   }
 
   /** Returns a datacenter's servers in order of preference: live ones first, without those that left. */
   servers(datacenter: string): readonly KnownServer[] {
-    const candidates = this.#parts.known.of(datacenter).filter(({ status }) => status !== 'left')
+    const candidates = this.#deps.known.of(datacenter).filter(({ status }) => status !== 'left')
     if (candidates.length === 0) {
       this.#orders.delete(datacenter.toLowerCase())
       return candidates
@@ -53,7 +53,7 @@ export class Routes {
   /** See {@link Wan.route}. */
   route(datacenter: string): RequestRoute | undefined {
     if (this.servers(datacenter).length === 0) return undefined
-    const { client, suspect } = this.#parts
+    const { client, suspect } = this.#deps
     return {
       proxy: async (request, response, options) => {
         for (const server of this.servers(datacenter).slice(0, maxTries)) {
@@ -71,7 +71,7 @@ export class Routes {
    * @throws any other error from `ask`
    */
   async first<Result>(datacenter: string, ask: (address: string) => Promise<Result>): Promise<Result | undefined> {
-    const { log, suspect } = this.#parts
+    const { log, suspect } = this.#deps
     for (const server of this.servers(datacenter).slice(0, maxTries)) {
       try {
         return await ask(wanAddress(server.info))
@@ -88,13 +88,13 @@ export class Routes {
   }
 
   #ranks(datacenter: string, candidates: readonly KnownServer[]): ReadonlyMap<string, number> {
-    const { clock, random } = this.#parts
+    const { clock, random } = this.#deps
     const now = clock.monotonic()
     let order = this.#orders.get(datacenter)
     if (order === undefined || order.until <= now) {
       order = {
         ranks: new Map(shuffled(candidates, random).map(({ info }, i) => [info.id, i])),
-        until: now + steady * (1 + random()),
+        until: now + stickyMs * (1 + random()),
       }
       this.#orders.set(datacenter, order)
     }

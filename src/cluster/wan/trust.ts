@@ -1,8 +1,8 @@
 import type { Caller } from '../../common/access.js'
 import { MusterError } from '../../common/errors.js'
 import type { Clock } from '../../common/clock.js'
-import type { CallTerms } from '../../rpc/index.js'
-import { Repeats, type Logger } from '../../telemetry/index.js'
+import type { RpcRequirements } from '../../rpc/index.js'
+import { DeduplicatingLog, type Logger } from '../../telemetry/index.js'
 import type { ServerInfo } from '../types.js'
 import { wanAddress, wanName } from './known-servers.js'
 
@@ -10,16 +10,20 @@ import { wanAddress, wanName } from './known-servers.js'
  * Access requirements of WAN RPCs. Every caller gets a response, servers are listed only to callers that may read them,
  * and server information is accepted only from trusted callers.
  */
-export const terms = {
+export const wanAccess = {
   from: 'servers',
   needs: { decidedInside: 'server information is accepted only from callers with acl or operator write permission' },
   shows: 'nothing secret',
   wan: true,
   bodyLimit: 16 * 1024,
-} as const satisfies CallTerms
+} as const satisfies RpcRequirements
 
 /** Resolves the caller of an RPC. Returns undefined if its token is unknown in this datacenter. */
-export async function whoCalls({ who }: { readonly who: () => Caller | Promise<Caller> }): Promise<Caller | undefined> {
+export async function resolveWanCaller({
+  who,
+}: {
+  readonly who: () => Caller | Promise<Caller>
+}): Promise<Caller | undefined> {
   try {
     return await who()
   } catch (error) {
@@ -37,11 +41,11 @@ export const isTrusted = (caller: Caller | undefined): boolean =>
   && (caller.unrestricted || caller.authorizer.allows('acl', 'write') || caller.authorizer.allows('operator', 'write'))
 
 /** Logs join attempts by untrusted servers. */
-export class StrangerLog {
-  readonly #repeats: Repeats
+export class UntrustedServerLog {
+  readonly #repeats: DeduplicatingLog
 
   constructor(log: Logger, clock: Clock) {
-    this.#repeats = new Repeats(log, clock)
+    this.#repeats = new DeduplicatingLog(log, clock)
   }
 
   tell(info: ServerInfo): void {

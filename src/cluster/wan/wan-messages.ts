@@ -1,6 +1,6 @@
 import { readCoordinate, type Coordinate } from '../../common/coordinate.js'
 import { readServer } from '../server-messages.js'
-import { Shape } from '../../rpc/index.js'
+import { MessageReader } from '../../rpc/index.js'
 import type { ServerInfo } from '../types.js'
 
 /** Maximum known servers across all datacenters. */
@@ -35,7 +35,7 @@ export interface WanPong {
 
 /** @throws MusterError CLUSTER_MESSAGE */
 export function readWanHello(value: unknown): WanHello {
-  const hello = new Shape(value, 'a WAN handshake')
+  const hello = new MessageReader(value, 'a WAN handshake')
   return { self: readSelf(value), servers: hello.list('servers', maxServers, readServer) }
 }
 

@@ -4,11 +4,11 @@ import { roundTrip, type Coordinate } from '../../common/coordinate.js'
 import { MusterError, errorMessage } from '../../common/errors.js'
 import { sameName } from '../../common/same-name.js'
 import type { DatacenterCoordinates } from '../coordinates/types.js'
-import { Place, median } from '../coordinates/place.js'
-import { isTrusted, StrangerLog, terms, whoCalls } from './trust.js'
+import { CoordinateEstimator, median } from '../coordinates/place.js'
+import { isTrusted, UntrustedServerLog, wanAccess, resolveWanCaller } from './trust.js'
 import type { Member, MemberStatus, ServerInfo } from '../types.js'
 import { DirectorySync } from './directory-sync.js'
-import { Joining } from './joining.js'
+import { WanJoiner } from './joining.js'
 import { KnownServers, wanAddress, wanName, type KnownServer } from './known-servers.js'
 import { serverTags } from '../member-tags.js'
 import { wanMember } from '../member-view.js'
@@ -23,7 +23,7 @@ import type { Wan, WanOptions } from './types.js'
  * In milliseconds. `compare`: interval for exchanging server lists with each datacenter. `look`: maintenance interval.
  * `leave`: timeout for leave notifications.
  */
-const pace = { compare: 30_000, look: 1000, leave: 2000 }
+const timingMs = { compare: 30_000, look: 1000, leave: 2000 }
 
 /** Creates a server's WAN node. It handles RPCs immediately but sends none before {@link Wan.start}. */
 export const createWan = (options: WanOptions): Wan => new WanNode(options)
@@ -31,34 +31,34 @@ export const createWan = (options: WanOptions): Wan => new WanNode(options)
 class WanNode implements Wan {
   readonly #options: WanOptions
   readonly #known = new KnownServers()
-  readonly #place: Place
+  readonly #localCoordinate: CoordinateEstimator
   readonly #pings: Pings
   readonly #directory: DirectorySync
-  readonly #joining: Joining
+  readonly #joining: WanJoiner
   readonly #routes: Routes
   readonly remote: Wan['remote']
   #timer: Timer | undefined
   #compared = -Infinity
   #leaving = false
-  readonly #strangers: StrangerLog
+  readonly #untrusted: UntrustedServerLog
 
   constructor(options: WanOptions) {
     const { catalog, client, clock, directory, log, random, reconnectTimeout, self, server } = options
     const known = this.#known
     this.#options = options
-    this.#place = new Place(random)
-    this.#strangers = new StrangerLog(log, clock)
+    this.#localCoordinate = new CoordinateEstimator(random)
+    this.#untrusted = new UntrustedServerLog(log, clock)
     this.#pings = new Pings({
       self,
       known,
-      place: this.#place,
+      place: this.#localCoordinate,
       client,
       token: () => this.#token,
       clock,
       random,
       log,
       heard: info => {
-        this.#heard(info)
+        this.#learnFromSelf(info)
       },
     })
     this.#directory = new DirectorySync({
@@ -71,7 +71,7 @@ class WanNode implements Wan {
       confirm: one => this.#confirm(one),
       renewEvery: reconnectTimeout / 4,
     })
-    this.#joining = new Joining({ options, clock, log, greet: address => this.#greet(address) })
+    this.#joining = new WanJoiner({ options, clock, log, greet: address => this.#handshake(address) })
     this.#routes = new Routes({
       known,
       client,
@@ -91,11 +91,15 @@ class WanNode implements Wan {
       log,
       nearest: () => this.datacenters().slice(1),
     })
-    server.handle(methods.hello, { ...terms, bodyLimit: helloLimit }, async (body, caller) =>
-      this.#answerHello(body, await whoCalls(caller)),
+    server.handle(methods.hello, { ...wanAccess, bodyLimit: helloLimit }, async (body, caller) =>
+      this.#handleHello(body, await resolveWanCaller(caller)),
     )
-    server.handle(methods.ping, terms, async (body, caller) => this.#answerPing(body, await whoCalls(caller)))
-    server.handle(methods.leave, terms, async (body, caller) => this.#answerLeave(body, await whoCalls(caller)))
+    server.handle(methods.ping, wanAccess, async (body, caller) =>
+      this.#handlePing(body, await resolveWanCaller(caller)),
+    )
+    server.handle(methods.leave, wanAccess, async (body, caller) =>
+      this.#handleLeave(body, await resolveWanCaller(caller)),
+    )
   }
 
   get #token(): string {
@@ -103,13 +107,13 @@ class WanNode implements Wan {
   }
 
   get own(): Coordinate {
-    return this.#place.coordinate
+    return this.#localCoordinate.coordinate
   }
 
   start(): void {
     if (this.#options.self().ports.wan === 0) return
     this.#directory.start()
-    this.#lookAround()
+    this.#maintain()
     this.#pings.start()
     this.#joining.start()
     this.#watch()
@@ -119,8 +123,10 @@ class WanNode implements Wan {
     const self = this.#options.self()
     if (self.ports.wan === 0) return []
     const lan = new Map(this.#options.lanServers().map(({ id, status }) => [id, status]))
-    const others = this.#known.all().map(({ info, status }) => shown(info, lan.get(info.id) ?? status))
-    return [shown(self, this.#leaving ? 'leaving' : 'alive'), ...others].sort((a, b) => (a.name < b.name ? -1 : 1))
+    const others = this.#known.all().map(({ info, status }) => toWanMember(info, lan.get(info.id) ?? status))
+    return [toWanMember(self, this.#leaving ? 'leaving' : 'alive'), ...others].sort((a, b) =>
+      a.name < b.name ? -1 : 1,
+    )
   }
 
   datacenters(): readonly string[] {
@@ -195,7 +201,7 @@ class WanNode implements Wan {
               wanAddress(info),
               methods.leave,
               { self: self() },
-              { timeout: pace.leave, token: this.#token },
+              { timeout: timingMs.leave, token: this.#token },
             )
           } catch (error) {
             log.debug('failed to notify a WAN server of the leave', {
@@ -229,15 +235,16 @@ class WanNode implements Wan {
   #distance(datacenter: string): number {
     const ways = this.#known.of(datacenter).flatMap(({ info, coordinate }) => {
       const way =
-        this.#place.roundTripTo(info.id) ?? (coordinate === undefined ? undefined : roundTrip(this.own, coordinate))
+        this.#localCoordinate.roundTripTo(info.id)
+        ?? (coordinate === undefined ? undefined : roundTrip(this.own, coordinate))
       return way === undefined ? [] : [way]
     })
     return ways.length === 0 ? Number.POSITIVE_INFINITY : median(ways)
   }
 
   #watch(): void {
-    this.#timer = this.#options.clock.after(pace.look, () => {
-      this.#lookAround()
+    this.#timer = this.#options.clock.after(timingMs.look, () => {
+      this.#maintain()
       this.#watch()
     })
   }
@@ -246,7 +253,7 @@ class WanNode implements Wan {
    * Periodic maintenance: syncs local servers with the LAN members, reaps servers that are long gone, and exchanges
    * server lists when due.
    */
-  #lookAround(): void {
+  #maintain(): void {
     const { clock, lanServers, reconnectTimeout, self } = this.#options
     const now = clock.monotonic()
     const own = new Map(
@@ -266,14 +273,14 @@ class WanNode implements Wan {
         this.#forget(known)
     }
     this.#directory.renew()
-    if (now - this.#compared < pace.compare) return
+    if (now - this.#compared < timingMs.compare) return
     this.#compared = now
     for (const datacenter of this.datacenters().slice(1)) void this.#compare(datacenter)
   }
 
   #forget(known: KnownServer): void {
     this.#known.forget(known.info.id)
-    this.#place.forget(known.info.id)
+    this.#localCoordinate.forget(known.info.id)
     this.#directory.drop(known.info)
   }
 
@@ -282,7 +289,7 @@ class WanNode implements Wan {
     const one = living[Math.floor(this.#options.random() * living.length)]
     if (one === undefined) return
     try {
-      await this.#greet(wanAddress(one.info))
+      await this.#handshake(wanAddress(one.info))
     } catch (error) {
       this.#options.log.debug('failed to exchange server lists with another datacenter', {
         server: wanName(one.info),
@@ -292,13 +299,13 @@ class WanNode implements Wan {
   }
 
   /** Exchanges lists of known servers with one address. */
-  async #greet(address: string): Promise<void> {
+  async #handshake(address: string): Promise<void> {
     const answer = readWanHello(
       await this.#options.client.call(address, methods.hello, this.#hello(), { token: this.#token }),
     )
-    this.#assertWelcome(answer.self)
-    this.#heard(answer.self)
-    this.#heardOf(answer.servers)
+    this.#assertNoNameClash(answer.self)
+    this.#learnFromSelf(answer.self)
+    this.#learnFromPeer(answer.servers)
   }
 
   #hello(): WanHello {
@@ -309,27 +316,27 @@ class WanNode implements Wan {
     return { self: this.#options.self(), servers: others }
   }
 
-  #answerHello(body: unknown, caller: Caller | undefined): WanHello {
+  #handleHello(body: unknown, caller: Caller | undefined): WanHello {
     const { self, servers } = readWanHello(body)
     this.#assertListening()
-    this.#assertWelcome(self)
+    this.#assertNoNameClash(self)
     const answer = this.#hello()
     if (isTrusted(caller)) {
-      this.#heard(self)
-      this.#heardOf(servers)
-    } else if (this.#known.get(self.id) === undefined) this.#strangers.tell(self)
+      this.#learnFromSelf(self)
+      this.#learnFromPeer(servers)
+    } else if (this.#known.get(self.id) === undefined) this.#untrusted.tell(self)
     const sees = ({ name }: ServerInfo): boolean => caller?.authorizer.allows('node', 'read', name) === true
     return { ...answer, servers: answer.servers.filter(sees) }
   }
 
-  #answerPing(body: unknown, caller: Caller | undefined): WanPong {
+  #handlePing(body: unknown, caller: Caller | undefined): WanPong {
     this.#assertListening()
     const self = readSelf(body)
-    if (isTrusted(caller)) this.#heard(self)
+    if (isTrusted(caller)) this.#learnFromSelf(self)
     return { self: this.#options.self(), coordinate: this.own }
   }
 
-  #answerLeave(body: unknown, caller: Caller | undefined): undefined {
+  #handleLeave(body: unknown, caller: Caller | undefined): undefined {
     const known = this.#known.get(readSelf(body).id)
     if (known === undefined || known.status === 'left' || !isTrusted(caller)) return
     this.#known.mark(known, 'left', this.#options.clock.monotonic())
@@ -342,7 +349,7 @@ class WanNode implements Wan {
   }
 
   /** @throws MusterError CLUSTER_WRONG_DATACENTER for a server of another datacenter with the same name as this one */
-  #assertWelcome(other: ServerInfo): void {
+  #assertNoNameClash(other: ServerInfo): void {
     if (this.#isForeign(other) || this.#isOwn(other.id)) return
     throw new MusterError(
       'CLUSTER_WRONG_DATACENTER',
@@ -359,7 +366,7 @@ class WanNode implements Wan {
   }
 
   /** Applies a server's description of itself. */
-  #heard(info: ServerInfo): void {
+  #learnFromSelf(info: ServerInfo): void {
     const { clock, log, self } = this.#options
     if (info.id === self().id || this.#leaving || info.ports.wan <= 0) return
     if (!this.#isForeign(info) && !this.#isOwn(info.id)) return
@@ -375,7 +382,7 @@ class WanNode implements Wan {
   }
 
   /** Applies second-hand server information. Local servers are learned only from the LAN members. */
-  #heardOf(servers: readonly ServerInfo[]): void {
+  #learnFromPeer(servers: readonly ServerInfo[]): void {
     const now = this.#options.clock.monotonic()
     for (const info of servers) {
       if (info.ports.wan <= 0 || !this.#isForeign(info)) continue
@@ -391,4 +398,4 @@ export function wanStats(members: readonly Member[]): Readonly<Record<string, st
   return { members: String(members.length), failed: count('failed'), left: count('left') }
 }
 
-const shown = (info: ServerInfo, status: MemberStatus): Member => wanMember(info, serverTags(info, 0), status)
+const toWanMember = (info: ServerInfo, status: MemberStatus): Member => wanMember(info, serverTags(info, 0), status)

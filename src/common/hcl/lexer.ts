@@ -1,4 +1,4 @@
-import { endOf, FaultError, quoted } from '../syntax/fault.js'
+import { endOf, SyntaxProblemError, quoted } from '../syntax/fault.js'
 import type { LineMap } from '../syntax/line-map.js'
 import { isSpace } from '../syntax/space.js'
 import { readHclString, readHeredoc } from './strings.js'
@@ -56,7 +56,7 @@ export class HclLexer {
   }
 
   #read(): Token {
-    const at = behindTrivia(this.#text, this.#at, this.#comments)
+    const at = skipTrivia(this.#text, this.#at, this.#comments)
     if (at >= this.#text.length)
       return { type: 'end', text: 'the end of the file', at: endOf(this.#text), end: this.#text.length }
     const token = this.#token(at)
@@ -110,17 +110,17 @@ export class HclLexer {
     if (/^0[0-7]+$/.test(digits)) return sign * parseInt(digits, 8)
     if (/^(?:0|[1-9]\d*|\d+\.\d*|\.\d+)$/.test(digits) || /^(?:\d+\.?\d*|\.\d+)[eE][+-]?\d+$/.test(digits))
       return sign * Number(digits)
-    throw new FaultError({
+    throw new SyntaxProblemError({
       at,
       message: `expected a value, found ${quoted(text)}, which is not a number`,
       hint: `text needs quotes: "${text}"`,
     })
   }
 
-  #stray(at: number, first: string): FaultError {
+  #stray(at: number, first: string): SyntaxProblemError {
     if (first === '/' && this.#text[at + 1] === '*') {
       const message = `the comment that opens at ${this.#lines.label(at)} is never closed: the file ends here`
-      return new FaultError({ at: endOf(this.#text), other: at, message, hint: 'close it with */' })
+      return new SyntaxProblemError({ at: endOf(this.#text), other: at, message, hint: 'close it with */' })
     }
     const found = String.fromCodePoint(this.#text.codePointAt(at) ?? 0)
     const hint =
@@ -129,7 +129,7 @@ export class HclLexer {
         : first === ';'
           ? 'attributes are separated by line breaks, not ";"'
           : undefined
-    return new FaultError({ at, message: `found ${quoted(found)}, which is not valid HCL here`, hint })
+    return new SyntaxProblemError({ at, message: `found ${quoted(found)}, which is not valid HCL here`, hint })
   }
 
   #match(pattern: RegExp): string {
@@ -139,10 +139,10 @@ export class HclLexer {
 }
 
 /** Returns the offset after whitespace and comments. Stops at an unterminated comment. */
-function behindTrivia(text: string, from: number, comments: HclComment[] | undefined): number {
+function skipTrivia(text: string, from: number, comments: HclComment[] | undefined): number {
   for (let at = from; ;) {
     while (isSpace(text.charCodeAt(at))) at++
-    const end = behindComment(text, at)
+    const end = skipComment(text, at)
     if (end === at) return at
     comments?.push({ at, text: text.slice(at, end).trimEnd() })
     at = end
@@ -150,7 +150,7 @@ function behindTrivia(text: string, from: number, comments: HclComment[] | undef
 }
 
 /** Returns the offset after the comment at `at`, or `at` if there is none or it is unterminated. */
-function behindComment(text: string, at: number): number {
+function skipComment(text: string, at: number): number {
   if (text[at] === '#' || text.startsWith('//', at)) {
     const end = text.indexOf('\n', at)
     return end < 0 ? text.length : end

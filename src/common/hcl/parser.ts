@@ -1,4 +1,4 @@
-import { depthLimit, FaultError, quoted, tooDeep } from '../syntax/fault.js'
+import { depthLimit, SyntaxProblemError, quoted, tooDeep } from '../syntax/fault.js'
 import { HclLexer } from './lexer.js'
 import type { HclComment, Token } from './lexer.js'
 import type { LineMap } from '../syntax/line-map.js'
@@ -61,7 +61,7 @@ class HclParser {
     const items = this.#items(first)
     const rest = this.#lexer.peek()
     if (rest.type === 'end') return items
-    throw fault(
+    throw syntaxError(
       rest,
       'expected the end of the file',
       is(rest, '}') ? 'there is a "}" too many' : 'remove what follows the closing "}"',
@@ -93,14 +93,14 @@ class HclParser {
       const wrong = is(token, ']')
         ? `close the "{" at ${this.#lines.label(open.at)} with "}" first`
         : 'a comma is missing before it'
-      throw fault(token, 'expected "," or "}"', wrong, open.at)
+      throw syntaxError(token, 'expected "," or "}"', wrong, open.at)
     }
   }
 
   #item(open: Token | undefined): HclItem {
     const first = this.#lexer.next()
     if (first.type !== 'word' && first.type !== 'string')
-      throw fault(first, open === undefined ? 'expected a key' : 'expected a key or "}"', keyHint(first, open))
+      throw syntaxError(first, open === undefined ? 'expected a key' : 'expected a key or "}"', keyHint(first, open))
     const key = asKey(first)
     const labels: HclKey[] = []
     for (;;) {
@@ -118,7 +118,7 @@ class HclParser {
       }
       if (this.#json || (token.type !== 'word' && token.type !== 'string') || this.#otherLine(first, token))
         throw this.#noValue(key, labels, token)
-      if (labels.length >= depthLimit) throw new FaultError(tooDeep(token.at))
+      if (labels.length >= depthLimit) throw new SyntaxProblemError(tooDeep(token.at))
       labels.push(asKey(this.#lexer.next()))
     }
   }
@@ -145,7 +145,7 @@ class HclParser {
         break
     }
     const missing = token.type !== 'word' || (separator !== undefined && this.#otherLine(separator, token))
-    throw fault(
+    throw syntaxError(
       token,
       `expected a value for "${key}"`,
       missing ? `the value of "${key}" is missing` : wordHint(token.text),
@@ -160,21 +160,21 @@ class HclParser {
       if (token.type === 'end') throw this.#unclosed(token, open, ']')
       if (token.type === 'punctuation' && token.text !== '{' && token.text !== '[') {
         const hint = is(token, ',') ? 'there is a comma too many' : listHint(token, this.#lines.label(open.at))
-        throw fault(token, 'expected a value or "]"', hint, open.at)
+        throw syntaxError(token, 'expected a value or "]"', hint, open.at)
       }
       elements.push(this.#value(key))
       const behind = this.#lexer.peek()
       if (is(behind, ',')) this.#lexer.next()
       else if (behind.type === 'end') throw this.#unclosed(behind, open, ']')
       else if (!is(behind, ']'))
-        throw fault(behind, 'expected "," or "]"', listHint(behind, this.#lines.label(open.at)), open.at)
+        throw syntaxError(behind, 'expected "," or "]"', listHint(behind, this.#lines.label(open.at)), open.at)
     }
     this.#lexer.next()
     return elements
   }
 
   #nested<T>(open: Token, read: () => T): T {
-    if (++this.#depth > depthLimit) throw new FaultError(tooDeep(open.at))
+    if (++this.#depth > depthLimit) throw new SyntaxProblemError(tooDeep(open.at))
     const value = read()
     this.#depth--
     return value
@@ -184,8 +184,8 @@ class HclParser {
     return this.#lines.place(a.at).line !== this.#lines.place(b.at).line
   }
 
-  #unclosed(token: Token, open: Token, closer: string): FaultError {
-    return fault(
+  #unclosed(token: Token, open: Token, closer: string): SyntaxProblemError {
+    return syntaxError(
       token,
       `expected "${closer}"`,
       `the "${open.text}" at ${this.#lines.label(open.at)} is never closed`,
@@ -193,9 +193,9 @@ class HclParser {
     )
   }
 
-  #noValue(key: HclKey, labels: readonly HclKey[], token: Token): FaultError {
+  #noValue(key: HclKey, labels: readonly HclKey[], token: Token): SyntaxProblemError {
     if (this.#json) {
-      return fault(
+      return syntaxError(
         token,
         `expected ":" after the key ${quoted(key.text)}`,
         is(token, '=') ? 'write ":" between key and value, not "="' : `the ":" after ${quoted(key.text)} is missing`,
@@ -203,12 +203,12 @@ class HclParser {
     }
     if (labels.length > 0) {
       const hint = `write ${key.text} = "${labels[0]?.text ?? ''}" for a value, ${key.text} "${labels[0]?.text ?? ''}" { } for a block`
-      return fault(token, `expected "{" after ${key.text} "${labels.map(label => label.text).join('" "')}"`, hint)
+      return syntaxError(token, `expected "{" after ${key.text} "${labels.map(label => label.text).join('" "')}"`, hint)
     }
     const hint = is(token, ':')
       ? 'write "=" between key and value, not ":"'
       : `write ${key.text} = value, or ${key.text} { }`
-    return fault(token, `expected "=" or "{" after ${quoted(key.text)}`, hint)
+    return syntaxError(token, `expected "=" or "{" after ${quoted(key.text)}`, hint)
   }
 }
 
@@ -216,8 +216,8 @@ const is = (token: Token, text: string): boolean => token.type === 'punctuation'
 
 const asKey = (token: Token): HclKey => ({ text: token.type === 'string' ? token.value : token.text, at: token.at })
 
-function fault(token: Token, expected: string, hint?: string, other?: number): FaultError {
-  return new FaultError({
+function syntaxError(token: Token, expected: string, hint?: string, other?: number): SyntaxProblemError {
+  return new SyntaxProblemError({
     at: token.at,
     message: `${expected}, found ${token.type === 'end' ? token.text : quoted(token.text)}`,
     hint,

@@ -1,4 +1,4 @@
-import { endOf, FaultError, quoted } from '../syntax/fault.js'
+import { endOf, SyntaxProblemError, quoted } from '../syntax/fault.js'
 import type { LineMap } from '../syntax/line-map.js'
 
 /** A string's value and its end offset. */
@@ -29,7 +29,7 @@ export function readHclString(text: string, at: number, lines: LineMap): Read {
     if (found === '"') return { value: value + text.slice(plain, i), end: i + 1 }
     if (found === '\n') {
       const message = `the string that opens at ${lines.label(at)} is not closed on its line`
-      throw new FaultError({
+      throw new SyntaxProblemError({
         at: i,
         other: at,
         message,
@@ -41,11 +41,11 @@ export function readHclString(text: string, at: number, lines: LineMap): Read {
       value += text.slice(plain, i) + escape.value
       plain = i = escape.end
     } else if (found === '$' && text[i + 1] === '{') {
-      i = behindInterpolation(text, i, lines)
+      i = skipInterpolation(text, i, lines)
     } else i++
   }
   const message = `the string that opens at ${lines.label(at)} is never closed: the file ends here`
-  throw new FaultError({ at: endOf(text), other: at, message, hint: 'a closing " is missing' })
+  throw new SyntaxProblemError({ at: endOf(text), other: at, message, hint: 'a closing " is missing' })
 }
 
 function readEscape(text: string, at: number): Read {
@@ -58,21 +58,21 @@ function readEscape(text: string, at: number): Read {
     const code = octal === undefined ? parseInt(short ?? long ?? byte ?? '', 16) : parseInt(octal, 8)
     if (code <= 0x10ffff) return { value: String.fromCodePoint(code), end: at + all.length }
   }
-  throw new FaultError({
+  throw new SyntaxProblemError({
     at,
     message: `HCL has no escape sequence ${quoted(text.slice(at, at + 2))}`,
     hint: 'write \\\\ for a backslash',
   })
 }
 
-function behindInterpolation(text: string, at: number, lines: LineMap): number {
+function skipInterpolation(text: string, at: number, lines: LineMap): number {
   let depth = 0
   for (let i = at + 1; i < text.length; i++) {
     if (text[i] === '{') depth++
     else if (text[i] === '}' && --depth === 0) return i + 1
   }
   const message = `the "\${" at ${lines.label(at)} is never closed: the file ends here`
-  throw new FaultError({ at: endOf(text), other: at, message, hint: 'a "}" is missing' })
+  throw new SyntaxProblemError({ at: endOf(text), other: at, message, hint: 'a "}" is missing' })
 }
 
 const opening = /<<(-?)([\p{L}_][\p{L}\p{Nd}_.-]*)[ \t]*(\r?\n)/uy
@@ -85,7 +85,7 @@ export function readHeredoc(text: string, at: number, lines: LineMap): Read {
   opening.lastIndex = at
   const match = opening.exec(text)
   if (match === null) {
-    throw new FaultError({
+    throw new SyntaxProblemError({
       at,
       message: `expected <<EOF and a line break, found ${quoted(text.slice(at))}`,
       hint: 'text needs quotes: "…"',
@@ -106,7 +106,7 @@ export function readHeredoc(text: string, at: number, lines: LineMap): Read {
     from = end + 1
   }
   const message = `the heredoc that opens at ${lines.label(at)} is never closed: the file ends here`
-  throw new FaultError({
+  throw new SyntaxProblemError({
     at: endOf(text),
     other: at,
     message,

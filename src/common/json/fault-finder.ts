@@ -1,4 +1,4 @@
-import { endOf, quoted, tooDeep, type Fault } from '../syntax/fault.js'
+import { endOf, quoted, tooDeep, type SyntaxProblem } from '../syntax/fault.js'
 import { LineMap } from '../syntax/line-map.js'
 import type { JsonDialect } from './dialects.js'
 import { skipComment } from './skip.js'
@@ -15,12 +15,12 @@ const word = /[^\s,:;{}[\]"'/=#]+/y
  * Finds the first syntax error in a JSON dialect, with what was found, what was expected, and a hint. Returns `empty`
  * for input with only whitespace and comments, and undefined for valid input. Not recursive, so deep nesting is safe.
  */
-export function findJsonFault(text: string, dialect: JsonDialect): Fault | 'empty' | undefined {
-  const fault = new FaultFinder(text, dialect).find()
+export function findJsonSyntaxError(text: string, dialect: JsonDialect): SyntaxProblem | 'empty' | undefined {
+  const fault = new SyntaxErrorFinder(text, dialect).find()
   return typeof fault !== 'object' || dialect.explains ? fault : { at: fault.at, message: fault.message }
 }
 
-class FaultFinder {
+class SyntaxErrorFinder {
   readonly #text: string
   readonly #dialect: JsonDialect
   readonly #lines: LineMap
@@ -35,7 +35,7 @@ class FaultFinder {
     this.#lines = new LineMap(text)
   }
 
-  find(): Fault | 'empty' | undefined {
+  find(): SyntaxProblem | 'empty' | undefined {
     for (let state: State = 'root'; ;) {
       const unclosed = this.#trivia()
       if (unclosed !== undefined) return unclosed
@@ -46,7 +46,7 @@ class FaultFinder {
     }
   }
 
-  #step(state: State): State | Fault {
+  #step(state: State): State | SyntaxProblem {
     const found = this.#text[this.#at] ?? ''
     switch (state) {
       case 'key':
@@ -76,7 +76,7 @@ class FaultFinder {
     return inObject ? 'member' : 'value'
   }
 
-  #trivia(): Fault | undefined {
+  #trivia(): SyntaxProblem | undefined {
     const { isSpace, hasComments } = this.#dialect
     for (;;) {
       while (this.#at < this.#text.length && isSpace(this.#text.charCodeAt(this.#at))) this.#at++
@@ -88,7 +88,7 @@ class FaultFinder {
     }
   }
 
-  #key(state: 'key' | 'member'): State | Fault {
+  #key(state: 'key' | 'member'): State | SyntaxProblem {
     const { isQuote, bareKey } = this.#dialect
     if (isQuote(this.#text.charCodeAt(this.#at))) return this.#string() ?? 'colon'
     const key = bareKey === undefined ? '' : this.#match(bareKey)
@@ -102,7 +102,7 @@ class FaultFinder {
     return 'colon'
   }
 
-  #value(state: State, found: string): State | Fault {
+  #value(state: State, found: string): State | SyntaxProblem {
     if (found === '{' || found === '[') {
       if (this.#open.length >= this.#dialect.maxDepth) return tooDeep(this.#at)
       this.#open.push(this.#at++)
@@ -122,7 +122,7 @@ class FaultFinder {
   }
 
   /** Skips the string at the current position, or returns its error. */
-  #string(): Fault | undefined {
+  #string(): SyntaxProblem | undefined {
     const start = this.#at
     const quote = this.#text[start]
     for (let at = start + 1; at < this.#text.length; at++) {
@@ -167,7 +167,7 @@ class FaultFinder {
     return this.#text[this.#open.at(-1) ?? 0] === '[' ? ']' : '}'
   }
 
-  #unclosed(what: string, start: number, hint: string): Fault {
+  #unclosed(what: string, start: number, hint: string): SyntaxProblem {
     const at = endOf(this.#text)
     return {
       at,
@@ -177,7 +177,7 @@ class FaultFinder {
     }
   }
 
-  #atEnd(state: State): Fault | 'empty' | undefined {
+  #atEnd(state: State): SyntaxProblem | 'empty' | undefined {
     if (state === 'done') return undefined
     const open = this.#open.at(-1)
     if (open === undefined) return 'empty'
@@ -198,7 +198,7 @@ class FaultFinder {
     }
   }
 
-  #noColon(found: string): Fault {
+  #noColon(found: string): SyntaxProblem {
     const hint =
       found === '='
         ? 'write ":" between key and value, not "="'
@@ -211,7 +211,7 @@ class FaultFinder {
     return { at: this.#at, message: `expected ":"${key}, found ${this.#found()}`, hint }
   }
 
-  #noComma(found: string): Fault {
+  #noComma(found: string): SyntaxProblem {
     const open = this.#open.at(-1) ?? 0
     const closer = this.#closer()
     const fault = { at: this.#at, message: `expected "," or "${closer}", found ${this.#found()}` }
@@ -229,7 +229,7 @@ class FaultFinder {
     return { ...fault, hint: `a comma is missing after ${quoted(this.#last)}` }
   }
 
-  #noValue(state: State, value: string): Fault {
+  #noValue(state: State, value: string): SyntaxProblem {
     const found = this.#text[this.#at] ?? ''
     const fault = {
       at: this.#at,
@@ -253,7 +253,7 @@ class FaultFinder {
     return { ...fault, hint: `text needs quotes: "${value.replace(/[“”„]/g, '')}"` }
   }
 
-  #trailing(found: string): Fault {
+  #trailing(found: string): SyntaxProblem {
     const hint =
       found === '}' || found === ']'
         ? `there is a "${found}" too many`

@@ -1,5 +1,5 @@
 /** A problem in source text, located by offsets. File readers convert it to a diagnostic. */
-export interface Fault {
+export interface SyntaxProblem {
   /** Defaults to `syntax`. */
   readonly code?: string
   readonly at: number
@@ -12,10 +12,10 @@ export interface Fault {
 }
 
 /** Aborts a parse at its first problem. Readers always catch it. */
-export class FaultError extends Error {
-  readonly fault: Fault
+export class SyntaxProblemError extends Error {
+  readonly fault: SyntaxProblem
 
-  constructor(fault: Fault) {
+  constructor(fault: SyntaxProblem) {
     super(fault.message)
     this.fault = fault
   }
@@ -28,7 +28,7 @@ export const endOf = (text: string): number => text.trimEnd().length
 export const depthLimit = 64
 
 /** Returns the error for nesting deeper than {@link depthLimit}. */
-export const tooDeep = (at: number): Fault => ({
+export const tooDeep = (at: number): SyntaxProblem => ({
   code: 'too-deep',
   at,
   message: `objects and lists nest deeper than ${depthLimit} levels`,

@@ -1,4 +1,4 @@
-import { aliasCircles, circleText } from '../../common/alias-circles.js'
+import { aliasCycles, formatCycle } from '../../common/alias-circles.js'
 import { addTo } from '../../common/grouped.js'
 import type { CheckDefinition, DeclaredEntries, Diagnostic, Origin } from '../types.js'
 
@@ -7,7 +7,7 @@ export const aliasTarget = ({ kind }: CheckDefinition): string | undefined =>
   kind.type === 'alias' && kind.node === '' && kind.service !== '' ? kind.service : undefined
 
 /** Returns a warning for each cycle of alias checks in the config files, positioned at its first service. */
-export function aliasCircleWarnings({ services, checks }: DeclaredEntries): readonly Diagnostic[] {
+export function aliasCycleWarnings({ services, checks }: DeclaredEntries): readonly Diagnostic[] {
   const targets = new Map<string, string[]>()
   const note = (check: CheckDefinition): void => {
     const target = aliasTarget(check)
@@ -17,17 +17,17 @@ export function aliasCircleWarnings({ services, checks }: DeclaredEntries): read
   for (const { definition } of services.values()) for (const check of definition.checks) note(check)
   for (const { definition } of checks.values()) note(definition)
   if (targets.size === 0) return []
-  return aliasCircles(targets).map(circle => circleWarning(circle, services.get(circle[0] ?? '')?.origin))
+  return aliasCycles(targets).map(circle => cycleWarning(circle, services.get(circle[0] ?? '')?.origin))
 }
 
-const circleWarning = (circle: readonly string[], at: Origin | undefined): Diagnostic => ({
+const cycleWarning = (circle: readonly string[], at: Origin | undefined): Diagnostic => ({
   severity: 'warning',
   code: 'alias-circle',
   ...(at === undefined ? {} : { at }),
-  message: circleMessage(circle),
+  message: cycleMessage(circle),
   hint: 'give one of them a check that tests something',
 })
 
 /** The message for a cycle, shared by config files and the API. */
-export const circleMessage = (circle: readonly string[]): string =>
-  `the alias checks form a cycle: ${circleText(circle)}`
+export const cycleMessage = (circle: readonly string[]): string =>
+  `the alias checks form a cycle: ${formatCycle(circle)}`

@@ -1,5 +1,5 @@
 import { nearest } from '../../common/nearest.js'
-import { hiddenFindings, maxShown } from '../read/capped.js'
+import { omittedSummary, maxShown } from '../read/capped.js'
 import type { Claim, Contribution } from './contribution.js'
 import { quote } from '../read/finding.js'
 import type { DeclaredCheck, DeclaredEntries, DeclaredService, DeclaredWatch, Diagnostic } from '../types.js'
@@ -19,7 +19,7 @@ export interface Rules {
 }
 
 /** A problem that appears only when a file is combined with the others. */
-export interface Fault {
+export interface CombineProblem {
   readonly contribution: Contribution
   readonly kind: 'duplicate' | 'unknown-service' | 'scripts'
   readonly diagnostic: Diagnostic
@@ -28,7 +28,7 @@ export interface Fault {
 /** All declarations, by ID. */
 export interface Combined {
   readonly declared: DeclaredEntries
-  readonly faults: readonly Fault[]
+  readonly faults: readonly CombineProblem[]
   /** Returns the file that declares a check, including checks inside services. */
   readonly checkFile: (id: string) => string | undefined
 }
@@ -57,15 +57,15 @@ function fileOf(claims: ReadonlyMap<string, Claim>): Combined['checkFile'] {
 const maxComparisons = 20_000
 
 /** The problems of one kind in one file. Those beyond the display limit are only counted. */
-interface FaultsOfKind {
+interface ProblemsOfKind {
   readonly contribution: Contribution
-  readonly kind: Fault['kind']
-  readonly written: Fault[]
+  readonly kind: CombineProblem['kind']
+  readonly written: CombineProblem[]
   hidden: number
 }
 
 class Combiner {
-  readonly #faults = new Map<Contribution, FaultsOfKind[]>()
+  readonly #problems = new Map<Contribution, ProblemsOfKind[]>()
   #compared = 0
   readonly services = new Map<string, DeclaredService>()
   readonly checks = new Map<string, DeclaredCheck>()
@@ -84,7 +84,7 @@ class Combiner {
       this.services.set(claim.id, declared)
       for (const check of checks) {
         this.#claim('check', this.checkClaims, check)
-        if (check.script) this.#judgeScript(check)
+        if (check.script) this.#checkScriptAllowed(check)
       }
     }
     for (const watch of contribution.entries.watches) this.watches.push(watch)
@@ -94,21 +94,23 @@ class Combiner {
     for (const { declared, claim } of contribution.checks) {
       const { serviceId } = declared.definition
       if (serviceId !== '' && !this.services.has(serviceId) && !this.#rules.known().has(serviceId)) {
-        this.#fault(claim, 'unknown-service', () => this.#inPart(unknownService(claim, serviceId, this.#suggestible())))
+        this.#report(claim, 'unknown-service', () =>
+          this.#downgradeIfPartial(unknownService(claim, serviceId, this.#suggestible())),
+        )
         if (this.#rules.partial === true && this.#claim('check', this.checkClaims, claim))
           this.checks.set(claim.id, declared)
       } else if (this.#claim('check', this.checkClaims, claim)) this.checks.set(claim.id, declared)
-      if (claim.script) this.#judgeScript(claim)
+      if (claim.script) this.#checkScriptAllowed(claim)
     }
   }
 
   /** Returns the problems up to each file's display limit, plus a count of the rest for each kind. */
-  faults(): readonly Fault[] {
-    return [...this.#faults.values()]
+  faults(): readonly CombineProblem[] {
+    return [...this.#problems.values()]
       .flat()
       .flatMap(({ contribution, kind, written, hidden }) => [
         ...written,
-        ...hiddenFindings(
+        ...omittedSummary(
           contribution.file,
           written[0]?.diagnostic.severity === 'warning'
             ? { errors: 0, warnings: hidden }
@@ -118,9 +120,9 @@ class Combiner {
   }
 
   /** Records a problem. `describe` is called only within the display limit. */
-  #fault({ contribution }: Claim, kind: Fault['kind'], describe: () => Diagnostic): void {
-    const ofFile = this.#faults.get(contribution) ?? []
-    if (ofFile.length === 0) this.#faults.set(contribution, ofFile)
+  #report({ contribution }: Claim, kind: CombineProblem['kind'], describe: () => Diagnostic): void {
+    const ofFile = this.#problems.get(contribution) ?? []
+    if (ofFile.length === 0) this.#problems.set(contribution, ofFile)
     let ofKind = ofFile.find(known => known.kind === kind)
     if (ofKind === undefined) ofFile.push((ofKind = { contribution, kind, written: [], hidden: 0 }))
     if (ofKind.written.length < maxShown) ofKind.written.push({ contribution, kind, diagnostic: describe() })
@@ -154,17 +156,18 @@ class Combiner {
     const owner = this.#rules.owner(kind, id, [before.contribution.file, claim.contribution.file])
     const claimWins = owner === claim.contribution.file && owner !== before.contribution.file
     const [fault, winner] = claimWins ? [before, claim] : [claim, before]
-    this.#fault(fault, 'duplicate', () => duplicate(kind, fault, winner))
+    this.#report(fault, 'duplicate', () => duplicate(kind, fault, winner))
     if (claimWins) claims.set(id, claim)
     return claimWins
   }
 
-  #judgeScript(claim: Claim): void {
-    if (!this.#rules.scriptsAllowed) this.#fault(claim, 'scripts', () => this.#inPart(scriptsDisabled(claim)))
+  #checkScriptAllowed(claim: Claim): void {
+    if (!this.#rules.scriptsAllowed)
+      this.#report(claim, 'scripts', () => this.#downgradeIfPartial(scriptsDisabled(claim)))
   }
 
   /** Downgrades an error to a warning if only some of the files are known. */
-  #inPart(diagnostic: Diagnostic): Diagnostic {
+  #downgradeIfPartial(diagnostic: Diagnostic): Diagnostic {
     return this.#rules.partial === true ? { ...diagnostic, severity: 'warning' } : diagnostic
   }
 }

@@ -84,7 +84,7 @@ function mergeObject(
       into[key] = list
       state.setters.set(dotted(here), { source, path: here })
     } else {
-      if (before !== undefined && !isDeepStrictEqual(before, value)) disagree(here, before, value, source, state)
+      if (before !== undefined && !isDeepStrictEqual(before, value)) reportConflict(here, before, value, source, state)
       into[key] = value
       state.setters.set(dotted(here), { source, path: here })
     }
@@ -92,7 +92,7 @@ function mergeObject(
 }
 
 /** Only files can conflict, since flags are meant to override. Keys that have no effect are not compared. */
-function disagree(path: Path, before: unknown, value: unknown, source: Source, state: State): void {
+function reportConflict(path: Path, before: unknown, value: unknown, source: Source, state: State): void {
   const key = dotted(path)
   const loser = state.setters.get(key)
   const other = loser?.source.place?.(loser.path)

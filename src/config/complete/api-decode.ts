@@ -65,9 +65,9 @@ function decode(value: unknown, type: FieldType, where: string): unknown {
     case 'text':
       return text(value, where)
     case 'flag':
-      return typeof value === 'boolean' ? value : refuse(where, 'true or false', value)
+      return typeof value === 'boolean' ? value : throwMismatch(where, 'true or false', value)
     case 'count':
-      return Number.isSafeInteger(value) ? value : refuse(where, 'a whole number', value)
+      return Number.isSafeInteger(value) ? value : throwMismatch(where, 'a whole number', value)
     case 'duration':
       return duration(value, where)
     case 'texts':
@@ -87,7 +87,8 @@ function decode(value: unknown, type: FieldType, where: string): unknown {
 
 function duration(value: unknown, where: string): string {
   if (typeof value === 'number') return durationText(value)
-  const written = typeof value === 'string' ? value : refuse(where, 'a duration like "10s", or nanoseconds', value)
+  const written =
+    typeof value === 'string' ? value : throwMismatch(where, 'a duration like "10s", or nanoseconds', value)
   const error = goDurationError(written)
   if (error !== undefined) throw failed(error, 'write it like "10s", "1m30s" or "300ms"')
   return written
@@ -95,18 +96,19 @@ function duration(value: unknown, where: string): string {
 
 /** As in Go, `null` decodes to an empty string. */
 const text = (value: unknown, where: string): string =>
-  value === null ? '' : typeof value === 'string' ? value : refuse(where, 'a text', value)
+  value === null ? '' : typeof value === 'string' ? value : throwMismatch(where, 'a text', value)
 
 const elements = (value: unknown, where: string): readonly unknown[] =>
-  Array.isArray(value) ? value : refuse(where, 'a list', value)
+  Array.isArray(value) ? value : throwMismatch(where, 'a list', value)
 
 function mapOf<T>(value: unknown, where: string, read: (member: unknown, name: string) => T): Record<string, T> {
-  if (typeof value !== 'object' || value === null || Array.isArray(value)) return refuse(where, 'an object', value)
+  if (typeof value !== 'object' || value === null || Array.isArray(value))
+    return throwMismatch(where, 'an object', value)
   // Built from entries, so that `__proto__` is an ordinary key.
   return Object.fromEntries(Object.entries(value).map(([name, member]) => [name, read(member, `${where}.${name}`)]))
 }
 
-function refuse(where: string, expected: string, value: unknown): never {
+function throwMismatch(where: string, expected: string, value: unknown): never {
   throw mismatch(where, expected, value)
 }
 

@@ -5,7 +5,7 @@ import type { Field, Fields } from './api-decode.js'
 // The spellings that the HTTP API accepts: case-insensitive CamelCase, and the few snake_case ones that Consul
 // supports. The service mesh fields ProxyHTTP and ProxyGRPC are ignored. So is Token, because the request's token
 // applies.
-const work: Fields = fields([
+const commonCheckFields: Fields = fields([
   ['Name', 'name', 'text'],
   ['Status', 'status', 'text'],
   ['Notes', 'notes', 'text'],
@@ -15,7 +15,7 @@ const work: Fields = fields([
 
 /** The body of `PUT /v1/agent/check/register`. Go clients send an empty `CheckID` along with `ID`. */
 export const checkFields: Fields = joined(
-  work,
+  commonCheckFields,
   fields([
     ['ID', 'id', 'text'],
     ['CheckID', 'check_id', 'text'],
@@ -26,7 +26,7 @@ export const checkFields: Fields = joined(
 
 /** A check inside a service body, where the service is implied. */
 const innerCheckFields: Fields = joined(
-  work,
+  commonCheckFields,
   fields([
     ['CheckID', 'id', 'text'],
     ['ServiceID service_id', '', 'any'],

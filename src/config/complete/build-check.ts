@@ -1,6 +1,6 @@
 import { kindNamed } from '../../check-kinds/index.js'
 import type { KindName } from '../../check-kinds/index.js'
-import { filled } from '../../common/filled.js'
+import { isNonEmpty } from '../../common/filled.js'
 import { durationOf } from '../../common/read-duration.js'
 import type { WrittenCheck } from '../../generated/types.js'
 import type { CheckDefinition } from '../types.js'
@@ -44,7 +44,7 @@ export function buildCheck(
     notes: written.notes ?? '',
     serviceId: identity.serviceId,
     token: identity.token,
-    status: filled(written.status) ? (written.status as CheckDefinition['status']) : 'critical',
+    status: isNonEmpty(written.status) ? (written.status as CheckDefinition['status']) : 'critical',
     kind: kindNamed(kind).options(written),
     successBeforePassing: Math.max(written.success_before_passing ?? 0, 0),
     failuresBeforeWarning: Math.max(warning > 0 ? warning : critical, 0),
@@ -66,12 +66,12 @@ export function serviceCheckIdentity(
   service: { id: string; name: string; token: string },
 ): CheckIdentity {
   return {
-    id: filled(written.id)
+    id: isNonEmpty(written.id)
       ? written.id
       : (count > 1 ? ['service', service.id, position + 1] : ['service', service.id]).join(':'),
-    name: filled(written.name) ? written.name : ["Service '", service.name, "' check"].join(''),
+    name: isNonEmpty(written.name) ? written.name : ["Service '", service.name, "' check"].join(''),
     serviceId: service.id,
-    token: filled(written.token) ? written.token : service.token,
+    token: isNonEmpty(written.token) ? written.token : service.token,
     alone: false,
   }
 }

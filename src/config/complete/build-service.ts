@@ -1,5 +1,5 @@
 import { isIPv4, isIPv6 } from 'node:net'
-import { filled } from '../../common/filled.js'
+import { isNonEmpty } from '../../common/filled.js'
 import type { WrittenService } from '../../generated/types.js'
 import type { CheckDefinition, ServiceDefinition } from '../types.js'
 
@@ -29,7 +29,7 @@ export function buildService(written: WrittenService, checks: readonly CheckDefi
 }
 
 /** Returns a service's ID, which defaults to its name. */
-export const serviceId = ({ id, name }: WrittenService): string => (filled(id) ? id : name)
+export const serviceId = ({ id, name }: WrittenService): string => (isNonEmpty(id) ? id : name)
 
 /** Whether an address is a wildcard, which is not valid for a service. */
 export const isWildcard = (address: string | undefined): boolean =>

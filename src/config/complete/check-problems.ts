@@ -1,7 +1,7 @@
-import { checkKinds, judgeDuration, kindNamed, kindsOf, minInterval } from '../../check-kinds/index.js'
+import { checkKinds, validateDuration, kindNamed, kindsOf, minInterval } from '../../check-kinds/index.js'
 import type { KindName } from '../../check-kinds/index.js'
 import { formatDuration, milliseconds } from '../../common/duration.js'
-import { filled } from '../../common/filled.js'
+import { isNonEmpty } from '../../common/filled.js'
 import { isCheckStatus } from '../../common/health.js'
 import type { WrittenCheck } from '../../generated/types.js'
 import { minDeregister } from './build-check.js'
@@ -14,10 +14,10 @@ const noun = (kind: KindName): string => kindNamed(kind).targets.join(' or ')
  * Validates a check in a config file and returns its kind if it has exactly one. Missing or contradictory settings are
  * errors. Consul instead starts with a check that can never run and only logs it.
  */
-export function judgeCheck(written: WrittenCheck, problems: Problems): KindName | undefined {
+export function validateCheck(written: WrittenCheck, problems: Problems): KindName | undefined {
   const kinds = kindsOf(written)
   const kind = kinds[0]
-  if (kind === undefined) nothingToTest(written, problems)
+  if (kind === undefined) reportMissingKind(written, problems)
   else if (kinds.length > 1) {
     const found = kinds.map(noun).join(' and ')
     problems.error(
@@ -27,14 +27,14 @@ export function judgeCheck(written: WrittenCheck, problems: Problems): KindName 
       'make it several checks, one for each',
     )
   } else {
-    judgeTimes(written, kind, problems)
+    validateTimes(written, kind, problems)
     kindNamed(kind).judge?.(written, problems)
   }
-  judgeRest(written, problems)
+  validateCommonFields(written, problems)
   return kinds.length === 1 ? kind : undefined
 }
 
-function nothingToTest(written: WrittenCheck, problems: Problems): void {
+function reportMissingKind(written: WrittenCheck, problems: Problems): void {
   if (checkKinds.some(kind => kind.judgeIncomplete?.(written, problems) === true)) return
   const keys = checkKinds.filter(kind => kind.polled && kind.variantOf === undefined).flatMap(kind => kind.targets)
   problems.error(
@@ -45,13 +45,13 @@ function nothingToTest(written: WrittenCheck, problems: Problems): void {
   )
 }
 
-function judgeTimes(written: WrittenCheck, kind: KindName, problems: Problems): void {
-  const interval = judgeDuration(written, 'interval', problems)
-  const timeout = judgeDuration(written, 'timeout', problems)
+function validateTimes(written: WrittenCheck, kind: KindName, problems: Problems): void {
+  const interval = validateDuration(written, 'interval', problems)
+  const timeout = validateDuration(written, 'timeout', problems)
   if (timeout !== undefined && timeout < 0)
     problems.error(['timeout'], 'bad-duration', `timeout is ${written.timeout ?? ''}, it cannot be negative`)
   if (!kindNamed(kind).polled) return
-  if (!filled(written.interval)) {
+  if (!isNonEmpty(written.interval)) {
     problems.error([], 'missing-interval', `the ${noun(kind)} check has no interval`, 'write interval: "10s"')
   } else if (interval !== undefined && interval <= 0) {
     problems.error(
@@ -65,14 +65,14 @@ function judgeTimes(written: WrittenCheck, kind: KindName, problems: Problems): 
   }
 }
 
-function judgeRest(written: WrittenCheck, problems: Problems): void {
+function validateCommonFields(written: WrittenCheck, problems: Problems): void {
   const {
     status,
     output_max_size: size = 0,
     failures_before_warning: warning = 0,
     failures_before_critical: critical = 0,
   } = written
-  if (filled(status) && !isCheckStatus(status)) {
+  if (isNonEmpty(status) && !isCheckStatus(status)) {
     problems.error(['status'], 'bad-status', `status is "${String(status)}"; passing, warning and critical are allowed`)
   }
   if (size < 0) problems.error(['output_max_size'], 'out-of-range', `output_max_size is ${size}, it cannot be negative`)
@@ -88,7 +88,7 @@ function judgeRest(written: WrittenCheck, problems: Problems): void {
       `write failures_before_critical: ${warning} or more`,
     )
   }
-  const after = judgeDuration(written, 'deregister_critical_service_after', problems)
+  const after = validateDuration(written, 'deregister_critical_service_after', problems)
   if (after === undefined) return
   const text = formatDuration(milliseconds(after))
   if (after < 0)

@@ -1,14 +1,14 @@
-import { filled } from '../../common/filled.js'
-import { lengthFault, maxIdBytes } from '../../common/name-limits.js'
+import { isNonEmpty } from '../../common/filled.js'
+import { lengthError, maxIdBytes } from '../../common/name-limits.js'
 import type { WrittenCheck, WrittenService } from '../../generated/types.js'
 import type { CheckDefinition, ServiceDefinition } from '../types.js'
 import { buildCheck, serviceCheckIdentity } from './build-check.js'
 import type { CheckIdentity } from './build-check.js'
 import { buildService, serviceId } from './build-service.js'
-import { judgeCheck } from './check-problems.js'
+import { validateCheck } from './check-problems.js'
 import { Problems } from './problem.js'
 import type { Limits, Problem } from './problem.js'
-import { judgeService } from './service-problems.js'
+import { validateService } from './service-problems.js'
 
 /** `definition` is undefined if any problem is an error. */
 export interface Completed<Definition> {
@@ -25,7 +25,7 @@ const noChecks: readonly never[] = Object.freeze([])
  */
 export function completeService(written: WrittenService, limits: Limits): Completed<ServiceDefinition> {
   const problems = new Problems()
-  judgeService(written, problems)
+  validateService(written, problems)
   const { checks: many = noChecks, check: one } = written
   const count = many.length + (one === undefined ? 0 : 1)
   const service = { id: serviceId(written), name: written.name, token: written.token ?? '' }
@@ -37,16 +37,16 @@ export function completeService(written: WrittenService, limits: Limits): Comple
     const path = position < many.length ? ['checks', position] : ['check']
     const inside = problems.within(path)
     const identity = serviceCheckIdentity(check, position, count, service)
-    if (filled(check.service_id) && check.service_id !== service.id) {
+    if (isNonEmpty(check.service_id) && check.service_id !== service.id) {
       inside.warning(
         ['service_id'],
         'no-effect',
         `service_id has no effect: a check inside the service "${service.id}" belongs to it`,
       )
     }
-    judgeId(identity.id, inside)
-    if (firstById !== undefined) noteId(identity, path, firstById, inside)
-    const kind = judgeCheck(check, inside)
+    validateId(identity.id, inside)
+    if (firstById !== undefined) checkDuplicateId(identity, path, firstById, inside)
+    const kind = validateCheck(check, inside)
     if (kind !== undefined) checks.push(buildCheck(check, kind, identity, limits))
   }
   // Copy the list to free the capacity that V8 reserves for growing arrays.
@@ -56,18 +56,18 @@ export function completeService(written: WrittenService, limits: Limits): Comple
 /** Builds the definition of a top-level check. */
 export function completeCheck(written: WrittenCheck, limits: Limits): Completed<CheckDefinition> {
   const problems = new Problems()
-  const id = filled(written.id) ? written.id : (written.name ?? '')
+  const id = isNonEmpty(written.id) ? written.id : (written.name ?? '')
   if (id === '') problems.error([], 'missing-name', 'the check has no name', 'write name: "..."')
   const identity = {
     id,
-    name: filled(written.name) ? written.name : id,
+    name: isNonEmpty(written.name) ? written.name : id,
     serviceId: written.service_id ?? '',
     token: written.token ?? '',
     alone: true,
   }
-  judgeId(id, problems)
-  const kind = judgeCheck(written, problems)
-  if (identity.serviceId === '' && filled(written.deregister_critical_service_after)) {
+  validateId(id, problems)
+  const kind = validateCheck(written, problems)
+  if (identity.serviceId === '' && isNonEmpty(written.deregister_critical_service_after)) {
     problems.warning(
       ['deregister_critical_service_after'],
       'no-effect',
@@ -81,12 +81,12 @@ export function completeCheck(written: WrittenCheck, limits: Limits): Completed<
   }
 }
 
-function judgeId(id: string, problems: Problems): void {
-  const fault = lengthFault('the check id', id, maxIdBytes)
+function validateId(id: string, problems: Problems): void {
+  const fault = lengthError('the check id', id, maxIdBytes)
   if (fault !== undefined) problems.error(['id'], 'too-long', fault, 'give it a shorter id')
 }
 
-function noteId(
+function checkDuplicateId(
   { id }: CheckIdentity,
   path: readonly (string | number)[],
   firstById: Map<string, string>,

@@ -1,15 +1,15 @@
 import type { WrittenConfig } from '../../generated/types.js'
-import { firstOf, hiddenFindings } from '../read/capped.js'
+import { firstOf, omittedSummary } from '../read/capped.js'
 import { diagnosticIn } from '../read/content.js'
 import type { Content } from '../read/content.js'
 import { completeCheck, completeService } from './index.js'
 import type { Problem, WrittenCheck, WrittenService } from './index.js'
-import type { Finding } from '../read/finding.js'
+import type { KeyDiagnostic } from '../read/finding.js'
 import { partOf } from '../read/keys.js'
 import type { Path } from '../read/keys.js'
 import { listedEntries } from '../read/listed-entries.js'
 import type { DeclaredCheck, DeclaredService, DeclaredWatch, Diagnostic } from '../types.js'
-import { watchFindings } from './watch-findings.js'
+import { validateWatch } from './watch-findings.js'
 
 /** Settings that definitions depend on. */
 export interface EntryLimits {
@@ -31,7 +31,7 @@ export interface Entries {
  */
 export function entriesOf(content: Content, limits: EntryLimits): Entries {
   const { written, origins } = content
-  const findings: Finding[] = []
+  const findings: KeyDiagnostic[] = []
   const services: Entries['services'][number][] = []
   const checks: Entries['checks'][number][] = []
   const watches: DeclaredWatch[] = []
@@ -39,7 +39,7 @@ export function entriesOf(content: Content, limits: EntryLimits): Entries {
     const origin = origins[i] ?? content.place(path)
     if (content.faulty.has(partOf(path))) return
     if (kind === 'watch') {
-      for (const finding of watchFindings(item as NonNullable<WrittenConfig['watches']>[number], path))
+      for (const finding of validateWatch(item as NonNullable<WrittenConfig['watches']>[number], path))
         findings.push(finding)
       watches.push({ written: item as Readonly<Record<string, unknown>>, origin })
     } else if (kind === 'service') {
@@ -53,11 +53,11 @@ export function entriesOf(content: Content, limits: EntryLimits): Entries {
     }
   })
   const { shown, hidden } = firstOf(findings)
-  const diagnostics = [...shown.map(finding => diagnosticIn(content, finding)), ...hiddenFindings(content.file, hidden)]
+  const diagnostics = [...shown.map(finding => diagnosticIn(content, finding)), ...omittedSummary(content.file, hidden)]
   return { ok: !findings.some(finding => finding.severity === 'error'), services, checks, watches, diagnostics }
 }
 
-const fromProblem = ({ path, severity, code, message, hint }: Problem, holder: Path): Finding => ({
+const fromProblem = ({ path, severity, code, message, hint }: Problem, holder: Path): KeyDiagnostic => ({
   path: [...holder, ...path],
   what: 'value',
   severity,

@@ -1,10 +1,10 @@
 import { kindNamed, kindsOf } from '../../check-kinds/index.js'
 import type { KindName } from '../../check-kinds/index.js'
 import { MusterError } from '../../common/errors.js'
-import { filled } from '../../common/filled.js'
+import { isNonEmpty } from '../../common/filled.js'
 import { isCheckStatus } from '../../common/health.js'
-import { metaFault } from '../../common/meta-limits.js'
-import { lengthFault, maxIdBytes, maxServiceIdBytes } from '../../common/name-limits.js'
+import { metaError } from '../../common/meta-limits.js'
+import { lengthError, maxIdBytes, maxServiceIdBytes } from '../../common/name-limits.js'
 import { durationOf } from '../../common/read-duration.js'
 import type { WrittenCheck, WrittenService } from '../../generated/types.js'
 import type { CheckDefinition, ServiceDefinition } from '../types.js'
@@ -23,23 +23,24 @@ import { tagsProblem } from '../../common/entry-limits.js'
  */
 export function serviceFromApi(body: unknown, limits: Limits, token = ''): ServiceDefinition {
   const given = decodeObject(body, serviceFields) as Partial<WrittenService>
-  if (!isNamed(given)) throw refused('Missing service name')
+  if (!isNamed(given)) throw invalidDefinition('Missing service name')
   const { name, address, socket_path: socket, port = 0, meta } = given
-  if (isWildcard(address)) throw refused('Invalid service address', "leave Address out for the node's own address")
+  if (isWildcard(address))
+    throw invalidDefinition('Invalid service address', "leave Address out for the node's own address")
   // Mutate the new object: copying it would take longer than everything else here.
   given.weights = weightsOf(given)
   given.token = token
   if (given.tagged_addresses !== undefined) given.tagged_addresses = withAddresses(given.tagged_addresses)
-  const fault = meta && metaFault(meta)
-  if (fault !== undefined) throw refused(`Invalid Service Meta: ${fault.text}`)
-  if (filled(socket) && (filled(address) || port !== 0))
-    throw refused('Invalid service: SocketPath cannot be set together with Address or Port')
+  const fault = meta && metaError(meta)
+  if (fault !== undefined) throw invalidDefinition(`Invalid Service Meta: ${fault.text}`)
+  if (isNonEmpty(socket) && (isNonEmpty(address) || port !== 0))
+    throw invalidDefinition('Invalid service: SocketPath cannot be set together with Address or Port')
   const written = checksOf(given)
   const excess = tagsProblem(given.tags, written.length)
-  if (excess !== undefined) throw refused(`Invalid service: ${excess}`)
+  if (excess !== undefined) throw invalidDefinition(`Invalid service: ${excess}`)
   const kinds = written.map(kindOf)
   for (const { status } of written)
-    if (!isStatus(status)) throw refused("Status for checks must 'passing', 'warning', 'critical'")
+    if (!isStatus(status)) throw invalidDefinition("Status for checks must 'passing', 'warning', 'critical'")
   const identity = { id: serviceId(given), name, token }
   assertLength('service name', name, maxServiceIdBytes)
   assertLength('service id', identity.id, maxServiceIdBytes)
@@ -52,7 +53,7 @@ export function serviceFromApi(body: unknown, limits: Limits, token = ''): Servi
   return mesh === undefined ? built : { ...built, mesh }
 }
 
-const isNamed = (given: Partial<WrittenService>): given is WrittenService => filled(given.name)
+const isNamed = (given: Partial<WrittenService>): given is WrittenService => isNonEmpty(given.name)
 
 const checksOf = ({ check: one, checks: many = [] }: Partial<WrittenService>): readonly WrittenCheck[] =>
   one === undefined || isEmpty(one) ? many : [one, ...many]
@@ -72,11 +73,11 @@ function meshOf({ proxy, connect }: Partial<WrittenService>): ServiceDefinition[
 export function checkFromApi(body: unknown, limits: Limits, token = ''): CheckDefinition {
   const { check_id: otherId, ...written } = decodeObject(body, checkFields) as WrittenCheck & { check_id?: string }
   const { id, name, status } = written
-  if (!filled(name)) throw refused('Missing check name')
-  if (!isStatus(status)) throw refused('Bad check status', 'passing, warning and critical are allowed')
+  if (!isNonEmpty(name)) throw invalidDefinition('Missing check name')
+  if (!isStatus(status)) throw invalidDefinition('Bad check status', 'passing, warning and critical are allowed')
   const kind = kindOf(written)
   const identity = {
-    id: filled(id) ? id : filled(otherId) ? otherId : name,
+    id: isNonEmpty(id) ? id : isNonEmpty(otherId) ? otherId : name,
     name,
     serviceId: written.service_id ?? '',
     token,
@@ -90,15 +91,15 @@ export function checkFromApi(body: unknown, limits: Limits, token = ''): CheckDe
  * Validates by Consul's rules and returns the kind that Consul would run: the first in its order if several are given.
  */
 function kindOf(written: WrittenCheck): KindName {
-  const text = checkFault(written)
-  if (text !== undefined) throw refused(`Invalid check: ${text}`)
+  const text = checkError(written)
+  if (text !== undefined) throw invalidDefinition(`Invalid check: ${text}`)
   const ttl = durationOf(written.ttl) ?? 0
   const kind = kindsOf(written).find(one => one !== 'ttl' || ttl > 0)
-  if (kind === undefined) throw refused('Invalid check: TTL must be > 0 for TTL checks')
+  if (kind === undefined) throw invalidDefinition('Invalid check: TTL must be > 0 for TTL checks')
   return kind
 }
 
-function checkFault(written: WrittenCheck): string | undefined {
+function checkError(written: WrittenCheck): string | undefined {
   const kinds = kindsOf(written)
   const alias = kinds.includes('alias')
   // A container ID alone declares no check; a command does, with or without a container.
@@ -119,9 +120,10 @@ function checkFault(written: WrittenCheck): string | undefined {
 function weightsOf({ weights }: Partial<WrittenService>): { passing: number; warning: number } {
   if (weights === undefined) return { passing: 1, warning: 1 }
   const { passing = 0, warning = 0 } = weights
-  if (passing < 1) throw refused('Invalid Weights: Passing must be greater than 0')
-  if (warning < 0) throw refused('Invalid Weights: Warning must be greater or equal than 0')
-  if (passing > 65535 || warning > 65535) throw refused('Invalid Weights: DNS Weight must be between 0 and 65535')
+  if (passing < 1) throw invalidDefinition('Invalid Weights: Passing must be greater than 0')
+  if (warning < 0) throw invalidDefinition('Invalid Weights: Warning must be greater or equal than 0')
+  if (passing > 65535 || warning > 65535)
+    throw invalidDefinition('Invalid Weights: DNS Weight must be between 0 and 65535')
   return { passing, warning }
 }
 
@@ -143,11 +145,11 @@ const isEmpty = (object: object): boolean =>
   )
 
 function assertLength(what: string, text: string, limit: number): void {
-  const fault = lengthFault(what, text, limit)
-  if (fault !== undefined) throw refused(fault)
+  const fault = lengthError(what, text, limit)
+  if (fault !== undefined) throw invalidDefinition(fault)
 }
 
-const isStatus = (status: string | undefined): boolean => !filled(status) || isCheckStatus(status)
+const isStatus = (status: string | undefined): boolean => !isNonEmpty(status) || isCheckStatus(status)
 
-const refused = (text: string, hint?: string): MusterError =>
+const invalidDefinition = (text: string, hint?: string): MusterError =>
   new MusterError('DEFINITION_INVALID', text, { status: 400, ...(hint === undefined ? {} : { hint }) })

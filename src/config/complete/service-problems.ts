@@ -1,7 +1,7 @@
-import { addressFault } from '../../common/dns-address.js'
-import { filled } from '../../common/filled.js'
-import { metaFault } from '../../common/meta-limits.js'
-import { lengthFault, maxServiceIdBytes } from '../../common/name-limits.js'
+import { dnsAddressError } from '../../common/dns-address.js'
+import { isNonEmpty } from '../../common/filled.js'
+import { metaError } from '../../common/meta-limits.js'
+import { lengthError, maxServiceIdBytes } from '../../common/name-limits.js'
 import type { WrittenService } from '../../generated/types.js'
 import { isWildcard } from './build-service.js'
 import type { Problems } from './problem.js'
@@ -11,16 +11,16 @@ import { tagsProblem } from '../../common/entry-limits.js'
 const labelLimit = 63
 
 /** Validates a service in a config file, excluding its checks. */
-export function judgeService(written: WrittenService, problems: Problems): void {
+export function validateService(written: WrittenService, problems: Problems): void {
   const { name, address, port = 0, socket_path: socket, meta } = written
-  if (!filled(name)) problems.error([], 'missing-name', 'the service has no name', 'write name: "..."')
-  else judgeName(name, problems)
-  if (filled(written.id)) judgeLength('id', written.id, problems)
-  if (filled(address)) judgeAddress(address, problems)
-  judgePort(port, ['port'], problems)
-  if (written.tagged_addresses !== undefined) judgeTagged(written.tagged_addresses, problems)
-  if (filled(socket) && (filled(address) || port !== 0)) {
-    const other = filled(address) ? 'address' : 'port'
+  if (!isNonEmpty(name)) problems.error([], 'missing-name', 'the service has no name', 'write name: "..."')
+  else validateName(name, problems)
+  if (isNonEmpty(written.id)) validateLength('id', written.id, problems)
+  if (isNonEmpty(address)) validateAddress(address, problems)
+  validatePort(port, ['port'], problems)
+  if (written.tagged_addresses !== undefined) validateTaggedAddresses(written.tagged_addresses, problems)
+  if (isNonEmpty(socket) && (isNonEmpty(address) || port !== 0)) {
+    const other = isNonEmpty(address) ? 'address' : 'port'
     problems.error(
       ['socket_path'],
       'conflict',
@@ -28,23 +28,23 @@ export function judgeService(written: WrittenService, problems: Problems): void 
       `remove socket_path or ${other}`,
     )
   }
-  judgeWeights(written, problems)
+  validateWeights(written, problems)
   const excess = tagsProblem(written.tags, (written.checks?.length ?? 0) + (written.check === undefined ? 0 : 1))
   if (excess !== undefined) problems.error(['tags'], 'too-long', excess, 'use fewer or shorter tags')
   if (meta === undefined) return
-  const fault = metaFault(meta)
+  const fault = metaError(meta)
   if (fault !== undefined)
     problems.error(fault.key === undefined ? ['meta'] : ['meta', fault.key], 'bad-meta', fault.text)
 }
 
-function judgeLength(key: 'id' | 'name', text: string, problems: Problems): boolean {
-  const fault = lengthFault(`the service ${key}`, text, maxServiceIdBytes)
+function validateLength(key: 'id' | 'name', text: string, problems: Problems): boolean {
+  const fault = lengthError(`the service ${key}`, text, maxServiceIdBytes)
   if (fault !== undefined) problems.error([key], 'too-long', fault, `write a shorter ${key}`)
   return fault === undefined
 }
 
-function judgeName(name: string, problems: Problems): void {
-  if (!judgeLength('name', name, problems)) return
+function validateName(name: string, problems: Problems): void {
+  if (!validateLength('name', name, problems)) return
   if (/[^A-Za-z0-9-]/.test(name)) {
     problems.warning(
       ['name'],
@@ -62,32 +62,32 @@ function judgeName(name: string, problems: Problems): void {
   }
 }
 
-function judgeAddress(address: string, problems: Problems): void {
+function validateAddress(address: string, problems: Problems): void {
   if (isWildcard(address))
     problems.error(['address'], 'bad-address', wildcard(address), "leave address out for the node's own address")
-  else judgeForDns(address, ['address'], problems)
+  else validateDnsAddress(address, ['address'], problems)
 }
 
-function judgeForDns(address: string, path: readonly string[], problems: Problems): void {
-  const fault = addressFault(address)
+function validateDnsAddress(address: string, path: readonly string[], problems: Problems): void {
+  const fault = dnsAddressError(address)
   if (fault !== undefined) problems.warning(path, 'dns-address', fault.text, fault.hint)
 }
 
-function judgeTagged(tagged: NonNullable<WrittenService['tagged_addresses']>, problems: Problems): void {
+function validateTaggedAddresses(tagged: NonNullable<WrittenService['tagged_addresses']>, problems: Problems): void {
   for (const [tag, { address, port = 0 }] of Object.entries(tagged)) {
-    judgePort(port, ['tagged_addresses', tag, 'port'], problems)
+    validatePort(port, ['tagged_addresses', tag, 'port'], problems)
     const path = ['tagged_addresses', tag, 'address']
     if (isWildcard(address))
       problems.error(path, 'bad-address', wildcard(address), 'write the address that others can reach')
-    else judgeForDns(address, path, problems)
+    else validateDnsAddress(address, path, problems)
   }
 }
 
-function judgePort(port: number, path: readonly string[], problems: Problems): void {
+function validatePort(port: number, path: readonly string[], problems: Problems): void {
   if (port < 0 || port > 65535) problems.error(path, 'out-of-range', `port is ${port}; 0 to 65535 are allowed`)
 }
 
-function judgeWeights({ weights }: WrittenService, problems: Problems): void {
+function validateWeights({ weights }: WrittenService, problems: Problems): void {
   if (weights === undefined) return
   const { passing = 1, warning = 1 } = weights
   if (passing < 1 || passing > 65535)

@@ -1,14 +1,14 @@
-import { filled } from '../../common/filled.js'
+import { isNonEmpty } from '../../common/filled.js'
 import { readHttpUrl } from '../../common/http-url.js'
-import { meaninglessKeys, watchTypes } from '../../common/watch-types.js'
+import { inapplicableKeys, watchTypes } from '../../common/watch-types.js'
 import type { WrittenWatch } from '../../generated/types.js'
 import { alternatives, quote } from '../read/finding.js'
-import type { Finding } from '../read/finding.js'
+import type { KeyDiagnostic } from '../read/finding.js'
 import type { Path } from '../read/keys.js'
 
 /** Validates a watch that passed the schema: missing or inapplicable parameters, and a missing or ambiguous handler. */
-export function watchFindings(watch: WrittenWatch, path: Path): readonly Finding[] {
-  const findings: Finding[] = []
+export function validateWatch(watch: WrittenWatch, path: Path): readonly KeyDiagnostic[] {
+  const findings: KeyDiagnostic[] = []
   const add = (at: Path, what: 'key' | 'value', code: string, message: string, hint?: string): void => {
     findings.push({ path: at, what, severity: 'error', code, message, ...(hint === undefined ? {} : { hint }) })
   }
@@ -28,7 +28,7 @@ export function watchFindings(watch: WrittenWatch, path: Path): readonly Finding
     if (written[key] === undefined || written[key] === '')
       add(path, 'value', 'missing-key', `a watch of type ${quote(watch.type)} needs ${quote(key)}`)
   }
-  for (const key of meaninglessKeys(watch.type, Object.keys(written))) {
+  for (const key of inapplicableKeys(watch.type, Object.keys(written))) {
     const allowed = [...rules.required, ...rules.optional]
     add(
       [...path, key],
@@ -47,16 +47,16 @@ export function watchFindings(watch: WrittenWatch, path: Path): readonly Finding
       'remove one of them',
     )
   }
-  for (const finding of handlerFindings(watch, path)) findings.push(finding)
+  for (const finding of validateHandler(watch, path)) findings.push(finding)
   return findings
 }
 
-function handlerFindings(watch: WrittenWatch, path: Path): readonly Finding[] {
-  const problem = (at: Path, code: string, message: string, hint: string): readonly Finding[] => [
+function validateHandler(watch: WrittenWatch, path: Path): readonly KeyDiagnostic[] {
+  const problem = (at: Path, code: string, message: string, hint: string): readonly KeyDiagnostic[] => [
     { path: at, what: 'value', severity: 'error', code, message, hint },
   ]
   const hasArgs = watch.args !== undefined && watch.args.length > 0
-  const hasHandler = filled(watch.handler)
+  const hasHandler = isNonEmpty(watch.handler)
   if (watch.handler_type === 'http') {
     if (hasArgs || hasHandler)
       return problem(

@@ -88,7 +88,7 @@ export class FileSet {
     }
     for (const root of new Set([...gone].flatMap(file => this.#rootOf.get(file) ?? []))) {
       // Also keep the files if the whole directory has disappeared.
-      const error = this.#faultOf(root, listPath(root.given, this.#format), timing)
+      const error = this.#listingError(root, listPath(root.given, this.#format), timing)
       if (error === undefined) continue
       root.listing = { ...root.listing, error }
       for (const { path: file } of root.listing.files) gone.delete(file)
@@ -132,7 +132,7 @@ export class FileSet {
   #list(timing: LoadTiming): void {
     for (const root of this.#roots) {
       const listing = listPath(root.given, this.#format)
-      const error = this.#faultOf(root, listing, timing)
+      const error = this.#listingError(root, listing, timing)
       root.listing = error === undefined ? listing : { ...root.listing, error }
     }
     this.#listed = true
@@ -140,7 +140,7 @@ export class FileSet {
   }
 
   /** Returns the reason to keep a root's previous files instead of using the new listing, if any. */
-  #faultOf({ given, listing: before }: Root, now: Listing, timing: LoadTiming): Diagnostic | undefined {
+  #listingError({ given, listing: before }: Root, now: Listing, timing: LoadTiming): Diagnostic | undefined {
     if (now.error !== undefined) return now.error
     const replaced = now.folder && now.files.length === 0 && before.files.length > 0 && now.identity !== before.identity
     return replaced && timing !== 'at once' ? replacedAt(given) : undefined

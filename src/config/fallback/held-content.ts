@@ -31,7 +31,7 @@ export class HeldContent implements Content {
     this.faulty = now.faulty
     this.diagnostics = now.diagnostics
     this.written = now.written
-    this.settings = before.settings === undefined ? now.settings : bothOf(now.settings ?? {}, before.settings)
+    this.settings = before.settings === undefined ? now.settings : deepMerge(now.settings ?? {}, before.settings)
     this.named = now.named
     this.origins = now.origins
   }
@@ -100,7 +100,7 @@ export function heldContribution(content: HeldContent, now: Contribution, before
 }
 
 /** Whether `now` lacks any entry or setting that `before` has. */
-export function takesAway(now: Contribution, before: Contribution): boolean {
+export function removesAnything(now: Contribution, before: Contribution): boolean {
   const ids = (list: Contribution['services'] | Contribution['checks']): ReadonlySet<string> =>
     new Set(list.map(({ claim }) => claim.id))
   const services = ids(now.services)
@@ -122,11 +122,11 @@ function lacks(now: Values, before: Values): boolean {
 }
 
 /** Deep-merges two objects; the first takes precedence. */
-function bothOf(now: Values, before: Values): Values {
+function deepMerge(now: Values, before: Values): Values {
   const both: Record<string, unknown> = { ...before, ...now }
   for (const [key, value] of Object.entries(before)) {
     const other = now[key]
-    if (isObject(value) && isObject(other)) both[key] = bothOf(other, value)
+    if (isObject(value) && isObject(other)) both[key] = deepMerge(other, value)
   }
   return both
 }

@@ -1,5 +1,5 @@
 import { combine } from '../combine/combine.js'
-import type { Fault, Rules } from '../combine/combine.js'
+import type { CombineProblem, Rules } from '../combine/combine.js'
 import type { Content } from '../read/content.js'
 import type { Contribution } from '../combine/contribution.js'
 import type { EntryLimits } from '../complete/entries.js'
@@ -29,7 +29,7 @@ export function firstChoices(files: readonly TrackedFile[], limits: EntryLimits,
 }
 
 /** Replaces a file's newest content with its fallback, or drops the file if it has none left. */
-export function giveUp(choice: Choice, limits: EntryLimits): void {
+export function fallBack(choice: Choice, limits: EntryLimits): void {
   const { file, content } = choice
   const fallback = content === file.candidate ? usableFallback(file, limits) : undefined
   choice.content = fallback === file.candidate ? undefined : fallback
@@ -61,14 +61,14 @@ export function settle(
     const combined = recombine(before, contributions, scriptsAllowed) ?? combine(contributions, rules)
     if (combined.faults.length === 0) return { ...combined, contributions, scriptsAllowed, demoted }
     const byFile = new Map(choices.map(choice => [choice.file.path, choice]))
-    const faulty = new Set(combined.faults.flatMap(fault => mustStepBack(fault, byFile) ?? []))
+    const faulty = new Set(combined.faults.flatMap(fault => choiceToDemote(fault, byFile) ?? []))
     if (faulty.size === 0) return { ...combined, contributions, scriptsAllowed, demoted }
-    for (const choice of faulty) giveUp(choice, limits)
+    for (const choice of faulty) fallBack(choice, limits)
   }
 }
 
-function mustStepBack(
-  { contribution, kind, diagnostic }: Fault,
+function choiceToDemote(
+  { contribution, kind, diagnostic }: CombineProblem,
   choices: ReadonlyMap<string, Choice>,
 ): Choice | undefined {
   if (diagnostic.severity === 'warning') return undefined
@@ -78,7 +78,11 @@ function mustStepBack(
 }
 
 /** Returns all conflicts between the newest contents, valid or not, so that one pass reports them all. */
-export const faultsBetween = (files: readonly TrackedFile[], limits: EntryLimits, rules: Rules): readonly Fault[] =>
+export const conflictsBetween = (
+  files: readonly TrackedFile[],
+  limits: EntryLimits,
+  rules: Rules,
+): readonly CombineProblem[] =>
   combine(
     files.map(file => file.contribution(file.candidate, limits)),
     rules,

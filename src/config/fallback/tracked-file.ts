@@ -7,7 +7,7 @@ import { contributionOf } from '../combine/contribution.js'
 import type { Contribution } from '../combine/contribution.js'
 import { entriesOf } from '../complete/entries.js'
 import type { EntryLimits } from '../complete/entries.js'
-import { HeldContent, heldContribution, takesAway } from './held-content.js'
+import { HeldContent, heldContribution, removesAnything } from './held-content.js'
 import { danglingAt, missingAt, tooLargeAt, unreadableAt } from '../read/listing.js'
 import { decodeFile, sizeLimit } from '../read/syntax/index.js'
 import type { ConfigFormat } from '../read/syntax/index.js'
@@ -138,9 +138,9 @@ export class TrackedFile {
     if (!mayBeHalf || running === undefined) return newest
     if (running instanceof HeldContent && running.now === newest) return running
     const now = this.contribution(newest, limits)
-    if (!takesAway(now, this.contribution(running, limits))) return newest
+    if (!removesAnything(now, this.contribution(running, limits))) return newest
     if (!(running instanceof HeldContent)) return new HeldContent(newest, running)
-    const adds = takesAway(now, this.contribution(running.now, limits))
+    const adds = removesAnything(now, this.contribution(running.now, limits))
     return new HeldContent(newest, !adds ? running.before : running.depth < maxHeld ? running : running.now)
   }
 

@@ -6,7 +6,7 @@ import type { ConfigFormat } from './syntax/index.js'
  */
 export function isBlankText(text: string, format: ConfigFormat): boolean {
   for (let at = 0; at < text.length;) {
-    const behind = /\s/.test(text.charAt(at)) ? at + 1 : behindComment(text, at, format)
+    const behind = /\s/.test(text.charAt(at)) ? at + 1 : skipComment(text, at, format)
     if (behind === at) return false
     at = behind
   }
@@ -14,7 +14,7 @@ export function isBlankText(text: string, format: ConfigFormat): boolean {
 }
 
 /** Returns the offset after the comment at `at`, or `at` if there is none or it is unterminated. */
-function behindComment(text: string, at: number, format: ConfigFormat): number {
+function skipComment(text: string, at: number, format: ConfigFormat): number {
   if (text.startsWith('/*', at)) {
     const end = text.indexOf('*/', at + 2)
     return end < 0 ? at : end + 2

@@ -27,7 +27,7 @@ export function firstOf<Item extends { readonly severity: 'error' | 'warning' }>
 const nothingHidden: Hidden = Object.freeze({ errors: 0, warnings: 0 })
 
 /** Returns a summary of a file's omitted diagnostics, if there are any. */
-export function hiddenFindings(file: string, { errors, warnings }: Hidden): readonly Diagnostic[] {
+export function omittedSummary(file: string, { errors, warnings }: Hidden): readonly Diagnostic[] {
   if (errors + warnings === 0) return []
   const counts = [counted(errors, 'error'), counted(warnings, 'warning')].filter(text => text !== '').join(' and ')
   return [
@@ -47,13 +47,13 @@ const counted = (number: number, noun: string): string =>
 
 /** Sorts a file's diagnostics by position and applies the display limit. The summary includes those omitted earlier. */
 export function capped(file: string, diagnostics: readonly Diagnostic[]): readonly Diagnostic[] {
-  const written = diagnostics.filter(({ more }) => more === undefined).sort(byPlace)
+  const written = diagnostics.filter(({ more }) => more === undefined).sort(byPosition)
   if (written.length === diagnostics.length && written.length <= maxShown) return written
   const { shown, hidden } = firstOf(written)
   const earlier = diagnostics.flatMap(({ more }) => more ?? [])
   const sum = (key: keyof Hidden): number => earlier.reduce((total, more) => total + more[key], hidden[key])
-  return [...shown, ...hiddenFindings(file, { errors: sum('errors'), warnings: sum('warnings') })]
+  return [...shown, ...omittedSummary(file, { errors: sum('errors'), warnings: sum('warnings') })]
 }
 
-const byPlace = (a: Diagnostic, b: Diagnostic): number =>
+const byPosition = (a: Diagnostic, b: Diagnostic): number =>
   (a.at?.line ?? 0) - (b.at?.line ?? 0) || (a.at?.column ?? 0) - (b.at?.column ?? 0)

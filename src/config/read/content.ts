@@ -1,15 +1,15 @@
 import type { WrittenConfig } from '../../generated/types.js'
 import { isBlankText } from './blank-text.js'
-import { firstOf, hiddenFindings } from './capped.js'
-import type { Finding } from './finding.js'
+import { firstOf, omittedSummary } from './capped.js'
+import type { KeyDiagnostic } from './finding.js'
 import { keyNotes } from './key-notes.js'
 import { declaringKeys, dotted, listKeys, partOf } from './keys.js'
 import type { Path } from './keys.js'
 import { listedEntries } from './listed-entries.js'
 import { misplacedRules } from './misplaced-rules.js'
-import { normalise } from './normalise.js'
+import { normalize } from './normalise.js'
 import { RecentDocuments } from './recent-documents.js'
-import { schemaFindings } from './schema-findings.js'
+import { schemaDiagnostics } from './schema-findings.js'
 import { parseDocument } from './syntax/index.js'
 import type { ConfigFormat, Document } from './syntax/index.js'
 import type { Diagnostic, Origin } from '../types.js'
@@ -49,9 +49,9 @@ export function readContent(file: string, text: string, format: ConfigFormat): C
   const parsed = parseDocument(file, text, format, listKeys)
   if (!parsed.ok) return unreadable(file, text, parsed.diagnostics)
   const { document } = parsed
-  const { value, findings: spelling, made, written: spelled } = normalise(document.value)
+  const { value, findings: spelling, made, written: spelled } = normalize(document.value)
   const notes = keyNotes(value, made)
-  const schema = schemaFindings(value)
+  const schema = schemaDiagnostics(value)
   const rules = schema.findings.length > 0 ? misplacedRules(file, text) : undefined
   if (rules !== undefined) return unreadable(file, text, [rules])
   const { shown: findings, hidden } = firstOf([...schema.findings, ...spelling, ...notes.findings])
@@ -59,7 +59,7 @@ export function readContent(file: string, text: string, format: ConfigFormat): C
     ...schema.faulty,
     ...spelling.filter(({ severity }) => severity === 'error').map(({ path }) => partOf(path)),
   ])
-  const places: Places = {
+  const places: Locator = {
     place: (path, what) => originIn(file, document, spelled(path), what),
     name: path => dotted(spelled(path)),
   }
@@ -68,7 +68,7 @@ export function readContent(file: string, text: string, format: ConfigFormat): C
     ...parsed.diagnostics,
     ...findings.map(finding => diagnosticIn(places, finding)),
     ...(blank ? [emptyAt(file, text)] : []),
-    ...hiddenFindings(file, { errors: hidden.errors + schema.hidden, warnings: hidden.warnings }),
+    ...omittedSummary(file, { errors: hidden.errors + schema.hidden, warnings: hidden.warnings }),
   ]
   return new ParsedContent({
     file,
@@ -94,8 +94,8 @@ const emptyAt = (file: string, text: string): Diagnostic => ({
   hint: 'to remove its declarations, delete the file, or write {} if it is JSON',
 })
 
-type Places = Pick<Content, 'place' | 'name'>
-type Parts = Pick<
+type Locator = Pick<Content, 'place' | 'name'>
+type ParsedContentFields = Pick<
   Content,
   'file' | 'blank' | 'text' | 'faulty' | 'diagnostics' | 'named' | 'written' | 'settings' | 'origins'
 > & { readonly format: ConfigFormat; readonly spelled: (path: Path) => Path }
@@ -120,7 +120,7 @@ class ParsedContent implements Content {
   readonly #format: ConfigFormat
   readonly #spelled: (path: Path) => Path
 
-  constructor(parts: Parts) {
+  constructor(parts: ParsedContentFields) {
     this.file = parts.file
     this.text = parts.text
     this.blank = parts.blank
@@ -185,7 +185,10 @@ class UnreadableContent implements Content {
 }
 
 /** Adds the position and the key as spelled in the file to a diagnostic. */
-export function diagnosticIn(places: Places, { path, what, severity, code, message, hint }: Finding): Diagnostic {
+export function diagnosticIn(
+  places: Locator,
+  { path, what, severity, code, message, hint }: KeyDiagnostic,
+): Diagnostic {
   return {
     severity,
     code,

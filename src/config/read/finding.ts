@@ -1,7 +1,7 @@
 import type { Path } from './keys.js'
 
 /** A diagnostic located by key path, before its line is known. */
-export interface Finding {
+export interface KeyDiagnostic {
   /** Normalized keys from the root of the file. */
   readonly path: Path
   /** Whether it points at the key or the value. */

@@ -2,10 +2,10 @@ import { flagIsSet } from '../../common/flags.js'
 import type { ParsedFlags } from '../../common/flags.js'
 import { agentFlags } from '../agent-flags.js'
 import type { AgentFlag } from '../agent-flags.js'
-import type { Finding } from './finding.js'
+import type { KeyDiagnostic } from './finding.js'
 import { keyNotes } from './key-notes.js'
 import { dotted } from './keys.js'
-import { schemaFindings } from './schema-findings.js'
+import { schemaDiagnostics } from './schema-findings.js'
 import type { Diagnostic } from '../types.js'
 
 /** The command line as two sources of settings: one merged before the files, and one that overrides them. */
@@ -43,7 +43,7 @@ export function flagSettings(flags: ParsedFlags): FlagSettings {
         flag.type === 'int' ? Number(values.at(-1)) : flag.type === 'bool' ? values.at(-1) === 'true' : values.at(-1),
       )
   }
-  const findings = [lists, last].map(value => [...schemaFindings(value).findings, ...keyNotes(value).findings])
+  const findings = [lists, last].map(value => [...schemaDiagnostics(value).findings, ...keyNotes(value).findings])
   for (const { path, severity, code, message, hint } of findings.flat()) {
     const key = dotted(path)
     const flag = byKey.get(key) ?? byKey.get(dotted(path.slice(0, -1)))
@@ -61,7 +61,7 @@ export function flagSettings(flags: ParsedFlags): FlagSettings {
 /** Drops invalid settings, so that they are not reported again after merging with the files. */
 const withoutErrors = (
   value: Readonly<Record<string, unknown>>,
-  findings: readonly Finding[] = [],
+  findings: readonly KeyDiagnostic[] = [],
 ): Readonly<Record<string, unknown>> => {
   const wrong = new Set(findings.flatMap(({ severity, path }) => (severity === 'error' ? (path[0] ?? []) : [])))
   return Object.fromEntries(Object.entries(value).filter(([key]) => !wrong.has(key)))

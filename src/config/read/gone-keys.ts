@@ -4,15 +4,15 @@ export const insteadOfCloudJoin =
   + 'as {"retry_join": [...]}'
 
 /** A key from another Consul version that muster rejects: why, and what to write instead. */
-export interface GoneKey {
+export interface UnsupportedKey {
   readonly why: string
   readonly hint: string
 }
 
-const cloud: GoneKey = { why: 'cloud auto-join is not supported', hint: insteadOfCloudJoin }
+const cloud: UnsupportedKey = { why: 'cloud auto-join is not supported', hint: insteadOfCloudJoin }
 
 /** Top-level keys that only Consul before 1.0 accepted. Simple renames are schema aliases instead. */
-const ofFiles: ReadonlyMap<string, GoneKey> = new Map([
+const topLevelKeys: ReadonlyMap<string, UnsupportedKey> = new Map([
   ['retry_join_ec2', cloud],
   ['retry_join_gce', cloud],
   ['retry_join_azure', cloud],
@@ -28,7 +28,7 @@ const ofFiles: ReadonlyMap<string, GoneKey> = new Map([
 ])
 
 /** Service keys added after Consul 1.21. */
-const ofServices: ReadonlyMap<string, GoneKey> = new Map([
+const serviceKeys: ReadonlyMap<string, UnsupportedKey> = new Map([
   [
     'ports',
     {
@@ -39,5 +39,5 @@ const ofServices: ReadonlyMap<string, GoneKey> = new Map([
 ])
 
 /** Explains an unknown top-level or service key. Returns undefined if no Consul version has it either. */
-export const goneKey = (holder: 'file' | 'service', key: string): GoneKey | undefined =>
-  (holder === 'file' ? ofFiles : ofServices).get(key.toLowerCase())
+export const unsupportedKey = (holder: 'file' | 'service', key: string): UnsupportedKey | undefined =>
+  (holder === 'file' ? topLevelKeys : serviceKeys).get(key.toLowerCase())

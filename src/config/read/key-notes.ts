@@ -2,13 +2,13 @@ import { isDeepStrictEqual } from 'node:util'
 import { isObject } from '../../common/plain-data.js'
 import { configKeys } from '../../generated/keys.js'
 import type { KeyNode } from '../../generated/keys.js'
-import type { Finding } from './finding.js'
+import type { KeyDiagnostic } from './finding.js'
 import { dotted, findKey, nodeAt } from './keys.js'
 import type { Path } from './keys.js'
 
 /** Warnings about keys that are valid but may not do what the user expects. */
 export interface KeyNotes {
-  readonly findings: readonly Finding[]
+  readonly findings: readonly KeyDiagnostic[]
   /** Values that name a file that should exist. */
   readonly files: readonly { readonly path: Path; readonly file: string }[]
 }
@@ -22,13 +22,13 @@ const none: KeyNotes = { findings: [], files: [] }
  * their original position.
  */
 export function keyNotes(value: Readonly<Record<string, unknown>>, made: ReadonlySet<string> = nothingMade): KeyNotes {
-  const notes = { findings: [] as Finding[], files: [] as { path: Path; file: string }[] }
+  const notes = { findings: [] as KeyDiagnostic[], files: [] as { path: Path; file: string }[] }
   visit(value, configKeys, [], false, { ...notes, made })
   return notes.findings.length + notes.files.length === 0 ? none : notes
 }
 
 interface Notes {
-  readonly findings: Finding[]
+  readonly findings: KeyDiagnostic[]
   readonly files: { path: Path; file: string }[]
   readonly made: ReadonlySet<string>
 }
@@ -64,7 +64,7 @@ function visit(value: unknown, node: KeyNode, path: Path, told: boolean, notes: 
 /**
  * Returns why the value at a path has no effect. Returns undefined if it has one, or if it matches what happens anyway.
  */
-export function effectless(path: Path, value: unknown): string | undefined {
+export function noEffectReason(path: Path, value: unknown): string | undefined {
   const nodes = path.map((_, i) => nodeAt(path.slice(0, i + 1)))
   const last = nodes.at(-1)
   return last === undefined || isInert(value, last)
@@ -87,7 +87,7 @@ function isInert(value: unknown, node: KeyNode): boolean {
 }
 
 /** Returns the warning for a key that has no effect. */
-export const withoutEffect = (path: Path, why: string): Finding => ({
+export const withoutEffect = (path: Path, why: string): KeyDiagnostic => ({
   path,
   what: 'key',
   severity: 'warning',
@@ -95,7 +95,7 @@ export const withoutEffect = (path: Path, why: string): Finding => ({
   message: `${JSON.stringify(dotted(path))} has no effect in this version${why === '' ? '' : `: ${why}`}`,
 })
 
-const deprecated = (path: Path, use: string): Finding => ({
+const deprecated = (path: Path, use: string): KeyDiagnostic => ({
   path,
   what: 'key',
   severity: 'warning',

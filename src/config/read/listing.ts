@@ -52,7 +52,7 @@ export function listPath(given: string, forced: ConfigFormat | undefined): Listi
     const found = fs.statSync(given)
     if (found.isDirectory()) return { ...listFolder(given, forced), identity: identityOf(found) }
     if (found.isFile()) return listFile(given, forced)
-    return { folder: false, files: [], linked: [], skipped: [], error: strangeAt(given, found) }
+    return { folder: false, files: [], linked: [], skipped: [], error: notAFileAt(given, found) }
   } catch (error) {
     const missing = errorCode(error) === 'ENOENT'
     return {
@@ -251,7 +251,7 @@ function kindOf(found: fs.Stats): string {
 }
 
 /** Returns the error for a command-line path that is neither a file nor a directory. */
-const strangeAt = (file: string, found: fs.Stats): Diagnostic => ({
+const notAFileAt = (file: string, found: fs.Stats): Diagnostic => ({
   severity: 'error',
   code: 'not-a-file',
   at: { file, line: 1, column: 1 },

@@ -1,14 +1,14 @@
 import type { KeyNode } from '../../generated/keys.js'
 import { configKeys } from '../../generated/keys.js'
-import type { Finding } from './finding.js'
-import { effectless, withoutEffect } from './key-notes.js'
+import type { KeyDiagnostic } from './finding.js'
+import { noEffectReason, withoutEffect } from './key-notes.js'
 import { dotted, findKey } from './keys.js'
 import type { Path } from './keys.js'
 
 /** A file's content with canonical keys. */
-export interface Normalised {
+export interface Normalized {
   readonly value: Readonly<Record<string, unknown>>
-  readonly findings: readonly Finding[]
+  readonly findings: readonly KeyDiagnostic[]
   /** Dotted paths that exist only because legacy keys were moved there. */
   readonly made: ReadonlySet<string>
   /** Maps a normalized path to its spelling in the file. */
@@ -25,7 +25,7 @@ interface Walk {
   readonly renamed: Map<string, Path>
   readonly made: Set<string>
   readonly moves: Move[]
-  readonly findings: Finding[]
+  readonly findings: KeyDiagnostic[]
 }
 
 const join = (path: Path): string => path.join('\0')
@@ -36,7 +36,7 @@ const join = (path: Path): string => path.join('\0')
  * generators write every field and Consul treats null as unset. Unknown keys are left for the validator. Unchanged
  * values are not copied, which keeps thousands of plain files cheap.
  */
-export function normalise(value: Readonly<Record<string, unknown>>): Normalised {
+export function normalize(value: Readonly<Record<string, unknown>>): Normalized {
   const walk: Walk = { renamed: new Map(), made: new Set(), moves: [], findings: [] }
   let result = walkObject(value, configKeys, [], [], walk)
   if (walk.moves.length > 0) {
@@ -45,11 +45,11 @@ export function normalise(value: Readonly<Record<string, unknown>>): Normalised 
     result = copy
   }
   const { renamed, made, findings } = walk
-  return { value: result, findings, made, written: renamed.size === 0 ? asItIs : path => original(path, renamed) }
+  return { value: result, findings, made, written: renamed.size === 0 ? identityPath : path => original(path, renamed) }
 }
 
 /** Shared by all files whose keys are already canonical, which is nearly all. */
-const asItIs = (path: Path): Path => path
+const identityPath = (path: Path): Path => path
 
 function original(path: Path, renamed: ReadonlyMap<string, Path>): Path {
   for (let length = path.length; length > 0; length--) {
@@ -157,7 +157,7 @@ function applyMove(root: Readonly<Record<string, unknown>>, { from, written, nod
     walk.renamed.set(join(target), written)
     walk.made.add(dotted(target))
     if (node.aliasTurnsOn !== undefined) turnOn(root, node.aliasTurnsOn.split('.'), written, walk)
-    const why = effectless(target, destination[targetName])
+    const why = noEffectReason(target, destination[targetName])
     if (why !== undefined) walk.findings.push(withoutEffect(from, why))
     else if (node.deprecated !== undefined) {
       walk.findings.push({
@@ -211,7 +211,7 @@ function containerOf(
   return at as Record<string, unknown>
 }
 
-const twice = (path: Path, key: string, name: string): Finding => ({
+const twice = (path: Path, key: string, name: string): KeyDiagnostic => ({
   path,
   what: 'key',
   severity: 'error',
@@ -220,7 +220,7 @@ const twice = (path: Path, key: string, name: string): Finding => ({
   hint: 'keep one of them',
 })
 
-const ignored = (path: Path, name: string, target: Path): Finding => ({
+const ignored = (path: Path, name: string, target: Path): KeyDiagnostic => ({
   path,
   what: 'key',
   severity: 'warning',

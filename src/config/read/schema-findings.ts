@@ -6,29 +6,29 @@ import { validateConfig } from '../../generated/validators.js'
 import type { SchemaError } from '../../generated/validators.js'
 import { maxShown } from './capped.js'
 import { alternatives, describe, quote } from './finding.js'
-import type { Finding } from './finding.js'
-import { goneKey } from './gone-keys.js'
+import type { KeyDiagnostic } from './finding.js'
+import { unsupportedKey } from './gone-keys.js'
 import { findKey, nodeAt, partOf } from './keys.js'
 import type { Path } from './keys.js'
 
 /** The schema errors of a file. */
-export interface SchemaFindings {
+export interface SchemaDiagnostics {
   /** The errors up to the display limit. */
-  readonly findings: readonly Finding[]
+  readonly findings: readonly KeyDiagnostic[]
   /** Number of omitted errors. */
   readonly hidden: number
   /** The declarations and settings that have errors, as named by {@link partOf}. */
   readonly faulty: ReadonlySet<string>
 }
 
-const noFindings: SchemaFindings = Object.freeze({ findings: [], hidden: 0, faulty: new Set<string>() })
+const noDiagnostics: SchemaDiagnostics = Object.freeze({ findings: [], hidden: 0, faulty: new Set<string>() })
 
 /**
  * Validates a normalized file against the schemas in one pass, using canonical key names. Only the errors up to the
  * display limit are formatted, since that costs more than finding them.
  */
-export function schemaFindings(value: Readonly<Record<string, unknown>>): SchemaFindings {
-  if (validateConfig(value)) return noFindings
+export function schemaDiagnostics(value: Readonly<Record<string, unknown>>): SchemaDiagnostics {
+  if (validateConfig(value)) return noDiagnostics
   const errors = withoutConsequences(validateConfig.errors ?? [])
   const faulty = new Set(
     errors.map(({ keyword, instancePath, params }) => {
@@ -39,7 +39,7 @@ export function schemaFindings(value: Readonly<Record<string, unknown>>): Schema
   const bare = bareDeclaration(value, errors)
   if (bare !== undefined) return { findings: bare, hidden: 0, faulty }
   return {
-    findings: errors.slice(0, maxShown).map(error => finding(value, error)),
+    findings: errors.slice(0, maxShown).map(error => toDiagnostic(value, error)),
     hidden: Math.max(errors.length - maxShown, 0),
     faulty,
   }
@@ -67,18 +67,18 @@ function withoutConsequences(errors: readonly SchemaError[]): readonly SchemaErr
 }
 
 /** Keys that only a check has: its target and its interval. */
-const testing: ReadonlySet<string> = new Set([...checkKinds.flatMap(kind => kind.targets), 'interval'])
+const checkOnlyKeys: ReadonlySet<string> = new Set([...checkKinds.flatMap(kind => kind.targets), 'interval'])
 
 function isKindKey(key: string): boolean {
   const found = findKey(checkKeys, key)
-  return found !== undefined && testing.has(found.node.aliasOf ?? found.name.toLowerCase())
+  return found !== undefined && checkOnlyKeys.has(found.node.aliasOf ?? found.name.toLowerCase())
 }
 
 /** Detects a file that contains the body of a service or check without the enclosing key. */
 function bareDeclaration(
   value: Readonly<Record<string, unknown>>,
   errors: readonly SchemaError[],
-): readonly Finding[] | undefined {
+): readonly KeyDiagnostic[] | undefined {
   const unknown = errors
     .filter(error => error.keyword === 'additionalProperties' && error.instancePath === '')
     .map(error => String(error.params.additionalProperty))
@@ -101,8 +101,8 @@ function bareDeclaration(
   ]
 }
 
-function finding(root: unknown, error: SchemaError): Finding {
-  const { path, value } = follow(root, error.instancePath)
+function toDiagnostic(root: unknown, error: SchemaError): KeyDiagnostic {
+  const { path, value } = resolvePointer(root, error.instancePath)
   const node = nodeAt(path)
   const name = nameOf(path)
   const base = { path, what: 'value', severity: 'error' } as const
@@ -141,8 +141,9 @@ function finding(root: unknown, error: SchemaError): Finding {
 
 const durations = 'a duration such as "10s" or "1m30s"'
 
-function unknownKey(path: Path, node: KeyNode | undefined, key: string): Finding {
-  const gone = path.length === 0 ? goneKey('file', key) : node === serviceKeys ? goneKey('service', key) : undefined
+function unknownKey(path: Path, node: KeyNode | undefined, key: string): KeyDiagnostic {
+  const gone =
+    path.length === 0 ? unsupportedKey('file', key) : node === serviceKeys ? unsupportedKey('service', key) : undefined
   if (gone !== undefined) {
     return {
       path: [...path, key],
@@ -202,11 +203,11 @@ const typeNames: Readonly<Record<string, string>> = {
 }
 
 function wrongType(
-  base: Pick<Finding, 'path' | 'what' | 'severity'>,
+  base: Pick<KeyDiagnostic, 'path' | 'what' | 'severity'>,
   name: string,
   node: KeyNode | undefined,
   value: unknown,
-): Finding {
+): KeyDiagnostic {
   const found = describe(value, name)
   if (node?.format === 'duration')
     return {
@@ -280,7 +281,7 @@ function nameOf(path: Path): string {
 }
 
 /** Resolves a JSON pointer. List indexes become numbers. */
-function follow(root: unknown, pointer: string): { path: Path; value: unknown } {
+function resolvePointer(root: unknown, pointer: string): { path: Path; value: unknown } {
   const path: (string | number)[] = []
   let value = root
   for (const step of stepsOf(pointer)) {

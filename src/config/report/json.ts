@@ -1,11 +1,11 @@
 import { withLegacyFields } from '../../compat/lower-case-reports.js'
-import { countFindings, summary } from './line.js'
+import { countDiagnostics, summary } from './line.js'
 import type { Diagnostic } from '../types.js'
 import type { ReportInput } from './types.js'
 
 /** Formats diagnostics as JSON, with the same keys as API responses. */
 export function jsonReport({ diagnostics, files }: ReportInput): string {
-  const { errors, warnings } = countFindings(diagnostics)
+  const { errors, warnings } = countDiagnostics(diagnostics)
   const report = {
     Valid: errors === 0,
     Errors: errors,

@@ -30,7 +30,7 @@ const oneLine = (text: string): string =>
   )
 
 /** Counts errors and warnings, including omitted ones. */
-export function countFindings(diagnostics: readonly Diagnostic[]): {
+export function countDiagnostics(diagnostics: readonly Diagnostic[]): {
   readonly errors: number
   readonly warnings: number
 } {
@@ -44,7 +44,7 @@ export function countFindings(diagnostics: readonly Diagnostic[]): {
 
 /** Returns a summary such as `3 errors, 1 warning in 12 files`. */
 export function summary(diagnostics: readonly Diagnostic[], files: number): string {
-  const { errors, warnings } = countFindings(diagnostics)
+  const { errors, warnings } = countDiagnostics(diagnostics)
   return `${count(errors, 'error')}, ${count(warnings, 'warning')} in ${count(files, 'file')}`
 }
 

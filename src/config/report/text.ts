@@ -9,10 +9,10 @@ const tabWidth = 8
  * end.
  */
 export function textReport({ diagnostics, files, sourceOf }: ReportInput): string {
-  const linesOf = latest((file: string) => withoutSecretValues(sourceOf?.(file) ?? '').split(/\r\n|[\n\r]/))
+  const linesOf = memoizeLast((file: string) => withoutSecretValues(sourceOf?.(file) ?? '').split(/\r\n|[\n\r]/))
   const lines = diagnostics.flatMap(diagnostic => {
     const { at } = diagnostic
-    const source = at === undefined || aboutTheWhole.has(diagnostic.code) ? undefined : linesOf(at.file)?.[at.line - 1]
+    const source = at === undefined || fileLevelCodes.has(diagnostic.code) ? undefined : linesOf(at.file)?.[at.line - 1]
     if (at === undefined || source === undefined || source.trim() === '') return [diagnosticLine(diagnostic)]
     return [diagnosticLine(diagnostic), ...excerpt(source, at.line, at.column)]
   })
@@ -20,10 +20,10 @@ export function textReport({ diagnostics, files, sourceOf }: ReportInput): strin
 }
 
 /** Codes that apply to a whole file rather than a line. */
-const aboutTheWhole = new Set(['unreadable', 'missing', 'too-large', 'skipped-file', 'more-findings'])
+const fileLevelCodes = new Set(['unreadable', 'missing', 'too-large', 'skipped-file', 'more-findings'])
 
 /** Memoizes the last result. Diagnostics are grouped by file, and a file may have many. */
-function latest<Answer>(ask: (about: string) => Answer): (about: string) => Answer {
+function memoizeLast<Answer>(ask: (about: string) => Answer): (about: string) => Answer {
   let known: { readonly about: string; readonly answer: Answer } | undefined
   return about => {
     if (known?.about !== about) known = { about, answer: ask(about) }
@@ -32,19 +32,22 @@ function latest<Answer>(ask: (about: string) => Answer): (about: string) => Answ
 }
 
 /** Maximum width of an excerpt, centered on the caret. */
-const widest = 100
+const maxExcerptWidth = 100
 
 function excerpt(all: string, line: number, at: number): readonly string[] {
   // A line may be as long as the file, so only the part around the caret is shown.
-  const from = Math.max(0, at - 1 - widest)
-  const source = all.slice(from, at + widest)
+  const from = Math.max(0, at - 1 - maxExcerptWidth)
+  const source = all.slice(from, at + maxExcerptWidth)
   const column = at - from
   const before = source.slice(0, column - 1).replaceAll('\t', ' '.repeat(tabWidth))
   const whole = source.replaceAll('\t', ' '.repeat(tabWidth))
-  const start = whole.length <= widest ? 0 : Math.max(0, Math.min(before.length - widest / 2, whole.length - widest))
+  const start =
+    whole.length <= maxExcerptWidth
+      ? 0
+      : Math.max(0, Math.min(before.length - maxExcerptWidth / 2, whole.length - maxExcerptWidth))
   const gutter = ' '.repeat(String(line).length)
   return [
-    `  ${line} | ${printed(whole.slice(start, start + widest))}`,
+    `  ${line} | ${printed(whole.slice(start, start + maxExcerptWidth))}`,
     `  ${gutter} | ${' '.repeat(Math.max(before.length - start, 0))}^`,
   ]
 }

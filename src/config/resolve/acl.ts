@@ -1,20 +1,20 @@
 import { milliseconds, type Duration } from '../../common/duration.js'
 import type { Settings } from '../settings.js'
-import type { Reader } from './reader.js'
+import type { SettingsReader } from './reader.js'
 
 const downPolicies = ['allow', 'deny', 'extend-cache', 'async-cache'] as const
 
 /** Resolves the ACL settings and the agent's own tokens. */
-export function resolveAcl(reader: Reader): Settings['acl'] {
+export function resolveAcl(reader: SettingsReader): Settings['acl'] {
   const written = reader.text('acl.down_policy')
   return {
     enabled: reader.flag('acl.enabled'),
     defaultPolicy: reader.text('acl.default_policy') === 'deny' ? 'deny' : 'allow',
     downPolicy: downPolicies.find(one => one === written) ?? 'extend-cache',
-    ttl: shortest(reader),
+    ttl: shortestTtl(reader),
     enableKeyListPolicy: reader.flag('acl.enable_key_list_policy'),
     enableTokenReplication: reader.flag('acl.enable_token_replication'),
-    tokensKept: keptTokens(reader),
+    tokensKept: tokenPersistence(reader),
     tokens: {
       initialManagement: reader.text('acl.tokens.master'),
       default: reader.text('acl.tokens.default'),
@@ -31,7 +31,7 @@ export function resolveAcl(reader: Reader): Settings['acl'] {
  * Servers return a token's permissions in one response, so the shortest TTL applies. A role TTL of 0s, the default, is
  * ignored.
  */
-function shortest(reader: Reader): Duration {
+function shortestTtl(reader: SettingsReader): Duration {
   const [token, policy, role] = [
     reader.duration('acl.token_ttl'),
     reader.duration('acl.policy_ttl'),
@@ -40,7 +40,7 @@ function shortest(reader: Reader): Duration {
   return milliseconds(Math.min(token, policy, role === 0 ? token : role))
 }
 
-function keptTokens(reader: Reader): Settings['acl']['tokensKept'] {
+function tokenPersistence(reader: SettingsReader): Settings['acl']['tokensKept'] {
   const key = 'acl.enable_token_persistence'
   if (reader.written(key) === undefined) return 'asked'
   return reader.flag(key) ? 'all' : 'none'

@@ -3,7 +3,7 @@ import type { InterfaceAddress } from './interface-address.js'
 import { entriesOf } from './template/entries.js'
 import { compileTemplate } from './template/pipeline.js'
 import type { Template } from './template/pipeline.js'
-import { TemplateFault } from './template/steps.js'
+import { TemplateError } from './template/steps.js'
 
 /** The result of expanding templates. `unknown` if that needs the network interfaces and they may not be queried. */
 export type Expanded =
@@ -70,7 +70,7 @@ function compile(expression: string): Template | Extract<Expanded, { kind: 'erro
   try {
     return compileTemplate(expression)
   } catch (error) {
-    if (!(error instanceof TemplateFault)) throw error
+    if (!(error instanceof TemplateError)) throw error
     return { kind: 'error', message: error.message, hint: error.hint }
   }
 }

@@ -3,7 +3,7 @@ import { quote } from '../read/finding.js'
 import type { Settings } from '../settings.js'
 import { expandTemplates, privateAddresses, publicIpv6Addresses } from './address-template.js'
 import type { InterfaceAddress } from './interface-address.js'
-import type { Reader } from './reader.js'
+import type { SettingsReader } from './reader.js'
 
 type Interfaces = (() => readonly InterfaceAddress[]) | undefined
 
@@ -15,7 +15,7 @@ const wildcards = new Set(['0.0.0.0', '::'])
  * `interfaces`, 127.0.0.1 substitutes for addresses that would have to be detected.
  */
 export function resolveAddresses(
-  reader: Reader,
+  reader: SettingsReader,
   alone: boolean,
   interfaces: Interfaces,
 ): Pick<Settings, 'bindAddr' | 'advertiseAddr' | 'advertiseAddrWan' | 'clientAddrs' | 'addresses' | 'taggedAddresses'> {
@@ -45,7 +45,7 @@ export function resolveAddresses(
  * A single server binds to loopback by default, so that a first start on a laptop with several networks does not fail
  * over which address to advertise.
  */
-function resolveBind(reader: Reader, alone: boolean, interfaces: Interfaces): string {
+function resolveBind(reader: SettingsReader, alone: boolean, interfaces: Interfaces): string {
   if (reader.written('bind_addr') === '')
     reader.report('bind_addr', {
       code: 'bad-address',
@@ -58,7 +58,7 @@ function resolveBind(reader: Reader, alone: boolean, interfaces: Interfaces): st
   )
 }
 
-function resolveAdvertise(reader: Reader, bind: string, interfaces: Interfaces): string {
+function resolveAdvertise(reader: SettingsReader, bind: string, interfaces: Interfaces): string {
   const written = singleAddress(reader, 'advertise_addr', interfaces)
   if (written !== undefined) {
     if (!wildcards.has(written)) return written
@@ -77,7 +77,7 @@ function resolveAdvertise(reader: Reader, bind: string, interfaces: Interfaces):
     : onlyOne(reader, publicIpv6Addresses(running), 'public IPv6', 'advertise')
 }
 
-function onlyOne(reader: Reader, found: readonly string[], kind: string, key: string): string {
+function onlyOne(reader: SettingsReader, found: readonly string[], kind: string, key: string): string {
   const [first] = found
   if (first !== undefined && found.length === 1) return first
   const hint = `write "${key}_addr": one of ${found.join(', ')}`
@@ -99,7 +99,7 @@ function onlyOne(reader: Reader, found: readonly string[], kind: string, key: st
 /** Tagged addresses that the agent derives from the advertise addresses. */
 const derived = new Set(['lan', 'wan', 'lan_ipv4', 'lan_ipv6', 'wan_ipv4', 'wan_ipv6'])
 
-function resolveTagged(reader: Reader, interfaces: Interfaces): Settings['taggedAddresses'] {
+function resolveTagged(reader: SettingsReader, interfaces: Interfaces): Settings['taggedAddresses'] {
   const tagged: Record<string, string> = {}
   for (const [name, address] of Object.entries(reader.map('tagged_addresses'))) {
     const key = `tagged_addresses.${name}`
@@ -133,7 +133,7 @@ function resolveTagged(reader: Reader, interfaces: Interfaces): Settings['tagged
 }
 
 /** Returns the single IP address under a key, or undefined if it is unset or invalid. */
-export function singleAddress(reader: Reader, key: string, interfaces: Interfaces): string | undefined {
+export function singleAddress(reader: SettingsReader, key: string, interfaces: Interfaces): string | undefined {
   const [first, second] = listenerAddresses(reader, key, interfaces, false)
   if (second !== undefined)
     reader.report(key, {
@@ -147,7 +147,7 @@ export function singleAddress(reader: Reader, key: string, interfaces: Interface
  * Returns the addresses under a key with templates expanded. Each is an IP without brackets, or a `unix://` address if
  * `sockets` is set.
  */
-function listenerAddresses(reader: Reader, key: string, interfaces: Interfaces, sockets: boolean): string[] {
+function listenerAddresses(reader: SettingsReader, key: string, interfaces: Interfaces, sockets: boolean): string[] {
   return expandAddress(reader, key, reader.text(key), interfaces)
     .split(/\s+/)
     .filter(text => text !== '')
@@ -178,7 +178,7 @@ function listenerAddresses(reader: Reader, key: string, interfaces: Interfaces, 
 }
 
 /** Expands address templates and reports errors under `key`. Returns '' if the interfaces may not be queried. */
-export function expandAddress(reader: Reader, key: string, text: string, interfaces: Interfaces): string {
+export function expandAddress(reader: SettingsReader, key: string, text: string, interfaces: Interfaces): string {
   if (!text.includes('{{') && !text.includes('}}')) return text
   const expanded = expandTemplates(text, interfaces)
   if (expanded.kind === 'error')

@@ -1,9 +1,9 @@
 import { BlockList, isIP, isIPv6 } from 'node:net'
 import { quote } from '../read/finding.js'
-import type { Reader } from './reader.js'
+import type { SettingsReader } from './reader.js'
 
 /** Returns and validates the CIDR list under a key. */
-export function networks(reader: Reader, key: string): readonly string[] {
+export function networks(reader: SettingsReader, key: string): readonly string[] {
   const list = reader.list(key)
   list.forEach((network, i) => {
     if (isCidr(network)) return

@@ -8,7 +8,7 @@ import type { Settings } from '../settings.js'
 import type { InterfaceAddress } from './interface-address.js'
 import { expandAddress, singleAddress } from './addresses.js'
 import { networks } from './cidr.js'
-import type { Reader } from './reader.js'
+import type { SettingsReader } from './reader.js'
 
 type Interfaces = (() => readonly InterfaceAddress[]) | undefined
 
@@ -16,13 +16,14 @@ type Interfaces = (() => readonly InterfaceAddress[]) | undefined
 const minReconnectTimeout = 8 * 3_600_000
 
 /** Resolves the settings for joining, contacting and reaping other agents. */
-export function resolveCluster(reader: Reader, bindAddr: string, interfaces: Interfaces): Settings['cluster'] {
+export function resolveCluster(reader: SettingsReader, bindAddr: string, interfaces: Interfaces): Settings['cluster'] {
   const disableRemoteExec = reader.flag('disable_remote_exec')
   if (!disableRemoteExec) {
     reader.report('disable_remote_exec', {
       severity: 'warning',
       code: 'remote-exec',
-      message: '"disable_remote_exec": false lets anyone who can fire events and write keys run programs on this machine',
+      message:
+        '"disable_remote_exec": false lets anyone who can fire events and write keys run programs on this machine',
       hint: 'restrict access to the HTTP ports of all agents in the datacenter to trusted clients',
     })
   }
@@ -32,13 +33,13 @@ export function resolveCluster(reader: Reader, bindAddr: string, interfaces: Int
     startJoinWan: reach('start_join_wan'),
     retryJoin: reach('retry_join'),
     retryJoinWan: reach('retry_join_wan'),
-    retryInterval: above(reader, 'retry_interval', 1),
-    retryIntervalWan: above(reader, 'retry_interval_wan', 1),
+    retryInterval: durationAtLeast(reader, 'retry_interval', 1),
+    retryIntervalWan: durationAtLeast(reader, 'retry_interval_wan', 1),
     retryMax: reader.number('retry_max'),
     retryMaxWan: reader.number('retry_max_wan'),
     rejoinAfterLeave: reader.flag('rejoin_after_leave'),
-    reconnectTimeout: above(reader, 'reconnect_timeout', minReconnectTimeout, '8h'),
-    reconnectTimeoutWan: above(reader, 'reconnect_timeout_wan', minReconnectTimeout, '8h'),
+    reconnectTimeout: durationAtLeast(reader, 'reconnect_timeout', minReconnectTimeout, '8h'),
+    reconnectTimeoutWan: durationAtLeast(reader, 'reconnect_timeout_wan', minReconnectTimeout, '8h'),
     lanBind: singleAddress(reader, 'serf_lan', interfaces) ?? bindAddr,
     wanBind: singleAddress(reader, 'serf_wan', interfaces) ?? bindAddr,
     lanAllowedCidrs: networks(reader, 'serf_lan_allowed_cidrs'),
@@ -55,7 +56,7 @@ export function resolveCluster(reader: Reader, bindAddr: string, interfaces: Int
 }
 
 /** Resolves the rate limit for view updates. */
-export function resolveCache(reader: Reader): Settings['cache'] {
+export function resolveCache(reader: SettingsReader): Settings['cache'] {
   const positive = (key: string): number => {
     const value = reader.number(key)
     const byDefault = Number(nodeAt(key.split('.'))?.default)
@@ -68,7 +69,7 @@ export function resolveCache(reader: Reader): Settings['cache'] {
   return { entryFetchRate: rate > 0 ? rate : old, entryFetchMaxBurst: positive('cache.entry_fetch_max_burst') }
 }
 
-function resolveAutopilot(reader: Reader): AutopilotConfiguration {
+function resolveAutopilot(reader: SettingsReader): AutopilotConfiguration {
   const count = (name: string): number => {
     const value = reader.number(`autopilot.${name}`)
     if (value < 0)
@@ -80,7 +81,7 @@ function resolveAutopilot(reader: Reader): AutopilotConfiguration {
   }
   return {
     cleanupDeadServers: reader.flag('autopilot.cleanup_dead_servers'),
-    lastContactThreshold: above(reader, 'autopilot.last_contact_threshold', 1),
+    lastContactThreshold: durationAtLeast(reader, 'autopilot.last_contact_threshold', 1),
     maxTrailingLogs: count('max_trailing_logs'),
     minQuorum: count('min_quorum'),
     serverStabilizationTime: reader.duration('autopilot.server_stabilization_time'),
@@ -91,7 +92,7 @@ function resolveAutopilot(reader: Reader): AutopilotConfiguration {
 }
 
 /** Returns a duration, and reports an error if it is below `min` milliseconds. */
-function above(reader: Reader, key: string, min: number, text = '1ms'): Duration {
+function durationAtLeast(reader: SettingsReader, key: string, min: number, text = '1ms'): Duration {
   const duration = reader.duration(key)
   if (duration < min)
     reader.report(key, {
@@ -102,7 +103,7 @@ function above(reader: Reader, key: string, min: number, text = '1ms'): Duration
 }
 
 /** Returns join addresses with templates expanded: `host`, `host:port` or bracketed IPv6. */
-function joinAddresses(reader: Reader, key: string, interfaces: Interfaces): readonly string[] {
+function joinAddresses(reader: SettingsReader, key: string, interfaces: Interfaces): readonly string[] {
   return reader.list(key).flatMap((text, i) => {
     const place = `${key}[${i}]`
     if (/\bprovider\s*=/.test(text)) {

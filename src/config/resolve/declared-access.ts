@@ -2,16 +2,16 @@ import {
   authMethodTypes,
   bindName,
   isAclName,
-  maxTokenLife,
-  minTokenLife,
-  nodeIdentityFault,
+  maxTokenLifetime,
+  minTokenLifetime,
+  nodeIdentityError,
   readAuthConfig,
   readNodeIdentity,
   readRules,
   readServiceIdentity,
   readTemplatedPolicy,
-  serviceIdentityFault,
-  templatedPolicyFault,
+  serviceIdentityError,
+  templatedPolicyError,
   unknownRuleWords,
   variablesOf,
   type DeclaredAccess,
@@ -28,7 +28,7 @@ import type { WrittenConfig } from '../../generated/types.js'
 import { quote } from '../read/finding.js'
 import { isSecondary, type Settings } from '../settings.js'
 import type { Declared, DeclaredAccessEntry } from '../types.js'
-import type { Reader } from './reader.js'
+import type { SettingsReader } from './reader.js'
 
 type Written = NonNullable<NonNullable<WrittenConfig['acl']>['declared']>
 type Element<List extends keyof Written> = NonNullable<Written[List]>[number]
@@ -42,8 +42,8 @@ const builtinPolicy = 'global-management'
  * Resolves the ACL objects declared in config files and validates them as the API would. Problems are reported to the
  * reader.
  */
-export function resolveDeclaredAccess(
-  reader: Reader,
+export function resolveDeclaredAcl(
+  reader: SettingsReader,
   settings: Pick<Settings, 'datacenter' | 'primaryDatacenter' | 'server' | 'acl'>,
 ): Declared['access'] {
   const { server, acl } = settings
@@ -59,7 +59,7 @@ export function resolveDeclaredAccess(
     })
   // Each file was validated against the schema, and invalid ones contribute no settings.
   const written = found as Written
-  const resolver = new AccessResolver(reader, written, settings)
+  const resolver = new AclResolver(reader, written, settings)
   written.policies?.forEach((one, i) => {
     resolver.policy(one, `${base}.policies[${i}]`)
   })
@@ -80,9 +80,9 @@ export function resolveDeclaredAccess(
 
 const nothing: Declared['access'] = new Map()
 
-class AccessResolver {
+class AclResolver {
   readonly entries = new Map<string, DeclaredAccessEntry>()
-  readonly #reader: Reader
+  readonly #reader: SettingsReader
   readonly #datacenter: string
   /** The datacenter that policies, roles and global tokens are replicated from; undefined if this is the primary. */
   readonly #primary: string | undefined
@@ -90,7 +90,7 @@ class AccessResolver {
   readonly #roles: readonly string[]
   readonly #methods: readonly string[]
 
-  constructor(reader: Reader, written: Written, settings: Pick<Settings, 'datacenter' | 'primaryDatacenter'>) {
+  constructor(reader: SettingsReader, written: Written, settings: Pick<Settings, 'datacenter' | 'primaryDatacenter'>) {
     this.#reader = reader
     this.#datacenter = settings.datacenter
     this.#primary = isSecondary(settings) ? settings.primaryDatacenter : undefined
@@ -100,9 +100,9 @@ class AccessResolver {
   }
 
   policy({ name, description = '', rules, datacenters = [] }: Element<'policies'>, key: string): void {
-    this.#named('Policy', name, key)
+    this.#validateName('Policy', name, key)
     if (name.toLowerCase() === builtinPolicy)
-      this.#fault(
+      this.#error(
         `${key}.name`,
         'bad-value',
         `${quote(name)} is builtin, and cannot be declared`,
@@ -120,13 +120,13 @@ class AccessResolver {
 
   role(role: Element<'roles'>, key: string): void {
     const { name, description = '' } = role
-    this.#named('Role', name, key)
+    this.#validateName('Role', name, key)
     this.#add({ kind: 'role', name, description, ...this.#grants(role, 'role', false, key) }, key)
   }
 
   authMethod(method: Element<'auth_methods'>, key: string): void {
     const { name, description = '', display_name: displayName = '', config } = method
-    this.#named('Auth Method', name, key)
+    this.#validateName('Auth Method', name, key)
     const type = authMethodTypes.find(known => known === method.type) ?? 'jwt'
     this.#attempt(`${key}.config`, 'bad-value', () => readAuthConfig(type, config))
     this.#add(
@@ -147,7 +147,7 @@ class AccessResolver {
   bindingRule(rule: Element<'binding_rules'>, key: string): void {
     const { name, description = '', auth_method: authMethod, selector = '' } = rule
     const pattern = { bindType: rule.bind_type, bindName: rule.bind_name }
-    this.#refers(`${key}.auth_method`, 'auth method', authMethod, this.#methods)
+    this.#validateReference(`${key}.auth_method`, 'auth method', authMethod, this.#methods)
     const method = this.#declaredMethod(authMethod)
     if (method !== undefined)
       this.#attempt(`${key}.bind_name`, 'bad-value', () => {
@@ -166,9 +166,9 @@ class AccessResolver {
     const { name, description = '', accessor_id: accessor = '', secret_file: secretFile, local = false } = token
     const { roles = [] } = token
     if (accessor !== '' && !isUuid(accessor))
-      this.#fault(`${key}.accessor_id`, 'bad-value', `"accessor_id" must be a UUID, found ${quote(accessor)}`)
+      this.#error(`${key}.accessor_id`, 'bad-value', `"accessor_id" must be a UUID, found ${quote(accessor)}`)
     roles.forEach((role, i) => {
-      this.#refers(`${key}.roles[${i}]`, 'role', role, this.#roles)
+      this.#validateReference(`${key}.roles[${i}]`, 'role', role, this.#roles)
     })
     const grants = this.#grants(token, 'token', local, key)
     const rest = { description: description === '' ? name : description, accessor, secretFile, roles, local }
@@ -181,7 +181,7 @@ class AccessResolver {
   }
 
   #add(definition: DeclaredAccess, key: string): void {
-    if (this.#primary !== undefined && isOfAllDatacenters(definition)) {
+    if (this.#primary !== undefined && isGlobal(definition)) {
       this.#reader.report(key, {
         severity: 'warning',
         code: 'no-effect',
@@ -206,9 +206,9 @@ class AccessResolver {
     })
   }
 
-  #named(what: NamedObject, name: string, key: string): void {
+  #validateName(what: NamedObject, name: string, key: string): void {
     if (!isAclName(what, name))
-      this.#fault(
+      this.#error(
         `${key}.name`,
         'bad-value',
         `${quote(name)} cannot be the name of ${what === 'Auth Method' ? 'an auth method' : `a ${what.toLowerCase()}`}`,
@@ -220,17 +220,17 @@ class AccessResolver {
   #grants(written: Element<'roles'>, holder: 'role' | 'token', isLocal: boolean, key: string): Grants {
     const { policies = [], service_identities: services = [], node_identities: nodes = [] } = written
     policies.forEach((policy, i) => {
-      this.#refers(`${key}.policies[${i}]`, 'policy', policy, this.#policies)
+      this.#validateReference(`${key}.policies[${i}]`, 'policy', policy, this.#policies)
     })
     return {
       policies,
       serviceIdentities: this.#identities(services, `${key}.service_identities`, 'web or web:dc1,dc2', text => {
         const identity = readServiceIdentity(text)
-        return identity && { identity, fault: serviceIdentityFault(identity, holder, isLocal) }
+        return identity && { identity, fault: serviceIdentityError(identity, holder, isLocal) }
       }),
       nodeIdentities: this.#identities(nodes, `${key}.node_identities`, 'n1 or n1:dc1', text => {
         const identity = readNodeIdentity(text, this.#datacenter)
-        return identity && { identity, fault: nodeIdentityFault(identity, holder) }
+        return identity && { identity, fault: nodeIdentityError(identity, holder) }
       }),
       templatedPolicies: this.#identities(
         written.templated_policies ?? [],
@@ -238,7 +238,7 @@ class AccessResolver {
         'builtin/dns or builtin/service:web',
         text => {
           const identity = readTemplatedPolicy(text)
-          return { identity, fault: templatedPolicyFault(identity, holder, isLocal) }
+          return { identity, fault: templatedPolicyError(identity, holder, isLocal) }
         },
       ),
     }
@@ -253,12 +253,12 @@ class AccessResolver {
     return texts.flatMap((text, i) => {
       const found = read(text)
       const fault = found === undefined ? `${quote(text)} is not written as ${form}` : found.fault
-      if (fault !== undefined) this.#fault(`${key}[${i}]`, 'bad-value', fault)
+      if (fault !== undefined) this.#error(`${key}[${i}]`, 'bad-value', fault)
       return found === undefined ? [] : [found.identity]
     })
   }
 
-  #refers(key: string, what: string, name: string, known: readonly string[]): void {
+  #validateReference(key: string, what: string, name: string, known: readonly string[]): void {
     if (this.#primary !== undefined && (what === 'policy' || what === 'role')) return
     if (known.some(one => one.toLowerCase() === name.toLowerCase())) return
     const near = nearest(name, known)
@@ -274,11 +274,11 @@ class AccessResolver {
 
   #maxTokenTtl(text: string, key: string): DeclaredAuthMethod['maxTokenTtl'] {
     const ttl = this.#reader.parsed(key, text)
-    if (ttl !== 0 && (ttl < minTokenLife || ttl > maxTokenLife))
-      this.#fault(
+    if (ttl !== 0 && (ttl < minTokenLifetime || ttl > maxTokenLifetime))
+      this.#error(
         key,
         'out-of-range',
-        `"max_token_ttl" must be from ${formatDuration(minTokenLife)} to ${formatDuration(maxTokenLife)}, found ${quote(text)}`,
+        `"max_token_ttl" must be from ${formatDuration(minTokenLifetime)} to ${formatDuration(maxTokenLifetime)}, found ${quote(text)}`,
       )
     return ttl
   }
@@ -288,16 +288,16 @@ class AccessResolver {
       judge()
     } catch (error) {
       if (!(error instanceof MusterError)) throw error
-      this.#fault(key, code, where + error.message, error.hint)
+      this.#error(key, code, where + error.message, error.hint)
     }
   }
 
-  #fault(key: string, code: string, message: string, hint?: string): void {
+  #error(key: string, code: string, message: string, hint?: string): void {
     this.#reader.report(key, { code, message, ...(hint !== undefined && { hint }) })
   }
 }
 
-const isOfAllDatacenters = (definition: DeclaredAccess): boolean =>
+const isGlobal = (definition: DeclaredAccess): boolean =>
   definition.kind === 'policy' || definition.kind === 'role' || (definition.kind === 'token' && !definition.local)
 
 /** Names are case-insensitive. */

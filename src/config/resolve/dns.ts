@@ -3,9 +3,9 @@ import { quote } from '../read/finding.js'
 import type { Settings } from '../settings.js'
 import type { InterfaceAddress } from './interface-address.js'
 import { expandAddress, stripBrackets } from './addresses.js'
-import type { Reader } from './reader.js'
+import type { SettingsReader } from './reader.js'
 
-export function resolveDns(reader: Reader): Settings['dns'] {
+export function resolveDns(reader: SettingsReader): Settings['dns'] {
   const key = (name: string): string => `dns_config.${name}`
   const serviceTtl = Object.entries(reader.map(key('service_ttl'))).map(
     ([name, text]) => [name, reader.parsed(key(`service_ttl.${name}`), text)] as const,
@@ -37,7 +37,7 @@ export function resolveDns(reader: Reader): Settings['dns'] {
 
 /** Recursors as `host:port`, each once, in the order written. */
 export function resolveRecursors(
-  reader: Reader,
+  reader: SettingsReader,
   interfaces: (() => readonly InterfaceAddress[]) | undefined,
 ): readonly string[] {
   const recursors = reader.list('recursors').flatMap((text, i) =>
@@ -49,7 +49,7 @@ export function resolveRecursors(
   return [...new Set(recursors)]
 }
 
-function recursor(reader: Reader, key: string, text: string): string[] {
+function recursor(reader: SettingsReader, key: string, text: string): string[] {
   const { host, port } = hostAndPort(text)
   if (host === '0.0.0.0' || host === '::') {
     reader.report(key, {

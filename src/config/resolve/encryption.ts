@@ -1,10 +1,13 @@
 import { MusterError } from '../../common/errors.js'
 import { readEncryptionKey } from '../../tls/index.js'
 import type { Settings } from '../settings.js'
-import type { Reader } from './reader.js'
+import type { SettingsReader } from './reader.js'
 
 /** Resolves the settings with which agents authenticate each other. */
-export function resolveEncryption(reader: Reader, mode: Pick<Settings, 'server' | 'lone'>): Settings['encryption'] {
+export function resolveEncryption(
+  reader: SettingsReader,
+  mode: Pick<Settings, 'server' | 'lone'>,
+): Settings['encryption'] {
   const encrypt = reader.text('encrypt')
   if (encrypt !== '') checkKey(reader, encrypt, mode)
   return {
@@ -15,7 +18,11 @@ export function resolveEncryption(reader: Reader, mode: Pick<Settings, 'server' 
   }
 }
 
-function checkKey(reader: Reader, text: string, { server, lone }: Parameters<typeof resolveEncryption>[1]): void {
+function checkKey(
+  reader: SettingsReader,
+  text: string,
+  { server, lone }: Parameters<typeof resolveEncryption>[1],
+): void {
   try {
     const { servers } = readEncryptionKey(text)
     if (server && !lone && servers.issuer === undefined) {

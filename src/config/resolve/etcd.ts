@@ -1,25 +1,25 @@
 import { quote } from '../read/finding.js'
 import type { Settings } from '../settings.js'
 import { isHostPort } from './cluster.js'
-import type { Reader } from './reader.js'
+import type { SettingsReader } from './reader.js'
 
 const key = (name: string): string => `store.etcd.${name}`
 
 /** Keys that apply only to an external etcd. */
-const external = ['ca_file', 'cert_file', 'key_file', 'user', 'password']
+const externalKeys = ['ca_file', 'cert_file', 'key_file', 'user', 'password']
 
 /** Keys that apply only to the etcd that the agent runs itself. */
-const own = ['program', 'quota']
+const managedKeys = ['program', 'quota']
 
 /** Resolves the settings for connecting to an external etcd or running one. */
-export function resolveEtcd(reader: Reader): Settings['etcd'] {
+export function resolveEtcd(reader: SettingsReader): Settings['etcd'] {
   const endpoints = reader.list(key('endpoints'))
   const text = (name: string): string => reader.text(key(name))
   endpoints.forEach((endpoint, i) => {
     checkEndpoint(reader, `${key('endpoints')}[${i}]`, endpoint)
   })
   checkPairs(reader, endpoints)
-  for (const name of endpoints.length > 0 ? own : external) {
+  for (const name of endpoints.length > 0 ? managedKeys : externalKeys) {
     if (reader.written(key(name)) === undefined) continue
     const message =
       endpoints.length > 0
@@ -46,7 +46,7 @@ export function resolveEtcd(reader: Reader): Settings['etcd'] {
   }
 }
 
-function checkEndpoint(reader: Reader, place: string, endpoint: string): void {
+function checkEndpoint(reader: SettingsReader, place: string, endpoint: string): void {
   const [, scheme, rest = ''] = /^(https?):\/\/(.*?)\/?$/.exec(endpoint) ?? []
   if (rest.includes('@')) {
     reader.report(place, {
@@ -63,7 +63,7 @@ function checkEndpoint(reader: Reader, place: string, endpoint: string): void {
   }
 }
 
-function checkPairs(reader: Reader, endpoints: readonly string[]): void {
+function checkPairs(reader: SettingsReader, endpoints: readonly string[]): void {
   for (const [one, other] of [
     ['cert_file', 'key_file'],
     ['key_file', 'cert_file'],

@@ -1,12 +1,12 @@
 import { quote } from '../read/finding.js'
-import { isAlone, type Settings } from '../settings.js'
+import { isSingleServer, type Settings } from '../settings.js'
 import { networks } from './cidr.js'
-import type { Reader } from './reader.js'
+import type { SettingsReader } from './reader.js'
 
 /** Used when `max_header_bytes` is 0. */
 const defaultHeaderBytes = 1 << 20
 
-export function resolveHttp(reader: Reader): Settings['http'] {
+export function resolveHttp(reader: SettingsReader): Settings['http'] {
   reader.list('http_config.block_endpoints').forEach((path, i) => {
     if (!path.startsWith('/')) {
       reader.report(`http_config.block_endpoints[${i}]`, {
@@ -34,7 +34,7 @@ export function resolveHttp(reader: Reader): Settings['http'] {
 }
 
 /** Requires bare host names, since users may mistakenly add a scheme or port. */
-function resolveHosts(reader: Reader): readonly string[] {
+function resolveHosts(reader: SettingsReader): readonly string[] {
   return reader.list('http_config.allowed_hosts').map((host, i) => {
     const name = host.trim().toLowerCase().replace(/\.$/, '')
     if (!/^\.?[a-z0-9_-]+(\.[a-z0-9_-]+)*$/.test(name)) {
@@ -52,7 +52,7 @@ function resolveHosts(reader: Reader): readonly string[] {
  * Resolves the web UI settings. By default it is enabled only on a single server whose HTTP API is local, so that
  * someone trying muster finds it and nothing is exposed to others.
  */
-export function resolveUi(reader: Reader, settings: Pick<Settings, 'engine' | 'addresses'>): Settings['ui'] {
+export function resolveUi(reader: SettingsReader, settings: Pick<Settings, 'engine' | 'addresses'>): Settings['ui'] {
   const path = reader.text('ui_config.content_path')
   const contentPath = `/${path.replace(/^\/+|\/+$/g, '')}/`
   if (!/^(?:\/[A-Za-z0-9_-]+)+\/$/.test(contentPath) || contentPath.startsWith('/v1/')) {
@@ -64,7 +64,7 @@ export function resolveUi(reader: Reader, settings: Pick<Settings, 'engine' | 'a
   }
   const enabled = reader.written('ui_config.enabled')
   return {
-    enabled: typeof enabled === 'boolean' ? enabled : isAlone(settings) && isPrivate(settings.addresses),
+    enabled: typeof enabled === 'boolean' ? enabled : isSingleServer(settings) && isPrivate(settings.addresses),
     contentPath,
     dir: reader.text('ui_config.dir'),
   }

@@ -1,9 +1,9 @@
-import { lengthFault, maxNodeBytes, nodeNameFault } from '../../common/name-limits.js'
+import { lengthError, maxNodeBytes, nodeNameError } from '../../common/name-limits.js'
 import { nearest } from '../../common/nearest.js'
 import { isUuid } from '../../common/uuid.js'
 import { quote } from '../read/finding.js'
 import type { Settings } from '../settings.js'
-import type { Reader } from './reader.js'
+import type { SettingsReader } from './reader.js'
 
 type Identity = Pick<
   Settings,
@@ -11,7 +11,7 @@ type Identity = Pick<
 >
 
 /** Resolves this node's datacenter, name, ID, metadata and DNS domains. */
-export function resolveIdentity(reader: Reader, hostname: string): Identity {
+export function resolveIdentity(reader: SettingsReader, hostname: string): Identity {
   const datacenter = datacenterName(reader, 'datacenter')
   return {
     datacenter,
@@ -25,7 +25,7 @@ export function resolveIdentity(reader: Reader, hostname: string): Identity {
   }
 }
 
-function datacenterName(reader: Reader, key: string): string {
+function datacenterName(reader: SettingsReader, key: string): string {
   const name = reader.text(key).toLowerCase()
   if (name === '' && key === 'datacenter')
     reader.report(key, { code: 'bad-name', message: 'datacenter cannot be empty', hint: 'leave it out for "dc1"' })
@@ -38,11 +38,11 @@ function datacenterName(reader: Reader, key: string): string {
   return name
 }
 
-function nodeName(reader: Reader, hostname: string): string {
+function nodeName(reader: SettingsReader, hostname: string): string {
   const name = reader.text('node_name') || hostname
-  const fault = name === '' ? undefined : nodeNameFault(name)
+  const fault = name === '' ? undefined : nodeNameError(name)
   if (fault !== undefined) {
-    const long = lengthFault('the node name', name, maxNodeBytes) === fault
+    const long = lengthError('the node name', name, maxNodeBytes) === fault
     reader.report(
       'node_name',
       long
@@ -60,7 +60,7 @@ function nodeName(reader: Reader, hostname: string): string {
   return name
 }
 
-function nodeId(reader: Reader): string {
+function nodeId(reader: SettingsReader): string {
   const id = reader.text('node_id').toLowerCase()
   if (id !== '' && !isUuid(id)) {
     reader.report('node_id', {
@@ -76,7 +76,7 @@ const metaPairs = 64
 const metaKeyLength = 128
 const metaValueLength = 512
 
-function nodeMeta(reader: Reader): Settings['nodeMeta'] {
+function nodeMeta(reader: SettingsReader): Settings['nodeMeta'] {
   const meta = reader.map('node_meta')
   const pairs = Object.entries(meta)
   if (pairs.length > metaPairs)
@@ -100,7 +100,7 @@ function nodeMeta(reader: Reader): Settings['nodeMeta'] {
   return meta
 }
 
-function domain(reader: Reader, key: string): string {
+function domain(reader: SettingsReader, key: string): string {
   const text = reader.text(key)
   const name = text.toLowerCase().replace(/\.$/, '')
   if (key === 'domain' && name === '')
@@ -116,7 +116,7 @@ function domain(reader: Reader, key: string): string {
 
 const keywords = ['service', 'connect', 'node', 'query', 'addr']
 
-function altDomain(reader: Reader, datacenter: string): string {
+function altDomain(reader: SettingsReader, datacenter: string): string {
   const name = domain(reader, 'alt_domain')
   const first = name.split('.')[0] ?? ''
   if (name !== '' && (keywords.includes(first) || first === datacenter)) {
@@ -139,7 +139,7 @@ const levels: Readonly<Record<string, Settings['log']['level']>> = {
   ERROR: 'error',
 }
 
-export function resolveLog(reader: Reader): Settings['log'] {
+export function resolveLog(reader: SettingsReader): Settings['log'] {
   const text = reader.text('log_level').toUpperCase()
   const level = levels[text]
   if (level === undefined) {

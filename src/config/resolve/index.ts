@@ -1,12 +1,12 @@
 import { tolerated } from '../../compat/ignored-values.js'
 import type { Merged } from '../combine/merge.js'
-import { isAlone, type Settings } from '../settings.js'
+import { isSingleServer, type Settings } from '../settings.js'
 import type { Declared, Diagnostic } from '../types.js'
 import type { InterfaceAddress } from './interface-address.js'
 import { resolveAcl } from './acl.js'
 import { resolveAddresses } from './addresses.js'
 import { resolveCache, resolveCluster } from './cluster.js'
-import { resolveDeclaredAccess } from './declared-access.js'
+import { resolveDeclaredAcl } from './declared-access.js'
 import { resolveDns, resolveRecursors } from './dns.js'
 import { resolveEtcd } from './etcd.js'
 import { resolveHttp, resolveUi } from './http.js'
@@ -15,8 +15,8 @@ import { resolveMirror } from './mirror.js'
 import { resolveMode } from './mode.js'
 import type { AgentHistory } from './mode.js'
 import { resolveTelemetry } from './telemetry.js'
-import { checkPortClashes, checkPortsOf, resolvePorts } from './ports.js'
-import { Reader } from './reader.js'
+import { checkPortClashes, checkRequiredPorts, resolvePorts } from './ports.js'
+import { SettingsReader } from './reader.js'
 import { resolveEncryption } from './encryption.js'
 import { checkSecurity } from './security.js'
 import { resolveTls } from './tls.js'
@@ -48,11 +48,11 @@ export interface Resolved {
 /** Resolves the merged configuration into frozen runtime settings, applying defaults and cross-key validation. */
 export function resolve(merged: Merged, environment: Environment): Resolved {
   const { partial, interfaces } = environment
-  const reader = new Reader(merged, { partial: partial === true, starts: interfaces !== undefined })
+  const reader = new SettingsReader(merged, { partial: partial === true, starts: interfaces !== undefined })
   const dataDir = resolveDataDir(reader, environment)
   const history = dataDir === '' ? unknownHistory : (environment.history?.(dataDir) ?? unknownHistory)
   const mode = resolveMode(reader, { dev: environment.dev, history })
-  const alone = isAlone(mode)
+  const alone = isSingleServer(mode)
   const addresses = resolveAddresses(reader, alone, environment.interfaces)
   const ports = resolvePorts(reader)
   const identity = resolveIdentity(reader, environment.hostname)
@@ -93,9 +93,9 @@ export function resolve(merged: Merged, environment: Environment): Resolved {
     etcd: resolveEtcd(reader),
     mirror: resolveMirror(reader, mode),
   }
-  const access = resolveDeclaredAccess(reader, settings)
+  const access = resolveDeclaredAcl(reader, settings)
   checkPortClashes(reader, settings)
-  checkPortsOf(reader, settings)
+  checkRequiredPorts(reader, settings)
   checkSecurity(reader, settings)
   const diagnostics = reader.diagnostics.map(diagnostic => tolerated(diagnostic, settings))
   const bad = diagnostics.some(diagnostic => diagnostic.severity === 'error')
@@ -106,7 +106,7 @@ export function resolve(merged: Merged, environment: Environment): Resolved {
   }
 }
 
-const resolveLimits = (reader: Reader): Settings['limits'] => ({
+const resolveLimits = (reader: SettingsReader): Settings['limits'] => ({
   httpMaxConnsPerClient: reader.number('limits.http_max_conns_per_client'),
   kvMaxValueSize: reader.number('limits.kv_max_value_size'),
   txnMaxReqLen: reader.number('limits.txn_max_req_len'),
@@ -117,13 +117,13 @@ const resolveLimits = (reader: Reader): Settings['limits'] => ({
 })
 
 /** Returns a flag whose default differs between client agents and servers. */
-function byMode(reader: Reader, key: string, otherwise: boolean): boolean {
+function byMode(reader: SettingsReader, key: string, otherwise: boolean): boolean {
   const written = reader.written(key)
   return typeof written === 'boolean' ? written : otherwise
 }
 
 function resolveChecks(
-  reader: Reader,
+  reader: SettingsReader,
 ): Pick<
   Settings,
   'checkUpdateInterval' | 'checkOutputMaxSize' | 'discardCheckOutput' | 'enableScriptChecks' | 'enableLocalScriptChecks'
@@ -154,7 +154,7 @@ function resolveChecks(
 }
 
 function resolveTimes(
-  reader: Reader,
+  reader: SettingsReader,
 ): Pick<Settings, 'defaultQueryTime' | 'maxQueryTime' | 'sessionTtlMin' | 'leaveDrainTime'> {
   return {
     defaultQueryTime: reader.duration('default_query_time'),
@@ -164,7 +164,7 @@ function resolveTimes(
   }
 }
 
-function resolveDataDir(reader: Reader, { dev, kindOf }: Environment): string {
+function resolveDataDir(reader: SettingsReader, { dev, kindOf }: Environment): string {
   const folder = reader.text('data_dir')
   if (dev) {
     if (reader.written('data_dir') !== undefined) {
@@ -192,7 +192,7 @@ function resolveDataDir(reader: Reader, { dev, kindOf }: Environment): string {
   return folder
 }
 
-function socketMode(reader: Reader): string {
+function socketMode(reader: SettingsReader): string {
   const mode = reader.text('unix_sockets.mode')
   if (!/^(0?[0-7]{3})?$/.test(mode)) {
     reader.report('unix_sockets.mode', {

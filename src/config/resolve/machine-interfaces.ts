@@ -1,5 +1,5 @@
 import os from 'node:os'
-import { readableText } from '../../common/readable-text.js'
+import { tryReadFile } from '../../common/readable-text.js'
 import { idleInterfaces } from './idle-interfaces.js'
 import type { InterfaceAddress } from './interface-address.js'
 
@@ -8,7 +8,7 @@ import type { InterfaceAddress } from './interface-address.js'
  * default route.
  */
 export function machineInterfaces(): readonly InterfaceAddress[] {
-  const read = (file: string): string => readableText(`/proc/net/${file}`) ?? ''
+  const read = (file: string): string => tryReadFile(`/proc/net/${file}`) ?? ''
   const leaving = defaultInterface(read('route'))
   const running = Object.entries(os.networkInterfaces()).flatMap(([name, addresses = []]) =>
     addresses.map(({ address, family, cidr }): InterfaceAddress => ({
@@ -19,7 +19,7 @@ export function machineInterfaces(): readonly InterfaceAddress[] {
     })),
   )
   return [...running, ...idleInterfaces(running, read)].map(one => {
-    const flags = Number(readableText(`/sys/class/net/${one.name}/flags`)?.trim())
+    const flags = Number(tryReadFile(`/sys/class/net/${one.name}/flags`)?.trim())
     return { ...one, isDefault: one.name === leaving, ...(flags > 0 ? { flags } : {}) }
   })
 }

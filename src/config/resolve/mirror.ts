@@ -1,9 +1,9 @@
 import { quote } from '../read/finding.js'
 import type { Settings } from '../settings.js'
-import type { Reader } from './reader.js'
+import type { SettingsReader } from './reader.js'
 
 /** Resolves the settings for mirroring a Consul cluster. */
-export function resolveMirror(reader: Reader, { server }: Pick<Settings, 'server'>): Settings['mirror'] {
+export function resolveMirror(reader: SettingsReader, { server }: Pick<Settings, 'server'>): Settings['mirror'] {
   const address = reader.text('mirror.address')
   if (address !== '' && !isApiAddress(address))
     reader.report('mirror.address', {

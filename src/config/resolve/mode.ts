@@ -1,6 +1,6 @@
 import { quote } from '../read/finding.js'
 import type { Settings } from '../settings.js'
-import type { Reader } from './reader.js'
+import type { SettingsReader } from './reader.js'
 
 /** The agent's previous state, according to its data directory. */
 export interface AgentHistory {
@@ -11,7 +11,7 @@ export interface AgentHistory {
 }
 
 /** Inputs to the mode other than the configuration. */
-export interface ModeFacts {
+export interface ModeContext {
   readonly dev: boolean
   readonly history: AgentHistory
 }
@@ -26,7 +26,7 @@ const client: Mode = { server: false, engine: 'none', lone: false, bootstrap: fa
  * agent. Without server or join settings it keeps its previous role, or starts as a single server that may later become
  * a client agent. A clustered server stays clustered.
  */
-export function resolveMode(reader: Reader, { dev, history }: ModeFacts): Mode {
+export function resolveMode(reader: SettingsReader, { dev, history }: ModeContext): Mode {
   const mode = chooseMode(reader, dev, history)
   checkBootstrap(reader)
   if (dev) checkDev(reader)
@@ -37,12 +37,12 @@ export function resolveMode(reader: Reader, { dev, history }: ModeFacts): Mode {
   return mode
 }
 
-const listed = (reader: Reader, keys: readonly string[]): string | undefined =>
+const listed = (reader: SettingsReader, keys: readonly string[]): string | undefined =>
   keys.find(key => reader.list(key).length > 0)
-const lanJoin = (reader: Reader): string | undefined => listed(reader, ['retry_join', 'start_join'])
-const wanJoin = (reader: Reader): string | undefined => listed(reader, ['retry_join_wan', 'start_join_wan'])
+const lanJoin = (reader: SettingsReader): string | undefined => listed(reader, ['retry_join', 'start_join'])
+const wanJoin = (reader: SettingsReader): string | undefined => listed(reader, ['retry_join_wan', 'start_join_wan'])
 
-function chooseMode(reader: Reader, dev: boolean, history: AgentHistory): Mode {
+function chooseMode(reader: SettingsReader, dev: boolean, history: AgentHistory): Mode {
   const server = reader.written('server')
   const expect = reader.number('bootstrap_expect')
   const several: Mode = { ...single, engine: 'etcd', bootstrap: false, bootstrapExpect: expect }
@@ -57,7 +57,7 @@ function chooseMode(reader: Reader, dev: boolean, history: AgentHistory): Mode {
   return { ...single, lone: history.role === undefined }
 }
 
-function checkBootstrap(reader: Reader): void {
+function checkBootstrap(reader: SettingsReader): void {
   const bootstrap = reader.flag('bootstrap')
   const expect = reader.number('bootstrap_expect')
   const external = reader.list('store.etcd.endpoints').length > 0
@@ -92,7 +92,7 @@ function checkBootstrap(reader: Reader): void {
 }
 
 /** A -dev server keeps everything in memory, so it cannot be part of a LAN cluster. */
-function checkDev(reader: Reader): void {
+function checkDev(reader: SettingsReader): void {
   const join = lanJoin(reader)
   const hint = 'leave out -dev, and specify a directory with -data-dir'
   if (reader.written('server') === false)
@@ -123,7 +123,7 @@ function checkDev(reader: Reader): void {
   }
 }
 
-function checkExternal(reader: Reader): void {
+function checkExternal(reader: SettingsReader): void {
   if (reader.written('server') === false) {
     reader.report('server', {
       code: 'external-etcd',
@@ -142,7 +142,7 @@ function checkExternal(reader: Reader): void {
   }
 }
 
-function checkClient(reader: Reader): void {
+function checkClient(reader: SettingsReader): void {
   const join = wanJoin(reader)
   if (join === undefined) return
   const report = reader.written('server') === undefined ? reader.misses.bind(reader) : reader.report.bind(reader)
@@ -153,7 +153,7 @@ function checkClient(reader: Reader): void {
   })
 }
 
-function checkExpect(reader: Reader, history: AgentHistory): void {
+function checkExpect(reader: SettingsReader, history: AgentHistory): void {
   const expect = reader.number('bootstrap_expect')
   if (history.etcd && (expect === 1 || reader.flag('bootstrap'))) {
     reader.report(expect === 1 ? 'bootstrap_expect' : 'bootstrap', {
@@ -181,7 +181,7 @@ function checkExpect(reader: Reader, history: AgentHistory): void {
   }
 }
 
-function checkSingle(reader: Reader): void {
+function checkSingle(reader: SettingsReader): void {
   const join = lanJoin(reader)
   if (reader.written('server') !== true || join === undefined) return
   reader.report(join, {

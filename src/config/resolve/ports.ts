@@ -1,12 +1,12 @@
 import { isIPv6 } from 'node:net'
 import type { Settings } from '../settings.js'
-import type { Reader } from './reader.js'
+import type { SettingsReader } from './reader.js'
 
 /**
  * Resolves listener ports. Any negative port becomes -1 (disabled), and 0 means any free port. gRPC is for the service
  * mesh and always disabled.
  */
-export function resolvePorts(reader: Reader): Settings['ports'] {
+export function resolvePorts(reader: SettingsReader): Settings['ports'] {
   for (const key of ['ports.dns', 'ports.http', 'ports.https'])
     if (reader.written(key) === 0 && reader.placeOf(key) !== undefined)
       reader.report(key, {
@@ -29,7 +29,7 @@ export function resolvePorts(reader: Reader): Settings['ports'] {
 
 /** Reports two listeners on the same address and port, with Consul's message. */
 export function checkPortClashes(
-  reader: Reader,
+  reader: SettingsReader,
   settings: Pick<Settings, 'addresses' | 'advertiseAddr' | 'advertiseAddrWan' | 'ports'>,
 ): void {
   const { addresses, advertiseAddr, advertiseAddrWan, ports } = settings
@@ -56,7 +56,10 @@ export function checkPortClashes(
 }
 
 /** A clustered agent needs its cluster port, and a server that runs its own etcd also needs its Raft port. */
-export function checkPortsOf(reader: Reader, { engine, ports }: Pick<Settings, 'engine' | 'ports'>): void {
+export function checkRequiredPorts(
+  reader: SettingsReader,
+  { engine, ports }: Pick<Settings, 'engine' | 'ports'>,
+): void {
   const refuse = (key: string, who: string): void => {
     reader.report(key, {
       code: 'port-off',

@@ -19,7 +19,7 @@ export interface SettingProblem {
  * Reads merged settings by dotted key. Unset keys take the schema's default, so that defaults are defined only once.
  * Collects diagnostics with the key's position.
  */
-export class Reader {
+export class SettingsReader {
   readonly diagnostics: Diagnostic[] = []
   readonly #merged: Merged
   readonly #partial: boolean

@@ -1,16 +1,16 @@
 import { readEncryptionKey } from '../../tls/index.js'
 import { quote } from '../read/finding.js'
 import type { Settings } from '../settings.js'
-import type { Reader } from './reader.js'
+import type { SettingsReader } from './reader.js'
 
-type Facts = Pick<Settings, 'engine' | 'server' | 'lone' | 'tls' | 'autoEncrypt' | 'encryption'>
+type SecuritySettings = Pick<Settings, 'engine' | 'server' | 'lone' | 'tls' | 'autoEncrypt' | 'encryption'>
 
 /** Rejects or warns about settings that suggest more protection between agents than they provide. */
-export function checkSecurity(reader: Reader, facts: Facts): void {
+export function checkSecurity(reader: SettingsReader, facts: SecuritySettings): void {
   const { engine, tls, encryption } = facts
   checkAutoEncrypt(reader, facts)
   if (engine === 'etcd' && encryption.encrypt === '') {
-    const key = asksForTls.find(one => reader.written(one) === true)
+    const key = agentTlsKeys.find(one => reader.written(one) === true)
     if (key !== undefined)
       reader.misses(key, {
         code: 'not-encrypted',
@@ -29,7 +29,7 @@ export function checkSecurity(reader: Reader, facts: Facts): void {
 }
 
 /** Settings that request TLS between agents. */
-const asksForTls = [
+const agentTlsKeys = [
   ...['', 'tls.defaults.', 'tls.internal_rpc.'].flatMap(part =>
     ['verify_incoming', 'verify_outgoing', 'verify_server_hostname'].map(name => `${part}${name}`),
   ),
@@ -37,7 +37,7 @@ const asksForTls = [
   'auto_encrypt.allow_tls',
 ]
 
-function checkAutoEncrypt(reader: Reader, { server, lone, autoEncrypt, encryption }: Facts): void {
+function checkAutoEncrypt(reader: SettingsReader, { server, lone, autoEncrypt, encryption }: SecuritySettings): void {
   const refuse = (key: string, message: string, hint: string): void => {
     reader.report(key, { code: 'bad-value', message, hint })
   }

@@ -1,13 +1,13 @@
 import { parseHostPort } from '../../common/host-port.js'
 import { quote } from '../read/finding.js'
 import type { Settings } from '../settings.js'
-import type { Reader } from './reader.js'
+import type { SettingsReader } from './reader.js'
 
 /** Default port of StatsD and DogStatsD servers. */
 export const statsdPort = 8125
 
 /** Resolves metric naming and sinks. */
-export function resolveTelemetry(reader: Reader): Settings['telemetry'] {
+export function resolveTelemetry(reader: SettingsReader): Settings['telemetry'] {
   const address = (key: string): string => {
     const written = reader.text(key)
     if (written === '' || parseHostPort(written, statsdPort) !== undefined) return written

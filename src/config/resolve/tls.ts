@@ -1,17 +1,17 @@
 import { cipherSuites, tlsVersions, type TlsSettings, type TlsVersion } from '../../common/tls-settings.js'
 import { quote } from '../read/finding.js'
 import type { Settings } from '../settings.js'
-import type { Reader } from './reader.js'
+import type { SettingsReader } from './reader.js'
 
 /** Resolves the TLS settings for the HTTPS API, RPC between agents, and checks. */
-export function resolveTls(reader: Reader, nodeName: string): Settings['tls'] {
-  const verifyServerHostname = reader.flag(placeOf(reader, 'internal_rpc', 'verify_server_hostname'))
+export function resolveTls(reader: SettingsReader, nodeName: string): Settings['tls'] {
+  const verifyServerHostname = reader.flag(effectiveKey(reader, 'internal_rpc', 'verify_server_hostname'))
   const settings = {
     https: { ...resolveListener(reader, 'https'), verifyIncoming: verifiesCallers(reader, 'https') },
     internalRpc: {
       ...resolveListener(reader, 'internal_rpc'),
       verifyIncoming: verifiesCallers(reader, 'internal_rpc'),
-      verifyOutgoing: verifyServerHostname || reader.flag(placeOf(reader, 'internal_rpc', 'verify_outgoing')),
+      verifyOutgoing: verifyServerHostname || reader.flag(effectiveKey(reader, 'internal_rpc', 'verify_outgoing')),
       verifyServerHostname,
     },
     enableAgentTlsForChecks:
@@ -34,38 +34,38 @@ export function resolveTls(reader: Reader, nodeName: string): Settings['tls'] {
 type Listener = 'https' | 'internal_rpc'
 
 /** Returns the keys that can hold a listener's setting, in order of precedence. */
-const placesOf = (listener: Listener, name: string): readonly string[] => [
+const candidateKeys = (listener: Listener, name: string): readonly string[] => [
   `tls.${listener}.${name}`,
   `tls.defaults.${name}`,
   name,
 ]
 
 /** Returns the key that holds a listener's setting. Falls back to the top-level key, which has the default. */
-const placeOf = (reader: Reader, listener: Listener, name: string): string =>
-  placesOf(listener, name).find(key => reader.written(key) !== undefined) ?? name
+const effectiveKey = (reader: SettingsReader, listener: Listener, name: string): string =>
+  candidateKeys(listener, name).find(key => reader.written(key) !== undefined) ?? name
 
-function resolveListener(reader: Reader, listener: Listener): TlsSettings {
-  const text = (name: string): string => reader.text(placeOf(reader, listener, name))
+function resolveListener(reader: SettingsReader, listener: Listener): TlsSettings {
+  const text = (name: string): string => reader.text(effectiveKey(reader, listener, name))
   return {
     caFile: text('ca_file'),
     caPath: text('ca_path'),
     certFile: text('cert_file'),
     keyFile: text('key_file'),
-    tlsMinVersion: resolveVersion(reader, placeOf(reader, listener, 'tls_min_version')),
-    tlsCipherSuites: resolveSuites(reader, placeOf(reader, listener, 'tls_cipher_suites')),
+    tlsMinVersion: resolveVersion(reader, effectiveKey(reader, listener, 'tls_min_version')),
+    tlsCipherSuites: resolveSuites(reader, effectiveKey(reader, listener, 'tls_cipher_suites')),
   }
 }
 
 /** Top-level keys that set `verify_incoming` for one listener. */
 const verifyIncomingOf = { https: 'verify_incoming_https', internal_rpc: 'verify_incoming_rpc' } as const
 
-function verifiesCallers(reader: Reader, listener: Listener): boolean {
-  const key = placeOf(reader, listener, 'verify_incoming')
+function verifiesCallers(reader: SettingsReader, listener: Listener): boolean {
+  const key = effectiveKey(reader, listener, 'verify_incoming')
   return reader.flag(key) || (key === 'verify_incoming' && reader.flag(verifyIncomingOf[listener]))
 }
 
 /** Accepts `tls12`, or `TLSv1_2` as used in `tls` blocks. `TLS_AUTO` means the default. */
-function resolveVersion(reader: Reader, key: string): TlsVersion {
+function resolveVersion(reader: SettingsReader, key: string): TlsVersion {
   const text = reader.text(key)
   const name = text.replace(/^TLSv1_([0-3])$/, 'tls1$1').replace(/^(TLS_AUTO)?$/, 'tls12')
   if (Object.hasOwn(tlsVersions, name)) return tlsVersions[name as keyof typeof tlsVersions]
@@ -76,7 +76,7 @@ function resolveVersion(reader: Reader, key: string): TlsVersion {
   return tlsVersions.tls12
 }
 
-function resolveSuites(reader: Reader, key: string): readonly string[] {
+function resolveSuites(reader: SettingsReader, key: string): readonly string[] {
   const names = reader
     .text(key)
     .split(',')
@@ -94,12 +94,12 @@ function resolveSuites(reader: Reader, key: string): readonly string[] {
 
 /** Verifying peers requires a CA, and verifying incoming connections also requires the agent's own certificate. */
 function checkVerification(
-  reader: Reader,
+  reader: SettingsReader,
   { https, internalRpc }: Pick<Settings['tls'], 'https' | 'internalRpc'>,
 ): void {
   const refused = new Set<string>()
   const refuse = (listener: Listener, names: readonly string[], message: string, hint: string): void => {
-    const keys = [...names.flatMap(name => placesOf(listener, name)), verifyIncomingOf[listener]]
+    const keys = [...names.flatMap(name => candidateKeys(listener, name)), verifyIncomingOf[listener]]
     const key = keys.find(one => reader.written(one) === true) ?? names[0] ?? ''
     // A top-level key applies to both listeners, so report it only once.
     if (refused.has(key)) return

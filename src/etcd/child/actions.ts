@@ -17,7 +17,7 @@ export type ChildAction =
   /** For a process that is not our child. Results in `exited`. */
   | { readonly do: 'await-exit'; readonly child: ChildProcess }
   | { readonly do: 'signal'; readonly child: ChildProcess; readonly signal: 'SIGTERM' | 'SIGKILL' }
-  | ({ readonly do: 'ask'; readonly question: number } & Question)
+  | ({ readonly do: 'ask'; readonly question: number } & Probe)
   /** Results in `timer`. Replaces any running timer. */
   | { readonly do: 'start-timer'; readonly ms: number }
   | { readonly do: 'cancel-timer' }
@@ -31,7 +31,7 @@ export type ChildAction =
   | { readonly do: 'answer-stop' }
 
 /** A probe of etcd. Only the result of the latest probe counts. */
-export type Question =
+export type Probe =
   /** Does it respond to peers or clients? Results in `checked` or `check-failed`. */
   | { readonly about: 'rising'; readonly child: ChildProcess }
   /** Is its directory in place, and does it serve clients? Results in `displaced` or `answered`. */

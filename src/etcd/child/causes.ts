@@ -1,5 +1,5 @@
 import { displacedCause, explainExit, type ExitCause } from '../exit-cause.js'
-import type { ExitFacts } from './events.js'
+import type { ExitDetails } from './events.js'
 import type { ChildState } from './phases.js'
 
 /**
@@ -8,7 +8,7 @@ import type { ChildState } from './phases.js'
  */
 export function causeOfExit<State extends ChildState>(
   now: State,
-  { code, signal, lines, lacksRoom, isInPlace }: ExitFacts,
+  { code, signal, lines, lacksRoom, isInPlace }: ExitDetails,
 ): { readonly cause: ExitCause; readonly state: State } {
   if (!isInPlace) return { cause: displacedCause, state: now }
   return {

@@ -1,8 +1,8 @@
 import { causeOfExit } from './causes.js'
 import type { EventOf } from './events.js'
 import { clear } from './start-phases.js'
-import { endFound, failStart, go, stay, toStopped, type Row, type StateIn, type Transition } from './transition.js'
-import { judge, relaunchChanged } from './up-phases.js'
+import { stopFound, failStart, go, stay, toStopped, type Row, type StateIn, type Transition } from './transition.js'
+import { handleExit, relaunchChanged } from './up-phases.js'
 
 /** Transitions for a process that was signaled to exit. */
 export const ending: Row<'ending'> = {
@@ -20,7 +20,7 @@ function afterEnd(now: StateIn<'ending'>, facts: EventOf<'exited'>): Transition 
   const { then, shown } = now.phase
   switch (then.do) {
     case 'judge':
-      return judge(now, facts, then)
+      return handleExit(now, facts, then)
     case 'relaunch':
       return relaunchChanged(now, facts, then)
     case 'clear':
@@ -29,7 +29,7 @@ function afterEnd(now: StateIn<'ending'>, facts: EventOf<'exited'>): Transition 
       return failStart(now, { why: 'error', error: then.error })
     case 'stop': {
       const [next, ...others] = then.found
-      if (next !== undefined) return endFound(now, next, shown, { ...then, found: others })
+      if (next !== undefined) return stopFound(now, next, shown, { ...then, found: others })
       if (!then.isStarting) return toStopped(now)
       const { cause, state } = causeOfExit(now, facts)
       return toStopped(state, { why: 'exited', cause })

@@ -20,7 +20,7 @@ export type ChildEvent =
   | { readonly on: 'launched'; readonly child: ChildProcess; readonly at: number }
   /** `open`, `adopt` or `launch` failed. `hasData` is whether the directory holds a member's data. */
   | { readonly on: 'failed'; readonly error: unknown; readonly hasData: boolean }
-  | ({ readonly on: 'exited'; readonly at: number } & ExitFacts)
+  | ({ readonly on: 'exited'; readonly at: number } & ExitDetails)
   | { readonly on: 'checked'; readonly question: number; readonly isUp: boolean; readonly at: number }
   | { readonly on: 'check-failed'; readonly question: number; readonly error: unknown }
   | { readonly on: 'answered'; readonly question: number; readonly serves: boolean }
@@ -37,7 +37,7 @@ export type ChildEvent =
   | { readonly on: 'timer' }
 
 /** Details of a process exit. */
-export interface ExitFacts {
+export interface ExitDetails {
   /** Code and signal are unknown for a process that is not our child. */
   readonly code?: number
   readonly signal?: string

@@ -37,7 +37,7 @@ export type Phase =
   /** A stop was requested; the members are read once more before the process is stopped. */
   | { readonly kind: 'parting'; readonly child: ChildProcess }
   /** The process was signaled to exit, and is killed if it takes too long. */
-  | { readonly kind: 'ending'; readonly child: ChildProcess; readonly shown: EtcdState; readonly then: AfterEnd }
+  | { readonly kind: 'ending'; readonly child: ChildProcess; readonly shown: EtcdState; readonly then: AfterExit }
   /** Waiting to retry after a crash or a failed restart. */
   | { readonly kind: 'backing-off'; readonly shown: EtcdState; readonly backOffMs: number }
   /** The process is being restarted. */
@@ -53,7 +53,7 @@ export type Phase =
   | { readonly kind: 'ended'; readonly as: 'failed' | 'removed'; readonly isDamaged: boolean }
 
 /** What to do once a signaled process has exited. */
-export type AfterEnd =
+export type AfterExit =
   /** `isStarting` is whether a pending start must fail. `found` lists other processes to stop. */
   | { readonly do: 'stop'; readonly isStarting: boolean; readonly found: readonly FoundEtcd[] }
   /** Continue the first start. `found` lists other processes to stop first. */
@@ -80,7 +80,7 @@ export const initialState: ChildState = {
 }
 
 /** Returns the state reported to callers. */
-export function shownState(phase: Phase): EtcdState {
+export function publicState(phase: Phase): EtcdState {
   switch (phase.kind) {
     case 'stopped':
       return 'stopped'

@@ -1,10 +1,10 @@
 import type { Clock, Timer } from '../../common/clock.js'
 import type { FoundEtcd } from '../etcd-processes.js'
 import type { EtcdStart, EtcdState } from '../types.js'
-import type { ChildAction, Question, Report, StartFailure } from './actions.js'
-import type { ChildEvent, ExitFacts } from './events.js'
+import type { ChildAction, Probe, Report, StartFailure } from './actions.js'
+import type { ChildEvent, ExitDetails } from './events.js'
 import { next } from './next.js'
-import { initialState, shownState, type ChildProcess, type Phase } from './phases.js'
+import { initialState, publicState, type ChildProcess, type Phase } from './phases.js'
 
 /** How a process exited. Both fields are unknown for an adopted process. */
 export interface ProcessExit {
@@ -29,7 +29,7 @@ export interface ChildEffects {
   /** Resolves when a process that is not our child has exited. */
   untilGone(child: ChildProcess): Promise<void>
   signal(child: ChildProcess, signal: NodeJS.Signals): void
-  exitFacts(exit: ProcessExit): ExitFacts
+  exitFacts(exit: ProcessExit): ExitDetails
   /** Whether etcd responds to peers or clients. May reject. */
   isUp(child: ChildProcess): Promise<boolean>
   /** Whether the directory is still the one that was locked. */
@@ -102,22 +102,22 @@ export class ChildRunner {
     if (this.#isBusy) return
     this.#isBusy = true
     try {
-      for (let one = this.#events.shift(); one !== undefined; one = this.#events.shift()) this.#take(one)
+      for (let one = this.#events.shift(); one !== undefined; one = this.#events.shift()) this.#handle(one)
     } finally {
       this.#isBusy = false
     }
   }
 
-  #take(event: ChildEvent): void {
-    const before = shownState(this.phase)
+  #handle(event: ChildEvent): void {
+    const before = publicState(this.phase)
     const { state, actions } = next(this.#state, event)
     this.#state = state
-    for (const action of actions) this.#carryOut(action)
-    const shown = shownState(state.phase)
+    for (const action of actions) this.#perform(action)
+    const shown = publicState(state.phase)
     if (shown !== before) this.#effects.stateChanged(shown)
   }
 
-  #carryOut(action: ChildAction): void {
+  #perform(action: ChildAction): void {
     const effects = this.#effects
     switch (action.do) {
       case 'open':
@@ -142,7 +142,7 @@ export class ChildRunner {
         effects.signal(action.child, action.signal)
         return
       case 'ask':
-        void this.#ask(action, action.question).then(event => {
+        void this.#probe(action, action.question).then(event => {
           this.give(event)
         })
         return
@@ -165,7 +165,7 @@ export class ChildRunner {
         effects.report(action.report)
         return
       case 'answer-start':
-        this.#answerStart(action.failure)
+        this.#settleStart(action.failure)
         return
       case 'answer-stop':
         for (const resolve of this.#stopCalls.splice(0)) resolve()
@@ -189,7 +189,7 @@ export class ChildRunner {
     })
   }
 
-  async #ask(about: Question, question: number): Promise<ChildEvent> {
+  async #probe(about: Probe, question: number): Promise<ChildEvent> {
     const effects = this.#effects
     const { kind } = this.phase
     const counts = (): boolean => this.#state.questions === question && this.phase.kind === kind
@@ -210,7 +210,7 @@ export class ChildRunner {
     }
   }
 
-  #answerStart(failure: StartFailure | undefined): void {
+  #settleStart(failure: StartFailure | undefined): void {
     const call = this.#startCall
     this.#startCall = undefined
     if (failure === undefined) call?.resolve()

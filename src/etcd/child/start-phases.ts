@@ -2,11 +2,11 @@ import type { FoundEtcd } from '../etcd-processes.js'
 import type { EtcdStart } from '../types.js'
 import { causeOfExit } from './causes.js'
 import type { ChildState } from './phases.js'
-import { backOff, lookIntervalMs } from './timing.js'
+import { backOff, pollIntervalMs } from './timing.js'
 import {
-  ask,
-  end,
-  endFound,
+  probe,
+  stopProcess,
+  stopFound,
   failStart,
   go,
   stay,
@@ -38,7 +38,7 @@ export const adopting: Row<'adopting'> = {
   'adopted': now => {
     const { pid, started } = now.phase.found
     const child = { pid, started, isAdopted: true }
-    return ask(now, { kind: 'rising', child }, { about: 'rising', child }, { do: 'await-exit', child })
+    return probe(now, { kind: 'rising', child }, { about: 'rising', child }, { do: 'await-exit', child })
   },
   'not-adopted': now => clear(now, now.phase.start, [now.phase.found]),
   'failed': (now, { error }) => failStart(now, { why: 'error', error }),
@@ -50,14 +50,14 @@ export const announcing: Row<'announcing'> = {
     const { start, found } = now.phase
     const [first, ...others] = found
     if (first === undefined) return clear(now, start, [])
-    const { state, actions } = endFound(now, first, 'starting', { do: 'clear', start, found: others })
+    const { state, actions } = stopFound(now, first, 'starting', { do: 'clear', start, found: others })
     return { state, actions: [{ do: 'report', report: { what: 'replaced', pid: first.pid } }, ...actions] }
   },
   stop: now => cancel(now, now.phase.found),
 }
 
 export const launching: Row<'launching'> = {
-  launched: (now, { child }) => ask(now, { kind: 'rising', child }, { about: 'rising', child }),
+  launched: (now, { child }) => probe(now, { kind: 'rising', child }, { about: 'rising', child }),
   failed: (now, { error }) => failStart(now, { why: 'error', error }),
   stop: now => cancel(now, []),
 }
@@ -66,8 +66,8 @@ export const rising: Row<'rising'> = {
   'checked': (now, { question, isUp, at }) => {
     if (question !== now.questions) return stay(now)
     const { child } = now.phase
-    if (!isUp) return stay(now, { do: 'start-timer', ms: lookIntervalMs.starting })
-    return ask(
+    if (!isUp) return stay(now, { do: 'start-timer', ms: pollIntervalMs.starting })
+    return probe(
       now,
       { kind: 'up', child, hasServed: false, since: at, backOffMs: backOff.firstMs },
       { about: 'serving' },
@@ -75,13 +75,13 @@ export const rising: Row<'rising'> = {
     )
   },
   'check-failed': (now, { question, error }) =>
-    question === now.questions ? end(now, now.phase.child, 'starting', { do: 'fail-start', error }) : stay(now),
-  'timer': now => ask(now, now.phase, { about: 'rising', child: now.phase.child }),
+    question === now.questions ? stopProcess(now, now.phase.child, 'starting', { do: 'fail-start', error }) : stay(now),
+  'timer': now => probe(now, now.phase, { about: 'rising', child: now.phase.child }),
   'exited': (now, facts) => {
     const { cause, state } = causeOfExit(now, facts)
     return failStart(state, { why: 'exited', cause })
   },
-  'stop': now => end(now, now.phase.child, 'starting', { do: 'stop', isStarting: true, found: [] }),
+  'stop': now => stopProcess(now, now.phase.child, 'starting', { do: 'stop', isStarting: true, found: [] }),
 }
 
 /** A stop was requested during a step; any process that the step yields is stopped. */
@@ -91,7 +91,7 @@ export const cancelling: Row<'cancelling'> = {
   'not-adopted': now => cancelled(now, now.phase.found),
   'announced': now => cancelled(now, now.phase.found),
   'launched': (now, { child }) =>
-    end(now, child, now.phase.shown, { do: 'stop', isStarting: now.phase.isStarting, found: [] }),
+    stopProcess(now, child, now.phase.shown, { do: 'stop', isStarting: now.phase.isStarting, found: [] }),
   'failed': now => cancelled(now, now.phase.found),
 }
 
@@ -111,5 +111,5 @@ function cancelled(now: StateIn<'cancelling'>, found: readonly FoundEtcd[]): Tra
   const [first, ...others] = found
   return first === undefined
     ? toStopped(now, isStarting ? { why: 'stopped' } : undefined)
-    : endFound(now, first, shown, { do: 'stop', isStarting, found: others })
+    : stopFound(now, first, shown, { do: 'stop', isStarting, found: others })
 }

@@ -1,5 +1,5 @@
 /** Poll intervals: until etcd serves clients, until its cluster knows its current address, and afterward. */
-export const lookIntervalMs = { starting: 50, settling: 300, settled: 2000 } as const
+export const pollIntervalMs = { starting: 50, settling: 300, settled: 2000 } as const
 
 /**
  * Restart backoff after a crash: the initial delay, the maximum delay (also used after a failed start), and the uptime
@@ -8,10 +8,10 @@ export const lookIntervalMs = { starting: 50, settling: 300, settled: 2000 } as 
 export const backOff = { firstMs: 100, maxMs: 10_000, forgottenAfterMs: 60_000 } as const
 
 /** Timeout for one probe of etcd, including the last one before it is stopped. */
-export const askTimeoutMs = 1000
+export const probeTimeoutMs = 1000
 
 /**
  * Grace period before etcd is killed. A successful leadership transfer takes less than one election timeout, but if all
  * servers stop together etcd would wait nearly 7 s for one. Killing it is safe, since acknowledged writes are on disk.
  */
-export const endTimeoutMs = 3000
+export const stopTimeoutMs = 3000

@@ -1,9 +1,9 @@
-import type { ChildAction, Question, StartFailure } from './actions.js'
+import type { ChildAction, Probe, StartFailure } from './actions.js'
 import type { ChildEvent, EventOf } from './events.js'
-import type { AfterEnd, ChildProcess, ChildState, Phase } from './phases.js'
+import type { AfterExit, ChildProcess, ChildState, Phase } from './phases.js'
 import type { EtcdState } from '../types.js'
 import type { FoundEtcd } from '../etcd-processes.js'
-import { endTimeoutMs } from './timing.js'
+import { stopTimeoutMs } from './timing.js'
 
 /** The result of an event: the next state, and the actions in order. */
 export interface Transition {
@@ -31,7 +31,7 @@ export const go = (now: ChildState, phase: Phase, ...actions: readonly ChildActi
 export const stay = (now: ChildState, ...actions: readonly ChildAction[]): Transition => ({ state: now, actions })
 
 /** Moves to a phase and probes etcd, invalidating the results of earlier probes. */
-export function ask(now: ChildState, phase: Phase, question: Question, ...before: readonly ChildAction[]): Transition {
+export function probe(now: ChildState, phase: Phase, question: Probe, ...before: readonly ChildAction[]): Transition {
   const questions = now.questions + 1
   return {
     state: { ...now, phase, questions },
@@ -40,18 +40,18 @@ export function ask(now: ChildState, phase: Phase, question: Question, ...before
 }
 
 /** Stops a process with SIGTERM and starts the timer for SIGKILL. */
-export const end = (now: ChildState, child: ChildProcess, shown: EtcdState, then: AfterEnd): Transition =>
+export const stopProcess = (now: ChildState, child: ChildProcess, shown: EtcdState, then: AfterExit): Transition =>
   go(
     now,
     { kind: 'ending', child, shown, then },
     { do: 'signal', child, signal: 'SIGTERM' },
-    { do: 'start-timer', ms: endTimeoutMs },
+    { do: 'start-timer', ms: stopTimeoutMs },
   )
 
 /** Stops a process that a previous agent started and that was not adopted. */
-export function endFound(now: ChildState, { pid, started }: FoundEtcd, shown: EtcdState, then: AfterEnd): Transition {
+export function stopFound(now: ChildState, { pid, started }: FoundEtcd, shown: EtcdState, then: AfterExit): Transition {
   const child = { pid, started, isAdopted: true }
-  const { state, actions } = end(now, child, shown, then)
+  const { state, actions } = stopProcess(now, child, shown, then)
   return { state, actions: [...actions, { do: 'await-exit', child }] }
 }
 

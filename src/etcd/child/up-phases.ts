@@ -1,8 +1,8 @@
 import { causeOfExit } from './causes.js'
 import type { EventOf } from './events.js'
-import { shownState, type ChildState } from './phases.js'
-import { askTimeoutMs, backOff, lookIntervalMs } from './timing.js'
-import { ask, end, go, stay, toStopped, type Row, type StateIn, type Transition } from './transition.js'
+import { publicState, type ChildState } from './phases.js'
+import { probeTimeoutMs, backOff, pollIntervalMs } from './timing.js'
+import { probe, stopProcess, go, stay, toStopped, type Row, type StateIn, type Transition } from './transition.js'
 
 /** The phases of a started etcd: polling, exit and restart. */
 
@@ -10,32 +10,32 @@ export const up: Row<'up'> = {
   'answered': (now, { question, serves }) => {
     if (question !== now.questions) return stay(now)
     const { phase } = now
-    if (serves) return ask(now, { ...phase, hasServed: true }, { about: 'members' })
+    if (serves) return probe(now, { ...phase, hasServed: true }, { about: 'members' })
     // Without a quorum only the peer port lists the members.
-    return phase.hasServed ? lookAgain(now, lookIntervalMs.starting) : ask(now, phase, { about: 'peers' })
+    return phase.hasServed ? schedulePoll(now, pollIntervalMs.starting) : probe(now, phase, { about: 'peers' })
   },
   'looked': (now, { question, isSettled }) =>
     question === now.questions
-      ? lookAgain(now, isSettled ? lookIntervalMs.settled : lookIntervalMs.settling)
+      ? schedulePoll(now, isSettled ? pollIntervalMs.settled : pollIntervalMs.settling)
       : stay(now),
   'peers-read': (now, { question, needsBridge }) => {
     if (question !== now.questions) return stay(now)
-    return needsBridge ? startChanged(now) : lookAgain(now, lookIntervalMs.starting)
+    return needsBridge ? restartWithChanges(now) : schedulePoll(now, pollIntervalMs.starting)
   },
-  'timer': now => ask(now, now.phase, { about: 'serving' }),
-  'bridge-needed': now => (now.phase.hasServed ? stay(now) : startChanged(now)),
-  'change-planned': startChanged,
+  'timer': now => probe(now, now.phase, { about: 'serving' }),
+  'bridge-needed': now => (now.phase.hasServed ? stay(now) : restartWithChanges(now)),
+  'change-planned': restartWithChanges,
   'displaced': (now, { question }) => {
     if (question !== now.questions) return stay(now)
     const { child, since, backOffMs } = now.phase
-    return end(now, child, shownState(now.phase), { do: 'judge', since, backOffMs })
+    return stopProcess(now, child, publicState(now.phase), { do: 'judge', since, backOffMs })
   },
-  'exited': (now, facts) => judge(now, facts, now.phase),
+  'exited': (now, facts) => handleExit(now, facts, now.phase),
   'stop': now => {
     const { child, hasServed } = now.phase
-    if (!hasServed) return end(now, child, 'starting', { do: 'stop', isStarting: false, found: [] })
+    if (!hasServed) return stopProcess(now, child, 'starting', { do: 'stop', isStarting: false, found: [] })
     // The next start must use the current list of members.
-    return ask(now, { kind: 'parting', child }, { about: 'members' }, { do: 'start-timer', ms: askTimeoutMs })
+    return probe(now, { kind: 'parting', child }, { about: 'members' }, { do: 'start-timer', ms: probeTimeoutMs })
   },
 }
 
@@ -52,7 +52,11 @@ export const backingOff: Row<'backing-off'> = {
 
 export const relaunching: Row<'relaunching'> = {
   launched: (now, { child, at }) =>
-    ask(now, { kind: 'up', child, hasServed: false, since: at, backOffMs: now.phase.backOffMs }, { about: 'serving' }),
+    probe(
+      now,
+      { kind: 'up', child, hasServed: false, since: at, backOffMs: now.phase.backOffMs },
+      { about: 'serving' },
+    ),
   failed: (now, { error, hasData }) => {
     const report = { do: 'report', report: { what: 'not-launched', error } } as const
     if (!hasData) return go(now, { kind: 'ended', as: 'failed', isDamaged: false }, report)
@@ -75,7 +79,7 @@ interface Run {
 }
 
 /** Handles an exit: gives up, or schedules a restart with backoff. */
-export function judge(now: ChildState, facts: EventOf<'exited'>, run: Run): Transition {
+export function handleExit(now: ChildState, facts: EventOf<'exited'>, run: Run): Transition {
   const { cause, state } = causeOfExit(now, facts)
   const { lines } = facts
   const cancel = { do: 'cancel-timer' } as const
@@ -125,15 +129,15 @@ const relaunch = (
  * Restarts etcd with new settings: the proxy for servers that have moved, if it needs them for a quorum, or changed TLS
  * settings.
  */
-function startChanged(now: StateIn<'up'>): Transition {
+function restartWithChanges(now: StateIn<'up'>): Transition {
   const { child, since, backOffMs } = now.phase
-  return end(now, child, 'starting', { do: 'relaunch', since, backOffMs })
+  return stopProcess(now, child, 'starting', { do: 'relaunch', since, backOffMs })
 }
 
 const waitAfter = ({ since, backOffMs }: Run, at: number): number =>
   at - since > backOff.forgottenAfterMs ? backOff.firstMs : backOffMs
 
-const lookAgain = (now: ChildState, ms: number): Transition => stay(now, { do: 'start-timer', ms })
+const schedulePoll = (now: ChildState, ms: number): Transition => stay(now, { do: 'start-timer', ms })
 
 const endParting = (now: ChildState, { child }: StateIn<'parting'>['phase']): Transition =>
-  end(now, child, 'running', { do: 'stop', isStarting: false, found: [] })
+  stopProcess(now, child, 'running', { do: 'stop', isStarting: false, found: [] })

@@ -1,4 +1,4 @@
-import { checkMay, denied, toldName, type Subject } from '../../acl/index.js'
+import { checkPermission, denied, disclosableName, type Subject } from '../../acl/index.js'
 import type { AgentApi } from '../../agent/index.js'
 import { exactNode, type CatalogReads } from '../../catalog/index.js'
 import type { Caller } from '../../common/access.js'
@@ -11,11 +11,11 @@ import type { CheckDefinition } from '../../config/index.js'
  * @param echoed a name from the request, which the error may therefore repeat
  * @throws MusterError ACL_DENIED (403)
  */
-export function checkWritesService(caller: Caller, about: Subject, echoed?: string): void {
+export function requireServiceWrite(caller: Caller, about: Subject, echoed?: string): void {
   if (caller.unrestricted) return
-  const name = echoed ?? toldName(caller, 'service', about)
+  const name = echoed ?? disclosableName(caller, 'service', about)
   const message = `Permission denied: Missing service:write${name === undefined ? '' : ` on ${name}`}`
-  checkMay(caller, 'service', 'write', about, { message })
+  checkPermission(caller, 'service', 'write', about, { message })
 }
 
 /**
@@ -23,7 +23,7 @@ export function checkWritesService(caller: Caller, about: Subject, echoed?: stri
  * @param by the request's name for the check or its service
  * @throws MusterError ACL_DENIED (403)
  */
-export function checkWritesCheckOf(
+export function requireCheckOwnerWrite(
   caller: Caller,
   agent: Pick<AgentApi, 'services'>,
   nodeName: string,
@@ -34,10 +34,12 @@ export function checkWritesCheckOf(
   if (service !== undefined) {
     const { name } = service.definition
     // Consul's error names the service. Do the same for check IDs that start with the name, such as `web-ttl`.
-    checkWritesService(caller, { found: name, by }, by !== serviceId && by.startsWith(`${name}-`) ? name : undefined)
+    requireServiceWrite(caller, { found: name, by }, by !== serviceId && by.startsWith(`${name}-`) ? name : undefined)
     return
   }
-  checkMay(caller, 'node', 'write', nodeName, { message: `Permission denied: Missing node:write on ${nodeName}` })
+  checkPermission(caller, 'node', 'write', nodeName, {
+    message: `Permission denied: Missing node:write on ${nodeName}`,
+  })
 }
 
 /** Sources for looking up the targets of alias checks, on this node and others. */
@@ -53,7 +55,7 @@ interface AliasTargets {
  * @param brought the service registered along with the check, which it may alias
  * @throws MusterError ACL_DENIED (403)
  */
-export function checkReadsMirrored(
+export function requireAliasTargetRead(
   caller: Caller,
   { kind }: Pick<CheckDefinition, 'kind'>,
   { agent, catalog, nodeName }: AliasTargets,
@@ -63,14 +65,14 @@ export function checkReadsMirrored(
   const { node, service: id } = kind
   const isHere = node === '' || sameName(node, nodeName)
   const found = isHere ? nodeName : exactNode(catalog, node)?.node
-  if (!isHere || id === '') checkReads(caller, 'node', found, node === '' ? nodeName : node)
+  if (!isHere || id === '') requireRead(caller, 'node', found, node === '' ? nodeName : node)
   if (id === '' || (isHere && id === brought)) return
   const service = isHere ? agent.services().get(id)?.definition.name : catalog.services.get(found ?? '', id)?.name
-  checkReads(caller, 'service', service, id)
+  requireRead(caller, 'service', service, id)
 }
 
-function checkReads(caller: Caller, resource: 'node' | 'service', found: string | undefined, by: string): void {
-  if (found !== undefined) checkMay(caller, resource, 'read', { found, by })
+function requireRead(caller: Caller, resource: 'node' | 'service', found: string | undefined, by: string): void {
+  if (found !== undefined) checkPermission(caller, resource, 'read', { found, by })
   else if (!caller.authorizer.allowsAll(resource, 'read'))
     throw denied(caller, resource, 'read', '', { isPrefix: true })
 }
@@ -79,7 +81,7 @@ function checkReads(caller: Caller, resource: 'node' | 'service', found: string 
  * Requires permission to write the check with this ID.
  * @throws MusterError ACL_DENIED (403); ACL_UNKNOWN_ENTRY (500) if the check is unknown
  */
-export function checkWritesCheck(
+export function requireCheckWrite(
   caller: Caller,
   agent: Pick<AgentApi, 'services' | 'checks'>,
   nodeName: string,
@@ -88,18 +90,18 @@ export function checkWritesCheck(
   if (caller.unrestricted) return
   const check = agent.checks().get(id)
   if (check === undefined) throw unknownEntry('check', id)
-  checkWritesCheckOf(caller, agent, nodeName, check.serviceId, id)
+  requireCheckOwnerWrite(caller, agent, nodeName, check.serviceId, id)
 }
 
 /**
  * Requires permission to write the service with this ID.
  * @throws MusterError ACL_DENIED (403); ACL_UNKNOWN_ENTRY (500) if the service is unknown
  */
-export function checkWritesServiceOf(caller: Caller, agent: Pick<AgentApi, 'services'>, id: string): void {
+export function requireServiceWriteById(caller: Caller, agent: Pick<AgentApi, 'services'>, id: string): void {
   if (caller.unrestricted) return
   const service = agent.services().get(id)
   if (service === undefined) throw unknownEntry('service', id)
-  checkWritesService(caller, { found: service.definition.name, by: id })
+  requireServiceWrite(caller, { found: service.definition.name, by: id })
 }
 
 const unknownEntry = (what: 'service' | 'check', id: string): MusterError =>

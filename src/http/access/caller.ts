@@ -1,4 +1,4 @@
-import { everybody, recoveryAuthorizer, type Refusals } from '../../acl/index.js'
+import { unrestrictedCaller, recoveryAuthorizer, type DenialTracker } from '../../acl/index.js'
 import type { Caller } from '../../common/access.js'
 import { sameSecret } from '../../common/same-secret.js'
 import { tokenFromHeader, tokenHeader } from '../../common/token-header.js'
@@ -8,15 +8,15 @@ import type { HeaderList } from '../header-list.js'
 import type { Query } from '../request/query.js'
 
 /** Resolves a token secret to its permissions, from the catalog or through a server. */
-export interface RightsSource {
+export interface PermissionsSource {
   /** @throws MusterError ACL_NOT_FOUND (403) if the token does not exist */
   of(secret: string): Caller | Promise<Caller>
   /** Resolves a cached token again. Present only if tokens are cached. Never rejects. */
   refresh?(secret: string): Promise<void>
 }
 
-export interface AccessParts {
-  readonly rights: RightsSource
+export interface AccessDeps {
+  readonly rights: PermissionsSource
   /** The agent's own tokens, '' if unset. Read on each use, since they can change. */
   readonly tokens: {
     /** Used for requests that carry no token. */
@@ -28,26 +28,26 @@ export interface AccessParts {
   }
   readonly nodeName: string
   /** Records and logs denials. */
-  readonly refusals: Refusals
+  readonly refusals: DenialTracker
 }
 
 /** All ACL resources that have names. */
-const named = ['agent', 'event', 'key', 'node', 'query', 'service', 'session'] as const
+const namedResources = ['agent', 'event', 'key', 'node', 'query', 'service', 'session'] as const
 
 /** Resolves requests to their callers. */
 export class Callers {
-  readonly #parts: AccessParts | undefined
+  readonly #deps: AccessDeps | undefined
   readonly #readers = new WeakMap<Caller['authorizer'], string>()
   #recovery: Caller['authorizer'] | undefined
 
   /** @param parts undefined if ACLs are disabled */
-  constructor(parts: AccessParts | undefined) {
-    this.#parts = parts
+  constructor(parts: AccessDeps | undefined) {
+    this.#deps = parts
   }
 
   /** Whether ACLs are enforced. */
   get enforced(): boolean {
-    return this.#parts !== undefined
+    return this.#deps !== undefined
   }
 
   /**
@@ -56,12 +56,12 @@ export class Callers {
    * @throws MusterError ACL_NOT_FOUND (403) if the token does not exist
    */
   of(secret: string, handedOn: boolean): Caller | Promise<Caller> {
-    if (this.#parts === undefined) return everybody
-    const { tokens } = this.#parts
+    if (this.#deps === undefined) return unrestrictedCaller
+    const { tokens } = this.#deps
     const used = secret === '' && !handedOn ? tokens.default : secret
     if (tokens.agentRecovery !== '' && !handedOn && sameSecret(used, tokens.agentRecovery))
-      return this.#recovering(used)
-    return this.#parts.rights.of(used)
+      return this.#recoveryCaller(used)
+    return this.#deps.rights.of(used)
   }
 
   /**
@@ -79,7 +79,7 @@ export class Callers {
         authorizer.allows('operator', 'read'),
         authorizer.allows('keyring', 'read'),
       ]
-      known = `${authorizer.view(...named)}${whole.map(Number).join('')}`
+      known = `${authorizer.view(...namedResources)}${whole.map(Number).join('')}`
       this.#readers.set(authorizer, known)
     }
     return `${known}${secret === '' ? '-' : '+'}`
@@ -90,7 +90,7 @@ export class Callers {
    * or another agent must resolve it.
    */
   readerWith(headers: HeaderList, handedOn: boolean): string | undefined {
-    if (this.#parts === undefined) return ''
+    if (this.#deps === undefined) return ''
     const secret = secretIn(headers)
     if (secret === undefined) return undefined
     try {
@@ -111,23 +111,23 @@ export class Callers {
    * @throws MusterError ACL_DISABLED (401) if ACLs are disabled; AGENT_NOT_SAVED
    */
   async setAgentToken(kind: AgentToken, secret: string, keep: boolean): Promise<boolean> {
-    if (this.#parts === undefined) throw aclDisabled()
-    return this.#parts.tokens.set(kind, secret, keep)
+    if (this.#deps === undefined) throw aclDisabled()
+    return this.#deps.tokens.set(kind, secret, keep)
   }
 
   /** Updates the cached permissions of a caller, on an agent that caches them. */
   async refresh({ secret, token }: Caller): Promise<void> {
     // The recovery token has no accessor and must not leave this agent.
-    if (token !== undefined) await this.#parts?.rights.refresh?.(secret)
+    if (token !== undefined) await this.#deps?.rights.refresh?.(secret)
   }
 
   /** Records a failed request if it was denied by ACLs. */
   failed(error: unknown, where: { readonly method: string; readonly path: string }): void {
-    this.#parts?.refusals.note(error, where)
+    this.#deps?.refusals.note(error, where)
   }
 
-  #recovering(secret: string): Caller {
-    this.#recovery ??= recoveryAuthorizer(this.#parts?.nodeName ?? '')
+  #recoveryCaller(secret: string): Caller {
+    this.#recovery ??= recoveryAuthorizer(this.#deps?.nodeName ?? '')
     return { secret, token: undefined, authorizer: this.#recovery, unrestricted: false }
   }
 
@@ -141,7 +141,7 @@ export class Callers {
 
   /** The token added to a forwarded request that has none; '' if unset. */
   get defaultToken(): string {
-    return this.#parts?.tokens.default ?? ''
+    return this.#deps?.tokens.default ?? ''
   }
 }
 

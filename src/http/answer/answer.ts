@@ -4,7 +4,7 @@ import type { HeaderList } from '../header-list.js'
 import { PreparedBody, type Built } from './prepared-body.js'
 
 /** A handler's response. {@link send} applies the encoding: pretty printing, gzip and common headers. */
-export type Answer =
+export type ApiResponse =
   | { readonly kind: 'json'; readonly value: unknown; readonly status: number; readonly headers: HeaderList }
   | {
       readonly kind: 'text'
@@ -32,14 +32,14 @@ export type Answer =
 
 const plainText = 'text/plain; charset=utf-8'
 
-export const json = (value: unknown, status = 200, headers: HeaderList = []): Answer => ({
+export const json = (value: unknown, status = 200, headers: HeaderList = []): ApiResponse => ({
   kind: 'json',
   value,
   status,
   headers,
 })
 
-export const text = (body: string, status = 200, headers: HeaderList = [], type = plainText): Answer => ({
+export const text = (body: string, status = 200, headers: HeaderList = [], type = plainText): ApiResponse => ({
   kind: 'text',
   text: body,
   type,
@@ -48,14 +48,14 @@ export const text = (body: string, status = 200, headers: HeaderList = [], type 
 })
 
 /** A response whose body was serialized for this request only. */
-export const builtAnswer = (built: Built, headers: HeaderList = []): Answer => ({
+export const builtResponse = (built: Built, headers: HeaderList = []): ApiResponse => ({
   kind: 'prepared',
   body: new PreparedBody(built, { index: 0 }, 0),
   headers,
 })
 
 /** No body and no Content-Type. */
-export const empty = (status = 200, headers: HeaderList = []): Answer => ({ kind: 'empty', status, headers })
+export const empty = (status = 200, headers: HeaderList = []): ApiResponse => ({ kind: 'empty', status, headers })
 
 const hintHeader = 'X-Muster-Hint'
 /** A hint may quote the request, and HTTP clients reject responses with more than 16 KiB of headers. */
@@ -66,7 +66,7 @@ export const hintHeaders = (hint: string | undefined): HeaderList =>
   hint === undefined ? [] : [hintHeader, headerText(hint.slice(0, maxHintLength))]
 
 /** Whether the headers contain a hint. Hints are specific to the caller's token, so the response must not be shared. */
-export const areForOne = (headers: HeaderList): boolean => headers.includes(hintHeader)
+export const isCallerSpecific = (headers: HeaderList): boolean => headers.includes(hintHeader)
 
 /** Returns a header value that Node.js accepts: characters outside printable ASCII become `?`. */
 export const headerText = (value: string): string => value.replace(/[^\x20-\x7e]/g, '?')

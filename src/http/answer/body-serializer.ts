@@ -27,14 +27,14 @@ export const jsonList = <Item>(items: readonly Item[], json: (item: Item) => str
 })
 
 /** Like {@link jsonList}, with a function that maps each item to its JSON value. */
-export const viewList = <Item>(items: readonly Item[], view: (item: Item) => unknown): JsonList =>
+export const mappedJsonList = <Item>(items: readonly Item[], view: (item: Item) => unknown): JsonList =>
   jsonList(items, item => JSON.stringify(view(item)))
 
 /** Characters collected before they move from the JavaScript heap to a buffer. */
 const chunkLength = 256 * 1024
 /** After this many bytes of large bodies, the next one waits `pauseMs` so that other requests can run. */
 const bytesPerTurn = 8 * 1024 * 1024
-const restMs = 10
+const pauseMs = 10
 
 export interface Format {
   readonly pretty: boolean
@@ -48,10 +48,10 @@ export interface Format {
  */
 export class BodySerializer {
   #bytes = 0
-  #rest: Promise<void> | undefined
+  #pause: Promise<void> | undefined
 
   serialize(content: Content, format: Format): Built | Promise<Built> {
-    const rest = this.#bytes >= bytesPerTurn ? this.#rest : undefined
+    const rest = this.#bytes >= bytesPerTurn ? this.#pause : undefined
     // During a pause only small bodies are built, so that they never queue behind large ones.
     const built = serialize(
       content,
@@ -66,10 +66,10 @@ export class BodySerializer {
   #count(bytes: number): void {
     this.#bytes += bytes
     // Start the timer in the next event loop turn, since Node.js measures a delay from the start of the current one.
-    this.#rest ??= nextTurn().then(async () => {
-      await setTimeout(restMs)
+    this.#pause ??= nextTurn().then(async () => {
+      await setTimeout(pauseMs)
       this.#bytes = 0
-      this.#rest = undefined
+      this.#pause = undefined
     })
   }
 }

@@ -20,9 +20,9 @@ export function changedPart(before: string, after: string): ChangedPart {
   )
     end++
   // Do not split a surrogate pair.
-  if (isSecondHalf(after.charCodeAt(start)) || isSecondHalf(before.charCodeAt(start))) start--
-  if (end > 0 && isSecondHalf(after.charCodeAt(after.length - end))) end--
+  if (isLowSurrogate(after.charCodeAt(start)) || isLowSurrogate(before.charCodeAt(start))) start--
+  if (end > 0 && isLowSurrogate(after.charCodeAt(after.length - end))) end--
   return { start, end, text: after.slice(start, after.length - end) }
 }
 
-const isSecondHalf = (unit: number): boolean => unit >= 0xdc00 && unit <= 0xdfff
+const isLowSurrogate = (unit: number): boolean => unit >= 0xdc00 && unit <= 0xdfff

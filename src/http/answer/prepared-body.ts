@@ -2,7 +2,7 @@ import { gzip } from 'node:zlib'
 import type { HeaderList } from '../header-list.js'
 
 /** Minimum body size for gzip. Below it, the overhead outweighs the savings. */
-export const gzipFrom = 1400
+export const minGzipBytes = 1400
 
 /** The serialized content of a response. `type` '' means no Content-Type. */
 export interface Built {

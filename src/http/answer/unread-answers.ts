@@ -18,7 +18,7 @@ interface Held {
 }
 
 /** Tracks the bytes of large responses in flight. Content sent to several clients at once counts once. */
-export class UnreadAnswers {
+export class UnreadResponses {
   readonly #limits: UnreadLimits
   readonly #held = new Map<object, Held>()
   #bytes = 0
@@ -47,7 +47,7 @@ export class UnreadAnswers {
       this.#bytes += size
     }
     response.once('close', () => {
-      this.#leave(content, held)
+      this.#release(content, held)
     })
     // Node.js closes the connection on timeout. Progress on a long write counts as activity.
     response.setTimeout(this.#limits.timeoutMs)
@@ -58,7 +58,7 @@ export class UnreadAnswers {
     return true
   }
 
-  #leave(content: object, held: Held): void {
+  #release(content: object, held: Held): void {
     if (--held.readers > 0) return
     this.#held.delete(content)
     this.#bytes -= held.size

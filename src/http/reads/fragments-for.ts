@@ -1,6 +1,6 @@
-import { remotePerspective } from '../../catalog/index.js'
+import { wanTranslation } from '../../catalog/index.js'
 import type { Deps } from '../deps.js'
-import { perspectiveOn } from '../rules/forwarding.js'
+import { addressTranslationFor } from '../rules/forwarding.js'
 import type { ApiRequest } from '../route.js'
 import type { Fragments } from '../views/fragments.js'
 
@@ -10,5 +10,5 @@ export function fragmentsFor(
   request: ApiRequest,
 ): Fragments {
   const now = settings()
-  return perspectiveOn(request, now.datacenter, now) === remotePerspective ? remoteFragments : fragments
+  return addressTranslationFor(request, now.datacenter, now) === wanTranslation ? remoteFragments : fragments
 }

@@ -1,4 +1,4 @@
-import { builtAnswer, type Answer } from '../answer/answer.js'
+import { builtResponse, type ApiResponse } from '../answer/answer.js'
 import type { HeaderList } from '../header-list.js'
 import type { Deps } from '../deps.js'
 import type { JsonList } from '../answer/body-serializer.js'
@@ -22,7 +22,7 @@ export async function freshRead(
   { catalog, settings, membership, lastContact, reads }: Deps,
   request: ApiRequest,
   build: () => FreshBody | Promise<FreshBody>,
-): Promise<Answer> {
+): Promise<ApiResponse> {
   const { consistency, cached } = readOptions(request.query, request.header('cache-control'), settings(), {
     path: request.path,
     age: lastContact(),
@@ -56,5 +56,5 @@ export async function freshRead(
     typeof members === 'string'
       ? builtJson(`{${members}${end}`)
       : { items: members.items, before: `{${members.before}`, after: members.after + end }
-  return builtAnswer(await reads.serialize(request, content), headers)
+  return builtResponse(await reads.serialize(request, content), headers)
 }

@@ -1,29 +1,29 @@
 import { aborted } from '../request/aborted.js'
 import { Meter, compileFilter, filterTooCostly } from '../../filter/index.js'
 import { selectors } from './selectors.js'
-import { Turns, type SlicedWork } from './turns.js'
+import { TimeSlicer, type SlicedWork } from './turns.js'
 import type { Content } from '../answer/body-serializer.js'
 import type { Query } from '../request/query.js'
 
 /** The item types that can be filtered. */
-export type FilterView = keyof typeof selectors
+export type FilterItemType = keyof typeof selectors
 
 /**
  * CPU time limit for one evaluation in microseconds, regardless of catalog size. About 1,000 times a typical
  * evaluation.
  */
-const maxTime = 1_000_000
+const maxCpuMicros = 1_000_000
 
 /** The runtime for filters: a shared scheduler, a clock in milliseconds, and the CPU time used in microseconds. */
 export interface FilterWork {
-  readonly turns: Turns
+  readonly turns: TimeSlicer
   readonly now: () => number
   readonly processorTime: () => number
 }
 
 /** Returns a runtime with a new scheduler and this process's clocks. */
-export const ownFilterWork = (): FilterWork => ({
-  turns: new Turns(),
+export const createFilterWork = (): FilterWork => ({
+  turns: new TimeSlicer(),
   now: () => performance.now(),
   // CPU time excludes the load from other processes.
   processorTime: () => {
@@ -39,7 +39,7 @@ export class ItemFilter {
   readonly #work: FilterWork
 
   /** @throws MusterError FILTER_INVALID */
-  constructor(expression: string, view: FilterView, work: FilterWork) {
+  constructor(expression: string, view: FilterItemType, work: FilterWork) {
     this.#matches = compileFilter(expression, selectors[view], this.#meter)
     this.#work = work
   }
@@ -80,7 +80,7 @@ export class ItemFilter {
           begun = ended
         }
         spent += processorTime() - before
-        if (spent > maxTime) throw filterTooCostly()
+        if (spent > maxCpuMicros) throw filterTooCostly()
         return used
       },
     }
@@ -93,13 +93,13 @@ export class ItemFilter {
  * Returns the request's filter, or undefined if it has none.
  * @throws MusterError FILTER_INVALID
  */
-export function itemFilter(query: Query, view: FilterView, work: FilterWork): ItemFilter | undefined {
+export function itemFilter(query: Query, view: FilterItemType, work: FilterWork): ItemFilter | undefined {
   const expression = query.first('filter')
   return expression === '' ? undefined : new ItemFilter(expression, view, work)
 }
 
 /** Calls `build` with the items that match the filter; synchronously if there is no filter. */
-export function ofKept<Item>(
+export function buildFiltered<Item>(
   filter: ItemFilter | undefined,
   items: readonly Item[],
   view: (item: Item) => object,

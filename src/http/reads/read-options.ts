@@ -14,13 +14,13 @@ export interface ReadOptions {
   readonly cached: boolean
 }
 
-const refuse = (message: string): MusterError => new MusterError('HTTP_PARAMETER', message, { status: 400 })
+const invalidParameter = (message: string): MusterError => new MusterError('HTTP_PARAMETER', message, { status: 400 })
 
 /**
  * The request path and the staleness of local state. `age` is milliseconds since the last leader contact, 0 while there
  * is a leader.
  */
-export interface View {
+export interface ReadContext {
   readonly path: string
   readonly age: number
 }
@@ -37,16 +37,16 @@ export function readOptions(
   query: Query,
   cacheControl: string | undefined,
   settings: QuerySettings,
-  view: View = { path: '', age: 0 },
+  view: ReadContext = { path: '', age: 0 },
 ): ReadOptions {
   const consistent = query.has('consistent')
   const cached = query.has('cached')
   const stale = query.first('max_stale')
   const maxStale = stale === '' ? 0 : parseDuration(stale)
-  if (maxStale === undefined) throw refuse(`Invalid max_stale value "${stale}"`)
+  if (maxStale === undefined) throw invalidParameter(`Invalid max_stale value "${stale}"`)
   if ((query.has('stale') || maxStale > 0) && consistent)
-    throw refuse('Cannot specify ?stale with ?consistent, conflicting semantics.')
-  if (cached && consistent) throw refuse('Cannot specify ?cached with ?consistent, conflicting semantics.')
+    throw invalidParameter('Cannot specify ?stale with ?consistent, conflicting semantics.')
+  if (cached && consistent) throw invalidParameter('Cannot specify ?cached with ?consistent, conflicting semantics.')
   if (cached && cacheControl !== undefined) checkCacheControl(cacheControl)
   return {
     consistency: consistent ? 'consistent' : mayBeStale(query, maxStale, settings, view) ? 'stale' : 'leader',
@@ -60,7 +60,7 @@ export function readOptions(
  * Whether a stale read is allowed: by the request, within its `max_stale` (in ms) if that is positive, or otherwise by
  * `discovery_max_stale`.
  */
-function mayBeStale(query: Query, maxStale: number, { cluster }: QuerySettings, { path, age }: View): boolean {
+function mayBeStale(query: Query, maxStale: number, { cluster }: QuerySettings, { path, age }: ReadContext): boolean {
   if (maxStale > 0) return age <= maxStale
   if (query.has('stale')) return true
   if (query.has('leader')) return false
@@ -79,7 +79,7 @@ export function isDefaultRead(query: Query, path: string, settings: QuerySetting
  */
 export function readWait(text: string, settings: Pick<Settings, 'defaultQueryTime' | 'maxQueryTime'>): number {
   const wait = text === '' ? settings.defaultQueryTime : parseDuration(text)
-  if (wait === undefined) throw refuse('Invalid wait time')
+  if (wait === undefined) throw invalidParameter('Invalid wait time')
   return Math.min(wait > 0 ? wait : settings.defaultQueryTime, settings.maxQueryTime)
 }
 
@@ -90,7 +90,7 @@ export function readWait(text: string, settings: Pick<Settings, 'defaultQueryTim
 export function readExactIndex(text: string): bigint {
   if (text === '') return 0n
   const index = /^\d{1,20}$/.test(text) ? BigInt(text) : undefined
-  if (index === undefined || index > maxUint64) throw refuse('Invalid index')
+  if (index === undefined || index > maxUint64) throw invalidParameter('Invalid index')
   return index
 }
 
@@ -111,6 +111,6 @@ const cacheParts = (header: string): readonly string[] =>
 function checkCacheControl(header: string): void {
   for (const part of cacheParts(header)) {
     const seconds = /^(?:max-age|stale-if-error)=(.*)$/.exec(part)?.[1]
-    if (seconds !== undefined && !/^\d{1,9}$/.test(seconds)) throw refuse('Invalid Cache-Control header.')
+    if (seconds !== undefined && !/^\d{1,9}$/.test(seconds)) throw invalidParameter('Invalid Cache-Control header.')
   }
 }

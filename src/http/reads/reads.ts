@@ -1,12 +1,12 @@
 import type { Caller } from '../../common/access.js'
 import type { EndSignal } from '../../common/end-signal.js'
-import { Sight } from '../../acl/index.js'
+import { ResultFilter } from '../../acl/index.js'
 import type { CatalogReads, CatalogWrites, Topic, ViewedCatalog } from '../../catalog/index.js'
 import type { Clock } from '../../common/clock.js'
 import type { Settings } from '../../config/index.js'
 import type { Revocations } from '../access/revocations.js'
 import { isAborted } from '../request/aborted.js'
-import type { Answer } from '../answer/answer.js'
+import type { ApiResponse } from '../answer/answer.js'
 import type { HeaderList } from '../header-list.js'
 import { fromParameter } from '../rules/forwarding.js'
 import { jsonType, type BodySerializer, type Content } from '../answer/body-serializer.js'
@@ -15,7 +15,7 @@ import type { Query } from '../request/query.js'
 import { cacheHit } from './cache-hit.js'
 import { readOptions, type ReadOptions } from './read-options.js'
 import type { ResponseCache } from './response-cache.js'
-import { isBare, sightHeaders } from './sight-headers.js'
+import { isEmptyBody, aclFilterHeaders } from './sight-headers.js'
 import type { ApiRequest } from '../route.js'
 
 /**
@@ -47,19 +47,19 @@ export interface Read {
 }
 
 /** Builds a response's content from the entries that the result filter allows. */
-export type Build = (isWanted: () => boolean, sight: Sight) => Content | Promise<Content>
+export type Build = (isWanted: () => boolean, sight: ResultFilter) => Content | Promise<Content>
 
 /** A response being built, and the requests waiting for it. */
-interface UnderWay {
+interface PendingBuild {
   readonly index: number
   readonly body: Promise<PreparedBody>
   readonly waiting: ApiRequest['gone'][]
 }
 
 /** Caches a response for the fast path. */
-export type KeepAnswer = (request: ApiRequest, key: string, body: PreparedBody, headers: HeaderList) => void
+export type CacheResponse = (request: ApiRequest, key: string, body: PreparedBody, headers: HeaderList) => void
 
-export interface ReadsParts {
+export interface ReadsDeps {
   readonly catalog: Pick<CatalogReads, 'wait'> & Partial<Pick<CatalogWrites, 'barrier'>>
   /** Set for a live view of the servers' catalog. `age` is milliseconds since it was last known to be current. */
   readonly view?: { readonly catalog: Pick<ViewedCatalog, 'source' | 'isFiltered'>; readonly age: () => number }
@@ -73,7 +73,7 @@ export interface ReadsParts {
   readonly knownLeader: () => boolean
   /** Milliseconds since the last leader contact; 0 while there is a leader. */
   readonly lastContact: () => number
-  readonly keepAnswer: KeepAnswer
+  readonly keepAnswer: CacheResponse
   readonly revocations: Pick<Revocations, 'during'>
   /** Called with 1 when a query starts blocking and -1 when it stops. */
   readonly blocked: (more: 1 | -1) => void
@@ -91,19 +91,19 @@ export const absent: Built = { status: 404, type: '', bytes: Buffer.alloc(0) }
 
 /** Handles catalog reads: consistency, blocking, and sharing one prepared body among identical requests. */
 export class Reads {
-  readonly #parts: ReadsParts
-  readonly #underWay = new Map<string, UnderWay>()
+  readonly #deps: ReadsDeps
+  readonly #pending = new Map<string, PendingBuild>()
 
-  constructor(parts: ReadsParts) {
-    this.#parts = parts
+  constructor(parts: ReadsDeps) {
+    this.#deps = parts
   }
 
   /**
    * Handles a read, blocking first if requested.
    * @throws MusterError 400 for invalid parameters, and whatever `read.build` throws
    */
-  async answer(request: ApiRequest, read: Read): Promise<Answer> {
-    const { catalog, settings, alwaysCurrent, lastContact, view } = this.#parts
+  async answer(request: ApiRequest, read: Read): Promise<ApiResponse> {
+    const { catalog, settings, alwaysCurrent, lastContact, view } = this.#deps
     read.authorize?.(request.caller)
     const age = Math.floor((view?.age() ?? 0) / 1000)
     const options = readOptions(request.query, request.header('cache-control'), settings(), {
@@ -114,16 +114,16 @@ export class Reads {
       await catalog.barrier?.({ ofMajority: options.consistency === 'consistent' })
     const blocks = options.index > 0 && read.topic.index <= options.index
     if (blocks) await this.#block(request, read, options)
-    const caller = options.index > 0 ? await callerAgain(request) : request.caller
+    const caller = options.index > 0 ? await resolveCallerAgain(request) : request.caller
     if (options.index > 0) read.authorize?.(caller)
-    const sight = Sight.of(caller, request.shows)
+    const sight = ResultFilter.of(caller, request.shows)
     const key = contentKey(request.path, request.query, request.pretty, read.shapedBy, sight)
-    const kept = this.#parts.cache.body(key)
+    const kept = this.#deps.cache.body(key)
     const body = kept ?? (await this.#prepare(request, this.#source(read), read, key, sight))
     const headers = this.#headers(options, body, caller, request)
-    const mayBeKept = (alwaysCurrent || options.consistency === 'stale') && this.#parts.knownLeader() && age === 0
+    const mayBeKept = (alwaysCurrent || options.consistency === 'stale') && this.#deps.knownLeader() && age === 0
     if (options.index === 0 && mayBeKept) {
-      this.#parts.keepAnswer(
+      this.#deps.keepAnswer(
         request,
         key,
         body,
@@ -139,46 +139,46 @@ export class Reads {
    * Handles a read whose response contains secrets. It can block but is never cached or shared.
    * @throws MusterError 400 for invalid parameters, and whatever `build` throws
    */
-  async unshared(request: ApiRequest, topic: Topic, build: (caller: Caller) => Content): Promise<Answer> {
-    const { catalog, settings, alwaysCurrent, lastContact } = this.#parts
+  async unshared(request: ApiRequest, topic: Topic, build: (caller: Caller) => Content): Promise<ApiResponse> {
+    const { catalog, settings, alwaysCurrent, lastContact } = this.#deps
     const view = { path: request.path, age: lastContact() }
     const options = readOptions(request.query, request.header('cache-control'), settings(), view)
     if (options.consistency !== 'stale' && !alwaysCurrent)
       await catalog.barrier?.({ ofMajority: options.consistency === 'consistent' })
     if (options.index > 0 && topic.index <= options.index)
       await this.#block(request, { topic, shapedBy: [], build: () => build(request.caller) }, options)
-    const caller = options.index > 0 ? await callerAgain(request) : request.caller
+    const caller = options.index > 0 ? await resolveCallerAgain(request) : request.caller
     const { index } = topic
     const body = new PreparedBody(await this.serialize(request, build(caller)), topic, index)
     return { kind: 'prepared', body, headers: this.#headers(options, body, caller, request) }
   }
 
   /** Handles a read of this agent's local state, serialized once per change. */
-  async own(request: ApiRequest, source: Source, shapedBy: Read['shapedBy'], build: Build): Promise<Answer> {
-    const sight = Sight.of(request.caller, request.shows)
+  async own(request: ApiRequest, source: Source, shapedBy: Read['shapedBy'], build: Build): Promise<ApiResponse> {
+    const sight = ResultFilter.of(request.caller, request.shows)
     const key = contentKey(request.path, request.query, request.pretty, shapedBy, sight)
-    const body = this.#parts.cache.body(key) ?? (await this.#prepare(request, source, { build }, key, sight))
-    this.#parts.keepAnswer(request, key, body, [])
-    return { kind: 'prepared', body, headers: sightHeaders(outcome(body), request.caller, request.shows) }
+    const body = this.#deps.cache.body(key) ?? (await this.#prepare(request, source, { build }, key, sight))
+    this.#deps.keepAnswer(request, key, body, [])
+    return { kind: 'prepared', body, headers: aclFilterHeaders(outcome(body), request.caller, request.shows) }
   }
 
   /** Serializes content in the requested format. Above `maxBytes`, the result is a 413 response. */
   serialize(
     { pretty }: ApiRequest,
     content: Content,
-    maxBytes = this.#parts.settings().limits.httpMaxResponseBytes,
+    maxBytes = this.#deps.settings().limits.httpMaxResponseBytes,
   ): Built | Promise<Built> {
-    return this.#parts.serializer.serialize(content, { pretty, maxBytes })
+    return this.#deps.serializer.serialize(content, { pretty, maxBytes })
   }
 
   /** Blocks until the result may have changed, the wait times out, or the token loses a permission. */
   #block(request: ApiRequest, read: Read, options: ReadOptions): Promise<void> {
     const block = (ended: EndSignal): Promise<void> => this.#blockUntil(ended, request, read, options)
-    return this.#parts.revocations.during(request, block, read.authorize)
+    return this.#deps.revocations.during(request, block, read.authorize)
   }
 
   async #blockUntil(ended: EndSignal, request: ApiRequest, read: Read, { index, wait }: ReadOptions): Promise<void> {
-    const { catalog, clock, random, blocked } = this.#parts
+    const { catalog, clock, random, blocked } = this.#deps
     const until = clock.monotonic() + wait + (random() * wait) / 16
     const before = read.coarse === true ? (await this.#current(request, read)).built.bytes : undefined
     blocked(1)
@@ -197,13 +197,13 @@ export class Reads {
   }
 
   async #current(request: ApiRequest, read: Read): Promise<PreparedBody> {
-    const sight = Sight.of(await request.callerNow(), request.shows)
+    const sight = ResultFilter.of(await request.callerNow(), request.shows)
     const key = contentKey(request.path, request.query, request.pretty, read.shapedBy, sight)
-    return this.#parts.cache.body(key) ?? this.#prepare(request, this.#source(read), read, key, sight)
+    return this.#deps.cache.body(key) ?? this.#prepare(request, this.#source(read), read, key, sight)
   }
 
   #source({ topic }: Pick<Read, 'topic'>): Source {
-    return this.#parts.view?.catalog.source(topic) ?? topic
+    return this.#deps.view?.catalog.source(topic) ?? topic
   }
 
   /** Identical requests share one build. */
@@ -212,11 +212,11 @@ export class Reads {
     source: Source,
     read: Pick<Read, 'build' | 'order'>,
     key: string,
-    sight: Sight,
+    sight: ResultFilter,
   ): PreparedBody | Promise<PreparedBody> {
     const { build, order } = read
     const { index } = source
-    const same = this.#underWay.get(key)
+    const same = this.#pending.get(key)
     if (same?.index === index) {
       same.waiting.push(request.gone)
       // The shared build may have been aborted because all its earlier clients disconnected; start a new one.
@@ -228,12 +228,12 @@ export class Reads {
     const waiting = [request.gone]
     const prepared = (built: Built): PreparedBody => {
       const body = new PreparedBody(
-        { ...built, leftOut: sight.leftOut || this.#parts.view?.catalog.isFiltered === true },
+        { ...built, leftOut: sight.leftOut || this.#deps.view?.catalog.isFiltered === true },
         source,
         index,
         order,
       )
-      this.#parts.cache.keepBody(key, body)
+      this.#deps.cache.keepBody(key, body)
       return body
     }
     const content = build(() => waiting.some(gone => !gone().aborted), sight)
@@ -243,9 +243,9 @@ export class Reads {
         : this.serialize(request, content)
     if (!(built instanceof Promise)) return prepared(built)
     const body = built.then(prepared).finally(() => {
-      if (this.#underWay.get(key)?.body === body) this.#underWay.delete(key)
+      if (this.#pending.get(key)?.body === body) this.#pending.delete(key)
     })
-    this.#underWay.set(key, { index, body, waiting })
+    this.#pending.set(key, { index, body, waiting })
     return body
   }
 
@@ -256,7 +256,7 @@ export class Reads {
     { path, shows }: ApiRequest,
   ): HeaderList {
     const ofInstances = path.startsWith('/v1/health/service/')
-    const fromView = this.#parts.view !== undefined && this.#parts.settings().cluster.useStreamingBackend
+    const fromView = this.#deps.view !== undefined && this.#deps.settings().cluster.useStreamingBackend
     const streams = fromView && (cached || index > 0) && ofInstances
     // Consul serves blocking service health queries from a stream, which reports no known leader.
     const follows = index > 0 && ofInstances
@@ -264,22 +264,22 @@ export class Reads {
       'X-Consul-Index',
       String(Math.max(1, body.index)),
       'X-Consul-Knownleader',
-      String(!follows && this.#parts.knownLeader()),
+      String(!follows && this.#deps.knownLeader()),
       'X-Consul-Lastcontact',
-      String(this.#parts.lastContact()),
+      String(this.#deps.lastContact()),
       'X-Consul-Effective-Consistency',
       consistency,
       'X-Consul-Query-Backend',
       streams ? 'streaming' : 'blocking-query',
-      ...sightHeaders(outcome(body), caller, shows),
+      ...aclFilterHeaders(outcome(body), caller, shows),
     ]
   }
 }
 
-const outcome = ({ built }: PreparedBody) => ({ leftOut: built.leftOut === true, isEmpty: isBare(built.bytes) })
+const outcome = ({ built }: PreparedBody) => ({ leftOut: built.leftOut === true, isEmpty: isEmptyBody(built.bytes) })
 
 /** Resolves the token again after a blocking wait. */
-const callerAgain = ({ caller, callerNow }: ApiRequest): Caller | Promise<Caller> =>
+const resolveCallerAgain = ({ caller, callerNow }: ApiRequest): Caller | Promise<Caller> =>
   caller.unrestricted ? caller : callerNow()
 
 /** The part of each parameter that matters: its presence, its first value, or the set of all values. */
@@ -310,7 +310,7 @@ export function contentKey(
   query: Query,
   pretty: boolean,
   shapedBy: readonly ShapingParameter[],
-  sight: Pick<Sight, 'key'>,
+  sight: Pick<ResultFilter, 'key'>,
 ): string {
   const names: readonly ShapingParameter[] = [...shapedBy, fromParameter]
   const shape = names.filter(name => query.has(name)).map(name => [name, ...relevantValues(name, query)])

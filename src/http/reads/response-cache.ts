@@ -1,10 +1,10 @@
 import { keepNewest } from '../../common/keep-newest.js'
 import type { HeaderList } from '../header-list.js'
-import { gzipFrom, type PreparedBody } from '../answer/prepared-body.js'
+import { minGzipBytes, type PreparedBody } from '../answer/prepared-body.js'
 import type { Reach } from '../route.js'
 
 /** A serialized response for an exact request line, sent without parsing, lookups or serialization. */
-export interface KeptAnswer {
+export interface CachedResponse {
   readonly body: PreparedBody
   /** The reach of the endpoint that produced it. */
   readonly reach: Reach
@@ -49,7 +49,7 @@ export class ResponseCache {
   readonly #bodies = new Map<string, Slot>()
   /** Bodies too large to cache, shared while they are being sent to a client. */
   readonly #large = new Map<string, WeakRef<PreparedBody>>()
-  readonly #answers = new Map<string, { readonly answer: KeptAnswer; readonly slot: Slot }>()
+  readonly #responses = new Map<string, { readonly answer: CachedResponse; readonly slot: Slot }>()
   #bytes = 0
 
   constructor(limits: CacheLimits = defaultCacheLimits) {
@@ -58,12 +58,12 @@ export class ResponseCache {
 
   /** Bodies, request lines and bytes held. */
   get held(): { readonly bodies: number; readonly urls: number; readonly bytes: number } {
-    return { bodies: this.#bodies.size, urls: this.#answers.size, bytes: this.#bytes }
+    return { bodies: this.#bodies.size, urls: this.#responses.size, bytes: this.#bytes }
   }
 
   /** Returns the cached response for a request line, if still valid. */
-  answer(url: string): KeptAnswer | undefined {
-    const kept = this.#answers.get(url)
+  answer(url: string): CachedResponse | undefined {
+    const kept = this.#responses.get(url)
     if (kept?.answer.body.fresh !== true) return undefined
     kept.slot.used = true
     return kept.answer
@@ -82,7 +82,7 @@ export class ResponseCache {
   keepBody(key: string, body: PreparedBody): void {
     this.#drop(key)
     // Count the compressed copy up front, since it may be added later.
-    const size = body.built.bytes.length * (body.built.bytes.length >= gzipFrom ? 2 : 1) + key.length * 2 + 512
+    const size = body.built.bytes.length * (body.built.bytes.length >= minGzipBytes ? 2 : 1) + key.length * 2 + 512
     if (key.length > this.#limits.urlLength * 2) return
     if (size > this.#limits.bytes / 4) {
       this.#shareLarge(key, body)
@@ -90,14 +90,14 @@ export class ResponseCache {
     }
     this.#bodies.set(key, { body, urls: [], size, used: false })
     this.#bytes += size
-    this.#makeRoom()
+    this.#evict()
   }
 
   /** Caches the response for a request line for as long as its body is cached under `key`. */
-  keepAnswer(url: string, key: string, answer: KeptAnswer): void {
+  keepAnswer(url: string, key: string, answer: CachedResponse): void {
     const slot = this.#bodies.get(key)
     if (slot?.body !== answer.body || url.length > this.#limits.urlLength) return
-    const known = this.#answers.get(url)
+    const known = this.#responses.get(url)
     if (known?.slot !== slot) {
       if (slot.urls.length >= this.#limits.urlsPerBody) return
       slot.urls.push(url)
@@ -105,14 +105,14 @@ export class ResponseCache {
       slot.size += cost
       this.#bytes += cost
     }
-    this.#answers.set(url, { answer, slot })
-    this.#makeRoom()
+    this.#responses.set(url, { answer, slot })
+    this.#evict()
   }
 
   /** Drops all entries, as required after a change to settings that affect responses. */
   clear(): void {
     this.#bodies.clear()
-    this.#answers.clear()
+    this.#responses.clear()
     this.#large.clear()
     this.#bytes = 0
   }
@@ -128,7 +128,7 @@ export class ResponseCache {
     keepNewest(this.#large, maxLarge)
   }
 
-  #makeRoom(): void {
+  #evict(): void {
     for (const [key, slot] of this.#bodies) {
       if (this.#bodies.size <= this.#limits.bodies && this.#bytes <= this.#limits.bytes) return
       if (slot.used && slot.body.fresh) {
@@ -146,6 +146,6 @@ export class ResponseCache {
     if (slot === undefined) return
     this.#bodies.delete(key)
     this.#bytes -= slot.size
-    for (const url of slot.urls) if (this.#answers.get(url)?.slot === slot) this.#answers.delete(url)
+    for (const url of slot.urls) if (this.#responses.get(url)?.slot === slot) this.#responses.delete(url)
   }
 }

@@ -1,4 +1,4 @@
-import type { Sight } from '../../acl/index.js'
+import type { ResultFilter } from '../../acl/index.js'
 import { nearestFirst, type CatalogReads, type Instance, type Node, type Topic } from '../../catalog/index.js'
 import { MusterError } from '../../common/errors.js'
 import type { Query } from '../request/query.js'
@@ -56,7 +56,7 @@ export interface NearContext {
   readonly catalog: Pick<CatalogReads, 'coordinates'>
   /** The node that `_agent` stands for. */
   readonly agentNode: string
-  readonly sight: Pick<Sight, 'knowsNode'>
+  readonly sight: Pick<ResultFilter, 'knowsNode'>
 }
 
 /** Returns the coordinates topic as the order dependency if the query uses `?near=`. */

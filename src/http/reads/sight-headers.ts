@@ -1,4 +1,4 @@
-import { blindness } from '../../acl/index.js'
+import { allFilteredHint } from '../../acl/index.js'
 import type { Caller, Shows } from '../../common/access.js'
 import { hintHeaders } from '../answer/answer.js'
 import type { HeaderList } from '../header-list.js'
@@ -7,17 +7,17 @@ import type { HeaderList } from '../header-list.js'
 const emptyLength = 4
 
 /** Whether a body has no entries: `[]`, `{}`, `null` or nothing. */
-export const isBare = ({ length }: { readonly length: number }): boolean => length <= emptyLength
+export const isEmptyBody = ({ length }: { readonly length: number }): boolean => length <= emptyLength
 
 /**
  * Returns the headers that report ACL filtering. As in Consul, a caller with a token is told if entries were filtered
  * out. If the result is empty and the caller could not read any entry, a hint names the required rule.
  */
-export const sightHeaders = (
+export const aclFilterHeaders = (
   { leftOut, isEmpty }: { readonly leftOut: boolean; readonly isEmpty: boolean },
   caller: Caller,
   shows: Shows,
 ): HeaderList => [
   ...(leftOut && caller.secret !== '' ? ['X-Consul-Results-Filtered-By-ACLs', 'true'] : []),
-  ...(isEmpty ? hintHeaders(blindness(caller, shows)) : []),
+  ...(isEmpty ? hintHeaders(allFilteredHint(caller, shows)) : []),
 ]

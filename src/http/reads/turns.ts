@@ -18,13 +18,13 @@ interface Waiting {
  * Time-slices tasks of any length. Each event loop turn runs at most a few milliseconds of work, so that sockets are
  * served in between and no task waits for another to finish. Short tasks complete immediately.
  */
-export class Turns {
+export class TimeSlicer {
   readonly #nextTurn: (run: () => void) => void
   readonly #fresh: Waiting[] = []
-  readonly #begun: Waiting[] = []
+  readonly #started: Waiting[] = []
   #freshIsNext = true
   #left = perTurn
-  #isBooked = false
+  #isScheduled = false
 
   /** @param nextTurn schedules a callback after pending I/O */
   constructor(nextTurn: (run: () => void) => void = setImmediate) {
@@ -45,10 +45,10 @@ export class Turns {
       if (next === undefined) break
       this.#slice(next)
     }
-    if (this.#isBooked || this.#left === perTurn) return
-    this.#isBooked = true
+    if (this.#isScheduled || this.#left === perTurn) return
+    this.#isScheduled = true
     this.#nextTurn(() => {
-      this.#isBooked = false
+      this.#isScheduled = false
       this.#left = perTurn
       this.#continue()
     })
@@ -56,7 +56,7 @@ export class Turns {
 
   /** Alternates between new and continued work, so that neither starves the other. */
   #next(): Waiting | undefined {
-    const [first, second] = this.#freshIsNext ? [this.#fresh, this.#begun] : [this.#begun, this.#fresh]
+    const [first, second] = this.#freshIsNext ? [this.#fresh, this.#started] : [this.#started, this.#fresh]
     this.#freshIsNext = !this.#freshIsNext
     return first.shift() ?? second.shift()
   }
@@ -70,6 +70,6 @@ export class Turns {
       return
     }
     if (next.work.done) next.resolve()
-    else this.#begun.push(next)
+    else this.#started.push(next)
   }
 }

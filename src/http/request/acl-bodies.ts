@@ -1,4 +1,4 @@
-import type { WrittenQuestion } from '../../acl/index.js'
+import type { PermissionQuery } from '../../acl/index.js'
 import type {
   AuthMethodRequest,
   BindingRuleRequest,
@@ -29,7 +29,7 @@ const duration: Reader<Duration> = (value, where) => {
 }
 
 /** Reads a timestamp as epoch milliseconds. */
-const moment: Reader<number> = (value, where) => {
+const timestamp: Reader<number> = (value, where) => {
   const read = typeof value === 'string' && /^\d{4}-\d\d-\d\dT/.test(value) ? Date.parse(value) : NaN
   if (!Number.isNaN(read)) return read
   throw decodeFailed(`${where}: parsing time ${JSON.stringify(value)}: write e.g. "2026-12-01T08:00:00Z"`)
@@ -38,7 +38,7 @@ const moment: Reader<number> = (value, where) => {
 const link = object({ ID: string, Name: string })
 
 /** Read-only fields, accepted and ignored so that clients can send back an object that they read. */
-const shownOnly = { Hash: anything, Origin: anything, CreateIndex: integer, ModifyIndex: integer }
+const readOnlyFields = { Hash: anything, Origin: anything, CreateIndex: integer, ModifyIndex: integer }
 
 const grants = {
   Policies: list(link),
@@ -77,11 +77,11 @@ const token = object({
   Local: boolean,
   AuthMethod: string,
   ExpirationTTL: duration,
-  ExpirationTime: moment,
+  ExpirationTime: timestamp,
   CreateTime: anything,
   Rules: string,
   Legacy: boolean,
-  ...shownOnly,
+  ...readOnlyFields,
 })
 
 /**
@@ -111,7 +111,7 @@ const policy = object({
   Description: string,
   Rules: string,
   Datacenters: list(string),
-  ...shownOnly,
+  ...readOnlyFields,
 })
 
 /**
@@ -129,7 +129,7 @@ export function readPolicy(body: Buffer): PolicyData {
   }
 }
 
-const role = object({ ID: string, Name: string, Description: string, ...grants, ...shownOnly })
+const role = object({ ID: string, Name: string, Description: string, ...grants, ...readOnlyFields })
 
 /**
  * Parses a role; `id` is '' if absent.
@@ -153,7 +153,7 @@ const authMethod = object({
   MaxTokenTTL: duration,
   TokenLocality: string,
   Config: map(anything),
-  ...shownOnly,
+  ...readOnlyFields,
 })
 
 /**
@@ -180,7 +180,7 @@ const bindingRule = object({
   Selector: string,
   BindType: string,
   BindName: string,
-  ...shownOnly,
+  ...readOnlyFields,
 })
 
 /**
@@ -246,14 +246,14 @@ export function readLegacyToken(body: Buffer) {
   return { id: given.ID ?? '', name: given.Name ?? '', type: given.Type ?? '', rules: given.Rules ?? '' }
 }
 
-const questions = list(object({ Resource: string, Segment: string, Access: string }))
+const permissionChecks = list(object({ Resource: string, Segment: string, Access: string }))
 
 /**
  * Parses the permissions that a caller wants checked for its own token.
  * @throws MusterError 400
  */
-export const readQuestions = (body: Buffer): readonly WrittenQuestion[] =>
-  decodeBody(body, questions).map(({ Resource: resource = '', Segment: segment = '', Access: access = '' }) => ({
+export const readPermissionChecks = (body: Buffer): readonly PermissionQuery[] =>
+  decodeBody(body, permissionChecks).map(({ Resource: resource = '', Segment: segment = '', Access: access = '' }) => ({
     resource,
     segment,
     access,

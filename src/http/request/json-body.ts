@@ -1,11 +1,11 @@
 import { MusterError, errorMessage } from '../../common/errors.js'
 import { LineMap } from '../../common/syntax/line-map.js'
 import { jsonBody } from '../../common/json/dialects.js'
-import { findJsonFault } from '../../common/json/fault-finder.js'
+import { findJsonSyntaxError } from '../../common/json/fault-finder.js'
 import { jsonExcess } from './json-excess.js'
 
 /** Error for an invalid request body, in Consul's wording. */
-export const decodeFailed = (detail: string, hint?: string): MusterError => refused(usualWords, detail, hint)
+export const decodeFailed = (detail: string, hint?: string): MusterError => decodeError(defaultPrefix, detail, hint)
 
 /** Error for an invalid duration, in the wording of Go's time package. */
 export const invalidDuration = (text: string): MusterError =>
@@ -16,14 +16,14 @@ export function decodedAs<Value>(words: string, read: () => Value): Value {
   try {
     return read()
   } catch (error) {
-    if (!(error instanceof MusterError) || !error.message.startsWith(usualWords)) throw error
-    throw refused(words, error.message.slice(usualWords.length), error.hint)
+    if (!(error instanceof MusterError) || !error.message.startsWith(defaultPrefix)) throw error
+    throw decodeError(words, error.message.slice(defaultPrefix.length), error.hint)
   }
 }
 
-const usualWords = 'Request decode failed: '
+const defaultPrefix = 'Request decode failed: '
 
-const refused = (words: string, detail: string, hint: string | undefined): MusterError =>
+const decodeError = (words: string, detail: string, hint: string | undefined): MusterError =>
   new MusterError('HTTP_DECODE', `${words}${detail}`, { status: 400, ...(hint !== undefined && { hint }) })
 
 /**
@@ -38,7 +38,7 @@ export function parseJson(body: Buffer): unknown {
   try {
     return JSON.parse(source)
   } catch (error) {
-    const fault = findJsonFault(source, jsonBody)
+    const fault = findJsonSyntaxError(source, jsonBody)
     if (fault === 'empty') throw decodeFailed('EOF: the body is empty, JSON was expected')
     throw decodeFailed(
       fault === undefined ? errorMessage(error) : `${new LineMap(source).label(fault.at)} ${fault.message}`,

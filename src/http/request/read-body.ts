@@ -1,5 +1,5 @@
 import type { IncomingMessage } from 'node:http'
-import { announcedBytes, arrivedBody } from '../../common/arrived-body.js'
+import { declaredContentLength, takeBufferedBody } from '../../common/arrived-body.js'
 import { MusterError } from '../../common/errors.js'
 import { aborted } from './aborted.js'
 
@@ -8,15 +8,15 @@ import { aborted } from './aborted.js'
  * @throws MusterError 413 HTTP_TOO_LARGE, possibly synchronously; HTTP_ABORTED if the client disconnects
  */
 export function readBody(request: IncomingMessage, limit: number): Promise<Buffer> {
-  const announced = announcedBytes(request)
+  const announced = declaredContentLength(request)
   if (announced > limit) throw tooLarge(announced, limit)
-  return headIsRead.then(() => arrivedBody(request) ?? gatherBody(request, limit))
+  return headIsRead.then(() => takeBufferedBody(request) ?? collectBody(request, limit))
 }
 
 /** A small body has arrived by the next microtask. */
 const headIsRead = Promise.resolve()
 
-function gatherBody(request: IncomingMessage, limit: number): Promise<Buffer> {
+function collectBody(request: IncomingMessage, limit: number): Promise<Buffer> {
   return new Promise((resolve, reject) => {
     const chunks: Buffer[] = []
     let size = 0
@@ -53,8 +53,8 @@ function gatherBody(request: IncomingMessage, limit: number): Promise<Buffer> {
  * Streams a request body of at most `limit` bytes, reading each chunk only after the previous one was consumed.
  * @throws MusterError as {@link readBody}
  */
-export async function* readPieces(request: IncomingMessage, limit: number): AsyncGenerator<Buffer> {
-  const announced = announcedBytes(request)
+export async function* readBodyChunks(request: IncomingMessage, limit: number): AsyncGenerator<Buffer> {
+  const announced = declaredContentLength(request)
   if (announced > limit) throw tooLarge(announced, limit)
   let size = 0
   try {

@@ -1,7 +1,7 @@
 import type { RegisterCheck, RegisterRequest, RegisterService } from '../../catalog/index.js'
 import { apiKeys, type KeyValue } from '../../check-kinds/index.js'
 import { parseDuration } from '../../common/duration.js'
-import { filled } from '../../common/filled.js'
+import { isNonEmpty } from '../../common/filled.js'
 import {
   anything,
   boolean,
@@ -209,6 +209,6 @@ export const registerCheck = (given: CheckBody): RegisterCheck => ({
   serviceId: given.ServiceID ?? '',
   type: given.Type ?? '',
   definition: { ...given.Definition },
-  ...(filled(given.Interval) && { interval: given.Interval }),
-  ...(filled(given.Timeout) && { timeout: given.Timeout }),
+  ...(isNonEmpty(given.Interval) && { interval: given.Interval }),
+  ...(isNonEmpty(given.Timeout) && { timeout: given.Timeout }),
 })

@@ -7,7 +7,7 @@ import { decodeFailed } from './json-body.js'
 const nanoseconds = 1e6
 
 /** Smaller numbers are seconds, as people write them; larger ones are nanoseconds, as the Go client sends them. */
-const leastNanoseconds = 1000
+const minNanoseconds = 1000
 
 const lockDelay: Reader<Duration> = (value, where) => {
   if (typeof value === 'string') {
@@ -17,7 +17,7 @@ const lockDelay: Reader<Duration> = (value, where) => {
   }
   if (typeof value !== 'number' || !Number.isFinite(value)) throw decodeFailed(`${where}: expected a duration`)
   return notNegative(
-    value < leastNanoseconds ? seconds(Math.trunc(value)) : milliseconds(Math.trunc(value) / nanoseconds),
+    value < minNanoseconds ? seconds(Math.trunc(value)) : milliseconds(Math.trunc(value) / nanoseconds),
     where,
   )
 }

@@ -1,5 +1,5 @@
 import type { TxnOp } from '../../catalog/index.js'
-import { base64Fault } from '../../common/base64.js'
+import { base64ErrorOffset } from '../../common/base64.js'
 import { MusterError } from '../../common/errors.js'
 import { decodeExactly, uint64 } from './big-numbers.js'
 import { integer, list, map, object, string, type Decoded, type Reader } from './decode.js'
@@ -15,7 +15,7 @@ const utf8: Reader<string> = (value, where) => Buffer.from(string(value, where))
 /** Reads base64 bytes, with the error message of Go's decoder. */
 const base64: Reader<Buffer> = (value, where) => {
   const text = string(value, where).replace(/[\r\n]/g, '')
-  const fault = base64Fault(text)
+  const fault = base64ErrorOffset(text)
   if (fault !== undefined) throw decodeFailed(`illegal base64 data at input byte ${fault}`)
   return Buffer.from(text, 'base64')
 }
@@ -74,14 +74,14 @@ function operation(body: OperationBody, place: number): TxnOp {
   const { KV: kv, Node: node, Service: service, Check: given } = body
   const kinds = Object.keys(body)
   // Reject items with several operations: running only one and reporting success would silently drop the others.
-  if (kinds.length > 1) throw unreadable(`operation ${place} has both ${kinds[0]} and ${kinds[1]}, one kind is allowed`)
+  if (kinds.length > 1) throw parseError(`operation ${place} has both ${kinds[0]} and ${kinds[1]}, one kind is allowed`)
   if (kv !== undefined) return kvOperation(kv)
   if (node !== undefined) return nodeOperation(node)
   if (service !== undefined) {
     const { Verb: verb = '', Node: on = '', Service: what = {} } = service
     return { kind: 'service', verb, node: on, service: registerService(what), index: what.ModifyIndex ?? 0 }
   }
-  if (given === undefined) throw unreadable(`operation ${place} has none of KV, Node, Service and Check`)
+  if (given === undefined) throw parseError(`operation ${place} has none of KV, Node, Service and Check`)
   const { Verb: verb = '', Check: what = {} } = given
   return { kind: 'check', verb, check: registerCheck(what), index: what.ModifyIndex ?? 0 }
 }
@@ -108,6 +108,6 @@ const nodeOperation = ({ Verb: verb = '', Node: given = {} }: NodeBody): TxnOp =
   },
 })
 
-const unreadable = (detail: string): MusterError =>
+const parseError = (detail: string): MusterError =>
   new MusterError('HTTP_DECODE', `Failed to parse body: ${detail}`, { status: 400 })
 const tooLarge = (message: string): MusterError => new MusterError('HTTP_TOO_LARGE', message, { status: 413 })

@@ -13,24 +13,24 @@ import { isSecondary } from '../../config/index.js'
 import { MusterError } from '../../common/errors.js'
 import { compareText } from '../../common/text-order.js'
 import { assertSelector } from '../../login/index.js'
-import { json, type Answer } from '../answer/answer.js'
+import { json, type ApiResponse } from '../answer/answer.js'
 import type { Deps } from '../deps.js'
 import { waiting } from '../parameters.js'
 import { absent, builtJson } from '../reads/reads.js'
 import { required } from '../reads/selection.js'
 import { readAuthMethodBody, readBindingRule } from '../request/acl-bodies.js'
 import type { ApiRequest, Route } from '../route.js'
-import { authMethodStubView, authMethodView, bindingRuleView } from '../views/acl-views.js'
+import { authMethodStubJson, authMethodJson, bindingRuleJson } from '../views/acl-views.js'
 import { aclEndpoint, type AclCall } from './acl-endpoint.js'
-import { viewList } from '../answer/body-serializer.js'
+import { mappedJsonList } from '../answer/body-serializer.js'
 
 /** Large enough for an auth method's keys and certificates. */
 const bodyLimit = (): number => 512 * 1024
 
 /** `/v1/acl/auth-methods` and `/v1/acl/auth-method`, `/v1/acl/binding-rules` and `/v1/acl/binding-rule`. */
-export const aclAuthMethodRoutes = (deps: Deps): readonly Route[] => [...ofMethods(deps), ...ofBindingRules(deps)]
+export const aclAuthMethodRoutes = (deps: Deps): readonly Route[] => [...methodRoutes(deps), ...bindingRuleRoutes(deps)]
 
-const ofMethods = (deps: Deps): readonly Route[] => [
+const methodRoutes = (deps: Deps): readonly Route[] => [
   {
     path: '/v1/acl/auth-methods',
     reach: 'handed-on',
@@ -71,7 +71,7 @@ const ofMethods = (deps: Deps): readonly Route[] => [
   },
 ]
 
-const ofBindingRules = (deps: Deps): readonly Route[] => [
+const bindingRuleRoutes = (deps: Deps): readonly Route[] => [
   {
     path: '/v1/acl/binding-rules',
     reach: 'handed-on',
@@ -113,18 +113,18 @@ const ofBindingRules = (deps: Deps): readonly Route[] => [
 const noName = 'Bad request: Missing auth method name'
 const noId = 'Bad request: Missing binding rule ID'
 
-function listMethods({ catalog, reads }: Deps, request: ApiRequest): Promise<Answer> {
+function listMethods({ catalog, reads }: Deps, request: ApiRequest): Promise<ApiResponse> {
   return reads.unshared(request, catalog.authMethods.topics.all(), () => {
     const byName = catalog.authMethods.all().toSorted((a, b) => compareText(a.name, b.name))
-    return viewList(byName, method => authMethodStubView(method, catalog))
+    return mappedJsonList(byName, method => authMethodStubJson(method, catalog))
   })
 }
 
-function showMethod({ catalog, reads }: Deps, request: ApiRequest): Promise<Answer> {
+function showMethod({ catalog, reads }: Deps, request: ApiRequest): Promise<ApiResponse> {
   const name = required(request.rest, noName)
   return reads.unshared(request, catalog.authMethods.topics.one(name), () => {
     const method = catalog.authMethods.get(name)
-    return method === undefined ? absent : builtJson(JSON.stringify(authMethodView(method, catalog)))
+    return method === undefined ? absent : builtJson(JSON.stringify(authMethodJson(method, catalog)))
   })
 }
 
@@ -140,49 +140,49 @@ async function setMethod(
   { catalog, settings }: Deps,
   { logins }: AclCall,
   request: AuthMethodRequest,
-): Promise<Answer> {
+): Promise<ApiResponse> {
   if (request.tokenLocality === 'global' && isSecondary(settings()))
     throw invalidAcl("Invalid Auth Method: TokenLocality 'global' can only be used in the primary datacenter")
   await logins.assertAnswers(readAuthMethod(catalog, request))
   const { result } = await catalog.execute(setAuthMethod(request, randomUUID()))
   const method = catalog.authMethods.get(result)
-  if (method === undefined) throw goneAlready('auth method')
-  return json(authMethodView(method, catalog))
+  if (method === undefined) throw deletedAfterWrite('auth method')
+  return json(authMethodJson(method, catalog))
 }
 
-async function removeMethod({ catalog }: Deps, { rest }: ApiRequest): Promise<Answer> {
+async function removeMethod({ catalog }: Deps, { rest }: ApiRequest): Promise<ApiResponse> {
   return json((await catalog.execute(deleteAuthMethod(required(rest, noName)))).result)
 }
 
-function listRules({ catalog, reads }: Deps, request: ApiRequest): Promise<Answer> {
+function listRules({ catalog, reads }: Deps, request: ApiRequest): Promise<ApiResponse> {
   const method = request.query.first('authmethod')
   return reads.unshared(request, catalog.bindingRules.topics.all(), () => {
     const found = catalog.bindingRules.all().filter(({ authMethod }) => method === '' || authMethod === method)
-    return viewList(found, rule => bindingRuleView(rule, catalog))
+    return mappedJsonList(found, rule => bindingRuleJson(rule, catalog))
   })
 }
 
-function showRule({ catalog, reads }: Deps, request: ApiRequest): Promise<Answer> {
+function showRule({ catalog, reads }: Deps, request: ApiRequest): Promise<ApiResponse> {
   const id = required(request.rest, noId)
   return reads.unshared(request, catalog.bindingRules.topics.one(id), () => {
     const rule = catalog.bindingRules.get(id)
-    return rule === undefined ? absent : builtJson(JSON.stringify(bindingRuleView(rule, catalog)))
+    return rule === undefined ? absent : builtJson(JSON.stringify(bindingRuleJson(rule, catalog)))
   })
 }
 
-async function createRule({ catalog }: Deps, { body }: ApiRequest): Promise<Answer> {
+async function createRule({ catalog }: Deps, { body }: ApiRequest): Promise<ApiResponse> {
   const given = readBindingRule(body)
   assertSameId(given.id, '')
   const { result } = await catalog.execute(createBindingRule({ ...given, id: randomUUID() }, assertSelector))
-  return shownRule(catalog, result)
+  return ruleResponse(catalog, result)
 }
 
-async function updateRule({ catalog }: Deps, { body, rest }: ApiRequest): Promise<Answer> {
+async function updateRule({ catalog }: Deps, { body, rest }: ApiRequest): Promise<ApiResponse> {
   const id = required(rest, noId)
   const given = readBindingRule(body)
   assertSameId(given.id, id)
   const { result } = await catalog.execute(updateBindingRule({ ...given, id }, assertSelector))
-  return shownRule(catalog, result)
+  return ruleResponse(catalog, result)
 }
 
 function assertSameId(given: string, id: string): void {
@@ -190,15 +190,15 @@ function assertSameId(given: string, id: string): void {
     throw new MusterError('ACL_ID', 'Bad request: BindingRule ID in URL and payload do not match', { status: 400 })
 }
 
-async function removeRule({ catalog }: Deps, { rest }: ApiRequest): Promise<Answer> {
+async function removeRule({ catalog }: Deps, { rest }: ApiRequest): Promise<ApiResponse> {
   return json((await catalog.execute(deleteBindingRule(required(rest, noId)))).result)
 }
 
-function shownRule(catalog: Deps['catalog'], id: string): Answer {
+function ruleResponse(catalog: Deps['catalog'], id: string): ApiResponse {
   const rule = catalog.bindingRules.get(id)
-  if (rule === undefined) throw goneAlready('binding rule')
-  return json(bindingRuleView(rule, catalog))
+  if (rule === undefined) throw deletedAfterWrite('binding rule')
+  return json(bindingRuleJson(rule, catalog))
 }
 
-const goneAlready = (what: string): MusterError =>
+const deletedAfterWrite = (what: string): MusterError =>
   new MusterError('ACL_GONE', `the ${what} was deleted immediately after it was written`)

@@ -1,8 +1,8 @@
-import { answerQuestion } from '../../acl/index.js'
+import { evaluatePermissionQuery } from '../../acl/index.js'
 import { MusterError } from '../../common/errors.js'
-import { json, type Answer } from '../answer/answer.js'
+import { json, type ApiResponse } from '../answer/answer.js'
 import type { Deps } from '../deps.js'
-import { readQuestions } from '../request/acl-bodies.js'
+import { readPermissionChecks } from '../request/acl-bodies.js'
 import type { Route } from '../route.js'
 import { aclEndpoint, type AclCall } from './acl-endpoint.js'
 
@@ -24,16 +24,18 @@ export const aclAuthorizeRoutes = (deps: Deps): readonly Route[] => [
   },
 ]
 
-function authorize({ request, caller }: AclCall): Answer {
-  const questions = readQuestions(request.body)
+function authorize({ request, caller }: AclCall): ApiResponse {
+  const questions = readPermissionChecks(request.body)
   if (questions.length > maxQuestions)
-    throw new MusterError('ACL_QUESTION', `At most ${maxQuestions} permissions may be checked at a time`, { status: 400 })
+    throw new MusterError('ACL_QUESTION', `At most ${maxQuestions} permissions may be checked at a time`, {
+      status: 400,
+    })
   return json(
     questions.map(question => ({
       Resource: question.resource,
       ...(question.segment !== '' && { Segment: question.segment }),
       Access: question.access,
-      Allow: answerQuestion(caller.authorizer, question),
+      Allow: evaluatePermissionQuery(caller.authorizer, question),
     })),
   )
 }

@@ -4,11 +4,11 @@ import path from 'node:path'
 import { bootstrapAcl } from '../../catalog/index.js'
 import { readSmallFile } from '../../common/small-files.js'
 import { MusterError } from '../../common/errors.js'
-import { json, type Answer } from '../answer/answer.js'
+import { json, type ApiResponse } from '../answer/answer.js'
 import type { Deps } from '../deps.js'
 import { readBootstrapSecret } from '../request/acl-bodies.js'
 import type { Route } from '../route.js'
-import { tokenView } from '../views/acl-views.js'
+import { tokenJson } from '../views/acl-views.js'
 import { aclEndpoint, type AclCall } from './acl-endpoint.js'
 
 /** The file in the data directory that allows bootstrapping again. */
@@ -27,7 +27,7 @@ export const aclBootstrapRoutes = (deps: Deps): readonly Route[] => [
   },
 ]
 
-async function bootstrap({ catalog, clock, settings }: Deps, { request }: AclCall): Promise<Answer> {
+async function bootstrap({ catalog, clock, settings }: Deps, { request }: AclCall): Promise<ApiResponse> {
   const secret = readBootstrapSecret(request.body)
   const { dataDir } = settings()
   const resetFile = dataDir === '' ? undefined : path.join(dataDir, resetFileName)
@@ -37,7 +37,7 @@ async function bootstrap({ catalog, clock, settings }: Deps, { request }: AclCal
   if (resetFile !== undefined && written !== undefined) await rm(resetFile, { force: true })
   const token = catalog.tokens.get(result)
   if (token === undefined) throw new MusterError('ACL_GONE', 'the token was deleted immediately after it was written')
-  return json({ ID: token.secret, ...tokenView(token, catalog, true) })
+  return json({ ID: token.secret, ...tokenJson(token, catalog, true) })
 }
 
 /** Parses the reset file. Content that is not a number counts as a wrong index. */

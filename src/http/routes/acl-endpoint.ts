@@ -1,14 +1,14 @@
 import { aclNotFound } from '../../catalog/index.js'
 import { anonymousAccessor, type Caller } from '../../common/access.js'
 import { aclDisabled } from '../access/acl-disabled.js'
-import type { Answer } from '../answer/answer.js'
-import type { AclParts, Deps } from '../deps.js'
+import type { ApiResponse } from '../answer/answer.js'
+import type { AclEndpointDeps, Deps } from '../deps.js'
 import type { RequestNeeds } from '../access/needs.js'
-import type { About, ApiRequest, Operation } from '../route.js'
+import type { OperationDocs, ApiRequest, Operation } from '../route.js'
 import { aclHomes, type AclHomes } from './acl-homes.js'
 
 /** A request to an ACL endpoint, with its caller. */
-export interface AclCall extends AclParts {
+export interface AclCall extends AclEndpointDeps {
   readonly request: ApiRequest
   readonly caller: Caller
   /** The caller's token; '' for none. */
@@ -28,11 +28,11 @@ export type AclNeeds = 'acl:read' | 'acl:write' | 'token' | 'anybody' | 'nothing
 export const aclEndpoint = (
   deps: Deps,
   needs: AclNeeds,
-  answer: (call: AclCall) => Answer | Promise<Answer>,
+  answer: (call: AclCall) => ApiResponse | Promise<ApiResponse>,
   home?: keyof AclHomes,
-): Omit<Operation, keyof About> => ({
+): Omit<Operation, keyof OperationDocs> => ({
   ...(home !== undefined && { home: aclHomes(deps)[home] }),
-  needs: frameNeeds[needs],
+  needs: routeRequirements[needs],
   shows: 'nothing secret',
   answer: request => {
     const { acl } = deps
@@ -44,7 +44,7 @@ export const aclEndpoint = (
   },
 })
 
-const frameNeeds: Readonly<Record<AclNeeds, RequestNeeds>> = {
+const routeRequirements: Readonly<Record<AclNeeds, RequestNeeds>> = {
   'acl:read': { resource: 'acl', access: 'read' },
   'acl:write': { resource: 'acl', access: 'write' },
   'token': { decidedInside: 'any valid token' },
@@ -53,5 +53,5 @@ const frameNeeds: Readonly<Record<AclNeeds, RequestNeeds>> = {
 }
 
 /** Whether the caller may see token secrets unredacted. */
-export const seesSecrets = ({ caller }: { readonly caller: Pick<Caller, 'authorizer'> }): boolean =>
+export const canReadSecrets = ({ caller }: { readonly caller: Pick<Caller, 'authorizer'> }): boolean =>
   caller.authorizer.allows('acl', 'write')

@@ -1,6 +1,6 @@
-import { explainAnswer } from '../../acl/index.js'
+import { explainPermissionQuery } from '../../acl/index.js'
 import { liveToken, permissionDenied } from '../../catalog/index.js'
-import { json, type Answer } from '../answer/answer.js'
+import { json, type ApiResponse } from '../answer/answer.js'
 import type { Deps } from '../deps.js'
 import type { Route } from '../route.js'
 import { aclEndpoint, type AclCall } from './acl-endpoint.js'
@@ -24,7 +24,7 @@ export const aclExplainRoutes = (deps: Deps): readonly Route[] => [
 ]
 
 /** Any caller may check its own token; checking another requires acl:read. */
-function explain({ catalog, clock }: Deps, { request, caller, rights, defaultPolicy }: AclCall): Answer {
+function explain({ catalog, clock }: Deps, { request, caller, rights, defaultPolicy }: AclCall): ApiResponse {
   const { query } = request
   const accessor = query.first('accessor')
   if (accessor !== '' && !caller.authorizer.allows('acl', 'read')) throw permissionDenied()
@@ -34,7 +34,7 @@ function explain({ catalog, clock }: Deps, { request, caller, rights, defaultPol
     segment: query.first('segment'),
     access: query.first('access'),
   }
-  const { allowed, decidedBy, grantedBy } = explainAnswer(of.authorizer, question)
+  const { allowed, decidedBy, grantedBy } = explainPermissionQuery(of.authorizer, question)
   return json({
     Resource: question.resource,
     Segment: question.segment,

@@ -9,24 +9,24 @@ import {
   type Token,
 } from '../../catalog/index.js'
 import { MusterError } from '../../common/errors.js'
-import { json, text, type Answer } from '../answer/answer.js'
+import { json, text, type ApiResponse } from '../answer/answer.js'
 import type { Deps } from '../deps.js'
 import { waiting } from '../parameters.js'
 import { builtJson } from '../reads/reads.js'
 import { required } from '../reads/selection.js'
 import { readLegacyToken } from '../request/acl-bodies.js'
 import type { ApiRequest, Route } from '../route.js'
-import { legacyTokenView } from '../views/acl-views.js'
+import { legacyTokenJson } from '../views/acl-views.js'
 import { aclEndpoint } from './acl-endpoint.js'
-import { viewList } from '../answer/body-serializer.js'
+import { mappedJsonList } from '../answer/body-serializer.js'
 
 /**
  * The legacy ACL API, `/v1/acl/create` to `/v1/acl/list`, in which a token's ID is its secret and it has its own rules;
  * and `/v1/acl/rules/translate`, which converts legacy rules to the current syntax.
  */
-export const aclLegacyRoutes = (deps: Deps): readonly Route[] => [...changing(deps), ...showing(deps)]
+export const aclLegacyRoutes = (deps: Deps): readonly Route[] => [...writeRoutes(deps), ...readRoutes(deps)]
 
-const changing = (deps: Deps): readonly Route[] => [
+const writeRoutes = (deps: Deps): readonly Route[] => [
   {
     path: '/v1/acl/create',
     reach: 'handed-on',
@@ -71,7 +71,7 @@ const changing = (deps: Deps): readonly Route[] => [
   },
 ]
 
-const showing = (deps: Deps): readonly Route[] => [
+const readRoutes = (deps: Deps): readonly Route[] => [
   {
     path: '/v1/acl/info/*',
     reach: 'handed-on',
@@ -114,29 +114,29 @@ const showing = (deps: Deps): readonly Route[] => [
 const missing = 'Missing ACL'
 
 /** Whether a token is visible to the legacy API. Tokens created or updated through the current API are not. */
-const isKnown = ({ catalog, clock }: Deps, token: Token | undefined): token is Token =>
+const isLegacyToken = ({ catalog, clock }: Deps, token: Token | undefined): token is Token =>
   token !== undefined && token.type !== '' && isLive(catalog, token, clock.now())
 
-async function put(deps: Deps, request: Parameters<typeof putLegacyToken>[0]): Promise<Answer> {
+async function put(deps: Deps, request: Parameters<typeof putLegacyToken>[0]): Promise<ApiResponse> {
   const { catalog, clock } = deps
   const { result } = await catalog.execute(putLegacyToken(request, randomUUID(), clock.now()))
   return json({ ID: result })
 }
 
-function create(deps: Deps, { body }: ApiRequest): Promise<Answer> {
+function create(deps: Deps, { body }: ApiRequest): Promise<ApiResponse> {
   const given = readLegacyToken(body)
   return put(deps, { ...given, id: given.id === '' ? randomUUID() : given.id })
 }
 
-function update(deps: Deps, { body }: ApiRequest): Promise<Answer> {
+function update(deps: Deps, { body }: ApiRequest): Promise<ApiResponse> {
   const given = readLegacyToken(body)
   if (given.id === '') throw new MusterError('ACL_ID', 'ACL ID must be set', { status: 400 })
   return put(deps, given)
 }
 
-async function clone(deps: Deps, { rest }: ApiRequest): Promise<Answer> {
+async function clone(deps: Deps, { rest }: ApiRequest): Promise<ApiResponse> {
   const original = deps.catalog.tokens.withSecret(required(rest, missing))
-  if (!isKnown(deps, original)) throw permissionDenied()
+  if (!isLegacyToken(deps, original)) throw permissionDenied()
   const { description: name, type, rules } = original
   const { catalog, clock, membership, lastContact } = deps
   const { result } = await catalog.execute(
@@ -153,24 +153,24 @@ async function clone(deps: Deps, { rest }: ApiRequest): Promise<Answer> {
   ])
 }
 
-function show(deps: Deps, request: ApiRequest): Promise<Answer> {
+function show(deps: Deps, request: ApiRequest): Promise<ApiResponse> {
   const { catalog, reads } = deps
   const id = required(request.rest, missing)
   return reads.unshared(request, catalog.tokens.topics.all(), () => {
     const token = catalog.tokens.withSecret(id)
-    return builtJson(JSON.stringify(isKnown(deps, token) ? [legacyTokenView(token)] : []))
+    return builtJson(JSON.stringify(isLegacyToken(deps, token) ? [legacyTokenJson(token)] : []))
   })
 }
 
-function list(deps: Deps, request: ApiRequest): Promise<Answer> {
+function list(deps: Deps, request: ApiRequest): Promise<ApiResponse> {
   const { catalog, reads } = deps
   return reads.unshared(request, catalog.tokens.topics.all(), () => {
-    const known = catalog.tokens.all().filter(token => isKnown(deps, token))
-    return viewList(known, legacyTokenView)
+    const known = catalog.tokens.all().filter(token => isLegacyToken(deps, token))
+    return mappedJsonList(known, legacyTokenJson)
   })
 }
 
-function translateToken({ catalog, clock }: Deps, { rest }: ApiRequest): Answer {
+function translateToken({ catalog, clock }: Deps, { rest }: ApiRequest): ApiResponse {
   const { rules } = liveToken(catalog, required(rest, 'Bad request: Missing token ID'), clock.now())
   if (rules === '') throw new MusterError('ACL_INVALID', 'The specified token does not have any rules set')
   return text(translateLegacyRules(rules))

@@ -1,11 +1,11 @@
 import { randomUUID } from 'node:crypto'
 import { createLoginToken, logout } from '../../catalog/index.js'
 import { MusterError } from '../../common/errors.js'
-import { json, type Answer } from '../answer/answer.js'
+import { json, type ApiResponse } from '../answer/answer.js'
 import type { Deps } from '../deps.js'
 import { readLogin } from '../request/acl-bodies.js'
 import type { Route } from '../route.js'
-import { tokenView } from '../views/acl-views.js'
+import { tokenJson } from '../views/acl-views.js'
 import { aclEndpoint, type AclCall } from './acl-endpoint.js'
 
 /** Large enough for a bearer token and the login's metadata. */
@@ -38,11 +38,11 @@ export const aclLoginRoutes = (deps: Deps): readonly Route[] => [
   },
 ]
 
-async function login({ catalog, clock }: Deps, { request, logins }: AclCall): Promise<Answer> {
+async function login({ catalog, clock }: Deps, { request, logins }: AclCall): Promise<ApiResponse> {
   const bound = await logins.login(readLogin(request.body))
   const ids = { accessor: randomUUID(), secret: randomUUID() }
   const { result } = await catalog.execute(createLoginToken(bound, ids, clock.now()))
   const token = catalog.tokens.get(result)
   if (token === undefined) throw new MusterError('ACL_GONE', 'the token was deleted immediately after it was written')
-  return json(tokenView(token, catalog, true))
+  return json(tokenJson(token, catalog, true))
 }

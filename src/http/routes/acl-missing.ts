@@ -1,5 +1,5 @@
-import type { LackedRight, Refusal } from '../../acl/index.js'
-import { json, type Answer } from '../answer/answer.js'
+import type { MissingPermission, DenialRecord } from '../../acl/index.js'
+import { json, type ApiResponse } from '../answer/answer.js'
 import type { Deps } from '../deps.js'
 import type { Route } from '../route.js'
 import { aclEndpoint, type AclCall } from './acl-endpoint.js'
@@ -18,7 +18,7 @@ export const aclMissingRoutes = (deps: Deps): readonly Route[] => [
   },
 ]
 
-async function missing({ catalog }: Deps, { request, rights, refused: gather }: AclCall): Promise<Answer> {
+async function missing({ catalog }: Deps, { request, rights, refused: gather }: AclCall): Promise<ApiResponse> {
   const wanted = request.query.first('accessor').toLowerCase()
   const { refused: all, unanswered } = await gather(wanted === '' ? undefined : wanted)
   return json({
@@ -35,9 +35,9 @@ async function missing({ catalog }: Deps, { request, rights, refused: gather }: 
         {
           AccessorID: accessor,
           Description: token.description,
-          Refused: refused.filter(refusal => lacked.includes(refusal.lacked)).map(refusalView),
+          Refused: refused.filter(refusal => lacked.includes(refusal.lacked)).map(denialJson),
           Rules: rules.join('\n'),
-          Denied: denied.map(({ right, policy, rule }) => ({ ...rightView(right), Policy: policy, Rule: rule })),
+          Denied: denied.map(({ right, policy, rule }) => ({ ...permissionJson(right), Policy: policy, Rule: rule })),
         },
       ]
     }),
@@ -45,15 +45,15 @@ async function missing({ catalog }: Deps, { request, rights, refused: gather }: 
   })
 }
 
-const rightView = ({ resource, name, isPrefix, access }: LackedRight) => ({
+const permissionJson = ({ resource, name, isPrefix, access }: MissingPermission) => ({
   Resource: resource,
   ...(name !== undefined && { Segment: name }),
   ...(isPrefix && { AllBelow: true }),
   Access: access,
 })
 
-const refusalView = ({ lacked, count, last }: Refusal) => ({
-  ...rightView(lacked),
+const denialJson = ({ lacked, count, last }: DenialRecord) => ({
+  ...permissionJson(lacked),
   Count: count,
   LastTime: new Date(last).toISOString(),
 })

@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto'
 import { unknownRuleWords } from '../../acl/index.js'
 import { aclNotFound, createPolicy, deletePolicy, updatePolicy, type Policy } from '../../catalog/index.js'
 import { MusterError } from '../../common/errors.js'
-import { json, type Answer } from '../answer/answer.js'
+import { json, type ApiResponse } from '../answer/answer.js'
 import type { Deps } from '../deps.js'
 import { waiting } from '../parameters.js'
 import { builtJson } from '../reads/reads.js'
@@ -10,9 +10,9 @@ import { required } from '../reads/selection.js'
 import { readPolicy } from '../request/acl-bodies.js'
 import { warningHeader } from '../rules/registration-warnings.js'
 import type { ApiRequest, Route } from '../route.js'
-import { policyStubView, policyView } from '../views/acl-views.js'
+import { policyStubJson, policyJson } from '../views/acl-views.js'
 import { aclEndpoint } from './acl-endpoint.js'
-import { viewList } from '../answer/body-serializer.js'
+import { mappedJsonList } from '../answer/body-serializer.js'
 
 /** `/v1/acl/policies` and `/v1/acl/policy`. */
 export const aclPolicyRoutes = (deps: Deps): readonly Route[] => [
@@ -63,9 +63,9 @@ export const aclPolicyRoutes = (deps: Deps): readonly Route[] => [
   },
 ]
 
-function list({ catalog, reads }: Deps, request: ApiRequest): Promise<Answer> {
+function list({ catalog, reads }: Deps, request: ApiRequest): Promise<ApiResponse> {
   return reads.unshared(request, catalog.policies.topics.all(), () =>
-    viewList(catalog.policies.all(), policy => policyStubView(policy, catalog)),
+    mappedJsonList(catalog.policies.all(), policy => policyStubJson(policy, catalog)),
   )
 }
 
@@ -73,38 +73,38 @@ function show(
   { catalog, reads }: Deps,
   request: ApiRequest,
   find: (text: string) => Policy | undefined,
-): Promise<Answer> {
+): Promise<ApiResponse> {
   const text = required(request.rest, 'Bad request: Missing policy ID')
   return reads.unshared(request, catalog.policies.topics.all(), () => {
     const policy = find(text)
     if (policy === undefined) throw aclNotFound()
-    return builtJson(JSON.stringify(policyView(policy, catalog)))
+    return builtJson(JSON.stringify(policyJson(policy, catalog)))
   })
 }
 
-async function create({ catalog }: Deps, { body }: ApiRequest): Promise<Answer> {
+async function create({ catalog }: Deps, { body }: ApiRequest): Promise<ApiResponse> {
   const given = readPolicy(body)
   if (given.id !== '')
     throw new MusterError('ACL_ID', 'Bad request: Cannot specify the ID when creating a new policy', { status: 400 })
-  return shown(catalog, (await catalog.execute(createPolicy({ ...given, id: randomUUID() }))).result)
+  return policyResponse(catalog, (await catalog.execute(createPolicy({ ...given, id: randomUUID() }))).result)
 }
 
-async function update({ catalog }: Deps, { body, rest }: ApiRequest): Promise<Answer> {
+async function update({ catalog }: Deps, { body, rest }: ApiRequest): Promise<ApiResponse> {
   const id = required(rest, 'Bad request: Missing policy ID')
   const given = readPolicy(body)
   if (given.id !== '' && given.id !== id)
     throw new MusterError('ACL_ID', 'Bad request: Policy ID in URL and payload do not match', { status: 400 })
-  return shown(catalog, (await catalog.execute(updatePolicy({ ...given, id }))).result)
+  return policyResponse(catalog, (await catalog.execute(updatePolicy({ ...given, id }))).result)
 }
 
-async function remove({ catalog }: Deps, { rest }: ApiRequest): Promise<Answer> {
+async function remove({ catalog }: Deps, { rest }: ApiRequest): Promise<ApiResponse> {
   const id = required(rest, 'Bad request: Missing policy ID')
   return json((await catalog.execute(deletePolicy(id))).result)
 }
 
 /** Returns the written policy, with a warning header for unknown keywords in its rules. */
-function shown(catalog: Deps['catalog'], id: string): Answer {
+function policyResponse(catalog: Deps['catalog'], id: string): ApiResponse {
   const policy = catalog.policies.get(id)
   if (policy === undefined) throw new MusterError('ACL_GONE', 'the policy was deleted immediately after it was written')
-  return json(policyView(policy, catalog), 200, warningHeader(unknownRuleWords(policy.rules)))
+  return json(policyJson(policy, catalog), 200, warningHeader(unknownRuleWords(policy.rules)))
 }

@@ -1,15 +1,15 @@
 import {
-  copiedKinds,
-  isFounded,
-  listCopied,
-  nothingCopied,
-  writeCopied,
-  type CopiedKind,
-  type CopyStateData,
+  replicatedKinds,
+  hasBuiltinAcls,
+  listReplicated,
+  initialReplicationState,
+  encodeReplicated,
+  type ReplicatedKind,
+  type ReplicationStateData,
 } from '../../catalog/index.js'
 import { MusterError } from '../../common/errors.js'
 import { isSecondary, type Settings } from '../../config/index.js'
-import { json, type Answer } from '../answer/answer.js'
+import { json, type ApiResponse } from '../answer/answer.js'
 import type { Deps } from '../deps.js'
 import { waiting } from '../parameters.js'
 import { builtJson } from '../reads/reads.js'
@@ -30,10 +30,10 @@ export const aclReplicationRoutes = (deps: Deps): readonly Route[] => [
     reach: 'handed-on',
     GET: {
       summary: 'Show the ACL replication status',
-      ...aclEndpoint(deps, 'nothing', () => json(replicationView(deps.settings(), deps.catalog.aclCopies))),
+      ...aclEndpoint(deps, 'nothing', () => json(replicationJson(deps.settings(), deps.catalog.aclCopies))),
     },
   },
-  ...copiedKinds.map((kind): Route => ({
+  ...replicatedKinds.map((kind): Route => ({
     path: `/v1/internal/acl/copies/${kind}`,
     reach: 'handed-on',
     // Tokens are replicated with their secrets, which requires acl:write.
@@ -48,10 +48,14 @@ export const aclReplicationRoutes = (deps: Deps): readonly Route[] => [
   })),
 ]
 
-function copies({ catalog, clock, reads, settings }: Deps, kind: CopiedKind, request: ApiRequest): Promise<Answer> {
+function copies(
+  { catalog, clock, reads, settings }: Deps,
+  kind: ReplicatedKind,
+  request: ApiRequest,
+): Promise<ApiResponse> {
   if (isSecondary(settings()))
-    throw refused(`ACLs are replicated from ${settings().primaryDatacenter}, not from ${settings().datacenter}`)
-  if (!isFounded(catalog)) throw refused('there are no ACLs to replicate yet')
+    throw unavailable(`ACLs are replicated from ${settings().primaryDatacenter}, not from ${settings().datacenter}`)
+  if (!hasBuiltinAcls(catalog)) throw unavailable('there are no ACLs to replicate yet')
   const ids = [...new Set(request.query.all('id'))]
   if (ids.length > maxAsked)
     throw new MusterError('ACL_COPY', `${ids.length} objects were requested, but the limit is ${maxAsked}`, {
@@ -60,24 +64,26 @@ function copies({ catalog, clock, reads, settings }: Deps, kind: CopiedKind, req
   return reads.unshared(request, catalog[kind].topics.all(), () =>
     builtJson(
       JSON.stringify(
-        ids.length === 0 ? listCopied(catalog, kind, clock.now()) : writeCopied(catalog, kind, ids, clock.now()),
+        ids.length === 0
+          ? listReplicated(catalog, kind, clock.now())
+          : encodeReplicated(catalog, kind, ids, clock.now()),
       ),
     ),
   )
 }
 
-const refused = (message: string): MusterError => new MusterError('ACL_COPY', message, { status: 503 })
+const unavailable = (message: string): MusterError => new MusterError('ACL_COPY', message, { status: 503 })
 
 /** Formats epoch milliseconds; 0 becomes Go's zero time. */
 const time = (at: number): string => (at === 0 ? '0001-01-01T00:00:00Z' : new Date(at).toISOString())
 
-function replicationView(
+function replicationJson(
   settings: Settings,
-  copied: { get(source: string): CopyStateData | undefined },
+  copied: { get(source: string): ReplicationStateData | undefined },
 ): Readonly<Record<string, unknown>> {
   const isEnabled = isSecondary(settings)
   const source = isEnabled ? settings.primaryDatacenter : ''
-  const { isRunning, copiedTo, lastSuccess, lastError, reason } = copied.get(source) ?? nothingCopied(source)
+  const { isRunning, copiedTo, lastSuccess, lastError, reason } = copied.get(source) ?? initialReplicationState(source)
   return {
     Enabled: isEnabled,
     Running: isRunning,

@@ -1,6 +1,6 @@
-import { partsOf, permissionDenied } from '../../catalog/index.js'
+import { policySourcesOf, permissionDenied } from '../../catalog/index.js'
 import { sameName } from '../../common/same-name.js'
-import { json, type Answer } from '../answer/answer.js'
+import { json, type ApiResponse } from '../answer/answer.js'
 import type { Deps } from '../deps.js'
 import type { Route } from '../route.js'
 import { aclEndpoint, type AclCall } from './acl-endpoint.js'
@@ -9,19 +9,19 @@ import { aclEndpoint, type AclCall } from './acl-endpoint.js'
  * `/v1/internal/acl/rights`: returns the data that defines the caller's permissions in the `?for=` datacenter, for
  * datacenters that do not replicate tokens.
  */
-export const aclRightsRoutes = (deps: Deps): readonly Route[] => [
+export const aclPermissionsRoutes = (deps: Deps): readonly Route[] => [
   {
     path: '/v1/internal/acl/rights',
     reach: 'handed-on',
     GET: {
       summary: 'Resolve a token for another datacenter',
       parameters: { for: 'The datacenter of the requesting server.' },
-      ...aclEndpoint(deps, 'anybody', call => tell(deps, call)),
+      ...aclEndpoint(deps, 'anybody', call => describePermissions(deps, call)),
     },
   },
 ]
 
-function tell({ catalog, settings }: Deps, { request, caller }: AclCall): Answer {
+function describePermissions({ catalog, settings }: Deps, { request, caller }: AclCall): ApiResponse {
   const { datacenter } = settings()
   const wanted = request.query.first('for') || datacenter
   const token = catalog.tokens.get(caller.token?.accessor ?? '')
@@ -30,6 +30,6 @@ function tell({ catalog, settings }: Deps, { request, caller }: AclCall): Answer
   return json({
     accessor: token?.accessor,
     expires: token?.expirationTime,
-    parts: token === undefined ? [] : partsOf(catalog, token, wanted),
+    parts: token === undefined ? [] : policySourcesOf(catalog, token, wanted),
   })
 }

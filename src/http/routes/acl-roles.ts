@@ -1,16 +1,16 @@
 import { randomUUID } from 'node:crypto'
 import { createRole, deleteRole, updateRole, type Role } from '../../catalog/index.js'
 import { MusterError } from '../../common/errors.js'
-import { json, type Answer } from '../answer/answer.js'
+import { json, type ApiResponse } from '../answer/answer.js'
 import type { Deps } from '../deps.js'
 import { waiting } from '../parameters.js'
 import { absent, builtJson } from '../reads/reads.js'
 import { required } from '../reads/selection.js'
 import { readRole } from '../request/acl-bodies.js'
 import type { ApiRequest, Route } from '../route.js'
-import { roleView } from '../views/acl-views.js'
+import { roleJson } from '../views/acl-views.js'
 import { aclEndpoint } from './acl-endpoint.js'
-import { viewList } from '../answer/body-serializer.js'
+import { mappedJsonList } from '../answer/body-serializer.js'
 
 /** `/v1/acl/roles` and `/v1/acl/role`. */
 export const aclRoleRoutes = (deps: Deps): readonly Route[] => [
@@ -61,11 +61,11 @@ export const aclRoleRoutes = (deps: Deps): readonly Route[] => [
   },
 ]
 
-function list({ catalog, reads }: Deps, request: ApiRequest): Promise<Answer> {
+function list({ catalog, reads }: Deps, request: ApiRequest): Promise<ApiResponse> {
   const policy = request.query.first('policy').toLowerCase()
   return reads.unshared(request, catalog.roles.topics.all(), () => {
     const found = catalog.roles.all().filter(({ policies }) => policy === '' || policies.includes(policy))
-    return viewList(found, role => roleView(role, catalog))
+    return mappedJsonList(found, role => roleJson(role, catalog))
   })
 }
 
@@ -73,25 +73,25 @@ function show(
   { catalog, reads }: Deps,
   request: ApiRequest,
   find: (text: string) => Role | undefined,
-): Promise<Answer> {
+): Promise<ApiResponse> {
   const text = required(request.rest, 'Bad request: Missing role ID')
   return reads.unshared(request, catalog.roles.topics.all(), () => {
     const role = find(text)
-    return role === undefined ? absent : builtJson(JSON.stringify(roleView(role, catalog)))
+    return role === undefined ? absent : builtJson(JSON.stringify(roleJson(role, catalog)))
   })
 }
 
-async function create({ catalog }: Deps, { body }: ApiRequest): Promise<Answer> {
+async function create({ catalog }: Deps, { body }: ApiRequest): Promise<ApiResponse> {
   const given = readRole(body)
   assertSameId(given.id, '')
-  return shown(catalog, (await catalog.execute(createRole({ ...given, id: randomUUID() }))).result)
+  return roleResponse(catalog, (await catalog.execute(createRole({ ...given, id: randomUUID() }))).result)
 }
 
-async function update({ catalog }: Deps, { body, rest }: ApiRequest): Promise<Answer> {
+async function update({ catalog }: Deps, { body, rest }: ApiRequest): Promise<ApiResponse> {
   const id = required(rest, 'Bad request: Missing role ID')
   const given = readRole(body)
   assertSameId(given.id, id)
-  return shown(catalog, (await catalog.execute(updateRole({ ...given, id }))).result)
+  return roleResponse(catalog, (await catalog.execute(updateRole({ ...given, id }))).result)
 }
 
 function assertSameId(given: string, id: string): void {
@@ -99,13 +99,13 @@ function assertSameId(given: string, id: string): void {
     throw new MusterError('ACL_ID', 'Bad request: Role ID in URL and payload do not match', { status: 400 })
 }
 
-async function remove({ catalog }: Deps, { rest }: ApiRequest): Promise<Answer> {
+async function remove({ catalog }: Deps, { rest }: ApiRequest): Promise<ApiResponse> {
   const id = required(rest, 'Bad request: Missing role ID')
   return json((await catalog.execute(deleteRole(id))).result)
 }
 
-function shown(catalog: Deps['catalog'], id: string): Answer {
+function roleResponse(catalog: Deps['catalog'], id: string): ApiResponse {
   const role = catalog.roles.get(id)
   if (role === undefined) throw new MusterError('ACL_GONE', 'the role was deleted immediately after it was written')
-  return json(roleView(role, catalog))
+  return json(roleJson(role, catalog))
 }

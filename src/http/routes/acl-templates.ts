@@ -1,13 +1,13 @@
 import { createHash } from 'node:crypto'
-import { policyTemplates, templatedPolicyFault, templateRules, type PolicyTemplate } from '../../acl/index.js'
+import { policyTemplates, templatedPolicyError, templateRules, type PolicyTemplate } from '../../acl/index.js'
 import { contentHash } from '../../catalog/index.js'
 import { MusterError } from '../../common/errors.js'
 import { uuidOf } from '../../common/uuid.js'
-import { empty, json, type Answer } from '../answer/answer.js'
+import { empty, json, type ApiResponse } from '../answer/answer.js'
 import type { Deps } from '../deps.js'
 import { readTemplateName } from '../request/acl-bodies.js'
 import type { ApiRequest, Route } from '../route.js'
-import { policyTemplateView } from '../views/acl-views.js'
+import { policyTemplateJson } from '../views/acl-views.js'
 import { aclEndpoint } from './acl-endpoint.js'
 
 /** `/v1/acl/templated-policies` and `/v1/acl/templated-policy`. */
@@ -18,7 +18,7 @@ export const aclTemplateRoutes = (deps: Deps): readonly Route[] => [
     GET: {
       summary: 'List policy templates',
       ...aclEndpoint(deps, 'acl:read', () =>
-        json(Object.fromEntries([...policyTemplates].map(([name, template]) => [name, policyTemplateView(template)]))),
+        json(Object.fromEntries([...policyTemplates].map(([name, template]) => [name, policyTemplateJson(template)]))),
       ),
     },
   },
@@ -29,7 +29,7 @@ export const aclTemplateRoutes = (deps: Deps): readonly Route[] => [
       summary: 'Show a policy template',
       ...aclEndpoint(deps, 'acl:read', ({ request }) => {
         const template = policyTemplates.get(request.rest)
-        return template === undefined ? empty(404) : json(policyTemplateView(template))
+        return template === undefined ? empty(404) : json(policyTemplateJson(template))
       }),
     },
   },
@@ -44,10 +44,10 @@ export const aclTemplateRoutes = (deps: Deps): readonly Route[] => [
   },
 ]
 
-function preview({ rest, body }: ApiRequest): Answer {
+function preview({ rest, body }: ApiRequest): ApiResponse {
   const use = { template: rest, name: readTemplateName(body), datacenters: [] }
   const template: PolicyTemplate | undefined = policyTemplates.get(rest)
-  const fault = templatedPolicyFault(use, 'token', false)
+  const fault = templatedPolicyError(use, 'token', false)
   if (template === undefined || fault !== undefined)
     throw new MusterError('ACL_INVALID', fault ?? 'there is no such template', { status: 400 })
   const rules = templateRules(use)

@@ -9,16 +9,16 @@ import {
   type Token,
 } from '../../catalog/index.js'
 import { MusterError } from '../../common/errors.js'
-import { json, type Answer } from '../answer/answer.js'
+import { json, type ApiResponse } from '../answer/answer.js'
 import type { Deps } from '../deps.js'
 import { waiting } from '../parameters.js'
 import { builtJson } from '../reads/reads.js'
 import { required } from '../reads/selection.js'
 import { readCloneDescription, readToken } from '../request/acl-bodies.js'
 import type { Route } from '../route.js'
-import { policyView, roleView, tokenStubView, tokenView } from '../views/acl-views.js'
-import { aclEndpoint, seesSecrets, type AclCall } from './acl-endpoint.js'
-import { viewList } from '../answer/body-serializer.js'
+import { policyJson, roleJson, tokenStubJson, tokenJson } from '../views/acl-views.js'
+import { aclEndpoint, canReadSecrets, type AclCall } from './acl-endpoint.js'
+import { mappedJsonList } from '../answer/body-serializer.js'
 
 /** `/v1/acl/tokens` and `/v1/acl/token`. */
 export const aclTokenRoutes = (deps: Deps): readonly Route[] => [
@@ -82,15 +82,15 @@ export const aclTokenRoutes = (deps: Deps): readonly Route[] => [
   },
 ]
 
-const pair = () => ({ accessor: randomUUID(), secret: randomUUID() })
+const newTokenIds = () => ({ accessor: randomUUID(), secret: randomUUID() })
 
-function list({ catalog, clock, reads }: Deps, call: AclCall): Promise<Answer> {
+function list({ catalog, clock, reads }: Deps, call: AclCall): Promise<ApiResponse> {
   const { request } = call
   const isWanted = wantedTokens(request)
   return reads.unshared(request, catalog.tokens.topics.all(), caller => {
-    const showsSecrets = seesSecrets({ caller })
+    const showsSecrets = canReadSecrets({ caller })
     const found = catalog.tokens.all().filter(token => isLive(catalog, token, clock.now()) && isWanted(token))
-    return viewList(found, token => tokenStubView(token, catalog, showsSecrets))
+    return mappedJsonList(found, token => tokenStubJson(token, catalog, showsSecrets))
   })
 }
 
@@ -105,66 +105,66 @@ function wantedTokens({ query }: AclCall['request']): (token: Token) => boolean 
     && (method === '' || login?.method === method)
 }
 
-async function create({ catalog, clock }: Deps, { request }: AclCall): Promise<Answer> {
-  const { result } = await catalog.execute(createToken(readToken(request.body), pair(), clock.now()))
-  return shown(catalog, result)
+async function create({ catalog, clock }: Deps, { request }: AclCall): Promise<ApiResponse> {
+  const { result } = await catalog.execute(createToken(readToken(request.body), newTokenIds(), clock.now()))
+  return tokenResponse(catalog, result)
 }
 
-async function update({ catalog, clock }: Deps, { request }: AclCall): Promise<Answer> {
+async function update({ catalog, clock }: Deps, { request }: AclCall): Promise<ApiResponse> {
   const accessor = required(request.rest, 'Bad request: Missing token ID')
   const given = readToken(request.body)
   if (given.accessor !== '' && given.accessor !== accessor)
     throw new MusterError('ACL_ID', 'Bad request: Token Accessor ID in URL and payload do not match', { status: 400 })
   const { result } = await catalog.execute(updateToken({ ...given, accessor }, clock.now()))
-  return shown(catalog, result)
+  return tokenResponse(catalog, result)
 }
 
-async function clone({ catalog, clock }: Deps, { request }: AclCall): Promise<Answer> {
+async function clone({ catalog, clock }: Deps, { request }: AclCall): Promise<ApiResponse> {
   const description = readCloneDescription(request.body)
-  const { result } = await catalog.execute(cloneToken(request.rest, description, pair(), clock.now()))
-  return shown(catalog, result)
+  const { result } = await catalog.execute(cloneToken(request.rest, description, newTokenIds(), clock.now()))
+  return tokenResponse(catalog, result)
 }
 
-async function remove({ catalog }: Deps, { request, secret }: AclCall): Promise<Answer> {
+async function remove({ catalog }: Deps, { request, secret }: AclCall): Promise<ApiResponse> {
   const accessor = required(request.rest, 'Bad request: Missing token ID')
   return json((await catalog.execute(deleteToken(accessor, secret))).result)
 }
 
 /** Returns a token that was just written, including its secret. */
-function shown(catalog: Deps['catalog'], accessor: string): Answer {
+function tokenResponse(catalog: Deps['catalog'], accessor: string): ApiResponse {
   const token = catalog.tokens.get(accessor)
   if (token === undefined) throw new MusterError('ACL_GONE', 'the token was deleted immediately after it was written')
-  return json(tokenView(token, catalog, true))
+  return json(tokenJson(token, catalog, true))
 }
 
-function show(deps: Deps, call: AclCall): Promise<Answer> {
+function show(deps: Deps, call: AclCall): Promise<ApiResponse> {
   const { catalog, clock, reads } = deps
   const accessor = required(call.request.rest, 'Bad request: Missing token ID')
   return reads.unshared(call.request, catalog.tokens.topics.one(accessor), caller => {
     const token = liveToken(catalog, accessor, clock.now())
-    return builtJson(JSON.stringify(view(deps, call, token, seesSecrets({ caller }))))
+    return builtJson(JSON.stringify(tokenReadJson(deps, call, token, canReadSecrets({ caller }))))
   })
 }
 
-function self(deps: Deps, call: AclCall): Promise<Answer> {
+function self(deps: Deps, call: AclCall): Promise<ApiResponse> {
   const { catalog, clock, reads } = deps
   const accessor = call.caller.token?.accessor ?? ''
   return reads.unshared(call.request, catalog.tokens.topics.one(accessor), () =>
-    builtJson(JSON.stringify(view(deps, call, liveToken(catalog, accessor, clock.now()), true))),
+    builtJson(JSON.stringify(tokenReadJson(deps, call, liveToken(catalog, accessor, clock.now()), true))),
   )
 }
 
 /** Returns a token's JSON. `?expanded` adds its policies and roles, and the default and down policies. */
-function view({ catalog, settings }: Deps, call: AclCall, token: Token, showsSecret: boolean): object {
-  const plain = tokenView(token, catalog, showsSecret)
+function tokenReadJson({ catalog, settings }: Deps, call: AclCall, token: Token, showsSecret: boolean): object {
+  const plain = tokenJson(token, catalog, showsSecret)
   if (!call.request.query.has('expanded')) return plain
   const roles = token.roles.flatMap(id => catalog.roles.get(id) ?? [])
   const ids = new Set([token, ...roles].flatMap(({ policies }) => policies))
   const policies = [...ids].flatMap(id => catalog.policies.get(id) ?? [])
   return {
     ...plain,
-    ExpandedPolicies: policies.map(policy => policyView(policy, catalog)),
-    ExpandedRoles: roles.map(role => roleView(role, catalog)),
+    ExpandedPolicies: policies.map(policy => policyJson(policy, catalog)),
+    ExpandedRoles: roles.map(role => roleJson(role, catalog)),
     AgentACLDefaultPolicy: call.defaultPolicy,
     AgentACLDownPolicy: call.downPolicy,
     ResolvedByAgent: settings().nodeName,

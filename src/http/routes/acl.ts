@@ -9,7 +9,7 @@ import { aclLoginRoutes } from './acl-login.js'
 import { aclMissingRoutes } from './acl-missing.js'
 import { aclPolicyRoutes } from './acl-policies.js'
 import { aclReplicationRoutes } from './acl-replication.js'
-import { aclRightsRoutes } from './acl-rights.js'
+import { aclPermissionsRoutes } from './acl-rights.js'
 import { aclRoleRoutes } from './acl-roles.js'
 import { aclTemplateRoutes } from './acl-templates.js'
 import { aclTokenRoutes } from './acl-tokens.js'
@@ -19,7 +19,7 @@ export const aclRoutes = (deps: Deps): readonly Route[] =>
   [
     aclBootstrapRoutes,
     aclReplicationRoutes,
-    aclRightsRoutes,
+    aclPermissionsRoutes,
     aclTokenRoutes,
     aclPolicyRoutes,
     aclRoleRoutes,

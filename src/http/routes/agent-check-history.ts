@@ -1,11 +1,13 @@
-import { checkMay } from '../../acl/index.js'
+import { checkPermission } from '../../acl/index.js'
 import { MusterError } from '../../common/errors.js'
 import type { RequestNeeds } from '../access/needs.js'
-import { json, type Answer } from '../answer/answer.js'
+import { json, type ApiResponse } from '../answer/answer.js'
 import type { Deps } from '../deps.js'
 import type { ApiRequest, Route } from '../route.js'
 
-const ofCheck: RequestNeeds = { decidedInside: '`service:read` on the service of the check, or `node:read`' }
+const checkReadRequirement: RequestNeeds = {
+  decidedInside: '`service:read` on the service of the check, or `node:read`',
+}
 
 /** `/v1/agent/check/history/:id`: a check's recent status changes, newest first. */
 export const agentCheckHistoryRoutes = (deps: Deps): readonly Route[] => [
@@ -15,14 +17,14 @@ export const agentCheckHistoryRoutes = (deps: Deps): readonly Route[] => [
     GET: {
       summary: 'Show the status history of a check',
       details: 'The last 20 changes, newest first.',
-      needs: ofCheck,
+      needs: checkReadRequirement,
       shows: 'nothing secret',
       answer: request => history(deps, request),
     },
   },
 ]
 
-function history({ agent, settings }: Deps, { rest: id, caller }: ApiRequest): Answer {
+function history({ agent, settings }: Deps, { rest: id, caller }: ApiRequest): ApiResponse {
   const check = agent.checks().get(id)
   if (check === undefined)
     throw new MusterError('HTTP_NO_CHECK', `unknown check ID: ${id}`, {
@@ -30,8 +32,8 @@ function history({ agent, settings }: Deps, { rest: id, caller }: ApiRequest): A
       hint: 'use ?node= for checks of other nodes',
     })
   const service = agent.services().get(check.serviceId)?.definition.name
-  if (service === undefined) checkMay(caller, 'node', 'read', settings().nodeName)
-  else checkMay(caller, 'service', 'read', { found: service, by: id })
+  if (service === undefined) checkPermission(caller, 'node', 'read', settings().nodeName)
+  else checkPermission(caller, 'service', 'read', { found: service, by: id })
   return json(
     agent.checkHistory(id).map(({ status, at, output }) => ({
       Status: status,

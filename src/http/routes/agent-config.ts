@@ -1,13 +1,13 @@
 import { MusterError } from '../../common/errors.js'
 import { withLegacyFields } from '../../compat/lower-case-reports.js'
 import { nestedSettings } from '../../compat/nested-settings.js'
-import { settingParts, shownFile, withoutSecrets } from '../../config/index.js'
+import { settingParts, readRedactedFile, withoutSecrets } from '../../config/index.js'
 import { agentRead } from '../access/agent-needs.js'
 import { ConfigFilter } from '../access/config-filter.js'
-import { json, type Answer } from '../answer/answer.js'
+import { json, type ApiResponse } from '../answer/answer.js'
 import type { Deps } from '../deps.js'
 import type { ApiRequest, Route } from '../route.js'
-import { fileView, originPlace, reloadSummaryView, reloadView } from '../views/reload-views.js'
+import { configFileJson, formatOriginPosition, reloadSummaryJson, reloadJson } from '../views/reload-views.js'
 
 /** `/v1/agent/config`: the agent's configuration, the content of its files, and its individual settings. */
 export const agentConfigRoutes = (deps: Deps): readonly Route[] => [
@@ -54,9 +54,9 @@ function configuration({ agent, settings }: Deps, filter: ConfigFilter) {
   const shown = withoutSecrets(settings())
   const report = {
     Paths: agent.configPaths,
-    Files: filter.files(agent.files).map(fileView),
-    LastReload: reloadView(filter.reload(agent.lastReload)),
-    Reloads: agent.reloads.map(reloadSummaryView),
+    Files: filter.files(agent.files).map(configFileJson),
+    LastReload: reloadJson(filter.reload(agent.lastReload)),
+    Reloads: agent.reloads.map(reloadSummaryJson),
     Settings: Object.fromEntries(settingParts(shown).map(({ key, value }) => [key, value ?? null])),
   }
   return withLegacyFields(report, { settings: nestedSettings(shown) })
@@ -66,15 +66,15 @@ function configuration({ agent, settings }: Deps, filter: ConfigFilter) {
 const settingsInEffect = ({ agent, settings }: Deps) =>
   settingParts(withoutSecrets(settings())).map(({ key, value }) => {
     const at = agent.settingOrigin(key)
-    return { Key: key, Value: value ?? null, Origin: at === undefined ? '' : originPlace(at) }
+    return { Key: key, Value: value ?? null, Origin: at === undefined ? '' : formatOriginPosition(at) }
   })
 
 /** Serves only the agent's config files: agent:read must not grant access to the rest of the disk. */
-async function file({ agent }: Deps, { query, caller }: ApiRequest): Promise<Answer> {
+async function file({ agent }: Deps, { query, caller }: ApiRequest): Promise<ApiResponse> {
   const path = query.first('path')
   const filter = new ConfigFilter(caller, agent)
   const known = filter.files(agent.files).find(one => one.path === path)
-  const shown = known && (await shownFile(known.path))
+  const shown = known && (await readRedactedFile(known.path))
   // A file that changed since it was loaded may declare anything.
   if (known === undefined || shown === undefined || (shown.hash !== known.hash && !filter.readsAnyFile)) {
     throw new MusterError('HTTP_NO_FILE', `"${path}" is not a readable configuration file`, {
@@ -82,5 +82,5 @@ async function file({ agent }: Deps, { query, caller }: ApiRequest): Promise<Ans
       hint: '/v1/agent/config lists the files that this token can read',
     })
   }
-  return json({ ...fileView(known), Text: shown.text, Cut: shown.cut })
+  return json({ ...configFileJson(known), Text: shown.text, Cut: shown.cut })
 }

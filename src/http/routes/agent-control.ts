@@ -1,12 +1,12 @@
 import { withLegacyFields } from '../../compat/lower-case-reports.js'
 import { decodeBody, object, string } from '../request/decode.js'
 import { decodedAs } from '../request/json-body.js'
-import { empty, json, text, type Answer } from '../answer/answer.js'
+import { empty, json, text, type ApiResponse } from '../answer/answer.js'
 import type { Deps } from '../deps.js'
 import { aclDisabled } from '../access/acl-disabled.js'
 import type { AgentToken } from '../../config/index.js'
 import type { ApiRequest, Route } from '../route.js'
-import { diagnosticText, planView, reloadView } from '../views/reload-views.js'
+import { diagnosticText, planJson, reloadJson } from '../views/reload-views.js'
 import { agentRead, agentWrite } from '../access/agent-needs.js'
 import { ConfigFilter } from '../access/config-filter.js'
 import { required } from '../reads/selection.js'
@@ -29,9 +29,9 @@ const agentTokens: Readonly<Record<string, AgentToken>> = {
 const tokenBody = object({ Token: string })
 
 /** Commands to the agent (join, leave, reload), and the state of its configuration files. */
-export const agentControlRoutes = (deps: Deps): readonly Route[] => [...ofMembership(deps), ...ofSettings(deps)]
+export const agentControlRoutes = (deps: Deps): readonly Route[] => [...membershipRoutes(deps), ...settingsRoutes(deps)]
 
-const ofMembership = (deps: Deps): readonly Route[] => [
+const membershipRoutes = (deps: Deps): readonly Route[] => [
   {
     path: '/v1/agent/join/*',
     reach: 'local',
@@ -70,7 +70,7 @@ const ofMembership = (deps: Deps): readonly Route[] => [
   },
 ]
 
-const ofSettings = (deps: Deps): readonly Route[] => [
+const settingsRoutes = (deps: Deps): readonly Route[] => [
   {
     path: '/v1/agent/reload',
     reach: 'local',
@@ -78,7 +78,9 @@ const ofSettings = (deps: Deps): readonly Route[] => [
       summary: 'Reload the configuration',
       details:
         'Waits for the result. An invalid file keeps its last good content and the rest is applied; a 500 response lists the errors and their positions.',
-      parameters: { format: '`json` returns the changes and diagnostics as JSON. Its lower-case fields are deprecated.' },
+      parameters: {
+        format: '`json` returns the changes and diagnostics as JSON. Its lower-case fields are deprecated.',
+      },
       needs: agentWrite(deps),
       shows: 'nothing secret',
       answer: request => reload(deps, request),
@@ -93,7 +95,7 @@ const ofSettings = (deps: Deps): readonly Route[] => [
       needs: agentRead(deps),
       shows: 'nothing secret',
       answer: async ({ caller }) =>
-        json(withLegacyFields(planView(new ConfigFilter(caller, deps.agent).plan(await deps.agent.plan())))),
+        json(withLegacyFields(planJson(new ConfigFilter(caller, deps.agent).plan(await deps.agent.plan())))),
     },
   },
   {
@@ -111,12 +113,12 @@ const ofSettings = (deps: Deps): readonly Route[] => [
   },
 ]
 
-async function join({ membership }: Deps, { rest, query }: ApiRequest): Promise<Answer> {
+async function join({ membership }: Deps, { rest, query }: ApiRequest): Promise<ApiResponse> {
   await membership.join([required(rest, 'Missing address to join')], query.first('wan') === '1')
   return empty()
 }
 
-async function forceLeave({ membership }: Deps, { rest, query, caller }: ApiRequest): Promise<Answer> {
+async function forceLeave({ membership }: Deps, { rest, query, caller }: ApiRequest): Promise<ApiResponse> {
   await membership.forceLeave(required(rest, 'Missing node name'), query.has('prune'), caller.secret)
   return empty()
 }
@@ -125,23 +127,23 @@ async function forceLeave({ membership }: Deps, { rest, query, caller }: ApiRequ
  * Responds with 200 if everything was applied. Otherwise responds with 500 and one diagnostic per line; the rest may
  * still have been applied.
  */
-async function reload({ agent }: Deps, { query, caller }: ApiRequest): Promise<Answer> {
+async function reload({ agent }: Deps, { query, caller }: ApiRequest): Promise<ApiResponse> {
   const report = new ConfigFilter(caller, agent).reload(await agent.reload('api'))
   const status = report.outcome === 'applied' ? 200 : 500
-  if (query.first('format') === 'json') return json(withLegacyFields(reloadView(report)), status)
+  if (query.first('format') === 'json') return json(withLegacyFields(reloadJson(report)), status)
   return status === 200 ? empty() : text(report.diagnostics.map(one => `${diagnosticText(one)}\n`).join(''), 500)
 }
 
 /** `?keep`, a muster extension, persists the token unless the settings forbid it. */
-async function token({ callers }: Deps, { rest: which, query, body }: ApiRequest): Promise<Answer> {
+async function token({ callers }: Deps, { rest: which, query, body }: ApiRequest): Promise<ApiResponse> {
   const kind = Object.hasOwn(agentTokens, which) ? agentTokens[which] : undefined
   if (kind === undefined) return text(`Token "${which}" is unknown`, 404)
   if (!callers.enforced) throw aclDisabled()
   const { Token = '' } = decodedAs('Request decode failed: ', () => decodeBody(body, tokenBody))
   const keep = query.has('keep')
   const kept = await callers.setAgentToken(kind, Token, keep)
-  return keep && !kept ? empty(200, ['X-Muster-Warning', notKept]) : empty()
+  return keep && !kept ? empty(200, ['X-Muster-Warning', notPersistedWarning]) : empty()
 }
 
-const notKept =
+const notPersistedWarning =
   'the token will not survive a restart: this agent has no data_dir, or "acl": {"enable_token_persistence": false}'

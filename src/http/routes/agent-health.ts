@@ -1,10 +1,10 @@
-import { checkMay } from '../../acl/index.js'
+import { checkPermission } from '../../acl/index.js'
 import type { LocalCheck, LocalService } from '../../agent/index.js'
 import { MusterError } from '../../common/errors.js'
-import { headerText, json, text, type Answer } from '../answer/answer.js'
+import { headerText, json, text, type ApiResponse } from '../answer/answer.js'
 import type { Deps } from '../deps.js'
 import type { ApiRequest, Route } from '../route.js'
-import { agentCheckView, agentServiceView } from '../views/agent-views.js'
+import { agentCheckJson, agentServiceJson } from '../views/agent-views.js'
 
 /** `/v1/agent/health/service/*`: the health of this agent's services as an HTTP status code, for load balancers. */
 export const agentHealthRoutes = (deps: Deps): readonly Route[] => [
@@ -46,7 +46,7 @@ const statusOf = (checks: readonly LocalCheck[]): Aggregated =>
 /** Returns the header that explains the response status. */
 const reason = (why: string): readonly string[] => ['X-Consul-Reason', headerText(why)]
 
-function byId(deps: Deps, request: ApiRequest): Answer {
+function byId(deps: Deps, request: ApiRequest): ApiResponse {
   const id = request.rest
   if (id === '') throw new MusterError('HTTP_MISSING', 'Bad request: Missing serviceID', { status: 500 })
   const service = deps.agent.services().get(id)
@@ -56,12 +56,12 @@ function byId(deps: Deps, request: ApiRequest): Answer {
       ? json(why, 404, reason(why))
       : json({ AggregatedStatus: 'critical', Service: null, Checks: null }, 404, reason(why))
   }
-  checkMay(request.caller, 'service', 'read', { found: service.definition.name, by: id })
+  checkPermission(request.caller, 'service', 'read', { found: service.definition.name, by: id })
   const { status, view } = health(deps, service)
   return wantsText(request) ? text(status, codes[status], reason(status)) : json(view, codes[status], reason(status))
 }
 
-function byName(deps: Deps, request: ApiRequest): Answer {
+function byName(deps: Deps, request: ApiRequest): ApiResponse {
   const name = request.rest
   if (name === '') throw new MusterError('HTTP_MISSING', 'Bad request: Missing service Name', { status: 500 })
   const found = [...deps.agent.services().values()]
@@ -91,8 +91,8 @@ function health({ agent, settings }: Deps, service: LocalService) {
     status,
     view: {
       AggregatedStatus: status,
-      Service: agentServiceView(service, datacenter),
-      Checks: checks.map(check => agentCheckView(check, nodeName)),
+      Service: agentServiceJson(service, datacenter),
+      Checks: checks.map(check => agentCheckJson(check, nodeName)),
     },
   }
 }

@@ -1,7 +1,7 @@
 import type { InfoGauge } from '../../telemetry/index.js'
 import { agentRead } from '../access/agent-needs.js'
 import { visibleDenials } from '../access/sync-denials.js'
-import { json, text, type Answer } from '../answer/answer.js'
+import { json, text, type ApiResponse } from '../answer/answer.js'
 import type { Deps } from '../deps.js'
 import type { ApiRequest, Route } from '../route.js'
 
@@ -37,10 +37,10 @@ export const agentMetricsRoutes = (deps: Deps): readonly Route[] => [
   },
 ]
 
-const metricsOf = async (deps: Deps, request: ApiRequest): Promise<Answer> =>
+const metricsOf = async (deps: Deps, request: ApiRequest): Promise<ApiResponse> =>
   wantsPrometheus(request) ? prometheus(deps, request) : json(await deps.metrics.json([deniedGauge(deps, request)]))
 
-const prometheus = async (deps: Deps, request: ApiRequest): Promise<Answer> =>
+const prometheus = async (deps: Deps, request: ApiRequest): Promise<ApiResponse> =>
   text(await deps.metrics.prometheus([deniedGauge(deps, request)]), 200, [], 'text/plain; version=0.0.4; charset=utf-8')
 
 /** Most series of `sync.denied`. `sync.refused` counts all denied entries. */

@@ -4,7 +4,7 @@ import { MusterError } from '../../common/errors.js'
 import { parseBool } from '../../common/parse-bool.js'
 import type { LogLevel } from '../../telemetry/index.js'
 import { agentRead } from '../access/agent-needs.js'
-import type { Answer } from '../answer/answer.js'
+import type { ApiResponse } from '../answer/answer.js'
 import type { Deps } from '../deps.js'
 import type { ApiRequest, Route } from '../route.js'
 
@@ -18,7 +18,7 @@ const levels: Readonly<Record<string, LogLevel>> = {
 }
 
 // Flush interval in ms, as in Consul, so that a burst of lines is sent together.
-const flushEvery = 200
+const flushIntervalMs = 200
 
 /** Buffer limits for a slow reader; further lines are counted and dropped. The line limit matches Consul's. */
 const monitorBacklog = { lines: 512, characters: 256 * 1024 } as const
@@ -32,7 +32,10 @@ export const agentMonitorRoutes = (deps: Deps): readonly Route[] => [
     GET: {
       summary: 'Stream the log',
       details: 'Continues until the client disconnects or its token loses the permission.',
-      parameters: { loglevel: '`trace`, `debug`, `info` (default), `warn` or `err`.', logjson: 'Format each line as JSON.' },
+      parameters: {
+        loglevel: '`trace`, `debug`, `info` (default), `warn` or `err`.',
+        logjson: 'Format each line as JSON.',
+      },
       needs: agentRead(deps),
       shows: 'nothing secret',
       answer: request => monitor(deps, request),
@@ -40,7 +43,7 @@ export const agentMonitorRoutes = (deps: Deps): readonly Route[] => [
   },
 ]
 
-function monitor(deps: Deps, request: ApiRequest): Answer {
+function monitor(deps: Deps, request: ApiRequest): ApiResponse {
   const { query } = request
   const word = query.first('loglevel')
   const name = word === '' ? 'info' : word.toLowerCase()
@@ -55,14 +58,14 @@ function monitor(deps: Deps, request: ApiRequest): Answer {
     start: sink => {
       void deps.revocations.during(request, ended => {
         void deps.revocations.keepFresh(request.caller, ended)
-        follow(deps, level, asJson, sink, ended)
+        streamLog(deps, level, asJson, sink, ended)
         return untilEnded(ended)
       })
     },
   }
 }
 
-function follow({ logs, clock }: Deps, level: LogLevel, asJson: boolean, sink: Writable, gone: EndSignal): void {
+function streamLog({ logs, clock }: Deps, level: LogLevel, asJson: boolean, sink: Writable, gone: EndSignal): void {
   let waiting: string[] = []
   let characters = 0
   let dropped = 0
@@ -87,7 +90,7 @@ function follow({ logs, clock }: Deps, level: LogLevel, asJson: boolean, sink: W
     }
     if (!scheduled) {
       scheduled = true
-      clock.after(flushEvery, flush)
+      clock.after(flushIntervalMs, flush)
     }
   })
   sink.on('drain', () => {

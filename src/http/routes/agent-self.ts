@@ -1,6 +1,6 @@
-import { Sight } from '../../acl/index.js'
+import { ResultFilter } from '../../acl/index.js'
 import { agentRead } from '../access/agent-needs.js'
-import { json, type Answer } from '../answer/answer.js'
+import { json, type ApiResponse } from '../answer/answer.js'
 import type { Deps } from '../deps.js'
 import { ChangeCount } from '../reads/change-count.js'
 import { builtJson } from '../reads/reads.js'
@@ -8,14 +8,14 @@ import type { ApiRequest, Handler, Route } from '../route.js'
 import { agentStats } from '../views/agent-stats.js'
 import { hostReport } from '../views/host-report.js'
 import { isReadinessLevel, readinessLevels, readyAt } from '../../agent/index.js'
-import { isAlone } from '../../config/index.js'
+import { isSingleServer } from '../../config/index.js'
 import { MusterError } from '../../common/errors.js'
 import { apiVersion, version } from '../../common/version.js'
-import { sightHeaders } from '../reads/sight-headers.js'
-import { memberView, unheardView } from '../views/agent-views.js'
-import { coordinateView } from '../views/coordinate-views.js'
-import { debugConfigView } from '../views/debug-config-view.js'
-import { restartsView } from '../views/reload-views.js'
+import { aclFilterHeaders } from '../reads/sight-headers.js'
+import { memberJson, unheardJson } from '../views/agent-views.js'
+import { coordinateJson } from '../views/coordinate-views.js'
+import { debugConfigJson } from '../views/debug-config-view.js'
+import { restartsJson } from '../views/reload-views.js'
 
 /** `/v1/agent/self`, `members`, `host` and `ready`. */
 export const agentSelfRoutes = (deps: Deps): readonly Route[] => [
@@ -27,7 +27,7 @@ export const agentSelfRoutes = (deps: Deps): readonly Route[] => [
       summary: 'Show the agent and its settings',
       needs: agentRead(deps),
       shows: 'nothing secret',
-      answer: keptSelf(deps),
+      answer: cachedSelf(deps),
     },
   },
   {
@@ -84,7 +84,7 @@ const maxAge = 1000
  * Caches the response, since clients poll it. Settings, registrations and members are always current; volatile values
  * (uptime, memory, revisions, the coordinate) are at most a second old.
  */
-function keptSelf(deps: Deps): Handler {
+function cachedSelf(deps: Deps): Handler {
   const { settings, agent, membership, clock, reads } = deps
   const changes = new ChangeCount(() => [
     settings(),
@@ -114,11 +114,11 @@ async function self({ settings, agent, membership, places, clock }: Deps) {
       MusterVersion: version,
       // In nanoseconds. Patroni reads this for the shortest TTL that it may request.
       SessionTTLMin: Math.round(now.sessionTtlMin * nanoseconds),
-      NeedsRestart: restartsView(agent.lastReload.needsRestart),
+      NeedsRestart: restartsJson(agent.lastReload.needsRestart),
     },
-    DebugConfig: debugConfigView(now, agent.nodeId),
-    Coord: places?.own === undefined ? null : coordinateView(places.own),
-    Member: member === undefined ? null : memberView(member),
+    DebugConfig: debugConfigJson(now, agent.nodeId),
+    Coord: places?.own === undefined ? null : coordinateJson(places.own),
+    Member: member === undefined ? null : memberJson(member),
     Stats: await agentStats({ settings: now, agent, membership, uptime: clock.monotonic() }),
     Meta: now.nodeMeta,
     // Service mesh tools read this for the supported proxies, of which there are none.
@@ -126,8 +126,8 @@ async function self({ settings, agent, membership, places, clock }: Deps) {
   }
 }
 
-function members({ membership, standing }: Deps, { query, caller, shows }: ApiRequest): Answer {
-  const sight = Sight.of(caller, shows)
+function members({ membership, standing }: Deps, { query, caller, shows }: ApiRequest): ApiResponse {
+  const sight = ResultFilter.of(caller, shows)
   const wan = query.first('wan') !== ''
   const segment = query.first('segment')
   if (wan && segment !== '' && segment !== '_all')
@@ -138,17 +138,17 @@ function members({ membership, standing }: Deps, { query, caller, shows }: ApiRe
     })
   const unheard = standing.unheard()
   const shown = wan
-    ? sight.of(membership.wanMembers(), one => sight.sees('node', nodeOfWanMember(one.name))).map(memberView)
+    ? sight.of(membership.wanMembers(), one => sight.sees('node', nodeOfWanMember(one.name))).map(memberJson)
     : sight
         .of(membership.members(), ({ name }) => sight.sees('node', name))
-        .map(member => ({ ...memberView(member), ...(unheard !== undefined && unheardView(member, unheard)) }))
-  return json(shown, 200, sightHeaders({ leftOut: sight.leftOut, isEmpty: shown.length === 0 }, caller, shows))
+        .map(member => ({ ...memberJson(member), ...(unheard !== undefined && unheardJson(member, unheard)) }))
+  return json(shown, 200, aclFilterHeaders({ leftOut: sight.leftOut, isEmpty: shown.length === 0 }, caller, shows))
 }
 
 /** WAN members are named `node.datacenter`. */
 const nodeOfWanMember = (name: string): string => name.slice(0, name.lastIndexOf('.'))
 
-async function ready({ agent, catalog, settings, standing }: Deps, { query }: ApiRequest): Promise<Answer> {
+async function ready({ agent, catalog, settings, standing }: Deps, { query }: ApiRequest): Promise<ApiResponse> {
   const given = query.first('level')
   const level = given === '' ? 'writable' : given
   if (!isReadinessLevel(level)) {
@@ -157,7 +157,7 @@ async function ready({ agent, catalog, settings, standing }: Deps, { query }: Ap
       hint: `levels are ${readinessLevels.join(', ')}`,
     })
   }
-  const facts = { agent: agent.readiness(), alone: isAlone(settings()), loaded: catalog.loaded }
+  const facts = { agent: agent.readiness(), alone: isSingleServer(settings()), loaded: catalog.loaded }
   // Level "started" needs no leader, so skip the status check, which is an RPC on a client agent.
   const answer = readyAt(level, {
     ...facts,

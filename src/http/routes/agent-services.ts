@@ -1,4 +1,4 @@
-import { checkMay, type Sight } from '../../acl/index.js'
+import { checkPermission, type ResultFilter } from '../../acl/index.js'
 import type { LocalService } from '../../agent/index.js'
 import type { Caller } from '../../common/access.js'
 import { checkFromApi, serviceFromApi } from '../../config/index.js'
@@ -6,45 +6,47 @@ import type { CountedReads } from '../../common/counted-map.js'
 import { MusterError } from '../../common/errors.js'
 import { parseBool } from '../../common/parse-bool.js'
 import {
-  checkReadsMirrored,
-  checkWritesCheck,
-  checkWritesCheckOf,
-  checkWritesService,
-  checkWritesServiceOf,
+  requireAliasTargetRead,
+  requireCheckWrite,
+  requireCheckOwnerWrite,
+  requireServiceWrite,
+  requireServiceWriteById,
 } from '../access/agent-entries.js'
 import { secretOf } from '../access/caller.js'
 import type { RequestNeeds } from '../access/needs.js'
-import { empty, headerText, json, text, type Answer } from '../answer/answer.js'
+import { empty, headerText, json, text, type ApiResponse } from '../answer/answer.js'
 import type { Deps } from '../deps.js'
 import { filter } from '../parameters.js'
-import { itemFilter, ofKept, type ItemFilter } from '../reads/item-filter.js'
+import { itemFilter, buildFiltered, type ItemFilter } from '../reads/item-filter.js'
 import { parseJson } from '../request/json-body.js'
 import type { Source } from '../answer/prepared-body.js'
 import { readWait } from '../reads/read-options.js'
 import { checkWarnings, serviceWarnings, warningHeader } from '../rules/registration-warnings.js'
 import { builtJson, type Reads } from '../reads/reads.js'
 import type { ApiRequest, Route } from '../route.js'
-import { agentCheckView, agentServiceView } from '../views/agent-views.js'
+import { agentCheckJson, agentServiceJson } from '../views/agent-views.js'
 
-const ofService: RequestNeeds = { decidedInside: '`service:write` on the name of the service' }
-const ofNewService: RequestNeeds = {
+const serviceWriteRequirement: RequestNeeds = { decidedInside: '`service:write` on the name of the service' }
+const serviceRegisterRequirement: RequestNeeds = {
   decidedInside:
     '`service:write` on the service and on any service with the same ID that it replaces; `service:read` or `node:read` on the targets of its alias checks',
 }
-const ofCheck: RequestNeeds = { decidedInside: '`service:write` on the service of the check, or `node:write`' }
-const ofNewCheck: RequestNeeds = {
+const checkWriteRequirement: RequestNeeds = {
+  decidedInside: '`service:write` on the service of the check, or `node:write`',
+}
+const checkRegisterRequirement: RequestNeeds = {
   decidedInside:
     '`service:write` on the service of the check, or `node:write`; `service:read` or `node:read` on the target of an alias check',
 }
 
 /** The agent's own services and checks: lists, registration, maintenance. */
 export const agentServicesRoutes = (deps: Deps): readonly Route[] => [
-  ...ofServices(deps),
-  ...ofServiceWrites(deps),
-  ...ofChecks(deps),
+  ...serviceReadRoutes(deps),
+  ...serviceWriteRoutes(deps),
+  ...checkRoutes(deps),
 ]
 
-const ofServices = (deps: Deps): readonly Route[] => [
+const serviceReadRoutes = (deps: Deps): readonly Route[] => [
   {
     path: '/v1/agent/services',
     reach: 'local',
@@ -72,7 +74,7 @@ const ofServices = (deps: Deps): readonly Route[] => [
   },
 ]
 
-const ofServiceWrites = (deps: Deps): readonly Route[] => [
+const serviceWriteRoutes = (deps: Deps): readonly Route[] => [
   {
     path: '/v1/agent/service/register',
     reach: 'local',
@@ -80,7 +82,7 @@ const ofServiceWrites = (deps: Deps): readonly Route[] => [
       summary: 'Register a service',
       parameters: { 'replace-existing-checks': 'Remove existing checks of the service that are not in the body.' },
       body: 'The service definition, with the same keys as in configuration files but in CamelCase.',
-      needs: ofNewService,
+      needs: serviceRegisterRequirement,
       shows: 'nothing secret',
       answer: request => register(deps, request),
     },
@@ -90,7 +92,7 @@ const ofServiceWrites = (deps: Deps): readonly Route[] => [
     reach: 'by-owner',
     PUT: {
       summary: 'Deregister a service',
-      needs: ofService,
+      needs: serviceWriteRequirement,
       shows: 'nothing secret',
       answer: request => deregister(deps, request),
     },
@@ -104,14 +106,14 @@ const ofServiceWrites = (deps: Deps): readonly Route[] => [
         enable: '`true` enables maintenance mode, `false` disables it. Required.',
         reason: 'Shown as the output of the maintenance check.',
       },
-      needs: ofService,
+      needs: serviceWriteRequirement,
       shows: 'nothing secret',
-      answer: request => maintain(deps, request, serviceId(request)),
+      answer: request => setMaintenance(deps, request, serviceId(request)),
     },
   },
 ]
 
-const ofChecks = (deps: Deps): readonly Route[] => [
+const checkRoutes = (deps: Deps): readonly Route[] => [
   {
     path: '/v1/agent/checks',
     reach: 'local',
@@ -129,7 +131,7 @@ const ofChecks = (deps: Deps): readonly Route[] => [
     PUT: {
       summary: 'Register a check',
       body: 'The check definition, with the same keys as in configuration files but in CamelCase.',
-      needs: ofNewCheck,
+      needs: checkRegisterRequirement,
       shows: 'nothing secret',
       answer: request => registerCheck(deps, request),
     },
@@ -139,7 +141,7 @@ const ofChecks = (deps: Deps): readonly Route[] => [
     reach: 'by-owner',
     PUT: {
       summary: 'Deregister a check',
-      needs: ofCheck,
+      needs: checkWriteRequirement,
       shows: 'nothing secret',
       answer: request => deregisterCheck(deps, request),
     },
@@ -155,35 +157,35 @@ const ofChecks = (deps: Deps): readonly Route[] => [
       },
       needs: { resource: 'node', access: 'write', name: () => deps.settings().nodeName },
       shows: 'nothing secret',
-      answer: request => maintain(deps, request, undefined),
+      answer: request => setMaintenance(deps, request, undefined),
     },
   },
 ]
 
-function services({ agent, reads, settings, filterWork }: Deps, request: ApiRequest): Promise<Answer> {
+function services({ agent, reads, settings, filterWork }: Deps, request: ApiRequest): Promise<ApiResponse> {
   const { datacenter } = settings()
-  return listed(reads, request, {
+  return listEntries(reads, request, {
     entries: agent.services(),
     filter: itemFilter(request.query, 'agentService', filterWork),
-    view: one => agentServiceView(one, datacenter),
+    view: one => agentServiceJson(one, datacenter),
     isSeen: (one, sight) => sight.sees('service', one.definition.name),
   })
 }
 
-function checks({ agent, reads, settings, filterWork }: Deps, request: ApiRequest): Promise<Answer> {
+function checks({ agent, reads, settings, filterWork }: Deps, request: ApiRequest): Promise<ApiResponse> {
   const { nodeName } = settings()
   const ofService = (id: string): string => agent.services().get(id)?.definition.name ?? ''
-  return listed(reads, request, {
+  return listEntries(reads, request, {
     entries: agent.checks(),
     filter: itemFilter(request.query, 'check', filterWork),
-    view: one => agentCheckView(one, nodeName),
+    view: one => agentCheckJson(one, nodeName),
     isSeen: ({ serviceId: id }, sight) =>
       id === '' ? sight.sees('node', nodeName) : sight.sees('service', ofService(id)),
   })
 }
 
 /** Responds with the visible entries as an object keyed by ID. */
-function listed<Entry>(
+function listEntries<Entry>(
   reads: Reads,
   request: ApiRequest,
   {
@@ -195,16 +197,16 @@ function listed<Entry>(
     readonly entries: CountedReads<string, Entry>
     readonly filter: ItemFilter | undefined
     readonly view: (entry: Entry) => object
-    readonly isSeen: (entry: Entry, sight: Sight) => boolean
+    readonly isSeen: (entry: Entry, sight: ResultFilter) => boolean
   },
-): Promise<Answer> {
+): Promise<ApiResponse> {
   const source: Source = {
     get index() {
       return entries.changes
     },
   }
   return reads.own(request, source, ['filter'], (isWanted, sight) =>
-    ofKept(
+    buildFiltered(
       filter,
       sight.of([...entries], ([, one]) => isSeen(one, sight)).map(([id, one]) => ({ id, shown: view(one) })),
       ({ shown }) => shown,
@@ -214,32 +216,32 @@ function listed<Entry>(
   )
 }
 
-const checkReads = (caller: Caller, { definition }: LocalService, id: string): void => {
-  checkMay(caller, 'service', 'read', { found: definition.name, by: id })
+const requireServiceRead = (caller: Caller, { definition }: LocalService, id: string): void => {
+  checkPermission(caller, 'service', 'read', { found: definition.name, by: id })
 }
 
-async function service({ agent, settings, callers, revocations }: Deps, request: ApiRequest): Promise<Answer> {
+async function service({ agent, settings, callers, revocations }: Deps, request: ApiRequest): Promise<ApiResponse> {
   const { rest: id, query } = request
   const hash = query.first('hash')
   const wait = readWait(query.first('wait'), settings())
   const asked = agent.services().get(id)
-  if (asked !== undefined) checkReads(request.caller, asked, id)
+  if (asked !== undefined) requireServiceRead(request.caller, asked, id)
   let { caller } = request
   if (hash !== '' && asked?.contentHash === hash) {
     await revocations.during(
       request,
       ended => agent.waitForService(id, hash, wait, ended),
       now => {
-        checkReads(now, asked, id)
+        requireServiceRead(now, asked, id)
       },
     )
     caller = await request.callerNow()
   }
   const found = agent.services().get(id)
   if (found === undefined) return text(`unknown service ID: ${id}`, 404)
-  checkReads(caller, found, id)
+  requireServiceRead(caller, found, id)
   const shown = {
-    ...agentServiceView(found, settings().datacenter),
+    ...agentServiceJson(found, settings().datacenter),
     ...(found.origin.by === 'api' && (await registrant(callers, found))),
     ContentHash: found.contentHash,
   }
@@ -261,17 +263,17 @@ async function registrant(
   }
 }
 
-async function register({ agent, catalog, settings }: Deps, request: ApiRequest): Promise<Answer> {
+async function register({ agent, catalog, settings }: Deps, request: ApiRequest): Promise<ApiResponse> {
   const { body, query, caller } = request
   const definition = serviceFromApi(parseJson(body), settings(), secretOf(query, request.header))
-  checkWritesService(caller, definition.name)
+  requireServiceWrite(caller, definition.name)
   const standing = agent.services().get(definition.id)
-  if (standing !== undefined) checkWritesServiceOf(caller, agent, definition.id)
+  if (standing !== undefined) requireServiceWriteById(caller, agent, definition.id)
   // Each of the service's checks replaces any check with the same ID, which may belong to another service.
   const { nodeName } = settings()
   for (const check of definition.checks) {
-    if (agent.checks().has(check.id)) checkWritesCheck(caller, agent, nodeName, check.id)
-    checkReadsMirrored(caller, check, { agent, catalog, nodeName }, definition.id)
+    if (agent.checks().has(check.id)) requireCheckWrite(caller, agent, nodeName, check.id)
+    requireAliasTargetRead(caller, check, { agent, catalog, nodeName }, definition.id)
   }
   const replaceExistingChecks =
     query.has('replace-existing-checks')
@@ -280,10 +282,10 @@ async function register({ agent, catalog, settings }: Deps, request: ApiRequest)
   return empty(200, warningHeader(serviceWarnings(definition, agent.checks())))
 }
 
-async function deregister({ agent }: Deps, { rest: id, caller }: ApiRequest): Promise<Answer> {
+async function deregister({ agent }: Deps, { rest: id, caller }: ApiRequest): Promise<ApiResponse> {
   if (id === '') throw new MusterError('HTTP_MISSING', 'ServiceID missing', { status: 500 })
   const found = agent.services().get(id)
-  checkWritesServiceOf(caller, agent, id)
+  requireServiceWriteById(caller, agent, id)
   await agent.deregisterService(id)
   return empty(
     200,
@@ -298,20 +300,20 @@ async function deregister({ agent }: Deps, { rest: id, caller }: ApiRequest): Pr
   )
 }
 
-async function registerCheck({ agent, catalog, settings }: Deps, request: ApiRequest): Promise<Answer> {
+async function registerCheck({ agent, catalog, settings }: Deps, request: ApiRequest): Promise<ApiResponse> {
   const { body, query, caller, header } = request
   const definition = checkFromApi(parseJson(body), settings(), secretOf(query, header))
   const { nodeName } = settings()
-  checkWritesCheckOf(caller, agent, nodeName, definition.serviceId)
-  if (agent.checks().has(definition.id)) checkWritesCheck(caller, agent, nodeName, definition.id)
-  checkReadsMirrored(caller, definition, { agent, catalog, nodeName })
+  requireCheckOwnerWrite(caller, agent, nodeName, definition.serviceId)
+  if (agent.checks().has(definition.id)) requireCheckWrite(caller, agent, nodeName, definition.id)
+  requireAliasTargetRead(caller, definition, { agent, catalog, nodeName })
   await agent.registerCheck(definition)
   return empty(200, warningHeader(checkWarnings(definition, agent.checks())))
 }
 
-async function deregisterCheck({ agent, settings }: Deps, { rest: id, caller }: ApiRequest): Promise<Answer> {
+async function deregisterCheck({ agent, settings }: Deps, { rest: id, caller }: ApiRequest): Promise<ApiResponse> {
   if (id === '') throw new MusterError('HTTP_MISSING', 'CheckID missing', { status: 500 })
-  checkWritesCheck(caller, agent, settings().nodeName, id)
+  requireCheckWrite(caller, agent, settings().nodeName, id)
   await agent.deregisterCheck(id)
   return empty()
 }
@@ -321,8 +323,12 @@ function serviceId({ rest }: ApiRequest): string {
   return rest
 }
 
-async function maintain({ agent }: Deps, { query, caller }: ApiRequest, id: string | undefined): Promise<Answer> {
-  if (id !== undefined) checkWritesServiceOf(caller, agent, id)
+async function setMaintenance(
+  { agent }: Deps,
+  { query, caller }: ApiRequest,
+  id: string | undefined,
+): Promise<ApiResponse> {
+  if (id !== undefined) requireServiceWriteById(caller, agent, id)
   const word = query.first('enable')
   if (!query.has('enable')) throw new MusterError('HTTP_MISSING', 'Missing value for enable', { status: 400 })
   const enable = parseBool(word)

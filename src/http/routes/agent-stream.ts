@@ -5,9 +5,9 @@ import { untilEnded, type EndSignal } from '../../common/end-signal.js'
 import { errorMessage, MusterError } from '../../common/errors.js'
 import { pause } from '../../common/pause.js'
 import { tokenForHeader, tokenHeader } from '../../common/token-header.js'
-import type { ApiAnswer, OwnRequest } from '../../rpc/index.js'
+import type { InternalResponse, InternalRequest } from '../../rpc/index.js'
 import { secretOf } from '../access/caller.js'
-import type { Answer } from '../answer/answer.js'
+import type { ApiResponse } from '../answer/answer.js'
 import { changedPart } from '../answer/changed-part.js'
 import type { Deps } from '../deps.js'
 import { ChangeCount } from '../reads/change-count.js'
@@ -20,16 +20,16 @@ import { StreamMemory, type StreamShare } from '../answer/stream-memory.js'
 const maxWatches = 24
 
 /** Keep-alive interval in milliseconds. */
-const beat = 5000
+const keepAliveMs = 5000
 
 /** Poll interval in milliseconds for changes to this agent's local state. */
-const lookEvery = 100
+const pollIntervalMs = 100
 
 /** Milliseconds after which a request is repeated if its response has no index or it was rejected. */
-const refresh = 5000
+const refreshMs = 5000
 
 /** Returns the delay in ms after an event, longer after a large one, which rate-limits data that changes constantly. */
-const restAfter = (characters: number): number => 50 + Math.min(characters / 10_000, 1000)
+const delayAfterEvent = (characters: number): number => 50 + Math.min(characters / 10_000, 1000)
 
 /** `/v1/agent/stream`: streams the responses to several GET requests, resending each when it changes. */
 export const agentStreamRoutes = (deps: Deps, memory = new StreamMemory()): readonly Route[] => [
@@ -40,7 +40,8 @@ export const agentStreamRoutes = (deps: Deps, memory = new StreamMemory()): read
     // Each watched request is authorized separately, with this request's token.
     GET: {
       summary: 'Watch several requests over one connection',
-      details: 'Sends each response as a server-sent event, and again whenever it changes. See `docs/web-page.md` for the format.',
+      details:
+        'Sends each response as a server-sent event, and again whenever it changes. See `docs/web-page.md` for the format.',
       parameters: {
         watch: 'A GET request to watch, such as `/v1/catalog/services`. May be repeated.',
         patch: 'After the first response, send only the changed part.',
@@ -52,9 +53,9 @@ export const agentStreamRoutes = (deps: Deps, memory = new StreamMemory()): read
   },
 ]
 
-function stream(deps: Deps, memory: StreamMemory, { query, header }: ApiRequest): Answer {
+function stream(deps: Deps, memory: StreamMemory, { query, header }: ApiRequest): ApiResponse {
   const targets = query.all('watch')
-  const fault = faultOf(targets)
+  const fault = targetsError(targets)
   if (fault !== undefined) {
     throw new MusterError('HTTP_PARAMETER', fault, {
       status: 400,
@@ -74,7 +75,7 @@ function stream(deps: Deps, memory: StreamMemory, { query, header }: ApiRequest)
       void callerOf(deps, secret).then(caller => caller && deps.revocations.keepFresh(caller, events.gone))
       void Promise.race([
         events.keepAlive(deps),
-        ...targets.map((target, watch) => follow(deps, events, { target, watch, ...options })),
+        ...targets.map((target, watch) => runWatch(deps, events, { target, watch, ...options })),
       ])
         .catch((error: unknown) => {
           deps.log.error('agent stream failed', { error: errorMessage(error) })
@@ -87,7 +88,7 @@ function stream(deps: Deps, memory: StreamMemory, { query, header }: ApiRequest)
   }
 }
 
-function faultOf(targets: readonly string[]): string | undefined {
+function targetsError(targets: readonly string[]): string | undefined {
   if (targets.length === 0) return 'there is nothing to watch'
   if (targets.length > maxWatches) return `a stream follows at most ${maxWatches} requests, not ${targets.length}`
   const foreign = targets.find(target => !target.startsWith('/v1/') || target.startsWith('/v1/agent/stream'))
@@ -107,16 +108,16 @@ interface Watched {
 }
 
 /** Sends the response to one request, and again after each change, until the stream ends or the permission is lost. */
-async function follow(deps: Deps, events: Events, { target, watch, secret, share, patches }: Watched): Promise<void> {
+async function runWatch(deps: Deps, events: Events, { target, watch, secret, share, patches }: Watched): Promise<void> {
   const { clock } = deps
   const { gone } = events
   const headers = secret === '' ? [] : [tokenHeader, tokenForHeader(secret)]
   const reserve = (bytes: number): void => {
     share.reserve(watch, bytes)
   }
-  const own = ownFacts(deps)
-  const pacer = new PollPacer(clock, refresh)
-  let sent: ApiAnswer | undefined
+  const own = localStateChanges(deps)
+  const pacer = new PollPacer(clock, refreshMs)
+  let sent: InternalResponse | undefined
   let index = ''
   while (!gone.aborted) {
     await pacer.next(index, gone)
@@ -147,7 +148,7 @@ async function follow(deps: Deps, events: Events, { target, watch, secret, share
       const wasPermitted = sent === undefined ? /[?&](?:index|hash)=/.test(target) : sent.status !== 403
       if (answer.status === 403 && wasPermitted) return
       sent = answer
-      await pause(clock, restAfter(part?.text.length ?? answer.body.length), gone)
+      await pause(clock, delayAfterEvent(part?.text.length ?? answer.body.length), gone)
     }
     // A not-found response has an index too, so creation is reported immediately.
     index = answer.index
@@ -174,17 +175,17 @@ async function untilStale(
   caller: Caller | undefined,
   gone: EndSignal,
 ): Promise<void> {
-  let left = refresh
+  let left = refreshMs
   const cancel = caller && permissions.once(caller, () => (left = 0))
   do {
-    await pause(clock, lookEvery, gone)
-    left -= lookEvery
+    await pause(clock, pollIntervalMs, gone)
+    left -= pollIntervalMs
   } while (left > 0 && !hasChanged() && !gone.aborted)
   cancel?.()
 }
 
 /** Tracks changes to the agent's local state, whose responses have no index to block on. */
-const ownFacts = ({ agent, membership, settings }: Deps): ChangeCount =>
+const localStateChanges = ({ agent, membership, settings }: Deps): ChangeCount =>
   new ChangeCount(() => [
     settings(),
     agent.services().changes,
@@ -235,7 +236,7 @@ class Events {
   }
 
   /** Runs a request on the client's behalf; undefined if the stream has ended. */
-  async ask({ ask }: Deps, request: OwnRequest): Promise<ApiAnswer | undefined> {
+  async ask({ ask }: Deps, request: InternalRequest): Promise<InternalResponse | undefined> {
     try {
       return await ask(request, this.#end.signal)
     } catch (error) {
@@ -253,8 +254,8 @@ class Events {
   /** Sends keep-alive comments, which also detect a client that disconnected silently. */
   async keepAlive({ clock }: Deps): Promise<void> {
     while (!this.gone.aborted) {
-      await pause(clock, beat, this.gone)
-      if (clock.monotonic() - this.#last >= beat / 2) await this.#write(': alive\n\n')
+      await pause(clock, keepAliveMs, this.gone)
+      if (clock.monotonic() - this.#last >= keepAliveMs / 2) await this.#write(': alive\n\n')
       this.#last = clock.monotonic()
     }
   }

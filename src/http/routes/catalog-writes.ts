@@ -1,7 +1,7 @@
 import { sameName } from '../../common/same-name.js'
 import type { EntryOrigin } from '../../agent/index.js'
-import { deregister, entryId, register, checkDeregisters, checkRegisters, guarded } from '../../catalog/index.js'
-import { json, type Answer } from '../answer/answer.js'
+import { deregister, entryId, register, authorizeDeregister, authorizeRegister, guarded } from '../../catalog/index.js'
+import { json, type ApiResponse } from '../answer/answer.js'
 import type { HeaderList } from '../header-list.js'
 import type { Deps } from '../deps.js'
 import { namedDatacenter, readDeregistration, readRegistration } from '../request/registration-body.js'
@@ -37,7 +37,7 @@ export const catalogWriteRoutes = (deps: Deps): readonly Route[] => [
   },
 ]
 
-async function put({ catalog, settings, agent, clock }: Deps, { body, caller }: ApiRequest): Promise<Answer> {
+async function put({ catalog, settings, agent, clock }: Deps, { body, caller }: ApiRequest): Promise<ApiResponse> {
   const request = readRegistration(body)
   const since = clock.now()
   const command = register({
@@ -46,7 +46,7 @@ async function put({ catalog, settings, agent, clock }: Deps, { body, caller }: 
   })
   await catalog.execute(
     guarded(caller, command, state => {
-      checkRegisters(caller, state, request)
+      authorizeRegister(caller, state, request)
     }),
   )
   const { service } = request
@@ -69,11 +69,11 @@ async function put({ catalog, settings, agent, clock }: Deps, { body, caller }: 
   )
 }
 
-async function remove(deps: Deps, { body, caller }: ApiRequest): Promise<Answer> {
+async function remove(deps: Deps, { body, caller }: ApiRequest): Promise<ApiResponse> {
   const { catalog, settings, agent } = deps
   const { node, serviceId, checkId } = readDeregistration(body)
   const command = guarded(caller, deregister({ node, serviceId, checkId }), state => {
-    checkDeregisters(caller, state, { node, serviceId, checkId })
+    authorizeDeregister(caller, state, { node, serviceId, checkId })
   })
   if (!sameName(node, settings().nodeName)) {
     const known = warningHeader(othersWarning(catalog, node))
@@ -83,7 +83,7 @@ async function remove(deps: Deps, { body, caller }: ApiRequest): Promise<Answer>
   const entry = serviceId !== '' ? agent.services().get(serviceId) : agent.checks().get(checkId)
   // This agent owns the entry. Deregister it here, since the next sync would undo a removal from the catalog alone.
   if (entry?.origin.by === 'api') {
-    if (!caller.unrestricted) checkDeregisters(caller, catalog, { node, serviceId, checkId })
+    if (!caller.unrestricted) authorizeDeregister(caller, catalog, { node, serviceId, checkId })
     await (serviceId !== '' ? agent.deregisterService(serviceId) : agent.deregisterCheck(checkId))
   } else await catalog.execute(command)
   return json(true, 200, removalWarning(settings().nodeName, serviceId, checkId, entry?.origin))

@@ -1,16 +1,16 @@
-import type { Sight } from '../../acl/index.js'
+import type { ResultFilter } from '../../acl/index.js'
 import type { Node, Service } from '../../catalog/index.js'
-import { json, type Answer } from '../answer/answer.js'
+import { json, type ApiResponse } from '../answer/answer.js'
 import type { Deps, ReadDeps } from '../deps.js'
 import { cached, filter, near, nodeMeta, tag, waiting } from '../parameters.js'
 import { cacheHit } from '../reads/cache-hit.js'
 import { fragmentsFor } from '../reads/fragments-for.js'
-import { itemFilter, ofKept } from '../reads/item-filter.js'
+import { itemFilter, buildFiltered } from '../reads/item-filter.js'
 import { readOptions } from '../reads/read-options.js'
 import { builtJson } from '../reads/reads.js'
 import type { ApiRequest, Route } from '../route.js'
 import { nodeMetaFilter, orderOf, required, selectInstances, sortNear } from '../reads/selection.js'
-import { catalogServiceView, nodeServiceView, nodeView } from '../views/catalog-views.js'
+import { catalogServiceJson, nodeServiceJson, nodeJson } from '../views/catalog-views.js'
 import { jsonList } from '../answer/body-serializer.js'
 
 /** Reads of `/v1/catalog/*`. */
@@ -89,12 +89,12 @@ export const catalogReads = (deps: ReadDeps): readonly Route[] => [
   },
 ]
 
-function datacenters({ membership, settings }: Deps, { query, header }: ApiRequest): Answer {
+function datacenters({ membership, settings }: Deps, { query, header }: ApiRequest): ApiResponse {
   const { cached: isHit } = readOptions(query, header('cache-control'), settings())
   return json(membership.datacenters(), 200, isHit ? cacheHit() : [])
 }
 
-function nodes(deps: ReadDeps, request: ApiRequest): Promise<Answer> {
+function nodes(deps: ReadDeps, request: ApiRequest): Promise<ApiResponse> {
   const { catalog, reads, settings, filterWork } = deps
   const fragments = fragmentsFor(deps, request)
   const filter = itemFilter(request.query, 'node', filterWork)
@@ -105,10 +105,10 @@ function nodes(deps: ReadDeps, request: ApiRequest): Promise<Answer> {
     shapedBy: ['filter', 'near', 'node-meta'],
     ...orderOf(request.query, catalog),
     build: (isWanted, sight) =>
-      ofKept(
+      buildFiltered(
         filter,
         sight.of([...catalog.nodes.all()], one => sight.sees('node', one.node)).filter(one => byMeta?.(one) ?? true),
-        one => nodeView(one, datacenter),
+        one => nodeJson(one, datacenter),
         isWanted,
         chosen =>
           jsonList(
@@ -119,7 +119,7 @@ function nodes(deps: ReadDeps, request: ApiRequest): Promise<Answer> {
   })
 }
 
-function services({ catalog, reads }: ReadDeps, request: ApiRequest): Promise<Answer> {
+function services({ catalog, reads }: ReadDeps, request: ApiRequest): Promise<ApiResponse> {
   const byMeta = nodeMetaFilter(request.query)
   if (byMeta === undefined) {
     return reads.answer(request, {
@@ -151,12 +151,12 @@ function services({ catalog, reads }: ReadDeps, request: ApiRequest): Promise<An
 function servicesOnNodes(
   catalog: ReadDeps['catalog'],
   chosen: readonly Node[],
-  sight: Sight,
+  sight: ResultFilter,
 ): Record<string, readonly string[]> {
   const tagsByName = new Map<string, Set<string>>()
   const all = sight
     .of(chosen, one => sight.sees('node', one.node))
-    .flatMap(one => seenServices(catalog.services.ofNode(one.node), sight))
+    .flatMap(one => visibleServices(catalog.services.ofNode(one.node), sight))
   for (const { name, tags } of all) {
     const union = tagsByName.get(name) ?? new Set<string>()
     for (const tag of tags) union.add(tag)
@@ -165,7 +165,7 @@ function servicesOnNodes(
   return Object.fromEntries([...tagsByName].map(([name, tags]) => [name, [...tags]]))
 }
 
-function service(deps: ReadDeps, request: ApiRequest): Promise<Answer> {
+function service(deps: ReadDeps, request: ApiRequest): Promise<ApiResponse> {
   const { catalog, reads, settings, filterWork } = deps
   const fragments = fragmentsFor(deps, request)
   const name = required(request.rest, 'Missing service name')
@@ -177,12 +177,12 @@ function service(deps: ReadDeps, request: ApiRequest): Promise<Answer> {
     ...orderOf(request.query, catalog),
     cacheable: true,
     build: (isWanted, sight) =>
-      ofKept(
+      buildFiltered(
         filter,
         sight.of(selectInstances(catalog.health.instances(name), request.query), one =>
           sight.seesInstance(one.node.node, one.service.name),
         ),
-        one => catalogServiceView(one, datacenter),
+        one => catalogServiceJson(one, datacenter),
         isWanted,
         chosen => {
           const sorted = sortNear(chosen, request.query, { catalog, agentNode: nodeName, sight }, one => one.node.node)
@@ -192,14 +192,14 @@ function service(deps: ReadDeps, request: ApiRequest): Promise<Answer> {
   })
 }
 
-const node = (deps: ReadDeps, request: ApiRequest): Promise<Answer> =>
-  ofNode(deps, request, 'null', (found, services, fragments) => {
+const node = (deps: ReadDeps, request: ApiRequest): Promise<ApiResponse> =>
+  readNode(deps, request, 'null', (found, services, fragments) => {
     const list = services.map(one => `${JSON.stringify(one.id)}:${fragments.service(one)}`)
     return `{"Node":${fragments.node(found)},"Services":{${list.join(',')}}}`
   })
 
-const nodeServices = (deps: ReadDeps, request: ApiRequest): Promise<Answer> =>
-  ofNode(deps, request, '{"Node":null,"Services":null}', (found, services, fragments) => {
+const nodeServices = (deps: ReadDeps, request: ApiRequest): Promise<ApiResponse> =>
+  readNode(deps, request, '{"Node":null,"Services":null}', (found, services, fragments) => {
     // A node without services has null here (catalog/node has an empty object), and an empty list if all its services
     // are hidden.
     const shown =
@@ -210,12 +210,12 @@ const nodeServices = (deps: ReadDeps, request: ApiRequest): Promise<Answer> =>
   })
 
 /** Responds with a node and its services as formatted by `show`, or with `absent` if the node does not exist. */
-function ofNode(
+function readNode(
   deps: ReadDeps,
   request: ApiRequest,
   absent: string,
   show: (found: Node, services: readonly Service[], fragments: ReturnType<typeof fragmentsFor>) => string,
-): Promise<Answer> {
+): Promise<ApiResponse> {
   const { catalog, reads } = deps
   const fragments = fragmentsFor(deps, request)
   const name = required(request.rest, 'Missing node name')
@@ -226,10 +226,10 @@ function ofNode(
     build: (isWanted, sight) => {
       const found = catalog.nodes.find(name)
       if (found === undefined || !sight.sees('node', found.node)) return builtJson(absent)
-      return ofKept(
+      return buildFiltered(
         filter,
-        seenServices(catalog.services.ofNode(found.node), sight),
-        nodeServiceView,
+        visibleServices(catalog.services.ofNode(found.node), sight),
+        nodeServiceJson,
         isWanted,
         services => builtJson(show(found, services, fragments)),
       )
@@ -237,5 +237,5 @@ function ofNode(
   })
 }
 
-const seenServices = (services: readonly Service[], sight: Sight): readonly Service[] =>
+const visibleServices = (services: readonly Service[], sight: ResultFilter): readonly Service[] =>
   sight.of(services, one => sight.sees('service', one.name))

@@ -1,14 +1,14 @@
 import { denied } from '../../acl/index.js'
-import { checkMayOnNode, guarded, updateCoordinates, type NodeCoordinate } from '../../catalog/index.js'
+import { authorizeNodeWrite, guarded, updateCoordinates, type NodeCoordinate } from '../../catalog/index.js'
 import { startCoordinate } from '../../common/coordinate.js'
-import { empty, json, type Answer } from '../answer/answer.js'
+import { empty, json, type ApiResponse } from '../answer/answer.js'
 import { waiting } from '../parameters.js'
 import { readCoordinateUpdate } from '../request/coordinate-body.js'
 import type { Deps } from '../deps.js'
 import { builtJson } from '../reads/reads.js'
 import type { ApiRequest, Route } from '../route.js'
 import { required } from '../reads/selection.js'
-import { coordinateView, nodeCoordinateView } from '../views/coordinate-views.js'
+import { coordinateJson, nodeCoordinateJson } from '../views/coordinate-views.js'
 
 /** The body is a name and a few numbers. */
 const bodyLimit = (): number => 16 * 1024
@@ -61,7 +61,7 @@ export const coordinateRoutes = (deps: Deps): readonly Route[] => [
   },
 ]
 
-function nodes({ catalog, reads }: Deps, request: ApiRequest): Promise<Answer> {
+function nodes({ catalog, reads }: Deps, request: ApiRequest): Promise<ApiResponse> {
   return reads.answer(request, {
     topic: catalog.coordinates.topics.all(),
     shapedBy: ['segment'],
@@ -70,13 +70,13 @@ function nodes({ catalog, reads }: Deps, request: ApiRequest): Promise<Answer> {
         JSON.stringify(
           sight
             .of(inSegment(catalog.coordinates.all(), request), one => sight.sees('node', one.node))
-            .map(nodeCoordinateView),
+            .map(nodeCoordinateJson),
         ),
       ),
   })
 }
 
-function node({ catalog, reads }: Deps, request: ApiRequest): Promise<Answer> {
+function node({ catalog, reads }: Deps, request: ApiRequest): Promise<ApiResponse> {
   const name = required(request.rest, 'Missing node name')
   return reads.answer(request, {
     topic: catalog.coordinates.topics.one(name),
@@ -88,7 +88,7 @@ function node({ catalog, reads }: Deps, request: ApiRequest): Promise<Answer> {
       const shown = inSegment(found === undefined ? [] : [found], request)
       return shown.length === 0
         ? { status: 404, type: '', bytes: Buffer.alloc(0) }
-        : builtJson(JSON.stringify(shown.map(nodeCoordinateView)))
+        : builtJson(JSON.stringify(shown.map(nodeCoordinateJson)))
     },
   })
 }
@@ -97,11 +97,11 @@ function node({ catalog, reads }: Deps, request: ApiRequest): Promise<Answer> {
 const inSegment = (list: readonly NodeCoordinate[], { query }: ApiRequest): readonly NodeCoordinate[] =>
   query.first('segment') === '' ? list : []
 
-async function update({ catalog }: Deps, { body, caller }: ApiRequest): Promise<Answer> {
+async function update({ catalog }: Deps, { body, caller }: ApiRequest): Promise<ApiResponse> {
   const moved = readCoordinateUpdate(body)
   await catalog.execute(
     guarded(caller, updateCoordinates([moved]), state => {
-      checkMayOnNode(caller, state, moved.node)
+      authorizeNodeWrite(caller, state, moved.node)
     }),
   )
   return empty()
@@ -127,7 +127,7 @@ function datacenters({ places, membership }: Deps) {
     Coordinates: servers.map(({ node: name, coordinate }) => ({
       Node: name,
       Segment: '',
-      Coord: coordinateView(coordinate),
+      Coord: coordinateJson(coordinate),
     })),
   }))
 }

@@ -1,10 +1,10 @@
-import { Sight } from '../../acl/index.js'
+import { ResultFilter } from '../../acl/index.js'
 import { fireEvent, type EventData, type UserEvent } from '../../catalog/index.js'
 import { EventLog, newEvent } from '../../cluster/index.js'
-import { json, type Answer } from '../answer/answer.js'
+import { json, type ApiResponse } from '../answer/answer.js'
 import type { Deps } from '../deps.js'
 import { readExactIndex, readWait } from '../reads/read-options.js'
-import { sightHeaders } from '../reads/sight-headers.js'
+import { aclFilterHeaders } from '../reads/sight-headers.js'
 import type { ApiRequest, Route } from '../route.js'
 
 /** An event is at most 512 bytes. */
@@ -46,7 +46,7 @@ export const eventRoutes = (deps: Deps): readonly Route[] => [
   },
 ]
 
-async function fire({ catalog }: Deps, { rest, query, body }: ApiRequest): Promise<Answer> {
+async function fire({ catalog }: Deps, { rest, query, body }: ApiRequest): Promise<ApiResponse> {
   const event = newEvent({
     name: rest,
     payload: body,
@@ -55,10 +55,10 @@ async function fire({ catalog }: Deps, { rest, query, body }: ApiRequest): Promi
     tagFilter: query.first('tag'),
   })
   await catalog.execute(fireEvent(event))
-  return json(eventView(event, 0))
+  return json(eventJson(event, 0))
 }
 
-async function list({ events, settings, revocations }: Deps, request: ApiRequest): Promise<Answer> {
+async function list({ events, settings, revocations }: Deps, request: ApiRequest): Promise<ApiResponse> {
   const { query } = request
   const name = query.first('name')
   const index = readExactIndex(query.first('index'))
@@ -68,20 +68,20 @@ async function list({ events, settings, revocations }: Deps, request: ApiRequest
   const found =
     index === 0n ? events.list(name) : await revocations.during(request, ended => events.wait(name, index, wait, ended))
   const caller = index === 0n ? request.caller : await request.callerNow()
-  const sight = Sight.of(caller, request.shows)
+  const sight = ResultFilter.of(caller, request.shows)
   const seen = sight.of(found, event => sight.sees('event', event.name))
   return json(
-    seen.map((event: UserEvent) => eventView(event, event.created)),
+    seen.map((event: UserEvent) => eventJson(event, event.created)),
     200,
     [
       'X-Consul-Index',
       String(EventLog.index(found)),
-      ...sightHeaders({ leftOut: sight.leftOut, isEmpty: seen.length === 0 }, caller, request.shows),
+      ...aclFilterHeaders({ leftOut: sight.leftOut, isEmpty: seen.length === 0 }, caller, request.shows),
     ],
   )
 }
 
-const eventView = ({ id, name, payload, nodeFilter, serviceFilter, tagFilter }: EventData, time: number) => ({
+const eventJson = ({ id, name, payload, nodeFilter, serviceFilter, tagFilter }: EventData, time: number) => ({
   ID: id,
   Name: name,
   Payload: payload === '' ? null : payload,

@@ -1,13 +1,13 @@
 import { isPassing, type Check, type CatalogReads, type Topic } from '../../catalog/index.js'
-import type { Answer } from '../answer/answer.js'
+import type { ApiResponse } from '../answer/answer.js'
 import type { ReadDeps } from '../deps.js'
 import { cached, filter, near, nodeMeta, tag, waiting } from '../parameters.js'
 import { fragmentsFor } from '../reads/fragments-for.js'
-import { itemFilter, ofKept } from '../reads/item-filter.js'
+import { itemFilter, buildFiltered } from '../reads/item-filter.js'
 import { type Read } from '../reads/reads.js'
 import type { ApiRequest, Route } from '../route.js'
 import { nodeMetaFilter, orderOf, required, selectInstances, sortNear } from '../reads/selection.js'
-import { checkView, healthEntryView } from '../views/catalog-views.js'
+import { checkJson, healthEntryJson } from '../views/catalog-views.js'
 import { jsonList } from '../answer/body-serializer.js'
 
 export const healthRoutes = (deps: ReadDeps): readonly Route[] => [
@@ -19,7 +19,7 @@ export const healthRoutes = (deps: ReadDeps): readonly Route[] => [
       parameters: { ...filter, ...near, ...nodeMeta, ...waiting },
       needs: 'nothing',
       shows: ['node', 'service'],
-      answer: request => ofNode(deps, request),
+      answer: request => nodeChecks(deps, request),
     },
   },
   {
@@ -30,7 +30,7 @@ export const healthRoutes = (deps: ReadDeps): readonly Route[] => [
       parameters: { ...filter, ...near, ...nodeMeta, ...waiting },
       needs: 'nothing',
       shows: ['node', 'service'],
-      answer: request => ofService(deps, request),
+      answer: request => serviceChecks(deps, request),
     },
   },
   {
@@ -65,7 +65,7 @@ export const healthRoutes = (deps: ReadDeps): readonly Route[] => [
   },
 ]
 
-function instances(deps: ReadDeps, request: ApiRequest): Promise<Answer> {
+function instances(deps: ReadDeps, request: ApiRequest): Promise<ApiResponse> {
   const { catalog, reads, settings, filterWork } = deps
   const fragments = fragmentsFor(deps, request)
   const name = required(request.rest, 'Missing service name')
@@ -83,10 +83,10 @@ function instances(deps: ReadDeps, request: ApiRequest): Promise<Answer> {
           sight.seesInstance(one.node.node, one.service.name),
         )
         .filter(one => !passing || isPassing(one))
-      return ofKept(
+      return buildFiltered(
         filter,
         selected,
-        one => healthEntryView(one, datacenter),
+        one => healthEntryJson(one, datacenter),
         isWanted,
         chosen => {
           const sorted = sortNear(chosen, request.query, { catalog, agentNode: nodeName, sight }, one => one.node.node)
@@ -97,7 +97,7 @@ function instances(deps: ReadDeps, request: ApiRequest): Promise<Answer> {
   })
 }
 
-function ofNode(deps: ReadDeps, request: ApiRequest): Promise<Answer> {
+function nodeChecks(deps: ReadDeps, request: ApiRequest): Promise<ApiResponse> {
   const { catalog } = deps
   const name = required(request.rest, 'Missing node name')
   return checks(deps, request, { topic: catalog.nodes.topics.one(name) }, () => {
@@ -106,7 +106,7 @@ function ofNode(deps: ReadDeps, request: ApiRequest): Promise<Answer> {
   })
 }
 
-function ofService(deps: ReadDeps, request: ApiRequest): Promise<Answer> {
+function serviceChecks(deps: ReadDeps, request: ApiRequest): Promise<ApiResponse> {
   const { catalog } = deps
   const name = required(request.rest, 'Missing service name')
   // Filtering by node metadata also depends on the nodes, which the checks topic does not cover.
@@ -116,7 +116,7 @@ function ofService(deps: ReadDeps, request: ApiRequest): Promise<Answer> {
   return checks(deps, request, { topic }, () => catalog.checks.ofService(name))
 }
 
-function inState(deps: ReadDeps, request: ApiRequest): Promise<Answer> {
+function inState(deps: ReadDeps, request: ApiRequest): Promise<ApiResponse> {
   const { catalog } = deps
   const state = required(request.rest, 'Missing check state')
   const reach = request.query.has('node-meta')
@@ -130,7 +130,7 @@ function checks(
   request: ApiRequest,
   reach: Pick<Read, 'topic' | 'coarse'>,
   find: () => readonly Check[],
-): Promise<Answer> {
+): Promise<ApiResponse> {
   const filter = itemFilter(request.query, 'check', filterWork)
   const onNode = nodeOfCheck(catalog, request)
   return reads.answer(request, {
@@ -138,10 +138,10 @@ function checks(
     shapedBy: ['filter', 'near', 'node-meta'],
     ...orderOf(request.query, catalog),
     build: (isWanted, sight) =>
-      ofKept(
+      buildFiltered(
         filter,
         sight.of(find(), check => sight.seesCheck(check)).filter(check => onNode?.(check) ?? true),
-        checkView,
+        checkJson,
         isWanted,
         chosen => {
           const sorted = sortNear(

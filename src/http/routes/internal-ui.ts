@@ -1,17 +1,17 @@
-import type { Sight } from '../../acl/index.js'
+import type { ResultFilter } from '../../acl/index.js'
 import { addTo } from '../../common/grouped.js'
 import type { Check, Instance, Node, Service } from '../../catalog/index.js'
 import { MusterError } from '../../common/errors.js'
 import { agentRead } from '../access/agent-needs.js'
-import { json, type Answer } from '../answer/answer.js'
+import { json, type ApiResponse } from '../answer/answer.js'
 import type { Deps } from '../deps.js'
 import { filter, waiting } from '../parameters.js'
-import { itemFilter, ofKept } from '../reads/item-filter.js'
+import { itemFilter, buildFiltered } from '../reads/item-filter.js'
 import { builtJson } from '../reads/reads.js'
 import type { ApiRequest, Route } from '../route.js'
 import { required } from '../reads/selection.js'
-import { sessionView } from '../views/session-views.js'
-import { checkView, healthEntryView, nodeServiceView } from '../views/catalog-views.js'
+import { sessionJson } from '../views/session-views.js'
+import { checkJson, healthEntryJson, nodeServiceJson } from '../views/catalog-views.js'
 import { jsonList } from '../answer/body-serializer.js'
 
 /** `/v1/internal/ui/*`: aggregated node, service and session data for the web UI. */
@@ -88,7 +88,7 @@ const countsRoute = (deps: Deps): Route => ({
   },
 })
 
-function counts({ catalog, reads }: Deps, request: ApiRequest): Promise<Answer> {
+function counts({ catalog, reads }: Deps, request: ApiRequest): Promise<ApiResponse> {
   return reads.answer(request, {
     topic: catalog.topics.all(),
     coarse: true,
@@ -104,7 +104,7 @@ function counts({ catalog, reads }: Deps, request: ApiRequest): Promise<Answer> 
 }
 
 /** Lists the sessions, each with the keys that it holds. */
-function sessions({ catalog, reads }: Deps, request: ApiRequest): Promise<Answer> {
+function sessions({ catalog, reads }: Deps, request: ApiRequest): Promise<ApiResponse> {
   return reads.answer(request, {
     topic: catalog.topics.all(),
     coarse: true,
@@ -115,7 +115,7 @@ function sessions({ catalog, reads }: Deps, request: ApiRequest): Promise<Answer
           sight
             .of(catalog.sessions.all(), ({ node }) => sight.sees('session', node))
             .map(session => ({
-              ...sessionView(session),
+              ...sessionJson(session),
               Keys: sight.of(catalog.kv.heldBy(session.id), key => sight.sees('key', key)),
             })),
         ),
@@ -126,13 +126,14 @@ function sessions({ catalog, reads }: Deps, request: ApiRequest): Promise<Answer
 /** Record types that service and node names can have. */
 const recordTypes = ['A', 'AAAA', 'SRV', 'TXT', 'ANY']
 
-async function lookUp({ lookUp: ask, settings }: Deps, { query }: ApiRequest): Promise<Answer> {
+async function lookUp({ lookUp: ask, settings }: Deps, { query }: ApiRequest): Promise<ApiResponse> {
   const name = required(query.first('name'), 'Missing name').toLowerCase().replace(/\.$/, '')
   const type = (query.first('type') || 'A').toUpperCase()
   const { domain, altDomain } = settings()
   const refuse = (message: string, hint: string): MusterError =>
     new MusterError('HTTP_PARAMETER', message, { status: 400, hint })
-  if (!recordTypes.includes(type)) throw refuse(`record type "${type}" is not supported`, `supported types are ${recordTypes.join(', ')}`)
+  if (!recordTypes.includes(type))
+    throw refuse(`record type "${type}" is not supported`, `supported types are ${recordTypes.join(', ')}`)
   if (![domain, altDomain].some(zone => zone !== '' && name.endsWith(`.${zone}`)))
     throw refuse(`"${name}" is not in the DNS domain of this agent`, `the name must end in .${domain}`)
   if (ask === undefined) throw new MusterError('HTTP_DNS_OFF', 'DNS is disabled on this agent', { status: 404 })
@@ -143,7 +144,7 @@ async function lookUp({ lookUp: ask, settings }: Deps, { query }: ApiRequest): P
   })
 }
 
-function nodes(deps: Deps, request: ApiRequest): Promise<Answer> {
+function nodes(deps: Deps, request: ApiRequest): Promise<ApiResponse> {
   const { catalog, reads, filterWork } = deps
   const filter = itemFilter(request.query, 'nodeInfo', filterWork)
   return reads.answer(request, {
@@ -151,17 +152,19 @@ function nodes(deps: Deps, request: ApiRequest): Promise<Answer> {
     coarse: true,
     shapedBy: ['filter'],
     build: (isWanted, sight) =>
-      ofKept(
+      buildFiltered(
         filter,
-        sight.of([...catalog.nodes.all()], one => sight.sees('node', one.node)).map(one => wholeNode(deps, one, sight)),
-        nodeInfoView,
+        sight
+          .of([...catalog.nodes.all()], one => sight.sees('node', one.node))
+          .map(one => nodeDetails(deps, one, sight)),
+        nodeInfoJson,
         isWanted,
         chosen => jsonList(chosen, one => nodeInfo(deps, one)),
       ),
   })
 }
 
-function node(deps: Deps, request: ApiRequest): Promise<Answer> {
+function node(deps: Deps, request: ApiRequest): Promise<ApiResponse> {
   const { catalog, reads } = deps
   const name = required(request.rest, 'Missing node name')
   return reads.answer(request, {
@@ -171,12 +174,12 @@ function node(deps: Deps, request: ApiRequest): Promise<Answer> {
       const found = catalog.nodes.find(name)
       return found === undefined || !sight.sees('node', found.node)
         ? { status: 404, type: '', bytes: Buffer.alloc(0) }
-        : builtJson(nodeInfo(deps, wholeNode(deps, found, sight)))
+        : builtJson(nodeInfo(deps, nodeDetails(deps, found, sight)))
     },
   })
 }
 
-function services(deps: Deps, request: ApiRequest): Promise<Answer> {
+function services(deps: Deps, request: ApiRequest): Promise<ApiResponse> {
   const { catalog, reads, settings, filterWork } = deps
   const filter = itemFilter(request.query, 'healthEntry', filterWork)
   const { datacenter } = settings()
@@ -192,10 +195,10 @@ function services(deps: Deps, request: ApiRequest): Promise<Answer> {
             .of(catalog.health.instances(name), one => sight.sees('node', one.node.node))
             .map(instance => ({ name, instance })),
         )
-      return ofKept(
+      return buildFiltered(
         filter,
         all,
-        ({ instance }) => healthEntryView(instance, datacenter),
+        ({ instance }) => healthEntryJson(instance, datacenter),
         isWanted,
         chosen => {
           const byName = new Map<string, Instance[]>()
@@ -239,26 +242,26 @@ function summary(name: string, instances: readonly Instance[], datacenter: strin
 }
 
 /** A snapshot of a node with its services and checks. */
-interface WholeNode {
+interface NodeDetails {
   readonly node: Node
   readonly services: readonly Service[]
   readonly checks: readonly Check[]
 }
 
-const wholeNode = ({ catalog }: Deps, node: Node, sight: Sight): WholeNode => ({
+const nodeDetails = ({ catalog }: Deps, node: Node, sight: ResultFilter): NodeDetails => ({
   node,
   services: sight.of(catalog.services.ofNode(node.node), one => sight.sees('service', one.name)),
   checks: sight.of(catalog.checks.ofNode(node.node), check => sight.seesCheck(check)),
 })
 
-const nodeInfoView = ({ node, services, checks }: WholeNode) => ({
+const nodeInfoJson = ({ node, services, checks }: NodeDetails) => ({
   ...nodeHead(node),
-  Services: services.map(nodeServiceView),
-  Checks: checks.map(checkView),
+  Services: services.map(nodeServiceJson),
+  Checks: checks.map(checkJson),
 })
 
 /** Serializes {@link nodeInfoJson} from cached fragments. */
-function nodeInfo({ fragments }: Deps, { node, services, checks }: WholeNode): string {
+function nodeInfo({ fragments }: Deps, { node, services, checks }: NodeDetails): string {
   const [shownServices, shownChecks] = [
     services.map(one => fragments.service(one)),
     checks.map(one => fragments.check(one)),

@@ -1,4 +1,4 @@
-import { checkMay, checkWritesTree, denied } from '../../acl/index.js'
+import { checkPermission, checkWritesTree, denied } from '../../acl/index.js'
 import {
   kvAcquire,
   kvCas,
@@ -12,7 +12,7 @@ import {
 } from '../../catalog/index.js'
 import { maxUint64 } from '../../common/big-numbers.js'
 import { MusterError } from '../../common/errors.js'
-import { json, type Answer } from '../answer/answer.js'
+import { json, type ApiResponse } from '../answer/answer.js'
 import type { Deps } from '../deps.js'
 import { waiting } from '../parameters.js'
 import type { Query } from '../request/query.js'
@@ -21,7 +21,7 @@ import type { ApiRequest, Route } from '../route.js'
 import { required } from '../reads/selection.js'
 import { foldKeys, kvJson } from '../views/kv-views.js'
 import type { Caller } from '../../common/access.js'
-import { jsonList, viewList } from '../answer/body-serializer.js'
+import { jsonList, mappedJsonList } from '../answer/body-serializer.js'
 
 /** `/v1/kv/*`. The rest of the path is the key, or a prefix with `recurse` and `keys`. */
 export const kvRoutes = (deps: Deps): readonly Route[] => [
@@ -70,19 +70,19 @@ const noKey = 'Missing key name'
 // A value may be any document, so browsers must not render it as a page from this origin.
 const rawHeaders = ['X-Content-Type-Options', 'nosniff', 'Content-Security-Policy', 'sandbox']
 
-function read(deps: Deps, request: ApiRequest): Promise<Answer> {
+function read(deps: Deps, request: ApiRequest): Promise<ApiResponse> {
   const { caller, query, rest } = request
   const below = query.has('keys') ? keys : query.has('recurse') ? list : undefined
   if (below === undefined) {
-    checkMay(caller, 'key', 'read', required(rest, noKey))
+    checkPermission(caller, 'key', 'read', required(rest, noKey))
     return get(deps, request)
   }
   return below(deps, request, lister => {
-    if (deps.settings().acl.enableKeyListPolicy) checkMay(lister, 'key', 'list', rest)
+    if (deps.settings().acl.enableKeyListPolicy) checkPermission(lister, 'key', 'list', rest)
   })
 }
 
-function get({ catalog, reads }: Deps, request: ApiRequest): Promise<Answer> {
+function get({ catalog, reads }: Deps, request: ApiRequest): Promise<ApiResponse> {
   const key = required(request.rest, noKey)
   const raw = request.query.has('raw')
   return reads.answer(request, {
@@ -100,7 +100,11 @@ function get({ catalog, reads }: Deps, request: ApiRequest): Promise<Answer> {
   })
 }
 
-function list({ catalog, reads }: Deps, request: ApiRequest, authorize: (caller: Caller) => void): Promise<Answer> {
+function list(
+  { catalog, reads }: Deps,
+  request: ApiRequest,
+  authorize: (caller: Caller) => void,
+): Promise<ApiResponse> {
   const prefix = request.rest
   return reads.answer(request, {
     topic: catalog.kv.topics.below(prefix),
@@ -113,7 +117,11 @@ function list({ catalog, reads }: Deps, request: ApiRequest, authorize: (caller:
   })
 }
 
-function keys({ catalog, reads }: Deps, request: ApiRequest, authorize: (caller: Caller) => void): Promise<Answer> {
+function keys(
+  { catalog, reads }: Deps,
+  request: ApiRequest,
+  authorize: (caller: Caller) => void,
+): Promise<ApiResponse> {
   const { rest: prefix, query } = request
   // Old clients use this misspelled name.
   const separator = query.first(query.has('separator') ? 'separator' : 'seperator')
@@ -126,19 +134,19 @@ function keys({ catalog, reads }: Deps, request: ApiRequest, authorize: (caller:
       const seen = sight.isWhole ? all : [...all].filter(key => sight.sees('key', key))
       const found = foldKeys(seen, prefix, separator)
       // If keys were hidden by ACLs, respond with an empty list instead of 404.
-      return found.length === 0 && prefix !== '' && !sight.leftOut ? absent : viewList(found, key => key)
+      return found.length === 0 && prefix !== '' && !sight.leftOut ? absent : mappedJsonList(found, key => key)
     },
   })
 }
 
-function put({ catalog }: Deps, { rest, query, body }: ApiRequest): Promise<Answer> {
+function put({ catalog }: Deps, { rest, query, body }: ApiRequest): Promise<ApiResponse> {
   const key = required(rest, noKey)
-  refuseConflict(query, ['cas', 'acquire', 'release'])
+  rejectConflictingFlags(query, ['cas', 'acquire', 'release'])
   const data: KvData = { key, value: body, flags: query.has('flags') ? parseUint(query.first('flags')) : 0n }
-  return catalog.execute(putCommand(data, query)).then(toAnswer)
+  return catalog.execute(putCommand(data, query)).then(toResponse)
 }
 
-const toAnswer = ({ result }: { readonly result: boolean }): Answer => json(result)
+const toResponse = ({ result }: { readonly result: boolean }): ApiResponse => json(result)
 
 function putCommand(data: KvData, query: Query): Command<boolean> {
   if (query.has('cas')) return kvCas(data, Number(parseUint(query.first('cas'))))
@@ -146,8 +154,8 @@ function putCommand(data: KvData, query: Query): Command<boolean> {
   return query.has('release') ? kvRelease(data, query.first('release')) : kvPut(data)
 }
 
-async function remove({ catalog }: Deps, { rest, query, caller }: ApiRequest): Promise<Answer> {
-  refuseConflict(query, ['recurse', 'cas'])
+async function remove({ catalog }: Deps, { rest, query, caller }: ApiRequest): Promise<ApiResponse> {
+  rejectConflictingFlags(query, ['recurse', 'cas'])
   if (query.has('recurse')) {
     checkWritesTree(caller, rest)
     // The command deletes the keys in the local state, so that state must be current.
@@ -155,14 +163,14 @@ async function remove({ catalog }: Deps, { rest, query, caller }: ApiRequest): P
     return json((await catalog.execute(kvDeleteTree(rest))).result)
   }
   const key = required(rest, noKey)
-  checkMay(caller, 'key', 'write', key)
+  checkPermission(caller, 'key', 'write', key)
   const command: Command<boolean> = query.has('cas')
     ? kvDeleteCas(key, Number(parseUint(query.first('cas'))))
     : kvDelete(key)
   return json((await catalog.execute(command)).result)
 }
 
-function refuseConflict(query: Query, flags: readonly string[]): void {
+function rejectConflictingFlags(query: Query, flags: readonly string[]): void {
   if (flags.filter(flag => query.has(flag)).length < 2) return
   // Omit the token, since the message may be logged.
   const given = [...query.entries()].filter(([name]) => name !== 'token')

@@ -1,9 +1,9 @@
-import { usualAutopilot } from '../../common/autopilot.js'
+import { defaultAutopilot } from '../../common/autopilot.js'
 import type { ServerHealth } from '../../cluster/index.js'
 import { formatDuration, milliseconds, parseDuration, type Duration } from '../../common/duration.js'
 import { MusterError } from '../../common/errors.js'
 import type { RequestNeed } from '../access/needs.js'
-import { json, type Answer } from '../answer/answer.js'
+import { json, type ApiResponse } from '../answer/answer.js'
 import { boolean, decodeBody, integer, object, string, type Reader } from '../request/decode.js'
 import type { Deps } from '../deps.js'
 import { decodedAs, decodeFailed, invalidDuration } from '../request/json-body.js'
@@ -64,7 +64,7 @@ export const operatorAutopilotRoutes = (deps: Deps): readonly Route[] => [
   },
 ]
 
-async function configuration({ membership }: Deps): Promise<Answer> {
+async function configuration({ membership }: Deps): Promise<ApiResponse> {
   const { configuration: now, created, modified } = await operatorOf(membership).autopilot()
   return json({
     CleanupDeadServers: now.cleanupDeadServers,
@@ -93,7 +93,7 @@ const natural: Reader<number> = (value, where) => {
   return number
 }
 
-const written = object({
+const configurationBody = object({
   CleanupDeadServers: boolean,
   LastContactThreshold: duration,
   MaxTrailingLogs: natural,
@@ -107,21 +107,21 @@ const written = object({
   ModifyIndex: natural,
 })
 
-async function configure({ membership }: Deps, { body, query }: ApiRequest): Promise<Answer> {
+async function configure({ membership }: Deps, { body, query }: ApiRequest): Promise<ApiResponse> {
   const given = readConfiguration(body)
   const operator = operatorOf(membership)
   return json(
     await operator.setAutopilot(
       // Omitted fields are reset to their defaults rather than keeping their previous values.
       {
-        cleanupDeadServers: given.CleanupDeadServers ?? usualAutopilot.cleanupDeadServers,
-        lastContactThreshold: given.LastContactThreshold ?? usualAutopilot.lastContactThreshold,
-        maxTrailingLogs: given.MaxTrailingLogs ?? usualAutopilot.maxTrailingLogs,
-        minQuorum: given.MinQuorum ?? usualAutopilot.minQuorum,
-        serverStabilizationTime: given.ServerStabilizationTime ?? usualAutopilot.serverStabilizationTime,
-        redundancyZoneTag: given.RedundancyZoneTag ?? usualAutopilot.redundancyZoneTag,
-        disableUpgradeMigration: given.DisableUpgradeMigration ?? usualAutopilot.disableUpgradeMigration,
-        upgradeVersionTag: given.UpgradeVersionTag ?? usualAutopilot.upgradeVersionTag,
+        cleanupDeadServers: given.CleanupDeadServers ?? defaultAutopilot.cleanupDeadServers,
+        lastContactThreshold: given.LastContactThreshold ?? defaultAutopilot.lastContactThreshold,
+        maxTrailingLogs: given.MaxTrailingLogs ?? defaultAutopilot.maxTrailingLogs,
+        minQuorum: given.MinQuorum ?? defaultAutopilot.minQuorum,
+        serverStabilizationTime: given.ServerStabilizationTime ?? defaultAutopilot.serverStabilizationTime,
+        redundancyZoneTag: given.RedundancyZoneTag ?? defaultAutopilot.redundancyZoneTag,
+        disableUpgradeMigration: given.DisableUpgradeMigration ?? defaultAutopilot.disableUpgradeMigration,
+        upgradeVersionTag: given.UpgradeVersionTag ?? defaultAutopilot.upgradeVersionTag,
       },
       casOf(query),
     ),
@@ -129,7 +129,7 @@ async function configure({ membership }: Deps, { body, query }: ApiRequest): Pro
 }
 
 const readConfiguration = (body: Buffer) =>
-  decodedAs('Bad request: Error parsing autopilot config: ', () => decodeBody(body, written))
+  decodedAs('Bad request: Error parsing autopilot config: ', () => decodeBody(body, configurationBody))
 
 function casOf(query: Query): number | undefined {
   if (!query.has('cas')) return undefined
@@ -151,7 +151,7 @@ const lastContact = ({ lastContact: age }: ServerHealth): string =>
 /** RFC 3339, which Go clients expect. */
 const time = (at: number): string => new Date(at).toISOString()
 
-async function health({ membership }: Deps): Promise<Answer> {
+async function health({ membership }: Deps): Promise<ApiResponse> {
   const { healthy, failureTolerance, servers } = await operatorOf(membership).health()
   return json(
     {
@@ -176,7 +176,7 @@ async function health({ membership }: Deps): Promise<Answer> {
   )
 }
 
-async function state({ membership }: Deps): Promise<Answer> {
+async function state({ membership }: Deps): Promise<ApiResponse> {
   const { healthy, failureTolerance, servers } = await operatorOf(membership).health()
   return json({
     Healthy: healthy,

@@ -2,19 +2,19 @@ import { MusterError } from '../../common/errors.js'
 import { parseBool } from '../../common/parse-bool.js'
 import { decodeBody, object, string } from '../request/decode.js'
 import type { KeyringOperator } from '../../cluster/index.js'
-import { empty, json, type Answer } from '../answer/answer.js'
+import { empty, json, type ApiResponse } from '../answer/answer.js'
 import type { Deps } from '../deps.js'
 import type { Parameters } from '../parameters.js'
 import type { Query } from '../request/query.js'
 import type { RequestNeed } from '../access/needs.js'
 import type { Operation, Route } from '../route.js'
 
-const reading: RequestNeed = {
+const keyringRead: RequestNeed = {
   resource: 'keyring',
   access: 'read',
   refusal: { message: 'Reading keyring denied by ACLs', status: 500 },
 }
-const writing: RequestNeed = {
+const keyringWrite: RequestNeed = {
   resource: 'keyring',
   access: 'write',
   refusal: { message: 'Modifying keyring denied due to ACLs', status: 500 },
@@ -30,7 +30,7 @@ export const operatorKeyringRoutes = (deps: Deps): readonly Route[] => {
     summary,
     parameters: relayFactor,
     body: '`Key`: the key.',
-    needs: writing,
+    needs: keyringWrite,
     shows: 'nothing secret',
     answer: async ({ query, body: bytes }) => {
       checkRelayFactor(query)
@@ -48,7 +48,7 @@ export const operatorKeyringRoutes = (deps: Deps): readonly Route[] => {
       GET: {
         summary: 'List encryption keys',
         parameters: { 'local-only': 'Query only the local datacenter.', ...relayFactor },
-        needs: reading,
+        needs: keyringRead,
         shows: 'nothing secret',
         answer: ({ query }) => list(deps, query),
       },
@@ -59,7 +59,7 @@ export const operatorKeyringRoutes = (deps: Deps): readonly Route[] => {
   ]
 }
 
-async function list(deps: Deps, query: Query): Promise<Answer> {
+async function list(deps: Deps, query: Query): Promise<ApiResponse> {
   checkRelayFactor(query)
   const localOnly = isLocalOnly(query)
   const pools = await keyringsOf(deps).list(localOnly)

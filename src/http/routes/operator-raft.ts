@@ -1,6 +1,6 @@
 import type { ClusterOperator, Membership } from '../../cluster/index.js'
 import { MusterError } from '../../common/errors.js'
-import { empty, json, type Answer } from '../answer/answer.js'
+import { empty, json, type ApiResponse } from '../answer/answer.js'
 import type { Deps } from '../deps.js'
 import { freshness } from '../parameters.js'
 import { readOptions } from '../reads/read-options.js'
@@ -56,7 +56,7 @@ export function operatorOf({ operator }: Membership): ClusterOperator {
   return operator
 }
 
-async function configuration({ membership, settings }: Deps, { query, header }: ApiRequest): Promise<Answer> {
+async function configuration({ membership, settings }: Deps, { query, header }: ApiRequest): Promise<ApiResponse> {
   const { consistency } = readOptions(query, header('cache-control'), settings())
   const { index, servers } = await operatorOf(membership).raft({ stale: consistency === 'stale' })
   return json({
@@ -75,7 +75,7 @@ async function configuration({ membership, settings }: Deps, { query, header }: 
 /** The Raft protocol version of Consul servers since 1.0, which Consul clients print. */
 const raftProtocol = '3'
 
-async function removePeer({ membership }: Deps, { query }: ApiRequest): Promise<Answer> {
+async function removePeer({ membership }: Deps, { query }: ApiRequest): Promise<ApiResponse> {
   const id = query.first('id')
   const address = query.first('address')
   if (id === '' && address === '') {
@@ -91,7 +91,7 @@ async function removePeer({ membership }: Deps, { query }: ApiRequest): Promise<
   return empty()
 }
 
-async function transferLeader({ membership }: Deps, { query }: ApiRequest): Promise<Answer> {
+async function transferLeader({ membership }: Deps, { query }: ApiRequest): Promise<ApiResponse> {
   const id = query.first('id')
   await operatorOf(membership).transferLeader(id === '' ? undefined : id)
   return json({ Success: true })

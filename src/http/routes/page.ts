@@ -1,11 +1,11 @@
 import type { HeaderList } from '../header-list.js'
 import { acceptsGzip } from '../answer/prepared-body.js'
-import { empty, type Answer } from '../answer/answer.js'
+import { empty, type ApiResponse } from '../answer/answer.js'
 import type { Deps } from '../deps.js'
 import type { ApiRequest, Handler, Route } from '../route.js'
 
 /** Serves the web UI under `ui_config.content_path`, if it is enabled. */
-export function pageRoutes(deps: Deps): readonly Route[] {
+export function webUiRoutes(deps: Deps): readonly Route[] {
   const { page } = deps
   if (page === undefined) return []
   const { contentPath } = deps.settings().ui
@@ -55,12 +55,12 @@ const securityHeaders: HeaderList = [
 
 const forever = 'public, max-age=31536000, immutable'
 
-async function file(page: NonNullable<Deps['page']>, contentPath: string, request: ApiRequest): Promise<Answer> {
+async function file(page: NonNullable<Deps['page']>, contentPath: string, request: ApiRequest): Promise<ApiResponse> {
   const { rest, header } = request
   const found = await page.file(rest === '' ? 'index.html' : rest)
   // Redirect links to Consul's UI, such as /ui/dc1/services/web, to the equivalent page.
   if (found === undefined)
-    return /\.[a-z0-9]+$/i.test(rest) ? empty(404) : empty(302, ['Location', `${contentPath}#/${inPage(rest)}`])
+    return /\.[a-z0-9]+$/i.test(rest) ? empty(404) : empty(302, ['Location', `${contentPath}#/${toUiRoute(rest)}`])
   const packed = found.gzip !== undefined && acceptsGzip(header('accept-encoding'))
   return {
     kind: 'bytes',
@@ -76,7 +76,7 @@ async function file(page: NonNullable<Deps['page']>, contentPath: string, reques
 }
 
 /** Converts a Consul UI path, which starts with the datacenter: `dc1/services/web` becomes `services/web?dc=dc1`. */
-function inPage(rest: string): string {
+function toUiRoute(rest: string): string {
   const [datacenter = '', ...place] = rest.split('/').map(encodeURIComponent)
   return ['services', 'nodes', 'kv', 'intentions', 'acls'].includes(place[0] ?? '')
     ? `${place.join('/')}?dc=${datacenter}`

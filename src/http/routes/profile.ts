@@ -1,5 +1,5 @@
 import { MusterError } from '../../common/errors.js'
-import { empty, type Answer } from '../answer/answer.js'
+import { empty, type ApiResponse } from '../answer/answer.js'
 import type { Deps } from '../deps.js'
 import { activeResources, takeProfile, type ProfileKind } from '../../telemetry/index.js'
 import type { Parameters } from '../parameters.js'
@@ -10,11 +10,11 @@ import { pause } from '../../common/pause.js'
  * Default and maximum durations in seconds. The heap default is short because Go returns it immediately, and `consul
  * debug` waits for it in each round before requesting the rest.
  */
-const usually = { cpu: 30, heap: 1, trace: 1 } as const
+const defaultSeconds = { cpu: 30, heap: 1, trace: 1 } as const
 const maxSeconds = 300
 
-const lasting = (kind: keyof typeof usually): Parameters => ({
-  seconds: `Duration in seconds, from 1 to ${maxSeconds}; ${usually[kind]} by default.`,
+const durationParameters = (kind: keyof typeof defaultSeconds): Parameters => ({
+  seconds: `Duration in seconds, from 1 to ${maxSeconds}; ${defaultSeconds[kind]} by default.`,
 })
 
 /**
@@ -24,17 +24,17 @@ const lasting = (kind: keyof typeof usually): Parameters => ({
 export const profileRoutes = (deps: Deps): readonly Route[] => [
   route(deps, 'profile', {
     summary: 'Capture a CPU profile',
-    parameters: lasting('cpu'),
+    parameters: durationParameters('cpu'),
     answer: request => profile(deps, request, 'cpu'),
   }),
   route(deps, 'heap', {
     summary: 'Capture a heap profile',
-    parameters: lasting('heap'),
+    parameters: durationParameters('heap'),
     answer: request => profile(deps, request, 'heap'),
   }),
   route(deps, 'trace', {
     summary: 'Capture a trace',
-    parameters: lasting('trace'),
+    parameters: durationParameters('trace'),
     answer: request => profile(deps, request, 'trace'),
   }),
   route(deps, 'goroutine', { summary: 'List the active resources of the process', answer: () => resources(deps) }),
@@ -43,7 +43,7 @@ export const profileRoutes = (deps: Deps): readonly Route[] => [
 /** HEAD reports whether profiling is enabled without capturing a profile. */
 function route(deps: Deps, name: string, parts: Pick<Operation, 'summary' | 'parameters' | 'answer'>): Route {
   const operation: Operation = { needs: { resource: 'operator', access: 'read' }, shows: 'nothing secret', ...parts }
-  const answer = (): Answer => {
+  const answer = (): ApiResponse => {
     requireDebug(deps)
     return empty(200)
   }
@@ -65,7 +65,7 @@ function requireDebug({ settings }: Deps): void {
 }
 
 /** Node.js has no goroutines; the closest equivalent is the list of active resources. */
-function resources(deps: Deps): Promise<Answer> {
+function resources(deps: Deps): Promise<ApiResponse> {
   requireDebug(deps)
   return Promise.resolve({
     kind: 'bytes',
@@ -76,10 +76,10 @@ function resources(deps: Deps): Promise<Answer> {
   })
 }
 
-async function profile(deps: Deps, request: ApiRequest, kind: ProfileKind): Promise<Answer> {
+async function profile(deps: Deps, request: ApiRequest, kind: ProfileKind): Promise<ApiResponse> {
   requireDebug(deps)
   const { clock, revocations } = deps
-  const seconds = readSeconds(request.query.first('seconds'), usually[kind])
+  const seconds = readSeconds(request.query.first('seconds'), defaultSeconds[kind])
   const found = await revocations.during(request, ended => takeProfile(kind, () => pause(clock, seconds * 1000, ended)))
   if (request.gone().aborted) return empty(503)
   await deps.callers.refresh(request.caller)

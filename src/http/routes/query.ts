@@ -1,4 +1,4 @@
-import { checkMay, denied, Sight } from '../../acl/index.js'
+import { checkPermission, denied, ResultFilter } from '../../acl/index.js'
 import type { Caller } from '../../common/access.js'
 import { randomUUID } from 'node:crypto'
 import { isIP } from 'node:net'
@@ -17,17 +17,17 @@ import {
 } from '../../catalog/index.js'
 import { MusterError } from '../../common/errors.js'
 import { parseBool } from '../../common/parse-bool.js'
-import { empty, json, type Answer } from '../answer/answer.js'
+import { empty, json, type ApiResponse } from '../answer/answer.js'
 import type { Deps } from '../deps.js'
 import { cached, freshness, waiting } from '../parameters.js'
 import { freshRead } from '../reads/fresh-read.js'
-import { sightHeaders } from '../reads/sight-headers.js'
+import { aclFilterHeaders } from '../reads/sight-headers.js'
 import { readQuery } from '../request/query-body.js'
-import { agentHeader, perspectiveOn } from '../rules/forwarding.js'
+import { agentHeader, addressTranslationFor } from '../rules/forwarding.js'
 import { builtJson } from '../reads/reads.js'
 import type { ApiRequest, Route } from '../route.js'
-import { hiddenToken, QueryNodes, queryView } from '../views/query-views.js'
-import { jsonList, viewList } from '../answer/body-serializer.js'
+import { hiddenToken, QueryNodes, preparedQueryJson } from '../views/query-views.js'
+import { jsonList, mappedJsonList } from '../answer/body-serializer.js'
 
 /** Large enough for hundreds of tags and datacenters, yet small enough to evaluate on every execution. */
 const bodyLimit = (): number => 64 * 1024
@@ -114,19 +114,19 @@ function endingsOf(deps: Deps): NonNullable<Route['endings']> {
   }
 }
 
-function list({ catalog, reads }: Deps, request: ApiRequest): Promise<Answer> {
+function list({ catalog, reads }: Deps, request: ApiRequest): Promise<ApiResponse> {
   return reads.answer(request, {
     topic: catalog.queries.topics.all(),
     shapedBy: [],
     build: (_isWanted, sight) =>
-      viewList(
+      mappedJsonList(
         sight.of(catalog.queries.all(), one => sight.seesSecrets || (hasName(one) && sight.sees('query', one.name))),
-        one => queryView(one, sight.seesSecrets),
+        one => preparedQueryJson(one, sight.seesSecrets),
       ),
   })
 }
 
-function show({ catalog, reads }: Deps, request: ApiRequest): Promise<Answer> {
+function show({ catalog, reads }: Deps, request: ApiRequest): Promise<ApiResponse> {
   const id = request.rest
   assertQueryId(id)
   return reads.answer(request, {
@@ -137,42 +137,42 @@ function show({ catalog, reads }: Deps, request: ApiRequest): Promise<Answer> {
       if (found === undefined) throw notFound()
       // Anyone who knows the ID of an unnamed query may read it.
       if (hasName(found) && !sight.seesSecrets && !sight.sees('query', found.name)) throw deniedQuery(request, found)
-      return builtJson(JSON.stringify([queryView(found, sight.seesSecrets)]))
+      return builtJson(JSON.stringify([preparedQueryJson(found, sight.seesSecrets)]))
     },
   })
 }
 
-async function create({ catalog }: Deps, { body, caller }: ApiRequest): Promise<Answer> {
+async function create({ catalog }: Deps, { body, caller }: ApiRequest): Promise<ApiResponse> {
   const query = readQuery(body)
-  checkWrites(caller, query)
+  requireQueryWrite(caller, query)
   checkToken(query)
   if (query.id !== '') throw new MusterError('QUERY_INVALID', 'ID must be empty when creating a new prepared query')
   const { result } = await catalog.execute(createQuery({ ...query, id: randomUUID() }))
   return json({ ID: result })
 }
 
-async function update({ catalog }: Deps, { body, rest, caller }: ApiRequest): Promise<Answer> {
+async function update({ catalog }: Deps, { body, rest, caller }: ApiRequest): Promise<ApiResponse> {
   const query = { ...readQuery(body), id: rest }
-  checkWrites(caller, query)
+  requireQueryWrite(caller, query)
   checkToken(query)
   await catalog.execute(
     guarded(caller, updateQuery(query), state => {
-      checkWrites(caller, state.queries.get(rest), rest)
+      requireQueryWrite(caller, state.queries.get(rest), rest)
     }),
   )
   return empty()
 }
 
-async function remove({ catalog }: Deps, { rest, caller }: ApiRequest): Promise<Answer> {
+async function remove({ catalog }: Deps, { rest, caller }: ApiRequest): Promise<ApiResponse> {
   await catalog.execute(
     guarded(caller, deleteQuery(rest), state => {
-      checkWrites(caller, state.queries.get(rest), rest)
+      requireQueryWrite(caller, state.queries.get(rest), rest)
     }),
   )
   return empty()
 }
 
-function execute(deps: Deps, nodes: QueryNodes, request: ApiRequest): Promise<Answer> {
+function execute(deps: Deps, nodes: QueryNodes, request: ApiRequest): Promise<ApiResponse> {
   const { catalog, random, others } = deps
   const settings = deps.settings()
   const { nodeName, datacenter } = settings
@@ -186,7 +186,7 @@ function execute(deps: Deps, nodes: QueryNodes, request: ApiRequest): Promise<An
   return freshRead(deps, request, async () => {
     const token = lookUp(catalog, request.rest)?.token ?? ''
     const caller = token === '' || request.caller.unrestricted ? request.caller : await deps.callers.holderOf(token)
-    const sight = Sight.of(caller, request.shows)
+    const sight = ResultFilter.of(caller, request.shows)
     const outcome = await runQuery(
       {
         catalog,
@@ -202,7 +202,7 @@ function execute(deps: Deps, nodes: QueryNodes, request: ApiRequest): Promise<An
     )
     if (outcome === undefined) throw notFound()
     const { query, instances, failovers } = outcome
-    const seen = perspectiveOn(request, outcome.datacenter, settings)
+    const seen = addressTranslationFor(request, outcome.datacenter, settings)
     // Anyone may execute any query, but a caller that cannot read its service must not even learn the name.
     const service = sight.sees('service', query.service.service) ? query.service.service : ''
     const members = {
@@ -214,18 +214,18 @@ function execute(deps: Deps, nodes: QueryNodes, request: ApiRequest): Promise<An
     const shows = token === '' ? request.shows : 'nothing secret'
     return {
       members,
-      headers: sightHeaders({ leftOut: sight.leftOut, isEmpty: instances.length === 0 }, request.caller, shows),
+      headers: aclFilterHeaders({ leftOut: sight.leftOut, isEmpty: instances.length === 0 }, request.caller, shows),
     }
   })
 }
 
-function explain(deps: Deps, request: ApiRequest): Promise<Answer> {
+function explain(deps: Deps, request: ApiRequest): Promise<ApiResponse> {
   return freshRead(deps, request, () => {
     const found = lookUp(deps.catalog, request.rest)
     if (found === undefined) throw notFound()
-    const sight = Sight.of(request.caller, request.shows)
+    const sight = ResultFilter.of(request.caller, request.shows)
     if (!sight.seesSecrets && !(hasName(found) && sight.sees('query', found.name))) throw deniedQuery(request, found)
-    return { members: `"Query":${JSON.stringify(queryView(found, sight.seesSecrets))}` }
+    return { members: `"Query":${JSON.stringify(preparedQueryJson(found, sight.seesSecrets))}` }
   })
 }
 
@@ -236,9 +236,9 @@ const hasName = (query: QueryData): boolean => query.name !== '' || isTemplate(q
  * Requires query:write, except for an unnamed query. `id` is set if the query was looked up by ID.
  * @throws MusterError ACL_DENIED (403)
  */
-function checkWrites(caller: Caller, query: QueryData | undefined, id?: string): void {
+function requireQueryWrite(caller: Caller, query: QueryData | undefined, id?: string): void {
   if (query === undefined || !hasName(query)) return
-  checkMay(caller, 'query', 'write', id === undefined ? query.name : { found: query.name, by: id })
+  checkPermission(caller, 'query', 'write', id === undefined ? query.name : { found: query.name, by: id })
 }
 
 const deniedQuery = ({ caller, rest }: ApiRequest, { name }: QueryData): MusterError =>

@@ -1,30 +1,30 @@
-import { checkMay, type Sight } from '../../acl/index.js'
+import { checkPermission, type ResultFilter } from '../../acl/index.js'
 import { randomUUID } from 'node:crypto'
 import {
   assertSessionId,
-  checkMayOnNode,
+  authorizeNodeWrite,
   createSession,
   destroySession,
   type CatalogReads,
   type Session,
   guarded,
 } from '../../catalog/index.js'
-import { json, text, type Answer } from '../answer/answer.js'
+import { json, text, type ApiResponse } from '../answer/answer.js'
 import type { Deps } from '../deps.js'
 import { waiting } from '../parameters.js'
 import { agentHeader } from '../rules/forwarding.js'
 import type { ApiRequest, Route } from '../route.js'
 import { required } from '../reads/selection.js'
 import { readSessionCreation } from '../request/session-body.js'
-import { sessionView } from '../views/session-views.js'
-import { viewList, type Content } from '../answer/body-serializer.js'
+import { sessionJson } from '../views/session-views.js'
+import { mappedJsonList, type Content } from '../answer/body-serializer.js'
 
 /** Far more than any session's names, checks and few numbers need. */
 const creationLimit = 64 * 1024
 
-export const sessionRoutes = (deps: Deps): readonly Route[] => [...changing(deps), ...showing(deps)]
+export const sessionRoutes = (deps: Deps): readonly Route[] => [...writeRoutes(deps), ...readRoutes(deps)]
 
-const changing = (deps: Deps): readonly Route[] => [
+const writeRoutes = (deps: Deps): readonly Route[] => [
   {
     path: '/v1/session/create',
     reach: 'handed-on',
@@ -59,7 +59,7 @@ const changing = (deps: Deps): readonly Route[] => [
   },
 ]
 
-const showing = (deps: Deps): readonly Route[] => [
+const readRoutes = (deps: Deps): readonly Route[] => [
   {
     path: '/v1/session/info/*',
     reach: 'handed-on',
@@ -79,7 +79,7 @@ const showing = (deps: Deps): readonly Route[] => [
       parameters: waiting,
       needs: 'nothing',
       shows: ['session'],
-      answer: request => ofNode(deps, request),
+      answer: request => listForNode(deps, request),
     },
   },
   {
@@ -95,35 +95,35 @@ const showing = (deps: Deps): readonly Route[] => [
   },
 ]
 
-async function create({ catalog, settings }: Deps, { body, header, caller }: ApiRequest): Promise<Answer> {
+async function create({ catalog, settings }: Deps, { body, header, caller }: ApiRequest): Promise<ApiResponse> {
   const { nodeName, sessionTtlMin } = settings()
   const session = readSessionCreation(body, randomUUID(), header(agentHeader) ?? nodeName)
   const { result } = await catalog.execute(
     guarded(caller, createSession(session, sessionTtlMin), state => {
-      checkMayOnNode(caller, state, session.node, 'session')
+      authorizeNodeWrite(caller, state, session.node, 'session')
     }),
   )
   return json({ ID: result })
 }
 
-async function destroy({ catalog }: Deps, request: ApiRequest): Promise<Answer> {
+async function destroy({ catalog }: Deps, request: ApiRequest): Promise<ApiResponse> {
   const id = sessionId(request)
   await catalog.execute(
     guarded(request.caller, destroySession(id), state => {
-      checkWritesSession(state, request, id)
+      requireSessionWrite(state, request, id)
     }),
   )
   return json(true)
 }
 
-async function renew({ catalog }: Deps, request: ApiRequest): Promise<Answer> {
+async function renew({ catalog }: Deps, request: ApiRequest): Promise<ApiResponse> {
   const id = sessionId(request)
-  checkWritesSession(catalog, request, id)
+  requireSessionWrite(catalog, request, id)
   const session = await catalog.renewSession(id)
-  return session === undefined ? text(`Session id '${id}' not found`, 404) : json([sessionView(session)])
+  return session === undefined ? text(`Session id '${id}' not found`, 404) : json([sessionJson(session)])
 }
 
-function info({ catalog, reads }: Deps, request: ApiRequest): Promise<Answer> {
+function info({ catalog, reads }: Deps, request: ApiRequest): Promise<ApiResponse> {
   const id = sessionId(request)
   return reads.answer(request, {
     topic: catalog.sessions.topics.one(id),
@@ -135,7 +135,7 @@ function info({ catalog, reads }: Deps, request: ApiRequest): Promise<Answer> {
   })
 }
 
-function ofNode({ catalog, reads }: Deps, request: ApiRequest): Promise<Answer> {
+function listForNode({ catalog, reads }: Deps, request: ApiRequest): Promise<ApiResponse> {
   const node = required(request.rest, 'Missing node name')
   return reads.answer(request, {
     topic: catalog.sessions.topics.ofNode(node),
@@ -144,23 +144,23 @@ function ofNode({ catalog, reads }: Deps, request: ApiRequest): Promise<Answer> 
   })
 }
 
-const list = ({ catalog, reads }: Deps, request: ApiRequest): Promise<Answer> =>
+const list = ({ catalog, reads }: Deps, request: ApiRequest): Promise<ApiResponse> =>
   reads.answer(request, {
     topic: catalog.sessions.topics.all(),
     shapedBy: [],
     build: (_isWanted, sight) => builtSessions(catalog.sessions.all(), sight),
   })
 
-const builtSessions = (sessions: readonly Session[], sight: Sight): Content =>
-  viewList(
+const builtSessions = (sessions: readonly Session[], sight: ResultFilter): Content =>
+  mappedJsonList(
     sight.of(sessions, ({ node }) => sight.sees('session', node)),
-    sessionView,
+    sessionJson,
   )
 
 /** An unknown session passes, since operations on it have no effect. */
-function checkWritesSession(catalog: Pick<CatalogReads, 'sessions'>, { caller }: ApiRequest, id: string): void {
+function requireSessionWrite(catalog: Pick<CatalogReads, 'sessions'>, { caller }: ApiRequest, id: string): void {
   const session = catalog.sessions.get(id)
-  if (session !== undefined) checkMay(caller, 'session', 'write', { found: session.node, by: id })
+  if (session !== undefined) checkPermission(caller, 'session', 'write', { found: session.node, by: id })
 }
 
 function sessionId({ rest }: ApiRequest): string {

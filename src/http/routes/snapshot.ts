@@ -1,11 +1,11 @@
 import { MusterError } from '../../common/errors.js'
 import { version } from '../../common/version.js'
 import { keepAccess, type Token } from '../../catalog/index.js'
-import { consulEntries, leftOutLine, LeftOutList, restoreNotes } from '../../migration/index.js'
+import { consulEntries, formatSkipped, SkippedRecordList, restoreNotes } from '../../migration/index.js'
 import { checkArchive, readArchive, writeArchive, type ConsulRecord } from '../../snapshot/index.js'
 import { freshness } from '../parameters.js'
 import { aborted } from '../request/aborted.js'
-import { empty, type Answer } from '../answer/answer.js'
+import { empty, type ApiResponse } from '../answer/answer.js'
 import type { Deps } from '../deps.js'
 import { readOptions } from '../reads/read-options.js'
 import type { ApiRequest, Route } from '../route.js'
@@ -49,7 +49,7 @@ class Saves {
     this.#deps = deps
   }
 
-  readonly save = (request: ApiRequest): Promise<Answer> => {
+  readonly save = (request: ApiRequest): Promise<ApiResponse> => {
     const gone = request.gone()
     const answer = this.#last.then(async () => {
       if (gone.aborted) throw aborted('the client disconnected while its request was queued')
@@ -62,7 +62,10 @@ class Saves {
   }
 }
 
-async function save({ catalog, membership, settings, clock, lastContact }: Deps, request: ApiRequest): Promise<Answer> {
+async function save(
+  { catalog, membership, settings, clock, lastContact }: Deps,
+  request: ApiRequest,
+): Promise<ApiResponse> {
   const { consistency } = readOptions(request.query, request.header('cache-control'), settings())
   const stale = consistency === 'stale'
   const { raft } = await membership.stats()
@@ -96,23 +99,23 @@ async function save({ catalog, membership, settings, clock, lastContact }: Deps,
 /** Runs one restore at a time, since two would interleave their writes. */
 class Restores {
   readonly #deps: Deps
-  #underWay = false
+  #isRunning = false
 
   constructor(deps: Deps) {
     this.#deps = deps
   }
 
-  readonly restore = async (request: ApiRequest): Promise<Answer> => {
-    if (this.#underWay)
+  readonly restore = async (request: ApiRequest): Promise<ApiResponse> => {
+    if (this.#isRunning)
       throw new MusterError('SNAPSHOT_BUSY', 'a snapshot is being restored already', {
         status: 409,
         hint: 'try again when it is done',
       })
-    this.#underWay = true
+    this.#isRunning = true
     try {
-      return empty(200, warningHeader(fitting(await this.#restore(request))))
+      return empty(200, warningHeader(notesForHeader(await this.#restore(request))))
     } finally {
-      this.#underWay = false
+      this.#isRunning = false
     }
   }
 
@@ -153,16 +156,16 @@ class Restores {
 
 /** Agents may still use tokens that were created after the snapshot. */
 function lostTokensNote(lost: readonly Token[]): string {
-  const list = new LeftOutList()
+  const list = new SkippedRecordList()
   for (const { description, accessor } of lost) list.add('token', 'deleted by the restore', description || accessor)
-  return `${list.all.map(leftOutLine).join('')}. An agent that uses such a token cannot sync or serve DNS until you renew its tokens: run "muster acl agent-tokens -http-addr=ADDRESS:8500" for each agent, with a management token of the snapshot`
+  return `${list.all.map(formatSkipped).join('')}. An agent that uses such a token cannot sync or serve DNS until you renew its tokens: run "muster acl agent-tokens -http-addr=ADDRESS:8500" for each agent, with a management token of the snapshot`
 }
 
 /** Maximum total length of the notes in a header, since clients reject oversized headers. */
 const maxNotes = 6000
 
 /** Returns as many notes as fit in a header. The log has all of them. */
-function fitting(notes: readonly string[]): readonly string[] {
+function notesForHeader(notes: readonly string[]): readonly string[] {
   let left = maxNotes
   const shown = notes.filter(note => (left -= note.length) >= 0)
   const rest = notes.length - shown.length

@@ -1,4 +1,4 @@
-import { Sight } from '../../acl/index.js'
+import { ResultFilter } from '../../acl/index.js'
 import {
   isWriteOp,
   readTransaction as answerFrom,
@@ -8,9 +8,9 @@ import {
   type TxnOutcome,
   type TxnResult,
   permits,
-  seesResult,
+  isResultVisible,
 } from '../../catalog/index.js'
-import { builtAnswer, type Answer } from '../answer/answer.js'
+import { builtResponse, type ApiResponse } from '../answer/answer.js'
 import type { HeaderList } from '../header-list.js'
 import type { Deps } from '../deps.js'
 import { freshness } from '../parameters.js'
@@ -40,21 +40,22 @@ export const txnRoutes = (deps: Deps): readonly Route[] => [
   },
 ]
 
-async function transact(deps: Deps, request: ApiRequest): Promise<Answer> {
+async function transact(deps: Deps, request: ApiRequest): Promise<ApiResponse> {
   const { catalog, settings, membership, lastContact, reads } = deps
   const { limits, datacenter } = settings()
   const ops = readTransaction(request.body, limits.kvMaxValueSize)
   const permitted = (op: TxnOp, state: CatalogReads): boolean => permits(request.caller, op, state)
-  const sight = Sight.of(request.caller, request.shows)
+  const sight = ResultFilter.of(request.caller, request.shows)
   const limit = {
     maxBytes: limits.txnMaxResponseBytes,
     sizeOf: (result: TxnResult): number =>
-      seesResult(result, sight) ? resultSize(result, datacenter, request.pretty) : hiddenResultSize,
+      isResultVisible(result, sight) ? resultSize(result, datacenter, request.pretty) : hiddenResultSize,
   }
-  const respond = async (outcome: TxnOutcome, more?: object, headers?: HeaderList): Promise<Answer> => {
-    const shown = 'errors' in outcome ? outcome : { results: outcome.results.filter(one => seesResult(one, sight)) }
+  const respond = async (outcome: TxnOutcome, more?: object, headers?: HeaderList): Promise<ApiResponse> => {
+    const shown =
+      'errors' in outcome ? outcome : { results: outcome.results.filter(one => isResultVisible(one, sight)) }
     // The size was checked before the commit; an applied transaction always gets its results.
-    return builtAnswer(await reads.serialize(request, txnContent(shown, datacenter, more), Infinity), headers)
+    return builtResponse(await reads.serialize(request, txnContent(shown, datacenter, more), Infinity), headers)
   }
   if (ops.some(isWriteOp)) return respond(await runTransaction(catalog, ops, permitted, limit))
   const { consistency } = readOptions(request.query, request.header('cache-control'), settings(), {

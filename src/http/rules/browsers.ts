@@ -5,10 +5,10 @@ import type { Settings } from '../../config/index.js'
 type Header = (name: string) => string | undefined
 
 /** Safe methods. */
-const reading: ReadonlySet<string> = new Set(['GET', 'HEAD', 'OPTIONS'])
+const safeMethods: ReadonlySet<string> = new Set(['GET', 'HEAD', 'OPTIONS'])
 
 /** Headers that only browsers send. Excludes `Sec-Fetch-Mode`, which Node.js `fetch` also sends. */
-const signs = ['origin', 'sec-fetch-site', 'sec-fetch-dest'] as const
+const browserOnlyHeaders = ['origin', 'sec-fetch-site', 'sec-fetch-dest'] as const
 
 /**
  * Stops web pages from abusing a browser that can reach the API, through cross-origin writes or through DNS rebinding.
@@ -33,13 +33,13 @@ export class BrowserRules {
     const origin = header('origin')
     if (origin !== undefined && (this.#corsOrigin === '*' || this.#corsOrigin === origin)) return
     const host = header('host') ?? ''
-    if (!this.#mayBeAskedAs(nameOf(host))) {
+    if (!this.#isAllowedHost(nameOf(host))) {
       throw new MusterError('HTTP_FOREIGN_HOST', `web browsers may not access this agent as "${nameOf(host)}"`, {
         status: 403,
         hint: 'add the name to http_config.allowed_hosts, or use the IP address of the agent',
       })
     }
-    if (!reading.has(method) && isForeign(header('sec-fetch-site'), origin, host)) {
+    if (!safeMethods.has(method) && isCrossOrigin(header('sec-fetch-site'), origin, host)) {
       throw new MusterError('HTTP_FOREIGN_ORIGIN', 'a web page of another origin may not change anything here', {
         status: 403,
         hint: 'allow its origin with "Access-Control-Allow-Origin" in http_config.response_headers',
@@ -48,7 +48,7 @@ export class BrowserRules {
   }
 
   /** Whether a host name is safe from DNS rebinding or explicitly allowed. */
-  #mayBeAskedAs(name: string): boolean {
+  #isAllowedHost(name: string): boolean {
     return (
       isIP(name) !== 0
       || !name.includes('.')
@@ -83,11 +83,11 @@ const startsWith = (name: string, letter: string): boolean => (name.charCodeAt(0
  * cannot suppress.
  */
 const isBrowser = (header: Header): boolean =>
-  signs.some(name => header(name) !== undefined)
+  browserOnlyHeaders.some(name => header(name) !== undefined)
   || ((header('accept-language') ?? '*') !== '*' && header('user-agent')?.startsWith('Mozilla/') === true)
 
 /** Whether the request is cross-origin, according to `Sec-Fetch-Site` or else the `Origin` header. */
-function isForeign(site: string | undefined, origin: string | undefined, host: string): boolean {
+function isCrossOrigin(site: string | undefined, origin: string | undefined, host: string): boolean {
   if (site !== undefined) return site !== 'same-origin' && site !== 'none'
   return origin !== undefined && (!URL.canParse(origin) || new URL(origin).host !== host.toLowerCase())
 }

@@ -1,8 +1,8 @@
 import {
-  remotePerspective,
-  localPerspective,
+  wanTranslation,
+  noTranslation,
   type ExactKind,
-  type Perspective,
+  type AddressTranslation,
   type ViewedCatalog,
 } from '../../catalog/index.js'
 import { MusterError } from '../../common/errors.js'
@@ -13,7 +13,7 @@ import type { Query } from '../request/query.js'
 import type { ApiRequest, Endpoint } from '../route.js'
 
 /** Forwarding options with all defaults applied. */
-export type HandOver = ProxyOptions & Required<Omit<ProxyOptions, 'body'>>
+export type ResolvedProxyOptions = ProxyOptions & Required<Omit<ProxyOptions, 'body'>>
 
 /** A client agent's live views of the server catalog. */
 export interface LocalViews {
@@ -61,7 +61,7 @@ export interface Destination {
 }
 
 /** Inputs to the forwarding decision. `served` is true if another agent forwarded the request here. */
-export interface Journey {
+export interface ForwardingInput {
   readonly endpoint: Endpoint
   readonly query: Query
   readonly served: boolean
@@ -76,7 +76,7 @@ const noServers = (): MusterError => new MusterError('CLUSTER_NO_SERVERS', 'No k
  * @throws MusterError 500 for an unknown datacenter, or if a request meant for a server reached a client agent
  */
 export function destination(
-  { endpoint, query, served, bodyDatacenter }: Journey,
+  { endpoint, query, served, bodyDatacenter }: ForwardingInput,
   forwarding: Forwarding,
   settings: Settings,
 ): Destination | undefined {
@@ -91,13 +91,13 @@ export function destination(
 }
 
 /** Returns the servers of the request's home datacenter regardless of `?dc=`, or undefined if that is the local one. */
-export function atHome(home: string, forwarding: Forwarding, settings: Settings): Destination | undefined {
+export function homeDestination(home: string, forwarding: Forwarding, settings: Settings): Destination | undefined {
   const found = inDatacenter(home, forwarding, settings)
   return found && { ...found, home }
 }
 
 function inDatacenter(datacenter: string, forwarding: Forwarding, settings: Settings): Destination | undefined {
-  if (isHere(datacenter, settings)) return undefined
+  if (isLocalDatacenter(datacenter, settings)) return undefined
   const upstreams = forwarding.datacenter?.(datacenter.toLowerCase())
   if (upstreams === undefined) throw noPath()
   return {
@@ -123,7 +123,7 @@ function ownerOf(node: string, forwarding: Forwarding, settings: Settings): Dest
 }
 
 /** The empty string means the local datacenter. */
-const isHere = (datacenter: string, settings: Settings): boolean =>
+const isLocalDatacenter = (datacenter: string, settings: Settings): boolean =>
   datacenter === '' || sameName(datacenter, settings.datacenter)
 
 const noPath = (): MusterError => new MusterError('HTTP_DATACENTER', 'No path to datacenter', { status: 500 })
@@ -136,7 +136,7 @@ export const fromParameter = 'muster-from'
  * and, on the first hop, whether WAN addresses are preferred.
  * @param home the datacenter that must handle the request, overriding `?dc=`
  */
-export function onwardTarget(
+export function forwardedTarget(
   target: string,
   { nodeName, datacenter, translateWanAddrs }: Settings,
   served: boolean,
@@ -153,7 +153,7 @@ export function onwardTarget(
 }
 
 /** The error for a request that is not allowed on the cluster port where it arrived. */
-export const notTakenOn = (port: RpcPort): MusterError =>
+export const notForwardableError = (port: RpcPort): MusterError =>
   new MusterError('HTTP_NOT_HANDED_ON', 'this request cannot be forwarded between agents', {
     status: 403,
     hint: `the ${port === 'lan' ? 'cluster' : 'WAN'} port only accepts requests forwarded by agents; use the HTTP port`,
@@ -163,16 +163,16 @@ export const notTakenOn = (port: RpcPort): MusterError =>
 const quickPaths = ['/v1/kv/', '/v1/health/', '/v1/catalog/', '/v1/session/', '/v1/coordinate/']
 
 /** Whether a read may be forwarded as part of a batch. */
-export const isQuick = ({ path, query }: Pick<ApiRequest, 'path' | 'query'>): boolean =>
+export const isBatchableRead = ({ path, query }: Pick<ApiRequest, 'path' | 'query'>): boolean =>
   !query.has('index') && quickPaths.some(beginning => path.startsWith(beginning))
 
 /** Returns the address translation that applies when this client reads from `datacenter`. */
-export function perspectiveOn(
+export function addressTranslationFor(
   { query, header }: Pick<ApiRequest, 'query' | 'header'>,
   datacenter: string,
   settings: Settings,
-): Perspective {
+): AddressTranslation {
   const preferred = header(agentHeader) === undefined && settings.translateWanAddrs
   const from = query.first(fromParameter) || (preferred ? settings.datacenter : '')
-  return from === '' || sameName(from, datacenter) ? localPerspective : remotePerspective
+  return from === '' || sameName(from, datacenter) ? noTranslation : wanTranslation
 }

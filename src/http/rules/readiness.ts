@@ -1,11 +1,11 @@
 import type { Readiness as AgentReadiness } from '../../agent/index.js'
 import { MusterError } from '../../common/errors.js'
-import { isAlone, type Settings } from '../../config/index.js'
+import { isSingleServer, type Settings } from '../../config/index.js'
 import type { Deps } from '../deps.js'
 import type { Endpoint } from '../route.js'
 
 /** Readiness poll interval for held requests, in milliseconds. */
-const lookEvery = 25
+const pollIntervalMs = 25
 
 interface ReadinessDeps {
   readonly agent: Pick<Deps['agent'], 'readiness'>
@@ -25,7 +25,7 @@ export class Readiness {
   now(settings: Settings): boolean {
     if (!this.#deps.catalog.loaded) return false
     const readiness = this.#deps.agent.readiness()
-    return readiness.ready || (!isAlone(settings) && readiness.restored === true)
+    return readiness.ready || (!isSingleServer(settings) && readiness.restored === true)
   }
 
   /**
@@ -45,31 +45,31 @@ export class Readiness {
   async #wait(endpoint: Endpoint, settings: Settings): Promise<void> {
     const { catalog } = this.#deps
     const { rpcHoldTimeout } = settings.cluster
-    if (isAlone(settings)) {
-      await this.#agentIs(({ ready }) => ready, rpcHoldTimeout)
+    if (isSingleServer(settings)) {
+      await this.#waitForAgent(({ ready }) => ready, rpcHoldTimeout)
       if (!catalog.loaded) throw new MusterError('NOT_READY', 'the catalog is being loaded', { status: 503 })
     } else if (endpoint.reach !== 'handed-on') {
-      await this.#agentIs(readiness => readiness.ready || readiness.restored === true, rpcHoldTimeout)
-    } else if (!catalog.loaded && !(await this.#within(rpcHoldTimeout, () => catalog.loaded))) {
+      await this.#waitForAgent(readiness => readiness.ready || readiness.restored === true, rpcHoldTimeout)
+    } else if (!catalog.loaded && !(await this.#pollUntil(rpcHoldTimeout, () => catalog.loaded))) {
       throw new MusterError('STORE_NO_LEADER', 'No cluster leader', { status: 500 })
     }
   }
 
   /** Waits up to `ms` for the agent's readiness to satisfy `farEnough`. */
-  async #agentIs(farEnough: (readiness: AgentReadiness) => boolean, ms: number): Promise<void> {
+  async #waitForAgent(farEnough: (readiness: AgentReadiness) => boolean, ms: number): Promise<void> {
     const { agent } = this.#deps
     const isDecided = (readiness: AgentReadiness): boolean =>
       farEnough(readiness) || (!readiness.ready && readiness.ending === true)
-    if (!isDecided(agent.readiness())) await this.#within(ms, () => isDecided(agent.readiness()))
+    if (!isDecided(agent.readiness())) await this.#pollUntil(ms, () => isDecided(agent.readiness()))
     const readiness = agent.readiness()
     if (!readiness.ready && !farEnough(readiness)) throw new MusterError('NOT_READY', readiness.reason, { status: 503 })
   }
 
-  async #within(ms: number, holds: () => boolean): Promise<boolean> {
+  async #pollUntil(ms: number, holds: () => boolean): Promise<boolean> {
     const { clock } = this.#deps
     for (const end = clock.monotonic() + ms; clock.monotonic() < end;) {
       await new Promise<void>(resolve => {
-        clock.after(lookEvery, resolve)
+        clock.after(pollIntervalMs, resolve)
       })
       if (holds()) return true
     }

@@ -1,14 +1,14 @@
 import type { LocalCheck } from '../../agent/index.js'
-import { aliasCircles } from '../../common/alias-circles.js'
-import { addressFault } from '../../common/dns-address.js'
+import { aliasCycles } from '../../common/alias-circles.js'
+import { dnsAddressError } from '../../common/dns-address.js'
 import { addTo } from '../../common/grouped.js'
-import { aliasTarget, circleMessage, type CheckDefinition, type ServiceDefinition } from '../../config/index.js'
+import { aliasTarget, cycleMessage, type CheckDefinition, type ServiceDefinition } from '../../config/index.js'
 import { headerText } from '../answer/answer.js'
 import type { HeaderList } from '../header-list.js'
 
 /** Returns deduplicated warnings about addresses that DNS cannot use, the same ones that config files produce. */
 export function addressWarnings(addresses: readonly string[]): readonly string[] {
-  const faults = addresses.map(addressFault).filter(fault => fault !== undefined)
+  const faults = addresses.map(dnsAddressError).filter(fault => fault !== undefined)
   return faults.length === 0 ? [] : [...new Set(faults.map(({ text, hint }) => `${text}; ${hint}`))]
 }
 
@@ -20,7 +20,7 @@ export function serviceWarnings(
   const addresses = [address]
   if (taggedAddresses !== null) for (const tagged of Object.values(taggedAddresses)) addresses.push(tagged.address)
   const warnings = addressWarnings(addresses)
-  return own.some(check => aliasTarget(check) !== undefined) ? [...warnings, ...circleWarnings(id, checks)] : warnings
+  return own.some(check => aliasTarget(check) !== undefined) ? [...warnings, ...cycleWarnings(id, checks)] : warnings
 }
 
 /** Returns alias cycle warnings for a check registered separately. */
@@ -29,14 +29,14 @@ export const checkWarnings = (
   checks: Iterable<readonly [string, LocalCheck]>,
 ): readonly string[] =>
   definition.serviceId !== '' && aliasTarget(definition) !== undefined
-    ? circleWarnings(definition.serviceId, checks)
+    ? cycleWarnings(definition.serviceId, checks)
     : []
 
 /** Returns the warning header, or an empty list if there are no warnings. */
 export const warningHeader = (warnings: readonly string[]): HeaderList =>
   warnings.length === 0 ? [] : ['X-Muster-Warning', headerText(warnings.join(' | '))]
 
-function circleWarnings(serviceId: string, checks: Iterable<readonly [string, LocalCheck]>): readonly string[] {
+function cycleWarnings(serviceId: string, checks: Iterable<readonly [string, LocalCheck]>): readonly string[] {
   // Insert the service first so that every cycle containing it starts with it.
   const targets = new Map<string, string[]>([[serviceId, []]])
   for (const [, { definition }] of checks) {
@@ -44,7 +44,7 @@ function circleWarnings(serviceId: string, checks: Iterable<readonly [string, Lo
     if (definition === undefined || target === undefined || definition.serviceId === '') continue
     addTo(targets, definition.serviceId, target)
   }
-  return aliasCircles(targets)
+  return aliasCycles(targets)
     .filter(circle => circle[0] === serviceId)
-    .map(circleMessage)
+    .map(cycleMessage)
 }

@@ -2,7 +2,7 @@ import { MusterError } from '../../common/errors.js'
 import type { Query } from '../request/query.js'
 
 /** Paths that Consul Enterprise scopes by namespace. */
-const apart = /^\/v1\/(?:kv|session|txn|catalog|health|agent\/(?:services?|checks?|health))(?:\/|$)/
+const namespacedPaths = /^\/v1\/(?:kv|session|txn|catalog|health|agent\/(?:services?|checks?|health))(?:\/|$)/
 
 const kinds = [
   { name: 'Namespaces', parameter: 'ns', header: 'x-consul-namespace', shown: 'X-Consul-Namespace' },
@@ -17,10 +17,10 @@ export const tenancyHeaders: ReadonlySet<string> = new Set(kinds.map(({ header }
  * or write data outside the requested scope.
  * @throws MusterError 400
  */
-export function refuseTenancy(path: string, query: Query, header: (name: string) => string | undefined): void {
+export function rejectTenancy(path: string, query: Query, header: (name: string) => string | undefined): void {
   for (const kind of kinds) {
     const inHeader = (header(kind.header) ?? '') !== ''
-    if ((!inHeader && query.first(kind.parameter) === '') || !apart.test(path)) continue
+    if ((!inHeader && query.first(kind.parameter) === '') || !namespacedPaths.test(path)) continue
     const where = inHeader ? `header: "${kind.shown}"` : `query parameter: "${kind.parameter}"`
     throw new MusterError('HTTP_TENANCY', `Invalid ${where} - ${kind.name} are a Consul Enterprise feature`, {
       status: 400,

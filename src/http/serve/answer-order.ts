@@ -5,16 +5,16 @@ import type { Duplex } from 'node:stream'
 /** Maximum running and queued requests per connection. Pipelining clients use far fewer. */
 const maxInFlight = 64
 
-interface Waiting {
+interface QueuedRequest {
   readonly response: ServerResponse
   readonly begin: () => void
 }
-interface Line {
+interface ConnectionQueue {
   current: ServerResponse
-  readonly waiting: Waiting[]
+  readonly waiting: QueuedRequest[]
 }
 
-const lines = new WeakMap<Duplex, Line>()
+const lines = new WeakMap<Duplex, ConnectionQueue>()
 
 /** The unfinished response of a connection, if it has one. */
 export function currentResponse(socket: Duplex): ServerResponse | undefined {
@@ -27,7 +27,7 @@ export function currentResponse(socket: Duplex): ServerResponse | undefined {
  * 9.3.2). The next request starts once the previous response is flushed; otherwise responses would pile up in memory
  * for a client that does not read.
  */
-export class AnswerOrder {
+export class PipelineQueue {
   /**
    * Calls `begin` when the request reaches the head of the queue. Never calls it if the connection closes first or has
    * too many requests in flight.
@@ -48,7 +48,7 @@ export class AnswerOrder {
     }
   }
 
-  #afterCurrent(socket: Socket, line: Line): void {
+  #afterCurrent(socket: Socket, line: ConnectionQueue): void {
     line.current.once('close', () => {
       const next = line.waiting.shift()
       if (next === undefined) return

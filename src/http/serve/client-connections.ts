@@ -40,7 +40,7 @@ export class ClientConnections {
 
   /** Responds with 429 to a connection that was not admitted. */
   refuse(socket: Socket): void {
-    rejectConnection(socket, refusal)
+    rejectConnection(socket, tooManyConnectionsResponse)
   }
 
   /** Whether the connection was rejected, so its requests must be ignored. */
@@ -50,4 +50,4 @@ export class ClientConnections {
 }
 
 const message = 'Your IP is issuing too many concurrent connections, please rate limit your calls\n'
-const refusal = `HTTP/1.1 429 Too Many Requests\r\nContent-Type: text/plain\r\nContent-Length: ${message.length}\r\nRetry-After: 1\r\nConnection: close\r\n\r\n${message}`
+const tooManyConnectionsResponse = `HTTP/1.1 429 Too Many Requests\r\nContent-Type: text/plain\r\nContent-Length: ${message.length}\r\nRetry-After: 1\r\nConnection: close\r\n\r\n${message}`

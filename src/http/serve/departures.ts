@@ -5,7 +5,7 @@ import { End, type EndSignal } from '../../common/end-signal.js'
  * Notifies running requests when their client disconnects or the server closes. All requests share one listener on the
  * closing signal, because an AbortSignal scans all its listeners whenever one is added.
  */
-export class Departures {
+export class DisconnectSignals {
   readonly #closing: AbortSignal
   readonly #present = new Set<End>()
 

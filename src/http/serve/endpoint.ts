@@ -1,40 +1,47 @@
 import type { Caller } from '../../common/access.js'
 import { tokenForHeader, tokenHeader } from '../../common/token-header.js'
-import { everybody, checkNeeds } from '../../acl/index.js'
+import { unrestrictedCaller, checkAccessRequirements } from '../../acl/index.js'
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { MusterError, errorMessage } from '../../common/errors.js'
-import type { ApiAnswer, GatheredFrom, GatheredRead, OwnRequest, RpcPort, WholeAnswer } from '../../rpc/index.js'
+import type {
+  InternalResponse,
+  BatchSource,
+  BatchedRead,
+  InternalRequest,
+  RpcPort,
+  CompleteResponse,
+} from '../../rpc/index.js'
 import { eitherSignal } from './either-signal.js'
 import type { Distribution } from '../../telemetry/index.js'
 import { isAborted } from '../request/aborted.js'
 import { type Callers, secretOf } from '../access/caller.js'
-import { empty, headerText, hintHeaders, text, type Answer } from '../answer/answer.js'
+import { empty, headerText, hintHeaders, text, type ApiResponse } from '../answer/answer.js'
 import { acceptsGzip } from '../answer/prepared-body.js'
 import { headerValue, type HeaderList } from '../header-list.js'
-import { Departures } from './departures.js'
+import { DisconnectSignals } from './departures.js'
 import type { Deps } from '../deps.js'
 import {
   agentHeader,
-  atHome,
+  homeDestination,
   destination,
-  isQuick,
-  notTakenOn,
-  onwardTarget,
+  isBatchableRead,
+  notForwardableError,
+  forwardedTarget,
   type Destination,
-  type Journey,
+  type ForwardingInput,
 } from '../rules/forwarding.js'
 import type { Prepared } from './prepared.js'
-import { exchangeOf, inCompany, inProcess, noBody, type Exchange } from './exchange.js'
+import { exchangeOf, batchedExchange, inProcessExchange, noBody, type Exchange } from './exchange.js'
 import { isDefaultRead } from '../reads/read-options.js'
 import { Query } from '../request/query.js'
 import { Readiness } from '../rules/readiness.js'
-import { RefusalLog } from './refusal-log.js'
-import type { LocalAnswers } from './local-answers.js'
-import { logRequest, withoutRest } from './request-log.js'
+import { RequestFailureLog } from './refusal-log.js'
+import type { ViewReads } from './local-answers.js'
+import { logRequest, redactPathSecret } from './request-log.js'
 import {
   defaultBodyLimit,
   endpointAt,
-  isTakenOn,
+  isAcceptedOn,
   methods,
   type ApiRequest,
   type Endpoint,
@@ -42,8 +49,8 @@ import {
   type Route,
 } from '../route.js'
 import type { Router } from './router.js'
-import { complete, flatten, send, type Flat, type SendOptions } from './send.js'
-import { refuseTenancy } from '../rules/tenancy.js'
+import { finalizeResponse, flatten, send, type FlatResponse, type SendOptions } from './send.js'
+import { rejectTenancy } from '../rules/tenancy.js'
 
 /** A larger body would not fit in a batch even when compressed, so it is not worth compressing. */
 const maxBatchedBytes = 1024 * 1024
@@ -66,10 +73,10 @@ export class Endpoints {
   readonly #router: Router
   readonly #prepared: () => Prepared
   readonly #readiness: Readiness
-  readonly #departures: Departures
-  readonly #refusals: RefusalLog
+  readonly #disconnects: DisconnectSignals
+  readonly #failureLog: RequestFailureLog
   readonly #callers: Callers
-  readonly #local: LocalAnswers | undefined
+  readonly #local: ViewReads | undefined
 
   /** @param local serves reads from views on a client agent */
   constructor(
@@ -77,7 +84,7 @@ export class Endpoints {
     router: Router,
     callers: Callers,
     prepared: () => Prepared,
-    local: LocalAnswers | undefined,
+    local: ViewReads | undefined,
   ) {
     this.#local = local
     this.#deps = deps
@@ -85,21 +92,21 @@ export class Endpoints {
     this.#router = router
     this.#prepared = prepared
     this.#readiness = new Readiness(deps)
-    this.#departures = new Departures(deps.closing)
-    this.#refusals = new RefusalLog(deps.log, deps.clock)
+    this.#disconnects = new DisconnectSignals(deps.closing)
+    this.#failureLog = new RequestFailureLog(deps.log, deps.clock)
   }
 
   /** Handles one request. `served` is the cluster port where it arrived, if another agent forwarded it. */
   async run(request: IncomingMessage, response: ServerResponse, served: RpcPort | undefined): Promise<void> {
     const began = this.#deps.clock.monotonic()
-    const asked = this.#asked(request.url ?? '/', this.#departures.of(response))
+    const asked = this.#parseTarget(request.url ?? '/', this.#disconnects.of(response))
     if (this.#deps.log.takesDebug) logRequest(request, response, this.#deps, asked.route)
-    let answer: Answer | undefined
+    let answer: ApiResponse | undefined
     try {
-      answer = asked.atOnce ?? (await this.#answer(exchangeOf(request, response, served, this.#deps), asked))
+      answer = asked.atOnce ?? (await this.#dispatch(exchangeOf(request, response, served, this.#deps), asked))
     } catch (error) {
       if (isAborted(error)) response.destroy()
-      else if (this.#deps.giveBack === undefined) answer = this.#refusal(request.method ?? 'GET', error, asked)
+      else if (this.#deps.giveBack === undefined) answer = this.#errorResponse(request.method ?? 'GET', error, asked)
       else this.#deps.giveBack(request)
     }
     if (answer === undefined) return
@@ -110,7 +117,7 @@ export class Endpoints {
     try {
       const packing = send(request, response, answer, this.#sendOptions(asked, served))
       if (packing !== undefined) await packing
-      if (answer.kind !== 'stream' && !asked.query.has('index')) this.#took(began)
+      if (answer.kind !== 'stream' && !asked.query.has('index')) this.#observeDuration(began)
     } catch (error) {
       this.#deps.log.error('failed to send response', { path: asked.path, error: errorMessage(error) })
       response.destroy()
@@ -118,25 +125,25 @@ export class Endpoints {
   }
 
   /** Handles one read of a forwarded batch. Returns undefined if it must be resent as a separate request. */
-  async read(read: GatheredRead, from: GatheredFrom): Promise<WholeAnswer | undefined> {
+  async read(read: BatchedRead, from: BatchSource): Promise<CompleteResponse | undefined> {
     // Request logging needs the request's own connection.
     if (this.#deps.log.takesDebug) return undefined
     const began = this.#deps.clock.monotonic()
-    const asked = this.#asked(read.target, this.#departures.of(from.response))
+    const asked = this.#parseTarget(read.target, this.#disconnects.of(from.response))
     if (asked.atOnce !== undefined) return undefined
-    const exchange = inCompany(read, from)
-    let answer: Answer | undefined
+    const exchange = batchedExchange(read, from)
+    let answer: ApiResponse | undefined
     try {
-      answer = await this.#answer(exchange, asked)
+      answer = await this.#dispatch(exchange, asked)
     } catch (error) {
       if (isAborted(error)) return undefined
-      answer = this.#refusal('GET', error, asked)
+      answer = this.#errorResponse('GET', error, asked)
     }
     if (answer === undefined || answer.kind === 'stream') return undefined
     const flat = flatten(answer, asked.pretty)
     if (flat.bytes.length > maxBatchedBytes) return undefined
-    const whole = complete(answer, flat, [], acceptsGzip(exchange.header('accept-encoding')))
-    this.#took(began)
+    const whole = finalizeResponse(answer, flat, [], acceptsGzip(exchange.header('accept-encoding')))
+    this.#observeDuration(began)
     return whole
   }
 
@@ -144,16 +151,16 @@ export class Endpoints {
    * Handles an in-process request with the same rules and endpoints, without a socket.
    * @throws the abort reason of `signal`
    */
-  async local(own: OwnRequest, signal: AbortSignal): Promise<ApiAnswer> {
+  async local(own: InternalRequest, signal: AbortSignal): Promise<InternalResponse> {
     const { gone, release } = eitherSignal(signal, this.#deps.closing)
-    const asked = { ...this.#asked(own.target, () => gone), pretty: false }
-    let flat: Flat
+    const asked = { ...this.#parseTarget(own.target, () => gone), pretty: false }
+    let flat: FlatResponse
     try {
-      const answer = asked.atOnce ?? (await this.#answer(inProcess(own, gone), asked)) ?? empty()
-      flat = flatten(answer.kind === 'stream' ? endless : answer, false)
+      const answer = asked.atOnce ?? (await this.#dispatch(inProcessExchange(own, gone), asked)) ?? empty()
+      flat = flatten(answer.kind === 'stream' ? streamNotAllowed : answer, false)
       own.reserve?.(flat.bytes.length)
     } catch (error) {
-      flat = flatten(this.#refusal(own.method, error, asked), false)
+      flat = flatten(this.#errorResponse(own.method, error, asked), false)
     } finally {
       release()
     }
@@ -169,7 +176,7 @@ export class Endpoints {
   }
 
   /** Parses and routes a request target. */
-  #asked(target: string, gone: Asked['gone']): Asked {
+  #parseTarget(target: string, gone: ParsedTarget['gone']): ParsedTarget {
     const prepared = this.#prepared()
     const { path, route } = this.#router.locate(target)
     const isRead = path.kind === 'ok'
@@ -186,51 +193,54 @@ export class Endpoints {
     }
   }
 
-  #sendOptions({ prepared, pretty, gone }: Asked, served: RpcPort | undefined): SendOptions {
+  #sendOptions({ prepared, pretty, gone }: ParsedTarget, served: RpcPort | undefined): SendOptions {
     const { closing, unread } = this.#deps
     return { common: served === undefined ? prepared.common : [], pretty, last: closing.aborted, gone, unread }
   }
 
-  #took(since: number): void {
+  #observeDuration(since: number): void {
     this.#deps.took?.observe((this.#deps.clock.monotonic() - since) / 1000)
   }
 
   /** Resolves to undefined if another agent's response has already been written. May also throw synchronously. */
-  #answer(exchange: Exchange, parts: Asked): Promise<Answer | undefined> | Answer {
+  #dispatch(exchange: Exchange, parts: ParsedTarget): Promise<ApiResponse | undefined> | ApiResponse {
     const { path, query, route, prepared } = parts
     const { guards, settings } = prepared
     const { method, served } = exchange
     guards.checkPath(path)
     if (served === undefined) guards.browsers.check(method, exchange.header)
-    const { endpoint, rest } = route === undefined ? nowhere : endpointAt(route, path)
-    if (served !== undefined && (endpoint === undefined || !isTakenOn(endpoint.reach, served))) throw notTakenOn(served)
+    const { endpoint, rest } = route === undefined ? noEndpoint : endpointAt(route, path)
+    if (served !== undefined && (endpoint === undefined || !isAcceptedOn(endpoint.reach, served)))
+      throw notForwardableError(served)
     if (endpoint === undefined) return empty(404)
     if (method === 'OPTIONS') return empty(200, allowed(endpoint))
     const operation = operationOf(endpoint, method)
     if (operation === undefined) return text(`method ${method} not allowed`, 405, allowed(endpoint))
     if (method !== 'GET' && method !== 'HEAD') guards.checkWriter(exchange.client)
-    if (served === undefined) refuseTenancy(path, query, exchange.header)
+    if (served === undefined) rejectTenancy(path, query, exchange.header)
     const journey = { endpoint, query, served: served !== undefined, bodyDatacenter: '' }
     const elsewhere = destination(journey, this.#deps.forwarding, settings)
-    const callerNow = (): Caller | Promise<Caller> => this.#callerOf(exchange, query, rest, operation)
+    const callerNow = (): Caller | Promise<Caller> => this.#authorize(exchange, query, rest, operation)
     const asked = { exchange, parts, endpoint, operation, rest, callerNow }
-    if (elsewhere !== undefined) return this.#answerElsewhere(asked, elsewhere)
+    if (elsewhere !== undefined) return this.#serveRemotely(asked, elsewhere)
     const waiting = this.#readiness.check(endpoint, settings)
     return waiting === undefined
-      ? this.#answerHere(asked, journey)
-      : waiting.then(() => this.#answerHere(asked, journey))
+      ? this.#serveLocally(asked, journey)
+      : waiting.then(() => this.#serveLocally(asked, journey))
   }
 
   /** Forwards the request unless a local view can serve it. */
-  async #answerElsewhere(asked: RequestParts, elsewhere: Destination): Promise<Answer | undefined> {
+  async #serveRemotely(asked: RequestContext, elsewhere: Destination): Promise<ApiResponse | undefined> {
     const { exchange, parts } = asked
     const local =
-      exchange.method === 'GET' ? await this.#local?.answer(parts.route, requestOf(asked, everybody)) : undefined
-    return local ?? this.#handOn(exchange, elsewhere, parts)
+      exchange.method === 'GET'
+        ? await this.#local?.answer(parts.route, requestOf(asked, unrestrictedCaller))
+        : undefined
+    return local ?? this.#forward(exchange, elsewhere, parts)
   }
 
   /** Serves the request unless it turns out to belong to another datacenter. */
-  async #answerHere(asked: RequestParts, journey: Journey): Promise<Answer | undefined> {
+  async #serveLocally(asked: RequestContext, journey: ForwardingInput): Promise<ApiResponse | undefined> {
     const { exchange, parts, endpoint, operation, rest, callerNow } = asked
     const { settings } = parts.prepared
     const bodyLimit = endpoint.bodyLimit?.(settings) ?? defaultBodyLimit
@@ -239,8 +249,8 @@ export class Endpoints {
     if (operation.home !== undefined) {
       body = hasBody ? await exchange.body(bodyLimit) : noBody
       const home = operation.home({ rest, body, secret: secretOf(parts.query, exchange.header) })
-      const there = atHome(home, this.#deps.forwarding, settings)
-      if (there !== undefined) return this.#handOn(exchange, there, parts, hasBody ? body : undefined)
+      const there = homeDestination(home, this.#deps.forwarding, settings)
+      if (there !== undefined) return this.#forward(exchange, there, parts, hasBody ? body : undefined)
     }
     const found = callerNow()
     const caller = found instanceof Promise ? await found : found
@@ -248,7 +258,7 @@ export class Endpoints {
     if (endpoint.datacenterOf !== undefined) {
       const bodyDatacenter = endpoint.datacenterOf(body)
       const named = destination({ ...journey, bodyDatacenter }, this.#deps.forwarding, settings)
-      if (named !== undefined) return this.#handOn(exchange, named, parts, body)
+      if (named !== undefined) return this.#forward(exchange, named, parts, body)
     }
     // Resolve the token again: it may have been revoked while a slow client sent the body.
     const sender = exchange.method === 'GET' || caller.unrestricted ? caller : callerNow()
@@ -263,16 +273,16 @@ export class Endpoints {
    * Resolves the caller and checks that it may run the operation.
    * @throws MusterError ACL_NOT_FOUND, ACL_DENIED (403)
    */
-  #callerOf(
+  #authorize(
     { header, served }: Exchange,
     query: Query,
     rest: string,
     { needs, shows }: Operation,
   ): Caller | Promise<Caller> {
-    if (!this.#callers.enforced || (needs === 'nothing' && shows === 'nothing secret')) return everybody
+    if (!this.#callers.enforced || (needs === 'nothing' && shows === 'nothing secret')) return unrestrictedCaller
     const found = this.#callers.of(secretOf(query, header), served !== undefined)
     const checked = (caller: Caller): Caller => {
-      checkNeeds(caller, needs, { rest, query })
+      checkAccessRequirements(caller, needs, { rest, query })
       return caller
     }
     return found instanceof Promise ? found.then(checked) : checked(found)
@@ -282,20 +292,20 @@ export class Endpoints {
    * Forwards the request, adding this agent's default token if it has none.
    * @throws MusterError if no agent at the destination is reachable
    */
-  async #handOn(
+  async #forward(
     exchange: Exchange,
     { upstreams, unreachable, home }: Destination,
-    parts: Asked,
+    parts: ParsedTarget,
     body?: Buffer,
-  ): Promise<Answer | undefined> {
+  ): Promise<ApiResponse | undefined> {
     const { settings, common } = this.#prepared()
     const { query, url } = parts
     const first = exchange.served === undefined
     const own = first ? this.#callers.defaultToken : ''
     const token = own !== '' && secretOf(query, exchange.header) === '' ? own : ''
-    const quick = first && exchange.method === 'GET' && isQuick(parts)
+    const quick = first && exchange.method === 'GET' && isBatchableRead(parts)
     const answer = await exchange.handOn(upstreams, {
-      target: onwardTarget(url, settings, !first, home),
+      target: forwardedTarget(url, settings, !first, home),
       isQuick: quick,
       isDefaultRead: quick && isDefaultRead(query, parts.path, settings),
       requestHeaders: [
@@ -313,8 +323,8 @@ export class Endpoints {
    * Converts a thrown error to a response. The body is the single line that Consul would send, since clients compare
    * it; the hint goes in a header. Logs 5xx errors, without the query string because it may contain a token.
    */
-  #refusal(method: string, error: unknown, { path, route }: Pick<Asked, 'path' | 'route'>): Answer {
-    const shown = (text: string): string => withoutRest(text, path, route)
+  #errorResponse(method: string, error: unknown, { path, route }: Pick<ParsedTarget, 'path' | 'route'>): ApiResponse {
+    const shown = (text: string): string => redactPathSecret(text, path, route)
     const fields = {
       method,
       path: shown(path),
@@ -329,7 +339,7 @@ export class Endpoints {
       return text(`internal error: ${errorMessage(error)}`, 500)
     }
     this.#callers.failed(error, { method, path: fields.path })
-    if (error.status >= 500) this.#refusals.warn(error.code, { ...fields, status: error.status })
+    if (error.status >= 500) this.#failureLog.warn(error.code, { ...fields, status: error.status })
     return text(error.message, error.status, [
       ...(error.status === 503 ? ['Retry-After', '1'] : []),
       ...hintHeaders(error.hint),
@@ -337,9 +347,9 @@ export class Endpoints {
   }
 }
 
-interface RequestParts {
+interface RequestContext {
   readonly exchange: Exchange
-  readonly parts: Asked
+  readonly parts: ParsedTarget
   readonly endpoint: Endpoint
   readonly operation: Operation
   readonly rest: string
@@ -347,7 +357,7 @@ interface RequestParts {
 }
 
 function requestOf(
-  { exchange, parts, endpoint, operation, rest, callerNow }: RequestParts,
+  { exchange, parts, endpoint, operation, rest, callerNow }: RequestContext,
   caller: Caller,
   body: Buffer = noBody,
   bodyLimit = 0,
@@ -373,16 +383,16 @@ function requestOf(
   }
 }
 
-const endless = text('this endpoint streams its response; request it separately', 400)
-const nowhere = { endpoint: undefined, rest: '' }
+const streamNotAllowed = text('this endpoint streams its response; request it separately', 400)
+const noEndpoint = { endpoint: undefined, rest: '' }
 
 /** A parsed request target, with the settings in effect when it arrived. */
-interface Asked extends Pick<ApiRequest, 'path' | 'query' | 'pretty' | 'gone' | 'url'> {
+interface ParsedTarget extends Pick<ApiRequest, 'path' | 'query' | 'pretty' | 'gone' | 'url'> {
   /** Undefined if no route matches. */
   readonly route: Route | undefined
   readonly prepared: Prepared
   /** The immediate response (400 or redirect) for a malformed or non-canonical path. */
-  readonly atOnce: Answer | undefined
+  readonly atOnce: ApiResponse | undefined
 }
 
 const allowed = (endpoint: Endpoint): HeaderList => [

@@ -1,11 +1,11 @@
-import { arrivedBody } from '../../common/arrived-body.js'
+import { takeBufferedBody } from '../../common/arrived-body.js'
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { Readable } from 'node:stream'
-import type { GatheredFrom, GatheredRead, OwnRequest, RequestRoute, RpcPort } from '../../rpc/index.js'
+import type { BatchSource, BatchedRead, InternalRequest, RequestRoute, RpcPort } from '../../rpc/index.js'
 import type { Clock } from '../../common/clock.js'
-import { hintHeaders, text, type Answer } from '../answer/answer.js'
-import { agentHeader, type HandOver } from '../rules/forwarding.js'
-import { readBody, readPieces } from '../request/read-body.js'
+import { hintHeaders, text, type ApiResponse } from '../answer/answer.js'
+import { agentHeader, type ResolvedProxyOptions } from '../rules/forwarding.js'
+import { readBody, readBodyChunks } from '../request/read-body.js'
 import { headerValue } from '../header-list.js'
 
 /** Abstracts the source of a request: a socket or this process. */
@@ -19,11 +19,14 @@ export interface Exchange {
   /** Streams the body in chunks. */
   readonly upload: (limit: number) => AsyncIterable<Buffer>
   /** Forwards the request. Resolves to undefined if the response has already been written. */
-  readonly handOn: (upstreams: RequestRoute, options: HandOver) => Promise<Answer | 'unreachable' | undefined>
+  readonly handOn: (
+    upstreams: RequestRoute,
+    options: ResolvedProxyOptions,
+  ) => Promise<ApiResponse | 'unreachable' | undefined>
 }
 
 /** Time that forwarded blocking queries get to finish when this agent shuts down, in milliseconds. */
-const lastWait = 500
+const shutdownGraceMs = 500
 
 /** Wraps a request that arrived over a socket. */
 export function exchangeOf(
@@ -39,10 +42,10 @@ export function exchangeOf(
     // Accept the agent header from other agents only.
     header: name => (name === agentHeader && served === undefined ? undefined : headerOf(request, name)),
     body: limit => readBody(request, limit),
-    upload: limit => readPieces(request, limit),
+    upload: limit => readBodyChunks(request, limit),
     handOn: async (upstreams, options) => {
       const end = (): void => {
-        clock.after(lastWait, () => {
+        clock.after(shutdownGraceMs, () => {
           response.destroy()
         })
       }
@@ -50,7 +53,7 @@ export function exchangeOf(
       try {
         // A small body has arrived by the next microtask.
         await Promise.resolve()
-        const body = options.body ?? arrivedBody(request)
+        const body = options.body ?? takeBufferedBody(request)
         return (await upstreams.proxy(request, response, { ...options, ...(body && { body }) }))
           ? undefined
           : 'unreachable'
@@ -64,7 +67,7 @@ export function exchangeOf(
 export const noBody = Buffer.alloc(0)
 
 /** Wraps one read of a forwarded batch. A read that needs further forwarding must be resent separately. */
-export const inCompany = ({ headers }: GatheredRead, { port, address }: GatheredFrom): Exchange => ({
+export const batchedExchange = ({ headers }: BatchedRead, { port, address }: BatchSource): Exchange => ({
   method: 'GET',
   served: port,
   client: address,
@@ -75,8 +78,8 @@ export const inCompany = ({ headers }: GatheredRead, { port, address }: Gathered
 })
 
 /** Wraps an in-process request, which `gone` cancels. */
-export const inProcess = (
-  { method, body = noBody, headers: own = [], reserve }: OwnRequest,
+export const inProcessExchange = (
+  { method, body = noBody, headers: own = [], reserve }: InternalRequest,
   gone: AbortSignal,
 ): Exchange => ({
   method,

@@ -1,17 +1,17 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
-import type { GatheredRead, RpcPort, WholeAnswer } from '../../rpc/index.js'
+import type { BatchedRead, RpcPort, CompleteResponse } from '../../rpc/index.js'
 import type { HeaderList } from '../header-list.js'
 import { acceptsGzip } from '../answer/prepared-body.js'
-import type { KeptAnswer, ResponseCache } from '../reads/response-cache.js'
-import { isTakenOn } from '../route.js'
+import type { CachedResponse, ResponseCache } from '../reads/response-cache.js'
+import { isAcceptedOn } from '../route.js'
 import { writeWhole } from './send.js'
 import { hintsAtBrowser } from '../rules/browsers.js'
 import { tenancyHeaders } from '../rules/tenancy.js'
-import { AnswerOrder } from './answer-order.js'
-import type { UnreadAnswers } from '../answer/unread-answers.js'
+import { PipelineQueue } from './answer-order.js'
+import type { UnreadResponses } from '../answer/unread-answers.js'
 
-interface FrontParts {
+interface FastPathDeps {
   readonly cache: ResponseCache
   /** Returns the caller-specific prefix of the cache key, or undefined if it cannot be determined cheaply. */
   readonly reader: (headers: HeaderList, handedOn: boolean) => string | undefined
@@ -22,66 +22,66 @@ interface FrontParts {
   readonly isRefused: (socket: Socket) => boolean
   /** Number of leading items in a cached header list that are common to all responses. */
   readonly commonHeaders: () => number
-  readonly unread: UnreadAnswers
+  readonly unread: UnreadResponses
 }
 
 /**
  * Entry point for requests. Serves a GET with a valid cached response using one lookup, one comparison and one write.
  * Everything else goes to the endpoints.
  */
-export class Front {
-  readonly #parts: FrontParts
-  readonly #order = new AnswerOrder()
+export class FastPath {
+  readonly #deps: FastPathDeps
+  readonly #order = new PipelineQueue()
   /** Requests served from the cache, and all requests, since startup. */
   fast = 0
   all = 0
 
-  constructor(parts: FrontParts) {
-    this.#parts = parts
+  constructor(parts: FastPathDeps) {
+    this.#deps = parts
   }
 
   readonly handle = (request: IncomingMessage, response: ServerResponse): void => {
-    this.#take(request, response, undefined)
+    this.#enqueue(request, response, undefined)
   }
 
   /** Handles a forwarded request. Omits the common headers, which the forwarding agent adds. */
   readonly serve = (request: IncomingMessage, response: ServerResponse, port: RpcPort): void => {
-    this.#take(request, response, port)
+    this.#enqueue(request, response, port)
   }
 
   /** Returns the cached response to one read of a forwarded batch, without the common headers. */
-  kept({ target, headers }: GatheredRead, port: RpcPort): WholeAnswer | undefined {
+  kept({ target, headers }: BatchedRead, port: RpcPort): CompleteResponse | undefined {
     this.all++
-    const found = this.#kept(target, headers, port)
+    const found = this.#lookup(target, headers, port)
     if (found !== undefined) this.fast++
     return found
   }
 
-  #take(request: IncomingMessage, response: ServerResponse, port: RpcPort | undefined): void {
+  #enqueue(request: IncomingMessage, response: ServerResponse, port: RpcPort | undefined): void {
     this.all++
-    if (this.#parts.isRefused(request.socket)) return
+    if (this.#deps.isRefused(request.socket)) return
     this.#order.take(request.socket, response, () => {
-      if (request.method === 'GET' && this.#answerKept(request, response, port)) this.fast++
-      else this.#parts.slowPath(request, response, port)
+      if (request.method === 'GET' && this.#serveCached(request, response, port)) this.fast++
+      else this.#deps.slowPath(request, response, port)
     })
   }
 
-  #answerKept(request: IncomingMessage, response: ServerResponse, port: RpcPort | undefined): boolean {
-    const found = this.#kept(request.url ?? '', request.rawHeaders, port)
+  #serveCached(request: IncomingMessage, response: ServerResponse, port: RpcPort | undefined): boolean {
+    const found = this.#lookup(request.url ?? '', request.rawHeaders, port)
     if (found === undefined) return false
     // If there is no buffer space for the response, let the slow path reject the request.
-    if (!this.#parts.unread.admit(response, found.body, found.body.built.bytes.length)) return false
+    if (!this.#deps.unread.admit(response, found.body, found.body.built.bytes.length)) return false
     writeWhole(response, found.status, found.headers, found.bytes)
     return true
   }
 
-  #kept(target: string, sent: HeaderList, port: RpcPort | undefined): Found | undefined {
-    const reader = this.#parts.reader(sent, port !== undefined)
+  #lookup(target: string, sent: HeaderList, port: RpcPort | undefined): CacheHit | undefined {
+    const reader = this.#deps.reader(sent, port !== undefined)
     if (reader === undefined) return undefined
-    const kept = this.#parts.cache.answer(reader + target)
-    if (kept === undefined || !this.#parts.fastPath()) return undefined
-    if (port !== undefined && !isTakenOn(kept.reach, port)) return undefined
-    const leftOut = port === undefined ? 0 : this.#parts.commonHeaders()
+    const kept = this.#deps.cache.answer(reader + target)
+    if (kept === undefined || !this.#deps.fastPath()) return undefined
+    if (port !== undefined && !isAcceptedOn(kept.reach, port)) return undefined
+    const leftOut = port === undefined ? 0 : this.#deps.commonHeaders()
     const { gzip, special } = relevantHeaders(sent)
     if (special) return undefined
     const { body } = kept
@@ -94,7 +94,7 @@ export class Front {
 }
 
 /** A cached response and its cache entry's body. */
-interface Found extends WholeAnswer, Pick<KeptAnswer, 'body'> {}
+interface CacheHit extends CompleteResponse, Pick<CachedResponse, 'body'> {}
 
 /** Drops the first `count` items. */
 const without = (headers: HeaderList, count: number): HeaderList => (count === 0 ? headers : headers.slice(count))

@@ -4,11 +4,11 @@ import type { RequestListener, Server } from 'node:http'
 import type { AddressInfo, Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { MusterError, errorMessage } from '../../common/errors.js'
-import { listenRemedy } from '../../common/listen-remedy.js'
+import { listenErrorHint } from '../../common/listen-remedy.js'
 import type { Settings } from '../../config/index.js'
-import { TlsDoor, type KeptCertificates } from '../../tls/index.js'
+import { TlsAcceptor, type CertificateReloader } from '../../tls/index.js'
 import { currentResponse } from './answer-order.js'
-import { answerHalfOpen } from './half-open.js'
+import { allowHalfOpenClients } from './half-open.js'
 import { headersTooLarge, isRejected, rawResponse, rejectConnection } from '../../common/reject-connection.js'
 import { clearSocketFile, ownSocketFile } from './unix-socket.js'
 
@@ -35,7 +35,7 @@ export interface Listener {
   readonly server: Server
   readonly address: BoundAddress
   /** The TLS acceptor in front of an HTTPS server. */
-  readonly door: TlsDoor | undefined
+  readonly door: TlsAcceptor | undefined
 }
 
 /** Timeouts for the headers and the whole request, and how often they are checked, in milliseconds. */
@@ -51,7 +51,7 @@ type Scheme = 'http' | 'https'
 export async function openListeners(
   settings: Settings,
   handlers: ListenerHandlers,
-  certificates: KeptCertificates,
+  certificates: CertificateReloader,
 ): Promise<readonly Listener[]> {
   const { ports, addresses } = settings
   const open: Listener[] = []
@@ -60,8 +60,8 @@ export async function openListeners(
       if (ports[scheme] < 0) continue
       for (const address of addresses[scheme]) {
         const server = createApiServer(settings, handlers.request)
-        const door = scheme === 'http' ? undefined : doorTo(server, settings, handlers, certificates)
-        if (door === undefined) server.on('connection', plainly(handlers))
+        const door = scheme === 'http' ? undefined : attachTlsAcceptor(server, settings, handlers, certificates)
+        if (door === undefined) server.on('connection', admitPlaintext(handlers))
         open.push({ server, door, address: await listen(server, scheme, address, settings) })
       }
     }
@@ -88,33 +88,33 @@ function createApiServer({ http: { maxHeaderBytes } }: Settings, answer: Request
   server.on('clientError', (error, socket) => {
     rejectMalformed(error, socket, maxHeaderBytes)
   })
-  answerHalfOpen(server)
+  allowHalfOpenClients(server)
   return server
 }
 
-const plainly =
+const admitPlaintext =
   ({ admit, refuse }: ListenerHandlers) =>
   (socket: Socket): void => {
     if (!admit(socket)) refuse(socket)
   }
 
 /** Requires a TLS handshake before a connection reaches the server. */
-function doorTo(
+function attachTlsAcceptor(
   server: Server,
   settings: Settings,
   { admit, handshakeFailed }: ListenerHandlers,
-  certificates: KeptCertificates,
-): TlsDoor {
+  certificates: CertificateReloader,
+): TlsAcceptor {
   // Give the server's own listener, which parses requests, the TLS sockets instead of the raw ones.
   const serve = server.listeners('connection')
   server.removeAllListeners('connection')
-  const door = new TlsDoor({
+  const door = new TlsAcceptor({
     certificates,
     handshakeMs: settings.limits.httpsHandshakeTimeout,
     enter: socket => {
       for (const listener of serve) listener.call(server, socket)
     },
-    clearText: refuseClearText,
+    clearText: rejectPlaintext,
     failed: handshakeFailed,
   })
   server.on('connection', (socket: Socket) => {
@@ -161,8 +161,9 @@ async function listen(server: Server, scheme: Scheme, address: string, settings:
 }
 
 function remedy(error: unknown, scheme: Scheme, address: string, path: string | undefined): string {
-  if (path !== undefined) return `set addresses.${scheme} to a socket in an existing directory that the agent can write to`
-  return listenRemedy(error, {
+  if (path !== undefined)
+    return `set addresses.${scheme} to a socket in an existing directory that the agent can write to`
+  return listenErrorHint(error, {
     host: address,
     addressKeys: `addresses.${scheme} or client_addr (-client)`,
     portKey: `ports.${scheme} (-${scheme}-port)`,
@@ -185,13 +186,13 @@ const timedOut = rawResponse(
 )
 
 /** Matches Go's response, which Go clients recognize. */
-const clearTextRefusal = 'HTTP/1.0 400 Bad Request\r\n\r\nClient sent an HTTP request to an HTTPS server.\n'
+const plaintextResponse = 'HTTP/1.0 400 Bad Request\r\n\r\nClient sent an HTTP request to an HTTPS server.\n'
 
 /**
  * Tells a plaintext HTTP client that the port requires HTTPS. Closes the connection if the data does not look like
  * HTTP.
  */
-function refuseClearText(socket: Socket, first: Buffer): void {
-  if (/^[A-Z]/.test(first.toString('latin1', 0, 1))) rejectConnection(socket, clearTextRefusal)
+function rejectPlaintext(socket: Socket, first: Buffer): void {
+  if (/^[A-Z]/.test(first.toString('latin1', 0, 1))) rejectConnection(socket, plaintextResponse)
   else socket.destroy()
 }

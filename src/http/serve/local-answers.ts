@@ -1,10 +1,10 @@
 import type { ExactKind, ViewedCatalog } from '../../catalog/index.js'
-import { noRights } from '../../cluster/index.js'
+import { noFingerprint } from '../../cluster/index.js'
 import { sameName } from '../../common/same-name.js'
-import type { Answer } from '../answer/answer.js'
+import type { ApiResponse } from '../answer/answer.js'
 import type { Deps, ReadDeps } from '../deps.js'
 import { maxCacheAge, readOptions, type ReadOptions } from '../reads/read-options.js'
-import { Reads, type ReadsParts } from '../reads/reads.js'
+import { Reads, type ReadsDeps } from '../reads/reads.js'
 import type { ApiRequest, Handler, Route } from '../route.js'
 import { catalogReads } from '../routes/catalog.js'
 import { healthRoutes } from '../routes/health.js'
@@ -14,7 +14,7 @@ import type { LocalViews } from '../rules/forwarding.js'
  * The kind of view that serves each endpoint. `except` lists parameters that need data outside the view; for example,
  * `near` needs coordinates, which no view contains.
  */
-const viewed: Readonly<Record<string, { readonly kind: ExactKind; readonly except: readonly string[] }>> = {
+const viewsByRoute: Readonly<Record<string, { readonly kind: ExactKind; readonly except: readonly string[] }>> = {
   '/v1/health/service/*': { kind: 'instances', except: ['near'] },
   '/v1/catalog/service/*': { kind: 'instances', except: ['near'] },
   '/v1/health/checks/*': { kind: 'checks', except: ['near', 'node-meta'] },
@@ -25,29 +25,29 @@ const viewed: Readonly<Record<string, { readonly kind: ExactKind; readonly excep
   '/v1/catalog/services': { kind: 'names', except: ['node-meta'] },
 }
 
-interface Local {
+interface ViewSelector {
   readonly kind: ExactKind
   readonly name: string
 }
 
 type LocalDeps = Omit<ReadDeps, 'catalog' | 'reads'> & Pick<Deps, 'callers'>
 
-type Asked = Pick<ApiRequest, 'path' | 'rest' | 'query' | 'header'>
+type ViewRequest = Pick<ApiRequest, 'path' | 'rest' | 'query' | 'header'>
 
 /**
  * Serves reads on a client agent from live views of the server catalog, by running the regular endpoints against a
  * view. Handles only reads that tolerate slight staleness: blocking, `?cached` and stale reads.
  */
-export class LocalAnswers {
+export class ViewReads {
   readonly #deps: LocalDeps
   readonly #views: LocalViews
-  readonly #reads: Omit<ReadsParts, 'catalog' | 'alwaysCurrent' | 'lastContact' | 'view'>
+  readonly #reads: Omit<ReadsDeps, 'catalog' | 'alwaysCurrent' | 'lastContact' | 'view'>
   readonly #handlers = new WeakMap<ViewedCatalog, ReadonlyMap<string, Handler>>()
 
   constructor(
     deps: LocalDeps,
     views: LocalViews,
-    reads: Omit<ReadsParts, 'catalog' | 'alwaysCurrent' | 'lastContact' | 'view'>,
+    reads: Omit<ReadsDeps, 'catalog' | 'alwaysCurrent' | 'lastContact' | 'view'>,
   ) {
     this.#deps = deps
     this.#views = views
@@ -63,12 +63,12 @@ export class LocalAnswers {
    * Returns the response to a GET, or undefined if a server must handle it.
    * @throws MusterError ACL_NOT_FOUND, ACL_DENIED (403), or whatever the endpoint throws
    */
-  async answer(route: Route | undefined, request: ApiRequest): Promise<Answer | undefined> {
+  async answer(route: Route | undefined, request: ApiRequest): Promise<ApiResponse | undefined> {
     const local = this.#localOf(route, request)
     if (route === undefined || local === undefined) return undefined
     const found = request.callerNow()
     const caller = found instanceof Promise ? await found : found
-    const rights = caller.unrestricted ? noRights : caller.authorizer.view('node', 'service')
+    const rights = caller.unrestricted ? noFingerprint : caller.authorizer.view('node', 'service')
     const { catalog, ready } = this.#views.exact(local.kind, local.name, rights, caller.secret)
     const isThere = ready === true
     if (!isThere && !(await ready)) return undefined
@@ -78,8 +78,8 @@ export class LocalAnswers {
     return this.#handlersOn(catalog).get(route.path)?.({ ...request, caller, callerNow, viewIsNew: !isThere })
   }
 
-  #localOf(route: Route | undefined, request: Asked): Local | undefined {
-    const view = viewed[route?.path ?? '']
+  #localOf(route: Route | undefined, request: ViewRequest): ViewSelector | undefined {
+    const view = viewsByRoute[route?.path ?? '']
     const { query, rest } = request
     const { datacenter } = this.#deps.settings()
     if (view === undefined || view.except.some(name => query.has(name))) return undefined
@@ -88,7 +88,7 @@ export class LocalAnswers {
     return this.#isLocal(request) ? { kind: view.kind, name: rest } : undefined
   }
 
-  #isLocal(request: Asked): boolean {
+  #isLocal(request: ViewRequest): boolean {
     const age = this.#views.age()
     const cacheControl = request.header('cache-control')
     let options: ReadOptions
@@ -112,7 +112,7 @@ export class LocalAnswers {
     const deps: ReadDeps = { ...this.#deps, catalog, reads }
     const handlers = new Map<string, Handler>()
     for (const { path, GET } of [...catalogReads(deps), ...healthRoutes(deps)])
-      if (GET !== undefined && viewed[path] !== undefined) handlers.set(path, GET.answer)
+      if (GET !== undefined && viewsByRoute[path] !== undefined) handlers.set(path, GET.answer)
     this.#handlers.set(catalog, handlers)
     return handlers
   }

@@ -1,11 +1,11 @@
 import type { Settings } from '../../config/index.js'
 import type { Logger } from '../../telemetry/index.js'
 import type { Callers } from '../access/caller.js'
-import { areForOne } from '../answer/answer.js'
+import { isCallerSpecific } from '../answer/answer.js'
 import { commonHeaders } from '../answer/common-headers.js'
-import { gzipFrom } from '../answer/prepared-body.js'
+import { minGzipBytes } from '../answer/prepared-body.js'
 import type { HeaderList } from '../header-list.js'
-import type { KeepAnswer } from '../reads/reads.js'
+import type { CacheResponse } from '../reads/reads.js'
 import type { ResponseCache } from '../reads/response-cache.js'
 import { Guards } from '../rules/guards.js'
 import { preparedHeaders } from './send.js'
@@ -25,15 +25,18 @@ export function prepare(settings: Settings, log: Logger): Prepared {
 }
 
 /** Caches responses by request target and, where it matters, by caller. */
-export const answerKeeper =
-  (cache: ResponseCache, callers: Callers, prepared: () => Prepared): KeepAnswer =>
+export const responseCacher =
+  (cache: ResponseCache, callers: Callers, prepared: () => Prepared): CacheResponse =>
   (request, key, body, headers) => {
     const { settings, common } = prepared()
     // A token in the query string must be checked on every request, and key list permissions may have to be.
-    if (callers.enforced && (settings.acl.enableKeyListPolicy || request.query.has('token') || areForOne(headers)))
+    if (
+      callers.enforced
+      && (settings.acl.enableKeyListPolicy || request.query.has('token') || isCallerSpecific(headers))
+    )
       return
     const all = [...common, ...(body.built.headers ?? []), ...headers]
-    const worthwhile = body.built.bytes.length >= gzipFrom && body.built.type !== ''
+    const worthwhile = body.built.bytes.length >= minGzipBytes && body.built.type !== ''
     cache.keepAnswer(callers.readerOf(request.caller) + request.url, key, {
       body,
       reach: request.reach,

@@ -10,7 +10,7 @@ const intervalMs = 10_000
  * so only a few lines per error code are written per interval. The first line of the next interval reports how many
  * were suppressed.
  */
-export class RefusalLog {
+export class RequestFailureLog {
   readonly #log: Logger
   readonly #clock: Clock
   readonly #reasons = new Map<string, { began: number; lines: number; others: number }>()

@@ -50,7 +50,7 @@ function withoutToken(target: string, isFollowed = false): string {
 const hidden = '<hidden>'
 
 /** Redacts the secret path suffix of a request from a log string. */
-export function withoutRest(text: string, path: string, route: Route | undefined): string {
+export function redactPathSecret(text: string, path: string, route: Route | undefined): string {
   const rest = route?.secretRest === true ? path.slice(route.path.length - 1) : ''
   return rest === '' ? text : text.replaceAll(rest, '<hidden>')
 }

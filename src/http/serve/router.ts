@@ -11,12 +11,12 @@ export interface Located {
 const slashMissing = 'slash missing'
 
 /** A node of the routing tree: the routes that share a prefix up to a slash. */
-class Place {
+class RouteNode {
   /** The endpoint whose path ends here. */
   exact: Route | undefined
   /** The wildcard endpoint below this node. */
   below: Route | undefined
-  readonly inner = new Map<string, Place>()
+  readonly inner = new Map<string, RouteNode>()
 }
 
 /**
@@ -24,9 +24,9 @@ class Place {
  * methods.
  */
 export class Router {
-  readonly #root = new Place()
+  readonly #root = new RouteNode()
   /** Precomputed results for targets that are exactly an endpoint's path. */
-  readonly #whole = new Map<string, Located>()
+  readonly #exactTargets = new Map<string, Located>()
 
   /** @throws Error if two endpoints have the same path */
   constructor(routes: readonly Route[]) {
@@ -34,14 +34,14 @@ export class Router {
       const open = route.path.endsWith('/*')
       let place = this.#root
       for (const element of (open ? route.path.slice(0, -2) : route.path).slice(1).split('/')) {
-        const inner = place.inner.get(element) ?? new Place()
+        const inner = place.inner.get(element) ?? new RouteNode()
         place.inner.set(element, inner)
         place = inner
       }
       const kind = open ? 'below' : 'exact'
       if (place[kind] !== undefined) throw new Error(`there are two endpoints at ${route.path}`)
       place[kind] = route
-      if (!open) this.#whole.set(route.path, this.locate(route.path))
+      if (!open) this.#exactTargets.set(route.path, this.locate(route.path))
     }
   }
 
@@ -50,7 +50,7 @@ export class Router {
    * trailing slash: `/v1/kv?recurse` to `/v1/kv/?recurse`.
    */
   locate(target: string): Located {
-    const known = this.#whole.get(target)
+    const known = this.#exactTargets.get(target)
     if (known !== undefined) return known
     const path = readRequestPath(target)
     if (path.kind !== 'ok') return { path, route: undefined }
@@ -74,7 +74,7 @@ export class Router {
       below = place.below ?? below
       if (place.inner.size === 0) return below
       const end = plain.indexOf('/', from)
-      const inner = innerPlace(place, end < 0 ? plain.slice(from) : plain.slice(from, end))
+      const inner = childNode(place, end < 0 ? plain.slice(from) : plain.slice(from, end))
       if (inner === undefined) return below
       if (end < 0) return inner.exact ?? (inner.below === undefined || fragment >= 0 ? below : slashMissing)
       place = inner
@@ -83,7 +83,7 @@ export class Router {
   }
 }
 
-function innerPlace({ inner }: Place, element: string): Place | undefined {
+function childNode({ inner }: RouteNode, element: string): RouteNode | undefined {
   // `decodeURI` does not decode reserved characters, notably the slash.
   return inner.get(element) ?? (element.includes('%') ? inner.get(decodeURI(element)) : undefined)
 }

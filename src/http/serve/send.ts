@@ -1,14 +1,14 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import type { WholeAnswer } from '../../rpc/index.js'
+import type { CompleteResponse } from '../../rpc/index.js'
 import { constants, createGzip, gzip } from 'node:zlib'
-import { endJoined } from '../../common/end-joined.js'
+import { endInOneWrite } from '../../common/end-joined.js'
 import type { EndSignal } from '../../common/end-signal.js'
-import { text, type Answer } from '../answer/answer.js'
+import { text, type ApiResponse } from '../answer/answer.js'
 import type { HeaderList } from '../header-list.js'
-import { acceptsGzip, gzipFrom, type Built, type PreparedBody } from '../answer/prepared-body.js'
+import { acceptsGzip, minGzipBytes, type Built, type PreparedBody } from '../answer/prepared-body.js'
 import { layoutJson } from '../answer/json-layout.js'
 import { endAfterUpload, isUploading } from '../../common/end-after-upload.js'
-import type { UnreadAnswers } from '../answer/unread-answers.js'
+import type { UnreadResponses } from '../answer/unread-answers.js'
 import { noBody } from './exchange.js'
 
 /** `common` holds the headers that every response carries. */
@@ -18,7 +18,7 @@ export interface SendOptions {
   /** Close the connection after this response. */
   readonly last: boolean
   readonly gone: () => EndSignal
-  readonly unread: UnreadAnswers
+  readonly unread: UnreadResponses
 }
 
 /**
@@ -27,7 +27,7 @@ export interface SendOptions {
 export function send(
   request: IncomingMessage,
   response: ServerResponse,
-  answer: Answer,
+  answer: ApiResponse,
   options: SendOptions,
 ): Promise<void> | undefined {
   const common = options.last ? [...options.common, 'Connection', 'close'] : options.common
@@ -39,17 +39,17 @@ export function send(
   const flat = flatten(answer, options.pretty)
   const room = options.unread.admit(response, answer.kind === 'prepared' ? answer.body : flat.bytes, flat.bytes.length)
   const whole = room
-    ? complete(answer, flat, common, takesGzip)
-    : complete(noRoom, flatten(noRoom, false), common, false)
+    ? finalizeResponse(answer, flat, common, takesGzip)
+    : finalizeResponse(bufferFullResponse, flatten(bufferFullResponse, false), common, false)
   if (whole instanceof Promise)
     return whole.then(packed => {
-      writeUnlessOver(response, packed)
+      writeIfOpen(response, packed)
     })
-  writeUnlessOver(response, whole)
+  writeIfOpen(response, whole)
   return undefined
 }
 
-function writeUnlessOver(response: ServerResponse, { status, headers, bytes }: WholeAnswer): void {
+function writeIfOpen(response: ServerResponse, { status, headers, bytes }: CompleteResponse): void {
   if (!response.destroyed && !response.headersSent) writeWhole(response, status, headers, bytes)
 }
 
@@ -58,33 +58,36 @@ function writeUnlessOver(response: ServerResponse, { status, headers, bytes }: W
  * @param flat the result of {@link flatten}
  * @param common headers that precede the response's own
  */
-export function complete(
-  answer: Answer,
-  { status, bytes, type, headers }: Flat,
+export function finalizeResponse(
+  answer: ApiResponse,
+  { status, bytes, type, headers }: FlatResponse,
   common: HeaderList,
   takesGzip: boolean,
-): WholeAnswer | Promise<WholeAnswer> {
+): CompleteResponse | Promise<CompleteResponse> {
   const typed = [...common, ...headers]
   if (type !== '') typed.push('Content-Type', type)
-  if (answer.kind === 'bytes' || bytes.length < gzipFrom || type === '' || !takesGzip) {
+  if (answer.kind === 'bytes' || bytes.length < minGzipBytes || type === '' || !takesGzip) {
     typed.push('Content-Length', String(bytes.length))
     return { status, headers: typed, bytes }
   }
-  const packing = answer.kind === 'prepared' ? answer.body.compress() : pack(bytes)
+  const packing = answer.kind === 'prepared' ? answer.body.compress() : gzipBuffer(bytes)
   return packing.then(packed => ({
     status,
-    headers: lengthOf([...typed, 'Content-Encoding', 'gzip'], packed),
+    headers: withContentLength([...typed, 'Content-Encoding', 'gzip'], packed),
     bytes: packed,
   }))
 }
 
 /** A response with its body as bytes. */
-export type Flat = Required<Omit<Built, 'leftOut'>>
+export type FlatResponse = Required<Omit<Built, 'leftOut'>>
 
-const noRoom = text('too many large responses are waiting for slow clients; try again', 503, ['Retry-After', '1'])
+const bufferFullResponse = text('too many large responses are waiting for slow clients; try again', 503, [
+  'Retry-After',
+  '1',
+])
 
 /** Serializes a response, without the common headers. A stream yields an empty body. */
-export function flatten(answer: Answer, pretty: boolean): Flat {
+export function flatten(answer: ApiResponse, pretty: boolean): FlatResponse {
   switch (answer.kind) {
     case 'prepared': {
       const { status, type, bytes, headers } = answer.body.built
@@ -116,7 +119,7 @@ function jsonBytes(value: unknown, pretty: boolean): Buffer {
   return pretty ? layoutJson(compact) : compact
 }
 
-const pack = (bytes: Buffer): Promise<Buffer> =>
+const gzipBuffer = (bytes: Buffer): Promise<Buffer> =>
   new Promise((resolve, reject) => {
     gzip(bytes, (error, packed) => {
       if (error === null) resolve(packed)
@@ -128,7 +131,9 @@ const pack = (bytes: Buffer): Promise<Buffer> =>
 export function preparedHeaders(body: PreparedBody, headers: HeaderList, packed?: Buffer): HeaderList {
   const { built } = body
   const typed = built.type === '' ? headers : [...headers, 'Content-Type', built.type]
-  return packed === undefined ? lengthOf(typed, built.bytes) : lengthOf([...typed, 'Content-Encoding', 'gzip'], packed)
+  return packed === undefined
+    ? withContentLength(typed, built.bytes)
+    : withContentLength([...typed, 'Content-Encoding', 'gzip'], packed)
 }
 
 export function writeWhole(response: ServerResponse, status: number, headers: HeaderList, bytes: Buffer): void {
@@ -136,12 +141,12 @@ export function writeWhole(response: ServerResponse, status: number, headers: He
   if (status >= 400 && isUploading(response)) {
     response.write(bytes)
     endAfterUpload(response)
-  } else endJoined(response, bytes)
+  } else endInOneWrite(response, bytes)
 }
 
 function stream(
   response: ServerResponse,
-  answer: Extract<Answer, { kind: 'stream' }>,
+  answer: Extract<ApiResponse, { kind: 'stream' }>,
   { headers, takesGzip, gone }: { readonly headers: HeaderList; readonly takesGzip: boolean; readonly gone: EndSignal },
 ): void {
   const typed = [...headers, 'Content-Type', answer.type]
@@ -161,7 +166,7 @@ function stream(
   answer.start(packer, gone)
 }
 
-const lengthOf = (headers: HeaderList, bytes: Buffer): HeaderList => [
+const withContentLength = (headers: HeaderList, bytes: Buffer): HeaderList => [
   ...headers,
   'Content-Length',
   String(bytes.length),

@@ -1,7 +1,7 @@
 import type { AgentApi } from '../../agent/index.js'
 import {
   PermissionWatch,
-  remotePerspective,
+  wanTranslation,
   type CatalogReads,
   type CatalogWrites,
   type RemoteDatacenters,
@@ -13,36 +13,36 @@ import {
   type EventFeed,
   type Membership,
   type ServerCoordinates,
-  type StandingSource,
+  type ReadinessSource,
   type KeyringOperator,
 } from '../../cluster/index.js'
-import type { ApiAnswer, ApiListener, ApiReader } from '../../rpc/index.js'
+import type { InternalResponse, ApiListener, ApiReader } from '../../rpc/index.js'
 import type { Clock } from '../../common/clock.js'
 import { closingController } from '../../common/closing-controller.js'
 import type { Caller } from '../../common/access.js'
-import { clientFault } from '../../common/trust-fault.js'
+import { clientCertificateError } from '../../common/trust-fault.js'
 import type { Settings } from '../../config/index.js'
-import { KeptCertificates } from '../../tls/index.js'
-import { Repeats, type Distribution, type LogHub, type Metrics } from '../../telemetry/index.js'
+import { CertificateReloader } from '../../tls/index.js'
+import { DeduplicatingLog, type Distribution, type LogHub, type Metrics } from '../../telemetry/index.js'
 import { ClientConnections } from './client-connections.js'
-import { Callers, type AccessParts } from '../access/caller.js'
+import { Callers, type AccessDeps } from '../access/caller.js'
 import { Revocations } from '../access/revocations.js'
-import type { AclParts, Deps, LookUp } from '../deps.js'
-import type { Page } from '../page.js'
+import type { AclEndpointDeps, Deps, LookUp } from '../deps.js'
+import type { WebUi } from '../page.js'
 import { Endpoints } from './endpoint.js'
 import type { Forwarding } from '../rules/forwarding.js'
-import { Front } from './front.js'
+import { FastPath } from './front.js'
 import { openListeners, type BoundAddress, type Listener, type ListenerHandlers } from './listeners.js'
-import { LocalAnswers } from './local-answers.js'
+import { ViewReads } from './local-answers.js'
 import { Readiness } from '../rules/readiness.js'
-import { ownFilterWork } from '../reads/item-filter.js'
+import { createFilterWork } from '../reads/item-filter.js'
 import { Reads } from '../reads/reads.js'
 import { ResponseCache } from '../reads/response-cache.js'
-import { answerKeeper, prepare, type Prepared } from './prepared.js'
+import { responseCacher, prepare, type Prepared } from './prepared.js'
 import { Router } from './router.js'
 import { allRoutes } from '../routes/index.js'
-import { pageRoutes } from '../routes/page.js'
-import { UnreadAnswers, type UnreadLimits } from '../answer/unread-answers.js'
+import { webUiRoutes } from '../routes/page.js'
+import { UnreadResponses, type UnreadLimits } from '../answer/unread-answers.js'
 import { Fragments } from '../views/fragments.js'
 import { BodySerializer } from '../answer/body-serializer.js'
 
@@ -52,9 +52,9 @@ export interface HttpServerOptions {
   readonly catalog: CatalogReads & CatalogWrites
   readonly membership: Membership
   /** Absent if ACLs are disabled. */
-  readonly acl?: AclParts | undefined
+  readonly acl?: AclEndpointDeps | undefined
   /** ACL enforcement; absent if ACLs are disabled. */
-  readonly access?: AccessParts | undefined
+  readonly access?: AccessDeps | undefined
   /** Network coordinates; absent if they are not measured. */
   readonly places?: ServerCoordinates | undefined
   /** Failover targets for prepared queries; absent if there is no other datacenter. */
@@ -82,13 +82,13 @@ export interface HttpServerOptions {
    */
   readonly lastContact?: () => number
   /** Reports whether writes would succeed and whether member statuses are current. Defaults to always true. */
-  readonly standing?: StandingSource
+  readonly standing?: ReadinessSource
   /** HTTPS certificates, reloaded by the caller. By default they are read from the files named in `settings`. */
-  readonly certificates?: KeptCertificates | undefined
+  readonly certificates?: CertificateReloader | undefined
   /** Queries this agent's DNS server; absent if DNS is disabled. */
   readonly lookUp?: LookUp | undefined
   /** The web UI; absent if it is disabled. */
-  readonly page?: Page | undefined
+  readonly page?: WebUi | undefined
   /** Overrides the default limits on large responses that clients have not read yet. */
   readonly unreadLimits?: UnreadLimits | undefined
 }
@@ -112,11 +112,11 @@ export interface HttpServer {
   /** Like `serve`, for batched reads. */
   readonly read: ApiReader
   /** Runs an in-process GET through the regular endpoints, without a socket. Rejects when `signal` is aborted. */
-  get(path: string, signal: AbortSignal): Promise<ApiAnswer>
+  get(path: string, signal: AbortSignal): Promise<InternalResponse>
   /**
    * Like `get`, for a PUT. Use it only for idempotent requests: a client agent may repeat it if the first server fails.
    */
-  put(path: string, body: Buffer, signal: AbortSignal): Promise<ApiAnswer>
+  put(path: string, body: Buffer, signal: AbortSignal): Promise<InternalResponse>
   /**
    * Stops accepting connections, ends blocking queries and resolves once all connections are closed. Destroys any that
    * remain after 5 s.
@@ -126,7 +126,10 @@ export interface HttpServer {
 
 // Time that in-flight responses get to finish on shutdown, in milliseconds.
 const drainTime = 5000
-const alwaysWritable: StandingSource = { standing: () => Promise.resolve({ writable: true }), unheard: () => undefined }
+const alwaysWritable: ReadinessSource = {
+  standing: () => Promise.resolve({ writable: true }),
+  unheard: () => undefined,
+}
 
 /** Creates the HTTP API. It does not listen until {@link HttpServer.start} is called. */
 export const createHttpServer = (options: HttpServerOptions): HttpServer => new AgentHttpServer(options)
@@ -137,7 +140,7 @@ class AgentHttpServer implements HttpServer {
   readonly #cache = new ResponseCache()
   readonly #closing = closingController()
   readonly #connections = new ClientConnections(() => this.#prepared.settings.limits.httpMaxConnsPerClient)
-  readonly #front: Front
+  readonly #fastPath: FastPath
   readonly #endpoints: Endpoints
   readonly #callers: Callers
   #prepared: Prepared
@@ -151,7 +154,7 @@ class AgentHttpServer implements HttpServer {
     const knownLeader = (): boolean => membership.leader() !== ''
     const lastContact = (): number => (knownLeader() ? 0 : Math.round(options.lastContact?.() ?? 0))
     const access = this.#access(options)
-    const readsParts = { ...this.#readsParts(knownLeader), revocations: access.revocations }
+    const readsParts = { ...this.#readsDeps(knownLeader), revocations: access.revocations }
     const reads = new Reads({ ...readsParts, catalog, alwaysCurrent: options.alwaysCurrent, lastContact })
     this.#deps = {
       agent,
@@ -171,27 +174,27 @@ class AgentHttpServer implements HttpServer {
       reads,
       settings: () => this.#prepared.settings,
       events: this.#eventLog(options),
-      filterWork: ownFilterWork(),
+      filterWork: createFilterWork(),
       fragments: new Fragments(settings.datacenter),
-      remoteFragments: new Fragments(settings.datacenter, remotePerspective),
+      remoteFragments: new Fragments(settings.datacenter, wanTranslation),
       closing: this.#closing.signal,
       forwarding: options.forward ?? {},
       lastContact,
       standing: options.standing ?? alwaysWritable,
-      unread: new UnreadAnswers(options.unreadLimits),
+      unread: new UnreadResponses(options.unreadLimits),
       ask: (request, signal) => this.#endpoints.local(request, signal),
       lookUp: options.lookUp,
       page: options.page,
     }
     this.#prepared = prepare(settings, this.#deps.log)
-    const local = options.forward?.views && new LocalAnswers(this.#deps, options.forward.views, readsParts)
-    const router = new Router([...allRoutes(this.#deps), ...pageRoutes(this.#deps)])
+    const local = options.forward?.views && new ViewReads(this.#deps, options.forward.views, readsParts)
+    const router = new Router([...allRoutes(this.#deps), ...webUiRoutes(this.#deps)])
     const timed = { ...this.#deps, took: this.#timing() }
     this.#endpoints = new Endpoints(timed, router, this.#callers, () => this.#prepared, local)
-    this.#front = new Front({
+    this.#fastPath = new FastPath({
       cache: this.#cache,
       reader: (headers, handedOn) => this.#callers.readerWith(headers, handedOn),
-      fastPath: this.#keptMayBeGiven(knownLeader, local),
+      fastPath: this.#cacheCondition(knownLeader, local),
       slowPath: (request, response, port) => {
         void this.#endpoints.run(request, response, port)
       },
@@ -199,7 +202,7 @@ class AgentHttpServer implements HttpServer {
       commonHeaders: () => this.#prepared.common.length,
       unread: this.#deps.unread,
     })
-    this.#measure()
+    this.#registerMetrics()
   }
 
   get addresses(): readonly BoundAddress[] {
@@ -209,13 +212,10 @@ class AgentHttpServer implements HttpServer {
   async start(): Promise<void> {
     const { metrics, log } = this.#deps
     const refused = metrics.counter('http.refused_connections', 'Connections rejected by the per-client limit')
-    const failed = metrics.counter(
-      'http.failed_handshakes',
-      'HTTPS connections that failed before the first request',
-    )
-    const refusals = new Repeats(log, this.#options.clock)
+    const failed = metrics.counter('http.failed_handshakes', 'HTTPS connections that failed before the first request')
+    const refusals = new DeduplicatingLog(log, this.#options.clock)
     const handlers: ListenerHandlers = {
-      request: this.#front.handle,
+      request: this.#fastPath.handle,
       admit: socket => {
         if (this.#connections.admit(socket)) return true
         refused.add()
@@ -232,32 +232,32 @@ class AgentHttpServer implements HttpServer {
       },
       handshakeFailed: (reason, client) => {
         failed.add()
-        const fault = clientFault(reason)
+        const fault = clientCertificateError(reason)
         if (fault === undefined) log.debug('a TLS handshake failed', { client, reason })
         else refusals.tell('warn', 'rejected HTTPS client', reason, { client, reason: fault })
       },
     }
-    const certificates = this.#options.certificates ?? new KeptCertificates(this.#prepared.settings.tls.https)
+    const certificates = this.#options.certificates ?? new CertificateReloader(this.#prepared.settings.tls.https)
     this.#listeners = await openListeners(this.#prepared.settings, handlers, certificates)
     for (const { url } of this.addresses) log.info('the HTTP API is served', { url })
   }
 
   readonly serve: ApiListener = (request, response, port) => {
-    this.#front.serve(request, response, port)
+    this.#fastPath.serve(request, response, port)
   }
 
-  readonly read: ApiReader = (read, from) => this.#front.kept(read, from.port) ?? this.#endpoints.read(read, from)
+  readonly read: ApiReader = (read, from) => this.#fastPath.kept(read, from.port) ?? this.#endpoints.read(read, from)
 
   update(settings: Settings): void {
     this.#prepared = prepare(settings, this.#deps.log)
     this.#cache.clear()
   }
 
-  get(path: string, signal: AbortSignal): Promise<ApiAnswer> {
+  get(path: string, signal: AbortSignal): Promise<InternalResponse> {
     return this.#endpoints.local({ method: 'GET', target: path }, signal)
   }
 
-  put(path: string, body: Buffer, signal: AbortSignal): Promise<ApiAnswer> {
+  put(path: string, body: Buffer, signal: AbortSignal): Promise<InternalResponse> {
     return this.#endpoints.local({ method: 'PUT', target: path, body }, signal)
   }
 
@@ -291,7 +291,7 @@ class AgentHttpServer implements HttpServer {
   }
 
   /** Dependencies shared by reads of the local catalog and of views. */
-  #readsParts(knownLeader: () => boolean): Omit<ConstructorParameters<typeof LocalAnswers>[2], 'revocations'> {
+  #readsDeps(knownLeader: () => boolean): Omit<ConstructorParameters<typeof ViewReads>[2], 'revocations'> {
     const { clock, random, metrics } = this.#options
     const blocked = metrics.gauge('http.blocked_queries', 'Blocking queries waiting for a change')
     let waiting = 0
@@ -300,7 +300,7 @@ class AgentHttpServer implements HttpServer {
       cache: this.#cache,
       serializer: new BodySerializer(),
       random,
-      keepAnswer: answerKeeper(this.#cache, this.#callers, () => this.#prepared),
+      keepAnswer: responseCacher(this.#cache, this.#callers, () => this.#prepared),
       settings: () => this.#prepared.settings,
       knownLeader,
       blocked: more => {
@@ -310,7 +310,7 @@ class AgentHttpServer implements HttpServer {
   }
 
   /** Returns a predicate, evaluated per request, for whether cached responses may be served. */
-  #keptMayBeGiven(knownLeader: () => boolean, local: LocalAnswers | undefined): () => boolean {
+  #cacheCondition(knownLeader: () => boolean, local: ViewReads | undefined): () => boolean {
     const { log } = this.#deps
     const readiness = new Readiness(this.#deps)
     const isQuiet = (): boolean => !this.#closing.signal.aborted && !log.takesDebug
@@ -331,14 +331,14 @@ class AgentHttpServer implements HttpServer {
     return this.#deps.metrics.distribution(
       'http.request_seconds',
       'Response time in seconds, excluding blocking queries and forwarded requests',
-      () => this.#front.fast,
+      () => this.#fastPath.fast,
     )
   }
 
-  #measure(): void {
+  #registerMetrics(): void {
     const { metrics } = this.#deps
-    metrics.counter('http.requests', 'Requests', () => this.#front.all)
-    metrics.counter('http.requests_from_cache', 'Requests served from the response cache', () => this.#front.fast)
+    metrics.counter('http.requests', 'Requests', () => this.#fastPath.all)
+    metrics.counter('http.requests_from_cache', 'Requests served from the response cache', () => this.#fastPath.fast)
     metrics.gauge('http.connections', 'Open connections', () => this.#connections.open)
     metrics.gauge(
       'http.unread_bytes',

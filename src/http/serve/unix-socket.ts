@@ -13,7 +13,8 @@ export async function clearSocketFile(path: string): Promise<void> {
     throw error
   })
   if (found === undefined) return
-  if (!found.isSocket()) throw taken(path, 'the file is not a socket', 'use another path, or remove the file')
+  if (!found.isSocket())
+    throw socketInUseError(path, 'the file is not a socket', 'use another path, or remove the file')
   const answered = await new Promise<boolean>(resolve => {
     const probe = connect(path, () => {
       probe.destroy()
@@ -23,7 +24,8 @@ export async function clearSocketFile(path: string): Promise<void> {
       resolve(false)
     })
   })
-  if (answered) throw taken(path, 'another process is listening on it', 'stop that process, or use another path')
+  if (answered)
+    throw socketInUseError(path, 'another process is listening on it', 'stop that process, or use another path')
   await unlink(path)
 }
 
@@ -51,5 +53,5 @@ async function accountId(file: string, nameOrId: string, fallback: number): Prom
   return Number(id)
 }
 
-const taken = (path: string, why: string, hint: string): MusterError =>
+const socketInUseError = (path: string, why: string, hint: string): MusterError =>
   new MusterError('HTTP_SOCKET_TAKEN', `cannot listen on unix://${path}: ${why}`, { hint })

@@ -1,7 +1,7 @@
 import type { AccessKind, PolicyTemplate } from '../../acl/index.js'
 import {
   contentHash,
-  declaredPlace,
+  declaredPosition,
   linksOf,
   type AuthMethod,
   type BindingRule,
@@ -22,8 +22,8 @@ type Origins = Pick<CatalogReads, 'aclOrigins'>
  * The file position that declares an object. Omitted for objects created through the API, so they match Consul's
  * format.
  */
-function originView(state: Origins, kind: AccessKind, id: string) {
-  const place = declaredPlace(state, kind, id)
+function originJson(state: Origins, kind: AccessKind, id: string) {
+  const place = declaredPosition(state, kind, id)
   return place === undefined ? {} : { Origin: place }
 }
 
@@ -37,28 +37,28 @@ const links = (ids: readonly string[], there: Parameters<typeof linksOf>[1]) =>
   linksOf(ids, there).map(({ id, name }) => ({ ID: id, Name: name }))
 
 /** Omits the field if the list is empty. */
-const filledList = <Key extends string, Item>(key: Key, items: readonly Item[]) =>
+const optionalList = <Key extends string, Item>(key: Key, items: readonly Item[]) =>
   (items.length === 0 ? {} : { [key]: items }) as Readonly<Partial<Record<Key, readonly Item[]>>>
 
-const datacenters = (places: readonly string[]) => filledList('Datacenters', places)
+const datacenters = (places: readonly string[]) => optionalList('Datacenters', places)
 
-function grantsView(
+function grantsJson(
   { policies, serviceIdentities, nodeIdentities, templatedPolicies }: Grants,
   names: LinkNames,
   roles: readonly string[],
 ) {
   return {
-    ...filledList('Policies', links(policies, names.policies)),
-    ...filledList('Roles', links(roles, names.roles)),
-    ...filledList(
+    ...optionalList('Policies', links(policies, names.policies)),
+    ...optionalList('Roles', links(roles, names.roles)),
+    ...optionalList(
       'ServiceIdentities',
       serviceIdentities.map(one => ({ ServiceName: one.service, ...datacenters(one.datacenters) })),
     ),
-    ...filledList(
+    ...optionalList(
       'NodeIdentities',
       nodeIdentities.map(one => ({ NodeName: one.node, Datacenter: one.datacenter })),
     ),
-    ...filledList(
+    ...optionalList(
       'TemplatedPolicies',
       templatedPolicies.map(one => ({
         TemplateName: one.template,
@@ -74,89 +74,89 @@ const indexes = ({ created, modified }: { readonly created: number; readonly mod
   ModifyIndex: modified,
 })
 
-export const tokenView = (token: Token, names: LinkNames, showsSecret: boolean) => ({
+export const tokenJson = (token: Token, names: LinkNames, showsSecret: boolean) => ({
   AccessorID: token.accessor,
   SecretID: showsSecret ? token.secret : hidden,
   Description: token.description,
-  ...grantsView(token, names, token.roles),
+  ...grantsJson(token, names, token.roles),
   Local: token.local,
   ...(token.login !== undefined && { AuthMethod: token.login.method }),
   ...(token.expirationTime !== undefined && { ExpirationTime: time(token.expirationTime) }),
   CreateTime: time(token.createTime),
   ...(token.rules !== '' && { Rules: token.rules }),
-  ...originView(names, 'token', token.accessor),
+  ...originJson(names, 'token', token.accessor),
   Hash: contentHash(token),
   ...indexes(token),
 })
 
 /** List form of a token: a legacy token is flagged and its rules are omitted. */
-export function tokenStubView(token: Token, names: LinkNames, showsSecret: boolean) {
-  const { Rules: rules, ...stub } = tokenView(token, names, showsSecret)
+export function tokenStubJson(token: Token, names: LinkNames, showsSecret: boolean) {
+  const { Rules: rules, ...stub } = tokenJson(token, names, showsSecret)
   return rules === undefined ? stub : { ...stub, Legacy: true }
 }
 
-export const policyView = (policy: Policy, state: Origins) => ({
+export const policyJson = (policy: Policy, state: Origins) => ({
   ID: policy.id,
   Name: policy.name,
   Description: policy.description,
   Rules: policy.rules,
   ...datacenters(policy.datacenters),
-  ...originView(state, 'policy', policy.id),
+  ...originJson(state, 'policy', policy.id),
   Hash: contentHash(policy),
   ...indexes(policy),
 })
 
 /** List form of a policy, without its rules. */
-export const policyStubView = (policy: Policy, state: Origins) => ({
+export const policyStubJson = (policy: Policy, state: Origins) => ({
   ID: policy.id,
   Name: policy.name,
   Description: policy.description,
   Datacenters: policy.datacenters.length === 0 ? null : policy.datacenters,
-  ...originView(state, 'policy', policy.id),
+  ...originJson(state, 'policy', policy.id),
   Hash: contentHash(policy),
   ...indexes(policy),
 })
 
-export const roleView = (role: Role, names: LinkNames) => ({
+export const roleJson = (role: Role, names: LinkNames) => ({
   ID: role.id,
   Name: role.name,
   Description: role.description,
-  ...grantsView(role, names, []),
-  ...originView(names, 'role', role.id),
+  ...grantsJson(role, names, []),
+  ...originJson(names, 'role', role.id),
   Hash: contentHash(role),
   ...indexes(role),
 })
 
 /** List form of an auth method, without its configuration. */
-export const authMethodStubView = (method: AuthMethod, state: Origins) => ({
+export const authMethodStubJson = (method: AuthMethod, state: Origins) => ({
   ...(method.maxTokenTtl > 0 && { MaxTokenTTL: formatDuration(method.maxTokenTtl) }),
   Name: method.name,
   Type: method.type,
   ...(method.displayName !== '' && { DisplayName: method.displayName }),
   ...(method.description !== '' && { Description: method.description }),
   ...(method.tokenLocality !== '' && { TokenLocality: method.tokenLocality }),
-  ...originView(state, 'auth-method', method.name),
+  ...originJson(state, 'auth-method', method.name),
   ...indexes(method),
 })
 
-export function authMethodView(method: AuthMethod, state: Origins) {
-  const { CreateIndex, ModifyIndex, ...stub } = authMethodStubView(method, state)
+export function authMethodJson(method: AuthMethod, state: Origins) {
+  const { CreateIndex, ModifyIndex, ...stub } = authMethodStubJson(method, state)
   return { ...stub, Config: method.config, CreateIndex, ModifyIndex }
 }
 
-export const bindingRuleView = (rule: BindingRule, state: Origins) => ({
+export const bindingRuleJson = (rule: BindingRule, state: Origins) => ({
   ID: rule.id,
   Description: rule.description,
   AuthMethod: rule.authMethod,
   Selector: rule.selector,
   BindType: rule.bindType,
   BindName: rule.bindName,
-  ...originView(state, 'binding-rule', rule.id),
+  ...originJson(state, 'binding-rule', rule.id),
   ...indexes(rule),
 })
 
 /** A token in the legacy ACL format, where the ID is the secret. */
-export const legacyTokenView = (token: Token) => ({
+export const legacyTokenJson = (token: Token) => ({
   ID: token.secret,
   Name: token.description,
   Type: token.type,
@@ -164,7 +164,7 @@ export const legacyTokenView = (token: Token) => ({
   ...indexes(token),
 })
 
-export const policyTemplateView = ({ name, schema, text, description }: PolicyTemplate) => ({
+export const policyTemplateJson = ({ name, schema, text, description }: PolicyTemplate) => ({
   TemplateName: name,
   Schema: schema,
   Template: text,

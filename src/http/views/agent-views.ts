@@ -1,13 +1,13 @@
 import { checkTimes, type EntryOrigin, type LocalCheck, type LocalService } from '../../agent/index.js'
 import type { MemberStatus } from '../../catalog/index.js'
-import type { Member, Unheard } from '../../cluster/index.js'
-import { checkView, proxyView, taggedAddresses } from './catalog-views.js'
+import type { Member, LostContact } from '../../cluster/index.js'
+import { checkJson, proxyJson, taggedAddresses } from './catalog-views.js'
 
 /** Formats the origin of an entry: `conf/web3.json:4` or `api`. */
 export const originText = (origin: EntryOrigin): string =>
   origin.by === 'api' ? 'api' : `${origin.at.file}:${origin.at.line}`
 
-export const agentServiceView = ({ definition, origin }: LocalService, datacenter: string) => ({
+export const agentServiceJson = ({ definition, origin }: LocalService, datacenter: string) => ({
   ...(definition.kind !== '' && { Kind: definition.kind }),
   ID: definition.id,
   Service: definition.name,
@@ -19,7 +19,7 @@ export const agentServiceView = ({ definition, origin }: LocalService, datacente
   ...taggedAddresses('TaggedAddresses', definition.taggedAddresses),
   Weights: { Passing: definition.weights.passing, Warning: definition.weights.warning },
   EnableTagOverride: definition.enableTagOverride,
-  ...(definition.mesh?.proxy !== undefined && { Proxy: proxyView(definition.mesh.proxy) }),
+  ...(definition.mesh?.proxy !== undefined && { Proxy: proxyJson(definition.mesh.proxy) }),
   ...(definition.mesh?.connect !== undefined && { Connect: definition.mesh.connect }),
   Datacenter: datacenter,
   Origin: originText(origin),
@@ -29,8 +29,8 @@ export const agentServiceView = ({ definition, origin }: LocalService, datacente
  * A local check. Its indexes are 0 because they belong to the catalog. Its definition is omitted because other agents
  * have no use for it.
  */
-export const agentCheckView = (check: LocalCheck, node: string) => ({
-  ...checkView({ ...check, ...checkTimes(check), node, definition: {}, created: 0, modified: 0 }),
+export const agentCheckJson = (check: LocalCheck, node: string) => ({
+  ...checkJson({ ...check, ...checkTimes(check), node, definition: {}, created: 0, modified: 0 }),
   Origin: originText(check.origin),
 })
 
@@ -40,13 +40,16 @@ const statusNumbers: Readonly<Record<MemberStatus, number>> = { alive: 1, leavin
  * Adds `UnheardSince` to a member whose status is unknown because there is no leader: the time of last contact, or ''
  * if there was none since this agent started.
  */
-export const unheardView = ({ id, status }: Member, { since, heard }: Unheard): { readonly UnheardSince?: string } =>
+export const unheardJson = (
+  { id, status }: Member,
+  { since, heard }: LostContact,
+): { readonly UnheardSince?: string } =>
   status !== 'alive' || heard.includes(id)
     ? {}
     : { UnheardSince: since === undefined ? '' : new Date(since).toISOString() }
 
 /** The protocol versions are those of a Consul 1.10 agent, which clients expect. */
-export const memberView = (member: Member) => ({
+export const memberJson = (member: Member) => ({
   Name: member.name,
   Addr: member.address,
   Port: member.port,

@@ -1,7 +1,7 @@
 import type { Check, Instance, Node, Service, ServiceAddresses } from '../../catalog/index.js'
 
 /** A node in `/v1/catalog/nodes`. */
-export const nodeView = (node: Node, datacenter: string) => ({
+export const nodeJson = (node: Node, datacenter: string) => ({
   ID: node.id,
   Node: node.node,
   Address: node.address,
@@ -14,7 +14,7 @@ export const nodeView = (node: Node, datacenter: string) => ({
 })
 
 /** A service nested in a node or health entry. Empty `Meta` is null, which Consul does here and nowhere else. */
-export const nodeServiceView = (service: Service) => ({
+export const nodeServiceJson = (service: Service) => ({
   ...(service.kind !== '' && { Kind: service.kind }),
   ID: service.id,
   Service: service.name,
@@ -26,14 +26,14 @@ export const nodeServiceView = (service: Service) => ({
   ...(service.socketPath !== '' && { SocketPath: service.socketPath }),
   Weights: { Passing: service.weights.passing, Warning: service.weights.warning },
   EnableTagOverride: service.enableTagOverride,
-  Proxy: proxyView(service.mesh?.proxy),
+  Proxy: proxyJson(service.mesh?.proxy),
   Connect: service.mesh?.connect ?? {},
   CreateIndex: service.created,
   ModifyIndex: service.modified,
 })
 
 /** An instance in `/v1/catalog/service/:name`, with node and service fields flattened. */
-export const catalogServiceView = ({ node, service }: Pick<Instance, 'node' | 'service'>, datacenter: string) => ({
+export const catalogServiceJson = ({ node, service }: Pick<Instance, 'node' | 'service'>, datacenter: string) => ({
   ID: node.id,
   Node: node.node,
   Address: node.address,
@@ -51,28 +51,28 @@ export const catalogServiceView = ({ node, service }: Pick<Instance, 'node' | 's
   ServicePort: service.port,
   ServiceSocketPath: service.socketPath,
   ServiceEnableTagOverride: service.enableTagOverride,
-  ServiceProxy: proxyView(service.mesh?.proxy),
+  ServiceProxy: proxyJson(service.mesh?.proxy),
   ServiceConnect: service.mesh?.connect ?? {},
   CreateIndex: service.created,
   ModifyIndex: service.modified,
 })
 
 /** The registered proxy configuration, plus the fields that Consul always includes. */
-export const proxyView = (proxy: Readonly<Record<string, unknown>> | undefined): Readonly<Record<string, unknown>> =>
+export const proxyJson = (proxy: Readonly<Record<string, unknown>> | undefined): Readonly<Record<string, unknown>> =>
   proxy === undefined ? {} : { Mode: '', MeshGateway: {}, Expose: {}, ...proxy }
 
 /** Largest valid `Date` value in milliseconds. Other agents may send any number. */
-const latest = 8.64e15
+const maxDateMs = 8.64e15
 
 /** When the check last changed status, if known. Consul has no such field. */
-const sinceView = ({ since }: { readonly since?: number }): { readonly StatusSince?: string } =>
-  since === undefined || Math.abs(since) > latest ? {} : { StatusSince: new Date(since).toISOString() }
+const statusSinceJson = ({ since }: { readonly since?: number }): { readonly StatusSince?: string } =>
+  since === undefined || Math.abs(since) > maxDateMs ? {} : { StatusSince: new Date(since).toISOString() }
 
 /** A catalog check, or a local check, which has no catalog revisions. */
-type CheckShown = Omit<Check, 'created' | 'modified'> & { readonly created: number; readonly modified: number }
+type SerializableCheck = Omit<Check, 'created' | 'modified'> & { readonly created: number; readonly modified: number }
 
 /** A check in `/v1/health/*`. */
-export const checkView = (check: CheckShown) => ({
+export const checkJson = (check: SerializableCheck) => ({
   Node: check.node,
   CheckID: check.id,
   Name: check.name,
@@ -85,7 +85,7 @@ export const checkView = (check: CheckShown) => ({
   Type: check.type,
   Interval: check.interval ?? '',
   Timeout: check.timeout ?? '',
-  ...sinceView(check),
+  ...statusSinceJson(check),
   ExposedPort: 0,
   Definition: check.definition,
   CreateIndex: check.created,
@@ -93,10 +93,10 @@ export const checkView = (check: CheckShown) => ({
 })
 
 /** An instance and its checks in `/v1/health/service/:name`. */
-export const healthEntryView = (instance: Instance, datacenter: string) => ({
-  Node: nodeView(instance.node, datacenter),
-  Service: nodeServiceView(instance.service),
-  Checks: instance.checks.map(checkView),
+export const healthEntryJson = (instance: Instance, datacenter: string) => ({
+  Node: nodeJson(instance.node, datacenter),
+  Service: nodeServiceJson(instance.service),
+  Checks: instance.checks.map(checkJson),
 })
 
 /** Returns a service's tagged addresses under `key`, omitting the key if there are none. */

@@ -1,15 +1,15 @@
 import type { NodeCoordinate } from '../../catalog/index.js'
 import type { Coordinate } from '../../common/coordinate.js'
 
-export const coordinateView = ({ vec, error, adjustment, height }: Coordinate) => ({
+export const coordinateJson = ({ vec, error, adjustment, height }: Coordinate) => ({
   Vec: vec,
   Error: error,
   Adjustment: adjustment,
   Height: height,
 })
 
-export const nodeCoordinateView = ({ node, coordinate }: NodeCoordinate) => ({
+export const nodeCoordinateJson = ({ node, coordinate }: NodeCoordinate) => ({
   Node: node,
   Segment: '',
-  Coord: coordinateView(coordinate),
+  Coord: coordinateJson(coordinate),
 })

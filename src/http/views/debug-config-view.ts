@@ -8,15 +8,15 @@ import type { Settings } from '../../config/index.js'
  * `DebugConfig` in `/v1/agent/self`: the effective settings with Consul 1.10's names and formats, since clients read
  * the domain, ports and addresses from it. Omits secrets and settings that do not apply to muster.
  */
-export const debugConfigView = (settings: Settings, nodeId: string): Readonly<Record<string, unknown>> => ({
-  ...agentView(settings, nodeId),
-  ...dnsView(settings),
-  ...httpView(settings),
-  ...tlsView(settings),
-  ...clusterView(settings),
+export const debugConfigJson = (settings: Settings, nodeId: string): Readonly<Record<string, unknown>> => ({
+  ...agentJson(settings, nodeId),
+  ...dnsJson(settings),
+  ...httpJson(settings),
+  ...tlsJson(settings),
+  ...clusterJson(settings),
 })
 
-function agentView(settings: Settings, nodeId: string): Readonly<Record<string, unknown>> {
+function agentJson(settings: Settings, nodeId: string): Readonly<Record<string, unknown>> {
   const { log, telemetry, ui, unixSockets } = settings
   return {
     ACLsEnabled: settings.acl.enabled,
@@ -64,7 +64,7 @@ function agentView(settings: Settings, nodeId: string): Readonly<Record<string, 
   }
 }
 
-function dnsView({ dns, domain, altDomain, addresses, ports, recursors }: Settings): Readonly<Record<string, unknown>> {
+function dnsJson({ dns, domain, altDomain, addresses, ports, recursors }: Settings): Readonly<Record<string, unknown>> {
   const { soa } = dns
   return {
     DNSARecordLimit: dns.aRecordLimit,
@@ -82,12 +82,12 @@ function dnsView({ dns, domain, altDomain, addresses, ports, recursors }: Settin
     DNSRecursorTimeout: formatDuration(dns.recursorTimeout),
     DNSRecursors: recursors,
     DNSSOA: { Expire: soa.expire, Minttl: soa.minTtl ?? 0, Refresh: soa.refresh, Retry: soa.retry },
-    DNSServiceTTL: mapped(dns.serviceTtl),
+    DNSServiceTTL: formatDurations(dns.serviceTtl),
     DNSUDPAnswerLimit: dns.udpAnswerLimit,
   }
 }
 
-function httpView(settings: Settings): Readonly<Record<string, unknown>> {
+function httpJson(settings: Settings): Readonly<Record<string, unknown>> {
   const { http, limits, addresses, ports } = settings
   return {
     AllowWriteHTTPFrom: http.allowWriteHttpFrom,
@@ -109,7 +109,7 @@ function httpView(settings: Settings): Readonly<Record<string, unknown>> {
 }
 
 /** The file and version fields describe the HTTPS API. */
-const tlsView = ({ tls, limits, encryption, autoEncrypt }: Settings): Readonly<Record<string, unknown>> => ({
+const tlsJson = ({ tls, limits, encryption, autoEncrypt }: Settings): Readonly<Record<string, unknown>> => ({
   AutoEncryptAllowTLS: autoEncrypt.allowTls,
   AutoEncryptTLS: autoEncrypt.tls,
   CAFile: tls.https.caFile,
@@ -130,7 +130,7 @@ const tlsView = ({ tls, limits, encryption, autoEncrypt }: Settings): Readonly<R
   VerifyServerHostname: tls.internalRpc.verifyServerHostname,
 })
 
-function clusterView(settings: Settings): Readonly<Record<string, unknown>> {
+function clusterJson(settings: Settings): Readonly<Record<string, unknown>> {
   const { cluster, ports, advertiseAddr, advertiseAddrWan } = settings
   return {
     AdvertiseAddrLAN: advertiseAddr,
@@ -182,5 +182,5 @@ const listeners = (network: 'tcp' | 'udp', hosts: readonly string[], port: numbe
 
 const address = (network: 'tcp' | 'udp', host: string, port: number): string => `${network}://${hostPort(host, port)}`
 
-const mapped = (durations: Readonly<Record<string, Duration>>): Readonly<Record<string, string>> =>
+const formatDurations = (durations: Readonly<Record<string, Duration>>): Readonly<Record<string, string>> =>
   Object.fromEntries(Object.entries(durations).map(([name, duration]) => [name, formatDuration(duration)]))

@@ -1,12 +1,12 @@
 import {
-  localPerspective,
+  noTranslation,
   type Check,
   type Instance,
   type Node,
-  type Perspective,
+  type AddressTranslation,
   type Service,
 } from '../../catalog/index.js'
-import { catalogServiceView, checkView, nodeServiceView, nodeView } from './catalog-views.js'
+import { catalogServiceJson, checkJson, nodeServiceJson, nodeJson } from './catalog-views.js'
 
 /**
  * Caches the JSON of each catalog entry for its lifetime. Entries are immutable, so a change to one of a thousand
@@ -14,30 +14,30 @@ import { catalogServiceView, checkView, nodeServiceView, nodeView } from './cata
  */
 export class Fragments {
   readonly #datacenter: string
-  readonly #seen: Perspective
+  readonly #translation: AddressTranslation
   readonly #nodes = new WeakMap<Node, string>()
   readonly #services = new WeakMap<Service, string>()
   readonly #checks = new WeakMap<Check, string>()
   readonly #catalogServices = new WeakMap<Service, { readonly node: Node; readonly json: string }>()
 
-  constructor(datacenter: string, seen: Perspective = localPerspective) {
+  constructor(datacenter: string, seen: AddressTranslation = noTranslation) {
     this.#datacenter = datacenter
-    this.#seen = seen
+    this.#translation = seen
   }
 
   /** {@link nodeJson} */
   node(node: Node): string {
-    return kept(this.#nodes, node, () => nodeView(this.#seen.node(node), this.#datacenter))
+    return cachedJson(this.#nodes, node, () => nodeJson(this.#translation.node(node), this.#datacenter))
   }
 
   /** {@link nodeServiceJson} */
   service(service: Service): string {
-    return kept(this.#services, service, () => nodeServiceView(this.#seen.service(service)))
+    return cachedJson(this.#services, service, () => nodeServiceJson(this.#translation.service(service)))
   }
 
   /** {@link checkJson} */
   check(check: Check): string {
-    return kept(this.#checks, check, () => checkView(check))
+    return cachedJson(this.#checks, check, () => checkJson(check))
   }
 
   /** {@link catalogServiceJson} */
@@ -46,7 +46,10 @@ export class Fragments {
     if (known?.node === instance.node) return known.json
     const { node, service } = instance
     const json = JSON.stringify(
-      catalogServiceView({ node: this.#seen.node(node), service: this.#seen.service(service) }, this.#datacenter),
+      catalogServiceJson(
+        { node: this.#translation.node(node), service: this.#translation.service(service) },
+        this.#datacenter,
+      ),
     )
     this.#catalogServices.set(service, { node, json })
     return json
@@ -58,7 +61,7 @@ export class Fragments {
   }
 }
 
-function kept<Entry extends object>(known: WeakMap<Entry, string>, entry: Entry, view: () => object): string {
+function cachedJson<Entry extends object>(known: WeakMap<Entry, string>, entry: Entry, view: () => object): string {
   let text = known.get(entry)
   if (text === undefined) {
     text = JSON.stringify(view())

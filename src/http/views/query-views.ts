@@ -1,11 +1,11 @@
-import type { Check, Instance, Perspective, PreparedQuery } from '../../catalog/index.js'
-import { checkView, nodeServiceView, nodeView } from './catalog-views.js'
+import type { Check, Instance, AddressTranslation, PreparedQuery } from '../../catalog/index.js'
+import { checkJson, nodeServiceJson, nodeJson } from './catalog-views.js'
 
 /** Replaces a token that the caller may not see. */
 export const hiddenToken = '<hidden>'
 
 /** A prepared query in `/v1/query`. */
-export const queryView = (
+export const preparedQueryJson = (
   { id, name, session, token, template, service, ttl, created, modified }: PreparedQuery,
   showsToken: boolean,
 ) => ({
@@ -35,26 +35,26 @@ export const queryView = (
  * different order.
  */
 export class QueryNodes {
-  readonly #kept = new WeakMap<
+  readonly #cache = new WeakMap<
     Instance,
-    { readonly datacenter: string; readonly seen: Perspective; readonly json: string }
+    { readonly datacenter: string; readonly seen: AddressTranslation; readonly json: string }
   >()
 
   /** Same format as `/v1/health/service/:name`, except that an empty tag list is null, as in Consul. */
-  json(instance: Instance, datacenter: string, seen: Perspective): string {
-    const kept = this.#kept.get(instance)
+  json(instance: Instance, datacenter: string, seen: AddressTranslation): string {
+    const kept = this.#cache.get(instance)
     if (kept?.datacenter === datacenter && kept.seen === seen) return kept.json
     const { node, service, checks } = instance
     const json = JSON.stringify({
-      Node: nodeView(seen.node(node), datacenter),
-      Service: { ...nodeServiceView(seen.service(service)), Tags: nullIfEmpty(service.tags) },
-      Checks: checks.map(shownCheck),
+      Node: nodeJson(seen.node(node), datacenter),
+      Service: { ...nodeServiceJson(seen.service(service)), Tags: nullIfEmpty(service.tags) },
+      Checks: checks.map(queryCheckJson),
     })
-    this.#kept.set(instance, { datacenter, seen, json })
+    this.#cache.set(instance, { datacenter, seen, json })
     return json
   }
 }
 
-const shownCheck = (check: Check) => ({ ...checkView(check), ServiceTags: nullIfEmpty(check.serviceTags) })
+const queryCheckJson = (check: Check) => ({ ...checkJson(check), ServiceTags: nullIfEmpty(check.serviceTags) })
 
 const nullIfEmpty = (list: readonly string[]): readonly string[] | null => (list.length === 0 ? null : list)

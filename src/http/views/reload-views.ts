@@ -3,19 +3,19 @@ import { diagnosticFields } from '../../config/index.js'
 import type { DeclaredChange, Diagnostic, LoadedFile, NeedsRestart, Origin } from '../../config/index.js'
 
 /** `conf/web.json:4:7` */
-export const originPlace = ({ file, line, column }: Origin): string => `${file}:${line}:${column}`
+export const formatOriginPosition = ({ file, line, column }: Origin): string => `${file}:${line}:${column}`
 
 /**
  * Formats a diagnostic as one line: `conf/web.json:4:7 error unknown-key: "htpp" is not a key of a check (did you mean
  * "http"?)`.
  */
 export function diagnosticText({ at, severity, code, message, hint, other }: Diagnostic): string {
-  const where = at === undefined ? '' : `${originPlace(at)} `
-  const second = other === undefined ? '' : ` [other place: ${originPlace(other)}]`
+  const where = at === undefined ? '' : `${formatOriginPosition(at)} `
+  const second = other === undefined ? '' : ` [other place: ${formatOriginPosition(other)}]`
   return `${where}${severity} ${code}: ${message}${hint === undefined ? '' : ` (${hint})`}${second}`
 }
 
-const diagnosticView = (diagnostic: Diagnostic) => ({
+const diagnosticJson = (diagnostic: Diagnostic) => ({
   ...diagnosticFields(diagnostic),
   Text: diagnosticText(diagnostic),
 })
@@ -24,35 +24,35 @@ const diagnosticView = (diagnostic: Diagnostic) => ({
  * Identifies a change by ID and position only. The definitions may contain tokens and are available from
  * `/v1/agent/services`.
  */
-const changeView = (change: DeclaredChange) => {
+const changeJson = (change: DeclaredChange) => {
   const { origin } = change.op === 'remove' ? change.before : change.declared
   return { Op: change.op, Kind: change.kind, ID: change.id, Origin: `${origin.file}:${origin.line}` }
 }
 
-const restartView = ({ key, running, written, at }: NeedsRestart) => ({
+const restartJson = ({ key, running, written, at }: NeedsRestart) => ({
   Key: key,
   Running: running,
   Written: written,
-  Origin: at === undefined ? '' : originPlace(at),
+  Origin: at === undefined ? '' : formatOriginPosition(at),
 })
 
 /** The response of `/v1/agent/plan`. */
-export const planView = (report: PlanReport) => ({
+export const planJson = (report: PlanReport) => ({
   Outcome: 'planned' as const,
-  Changes: report.changes.map(changeView),
+  Changes: report.changes.map(changeJson),
   Settings: report.settings,
-  NeedsRestart: report.needsRestart.map(restartView),
-  Diagnostics: report.diagnostics.map(diagnosticView),
+  NeedsRestart: report.needsRestart.map(restartJson),
+  Diagnostics: report.diagnostics.map(diagnosticJson),
 })
 
-const sinceView = ({ since }: { readonly since?: number }) =>
+const sinceJson = ({ since }: { readonly since?: number }) =>
   since === undefined ? {} : { Since: new Date(since).toISOString() }
 
 /** The response of `/v1/agent/reload?format=json`. */
-export const reloadView = (report: ReloadReport) => ({
-  ...planView(report),
-  NeedsRestart: report.needsRestart.map(one => ({ ...restartView(one), ...sinceView(one) })),
-  Diagnostics: report.diagnostics.map(one => ({ ...diagnosticView(one), ...sinceView(one) })),
+export const reloadJson = (report: ReloadReport) => ({
+  ...planJson(report),
+  NeedsRestart: report.needsRestart.map(one => ({ ...restartJson(one), ...sinceJson(one) })),
+  Diagnostics: report.diagnostics.map(one => ({ ...diagnosticJson(one), ...sinceJson(one) })),
   Outcome: report.outcome,
   Number: report.number,
   Cause: report.cause,
@@ -62,7 +62,7 @@ export const reloadView = (report: ReloadReport) => ({
 })
 
 /** The outcome and change counts of a recent reload. */
-export const reloadSummaryView = (summary: ReloadSummary) => ({
+export const reloadSummaryJson = (summary: ReloadSummary) => ({
   Number: summary.number,
   Cause: summary.cause,
   At: new Date(summary.at).toISOString(),
@@ -77,14 +77,14 @@ export const reloadSummaryView = (summary: ReloadSummary) => ({
 })
 
 /** A configuration file in `/v1/agent/config`. */
-export const fileView = (file: LoadedFile) => ({
+export const configFileJson = (file: LoadedFile) => ({
   Path: file.path,
   State: file.state,
   Services: file.services,
   Checks: file.checks,
   Hash: file.hash,
-  Diagnostics: file.diagnostics.map(diagnosticView),
+  Diagnostics: file.diagnostics.map(diagnosticJson),
 })
 
 /** Settings waiting for a restart, for `/v1/agent/self`. */
-export const restartsView = (waiting: readonly NeedsRestart[]) => waiting.map(restartView)
+export const restartsJson = (waiting: readonly NeedsRestart[]) => waiting.map(restartJson)

@@ -6,7 +6,7 @@ const nanoseconds = 1e6
  * A session in `/v1/session/*`. `Checks` is the legacy form of `NodeChecks` and `ServiceChecks`, present only if the
  * session used it.
  */
-export const sessionView = (session: Session) => ({
+export const sessionJson = (session: Session) => ({
   ID: session.id,
   Name: session.name,
   Node: session.node,

@@ -1,5 +1,5 @@
 import type { TxnResult } from '../../catalog/index.js'
-import { checkView, nodeServiceView, nodeView } from './catalog-views.js'
+import { checkJson, nodeServiceJson, nodeJson } from './catalog-views.js'
 import { kvJson } from './kv-views.js'
 
 /** Serializes one transaction result. Unlike elsewhere, an empty tag list is null. */
@@ -8,12 +8,12 @@ export function resultJson(result: TxnResult, datacenter: string): string {
     case 'kv':
       return `{"KV":${kvJson(result.entry, result.withValue)}}`
     case 'node':
-      return JSON.stringify({ Node: nodeView(result.entry, datacenter) })
+      return JSON.stringify({ Node: nodeJson(result.entry, datacenter) })
     case 'service':
-      return JSON.stringify({ Service: { ...nodeServiceView(result.entry), Tags: nullIfEmpty(result.entry.tags) } })
+      return JSON.stringify({ Service: { ...nodeServiceJson(result.entry), Tags: nullIfEmpty(result.entry.tags) } })
     case 'check':
       return JSON.stringify({
-        Check: { ...checkView(result.entry), ServiceTags: nullIfEmpty(result.entry.serviceTags) },
+        Check: { ...checkJson(result.entry), ServiceTags: nullIfEmpty(result.entry.serviceTags) },
       })
   }
 }

@@ -15,7 +15,7 @@ export interface ConsulApi {
 }
 
 /** The result of a blocking query. */
-export interface ConsulAnswer {
+export interface ConsulResponse {
   /** `X-Consul-Index` for the next query; 0 if absent. */
   readonly index: number
   /** Undefined on 404. */
@@ -24,11 +24,11 @@ export interface ConsulAnswer {
 
 /** The blocking wait in seconds, and the extra time allowed for the response in milliseconds. */
 const longestWait = 60
-const answerTimeoutMs = 60_000
+const responseTimeoutMs = 60_000
 /** Maximum response size; below the maximum string length. */
 const maxBytes = 400 * 1024 * 1024
 
-interface Question {
+interface ConsulRequest {
   readonly method: 'GET' | 'PUT'
   readonly path: string
   readonly body?: string
@@ -39,16 +39,16 @@ interface Question {
  * Runs a blocking query that returns once there is data newer than `index`.
  * @throws MusterError MIRROR_REFUSED, MIRROR_UNREACHABLE
  */
-export async function askConsul(
+export async function queryConsul(
   api: ConsulApi,
   path: string,
   index: number,
   closing: AbortSignal,
-): Promise<ConsulAnswer> {
+): Promise<ConsulResponse> {
   const waiting = index > 0 ? `${path.includes('?') ? '&' : '?'}index=${index}&wait=${longestWait}s` : ''
-  const question = { method: 'GET', path: path + waiting, timeoutMs: longestWait * 1000 + answerTimeoutMs } as const
+  const question = { method: 'GET', path: path + waiting, timeoutMs: longestWait * 1000 + responseTimeoutMs } as const
   const { status, index: newest, body } = await send(api, question, closing)
-  if (status !== 200 && status !== 404) throw refused(api.address, path, status, body)
+  if (status !== 200 && status !== 404) throw statusError(api.address, path, status, body)
   return { index: newest, body: status === 200 ? body : undefined }
 }
 
@@ -56,16 +56,16 @@ export async function askConsul(
  * Runs the reads in one transaction and returns the indexes of those whose objects do not exist.
  * @throws MusterError MIRROR_REFUSED, MIRROR_UNREACHABLE
  */
-export async function absentAmong(
+export async function findMissingObjects(
   api: ConsulApi,
   operations: readonly Fields[],
   closing: AbortSignal,
 ): Promise<ReadonlySet<number>> {
   const path = '/v1/txn'
-  const question = { method: 'PUT', path, body: JSON.stringify(operations), timeoutMs: answerTimeoutMs } as const
+  const question = { method: 'PUT', path, body: JSON.stringify(operations), timeoutMs: responseTimeoutMs } as const
   const { status, body } = await send(api, question, closing)
   if (status === 200) return new Set()
-  if (status !== 409) throw refused(api.address, path, status, body)
+  if (status !== 409) throw statusError(api.address, path, status, body)
   const { Errors: errors } = JSON.parse(body) as { readonly Errors: readonly Fields[] }
   return new Set(
     errors.filter(({ What }) => text(What).endsWith("doesn't exist")).map(({ OpIndex }) => number(OpIndex, -1)),
@@ -74,7 +74,7 @@ export async function absentAmong(
 
 async function send(
   { address, token, caCert }: ConsulApi,
-  { method, path, body: sent, timeoutMs }: Question,
+  { method, path, body: sent, timeoutMs }: ConsulRequest,
   closing: AbortSignal,
 ): Promise<{ readonly status: number; readonly index: number; readonly body: string }> {
   const { Agent, request } = await import('../../common/http-client.js')
@@ -102,7 +102,7 @@ async function send(
   }
 }
 
-const refused = (address: string, path: string, status: number, body: string): MusterError =>
+const statusError = (address: string, path: string, status: number, body: string): MusterError =>
   new MusterError('MIRROR_REFUSED', `${address} returned ${status} for ${path}: ${body.trim().slice(0, 200)}`, {
     hint: 'set mirror.token to a token from that Consul cluster that can read nodes, services and keys',
   })

@@ -1,5 +1,5 @@
 import type { Fields } from '../../common/plain-data.js'
-import { absentAmong, type ConsulApi } from './ask-consul.js'
+import { findMissingObjects, type ConsulApi } from './ask-consul.js'
 
 /** A mirrored object that is missing from Consul's listing. */
 export interface Unlisted {
@@ -29,7 +29,7 @@ const maxOperations = 64
  * reports "doesn't exist" only for objects that are really gone.
  * @throws MusterError MIRROR_REFUSED, MIRROR_UNREACHABLE
  */
-export async function stillThere<Row extends Unlisted>(
+export async function filterExisting<Row extends Unlisted>(
   api: ConsulApi,
   unlisted: readonly Row[],
   closing: AbortSignal,
@@ -38,7 +38,7 @@ export async function stillThere<Row extends Unlisted>(
   for (let start = 0; start < unlisted.length; start += maxOperations) {
     const portion = unlisted.slice(start, start + maxOperations)
     const operations = portion.map(({ operation }) => operation)
-    const absent = await absentAmong(api, operations, closing)
+    const absent = await findMissingObjects(api, operations, closing)
     there.push(...portion.filter((_, place) => !absent.has(place)))
   }
   return there

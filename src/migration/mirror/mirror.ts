@@ -19,11 +19,11 @@ import { nextTurn } from '../../common/next-turn.js'
 import { pause } from '../../common/pause.js'
 import type { Fields } from '../../common/plain-data.js'
 import { retryDelay } from '../../common/retry-delay.js'
-import { askConsul, type ConsulApi } from './ask-consul.js'
-import { stillThere, unlistedKey, unlistedNode, unlistedService, type Unlisted } from './hidden.js'
+import { queryConsul, type ConsulApi } from './ask-consul.js'
+import { filterExisting, unlistedKey, unlistedNode, unlistedService, type Unlisted } from './hidden.js'
 import { keepServices, mirrorRequest } from './mirrored-nodes.js'
 
-export interface MirrorParts {
+export interface MirrorDeps {
   readonly catalog: Catalog
   readonly source: ConsulApi
   /** Key prefixes to mirror; '' for all keys. */
@@ -57,11 +57,11 @@ const retries = { min: 1000, max: 30_000 }
 const [maxKeys, enoughBytes] = [40, 512 * 1024]
 
 /** Maintains a read-only copy of a running Consul's catalog and keys until `closed` is aborted. */
-export async function mirrorConsul(parts: MirrorParts, closed: AbortSignal): Promise<void> {
+export async function mirrorConsul(parts: MirrorDeps, closed: AbortSignal): Promise<void> {
   const { catalog, source, prefixes, onLocked } = parts
   // Take ownership of keys left by a previous mirror, so they are not deleted just because this source lacks them.
   if (catalog.mirror.get() === undefined)
-    for (const copies of together(copiesBelow(catalog, '')))
+    for (const copies of inBatches(copiesBelow(catalog, '')))
       await catalog.execute(ownKeys(copies.map(({ key }) => key)))
   await catalog.execute(beginMirror({ address: source.address, prefixes }))
   const locked = prefixes.flatMap(prefix =>
@@ -69,9 +69,9 @@ export async function mirrorConsul(parts: MirrorParts, closed: AbortSignal): Pro
   )
   if (locked.length > 0) onLocked(locked)
   await Promise.all([
-    follow(parts, 'nodes', '/v1/internal/ui/nodes', body => copyNodes(parts, closed, body), closed),
+    replicate(parts, 'nodes', '/v1/internal/ui/nodes', body => copyNodes(parts, closed, body), closed),
     ...prefixes.map(prefix =>
-      follow(
+      replicate(
         parts,
         `keys below ${JSON.stringify(prefix)}`,
         `/v1/kv/${prefix.split('/').map(encodeURIComponent).join('/')}?recurse`,
@@ -89,18 +89,18 @@ export async function endMirroring(catalog: Catalog): Promise<void> {
   if (catalog.mirror.get() !== undefined) await catalog.execute(endMirror)
 }
 
-type Counts = Parameters<MirrorParts['onCopied']>[1]
+type Counts = Parameters<MirrorDeps['onCopied']>[1]
 
-interface Copied {
+interface RoundResult {
   readonly counts: Counts
   readonly hidden: readonly Unlisted[]
 }
 
-async function follow(
-  { source, clock, onCopied, onFault, onHidden }: MirrorParts,
+async function replicate(
+  { source, clock, onCopied, onFault, onHidden }: MirrorDeps,
   part: string,
   path: string,
-  copy: (body: string | undefined) => Promise<Copied>,
+  copy: (body: string | undefined) => Promise<RoundResult>,
   closed: AbortSignal,
 ): Promise<void> {
   let index = 0
@@ -110,7 +110,7 @@ async function follow(
   while (!closed.aborted) {
     let rest: number
     try {
-      const answer = await askConsul(source, path, index, closed)
+      const answer = await queryConsul(source, path, index, closed)
       const begun = clock.monotonic()
       const { counts, hidden } = await copy(answer.body)
       rest = Math.max(minPause, pauseFactor * (clock.monotonic() - begun))
@@ -137,7 +137,7 @@ async function follow(
   }
 }
 
-async function copyNodes({ catalog, source }: MirrorParts, closed: AbortSignal, body = '[]'): Promise<Copied> {
+async function copyNodes({ catalog, source }: MirrorDeps, closed: AbortSignal, body = '[]'): Promise<RoundResult> {
   const shown = JSON.parse(body) as readonly Fields[]
   // Every Consul cluster has at least its server nodes.
   if (shown.length === 0)
@@ -151,7 +151,7 @@ async function copyNodes({ catalog, source }: MirrorParts, closed: AbortSignal, 
     else {
       const request = mirrorRequest(node, source.address, catalog)
       const gone = request.remove.services.map(id => ({ id, ...unlistedService(request.node.node, id) }))
-      const kept = await stillThere(source, gone, closed)
+      const kept = await filterExisting(source, gone, closed)
       hidden.push(...kept)
       await push(catalog, keepServices(request, new Set(kept.map(({ id }) => id)), catalog))
     }
@@ -161,7 +161,7 @@ async function copyNodes({ catalog, source }: MirrorParts, closed: AbortSignal, 
   const gone = [...catalog.nodes.all()]
     .filter(({ node, origin }) => origin !== undefined && !there.has(node.toLowerCase()))
     .map(({ node }) => unlistedNode(node))
-  const kept = new Set(await stillThere(source, gone, closed))
+  const kept = new Set(await filterExisting(source, gone, closed))
   for (const node of gone) if (!kept.has(node)) await catalog.execute(releaseNode(node.name, true))
   return { counts: { objects: shown.length - left, left }, hidden: [...hidden, ...kept] }
 }
@@ -171,11 +171,11 @@ async function push(catalog: Catalog, request: SyncRequest): Promise<void> {
 }
 
 async function copyKeys(
-  { catalog, source }: MirrorParts,
+  { catalog, source }: MirrorDeps,
   prefix: string,
   closed: AbortSignal,
   body = '[]',
-): Promise<Copied> {
+): Promise<RoundResult> {
   const pairs = (parseExactly(body) as readonly Fields[]).map((shown): KvData => ({
     key: text(shown.Key),
     flags: readUint64(shown.Flags) ?? 0n,
@@ -185,16 +185,16 @@ async function copyKeys(
     const standing = catalog.kv.get(key)
     return standing?.flags !== flags || !standing.value.equals(value) || !catalog.kv.isMirrored(key)
   }
-  for (const put of together(pairs.filter(differs))) await catalog.execute(mirrorKeys({ put, remove: [] }))
+  for (const put of inBatches(pairs.filter(differs))) await catalog.execute(mirrorKeys({ put, remove: [] }))
   const there = new Set(pairs.map(({ key }) => key))
   const missing = copiesBelow(catalog, prefix).filter(({ key }) => !there.has(key))
-  const hidden = await stillThere(
+  const hidden = await filterExisting(
     source,
     missing.map(({ key }) => unlistedKey(key)),
     closed,
   )
   const kept = new Set(hidden.map(({ name }) => name))
-  for (const copies of together(missing.filter(({ key }) => !kept.has(key))))
+  for (const copies of inBatches(missing.filter(({ key }) => !kept.has(key))))
     await catalog.execute(mirrorKeys({ put: [], remove: copies.map(({ key }) => key) }))
   return { counts: { objects: pairs.length, left: 0 }, hidden }
 }
@@ -204,7 +204,7 @@ const copiesBelow = ({ kv }: Catalog, prefix: string): readonly KvEntry[] =>
   [...kv.keysBelow(prefix)].filter(key => kv.isMirrored(key)).flatMap(key => kv.get(key) ?? [])
 
 /** Splits entries into write batches. */
-function* together<Row extends KvData>(rows: readonly Row[]): Iterable<readonly Row[]> {
+function* inBatches<Row extends KvData>(rows: readonly Row[]): Iterable<readonly Row[]> {
   let portion: Row[] = []
   let bytes = 0
   for (const row of rows) {

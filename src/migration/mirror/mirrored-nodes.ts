@@ -1,5 +1,5 @@
 import { completeCheck, completeService, type CatalogReads, type SyncRequest } from '../../catalog/index.js'
-import { text, texts } from '../../common/field-values.js'
+import { text, stringMap } from '../../common/field-values.js'
 import { isObject, type Fields } from '../../common/plain-data.js'
 import { checkOf, serviceOf } from '../consul-objects.js'
 
@@ -27,8 +27,8 @@ export function mirrorRequest(shown: Fields, origin: string, state: CatalogReads
       node,
       id: '',
       address: text(shown.Address),
-      taggedAddresses: texts(shown.TaggedAddresses),
-      meta: texts(shown.Meta),
+      taggedAddresses: stringMap(shown.TaggedAddresses),
+      meta: stringMap(shown.Meta),
       origin,
     },
     put: { services, checks },

@@ -52,7 +52,7 @@ class Admin implements EtcdAdmin {
 
   async members(linearizable: boolean): Promise<readonly EtcdMember[]> {
     // etcd 3.4 ignores the flag. After a linearizable read, the member has applied every committed membership change.
-    if (linearizable) await this.#decide(methods.range, { key: Buffer.from([0]), countOnly: true })
+    if (linearizable) await this.#callWithQuorum(methods.range, { key: Buffer.from([0]), countOnly: true })
     const { members } = await this.#call(
       methods.memberList,
       { linearizable },
@@ -64,7 +64,7 @@ class Admin implements EtcdAdmin {
   async addLearner(
     peerUrls: readonly string[],
   ): Promise<{ readonly member: EtcdMember; readonly members: readonly EtcdMember[] }> {
-    const { member, members } = await this.#decide(methods.memberAdd, {
+    const { member, members } = await this.#callWithQuorum(methods.memberAdd, {
       peerURLs: peerUrls,
       isLearner: true,
     })
@@ -72,15 +72,15 @@ class Admin implements EtcdAdmin {
   }
 
   async promote(id: string): Promise<void> {
-    await this.#decide(methods.memberPromote, { ID: decimal(id) })
+    await this.#callWithQuorum(methods.memberPromote, { ID: decimal(id) })
   }
 
   async remove(id: string): Promise<void> {
-    await this.#decide(methods.memberRemove, { ID: decimal(id) })
+    await this.#callWithQuorum(methods.memberRemove, { ID: decimal(id) })
   }
 
   async update(id: string, peerUrls: readonly string[]): Promise<void> {
-    await this.#decide(methods.memberUpdate, { ID: decimal(id), peerURLs: peerUrls })
+    await this.#callWithQuorum(methods.memberUpdate, { ID: decimal(id), peerURLs: peerUrls })
   }
 
   async moveLeader(to: string): Promise<void> {
@@ -91,7 +91,7 @@ class Admin implements EtcdAdmin {
     const { alarms } = await this.#call(methods.alarm, { action: alarmAction.get, memberID: '0', alarm: 0 })
     for (const raised of alarms)
       if (raised.alarm === alarmKind.noSpace)
-        await this.#decide(methods.alarm, { action: alarmAction.deactivate, ...raised })
+        await this.#callWithQuorum(methods.alarm, { action: alarmAction.deactivate, ...raised })
   }
 
   async compact(at: Revision): Promise<void> {
@@ -115,7 +115,7 @@ class Admin implements EtcdAdmin {
   }
 
   /** Makes a call that needs a quorum. A member without one fails it immediately. */
-  #decide<Request, Response>(method: Method<Request, Response>, request: Request): Promise<Response> {
+  #callWithQuorum<Request, Response>(method: Method<Request, Response>, request: Request): Promise<Response> {
     return this.#call(method, request, { timeout: this.#timeout, needsLeader: true })
   }
 

@@ -3,7 +3,7 @@ import type { Revision } from '../store.js'
 import type { Caller } from './caller.js'
 import type { Feed } from './feed.js'
 import type { Keyspace } from './keyspace.js'
-import type { Settle } from './settle.js'
+import type { FeedSync } from './settle.js'
 import { methods } from './methods.js'
 import type { ReadLease } from './read-lease/read-lease.js'
 
@@ -11,13 +11,13 @@ import type { ReadLease } from './read-lease/read-lease.js'
  * Maximum reads in flight. One starts per event loop turn, so no caller waits for an earlier read as long as etcd
  * responds within this many turns. If etcd does not respond, this bounds the backlog.
  */
-const maxUnderWay = 16
+const maxInFlight = 16
 
 /** `lease` is undefined if there are no other servers. */
-interface BarrierParts {
+interface BarrierDeps {
   readonly caller: Caller
   readonly feed: Feed
-  readonly settle: Settle
+  readonly settle: FeedSync
   readonly keys: Keyspace
   readonly lease: ReadLease | undefined
 }
@@ -29,10 +29,10 @@ interface BarrierParts {
 export class Barrier {
   readonly #feed: Feed
   readonly #lease: ReadLease | undefined
-  readonly #majority: SharedQuestion
-  readonly #holder: SharedQuestion
+  readonly #majority: CoalescedRead
+  readonly #holder: CoalescedRead
 
-  constructor({ caller, feed, settle, keys, lease }: BarrierParts) {
+  constructor({ caller, feed, settle, keys, lease }: BarrierDeps) {
     this.#feed = feed
     this.#lease = lease
     const key = keys.note('barrier')
@@ -45,8 +45,8 @@ export class Barrier {
       caller.sawTerm(header.raftTerm)
       return await passed(header.revision)
     }
-    this.#majority = new SharedQuestion(askMajority)
-    this.#holder = new SharedQuestion(async () => {
+    this.#majority = new CoalescedRead(askMajority)
+    this.#holder = new CoalescedRead(async () => {
       const newest = await lease?.ask()
       return newest === undefined ? await askMajority() : await passed(newest)
     })
@@ -64,33 +64,33 @@ export class Barrier {
 }
 
 /** Shares one read among all callers in an event loop turn. Several reads may be in flight. */
-class SharedQuestion {
-  readonly #question: () => Promise<Revision>
-  #underWay = 0
-  #gathering: Promise<Revision> | undefined
+class CoalescedRead {
+  readonly #read: () => Promise<Revision>
+  #inFlight = 0
+  #pending: Promise<Revision> | undefined
   #slots: (() => void)[] = []
 
   constructor(question: () => Promise<Revision>) {
-    this.#question = question
+    this.#read = question
   }
 
   ask(): Promise<Revision> {
-    return (this.#gathering ??= this.#next())
+    return (this.#pending ??= this.#next())
   }
 
   async #next(): Promise<Revision> {
     await nextTurn()
-    if (this.#underWay >= maxUnderWay)
+    if (this.#inFlight >= maxInFlight)
       await new Promise<void>(resolve => {
         this.#slots.push(resolve)
       })
     // Later callers need a newer result.
-    this.#gathering = undefined
-    this.#underWay++
+    this.#pending = undefined
+    this.#inFlight++
     try {
-      return await this.#question()
+      return await this.#read()
     } finally {
-      this.#underWay--
+      this.#inFlight--
       this.#slots.shift()?.()
     }
   }

@@ -2,7 +2,7 @@ import type { Clock } from '../../common/clock.js'
 import type { MusterError } from '../../common/errors.js'
 import { storeClosed } from '../errors.js'
 import type { EtcdChannel } from './channel.js'
-import { isEndpointFault, isNoSpace, isUnappliedForNow, isUncertain, noLeader, noSpace, refused } from './failures.js'
+import { isEndpointFault, isNoSpace, isSafeToRetry, isUncertain, noLeader, noSpace, refused } from './failures.js'
 import type { Method } from './methods.js'
 
 /** Retry delays in milliseconds: short enough to find a new leader quickly, long enough not to spin without one. */
@@ -10,7 +10,7 @@ const firstPause = 20
 const maxPause = 100
 
 /** Timeout per attempt. etcd's own timeout is 7 seconds, which would be wasted on a dead leader. */
-const attempt = 1500
+const attemptTimeoutMs = 1500
 
 /** An event to log, with a hint if it is actionable. */
 export interface EtcdStoreEvent {
@@ -19,7 +19,7 @@ export interface EtcdStoreEvent {
   readonly hint?: string
 }
 
-export interface AskOptions {
+export interface RetryOptions {
   readonly hold?: number
   readonly refuse?: (fault: unknown) => MusterError
   /** Timeout per attempt. */
@@ -53,10 +53,10 @@ export class Caller {
   async ask<Request, Response>(
     method: Method<Request, Response>,
     request: Request,
-    { hold = this.hold, refuse = refused, timeoutMs = attempt, needsLeader = true }: AskOptions = {},
+    { hold = this.hold, refuse = refused, timeoutMs = attemptTimeoutMs, needsLeader = true }: RetryOptions = {},
   ): Promise<Response> {
     const end = this.clock.monotonic() + hold
-    for (const pauses = new Pauses(); ;) {
+    for (const pauses = new AttemptBackoff(); ;) {
       if (this.closed) throw storeClosed()
       const endpoint = this.channel.endpoint
       try {
@@ -66,7 +66,7 @@ export class Caller {
         })
       } catch (fault) {
         if (isNoSpace(fault)) throw noSpace(fault)
-        if (!isUnappliedForNow(fault) && !isUncertain(fault)) throw refuse(fault)
+        if (!isSafeToRetry(fault) && !isUncertain(fault)) throw refuse(fault)
         if (isEndpointFault(fault)) this.channel.leave(endpoint)
         const pause = pauses.next()
         if (this.clock.monotonic() + pause >= end) throw noLeader(fault)
@@ -88,7 +88,7 @@ export class Caller {
 }
 
 /** Exponential backoff between attempts. */
-export class Pauses {
+export class AttemptBackoff {
   #next = firstPause
 
   next(): number {

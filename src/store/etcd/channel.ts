@@ -1,6 +1,6 @@
 import { MalformedMessage } from '../../common/protobuf.js'
 import { storeClosed } from '../errors.js'
-import { isAuthDisabled, isAuthFault } from './failures.js'
+import { isAuthDisabled, isAuthError } from './failures.js'
 import { Call, type CallEvents } from './grpc/call.js'
 import { GrpcFault, grpcCode } from './grpc/fault.js'
 import { Link } from './link.js'
@@ -62,7 +62,7 @@ export class EtcdChannel {
     try {
       return await this.#unary(method, request, options, token)
     } catch (fault) {
-      if (this.#connection.auth === undefined || !isAuthFault(fault)) throw fault
+      if (this.#connection.auth === undefined || !isAuthError(fault)) throw fault
       // Concurrent calls share one new token.
       if (this.#token === login) this.#token = undefined
       return await this.#unary(method, request, options, await this.#authenticated(options))
@@ -105,7 +105,7 @@ export class EtcdChannel {
           handlers.data(decode(method, bytes))
         },
         end: fault => {
-          if (isAuthFault(fault)) this.#token = undefined
+          if (isAuthError(fault)) this.#token = undefined
           this.#streams.delete(abort)
           if (close !== undefined) handlers.end(fault)
           else reject(fault ?? new Error('the stream ended before it began'))

@@ -15,7 +15,7 @@ export function detailsOf(fault: unknown): string {
 const outdatedToken = /revision of auth store is old|revision in header is old/
 
 /** The token is missing, expired or outdated. */
-export const isAuthFault = (fault: unknown): boolean =>
+export const isAuthError = (fault: unknown): boolean =>
   codeOf(fault) === grpcCode.unauthenticated
   || /invalid auth token|user name is empty/.test(detailsOf(fault))
   || outdatedToken.test(detailsOf(fault))
@@ -34,11 +34,11 @@ export const isEndpointFault = (fault: unknown): boolean =>
   && (fault.code === grpcCode.unavailable || fault.code === grpcCode.deadline || memberUnfit.test(detailsOf(fault)))
 
 /** etcd did nothing, and the same request may work a moment later. */
-const refusedForNow = [memberUnfit, outdatedToken, /^too many requests/]
+const transientErrors = [memberUnfit, outdatedToken, /^too many requests/]
 
 /** Whether the failed call was definitely not applied and may be retried. */
-export const isUnappliedForNow = (fault: unknown): boolean =>
-  wasNotSent(fault) || refusedForNow.some(text => text.test(detailsOf(fault)))
+export const isSafeToRetry = (fault: unknown): boolean =>
+  wasNotSent(fault) || transientErrors.some(text => text.test(detailsOf(fault)))
 
 /** Whether the outcome of the failed call is unknown. A read may be retried. */
 export const isUncertain = (fault: unknown): boolean => {
@@ -121,7 +121,7 @@ export const refused = (fault: unknown): MusterError =>
     : new MusterError('STORE_FAILED', `etcd refused: ${detailsOf(fault)}`, {
         status: 503,
         cause: fault,
-        ...(codeOf(fault) === grpcCode.denied || codeOf(fault) === grpcCode.unauthenticated || isAuthFault(fault)
+        ...(codeOf(fault) === grpcCode.denied || codeOf(fault) === grpcCode.unauthenticated || isAuthError(fault)
           ? { hint: "the user must have a role that may read and write every key that begins with the store's prefix" }
           : {}),
       })

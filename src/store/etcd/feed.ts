@@ -2,7 +2,7 @@ import { changeRevision, WatchHub } from '../watch-hub.js'
 import type { HistoryLimits } from '../watch-hub.js'
 import { revision } from '../store.js'
 import type { Change, Snapshot } from '../store.js'
-import { Pauses } from './caller.js'
+import { AttemptBackoff } from './caller.js'
 import type { Caller } from './caller.js'
 import type { Stream } from './channel.js'
 import { detailsOf, isEndpointFault } from './failures.js'
@@ -11,7 +11,7 @@ import type { Keyspace } from './keyspace.js'
 import { load } from './load.js'
 import { eventType } from './etcd-messages.js'
 import type { WatchRequest, WatchResponse } from './etcd-messages.js'
-import { Reached } from './reached.js'
+import { RevisionTracker } from './reached.js'
 import type { ReadLease } from './read-lease/read-lease.js'
 import { methods } from './methods.js'
 
@@ -21,10 +21,10 @@ const progressRetryMs = 250
 const catchUpMs = 200
 
 /** How a stream ended: what was compacted, or what went wrong. `canceled`: etcd rejected the watch. */
-type Ended = { readonly compacted: number } | { readonly fault: unknown; readonly canceled?: true }
+type StreamEnd = { readonly compacted: number } | { readonly fault: unknown; readonly canceled?: true }
 
 /** Changes received together, complete up to `revision`. */
-interface Arrival {
+interface ReceivedChanges {
   readonly changes: readonly Change[]
   readonly revision: number
 }
@@ -36,9 +36,9 @@ interface Arrival {
 export class Feed {
   readonly hub: WatchHub
   /** The revision that watchers have seen. */
-  readonly reached: Reached
+  readonly reached: RevisionTracker
   /** The revision received from etcd. Changes between `reached` and this are withheld. */
-  readonly received: Reached
+  readonly received: RevisionTracker
   readonly #caller: Caller
   readonly #keys: Keyspace
   /** The last modified revision of each key. */
@@ -48,11 +48,11 @@ export class Feed {
   readonly #format: FormatGuard
   readonly #lease: ReadLease | undefined
   #stream: Stream<WatchRequest> | undefined
-  #endStream: ((ended: Ended) => void) | undefined
-  #heard = 0
+  #endStream: ((ended: StreamEnd) => void) | undefined
+  #lastResponseAt = 0
   #startedAt = 0
-  #pieces: WatchResponse['events'][] = []
-  #keptBack: Arrival[] = []
+  #fragments: WatchResponse['events'][] = []
+  #withheld: ReceivedChanges[] = []
   #lost = false
   #progress: ((revision: number) => void)[] = []
 
@@ -73,8 +73,8 @@ export class Feed {
     this.#silence = options.silence
     this.#format = options.format
     this.#lease = options.lease
-    this.reached = new Reached(snapshot.revision)
-    this.received = new Reached(snapshot.revision)
+    this.reached = new RevisionTracker(snapshot.revision)
+    this.received = new RevisionTracker(snapshot.revision)
     this.hub = new WatchHub(
       snapshot.revision,
       async (after, at) => (await load(caller, keys, { after, at })).entries,
@@ -124,23 +124,23 @@ export class Feed {
   }
 
   async #run(): Promise<void> {
-    const pauses = new Pauses()
+    const pauses = new AttemptBackoff()
     while (!this.#caller.closed) {
       const endpoint = this.#caller.channel.endpoint
       const before = this.received.revision
-      const ended = await this.#follow()
+      const ended = await this.#watch()
       if (this.#caller.closed) return
       try {
         if ('compacted' in ended) await this.#reload(ended.compacted)
         else {
-          this.#noteLoss(ended.fault)
+          this.#reportLoss(ended.fault)
           if (isEndpointFault(ended.fault)) this.#caller.channel.leave(endpoint)
           // For an outdated token, etcd 3.4 cancels a watch with "permission denied". A read renews the token.
           if (ended.canceled)
             await this.#caller.ask(methods.range, { key: this.#keys.note('barrier'), countOnly: true })
         }
       } catch (fault) {
-        this.#noteLoss(fault)
+        this.#reportLoss(fault)
       }
       if (this.received.revision > before) pauses.reset()
       await this.#caller.pause(pauses.next())
@@ -148,18 +148,18 @@ export class Feed {
   }
 
   /** Watches from the last received revision until the stream ends. */
-  async #follow(): Promise<Ended> {
-    const ended = new Promise<Ended>(resolve => {
+  async #watch(): Promise<StreamEnd> {
+    const ended = new Promise<StreamEnd>(resolve => {
       this.#endStream = resolve
     })
-    this.#pieces = []
-    this.#startedAt = this.#heard = this.#caller.clock.monotonic()
+    this.#fragments = []
+    this.#startedAt = this.#lastResponseAt = this.#caller.clock.monotonic()
     try {
       const stream = await this.#caller.channel.stream(
         methods.watch,
         {
           data: response => {
-            this.#take(response)
+            this.#onResponse(response)
           },
           end: fault => {
             this.#endStream?.({ fault: fault ?? new Error('etcd closed it') })
@@ -178,7 +178,7 @@ export class Feed {
           fragment: true,
         },
       })
-      const watchdog = this.#guard(stream)
+      const watchdog = this.#startWatchdog(stream)
       const result = await ended
       watchdog.cancel()
       stream.close()
@@ -191,12 +191,12 @@ export class Feed {
     }
   }
 
-  #guard(stream: Stream<WatchRequest>): { cancel(): void } {
+  #startWatchdog(stream: Stream<WatchRequest>): { cancel(): void } {
     let timer = this.#caller.clock.after(this.#silence / 2, () => {
       look()
     })
     const look = (): void => {
-      const silent = this.#caller.clock.monotonic() - this.#heard
+      const silent = this.#caller.clock.monotonic() - this.#lastResponseAt
       if (silent >= 2 * this.#silence) {
         this.#endStream?.({ fault: new Error(`no response for ${silent} ms`) })
         return
@@ -211,8 +211,8 @@ export class Feed {
     }
   }
 
-  #take(response: WatchResponse): void {
-    this.#heard = this.#caller.clock.monotonic()
+  #onResponse(response: WatchResponse): void {
+    this.#lastResponseAt = this.#caller.clock.monotonic()
     this.#caller.sawTerm(response.header.raftTerm)
     if (response.canceled) {
       this.#endStream?.(
@@ -232,10 +232,11 @@ export class Feed {
     }
     if (response.created) return
     if (response.fragment) {
-      this.#pieces.push(response.events)
+      this.#fragments.push(response.events)
       return
     }
-    const events = this.#pieces.length === 0 ? response.events : [...this.#pieces.splice(0), response.events].flat()
+    const events =
+      this.#fragments.length === 0 ? response.events : [...this.#fragments.splice(0), response.events].flat()
     const last = events.at(-1)
     // A response without events is a progress notification: the watch has delivered everything up to this revision.
     if (last === undefined) this.#arrive({ changes: [], revision: response.header.revision })
@@ -267,25 +268,25 @@ export class Feed {
   }
 
   /** Queues received changes and publishes those that watchers may see. */
-  #arrive(arrival: Arrival): void {
+  #arrive(arrival: ReceivedChanges): void {
     this.received.advance(arrival.revision)
-    this.#keptBack.push(arrival)
+    this.#withheld.push(arrival)
     this.release()
   }
 
   /** Publishes withheld changes that have become visible. Entries without changes wait only for those before them. */
   release(): void {
-    for (let next = this.#keptBack[0]; next !== undefined; next = this.#keptBack[0]) {
+    for (let next = this.#withheld[0]; next !== undefined; next = this.#withheld[0]) {
       if (next.changes.length > 0 && this.#lease?.allows(next.revision) === false) {
         this.#lease.wait(next.revision)
         return
       }
-      this.#keptBack.shift()
+      this.#withheld.shift()
       this.#publish(next)
     }
   }
 
-  #publish({ changes, revision: reached }: Arrival): void {
+  #publish({ changes, revision: reached }: ReceivedChanges): void {
     for (const change of changes) {
       if (change.kind === 'put') this.#index.set(change.entry.key, change.entry.modified)
       else this.#index.delete(change.key)
@@ -306,7 +307,7 @@ export class Feed {
     await this.#format.ensure()
     await this.#lease?.learn()
     // The reloaded snapshot includes the withheld changes.
-    this.#keptBack = []
+    this.#withheld = []
     const standing = new Set<string>()
     const changes: Change[] = []
     for (const entry of snapshot.entries) {
@@ -319,7 +320,7 @@ export class Feed {
     this.#arrive({ changes, revision: snapshot.revision })
   }
 
-  #noteLoss(fault: unknown): void {
+  #reportLoss(fault: unknown): void {
     if (this.#lost) return
     this.#lost = true
     this.#caller.report({

@@ -2,7 +2,7 @@ import type { Clock, Timer } from '../../common/clock.js'
 import { Pacing } from './pacing.js'
 
 /** The fraction of expected callers to wait for, since some do other work first. */
-const enough = 0.9
+const minExpectedShare = 0.9
 
 /** Stop waiting after this many milliseconds without a new caller. */
 const quietMs = 1
@@ -11,7 +11,7 @@ const quietMs = 1
 const maxHoldMs = 4
 
 /** Minimum ratio of queued to in-flight transactions for sending a concurrent batch. */
-const minGroupShare = 0.75
+const minBatchShare = 0.75
 
 /**
  * Delays a batch while more transactions are expected, since etcd takes nearly as long for a few as for many. Callers
@@ -19,13 +19,13 @@ const minGroupShare = 0.75
  * overload it pays to wait for others too ({@link Pacing}). A single caller, or one that finds the store idle, is not
  * delayed.
  */
-export class Gathering {
+export class BatchDelay {
   readonly #clock: Clock
-  readonly #over: () => void
+  readonly #onReady: () => void
   readonly #pacing = new Pacing()
   #expected = 0
   #answeredAt = -Infinity
-  #cameAt = -Infinity
+  #arrivedAt = -Infinity
   #sentAt = -Infinity
   #alarm: { readonly at: number; readonly timer: Timer } | undefined
   #closed = false
@@ -33,12 +33,12 @@ export class Gathering {
   /** @param over called when delayed transactions may be sent */
   constructor(clock: Clock, over: () => void) {
     this.#clock = clock
-    this.#over = over
+    this.#onReady = over
   }
 
   /** Records a new transaction. */
   came(): void {
-    this.#cameAt = this.#clock.monotonic()
+    this.#arrivedAt = this.#clock.monotonic()
   }
 
   /**
@@ -57,7 +57,7 @@ export class Gathering {
   answered(count: number, waiting: number): void {
     this.#expected = count + waiting
     this.#answeredAt = this.#clock.monotonic()
-    this.#cameAt = this.#answeredAt
+    this.#arrivedAt = this.#answeredAt
   }
 
   /**
@@ -66,10 +66,10 @@ export class Gathering {
    */
   holds(waiting: number, underWay = 0): boolean {
     if (this.#closed) return false
-    if (waiting < minGroupShare * underWay) return true
-    const expectsMore = underWay === 0 && waiting < enough * this.#expected
+    if (waiting < minBatchShare * underWay) return true
+    const expectsMore = underWay === 0 && waiting < minExpectedShare * this.#expected
     const until = Math.max(
-      expectsMore ? Math.min(this.#answeredAt + maxHoldMs, this.#cameAt + quietMs) : -Infinity,
+      expectsMore ? Math.min(this.#answeredAt + maxHoldMs, this.#arrivedAt + quietMs) : -Infinity,
       this.#sentAt + this.#pacing.intervalBefore(waiting),
     )
     if (this.#clock.monotonic() >= until) return false
@@ -88,7 +88,7 @@ export class Gathering {
     this.#alarm?.timer.cancel()
     const timer = this.#clock.after(Math.max(0, at - this.#clock.monotonic()), () => {
       this.#alarm = undefined
-      this.#over()
+      this.#onReady()
     })
     this.#alarm = { at, timer }
   }

@@ -2,8 +2,8 @@ import type { Timer } from '../../common/clock.js'
 import { leaseLost, storeClosed } from '../errors.js'
 import { revision } from '../store.js'
 import type { Committed, Transaction } from '../store.js'
-import { transactionFault } from '../transaction-fault.js'
-import { Pauses } from './caller.js'
+import { transactionError } from '../transaction-fault.js'
+import { AttemptBackoff } from './caller.js'
 import type { Caller } from './caller.js'
 import { footprintOf } from './claims.js'
 import type { Claims } from './claims.js'
@@ -14,7 +14,7 @@ import {
   isNoSpace,
   isTooLarge,
   isTooManyOperations,
-  isUnappliedForNow,
+  isSafeToRetry,
   isUncertain,
   noLeader,
   noSpace,
@@ -24,31 +24,31 @@ import {
 } from './failures.js'
 import type { Fence } from './fence.js'
 import type { Feed } from './feed.js'
-import { Gathering } from './gathering.js'
+import { BatchDelay } from './gathering.js'
 import type { Keyspace } from './keyspace.js'
 import { Limits } from './limits.js'
-import { leaseOf, puts } from './member.js'
-import type { Group, Member } from './member.js'
+import { leaseOf, hasPut } from './member.js'
+import type { CommitBatch, PendingCommit } from './member.js'
 import type { TxnResponse } from './etcd-messages.js'
 import { Queue } from './queue.js'
-import type { Settle } from './settle.js'
-import { suspect } from './suspicion.js'
+import type { FeedSync } from './settle.js'
+import { detectLeaderChange } from './suspicion.js'
 import { methods } from './methods.js'
 
 /** Maximum batches in flight, so one can be in transit while another is being written. */
-const maxUnderWay = 3
+const maxInFlight = 3
 
 /** Minimum time that must remain for an attempt, in milliseconds. */
-const leastTime = 20
+const minAttemptMs = 20
 
 /** Maximum time that the next batch waits for watchers to see the previous one, in milliseconds. */
-const lateness = 5
+const maxWatchWaitMs = 5
 
 /**
  * Milliseconds to wait for the response to a batch applied just before the fence was raised, which may arrive after the
  * fence's.
  */
-const grace = 50
+const fenceGraceMs = 50
 
 const nothing = Buffer.alloc(0)
 
@@ -59,19 +59,19 @@ type Outcome = { readonly response: TxnResponse } | { readonly fault: unknown }
  * accumulates while others are in flight. Transactions that were definitely not applied are retried within the hold
  * timeout.
  */
-export class Groups {
+export class CommitBatcher {
   /** Whether etcd is out of space. */
   full = false
   readonly #caller: Caller
   readonly #keys: Keyspace
   readonly #feed: Feed
-  readonly #settle: Settle
+  readonly #settle: FeedSync
   readonly #fence: Fence
   readonly #limits: Limits
   readonly #queue = new Queue()
-  readonly #gathering: Gathering
-  readonly #underWay = new Set<Group>()
-  readonly #pauses = new Pauses()
+  readonly #batchDelay: BatchDelay
+  readonly #inFlight = new Set<CommitBatch>()
+  readonly #pauses = new AttemptBackoff()
   #scheduled = false
   #paused = false
   #closing = false
@@ -82,21 +82,21 @@ export class Groups {
   /** Applied batches that watchers have not seen yet. */
   #unseen = 0
 
-  constructor(parts: { caller: Caller; keys: Keyspace; feed: Feed; settle: Settle; fence: Fence }) {
+  constructor(parts: { caller: Caller; keys: Keyspace; feed: Feed; settle: FeedSync; fence: Fence }) {
     this.#caller = parts.caller
     this.#keys = parts.keys
     this.#feed = parts.feed
     this.#settle = parts.settle
     this.#fence = parts.fence
     this.#limits = new Limits(parts.caller, parts.keys)
-    this.#gathering = new Gathering(parts.caller.clock, () => {
+    this.#batchDelay = new BatchDelay(parts.caller.clock, () => {
       this.#wake()
     })
   }
 
   submit(transaction: Transaction): Promise<Committed> {
     return new Promise((resolve, reject) => {
-      const fault = this.#closing ? storeClosed() : transactionFault(transaction)
+      const fault = this.#closing ? storeClosed() : transactionError(transaction)
       if (fault !== undefined) {
         reject(fault)
         return
@@ -109,7 +109,7 @@ export class Groups {
         resolve,
         reject,
       })
-      this.#gathering.came()
+      this.#batchDelay.came()
       this.#wake()
     })
   }
@@ -117,7 +117,7 @@ export class Groups {
   /** Rejects new transactions and waits for the accepted ones to complete. */
   close(): Promise<void> {
     this.#closing = true
-    this.#gathering.close()
+    this.#batchDelay.close()
     return new Promise(resolve => {
       this.#idle.push(resolve)
       this.#wake()
@@ -127,7 +127,7 @@ export class Groups {
   /** See {@link Brake}. */
   async holdBack(): Promise<() => void> {
     this.#brakes++
-    if (this.#underWay.size + this.#unseen > 0)
+    if (this.#inFlight.size + this.#unseen > 0)
       await new Promise<void>(resolve => {
         this.#arrived.push(resolve)
       })
@@ -147,57 +147,59 @@ export class Groups {
   }
 
   #dispatch(): void {
-    while (this.#maySetOut()) {
+    while (this.#canSend()) {
       const group = this.#queue.take(this.#limits, this.#claims())
       if (group === undefined) break
-      this.#underWay.add(group)
-      void this.#travel(group)
+      this.#inFlight.add(group)
+      void this.#commitBatch(group)
         .catch((fault: unknown) => {
           rejectAll(group.members, refused(fault))
         })
         .finally(() => {
-          this.#underWay.delete(group)
+          this.#inFlight.delete(group)
           this.#wake()
         })
     }
-    if (this.#underWay.size + this.#unseen === 0) for (const arrived of this.#arrived.splice(0)) arrived()
-    if (this.#underWay.size > 0 || this.#unseen > 0 || this.#queue.length > 0) return
+    if (this.#inFlight.size + this.#unseen === 0) for (const arrived of this.#arrived.splice(0)) arrived()
+    if (this.#inFlight.size > 0 || this.#unseen > 0 || this.#queue.length > 0) return
     for (const idle of this.#idle.splice(0)) idle()
   }
 
-  #maySetOut(): boolean {
+  #canSend(): boolean {
     if (this.#paused || this.#brakes > 0 || this.#queue.length === 0) return false
-    return this.#underWay.size < maxUnderWay && !this.#gathering.holds(this.#queue.length, this.#travelling())
+    return (
+      this.#inFlight.size < maxInFlight && !this.#batchDelay.holds(this.#queue.length, this.#inFlightTransactions())
+    )
   }
 
-  #travelling(): number {
+  #inFlightTransactions(): number {
     let count = 0
-    for (const { members } of this.#underWay) count += members.length
+    for (const { members } of this.#inFlight) count += members.length
     return count
   }
 
   #claims(): Claims[] {
-    return [...this.#underWay].map(({ claims }) => claims)
+    return [...this.#inFlight].map(({ claims }) => claims)
   }
 
-  async #travel(group: Group): Promise<void> {
+  async #commitBatch(group: CommitBatch): Promise<void> {
     const sent = { fence: this.#fence.version, reached: this.#feed.reached.revision }
     const endpoint = this.#caller.channel.endpoint
-    const cameBack = this.#gathering.sent()
+    const cameBack = this.#batchDelay.sent()
     const outcome = await this.#send(group)
     if ('response' in outcome) {
-      cameBack(this.#queue.length + this.#travelling())
-      await this.#answer(group, outcome.response)
+      cameBack(this.#queue.length + this.#inFlightTransactions())
+      await this.#handleResponse(group, outcome.response)
       return
     }
     const { fault } = outcome
     if (isEndpointFault(fault)) this.#caller.channel.leave(endpoint)
-    if (isUnappliedForNow(fault)) await this.#requeue(group, fault)
-    else if (isLeaseGone(fault)) this.#findLost(group)
-    else if (isNoSpace(fault)) this.#refuseFull(group, fault)
+    if (isSafeToRetry(fault)) await this.#requeue(group, fault)
+    else if (isLeaseGone(fault)) this.#isolateLostLease(group)
+    else if (isNoSpace(fault)) this.#rejectFull(group, fault)
     else if (isTooManyOperations(fault)) await this.#learnOperations(group, fault)
     else if (isTooLarge(fault)) this.#learnBytes(group, fault)
-    else if (isUncertain(fault)) await this.#find(group, sent, fault)
+    else if (isUncertain(fault)) await this.#resolveUncertain(group, sent, fault)
     else rejectAll(group.members, refused(fault))
   }
 
@@ -205,10 +207,10 @@ export class Groups {
    * Sends a batch. If the Raft leader changes meanwhile, raises the fence instead of waiting for a response that will
    * not come.
    */
-  async #send({ members }: Group): Promise<Outcome> {
-    const left = this.#left(members)
+  async #send({ members }: CommitBatch): Promise<Outcome> {
+    const left = this.#timeLeft(members)
     // Do not send a batch that cannot complete in time: its outcome would be unknown.
-    if (left < leastTime) return { fault: new Error('no leader') }
+    if (left < minAttemptMs) return { fault: new Error('no leader') }
     let cancel: (() => void) | undefined
     let release: (() => void) | undefined
     const version = this.#fence.version
@@ -220,7 +222,7 @@ export class Groups {
           success: members.map(({ encoded }) => ({ requestTxn: encoded.request })),
           // etcd checks its quota only for top-level puts in either branch, not for nested ones, so add a put to the
           // rarely taken failure branch.
-          failure: members.some(puts) ? [{ requestPut: { key: this.#keys.note('beat'), value: nothing } }] : [],
+          failure: members.some(hasPut) ? [{ requestPut: { key: this.#keys.note('beat'), value: nothing } }] : [],
         },
         {
           timeout: left,
@@ -235,7 +237,7 @@ export class Groups {
         (fault: unknown): Outcome => ({ fault }),
       )
     const suspected = new Promise<void>(resolve => {
-      release = suspect(this.#caller, this.#caller.term, resolve)
+      release = detectLeaderChange(this.#caller, this.#caller.term, resolve)
     })
     const first = await Promise.race([call, suspected])
     release?.()
@@ -243,7 +245,7 @@ export class Groups {
     const lost: Outcome = { fault: new Error('the leader changed') }
     try {
       while (this.#fence.version <= version) await this.#fence.raise()
-      return await Promise.race([call, this.#caller.pause(grace).then(() => lost)])
+      return await Promise.race([call, this.#caller.pause(fenceGraceMs).then(() => lost)])
     } catch (fault) {
       return { fault }
     } finally {
@@ -251,7 +253,7 @@ export class Groups {
     }
   }
 
-  async #answer({ members }: Group, { header, succeeded, responses }: TxnResponse): Promise<void> {
+  async #handleResponse({ members }: CommitBatch, { header, succeeded, responses }: TxnResponse): Promise<void> {
     this.#caller.sawTerm(header.raftTerm)
     this.#pauses.reset()
     if (!succeeded) {
@@ -261,30 +263,34 @@ export class Groups {
       return
     }
     const accepted = members.map((_, i) => responses[i]?.responseTxn?.succeeded === true)
-    if (this.full && members.some((member, i) => accepted[i] === true && puts(member))) {
+    if (this.full && members.some((member, i) => accepted[i] === true && hasPut(member))) {
       this.full = false
       this.#caller.report({ kind: 'writable', message: 'etcd is accepting writes again' })
     }
     // Wait so that callers whose commits resolve can join the next batch, but do not delay it for a slow watch.
     let late: Timer | undefined
     await Promise.race([
-      this.#shown(members, accepted, header.revision),
+      this.#resolveWhenVisible(members, accepted, header.revision),
       new Promise<void>(resolve => {
-        late = this.#caller.clock.after(lateness, resolve)
+        late = this.#caller.clock.after(maxWatchWaitMs, resolve)
       }),
     ])
     late?.cancel()
   }
 
   /** Resolves the commits once watchers have seen the writes. The next batch may already be in flight. */
-  async #shown(members: readonly Member[], accepted: readonly boolean[], at: number): Promise<void> {
+  async #resolveWhenVisible(
+    members: readonly PendingCommit[],
+    accepted: readonly boolean[],
+    at: number,
+  ): Promise<void> {
     this.#unseen++
     try {
       await this.#settle.until(at)
       // etcd's revision also counts writes to other prefixes; report one that watchers will reach.
       const seen = revision(Math.min(at, this.#feed.hub.revision))
       // Update this before resolving; otherwise a single caller that commits again immediately would be delayed.
-      this.#gathering.answered(members.length, this.#queue.length)
+      this.#batchDelay.answered(members.length, this.#queue.length)
       members.forEach(({ resolve }, i) => {
         resolve({ ok: accepted[i] === true, revision: seen })
       })
@@ -297,9 +303,9 @@ export class Groups {
   }
 
   /** Requeues an unapplied batch at the front and pauses. Rejects transactions whose hold timeout has passed. */
-  async #requeue(group: Group, fault: unknown): Promise<void> {
+  async #requeue(group: CommitBatch, fault: unknown): Promise<void> {
     this.#queue.putBack(group.members)
-    this.#underWay.delete(group)
+    this.#inFlight.delete(group)
     if (!this.#paused) {
       this.#paused = true
       await this.#caller.pause(this.#pauses.next())
@@ -309,7 +315,7 @@ export class Groups {
   }
 
   /** A lease in the batch has ended, but etcd does not report which one, so bisect. */
-  #findLost({ members }: Group): void {
+  #isolateLostLease({ members }: CommitBatch): void {
     const leased = members.filter(member => leaseOf(member) !== undefined)
     const only = leased.length === 1 ? leased[0] : undefined
     if (only === undefined) this.#queue.putBackHalved(leased)
@@ -317,7 +323,7 @@ export class Groups {
     this.#queue.putBack(members.filter(member => !leased.includes(member)))
   }
 
-  #refuseFull({ members }: Group, fault: unknown): void {
+  #rejectFull({ members }: CommitBatch, fault: unknown): void {
     if (!this.full)
       this.#caller.report({
         kind: 'full',
@@ -326,20 +332,20 @@ export class Groups {
       })
     this.full = true
     // A full etcd still accepts deletions.
-    rejectAll(members.filter(puts), noSpace(fault))
-    this.#queue.putBack(members.filter(member => !puts(member)))
+    rejectAll(members.filter(hasPut), noSpace(fault))
+    this.#queue.putBack(members.filter(member => !hasPut(member)))
   }
 
-  async #learnOperations({ members, operations }: Group, fault: unknown): Promise<void> {
+  async #learnOperations({ members, operations }: CommitBatch, fault: unknown): Promise<void> {
     if (operations > this.#limits.operations || members.length === 1) await this.#limits.learnOperations(operations)
     else await this.#limits.learnOperations(Math.min(operations, this.#limits.operations))
-    const fits = ({ encoded }: Member): boolean => encoded.operations + 1 <= this.#limits.operations
+    const fits = ({ encoded }: PendingCommit): boolean => encoded.operations + 1 <= this.#limits.operations
     for (const member of members)
       if (!fits(member)) member.reject(this.#limits.tooManyOperations(member.encoded.operations, fault))
     this.#queue.putBack(members.filter(fits))
   }
 
-  #learnBytes({ members, bytes }: Group, fault: unknown): void {
+  #learnBytes({ members, bytes }: CommitBatch, fault: unknown): void {
     const [only] = members
     if (members.length === 1 && only !== undefined) {
       only.reject(this.#limits.tooManyBytes(only.encoded.bytes, fault))
@@ -354,13 +360,13 @@ export class Groups {
    * feed reaches the fence, a transaction whose keys are unchanged since it was sent was not applied and is retried.
    * The others fail as uncertain.
    */
-  async #find(
-    { members }: Group,
+  async #resolveUncertain(
+    { members }: CommitBatch,
     sent: { readonly fence: number; readonly reached: number },
     fault: unknown,
   ): Promise<void> {
     try {
-      if (this.#left(members) <= 0) throw uncertain(fault)
+      if (this.#timeLeft(members) <= 0) throw uncertain(fault)
       while (this.#fence.version <= sent.fence) await this.#fence.raise()
       await this.#settle.until(this.#fence.revision)
       const touched = members.filter(
@@ -376,12 +382,12 @@ export class Groups {
   }
 
   /** Milliseconds until the latest hold timeout among these transactions. */
-  #left(members: readonly Member[]): number {
+  #timeLeft(members: readonly PendingCommit[]): number {
     const newest = members.reduce((newest, { since }) => Math.max(newest, since), 0)
     return newest + this.#caller.hold - this.#caller.clock.monotonic()
   }
 }
 
-const rejectAll = (members: readonly Member[], reason: Error): void => {
+const rejectAll = (members: readonly PendingCommit[], reason: Error): void => {
   for (const { reject } of members) reject(reason)
 }

@@ -28,7 +28,7 @@ export class Keyspace {
   constructor(prefix: string) {
     this.#prefix = prefix
     this.#length = Buffer.byteLength(prefix)
-    this.#end = after(prefix)
+    this.#end = prefixRangeEnd(prefix)
     this.all = { key: prefix === '' ? everything : Buffer.from(prefix), rangeEnd: this.#end }
     this.data = { key: this.#from(''), rangeEnd: this.#end }
   }
@@ -55,7 +55,7 @@ export class Keyspace {
 
   /** Converts an etcd key-value pair to a store entry. */
   entry(key: string, { value, createRevision, modRevision }: KeyValue): Entry {
-    return { key, value: alone(value), created: revision(createRevision), modified: revision(modRevision) }
+    return { key, value: detach(value), created: revision(createRevision), modified: revision(modRevision) }
   }
 
   #from(from: string): Buffer {
@@ -64,7 +64,7 @@ export class Keyspace {
 }
 
 /** Returns the first key after all keys with this prefix. */
-function after(prefix: string): Buffer {
+function prefixRangeEnd(prefix: string): Buffer {
   const end = Buffer.from(prefix)
   for (let at = end.length - 1; at >= 0; at--) {
     const byte = end[at] ?? 0
@@ -79,4 +79,4 @@ function after(prefix: string): Buffer {
  * Copies a long-lived value out of the receive buffer, which it would otherwise pin, unless it fills at least half of
  * that buffer.
  */
-const alone = (value: Buffer): Buffer => (value.buffer.byteLength <= 2 * value.length ? value : Buffer.from(value))
+const detach = (value: Buffer): Buffer => (value.buffer.byteLength <= 2 * value.length ? value : Buffer.from(value))

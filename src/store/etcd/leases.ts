@@ -2,20 +2,20 @@ import type { Duration } from '../../common/duration.js'
 import { addTo } from '../../common/grouped.js'
 import { invalid, leaseLost, storeClosed } from '../errors.js'
 import type { Lease, LeaseId } from '../store.js'
-import { Pauses } from './caller.js'
+import { AttemptBackoff } from './caller.js'
 import type { Caller } from './caller.js'
 import type { Stream } from './channel.js'
 import { isEndpointFault, isLeaseGone, noLeader } from './failures.js'
 import type { KeepAliveRequest, KeepAliveResponse } from './etcd-messages.js'
 import { GrpcFault, grpcCode } from './grpc/fault.js'
-import type { Settle } from './settle.js'
+import type { FeedSync } from './settle.js'
 import { methods } from './methods.js'
 
 /** A keep-alive with no response for this many milliseconds went to a dead leader and is resent on a new stream. */
-const silence = 1500
+const keepAliveTimeoutMs = 1500
 
 /** Milliseconds that an idle stream stays open. */
-const lingering = 30_000
+const idleStreamMs = 30_000
 
 interface Waiting {
   readonly since: number
@@ -26,13 +26,13 @@ interface Waiting {
 /** etcd leases. All keep-alives share one stream, which stays open while any are pending and briefly afterward. */
 export class EtcdLeases {
   readonly #caller: Caller
-  readonly #settle: Settle
+  readonly #settle: FeedSync
   readonly #waiting = new Map<LeaseId, Waiting[]>()
   #stream: Stream<KeepAliveRequest> | undefined
   #running = false
   #endStream: ((fault: Error | undefined) => void) | undefined
 
-  constructor(caller: Caller, settle: Settle) {
+  constructor(caller: Caller, settle: FeedSync) {
     this.#caller = caller
     this.#settle = settle
   }
@@ -86,7 +86,7 @@ export class EtcdLeases {
   /** Reopens the stream for as long as keep-alives are pending. */
   async #run(): Promise<void> {
     this.#running = true
-    const pauses = new Pauses()
+    const pauses = new AttemptBackoff()
     while (this.#waiting.size > 0 && !this.#caller.closed) {
       const endpoint = this.#caller.channel.endpoint
       const fault = await this.#serve()
@@ -115,13 +115,13 @@ export class EtcdLeases {
         {
           data: response => {
             answered = this.#caller.clock.monotonic()
-            this.#take(response)
+            this.#onResponse(response)
           },
           end: fault => {
             this.#endStream?.(fault ?? new Error('etcd closed the stream'))
           },
         },
-        { timeout: silence },
+        { timeout: keepAliveTimeoutMs },
       )
       this.#stream = stream
       for (const [ID, waiters] of this.#waiting) for (const _ of waiters) stream.write({ ID })
@@ -131,12 +131,12 @@ export class EtcdLeases {
           answered,
           Math.min(...[...this.#waiting.values()].map(([first]) => first?.since ?? now)),
         )
-        if (this.#waiting.size === 0 && now - answered >= lingering) this.#endStream?.(undefined)
-        else if (this.#waiting.size > 0 && now - oldest >= silence)
+        if (this.#waiting.size === 0 && now - answered >= idleStreamMs) this.#endStream?.(undefined)
+        else if (this.#waiting.size > 0 && now - oldest >= keepAliveTimeoutMs)
           this.#endStream?.(new GrpcFault(grpcCode.deadline, 'no response to a keep-alive'))
-        else timer = this.#caller.clock.after(silence / 3, look)
+        else timer = this.#caller.clock.after(keepAliveTimeoutMs / 3, look)
       }
-      timer = this.#caller.clock.after(silence / 3, look)
+      timer = this.#caller.clock.after(keepAliveTimeoutMs / 3, look)
       return await ended
     } catch (fault) {
       return fault
@@ -148,7 +148,7 @@ export class EtcdLeases {
     }
   }
 
-  #take({ ID, TTL }: KeepAliveResponse): void {
+  #onResponse({ ID, TTL }: KeepAliveResponse): void {
     const id = ID as LeaseId
     const waiters = this.#waiting.get(id)
     const first = waiters?.shift()

@@ -13,7 +13,7 @@ const maxOperations = 2048
 const maxBytes = 64 * 1024
 
 /** The number of operations that any etcd accepts, and a description of its default size limit. */
-const leastOperations = 8
+const minOperations = 8
 const usualBytes = '--max-request-bytes: just under 10 MiB for a managed etcd, otherwise 1.5 MiB by default'
 
 /**
@@ -35,14 +35,14 @@ export class Limits {
   /** Finds the operation limit by binary search, using transactions that contain only conditions. */
   async learnOperations(refused: number): Promise<void> {
     if (this.#probed) {
-      this.operations = Math.min(this.operations, Math.max(leastOperations, refused - 1))
+      this.operations = Math.min(this.operations, Math.max(minOperations, refused - 1))
       return
     }
     this.#probed = true
-    let [taken, above] = [leastOperations, refused]
+    let [taken, above] = [minOperations, refused]
     while (taken + 1 < above) {
       const middle = (taken + above) >>> 1
-      if (await this.#takes(middle)) taken = middle
+      if (await this.#accepts(middle)) taken = middle
       else above = middle
     }
     this.operations = Math.min(this.operations, taken)
@@ -76,7 +76,7 @@ export class Limits {
     )
   }
 
-  async #takes(count: number): Promise<boolean> {
+  async #accepts(count: number): Promise<boolean> {
     const one = {
       result: compareResult.equal,
       target: compareTarget.version,

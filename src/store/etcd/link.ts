@@ -24,7 +24,7 @@ export class Link {
   /** Cache of encoded request headers. */
   readonly #blocks = new Map<string, Buffer>()
   #current: Http2Connection | undefined
-  #dialling: Dialling | undefined
+  #dialing: Dialling | undefined
   #isClosed = false
 
   constructor(endpoint: string, connection: EtcdConnection) {
@@ -68,12 +68,12 @@ export class Link {
 
   close(): void {
     this.#isClosed = true
-    this.#dialling?.abandon(closed())
+    this.#dialing?.abandon(closed())
     this.#current?.close(closed())
   }
 
   #dial(): Dialling {
-    if (this.#dialling !== undefined) return this.#dialling
+    if (this.#dialing !== undefined) return this.#dialing
     const dialling = dial({
       endpoint: this.endpoint,
       tls: this.#connection.tls,
@@ -81,14 +81,14 @@ export class Link {
       keepAlive,
       timeoutMs: dialTimeoutMs,
     })
-    this.#dialling = dialling
+    this.#dialing = dialling
     dialling.connection.then(
       connection => {
         this.#current = connection
-        this.#dialling = undefined
+        this.#dialing = undefined
       },
       () => {
-        this.#dialling = undefined
+        this.#dialing = undefined
       },
     )
     return dialling

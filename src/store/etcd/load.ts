@@ -7,12 +7,12 @@ import { MusterError } from '../../common/errors.js'
 import { methods } from './methods.js'
 
 /** Keys per page: enough to need few requests, but small enough for pages of large values. */
-const page = 2000
+const pageSize = 2000
 
 /** Timeout per page, which may hold hundreds of megabytes. */
 const timeoutMs = 30_000
 
-interface Wanted {
+interface LoadOptions {
   readonly after?: number
   readonly at?: number
   readonly hold?: number
@@ -24,7 +24,7 @@ interface Wanted {
  * Loads the entries modified after `after` (0 for all), as of revision `at` or the latest.
  * @throws MusterError STORE_COMPACTED if `at` has been compacted
  */
-export async function load(caller: Caller, keys: Keyspace, wanted: Wanted = {}): Promise<Snapshot> {
+export async function load(caller: Caller, keys: Keyspace, wanted: LoadOptions = {}): Promise<Snapshot> {
   for (;;) {
     try {
       return await loadOnce(caller, keys, wanted)
@@ -38,7 +38,7 @@ export async function load(caller: Caller, keys: Keyspace, wanted: Wanted = {}):
 async function loadOnce(
   caller: Caller,
   keys: Keyspace,
-  { after = 0, at = 0, hold, local = false }: Wanted,
+  { after = 0, at = 0, hold, local = false }: LoadOptions,
 ): Promise<Snapshot> {
   const entries: Entry[] = []
   let { key } = keys.data
@@ -48,14 +48,14 @@ async function loadOnce(
       {
         key,
         rangeEnd: keys.data.rangeEnd,
-        limit: page,
+        limit: pageSize,
         revision: wanted,
         minModRevision: after === 0 ? 0 : after + 1,
         ...(local && { serializable: true }),
       },
       {
         needsLeader: !local,
-        refuse: fault => (isCompacted(fault) ? gone(wanted) : refused(fault)),
+        refuse: fault => (isCompacted(fault) ? compactedError(wanted) : refused(fault)),
         timeoutMs,
         ...(hold === undefined ? {} : { hold }),
       },
@@ -73,4 +73,5 @@ async function loadOnce(
   }
 }
 
-const gone = (at: number): MusterError => new MusterError('STORE_COMPACTED', `revision ${at} has been compacted away`)
+const compactedError = (at: number): MusterError =>
+  new MusterError('STORE_COMPACTED', `revision ${at} has been compacted away`)

@@ -4,7 +4,7 @@ import type { Claims, Footprint } from './claims.js'
 import type { Encoded } from './encode.js'
 
 /** A pending transaction and the callbacks for its outcome. */
-export interface Member {
+export interface PendingCommit {
   readonly transaction: Transaction
   readonly footprint: Footprint
   readonly encoded: Encoded
@@ -15,17 +15,17 @@ export interface Member {
 }
 
 /** Transactions that are sent together. */
-export interface Group {
-  readonly members: readonly Member[]
+export interface CommitBatch {
+  readonly members: readonly PendingCommit[]
   readonly claims: Claims
   readonly bytes: number
   /** Operations counted against etcd's limit, including the batch's own conditions. */
   readonly operations: number
 }
 
-export const leaseOf = ({ transaction }: Member): LeaseId | undefined => {
+export const leaseOf = ({ transaction }: PendingCommit): LeaseId | undefined => {
   for (const write of transaction.then) if (write.kind === 'put' && write.lease !== undefined) return write.lease
   return undefined
 }
 
-export const puts = ({ transaction }: Member): boolean => transaction.then.some(({ kind }) => kind === 'put')
+export const hasPut = ({ transaction }: PendingCommit): boolean => transaction.then.some(({ kind }) => kind === 'put')

@@ -1,5 +1,5 @@
 /** Latency and caller count are estimated from this many recent batches, none older than `ms`. */
-const remembered = { groups: 8, ms: 1000 } as const
+const sampleWindow = { groups: 8, ms: 1000 } as const
 
 /** The minimum round trip time grows by this factor per batch, since a new leader may be farther away. */
 const aging = 1.002
@@ -33,8 +33,8 @@ export class Pacing {
   /** Records a completed batch. */
   note(trip: RoundTrip): void {
     this.#recent = [...this.#recent, trip]
-      .slice(-remembered.groups)
-      .filter(({ answeredAt }) => trip.answeredAt - answeredAt <= remembered.ms)
+      .slice(-sampleWindow.groups)
+      .filter(({ answeredAt }) => trip.answeredAt - answeredAt <= sampleWindow.ms)
     this.#quickestMs = Math.min(msOf(trip), this.#quickestMs * aging)
     // Use the median, since a single stall is not overload.
     const typicalMs = this.#recent.map(msOf).sort((a, b) => a - b)[(this.#recent.length - 1) >> 1] ?? 0

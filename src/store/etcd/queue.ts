@@ -1,50 +1,51 @@
 import { Claims } from './claims.js'
 import type { Limits } from './limits.js'
-import type { Group, Member } from './member.js'
+import type { CommitBatch, PendingCommit } from './member.js'
 
 /** Maximum queued writes scanned per batch. Bounds the cost that many writes to one key impose on others. */
 const maxScanned = 8192
 
 /** The waiting transactions, in order. */
 export class Queue {
-  #waiting: Member[] = []
+  #waiting: PendingCommit[] = []
   /** Halves of a rejected batch, which are sent unchanged and before anything else. */
-  readonly #pieces: (readonly Member[])[] = []
+  readonly #splitBatches: (readonly PendingCommit[])[] = []
 
   get length(): number {
-    return this.#waiting.length + this.#pieces.length
+    return this.#waiting.length + this.#splitBatches.length
   }
 
-  push(member: Member): void {
+  push(member: PendingCommit): void {
     this.#waiting.push(member)
   }
 
   /** Requeues transactions at the front, preserving their order. */
-  putBack(members: readonly Member[]): void {
+  putBack(members: readonly PendingCommit[]): void {
     this.#waiting = [...members, ...this.#waiting]
   }
 
   /** Requeues transactions as two batches, to find a bad one by bisection. */
-  putBackHalved(members: readonly Member[]): void {
+  putBackHalved(members: readonly PendingCommit[]): void {
     const half = Math.ceil(members.length / 2)
-    for (const piece of [members.slice(0, half), members.slice(half)]) if (piece.length > 0) this.#pieces.push(piece)
+    for (const piece of [members.slice(0, half), members.slice(half)])
+      if (piece.length > 0) this.#splitBatches.push(piece)
   }
 
   /**
    * Takes the next batch that may run alongside those in flight, or undefined if there is none. Preserves order, except
    * that a transaction that conflicts with an earlier one waits, as do all that depend on it.
    */
-  take(limits: Limits, underWay: readonly Claims[]): Group | undefined {
-    const piece = this.#pieces.findIndex(
+  take(limits: Limits, underWay: readonly Claims[]): CommitBatch | undefined {
+    const piece = this.#splitBatches.findIndex(
       members => !members.some(({ footprint }) => underWay.some(claims => claims.conflictsWith(footprint))),
     )
-    if (piece >= 0) return groupOf(this.#pieces.splice(piece, 1)[0] ?? [])
+    if (piece >= 0) return batchOf(this.#splitBatches.splice(piece, 1)[0] ?? [])
     // Split batches came first, so nothing may overtake them.
     const blocked = new Claims()
-    for (const members of this.#pieces) for (const { footprint } of members) blocked.add(footprint)
+    for (const members of this.#splitBatches) for (const { footprint } of members) blocked.add(footprint)
     const claims = new Claims()
-    const taken: Member[] = []
-    const left: Member[] = []
+    const taken: PendingCommit[] = []
+    const left: PendingCommit[] = []
     let [bytes, largest, at] = [0, 0, 0]
     for (; at < this.#waiting.length && at < maxScanned; at++) {
       const member = this.#waiting[at]
@@ -75,20 +76,20 @@ export class Queue {
   }
 
   /** Removes and returns the transactions submitted up to a time. */
-  expire(before: number): Member[] {
-    const expired = [...this.#pieces.flat(), ...this.#waiting].filter(({ since }) => since <= before)
+  expire(before: number): PendingCommit[] {
+    const expired = [...this.#splitBatches.flat(), ...this.#waiting].filter(({ since }) => since <= before)
     if (expired.length === 0) return expired
     this.#waiting = this.#waiting.filter(({ since }) => since > before)
-    const pieces = this.#pieces
+    const pieces = this.#splitBatches
       .splice(0)
       .map(members => members.filter(({ since }) => since > before))
       .filter(({ length }) => length > 0)
-    this.#pieces.push(...pieces)
+    this.#splitBatches.push(...pieces)
     return expired
   }
 }
 
-function groupOf(members: readonly Member[]): Group {
+function batchOf(members: readonly PendingCommit[]): CommitBatch {
   const claims = new Claims()
   let [bytes, largest] = [0, 0]
   for (const { footprint, encoded } of members) {

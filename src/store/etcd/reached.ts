@@ -1,7 +1,7 @@
 import { storeClosed } from '../errors.js'
 
 /** A monotonically increasing revision that callers can wait for. */
-export class Reached {
+export class RevisionTracker {
   revision: number
   #waiting: { readonly revision: number; readonly resolve: () => void; readonly reject: (reason: Error) => void }[] = []
 

@@ -9,21 +9,21 @@ import { methods } from './methods.js'
  * Changes normally arrive within this many milliseconds of the response. After that, the revision may belong to another
  * prefix.
  */
-const usual = 25
+const expectedDelayMs = 25
 
 /** Milliseconds after which the watch is presumed stuck. */
-const stuck = 1000
+const stuckAfterMs = 1000
 
 /**
  * Waits until the watch feed has delivered everything up to a revision. etcd revisions also count writes to other
  * prefixes, which produce no events. In that case it writes an internal key, whose event arrives after all earlier
  * ones.
  */
-export class Settle {
+export class FeedSync {
   readonly #caller: Caller
   readonly #feed: Feed
   readonly #keys: Keyspace
-  #beating: Promise<number> | undefined
+  #pendingMarker: Promise<number> | undefined
 
   constructor(caller: Caller, feed: Feed, keys: Keyspace) {
     this.#caller = caller
@@ -42,20 +42,20 @@ export class Settle {
 
   async #received(revision: number): Promise<void> {
     const { received } = this.#feed
-    if (received.revision >= revision || (await this.#within(revision, usual + this.#feed.catchingUp))) return
+    if (received.revision >= revision || (await this.#within(revision, expectedDelayMs + this.#feed.catchingUp))) return
     const end = this.#caller.clock.monotonic() + this.#caller.hold
     while (received.revision < revision) {
-      const beat = await (this.#beating ??= this.#beat().finally(() => {
-        this.#beating = undefined
+      const beat = await (this.#pendingMarker ??= this.#writeMarker().finally(() => {
+        this.#pendingMarker = undefined
       }))
-      if (await this.#within(Math.min(beat, revision), stuck)) continue
+      if (await this.#within(Math.min(beat, revision), stuckAfterMs)) continue
       this.#feed.restart()
       if (this.#caller.clock.monotonic() >= end) throw noLeader(new Error('lost the watch on the store'))
     }
   }
 
   /** Writes the internal key and resolves to its revision. */
-  async #beat(): Promise<number> {
+  async #writeMarker(): Promise<number> {
     try {
       const { header } = await this.#caller.ask(methods.txn, {
         compare: [],

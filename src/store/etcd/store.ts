@@ -28,13 +28,13 @@ import { noLeader } from './failures.js'
 import { Feed } from './feed.js'
 import { Fence } from './fence.js'
 import { FormatGuard } from './format.js'
-import { Groups } from './groups.js'
+import { CommitBatcher } from './groups.js'
 import { Keyspace } from './keyspace.js'
 import { EtcdLeases } from './leases.js'
 import { load } from './load.js'
 import { ReadLease } from './read-lease/read-lease.js'
 import type { ReadPeers } from './read-lease/types.js'
-import { Settle } from './settle.js'
+import { FeedSync } from './settle.js'
 import type { EtcdAdmin, EtcdConnection } from './types.js'
 
 export interface EtcdStoreOptions {
@@ -71,9 +71,9 @@ export interface EtcdStoreOptions {
 export const openEtcdStore = (options: EtcdStoreOptions): Store => new EtcdStore(options)
 
 /** The components created after the first load. */
-interface Parts {
+interface Components {
   readonly feed: Feed
-  readonly groups: Groups
+  readonly groups: CommitBatcher
   readonly leases: EtcdLeases
   readonly barrier: Barrier
   readonly lease: ReadLease | undefined
@@ -85,11 +85,11 @@ class EtcdStore implements Store {
   readonly #options: EtcdStoreOptions
   readonly #admin: EtcdAdmin
   readonly #format: FormatGuard
-  #parts: Parts | undefined
-  #beginning: Promise<Snapshot> | undefined
+  #components: Components | undefined
+  #starting: Promise<Snapshot> | undefined
   #closing: Promise<void> | undefined
   /** Calls waiting for the first load. */
-  readonly #entering = new Set<Promise<Parts>>()
+  readonly #waitingForStart = new Set<Promise<Components>>()
 
   constructor(options: EtcdStoreOptions) {
     this.#options = options
@@ -102,24 +102,24 @@ class EtcdStore implements Store {
       report: options.report ?? (() => undefined),
     })
     this.#format = new FormatGuard(this.#caller, this.#keys, options.onIncompatible ?? (() => undefined))
-    options.connection.takeBrake?.(() => this.#parts?.groups.holdBack() ?? Promise.resolve(() => undefined))
+    options.connection.takeBrake?.(() => this.#components?.groups.holdBack() ?? Promise.resolve(() => undefined))
   }
 
   async load({ local = false }: { readonly local?: boolean } = {}): Promise<Snapshot> {
     if (this.#closing !== undefined) throw storeClosed()
-    if (this.#beginning === undefined) return await this.#begin()
-    await this.#beginning
+    if (this.#starting === undefined) return await this.#start()
+    await this.#starting
     if (local) return await load(this.#caller, this.#keys, { local })
     const snapshot = await load(this.#caller, this.#keys, { hold: Infinity })
-    await this.#parts?.lease?.admit(snapshot.revision)
+    await this.#components?.lease?.admit(snapshot.revision)
     return snapshot
   }
 
   /** @throws MusterError STORE_CLOSED, or STORE_COMPACTED for a revision before the first load */
   watch(after: Revision, on: (batch: Batch) => void): Subscription {
     if (this.#closing !== undefined) throw storeClosed()
-    if (this.#parts === undefined) throw compacted(after, after)
-    const watcher = this.#parts.feed.hub.add(after, on)
+    if (this.#components === undefined) throw compacted(after, after)
+    const watcher = this.#components.feed.hub.add(after, on)
     // Catch up asynchronously: callers do not expect a callback before `watch` has returned.
     if (watcher.behind)
       setImmediate(() => {
@@ -130,21 +130,21 @@ class EtcdStore implements Store {
 
   async commit(transaction: Transaction): Promise<Committed> {
     if (this.#closing !== undefined) throw storeClosed()
-    return await (this.#parts ?? (await this.#ready())).groups.submit(transaction)
+    return await (this.#components ?? (await this.#ready())).groups.submit(transaction)
   }
 
   async barrier({ ofMajority = false }: { readonly ofMajority?: boolean } = {}): Promise<Revision> {
     if (this.#closing !== undefined) throw storeClosed()
-    return await (this.#parts ?? (await this.#ready())).barrier.pass(ofMajority)
+    return await (this.#components ?? (await this.#ready())).barrier.pass(ofMajority)
   }
 
   async lease(ttl: Duration): Promise<Lease> {
     if (this.#closing !== undefined) throw storeClosed()
-    return await (this.#parts ?? (await this.#ready())).leases.grant(ttl)
+    return await (this.#components ?? (await this.#ready())).leases.grant(ttl)
   }
 
   resumeLease(id: LeaseId, ttl: Duration): Lease {
-    const handle = async (): Promise<Lease> => (this.#parts ?? (await this.#ready())).leases.handle(id, ttl)
+    const handle = async (): Promise<Lease> => (this.#components ?? (await this.#ready())).leases.handle(id, ttl)
     return {
       id,
       ttl,
@@ -163,8 +163,8 @@ class EtcdStore implements Store {
     const [status, members] = await Promise.all([this.#admin.status(), this.#admin.members(false)])
     return {
       engine: 'etcd',
-      writable: status.leader !== '' && !status.alarms.includes('NOSPACE') && this.#parts?.groups.full !== true,
-      revision: this.#parts?.feed.hub.revision ?? revision(1),
+      writable: status.leader !== '' && !status.alarms.includes('NOSPACE') && this.#components?.groups.full !== true,
+      revision: this.#components?.feed.hub.revision ?? revision(1),
       term: status.term,
       members: members.map(({ id, name, peerUrls }) => ({
         id: name === '' ? id : name,
@@ -179,19 +179,19 @@ class EtcdStore implements Store {
   }
 
   async #close(): Promise<void> {
-    await Promise.allSettled(this.#entering)
-    await this.#parts?.groups.close()
-    await this.#parts?.lease?.close()
+    await Promise.allSettled(this.#waitingForStart)
+    await this.#components?.groups.close()
+    await this.#components?.lease?.close()
     this.#caller.closed = true
-    this.#parts?.feed.close()
-    this.#parts?.leases.close()
+    this.#components?.feed.close()
+    this.#components?.leases.close()
     this.#caller.channel.close()
     this.#admin.close()
   }
 
   /** Runs the first load and starts the watch. */
-  #begin(): Promise<Snapshot> {
-    return (this.#beginning ??= this.#format
+  #start(): Promise<Snapshot> {
+    return (this.#starting ??= this.#format
       .ensure()
       .then(() => load(this.#caller, this.#keys, { hold: Infinity }))
       .then(async snapshot => {
@@ -200,18 +200,18 @@ class EtcdStore implements Store {
         const parts = this.#build(snapshot)
         await parts.lease?.learn()
         await parts.lease?.admit(snapshot.revision)
-        this.#parts = parts
+        this.#components = parts
         // Keep no reference to the snapshot, so that its memory is freed after use.
-        this.#beginning = Promise.resolve({ revision: snapshot.revision, entries: [] })
+        this.#starting = Promise.resolve({ revision: snapshot.revision, entries: [] })
         return snapshot
       })
       .catch((fault: unknown) => {
-        this.#beginning = undefined
+        this.#starting = undefined
         throw fault
       }))
   }
 
-  #build(snapshot: Snapshot): Parts {
+  #build(snapshot: Snapshot): Components {
     const [caller, keys] = [this.#caller, this.#keys]
     const { peers, instance = randomUUID() } = this.#options
     const lease = peers && new ReadLease({ caller, keys, peers, self: { instance, life: randomUUID() } })
@@ -221,7 +221,7 @@ class EtcdStore implements Store {
       format: this.#format,
       lease,
     })
-    const settle = new Settle(caller, feed, keys)
+    const settle = new FeedSync(caller, feed, keys)
     const fence = new Fence(caller, keys, instance)
     lease?.begin({
       reached: feed.reached,
@@ -233,17 +233,17 @@ class EtcdStore implements Store {
     return {
       feed,
       lease,
-      groups: new Groups({ caller, keys, feed, settle, fence }),
+      groups: new CommitBatcher({ caller, keys, feed, settle, fence }),
       leases: new EtcdLeases(caller, settle),
       barrier: new Barrier({ caller, feed, settle, keys, lease }),
     }
   }
 
-  #ready(): Promise<Parts> {
-    const entering = this.#enter().finally(() => {
-      this.#entering.delete(entering)
+  #ready(): Promise<Components> {
+    const entering = this.#waitForStart().finally(() => {
+      this.#waitingForStart.delete(entering)
     })
-    this.#entering.add(entering)
+    this.#waitingForStart.add(entering)
     return entering
   }
 
@@ -251,14 +251,14 @@ class EtcdStore implements Store {
    * Waits up to the hold timeout for the first load.
    * @throws MusterError STORE_NO_LEADER
    */
-  async #enter(): Promise<Parts> {
-    const begun = this.#begin()
+  async #waitForStart(): Promise<Components> {
+    const begun = this.#start()
     const late = this.#caller.pause(this.#caller.hold).then(() => {
       throw noLeader(new Error('the first load got no response'))
     })
     late.catch(() => undefined)
     await Promise.race([begun, late])
-    if (this.#parts === undefined) throw storeClosed()
-    return this.#parts
+    if (this.#components === undefined) throw storeClosed()
+    return this.#components
   }
 }

@@ -12,7 +12,7 @@ const stalledAfterMs = 800
  * only after 7 seconds. Calls `on` once, when there is a leader in a later term, or when the endpoint has been left for
  * another one because it has no leader or has stalled. Returns a function that stops the polling.
  */
-export function suspect(caller: Caller, sentIn: number, on: () => void): () => void {
+export function detectLeaderChange(caller: Caller, sentIn: number, on: () => void): () => void {
   const { channel, clock } = caller
   const { endpoint } = channel
   let over = false

@@ -9,11 +9,11 @@ export interface EtcdConnection {
   readonly tls?: { readonly ca?: string; readonly cert?: string; readonly key?: string }
   readonly auth?: { readonly user: string; readonly password: string }
   /** Receives a function that pauses the store's writes, for use during a planned etcd restart. */
-  readonly takeBrake?: (brake: Brake) => void
+  readonly takeBrake?: (brake: PauseWrites) => void
 }
 
 /** Pauses writes and resolves once none are in flight. New writes wait until the returned function is called. */
-export type Brake = () => Promise<() => void>
+export type PauseWrites = () => Promise<() => void>
 
 /** `id` is etcd's member ID in hexadecimal. `name` is '' until the member first starts. */
 export interface EtcdMember {

@@ -1,5 +1,5 @@
 /** One response on the event stream: which request it belongs to and how to reconstruct its body. */
-export interface AnswerEvent {
+export interface ResponseEvent {
   /** The index of the request within the stream. */
   readonly watch: number
   readonly status: number
@@ -17,19 +17,19 @@ export class EventReader {
   #rest = ''
 
   /** Returns the events that this chunk completes. */
-  read(piece: string): readonly AnswerEvent[] {
+  read(piece: string): readonly ResponseEvent[] {
     const blocks = (this.#rest + piece).split('\n\n')
     this.#rest = blocks.pop() ?? ''
     return blocks.flatMap(eventOf)
   }
 }
 
-function eventOf(block: string): readonly AnswerEvent[] {
+function eventOf(block: string): readonly ResponseEvent[] {
   const lines = block.split('\n').flatMap(line => (line.startsWith('data: ') ? [line.slice(6)] : []))
   const [about, ...body] = lines
-  return about === undefined ? [] : [{ ...(JSON.parse(about) as Omit<AnswerEvent, 'body'>), body: body.join('\n') }]
+  return about === undefined ? [] : [{ ...(JSON.parse(about) as Omit<ResponseEvent, 'body'>), body: body.join('\n') }]
 }
 
 /** Applies an event to the previous body. */
-export const bodyAfter = (before: string, { keep, body }: AnswerEvent): string =>
+export const bodyAfter = (before: string, { keep, body }: ResponseEvent): string =>
   keep === undefined ? body : before.slice(0, keep[0]) + body + before.slice(before.length - keep[1])

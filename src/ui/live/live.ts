@@ -2,7 +2,7 @@ import { signal, type Signal } from '@preact/signals'
 import { useEffect } from 'preact/hooks'
 import { urlOf, withQuery } from '../api.js'
 import { credentials, token } from '../session.js'
-import { bodyAfter, EventReader, type AnswerEvent } from './events.js'
+import { bodyAfter, EventReader, type ResponseEvent } from './events.js'
 
 /**
  * The current response to a watched request. When ready, `hint` is set if the result is empty because ACLs filtered out
@@ -13,7 +13,7 @@ export type Live<Data> =
   | { readonly state: 'ready'; readonly data: Data; readonly index: string; readonly hint: string }
   | { readonly state: 'refused'; readonly status: number; readonly message: string; readonly hint: string }
 
-interface Followed {
+interface WatchedRequest {
   readonly path: string
   readonly answer: Signal<Live<unknown>>
   /** Number of components that use it. */
@@ -24,13 +24,13 @@ interface Followed {
 }
 
 /** The agent counts as unreachable after this much silence. It sends a heartbeat every 5 seconds. */
-const silence = 12_000
+const heartbeatTimeoutMs = 12_000
 
 /** Delay before an unused request is dropped from the stream. */
-const lingering = 2000
+const unwatchDelayMs = 2000
 
 /** Unused responses are cached up to this count, for back navigation. */
-const maxKept = 12
+const maxCached = 12
 
 const loading: Live<never> = { state: 'loading' }
 
@@ -40,7 +40,7 @@ export const lostSince = signal<number | undefined>(undefined)
 /** Time of the last data from the agent. */
 let lastHeard = Date.now()
 
-const followed = new Map<string, Followed>()
+const watched = new Map<string, WatchedRequest>()
 let connection: { readonly abort: AbortController; readonly paths: ReadonlySet<string> } | undefined
 let scheduled: ReturnType<typeof setTimeout> | undefined
 
@@ -56,21 +56,21 @@ export function useLive<Data>(path: string | undefined): Live<Data> {
     update(0)
     return () => {
       entry.users--
-      update(lingering)
+      update(unwatchDelayMs)
     }
   }, [path])
   return path === undefined ? loading : (entryOf(path).answer.value as Live<Data>)
 }
 
-function entryOf(path: string): Followed {
-  const known = followed.get(path)
+function entryOf(path: string): WatchedRequest {
+  const known = watched.get(path)
   if (known !== undefined) return known
-  for (const [old, { users }] of followed) {
-    if (followed.size <= maxKept) break
-    if (users === 0) followed.delete(old)
+  for (const [old, { users }] of watched) {
+    if (watched.size <= maxCached) break
+    if (users === 0) watched.delete(old)
   }
   const entry = { path, answer: signal<Live<unknown>>(loading), users: 0, body: '', index: undefined }
-  followed.set(path, entry)
+  watched.set(path, entry)
   return entry
 }
 
@@ -80,7 +80,7 @@ function update(delay: number): void {
   else if (scheduled !== undefined) return
   scheduled = setTimeout(() => {
     scheduled = undefined
-    const shown = [...followed.values()].filter(({ users }) => users > 0)
+    const shown = [...watched.values()].filter(({ users }) => users > 0)
     if (document.hidden || shown.length === 0) disconnect()
     else if (connection?.paths.size !== shown.length || shown.some(({ path }) => connection?.paths.has(path) !== true))
       void connect(shown)
@@ -92,7 +92,7 @@ function disconnect(): void {
   connection = undefined
 }
 
-async function connect(shown: readonly Followed[]): Promise<void> {
+async function connect(shown: readonly WatchedRequest[]): Promise<void> {
   disconnect()
   const abort = new AbortController()
   const mine = (connection = { abort, paths: new Set(shown.map(({ path }) => path)) })
@@ -105,14 +105,14 @@ async function connect(shown: readonly Followed[]): Promise<void> {
   connection = undefined
   lostSince.value ??= lastHeard
   // The next connection may reach another agent, where these indexes are meaningless.
-  for (const entry of followed.values()) entry.index = undefined
+  for (const entry of watched.values()) entry.index = undefined
   update(500)
 }
 
-async function receive(shown: readonly Followed[], abort: AbortController): Promise<void> {
+async function receive(shown: readonly WatchedRequest[], abort: AbortController): Promise<void> {
   const targets = shown.map(({ path, index }) => withQuery(path, { index }))
   const query = new URLSearchParams([...targets.map(target => ['watch', target]), ['patch', '']])
-  let watchdog = setTimeout(() => abort.abort(), silence)
+  let watchdog = setTimeout(() => abort.abort(), heartbeatTimeoutMs)
   try {
     const { ok, body } = await fetch(urlOf(`/v1/agent/stream?${query.toString()}`), {
       headers: credentials(),
@@ -125,17 +125,17 @@ async function receive(shown: readonly Followed[], abort: AbortController): Prom
       const { done, value } = await reader.read()
       if (done || abort.signal.aborted) return
       clearTimeout(watchdog)
-      watchdog = setTimeout(() => abort.abort(), silence)
+      watchdog = setTimeout(() => abort.abort(), heartbeatTimeoutMs)
       lastHeard = Date.now()
       lostSince.value = undefined
-      for (const event of events.read(value)) take(shown[event.watch], event)
+      for (const event of events.read(value)) applyEvent(shown[event.watch], event)
     }
   } finally {
     clearTimeout(watchdog)
   }
 }
 
-function take(entry: Followed | undefined, event: AnswerEvent): void {
+function applyEvent(entry: WatchedRequest | undefined, event: ResponseEvent): void {
   if (entry === undefined) return
   entry.body = bodyAfter(entry.body, event)
   entry.index = event.index
@@ -153,7 +153,7 @@ document.addEventListener('visibilitychange', () => {
 // Logging in or out changes what is visible.
 token.subscribe(() => {
   disconnect()
-  for (const entry of followed.values()) {
+  for (const entry of watched.values()) {
     entry.index = undefined
     entry.answer.value = loading
   }

@@ -2,7 +2,7 @@ import { request } from '../api.js'
 import { address, linkTo } from '../address.js'
 import { useLive } from '../live/live.js'
 import { Action } from '../parts/action.js'
-import { Answered } from '../parts/answered.js'
+import { LoadedData } from '../parts/answered.js'
 import { token, logInWith } from '../session.js'
 import { texts } from '../texts.js'
 import { aclKinds } from './acl-kinds.js'
@@ -42,12 +42,18 @@ export function Access() {
           </a>
         ))}
       </nav>
-      {kind !== undefined ? <AclObjects key={kind.tab} kind={kind} /> : token.value === '' ? <LogIn /> : <Own />}
+      {kind !== undefined ? (
+        <AclObjects key={kind.tab} kind={kind} />
+      ) : token.value === '' ? (
+        <LogIn />
+      ) : (
+        <CurrentToken />
+      )}
     </>
   )
 }
 
-function Own() {
+function CurrentToken() {
   const self = useLive<OwnToken>('/v1/acl/token/self?expanded=true')
   const logOut = async (): Promise<void> => {
     // A token created by a login has no further use, so revoke it.
@@ -56,11 +62,11 @@ function Own() {
   }
   return (
     <>
-      <Answered of={self}>{own => <OwnRights token={own} />}</Answered>
+      <LoadedData of={self}>{own => <TokenPermissions token={own} />}</LoadedData>
       <div class="buttons">
         <Action label={words.logOut} work={logOut} />
       </div>
-      <Missing />
+      <RecentDenials />
     </>
   )
 }
@@ -73,7 +79,7 @@ function identitiesOf(token: OwnToken): readonly string[] {
   return [...new Set([...services, ...nodes])]
 }
 
-function OwnRights({ token }: { readonly token: OwnToken }) {
+function TokenPermissions({ token }: { readonly token: OwnToken }) {
   const { AccessorID, Description, ExpirationTime } = token
   const policies = token.ExpandedPolicies ?? []
   const identities = identitiesOf(token)
@@ -109,7 +115,7 @@ interface MissingRules {
 }
 
 /** Recently denied requests, shown to users who can grant the permissions. */
-function Missing() {
+function RecentDenials() {
   const missing = useLive<MissingRules>('/v1/acl/missing')
   if (missing.state !== 'ready' || missing.data.Tokens.length === 0) return null
   return (

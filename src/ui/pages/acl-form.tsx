@@ -1,14 +1,14 @@
 import { useState } from 'preact/hooks'
-import { read, Refusal, request, withQuery } from '../api.js'
+import { read, ApiError, request, withQuery } from '../api.js'
 import { datacenter, goTo, linkTo } from '../address.js'
 import { Action, useWork } from '../parts/action.js'
-import { Answered, Empty } from '../parts/answered.js'
+import { LoadedData, Empty } from '../parts/answered.js'
 import { Copyable } from '../parts/copy.js'
 import { OriginLink } from '../parts/origin.js'
 import { useData } from '../parts/use-data.js'
 import { texts } from '../texts.js'
 import { AclField } from './acl-field.js'
-import { readField, textIn, writtenField, type AclKind, type AclObject } from './acl-kinds.js'
+import { readField, textIn, formatField, type AclKind, type AclObject } from './acl-kinds.js'
 
 const { access: words } = texts
 
@@ -21,9 +21,9 @@ export function AclForm({ kind, id }: { readonly kind: AclKind; readonly id: str
   if (secret !== '') return <NewSecret secret={secret} />
   if (id === '') return <Fields kind={kind} before={{}} id="" onSecret={setSecret} />
   return (
-    <Answered of={found} absent={<Empty title={words.gone(id)} />}>
+    <LoadedData of={found} absent={<Empty title={words.gone(id)} />}>
       {before => <Fields kind={kind} before={before} id={id} onSecret={setSecret} />}
-    </Answered>
+    </LoadedData>
   )
 }
 
@@ -56,7 +56,7 @@ function Fields({ kind, before, id, onSecret }: FieldsProps) {
   const save = async (): Promise<void> => {
     // Fields that were not edited may have changed since the form was opened.
     const current = id === '' ? before : await read<AclObject>(path)
-    const saved = (await (await request('PUT', path, changed(kind, current, written))).json()) as AclObject
+    const saved = (await (await request('PUT', path, applyEdits(kind, current, written))).json()) as AclObject
     if (id === '' && kind.tab === 'tokens') onSecret(textIn(saved, 'SecretID'))
     else goTo(['access', kind.tab])
   }
@@ -73,7 +73,7 @@ function Fields({ kind, before, id, onSecret }: FieldsProps) {
           key={name}
           label={words.fields[name] ?? name}
           form={form}
-          value={written[name] ?? writtenField(before, name, form)}
+          value={written[name] ?? formatField(before, name, form)}
           onInput={text => {
             setWritten({ ...written, [name]: text })
           }}
@@ -110,16 +110,16 @@ function Remove({ kind, path, name }: { readonly kind: AclKind; readonly path: s
 }
 
 /** Returns the object with the form's edits applied. */
-function changed({ fields }: AclKind, before: AclObject, written: Readonly<Record<string, string>>): AclObject {
+function applyEdits({ fields }: AclKind, before: AclObject, written: Readonly<Record<string, string>>): AclObject {
   const values = Object.entries(fields).flatMap(([name, form]) => {
     // A select's displayed value counts even if the user has not changed it.
     const isChoice = typeof form === 'object' && 'oneOf' in form
-    const text = written[name] ?? (isChoice ? writtenField(before, name, form) : undefined)
+    const text = written[name] ?? (isChoice ? formatField(before, name, form) : undefined)
     if (text === undefined) return []
     try {
       return [[name, readField(text, form, before[name])] as const]
     } catch (error) {
-      throw new Refusal(words.badJson(words.fields[name] ?? name), 0, error instanceof Error ? error.message : '')
+      throw new ApiError(words.badJson(words.fields[name] ?? name), 0, error instanceof Error ? error.message : '')
     }
   })
   return { ...before, ...Object.fromEntries(values) }

@@ -88,7 +88,7 @@ export const textIn = (one: AclObject, name: string): string => {
 const objectsIn = (value: unknown): readonly AclObject[] => (Array.isArray(value) ? value.filter(isObject) : [])
 
 /** Formats a field for its input. */
-export function writtenField(one: AclObject, name: string, form: FieldForm): string {
+export function formatField(one: AclObject, name: string, form: FieldForm): string {
   if (form === 'json') return one[name] === undefined ? '' : JSON.stringify(one[name], null, 2)
   if (typeof form === 'string') return textIn(one, name)
   if ('oneOf' in form) return textIn(one, name) || (form.oneOf[0] ?? '')

@@ -1,7 +1,7 @@
 import { withQuery } from '../api.js'
-import { chosen, datacenter, linkTo } from '../address.js'
+import { queryParam, datacenter, linkTo } from '../address.js'
 import { useLive } from '../live/live.js'
-import { AnsweredList } from '../parts/answered.js'
+import { LoadedList } from '../parts/answered.js'
 import { Rows } from '../parts/rows.js'
 import { matches, Search } from '../parts/search.js'
 import { texts } from '../texts.js'
@@ -12,8 +12,8 @@ const { access: words } = texts
 
 /** Shows the list for an object type, or the form to edit or create one. */
 export function AclObjects({ kind }: { readonly kind: AclKind }) {
-  const wanted = chosen('id')
-  if (wanted !== '' || chosen('new') !== '') return <AclForm key={wanted} kind={kind} id={wanted} />
+  const wanted = queryParam('id')
+  if (wanted !== '' || queryParam('new') !== '') return <AclForm key={wanted} kind={kind} id={wanted} />
   return <AclList kind={kind} />
 }
 
@@ -29,10 +29,10 @@ function AclList({ kind }: { readonly kind: AclKind }) {
           {texts.create}
         </a>
       </div>
-      <AnsweredList of={live} none={words.none}>
+      <LoadedList of={live} none={words.none}>
         {all => (
           <Rows
-            items={all.filter(one => matches(chosen('q'), ...textsOf(one)))}
+            items={all.filter(one => matches(queryParam('q'), ...textsOf(one)))}
             label={words.tabs[kind.tab]}
             idOf={one => textIn(one, kind.id)}
           >
@@ -48,7 +48,7 @@ function AclList({ kind }: { readonly kind: AclKind }) {
             }}
           </Rows>
         )}
-      </AnsweredList>
+      </LoadedList>
     </>
   )
 }

@@ -17,7 +17,7 @@ const agentCheck = 'serfHealth'
 export function Checks({ checks, wanted }: { readonly checks: readonly Check[]; readonly wanted: string }) {
   return (
     <ul class="checks">
-      {checks.toSorted(byNeed).map(check => (
+      {checks.toSorted(bySeverity).map(check => (
         <li key={check.CheckID} class={check.CheckID === wanted ? 'wanted' : ''}>
           <OneCheck check={check} />
         </li>
@@ -27,7 +27,7 @@ export function Checks({ checks, wanted }: { readonly checks: readonly Check[]; 
 }
 
 /** Sorts failing checks first, and the agent check last within a status. */
-const byNeed = (a: Check, b: Check): number =>
+const bySeverity = (a: Check, b: Check): number =>
   order.indexOf(a.Status) - order.indexOf(b.Status)
   || Number(a.CheckID === agentCheck) - Number(b.CheckID === agentCheck)
 

@@ -1,12 +1,12 @@
-import { choose, chosen } from '../address.js'
-import { Answered, Empty } from '../parts/answered.js'
+import { setQueryParam, queryParam } from '../address.js'
+import { LoadedData, Empty } from '../parts/answered.js'
 import { OriginLink } from '../parts/origin.js'
 import { matches, Search } from '../parts/search.js'
 import { Table } from '../parts/table.js'
 import { Ago } from '../parts/time.js'
 import { useData } from '../parts/use-data.js'
 import { texts } from '../texts.js'
-import type { Configuration, Reload, Waiting } from '../types.js'
+import type { Configuration, Reload, PendingRestart } from '../types.js'
 
 const { files: words } = texts
 
@@ -33,7 +33,7 @@ export function Reloads({ reloads }: { readonly reloads: readonly Reload[] }) {
   )
 }
 
-interface PlanAnswer {
+interface PlanResponse {
   readonly Changes: readonly {
     readonly Op: string
     readonly Kind: string
@@ -41,14 +41,14 @@ interface PlanAnswer {
     readonly Origin: string
   }[]
   readonly Settings: readonly string[]
-  readonly NeedsRestart: readonly Waiting[]
+  readonly NeedsRestart: readonly PendingRestart[]
 }
 
 /** Shows what a reload would change. Usually empty when files are watched. */
 export function Plan({ version }: { readonly version: number | undefined }) {
-  const plan = useData<PlanAnswer>('/v1/agent/plan', version)
+  const plan = useData<PlanResponse>('/v1/agent/plan', version)
   return (
-    <Answered of={plan}>
+    <LoadedData of={plan}>
       {plan => (
         <>
           {plan.Changes.length + plan.Settings.length === 0 ? (
@@ -75,12 +75,12 @@ export function Plan({ version }: { readonly version: number | undefined }) {
           <Restarts waiting={plan.NeedsRestart} />
         </>
       )}
-    </Answered>
+    </LoadedData>
   )
 }
 
 /** Settings whose new values require a restart. */
-function Restarts({ waiting }: { readonly waiting: readonly Waiting[] }) {
+function Restarts({ waiting }: { readonly waiting: readonly PendingRestart[] }) {
   if (waiting.length === 0) return null
   return (
     <section aria-labelledby="restart">
@@ -110,8 +110,8 @@ interface Setting {
 /** All effective settings and where each is set. */
 export function Settings({ config }: { readonly config: Configuration }) {
   const settings = useData<readonly Setting[]>('/v1/agent/config/settings', config.Reloads[0]?.Number)
-  const search = chosen('q')
-  const onlySet = chosen('set') !== ''
+  const search = queryParam('q')
+  const onlySet = queryParam('set') !== ''
   return (
     <>
       <Restarts waiting={config.LastReload.NeedsRestart} />
@@ -122,13 +122,13 @@ export function Settings({ config }: { readonly config: Configuration }) {
             type="checkbox"
             checked={onlySet}
             onChange={event => {
-              choose('set', event.currentTarget.checked ? '1' : '')
+              setQueryParam('set', event.currentTarget.checked ? '1' : '')
             }}
           />
           {words.onlySet}
         </label>
       </div>
-      <Answered of={settings}>
+      <LoadedData of={settings}>
         {all => (
           <Table label={words.tabs.settings} columns={[words.key, words.value, words.origin]} stacks>
             {all
@@ -148,7 +148,7 @@ export function Settings({ config }: { readonly config: Configuration }) {
               ))}
           </Table>
         )}
-      </Answered>
+      </LoadedData>
     </>
   )
 }

@@ -2,7 +2,7 @@ import { useState } from 'preact/hooks'
 import { request } from '../api.js'
 import { useLive } from '../live/live.js'
 import { useWork } from '../parts/action.js'
-import { AnsweredList } from '../parts/answered.js'
+import { LoadedList } from '../parts/answered.js'
 import { Table } from '../parts/table.js'
 import { texts } from '../texts.js'
 
@@ -24,7 +24,7 @@ export function Events() {
     <>
       <h1>{words.title}</h1>
       <Fire />
-      <AnsweredList of={live} none={words.none} noneMore={words.noneMore}>
+      <LoadedList of={live} none={words.none} noneMore={words.noneMore}>
         {events => (
           <Table label={words.title} columns={[words.name, words.payload, words.filters]}>
             {events.toReversed().map(({ ID, Name, Payload, ...filters }) => (
@@ -41,7 +41,7 @@ export function Events() {
             ))}
           </Table>
         )}
-      </AnsweredList>
+      </LoadedList>
     </>
   )
 }

@@ -1,11 +1,11 @@
 import { useEffect, useRef } from 'preact/hooks'
 import { withQuery } from '../api.js'
-import { address, chosen, linkTo } from '../address.js'
+import { address, queryParam, linkTo } from '../address.js'
 import { useLive } from '../live/live.js'
-import { Answered, Empty } from '../parts/answered.js'
+import { LoadedData, Empty } from '../parts/answered.js'
 import { useData } from '../parts/use-data.js'
 import { texts } from '../texts.js'
-import type { ConfigFile, Configuration, Finding } from '../types.js'
+import type { ConfigFile, Configuration, ConfigDiagnostic } from '../types.js'
 import { Plan, Reloads, Settings } from './configuration.js'
 
 const { files: words } = texts
@@ -30,7 +30,7 @@ export function Files() {
           </a>
         ))}
       </nav>
-      <Answered of={live}>
+      <LoadedData of={live}>
         {config => {
           switch (shown) {
             case 'files':
@@ -43,7 +43,7 @@ export function Files() {
               return <Settings config={config} />
           }
         }}
-      </Answered>
+      </LoadedData>
     </>
   )
 }
@@ -52,7 +52,7 @@ function FileList({ config: { Files: files, Paths: paths } }: { readonly config:
   const broken = files.filter(({ Diagnostics }) => Diagnostics.length > 0)
   const sorted = [...broken, ...files.filter(({ Diagnostics }) => Diagnostics.length === 0)]
   const selected =
-    files.find(({ Path }) => Path === chosen('file'))
+    files.find(({ Path }) => Path === queryParam('file'))
     ?? broken.find(({ State }) => State !== 'applied')
     ?? broken[0]
     ?? files[0]
@@ -93,7 +93,7 @@ function FileList({ config: { Files: files, Paths: paths } }: { readonly config:
 /** Omits the directory, which the heading above the file's text shows. */
 const nameOf = (path: string): string => path.slice(path.lastIndexOf('/') + 1)
 
-const counts = (findings: readonly Finding[]): [number, number] => [
+const counts = (findings: readonly ConfigDiagnostic[]): [number, number] => [
   findings.filter(({ Severity }) => Severity === 'error').length,
   findings.filter(({ Severity }) => Severity === 'warning').length,
 ]
@@ -114,9 +114,9 @@ function FileText({ file }: { readonly file: ConfigFile }) {
         <code>{file.Path}</code> <span class={stateClass(file)}>{words.states[file.State]}</span>
       </h2>
       {elsewhere.map(finding => (
-        <Found key={finding.Message} finding={finding} />
+        <DiagnosticNote key={finding.Message} finding={finding} />
       ))}
-      <Answered of={shown}>
+      <LoadedData of={shown}>
         {({ Text, Cut }) => (
           <>
             <Lines text={Text} findings={file.Diagnostics} />
@@ -125,13 +125,13 @@ function FileText({ file }: { readonly file: ConfigFile }) {
             </p>
           </>
         )}
-      </Answered>
+      </LoadedData>
     </section>
   )
 }
 
-function Lines({ text, findings }: { readonly text: string; readonly findings: readonly Finding[] }) {
-  const asked = Number(chosen('line'))
+function Lines({ text, findings }: { readonly text: string; readonly findings: readonly ConfigDiagnostic[] }) {
+  const asked = Number(queryParam('line'))
   const wanted = asked > 0 ? asked : findings.find(finding => finding.Line !== undefined)?.Line
   const lines = text.replace(/\n$/, '').split('\n')
   const target = useRef<HTMLLIElement>(null)
@@ -150,7 +150,7 @@ function Lines({ text, findings }: { readonly text: string; readonly findings: r
           >
             <Line text={line} column={here[0]?.Column} />
             {here.map(finding => (
-              <Found key={finding.Message} finding={finding} />
+              <DiagnosticNote key={finding.Message} finding={finding} />
             ))}
           </li>
         )
@@ -172,7 +172,7 @@ function Line({ text, column }: { readonly text: string; readonly column: number
   )
 }
 
-function Found({ finding: { Severity, Message, Hint, Other } }: { readonly finding: Finding }) {
+function DiagnosticNote({ finding: { Severity, Message, Hint, Other } }: { readonly finding: ConfigDiagnostic }) {
   return (
     <div class={`finding ${Severity === 'error' ? 'critical' : 'warning'}`}>
       <p>{Message}</p>

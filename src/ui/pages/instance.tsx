@@ -1,12 +1,12 @@
 import { request, withQuery } from '../api.js'
-import { chosen, datacenter, linkTo } from '../address.js'
+import { queryParam, datacenter, linkTo } from '../address.js'
 import { useLive } from '../live/live.js'
 import { Action } from '../parts/action.js'
 import { OriginLink } from '../parts/origin.js'
 import { StatusMark, worst } from '../parts/status.js'
 import { useData } from '../parts/use-data.js'
 import { texts } from '../texts.js'
-import type { Check, Instance, OwnService, Self } from '../types.js'
+import type { Check, Instance, AgentService, Self } from '../types.js'
 import { Checks } from './checks.js'
 import { useState } from 'preact/hooks'
 
@@ -47,11 +47,11 @@ export function InstanceDetails({ instance: { Node, Service, Checks: checks }, i
 function Contents({ instance: { Node, Service, Checks: checks }, agent }: Pick<InstanceProps, 'instance' | 'agent'>) {
   const path = `/v1/agent/service/${encodeURIComponent(Service.ID)}`
   const isElsewhere = datacenter.value !== ''
-  const own = useData<OwnService>(
+  const own = useData<AgentService>(
     agent === 'answers' && !isElsewhere ? withQuery(path, { node: Node.Node }) : undefined,
     JSON.stringify(Service),
   )
-  const wanted = chosen('check')
+  const wanted = queryParam('check')
   return (
     <>
       <dl class="facts">
@@ -91,7 +91,7 @@ function Contents({ instance: { Node, Service, Checks: checks }, agent }: Pick<I
   )
 }
 
-function Origin({ service, node }: { readonly service: OwnService; readonly node: string }) {
+function Origin({ service, node }: { readonly service: AgentService; readonly node: string }) {
   const { Origin: origin, OriginAccessor: accessor } = service
   const self = useLive<Self>('/v1/agent/self')
   if (origin === 'api') return <>{accessor === undefined ? words.byApi : words.byApiToken(accessor)}</>
@@ -110,7 +110,7 @@ function Actions({
   node,
   checks,
 }: {
-  readonly service: OwnService
+  readonly service: AgentService
   readonly node: string
   readonly checks: readonly Check[]
 }) {

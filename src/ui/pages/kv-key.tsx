@@ -1,9 +1,9 @@
 import { useState } from 'preact/hooks'
-import { Refusal, request, withQuery } from '../api.js'
+import { ApiError, request, withQuery } from '../api.js'
 import { datacenter, goTo, linkTo } from '../address.js'
 import { useLive } from '../live/live.js'
 import { Action } from '../parts/action.js'
-import { Answered, Empty } from '../parts/answered.js'
+import { LoadedData, Empty } from '../parts/answered.js'
 import { texts } from '../texts.js'
 import { pathOf } from './kv-path.js'
 import { ValueForm } from './kv-value.js'
@@ -33,9 +33,9 @@ export function KeyPage({ name }: { readonly name: string }) {
   const isShown = live.state === 'ready' || (live.state === 'refused' && live.status === 404 && begun !== undefined)
   if (!isShown) {
     return (
-      <Answered of={live} absent={<Empty title={words.noKey(name)} />}>
+      <LoadedData of={live} absent={<Empty title={words.noKey(name)} />}>
         {() => null}
-      </Answered>
+      </LoadedData>
     )
   }
   const entry = live.state === 'ready' ? live.data[0] : undefined
@@ -48,7 +48,7 @@ export function KeyPage({ name }: { readonly name: string }) {
   return (
     <>
       {isOvertaken && (
-        <Overtaken
+        <Conflict
           theirs={entry === undefined ? undefined : (text ?? words.binary(bytesOf(entry.Value)))}
           onTakeTheirs={() => {
             setBegun(undefined)
@@ -96,13 +96,13 @@ function Remove({ name, index }: { readonly name: string; readonly index: number
   const remove = async (): Promise<void> => {
     const path = withQuery(`/v1/kv/${pathOf(name)}`, { cas: String(index), dc: datacenter.value })
     const answer = await (await request('DELETE', path)).text()
-    if (answer.trim() !== 'true') throw new Refusal(words.conflict, 0, words.lookAgain)
+    if (answer.trim() !== 'true') throw new ApiError(words.conflict, 0, words.lookAgain)
     goTo(['kv'], { at: name.slice(0, name.lastIndexOf('/') + 1) })
   }
   return <Action label={texts.remove} sure={{ title: words.removeSure(name), more: words.removeMore }} work={remove} />
 }
 
-interface OvertakenProps {
+interface ConflictProps {
   /** The current value; undefined if the key was deleted. */
   readonly theirs: string | undefined
   readonly onTakeTheirs: () => void
@@ -110,7 +110,7 @@ interface OvertakenProps {
 }
 
 /** Reports a concurrent change and lets the user choose which value to keep. */
-function Overtaken({ theirs, onTakeTheirs, onKeepMine }: OvertakenProps) {
+function Conflict({ theirs, onTakeTheirs, onKeepMine }: ConflictProps) {
   return (
     <div class="notice" role="alert">
       <strong>{theirs === undefined ? words.gone : words.conflict}</strong>

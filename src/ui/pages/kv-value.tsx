@@ -23,7 +23,7 @@ export function ValueForm({ value, isChanged, isSaved = false, onInput, onSave, 
   const { isBusy, failure, run } = useWork()
   const [chosen, setChosen] = useState<Language>()
   const language = chosen ?? languageOf(value)
-  const fault = language === 'json' && value !== '' ? jsonFault(value) : undefined
+  const fault = language === 'json' && value !== '' ? jsonSyntaxError(value) : undefined
   return (
     <form
       onSubmit={event => {
@@ -63,7 +63,7 @@ export function ValueForm({ value, isChanged, isSaved = false, onInput, onSave, 
 }
 
 /** Invalid JSON may be intentional, so it produces a warning but can be saved. */
-function jsonFault(text: string): string | undefined {
+function jsonSyntaxError(text: string): string | undefined {
   try {
     JSON.parse(text)
     return undefined

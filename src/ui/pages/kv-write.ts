@@ -1,4 +1,4 @@
-import { Refusal, request, withQuery } from '../api.js'
+import { ApiError, request, withQuery } from '../api.js'
 import { datacenter } from '../address.js'
 import { pathOf } from './kv-path.js'
 
@@ -33,7 +33,7 @@ async function flagsOf(name: string): Promise<string | undefined> {
     const response = await request('GET', withQuery(`/v1/kv/${pathOf(name)}`, { dc: datacenter.value }))
     return /[{,]\s*"Flags":\s*(\d+)/.exec(await response.text())?.[1]
   } catch (error) {
-    if (error instanceof Refusal && error.status === 404) return undefined
+    if (error instanceof ApiError && error.status === 404) return undefined
     throw error
   }
 }

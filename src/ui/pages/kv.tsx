@@ -1,7 +1,7 @@
 import { withQuery } from '../api.js'
-import { choose, chosen, datacenter, linkTo } from '../address.js'
+import { setQueryParam, queryParam, datacenter, linkTo } from '../address.js'
 import { useLive } from '../live/live.js'
-import { Answered, Empty } from '../parts/answered.js'
+import { LoadedData, Empty } from '../parts/answered.js'
 import { Rows } from '../parts/rows.js'
 import { texts } from '../texts.js'
 import { pathOf } from './kv-path.js'
@@ -13,15 +13,15 @@ const { kv: words } = texts
 
 /** Browses the KV store as folders separated by `/`. The `at` parameter holds the folder or key prefix. */
 export function KeyValue() {
-  const key = chosen('key')
-  const prefix = key === '' ? chosen('at') : folderOf(key)
+  const key = queryParam('key')
+  const prefix = key === '' ? queryParam('at') : folderOf(key)
   return (
     <>
       <h1>{words.title}</h1>
-      <Trail prefix={prefix} entry={key} />
+      <Breadcrumbs prefix={prefix} entry={key} />
       {key !== '' ? (
         <KeyPage key={key} name={key} />
-      ) : chosen('new') !== '' ? (
+      ) : queryParam('new') !== '' ? (
         <NewKey prefix={prefix} />
       ) : (
         <Folder prefix={prefix} />
@@ -33,7 +33,7 @@ export function KeyValue() {
 const folderOf = (key: string): string => key.slice(0, key.replace(/\/$/, '').lastIndexOf('/') + 1)
 
 /** Breadcrumb links to a folder. */
-function Trail({ prefix, entry }: { readonly prefix: string; readonly entry: string }) {
+function Breadcrumbs({ prefix, entry }: { readonly prefix: string; readonly entry: string }) {
   const folders = prefix.split('/').slice(0, -1)
   return (
     <nav class="trail" aria-label={words.folder}>
@@ -67,7 +67,7 @@ function Folder({ prefix }: { readonly prefix: string }) {
           spellcheck={false}
           value={prefix}
           onInput={event => {
-            choose('at', event.currentTarget.value)
+            setQueryParam('at', event.currentTarget.value)
           }}
         />
         <a class="button main" href={linkTo(['kv'], { at: prefix, new: '1' })}>
@@ -75,7 +75,7 @@ function Folder({ prefix }: { readonly prefix: string }) {
         </a>
         {prefix !== '' && names.length > 0 && <RemoveBelow prefix={prefix} />}
       </div>
-      <Answered of={keys} absent={nothing}>
+      <LoadedData of={keys} absent={nothing}>
         {() =>
           names.length === 0 ? (
             nothing
@@ -85,7 +85,7 @@ function Folder({ prefix }: { readonly prefix: string }) {
             </Rows>
           )
         }
-      </Answered>
+      </LoadedData>
     </>
   )
 }

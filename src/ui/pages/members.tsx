@@ -17,7 +17,7 @@ export interface ServerHealth {
   readonly LastIndex: number
 }
 
-interface Place {
+interface NodeCoordinate {
   readonly Node: string
   readonly Coord: { readonly Vec: readonly number[]; readonly Height: number; readonly Adjustment: number }
 }
@@ -41,7 +41,7 @@ const isServer = ({ Tags }: Member): boolean => Tags.role === 'consul'
 /** The cluster's agents, servers first. */
 export function Members({ members, leader, servers, isWan = false }: MembersProps) {
   const self = useLive<Self>('/v1/agent/self')
-  const places = useLive<readonly Place[]>(isWan ? undefined : '/v1/coordinate/nodes')
+  const places = useLive<readonly NodeCoordinate[]>(isWan ? undefined : '/v1/coordinate/nodes')
   const own = self.state === 'ready' ? self.data.Config : undefined
   const byName = new Map(places.state === 'ready' ? places.data.map(one => [one.Node, one]) : [])
   const here = own && byName.get(own.NodeName)
@@ -106,7 +106,7 @@ function Row({ member, own, isLeader, isWan, children }: RowProps) {
 }
 
 /** Formats the estimated round trip time between two nodes. Coordinates are in seconds. */
-function milliseconds({ Coord: a }: Place, { Coord: b }: Place): string {
+function milliseconds({ Coord: a }: NodeCoordinate, { Coord: b }: NodeCoordinate): string {
   const apart = Math.hypot(...a.Vec.map((one, at) => one - (b.Vec[at] ?? 0))) + a.Height + b.Height
   const adjusted = apart + a.Adjustment + b.Adjustment
   return `${((adjusted > 0 ? adjusted : apart) * 1000).toFixed(1)} ms`

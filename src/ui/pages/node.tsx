@@ -1,19 +1,19 @@
 import { request, withQuery } from '../api.js'
-import { chosen, datacenter, linkTo } from '../address.js'
+import { queryParam, datacenter, linkTo } from '../address.js'
 import { useLive } from '../live/live.js'
 import { Action } from '../parts/action.js'
-import { Answered, Empty } from '../parts/answered.js'
+import { LoadedData, Empty } from '../parts/answered.js'
 import { Copyable } from '../parts/copy.js'
 import { StatusMark, worst } from '../parts/status.js'
 import { texts } from '../texts.js'
-import type { Check, Self, WholeNode } from '../types.js'
+import type { Check, Self, NodeDetails } from '../types.js'
 import { Checks } from './checks.js'
 
 const { nodes: words } = texts
 
 /** One node with its checks and services. */
 export function NodePage({ name }: { readonly name: string }) {
-  const live = useLive<WholeNode>(
+  const live = useLive<NodeDetails>(
     withQuery(`/v1/internal/ui/node/${encodeURIComponent(name)}`, { dc: datacenter.value }),
   )
   const self = useLive<Self>('/v1/agent/self')
@@ -27,7 +27,7 @@ export function NodePage({ name }: { readonly name: string }) {
   return (
     <>
       <h1>{name}</h1>
-      <Answered of={live} absent={gone}>
+      <LoadedData of={live} absent={gone}>
         {({ Address, Origin, Services, Checks: checks }) => (
           <>
             <p>
@@ -37,7 +37,7 @@ export function NodePage({ name }: { readonly name: string }) {
             <section aria-labelledby="checks">
               <h2 id="checks">{words.checks}</h2>
               <div class="card">
-                <Checks checks={checks.filter(({ ServiceID }) => ServiceID === '')} wanted={chosen('check')} />
+                <Checks checks={checks.filter(({ ServiceID }) => ServiceID === '')} wanted={queryParam('check')} />
               </div>
               {isOwn && <Maintenance checks={checks} />}
             </section>
@@ -58,7 +58,7 @@ export function NodePage({ name }: { readonly name: string }) {
             </section>
           </>
         )}
-      </Answered>
+      </LoadedData>
     </>
   )
 }

@@ -1,34 +1,34 @@
 import { useMemo } from 'preact/hooks'
 import { withQuery } from '../api.js'
-import { chosen, datacenter, linkTo } from '../address.js'
+import { queryParam, datacenter, linkTo } from '../address.js'
 import { useLive } from '../live/live.js'
-import { Answered, Empty } from '../parts/answered.js'
+import { LoadedData, Empty } from '../parts/answered.js'
 import { Rows } from '../parts/rows.js'
 import { matches, Search } from '../parts/search.js'
 import { HealthBar, StatusMark, worst } from '../parts/status.js'
 import { texts } from '../texts.js'
-import type { Member, Status, WholeNode } from '../types.js'
+import type { Member, Status, NodeDetails } from '../types.js'
 import { Members } from './members.js'
 
 const { nodes: words } = texts
 
 /** All catalog nodes, failing ones first, and the servers of all datacenters. */
 export function Nodes() {
-  const live = useLive<readonly WholeNode[]>(withQuery('/v1/internal/ui/nodes', { dc: datacenter.value }))
+  const live = useLive<readonly NodeDetails[]>(withQuery('/v1/internal/ui/nodes', { dc: datacenter.value }))
   return (
     <>
       <h1>{words.title}</h1>
       <div class="filters">
         <Search label={words.search} />
       </div>
-      <Answered of={live}>{all => <Found all={all} />}</Answered>
+      <LoadedData of={live}>{all => <NodeList all={all} />}</LoadedData>
       <Datacenters />
     </>
   )
 }
 
-function Found({ all }: { readonly all: readonly WholeNode[] }) {
-  const search = chosen('q')
+function NodeList({ all }: { readonly all: readonly NodeDetails[] }) {
+  const search = queryParam('q')
   const sorted = useMemo(
     () =>
       all
@@ -66,7 +66,7 @@ function Row({
   node: { Node, Address, Services, Checks },
   status,
 }: {
-  readonly node: WholeNode
+  readonly node: NodeDetails
   readonly status: Status
 }) {
   const count = (wanted: Status): number => Checks.filter(one => one.Status === wanted).length

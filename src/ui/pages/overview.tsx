@@ -1,7 +1,7 @@
 import { withQuery } from '../api.js'
 import { datacenter, linkTo } from '../address.js'
 import { useLive } from '../live/live.js'
-import { Answered } from '../parts/answered.js'
+import { LoadedData } from '../parts/answered.js'
 import { token } from '../session.js'
 import { texts } from '../texts.js'
 import type { Check, Configuration, Member, ServiceSummary } from '../types.js'
@@ -60,7 +60,7 @@ export function Overview() {
       <h1>{overview.title}</h1>
       <section aria-labelledby="problems">
         {problems.length + denials.length === 0 ? (
-          <Answered of={awaited ?? critical}>{() => <Fine />}</Answered>
+          <LoadedData of={awaited ?? critical}>{() => <NoProblems />}</LoadedData>
         ) : (
           <>
             <h2 id="problems">{overview.problems}</h2>
@@ -76,9 +76,9 @@ export function Overview() {
       <section aria-labelledby="members">
         <h2 id="members">{overview.members}</h2>
         {health.state === 'ready' && <Raft health={health.data} />}
-        <Answered of={members}>
+        <LoadedData of={members}>
           {() => <Members members={agents} leader={leaderAddress} servers={servers} isWan={isElsewhere} />}
-        </Answered>
+        </LoadedData>
       </section>
     </>
   )
@@ -94,7 +94,7 @@ function Raft({ health: { FailureTolerance, Servers } }: { readonly health: Clus
   )
 }
 
-function Fine() {
+function NoProblems() {
   return (
     <>
       <h2 id="problems">{overview.fine}</h2>

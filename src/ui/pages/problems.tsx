@@ -18,7 +18,7 @@ export interface Problem {
 }
 
 /** The datacenter state loaded so far. */
-export interface Known {
+export interface ProblemSources {
   readonly hasLeader: boolean
   readonly config: Configuration | undefined
   readonly agents: readonly Member[]
@@ -30,13 +30,20 @@ export interface Known {
 }
 
 /** Returns all problems, critical ones first and then by breadth of impact. */
-export function problemsOf({ hasLeader, config, agents, servers, checks, agentChecks }: Known): readonly Problem[] {
+export function problemsOf({
+  hasLeader,
+  config,
+  agents,
+  servers,
+  checks,
+  agentChecks,
+}: ProblemSources): readonly Problem[] {
   const all = [
     ...(hasLeader ? [] : [noLeader()]),
-    ...(config === undefined ? [] : ofFiles(config)),
-    ...agents.filter(({ Status }) => Status === 4).map(member => ofMember(member, agentChecks)),
-    ...servers.filter(({ Healthy, SerfStatus }) => !Healthy && SerfStatus === 'alive').map(ofServer),
-    ...checks.map(ofCheck),
+    ...(config === undefined ? [] : configProblems(config)),
+    ...agents.filter(({ Status }) => Status === 4).map(member => memberProblem(member, agentChecks)),
+    ...servers.filter(({ Healthy, SerfStatus }) => !Healthy && SerfStatus === 'alive').map(serverProblem),
+    ...checks.map(checkProblem),
   ]
   return all.toSorted((a, b) => Number(b.status === 'critical') - Number(a.status === 'critical'))
 }
@@ -71,7 +78,7 @@ const noLeader = (): Problem => ({
 })
 
 /** The failure time comes from the node's agent check. */
-function ofMember(member: Member, agentChecks: readonly Check[]): Problem {
+function memberProblem(member: Member, agentChecks: readonly Check[]): Problem {
   const node = nodeOf(member, datacenter.value !== '')
   return {
     status: 'critical',
@@ -82,14 +89,14 @@ function ofMember(member: Member, agentChecks: readonly Check[]): Problem {
   }
 }
 
-const ofServer = ({ Name }: ServerHealth): Problem => ({
+const serverProblem = ({ Name }: ServerHealth): Problem => ({
   status: 'warning',
   title: overview.unhealthyServer(Name),
   more: '',
   link: linkTo(['nodes', Name]),
 })
 
-function ofCheck({ Node, CheckID, Name, Status, Output, ServiceName, ServiceID, StatusSince }: Check): Problem {
+function checkProblem({ Node, CheckID, Name, Status, Output, ServiceName, ServiceID, StatusSince }: Check): Problem {
   const output = Output.split('\n', 1)[0] ?? ''
   const isNamed = Name !== '' && Name !== `Service '${ServiceName}' check`
   return {
@@ -105,7 +112,7 @@ function ofCheck({ Node, CheckID, Name, Status, Output, ServiceName, ServiceID, 
 }
 
 /** Config diagnostics, such as invalid files and expiring certificates, and settings that require a restart. */
-function ofFiles({ Files, LastReload }: Configuration): readonly Problem[] {
+function configProblems({ Files, LastReload }: Configuration): readonly Problem[] {
   // A diagnostic may refer to a directory, which has no lines.
   const hasLines = (file: string): boolean => Files.some(({ Path }) => Path === file)
   return [

@@ -3,7 +3,7 @@ import { read, withQuery } from '../api.js'
 import { datacenter, linkTo } from '../address.js'
 import { useLive } from '../live/live.js'
 import { useWork } from '../parts/action.js'
-import { AnsweredList } from '../parts/answered.js'
+import { LoadedList } from '../parts/answered.js'
 import { texts } from '../texts.js'
 import type { Instance } from '../types.js'
 
@@ -32,7 +32,7 @@ export function Queries() {
   return (
     <>
       <h1>{words.title}</h1>
-      <AnsweredList of={live} none={words.none} noneMore={words.noneMore}>
+      <LoadedList of={live} none={words.none} noneMore={words.noneMore}>
         {all => (
           <ul class="plain">
             {all.map(query => (
@@ -42,7 +42,7 @@ export function Queries() {
             ))}
           </ul>
         )}
-      </AnsweredList>
+      </LoadedList>
     </>
   )
 }

@@ -1,7 +1,7 @@
 import { withQuery } from '../api.js'
-import { chosen, datacenter } from '../address.js'
+import { queryParam, datacenter } from '../address.js'
 import { useLive, type Live } from '../live/live.js'
-import { AnsweredList } from '../parts/answered.js'
+import { LoadedList } from '../parts/answered.js'
 import { Copyable } from '../parts/copy.js'
 import { useData } from '../parts/use-data.js'
 import { texts } from '../texts.js'
@@ -19,14 +19,14 @@ export function ServicePage({ name }: { readonly name: string }) {
   return (
     <>
       <h1>{name}</h1>
-      <AnsweredList of={live} none={words.gone(name)} noneMore={words.goneMore}>
+      <LoadedList of={live} none={words.gone(name)} noneMore={words.goneMore}>
         {instances => (
           <div class="with-names">
             <Instances instances={instances} members={members} />
             <Names name={name} instances={instances} version={live.state === 'ready' ? live.index : ''} />
           </div>
         )}
-      </AnsweredList>
+      </LoadedList>
     </>
   )
 }
@@ -41,7 +41,7 @@ function Instances({
   readonly instances: readonly Instance[]
   readonly members: Live<readonly Member[]>
 }) {
-  const wanted = chosen('check')
+  const wanted = queryParam('check')
   const isBad = ({ Checks }: Instance): boolean => Checks.some(({ Status }) => Status !== 'passing')
   const sorted = instances.toSorted((a, b) => Number(isBad(b)) - Number(isBad(a)))
   const isAsked = ({ Node, Checks }: Instance): boolean =>

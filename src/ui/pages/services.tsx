@@ -1,8 +1,8 @@
 import { useMemo } from 'preact/hooks'
 import { withQuery } from '../api.js'
-import { choose, chosen, datacenter, linkTo } from '../address.js'
+import { setQueryParam, queryParam, datacenter, linkTo } from '../address.js'
 import { useLive } from '../live/live.js'
-import { Answered, Empty } from '../parts/answered.js'
+import { LoadedData, Empty } from '../parts/answered.js'
 import { Rows } from '../parts/rows.js'
 import { matches, Search } from '../parts/search.js'
 import { HealthBar, StatusMark } from '../parts/status.js'
@@ -20,7 +20,7 @@ const statusOf = ({ ChecksCritical, ChecksWarning }: ServiceSummary): Status =>
 /** All services, failing ones first. */
 export function Services() {
   const live = useLive<readonly ServiceSummary[]>(
-    withQuery('/v1/internal/ui/services', { dc: datacenter.value, filter: chosen('filter') }),
+    withQuery('/v1/internal/ui/services', { dc: datacenter.value, filter: queryParam('filter') }),
   )
   const denials = useSyncDenials()
   return (
@@ -32,13 +32,13 @@ export function Services() {
         <Statuses />
         <Expression />
       </div>
-      <Answered of={live}>{all => <Found all={all} />}</Answered>
+      <LoadedData of={live}>{all => <ServiceList all={all} />}</LoadedData>
     </>
   )
 }
 
 function Statuses() {
-  const wanted = chosen('status')
+  const wanted = queryParam('status')
   return (
     <div class="choices" role="group" aria-label={texts.members.status}>
       {(['', ...statuses] as const).map(status => (
@@ -47,7 +47,7 @@ function Statuses() {
           type="button"
           aria-pressed={wanted === status}
           onClick={() => {
-            choose('status', status)
+            setQueryParam('status', status)
           }}
         >
           {status === '' ? words.all : <StatusMark status={status} />}
@@ -68,18 +68,18 @@ function Expression() {
       title={words.expressionHint}
       autocomplete="off"
       spellcheck={false}
-      value={chosen('filter')}
+      value={queryParam('filter')}
       onChange={event => {
-        choose('filter', event.currentTarget.value.trim())
+        setQueryParam('filter', event.currentTarget.value.trim())
       }}
     />
   )
 }
 
-function Found({ all }: { readonly all: readonly ServiceSummary[] }) {
-  const search = chosen('q')
-  const status = chosen('status')
-  const sorted = useMemo(() => all.toSorted(byNeed), [all])
+function ServiceList({ all }: { readonly all: readonly ServiceSummary[] }) {
+  const search = queryParam('q')
+  const status = queryParam('status')
+  const sorted = useMemo(() => all.toSorted(bySeverity), [all])
   const found = useMemo(
     () =>
       sorted.filter(
@@ -89,7 +89,7 @@ function Found({ all }: { readonly all: readonly ServiceSummary[] }) {
     [sorted, search, status],
   )
   // The servers register as the `consul` service; if there is no other, nothing has been declared yet.
-  if (all.every(({ Name }) => Name === 'consul') && search === '' && status === '' && chosen('filter') === '')
+  if (all.every(({ Name }) => Name === 'consul') && search === '' && status === '' && queryParam('filter') === '')
     return <FirstService />
   return (
     <>
@@ -109,7 +109,7 @@ function Found({ all }: { readonly all: readonly ServiceSummary[] }) {
   )
 }
 
-const byNeed = (a: ServiceSummary, b: ServiceSummary): number =>
+const bySeverity = (a: ServiceSummary, b: ServiceSummary): number =>
   statuses.indexOf(statusOf(a)) - statuses.indexOf(statusOf(b)) || (a.Name < b.Name ? -1 : 1)
 
 /** Maximum tags per row; the service page shows all of them. */

@@ -1,8 +1,8 @@
 import { request, withQuery } from '../api.js'
-import { chosen, datacenter, linkTo } from '../address.js'
+import { queryParam, datacenter, linkTo } from '../address.js'
 import { useLive } from '../live/live.js'
 import { Action } from '../parts/action.js'
-import { AnsweredList } from '../parts/answered.js'
+import { LoadedList } from '../parts/answered.js'
 import { matches, Search } from '../parts/search.js'
 import { Table } from '../parts/table.js'
 import { texts } from '../texts.js'
@@ -25,16 +25,18 @@ export function Sessions() {
   return (
     <>
       <h1>{words.title}</h1>
-      <AnsweredList of={live} none={words.none} noneMore={words.noneMore}>
+      <LoadedList of={live} none={words.none} noneMore={words.noneMore}>
         {all => (
           <>
             <div class="filters">
               <Search label={texts.access.search} />
             </div>
-            <SessionTable sessions={all.filter(one => matches(chosen('q'), one.ID, one.Name, one.Node, ...one.Keys))} />
+            <SessionTable
+              sessions={all.filter(one => matches(queryParam('q'), one.ID, one.Name, one.Node, ...one.Keys))}
+            />
           </>
         )}
-      </AnsweredList>
+      </LoadedList>
     </>
   )
 }

@@ -1,8 +1,8 @@
 import type { ComponentChildren } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
-import { Refusal } from '../api.js'
+import { ApiError } from '../api.js'
 import { texts } from '../texts.js'
-import { Refused } from './answered.js'
+import { ErrorNotice } from './answered.js'
 
 /** Runs an async action and tracks its busy state and error. */
 export function useWork(): {
@@ -11,7 +11,7 @@ export function useWork(): {
   readonly run: (work: () => Promise<unknown>) => Promise<boolean>
 } {
   const [isBusy, setBusy] = useState(false)
-  const [refusal, setRefusal] = useState<Refusal>()
+  const [refusal, setRefusal] = useState<ApiError>()
   const run = async (work: () => Promise<unknown>): Promise<boolean> => {
     setBusy(true)
     setRefusal(undefined)
@@ -19,13 +19,13 @@ export function useWork(): {
       await work()
       return true
     } catch (error) {
-      setRefusal(error instanceof Refusal ? error : new Refusal(String(error), 0, ''))
+      setRefusal(error instanceof ApiError ? error : new ApiError(String(error), 0, ''))
       return false
     } finally {
       setBusy(false)
     }
   }
-  const failure = refusal && <Refused status={refusal.status} message={refusal.message} hint={refusal.hint} />
+  const failure = refusal && <ErrorNotice status={refusal.status} message={refusal.message} hint={refusal.hint} />
   return { isBusy, failure, run }
 }
 

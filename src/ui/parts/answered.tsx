@@ -4,7 +4,7 @@ import type { Live } from '../live/live.js'
 import { texts } from '../texts.js'
 
 /** Renders a response's data, or its loading or error state. */
-export function Answered<Data>({
+export function LoadedData<Data>({
   of,
   children,
   absent,
@@ -22,14 +22,14 @@ export function Answered<Data>({
         </p>
       )
     case 'refused':
-      return of.status === 404 && absent !== undefined ? <>{absent}</> : <Refused {...of} />
+      return of.status === 404 && absent !== undefined ? <>{absent}</> : <ErrorNotice {...of} />
     case 'ready':
-      return of.hint === '' ? <>{children(of.data)}</> : <Blind hint={of.hint} />
+      return of.hint === '' ? <>{children(of.data)}</> : <FilteredNotice hint={of.hint} />
   }
 }
 
 /** Renders a list response, or an empty state. */
-export function AnsweredList<Item>({
+export function LoadedList<Item>({
   of,
   none,
   noneMore,
@@ -41,16 +41,16 @@ export function AnsweredList<Item>({
   readonly children: (items: readonly Item[]) => ComponentChildren
 }) {
   return (
-    <Answered of={of}>
+    <LoadedData of={of}>
       {items =>
         items.length === 0 ? <Empty title={none}>{noneMore !== undefined && <p>{noneMore}</p>}</Empty> : children(items)
       }
-    </Answered>
+    </LoadedData>
   )
 }
 
 /** Shown when ACLs filtered out all results, which differs from an empty list. */
-function Blind({ hint }: { readonly hint: string }) {
+function FilteredNotice({ hint }: { readonly hint: string }) {
   return (
     <div class="notice">
       <strong>{texts.refused.blind}</strong>
@@ -61,7 +61,7 @@ function Blind({ hint }: { readonly hint: string }) {
 }
 
 /** Shows the agent's error message and hint. */
-export function Refused({
+export function ErrorNotice({
   status,
   message,
   hint,

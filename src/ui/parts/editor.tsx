@@ -1,5 +1,5 @@
 import { useRef } from 'preact/hooks'
-import { piecesOf, type Language } from './highlight.js'
+import { highlightSpans, type Language } from './highlight.js'
 import { applyEdit, withLineFeeds } from './line-endings.js'
 
 interface EditorProps {
@@ -17,7 +17,7 @@ export function Editor({ label, value, language, rows = 14, onInput }: EditorPro
   return (
     <div class="editor">
       <pre ref={colours} aria-hidden="true">
-        {piecesOf(shown, language).map(({ kind, text }, at) => (
+        {highlightSpans(shown, language).map(({ kind, text }, at) => (
           <span key={at} class={kind}>
             {text}
           </span>

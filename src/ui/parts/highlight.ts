@@ -2,12 +2,12 @@
 export type Language = 'plain' | 'json' | 'yaml' | 'rules'
 
 /** A highlighted span; `kind` is '' for plain text. */
-export interface Piece {
+export interface HighlightSpan {
   readonly kind: '' | 'key' | 'string' | 'number' | 'comment'
   readonly text: string
 }
 
-type Kind = Exclude<Piece['kind'], ''>
+type Kind = Exclude<HighlightSpan['kind'], ''>
 
 const patterns: Readonly<Record<Exclude<Language, 'plain'>, RegExp>> = {
   json: /(?<key>"(?:[^"\\]|\\.)*"(?=\s*:))|(?<string>"(?:[^"\\]|\\.)*"?)|(?<number>-?\b\d[\d.eE+-]*|\b(?:true|false|null)\b)/g,
@@ -19,9 +19,9 @@ const patterns: Readonly<Record<Exclude<Language, 'plain'>, RegExp>> = {
 const maxLength = 100_000
 
 /** Splits text into spans whose concatenation is the original text. */
-export function piecesOf(text: string, language: Language): readonly Piece[] {
+export function highlightSpans(text: string, language: Language): readonly HighlightSpan[] {
   if (language === 'plain' || text.length > maxLength) return [{ kind: '', text }]
-  const pieces: Piece[] = []
+  const pieces: HighlightSpan[] = []
   let from = 0
   for (const match of text.matchAll(patterns[language])) {
     const kind = Object.entries(match.groups ?? {}).find(([, found]) => found !== undefined)?.[0] as Kind | undefined

@@ -2,7 +2,7 @@ import type { ComponentChildren } from 'preact'
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
 
 /** Extra rows rendered outside the viewport, so scrolling and keyboard navigation never reach a gap. */
-const spare = 12
+const overscan = 12
 
 /** Matches when rows wrap to two lines. */
 const narrow = matchMedia('(max-width: 700px)')
@@ -59,8 +59,8 @@ function useVisible(
     const look = (): void => {
       frame = 0
       const top = list.current?.getBoundingClientRect().top ?? 0
-      const first = Math.max(0, Math.floor(-top / height) - spare)
-      const last = Math.min(count, Math.ceil((innerHeight - top) / height) + spare)
+      const first = Math.max(0, Math.floor(-top / height) - overscan)
+      const last = Math.min(count, Math.ceil((innerHeight - top) / height) + overscan)
       setRange(before => (before[0] === first && before[1] === last ? before : [first, Math.max(first, last)]))
     }
     const soon = (): void => {

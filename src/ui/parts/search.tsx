@@ -1,4 +1,4 @@
-import { choose, chosen } from '../address.js'
+import { setQueryParam, queryParam } from '../address.js'
 
 /** A search box bound to the query parameter `name`. Filters as the user types; `/` focuses it. */
 export function Search({ name = 'q', label }: { readonly name?: string; readonly label: string }) {
@@ -10,9 +10,9 @@ export function Search({ name = 'q', label }: { readonly name?: string; readonly
       placeholder={label}
       autocomplete="off"
       spellcheck={false}
-      value={chosen(name)}
+      value={queryParam(name)}
       onInput={event => {
-        choose(name, event.currentTarget.value)
+        setQueryParam(name, event.currentTarget.value)
       }}
     />
   )

@@ -1,5 +1,5 @@
 import { useEffect, useState } from 'preact/hooks'
-import { read, Refusal } from '../api.js'
+import { read, ApiError } from '../api.js'
 import type { Live } from '../live/live.js'
 
 /**
@@ -19,7 +19,7 @@ export function useData<Data>(path: string | undefined, version: unknown = ''): 
         take({ state: 'ready', data, index: '', hint: '' })
       },
       (error: unknown) => {
-        const { status, message, hint } = error instanceof Refusal ? error : new Refusal(String(error), 0, '')
+        const { status, message, hint } = error instanceof ApiError ? error : new ApiError(String(error), 0, '')
         take({ state: 'refused', status, message, hint })
       },
     )

@@ -1,25 +1,25 @@
 import fc from 'fast-check'
 import t from 'tap'
 import {
-  copiedKinds,
-  copyDifference,
-  copyObjects,
+  replicatedKinds,
+  replicationDiff,
+  replicateObjects,
   createLoginToken,
   createPolicy,
   createToken,
   deletePolicy,
   deleteToken,
-  listCopied,
+  listReplicated,
   liveToken,
-  readCopied,
+  decodeReplicated,
   setAuthMethod,
   updatePolicy,
-  writeCopied,
+  encodeReplicated,
   type Catalog,
-  type CopiedKind,
+  type ReplicatedKind,
   type ListedObject,
 } from '../../../src/catalog/index.js'
-import { noteCopyState } from '../../../src/catalog/commands/acl/copy.js'
+import { updateReplicationState } from '../../../src/catalog/commands/acl/copy.js'
 import { openCatalog, uuid } from '../samples.js'
 import {
   addPolicy,
@@ -74,21 +74,21 @@ const cases: readonly (readonly [string, ListedObject[], ListedObject[], string[
 
 void t.test('what differs between two datacenters', async t => {
   for (const [what, here, there, wanted, surplus] of cases) {
-    const difference = copyDifference(here, there)
+    const difference = replicationDiff(here, there)
     t.strictSame([[...difference.wanted.keys()], difference.surplus], [wanted, surplus], what)
-    t.equal(copyDifference(here, there, difference.wanted).wanted.size, 0, `${what}, once it is settled`)
+    t.equal(replicationDiff(here, there, difference.wanted).wanted.size, 0, `${what}, once it is settled`)
   }
-  const settled = copyDifference([['a', '1']], [['a', '2']]).wanted
-  t.equal(copyDifference([['a', '1']], [['a', '3']], settled).wanted.size, 1, 'it has changed since it was settled')
+  const settled = replicationDiff([['a', '1']], [['a', '2']]).wanted
+  t.equal(replicationDiff([['a', '1']], [['a', '3']], settled).wanted.size, 1, 'it has changed since it was settled')
 })
 
 /** Copies one kind from a datacenter to another, as the one server does that does this, and tells what was late. */
-async function copy<Kind extends CopiedKind>(kind: Kind, from: Catalog, to: Catalog): Promise<readonly string[]> {
-  const { wanted, surplus } = copyDifference(listCopied(to, kind, now), listCopied(from, kind, now))
+async function copy<Kind extends ReplicatedKind>(kind: Kind, from: Catalog, to: Catalog): Promise<readonly string[]> {
+  const { wanted, surplus } = replicationDiff(listReplicated(to, kind, now), listReplicated(from, kind, now))
   if (wanted.size + surplus.length === 0) return []
-  await run(to, copyObjects[kind]({ wanted: [], surplus }))
-  const body = JSON.stringify(writeCopied(from, kind, [...wanted.keys()], now))
-  return run(to, copyObjects[kind]({ wanted: readCopied(kind, body), surplus: [] }))
+  await run(to, replicateObjects[kind]({ wanted: [], surplus }))
+  const body = JSON.stringify(encodeReplicated(from, kind, [...wanted.keys()], now))
+  return run(to, replicateObjects[kind]({ wanted: decodeReplicated(kind, body), surplus: [] }))
 }
 
 const names = fc.constantFrom('a', 'b', 'c', 'd')
@@ -147,7 +147,7 @@ void t.test('tokens are copied whole, but for those that are valid in one datace
   const everywhere = await addToken(from, { policies: [byName('alpha')], roles: [byName('crew')] })
   const there = await addToken(from, { local: true })
   const here = await addToken(to, { local: true })
-  for (const kind of copiedKinds) t.strictSame(await copy(kind, from, to), [])
+  for (const kind of replicatedKinds) t.strictSame(await copy(kind, from, to), [])
   t.match(to.tokens.withSecret(everywhere.secret), { accessor: everywhere.accessor, createTime: now, local: false })
   t.equal(to.policies.named('alpha')?.id, from.policies.named('alpha')?.id)
   t.equal(to.tokens.withSecret(there.secret), undefined)
@@ -172,11 +172,13 @@ void t.test('the token of a login there lives here, where nobody knows its auth 
   t.strictSame(await copy('tokens', from, to), [])
   const token = liveToken(to, accessor, now)
   t.strictSame(token.login, { method: 'm', instance: '' })
-  t.equal(copyDifference(listCopied(to, 'tokens', now), listCopied(from, 'tokens', now)).wanted.size, 0)
+  t.equal(replicationDiff(listReplicated(to, 'tokens', now), listReplicated(from, 'tokens', now)).wanted.size, 0)
 })
 
 void t.test('each kind of object notes by itself how far it is copied, at the same time as others', async t => {
   const { catalog } = await openCatalog(t)
-  await Promise.all(copiedKinds.map((kind, i) => run(catalog, noteCopyState('dc1', { copiedTo: { [kind]: i + 1 } }))))
+  await Promise.all(
+    replicatedKinds.map((kind, i) => run(catalog, updateReplicationState('dc1', { copiedTo: { [kind]: i + 1 } }))),
+  )
   t.strictSame(catalog.aclCopies.get('dc1')?.copiedTo, { policies: 1, roles: 2, tokens: 3 })
 })

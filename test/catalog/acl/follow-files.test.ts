@@ -5,10 +5,10 @@ import {
   Catalog,
   deletePolicy,
   destroyLegacyToken,
-  followFiles,
-  foundAcl,
+  reconcileDeclaredAcls,
+  initializeAcls,
   updateToken,
-  type PlacedAccess,
+  type DeclaredAclEntry,
 } from '../../../src/catalog/index.js'
 import { systemClock } from '../../../src/common/clock.js'
 import { deferred } from '../../../src/common/deferred.js'
@@ -68,7 +68,7 @@ const rule: DeclaredAccess = {
 
 /** The files of a server, which a test rewrites. */
 class Files {
-  entries: readonly PlacedAccess[] = []
+  entries: readonly DeclaredAclEntry[] = []
   #changed = deferred()
 
   /** How often a round has begun. */
@@ -97,13 +97,13 @@ async function open(t: { teardown(run: () => unknown): unknown }, engine: Engine
     catalog.close()
     await store.close()
   })
-  await run(catalog, foundAcl({ now }))
+  await run(catalog, initializeAcls({ now }))
   const secrets = new Map<string, string>()
   const faults: string[] = []
   /** Has a server with these files look after the cluster until the result is called. */
   const follow = (server: string, source: Files): (() => Promise<void>) => {
     const end = new AbortController()
-    const done = followFiles(
+    const done = reconcileDeclaredAcls(
       {
         catalog,
         source,

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { Catalog, PermissionWatch, TokenRights } from '../../../src/catalog/index.js'
+import { Catalog, PermissionWatch, TokenPermissions } from '../../../src/catalog/index.js'
 import { hours } from '../../../src/common/duration.js'
 import { openMemoryStore } from '../../../src/store/index.js'
 import { FakeClock } from '../../support/fake-clock.js'
@@ -12,7 +12,7 @@ void t.test('expiry is noticed although the catalog does not change, and no time
     catalog.close()
   })
   let time = now
-  const rights = new TokenRights({ state: catalog, datacenter: 'dc1', defaultPolicy: 'deny', now: () => time })
+  const rights = new TokenPermissions({ state: catalog, datacenter: 'dc1', defaultPolicy: 'deny', now: () => time })
   const { secret } = await addToken(catalog, { expirationTime: now + hours(1) })
   const timers = clock.pending
   let calls = 0

@@ -5,7 +5,7 @@ import {
   createRole,
   deletePolicy,
   deleteRole,
-  foundAcl,
+  initializeAcls,
   managementPolicyId,
   updatePolicy,
   updateRole,
@@ -67,8 +67,8 @@ void t.test('policies that are refused', async t => {
 
 void t.test('the builtin policy stays what it is', async t => {
   const { catalog } = await openCatalog(t)
-  t.equal(await run(catalog, foundAcl({ now })), true)
-  t.equal(await run(catalog, foundAcl({ now })), false, 'nothing is founded twice')
+  t.equal(await run(catalog, initializeAcls({ now })), true)
+  t.equal(await run(catalog, initializeAcls({ now })), false, 'nothing is founded twice')
   const builtin = catalog.policies.named('global-management')
   t.equal(builtin?.id, managementPolicyId)
   const { rules = '' } = builtin ?? {}
@@ -91,7 +91,7 @@ void t.test('the builtin policy stays what it is', async t => {
   )
   await run(catalog, update({ name: 'boss', description: 'renamed' }))
   t.match(catalog.policies.get(managementPolicyId), { name: 'boss', rules })
-  t.equal(await run(catalog, foundAcl({ now })), false, 'its new name is left to it')
+  t.equal(await run(catalog, initializeAcls({ now })), false, 'its new name is left to it')
 })
 
 void t.test('roles are created, changed, renamed and deleted', async t => {

@@ -4,7 +4,7 @@ import {
   createToken,
   deleteAuthMethod,
   deleteToken,
-  foundAcl,
+  initializeAcls,
   setAuthMethod,
   startTokenReaper,
 } from '../../../src/catalog/index.js'
@@ -67,7 +67,7 @@ void t.test('tokens whose auth method is gone are deleted', async t => {
 
 void t.test('access rules are part of what is saved and restored', async t => {
   const { catalog } = await openCatalog(t)
-  await run(catalog, foundAcl({ now, initial: ids() }))
+  await run(catalog, initializeAcls({ now, initial: ids() }))
   const policy = await addPolicy(catalog, 'kv', 'key_prefix "" { policy = "read" }')
   await addRole(catalog, 'readers', { policies: [byName('kv')] })
   await run(catalog, setAuthMethod(methodRequest(), 'first'))
@@ -81,7 +81,7 @@ void t.test('access rules are part of what is saved and restored', async t => {
   t.equal(restored.roles.named('readers')?.policies[0], policy)
   t.equal(restored.authMethods.get('m')?.instance, 'first')
   t.equal(restored.aclBootstrap.has('done'), true)
-  t.equal(await run(restored, foundAcl({ now })), false, 'what is builtin is there')
+  t.equal(await run(restored, initializeAcls({ now })), false, 'what is builtin is there')
   t.strictSame(
     (await restored.save()).entries.map(({ key }) => key),
     entries.map(({ key }) => key),

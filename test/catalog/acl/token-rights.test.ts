@@ -7,9 +7,9 @@ import type { DefaultPolicy } from '../../../src/acl/index.js'
 import {
   deletePolicy,
   deleteRole,
-  foundAcl,
+  initializeAcls,
   putLegacyToken,
-  TokenRights,
+  TokenPermissions,
   updatePolicy,
   updateRole,
   updateToken,
@@ -23,7 +23,7 @@ const rightsIn = (
   catalog: Catalog,
   given: { datacenter?: string; defaultPolicy?: DefaultPolicy; at?: () => number } = {},
 ) =>
-  new TokenRights({
+  new TokenPermissions({
     state: catalog,
     datacenter: given.datacenter ?? 'dc1',
     defaultPolicy: given.defaultPolicy ?? 'deny',
@@ -98,7 +98,7 @@ void t.test('rights of anonymous requests and of management tokens', async t => 
   const { catalog } = await openCatalog(t)
   t.equal(rightsIn(catalog).of('').authorizer.allows('key', 'read', 'a'), false, 'before anything is founded')
   const initial = { accessor: randomUUID(), secret: randomUUID() }
-  await run(catalog, foundAcl({ now, initial }))
+  await run(catalog, initializeAcls({ now, initial }))
   const rights = rightsIn(catalog, { defaultPolicy: 'allow' })
   t.equal(rights.of('').token?.description, 'Anonymous Token')
   t.equal(rights.of('').authorizer.allows('key', 'write', 'a'), true)

@@ -9,7 +9,7 @@ import {
   deleteRole,
   deleteToken,
   destroyLegacyToken,
-  foundAcl,
+  initializeAcls,
   linksOf,
   liveToken,
   managementPolicyId,
@@ -158,7 +158,7 @@ void t.test('a token is changed but for what it keeps', async t => {
 
 void t.test('clones and deletions', async t => {
   const { catalog } = await openCatalog(t)
-  await run(catalog, foundAcl({ now }))
+  await run(catalog, initializeAcls({ now }))
   const alpha = await addPolicy(catalog, 'alpha')
   await addToken(catalog, { accessor, policies: [byId(alpha)], description: 'first', expirationTtl: hours(2) })
   const copy = await run(catalog, cloneToken(accessor, '', ids(), now + 1000))
@@ -197,7 +197,7 @@ void t.test('of two concurrent writes of one id only one succeeds', async t => {
 
 void t.test('the first token, and how another one is allowed', async t => {
   const { catalog } = await openCatalog(t)
-  await run(catalog, foundAcl({ now }))
+  await run(catalog, initializeAcls({ now }))
   const first = await run(catalog, bootstrapAcl(ids(), now))
   t.match(catalog.tokens.get(first), {
     policies: [managementPolicyId],
@@ -219,8 +219,8 @@ void t.test('the first token, and how another one is allowed', async t => {
 void t.test('a configured token takes the place of the first one', async t => {
   const { catalog } = await openCatalog(t)
   const initial = { accessor: randomUUID(), secret: 'any text will do' }
-  t.equal(await run(catalog, foundAcl({ now, initial })), true)
-  t.equal(await run(catalog, foundAcl({ now, initial: { ...initial, accessor: randomUUID() } })), false)
+  t.equal(await run(catalog, initializeAcls({ now, initial })), true)
+  t.equal(await run(catalog, initializeAcls({ now, initial: { ...initial, accessor: randomUUID() } })), false)
   t.match(catalog.tokens.withSecret(initial.secret), { accessor: initial.accessor, policies: [managementPolicyId] })
   const index = catalog.aclBootstrap.get('done')
   await refused(
@@ -238,7 +238,7 @@ void t.test('a configured token takes the place of the first one', async t => {
 
 void t.test('tokens of the first ACL system', async t => {
   const { catalog } = await openCatalog(t)
-  await run(catalog, foundAcl({ now }))
+  await run(catalog, initializeAcls({ now }))
   const put = (given: { id: string; type?: string; rules?: string }) =>
     putLegacyToken({ name: 'app', type: '', rules: '', ...given }, randomUUID(), now)
   const rules = 'key "app/" { policy = "write" }'

@@ -260,7 +260,10 @@ t.test('rules of old tokens are translated without an agent', async t => {
     code: 1,
     err: /^Error translating rules: /,
   })
-  t.match(await runCommand(nowhere, ['acl', 'translate-rules']), { code: 1, err: /exactly one RULES argument is required/ })
+  t.match(await runCommand(nowhere, ['acl', 'translate-rules']), {
+    code: 1,
+    err: /exactly one RULES argument is required/,
+  })
 })
 
 t.test('explanations say which policy decides, and the exit code whether it allows', async t => {

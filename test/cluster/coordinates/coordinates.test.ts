@@ -1,5 +1,5 @@
 import t, { type Test } from 'tap'
-import { Authorizer, everybody, readRules } from '../../../src/acl/index.js'
+import { Authorizer, unrestrictedCaller, readRules } from '../../../src/acl/index.js'
 import { Catalog, register, type CoordinateUpdate } from '../../../src/catalog/index.js'
 import {
   createCoordinateBatch,
@@ -8,8 +8,8 @@ import {
   type Coordinates,
   type Member,
 } from '../../../src/cluster/index.js'
-import { createRpcClient, type CallTerms, type RpcHandler, type RpcServer } from '../../../src/rpc/index.js'
-import { Neighbours } from '../../../src/cluster/coordinates/neighbours.js'
+import { createRpcClient, type RpcRequirements, type RpcHandler, type RpcServer } from '../../../src/rpc/index.js'
+import { Neighbors } from '../../../src/cluster/coordinates/neighbours.js'
 import { movedEnough } from '../../../src/cluster/coordinates/moved-enough.js'
 import type { Caller } from '../../../src/common/access.js'
 import { systemClock } from '../../../src/common/clock.js'
@@ -102,7 +102,7 @@ void t.test('a server writes reports in batches, and no more than so many', asyn
     clock,
     log,
     server: {
-      handle: (name: string, _terms: CallTerms, handler: RpcHandler) => {
+      handle: (name: string, _terms: RpcRequirements, handler: RpcHandler) => {
         handlers.set(name, handler)
       },
     } as unknown as RpcServer,
@@ -111,7 +111,7 @@ void t.test('a server writes reports in batches, and no more than so many', asyn
     batch.close()
     catalog.close()
   })
-  let who: Caller = everybody
+  let who: Caller = unrestrictedCaller
   const report = (body: unknown): Promise<unknown> | undefined =>
     handlers.get(coordinateUpdateMethod)?.(body, {
       address: '127.0.0.1',
@@ -133,7 +133,7 @@ void t.test('a server writes reports in batches, and no more than so many', asyn
   await t.rejects(Promise.resolve(report({ node: 'B', coordinate: at(1) })), { code: 'ACL_DENIED' }, 'it is b')
   who = holderOf('node "b" { policy = "write" }')
   await report({ node: 'B', coordinate: at(1) })
-  who = everybody
+  who = unrestrictedCaller
   await clock.advance(4900)
   t.strictSame(catalog.coordinates.all(), [], 'not at once')
   const before = catalog.revision
@@ -164,7 +164,7 @@ void t.test('a server writes reports in batches, and no more than so many', asyn
 void t.test('a few neighbours, each again and again, and in the end all of them', t => {
   const lost: string[] = []
   const candidates = Array.from({ length: 30 }, (_, i) => ({ id: `m${i}` }))
-  const neighbours = new Neighbours({
+  const neighbours = new Neighbors({
     maxNeighbours: 4,
     turnsPerChange: 10,
     random: Math.random,

@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import t from 'tap'
 import { dimensions, roundTrip, startCoordinate, type Coordinate } from '../../../src/common/coordinate.js'
-import { Place, median } from '../../../src/cluster/coordinates/place.js'
+import { CoordinateEstimator, median } from '../../../src/cluster/coordinates/place.js'
 import { moved, startPlacement, type Placement } from '../../../src/cluster/coordinates/vivaldi.js'
 
 /** Numbers from 0 to below 1 that are the same in each run. */
@@ -125,7 +125,7 @@ void t.test('no measure and no neighbour, however hostile, makes a place that is
   fc.assert(
     fc.property(fc.array(fc.tuple(anyCoordinate, anyNumber), { maxLength: 30 }), fc.integer(), (measures, seed) => {
       const random = seeded(seed)
-      const place = new Place(random)
+      const place = new CoordinateEstimator(random)
       for (const [other, took] of measures) place.measured('x', took, other)
       const { vec, error, adjustment, height } = place.coordinate
       return (
@@ -154,7 +154,7 @@ void t.test('what is no measure is refused', t => {
 })
 
 void t.test('one bad moment among three counts for nothing', t => {
-  const place = new Place(seeded(3))
+  const place = new CoordinateEstimator(seeded(3))
   for (let i = 0; i < 50; i++) place.measured('a', 0.01, startCoordinate)
   const before = roundTrip(place.coordinate, startCoordinate)
   place.measured('a', 5, startCoordinate)

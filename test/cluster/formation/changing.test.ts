@@ -28,7 +28,9 @@ t.test('leadership is handed over, a peer is removed and enters again by itself'
   const remover = all.find(one => one !== victim)
   if (victim === undefined || remover === undefined) return
   await remover.formation.operator.removePeer({ address: `${victim.address}:8300` })
-  await until('it noticed', () => victim.log.messages('warn').some(message => message.includes('rejoining from scratch')))
+  await until('it noticed', () =>
+    victim.log.messages('warn').some(message => message.includes('rejoining from scratch')),
+  )
   await servers.agree(all)
   t.equal(await victim.get('k'), 'v')
 

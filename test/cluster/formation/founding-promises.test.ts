@@ -1,17 +1,17 @@
 import fc from 'fast-check'
 import t from 'tap'
 import {
-  askedToPromise,
-  beginFounding,
-  considerFounding,
-  isPromiseValid,
-  promiseGranted,
-  promisesNeeded,
-  withoutPromise,
-  type Founding,
-  type FoundingRecord,
+  handleVoteRequest,
+  initialBootstrapState,
+  planBootstrap,
+  isVoteValid,
+  recordVote,
+  votesNeeded,
+  withdrawVote,
+  type BootstrapState,
+  type BootstrapRecord,
   type Reachable,
-  type Surroundings,
+  type PeerSnapshot,
 } from '../../../src/cluster/formation/founding-promises.js'
 import { propertyRuns } from '../../support/property-runs.js'
 
@@ -19,7 +19,7 @@ const around = (
   reachable: readonly (string | (Partial<Reachable> & { readonly id: string }))[],
   expect = 3,
   known = reachable.length + 1,
-): Surroundings => ({
+): PeerSnapshot => ({
   expect,
   known,
   token: 'fresh',
@@ -27,12 +27,12 @@ const around = (
     typeof one === 'string' ? { id: one, expect, carries: false } : { expect, carries: false, ...one },
   ),
 })
-const at = (self: string, record: FoundingRecord = {}, carries = false): Founding =>
-  beginFounding(self, carries, record)
+const at = (self: string, record: BootstrapRecord = {}, carries = false): BootstrapState =>
+  initialBootstrapState(self, carries, record)
 
 t.test('what a server does as things stand', async t => {
   const promised = { promise: { to: 'a', token: 't1' } }
-  const rows: readonly (readonly [string, Founding, Surroundings, unknown])[] = [
+  const rows: readonly (readonly [string, BootstrapState, PeerSnapshot, unknown])[] = [
     ['too few others', at('a'), around(['b']), []],
     ['enough, but another has the lower id', at('b'), around(['a', 'c']), []],
     ['enough, and the lowest id', at('a'), around(['b', 'c']), [{ do: 'ask', ids: ['b', 'c'], token: 'fresh' }]],
@@ -64,55 +64,59 @@ t.test('what a server does as things stand', async t => {
     ['decided before a restart', at('a', { ...promised, decided: true }), around([]), [{ do: 'found' }]],
   ]
   for (const [name, founding, surroundings, expected] of rows)
-    t.strictSame(considerFounding(founding, surroundings).actions, expected, name)
+    t.strictSame(planBootstrap(founding, surroundings).actions, expected, name)
   t.strictSame(
-    considerFounding(at('b', { promise: { to: 'b', token: 't' } }), around(['a', 'c'])).founding.record,
+    planBootstrap(at('b', { promise: { to: 'b', token: 't' } }), around(['a', 'c'])).founding.record,
     {},
     'it gives its own attempt up for a lower id',
   )
-  t.strictSame([promisesNeeded(3, 3), promisesNeeded(2, 5), promisesNeeded(1, 1), promisesNeeded(3, 2)], [3, 3, 1, 3])
+  t.strictSame([votesNeeded(3, 3), votesNeeded(2, 5), votesNeeded(1, 1), votesNeeded(3, 2)], [3, 3, 1, 3])
 })
 
 t.test('promises', async t => {
   const asking = (id: string, carries = false): { id: string; carries: boolean } => ({ id, carries })
-  const gave = askedToPromise(at('c'), asking('a'), 't1')
+  const gave = handleVoteRequest(at('c'), asking('a'), 't1')
   t.strictSame(gave.answer, { promised: true })
   t.strictSame(gave.founding.record, { promise: { to: 'a', token: 't1' } })
-  t.strictSame(askedToPromise(gave.founding, asking('a'), 't1').answer, { promised: true }, 'again')
-  t.strictSame(askedToPromise(gave.founding, asking('b'), 't2').answer, { promised: false, to: 'a' }, 'another founder')
+  t.strictSame(handleVoteRequest(gave.founding, asking('a'), 't1').answer, { promised: true }, 'again')
   t.strictSame(
-    askedToPromise(gave.founding, asking('a'), 't0').answer,
+    handleVoteRequest(gave.founding, asking('b'), 't2').answer,
+    { promised: false, to: 'a' },
+    'another founder',
+  )
+  t.strictSame(
+    handleVoteRequest(gave.founding, asking('a'), 't0').answer,
     { promised: false, to: 'a' },
     'another token of the same founder might be an old one',
   )
   t.strictSame(
-    askedToPromise(at('b', { promise: { to: 'b', token: 't' } }), asking('a'), 't1').answer,
+    handleVoteRequest(at('b', { promise: { to: 'b', token: 't' } }), asking('a'), 't1').answer,
     { promised: true },
     'the own attempt is given up for a lower id',
   )
   t.strictSame(
-    askedToPromise(at('b', { promise: { to: 'b', token: 't' }, decided: true }), asking('a'), 't1').answer,
+    handleVoteRequest(at('b', { promise: { to: 'b', token: 't' }, decided: true }), asking('a'), 't1').answer,
     { promised: false, to: 'b' },
     'not when it was decided',
   )
-  t.strictSame(askedToPromise(at('a', { promise: { to: 'a', token: 't' } }), asking('b'), 't1').answer, {
+  t.strictSame(handleVoteRequest(at('a', { promise: { to: 'a', token: 't' } }), asking('b'), 't1').answer, {
     promised: false,
     to: 'a',
   })
-  t.strictSame(withoutPromise(gave.founding, 'a', 't1').record, {})
-  t.strictSame(withoutPromise(gave.founding, 'a', 't0').record, gave.founding.record, 'an answer about another token')
-  t.equal(isPromiseValid(at('a', { promise: { to: 'a', token: 't' } }), 't'), true)
-  t.equal(isPromiseValid(at('a', { promise: { to: 'b', token: 't' } }), 't'), false)
-  const gathering = considerFounding(at('a'), around(['b', 'c'])).founding
+  t.strictSame(withdrawVote(gave.founding, 'a', 't1').record, {})
+  t.strictSame(withdrawVote(gave.founding, 'a', 't0').record, gave.founding.record, 'an answer about another token')
+  t.equal(isVoteValid(at('a', { promise: { to: 'a', token: 't' } }), 't'), true)
+  t.equal(isVoteValid(at('a', { promise: { to: 'b', token: 't' } }), 't'), false)
+  const gathering = planBootstrap(at('a'), around(['b', 'c'])).founding
   t.strictSame(
-    promiseGranted(gathering, 'b', 'former', around(['b', 'c'])).granted.size,
+    recordVote(gathering, 'b', 'former', around(['b', 'c'])).granted.size,
     0,
     'a late answer for a former token does not count',
   )
-  const one = promiseGranted(gathering, 'b', 'fresh', around(['b', 'c']))
+  const one = recordVote(gathering, 'b', 'fresh', around(['b', 'c']))
   t.equal(one.record.decided, undefined)
-  t.equal(promiseGranted(one, 'b', 'fresh', around(['b', 'c'])).record.decided, undefined, 'the same one twice is one')
-  t.equal(promiseGranted(one, 'c', 'fresh', around(['b', 'c'])).record.decided, true)
+  t.equal(recordVote(one, 'b', 'fresh', around(['b', 'c'])).record.decided, undefined, 'the same one twice is one')
+  t.equal(recordVote(one, 'c', 'fresh', around(['b', 'c'])).record.decided, true)
 })
 
 type Message =
@@ -125,8 +129,8 @@ type Message =
  * Servers that run the rules over a network that loses, doubles and delays, with a disk that keeps what was written.
  */
 class World {
-  readonly servers = new Map<string, Founding>()
-  readonly disks = new Map<string, FoundingRecord>()
+  readonly servers = new Map<string, BootstrapState>()
+  readonly disks = new Map<string, BootstrapRecord>()
   readonly formed = new Map<string, string>()
   readonly messages: Message[] = []
   readonly decisions = new Map<string, ReadonlySet<string>>()
@@ -141,7 +145,7 @@ class World {
   }
 
   restart(id: string): void {
-    this.servers.set(id, beginFounding(id, id === this.carrier, this.disks.get(id) ?? {}))
+    this.servers.set(id, initialBootstrapState(id, id === this.carrier, this.disks.get(id) ?? {}))
   }
   crash(id: string): void {
     this.servers.delete(id)
@@ -151,7 +155,7 @@ class World {
   tick(id: string, seen: (other: string) => boolean): void {
     const founding = this.servers.get(id)
     if (founding === undefined || this.formed.has(id)) return
-    const { founding: after, actions } = considerFounding(founding, this.around(id, seen))
+    const { founding: after, actions } = planBootstrap(founding, this.around(id, seen))
     this.keep(id, after)
     for (const action of actions) {
       if (action.do === 'ask')
@@ -167,26 +171,30 @@ class World {
     const founding = this.servers.get(to)
     if (founding === undefined) return
     if (message.kind === 'ask' && !this.formed.has(to)) {
-      const { founding: after, answer } = askedToPromise(founding, { id: from, carries: from === this.carrier }, token)
+      const { founding: after, answer } = handleVoteRequest(
+        founding,
+        { id: from, carries: from === this.carrier },
+        token,
+      )
       this.keep(to, after)
       if (answer.promised) this.messages.push({ kind: 'granted', from: to, to: from, token })
     }
     if (message.kind === 'granted' && !this.formed.has(to))
       this.keep(
         to,
-        promiseGranted(
+        recordVote(
           founding,
           from,
           token,
           this.around(to, () => true),
         ),
       )
-    if (message.kind === 'verify' && !isPromiseValid(founding, token))
+    if (message.kind === 'verify' && !isVoteValid(founding, token))
       this.messages.push({ kind: 'void', from: to, to: from, token })
-    if (message.kind === 'void' && !this.formed.has(to)) this.keep(to, withoutPromise(founding, from, token))
+    if (message.kind === 'void' && !this.formed.has(to)) this.keep(to, withdrawVote(founding, from, token))
   }
 
-  around(id: string, seen: (other: string) => boolean): Surroundings {
+  around(id: string, seen: (other: string) => boolean): PeerSnapshot {
     const reachable = this.ids
       .filter(other => other !== id && this.servers.has(other) && seen(other))
       .map(other => {
@@ -205,7 +213,7 @@ class World {
     return this.ids.length
   }
 
-  keep(id: string, founding: Founding): void {
+  keep(id: string, founding: BootstrapState): void {
     this.disks.set(id, founding.record)
     this.servers.set(id, founding)
     if (founding.record.decided === true && !this.decisions.has(id))

@@ -1,10 +1,10 @@
-import { usualAutopilot } from '../../../src/common/autopilot.js'
+import { defaultAutopilot } from '../../../src/common/autopilot.js'
 import type { AutopilotConfiguration, ConfigurationStore } from '../../../src/cluster/index.js'
 import { milliseconds } from '../../../src/common/duration.js'
 import { revision } from '../../../src/store/index.js'
 
 const autopilotConfiguration: AutopilotConfiguration = {
-  ...usualAutopilot,
+  ...defaultAutopilot,
   lastContactThreshold: milliseconds(2000),
   serverStabilizationTime: milliseconds(0),
 }

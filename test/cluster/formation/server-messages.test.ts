@@ -1,6 +1,11 @@
 import t from 'tap'
 import { readChanges } from '../../../src/cluster/remote/sync-messages.js'
-import { readEnterAnswer, readHello, readHelloAnswer, readStanding } from '../../../src/cluster/server-messages.js'
+import {
+  readRaftJoinResponse,
+  readHello,
+  readHelloResponse,
+  readServerRaftStatus,
+} from '../../../src/cluster/server-messages.js'
 import { readPong, readWanHello } from '../../../src/cluster/wan/wan-messages.js'
 import { agentInfo, serverInfo } from '../membership/samples.js'
 
@@ -35,12 +40,15 @@ const refused: readonly (readonly [string, () => unknown])[] = [
   ['its address', () => readHello({ from: { ...good, address: evil } })],
   ['its datacenter', () => readHello({ from: { ...good, datacenter: evil } })],
   ['its build', () => readHello({ from: { ...good, build: evil } })],
-  ['a handshake response', () => readHelloAnswer({ self: { ...good, name: evil }, datacenter: 'dc1' })],
+  ['a handshake response', () => readHelloResponse({ self: { ...good, name: evil }, datacenter: 'dc1' })],
   ['a WAN handshake', () => readWanHello({ self: { ...server, name: evil } })],
   ['one that tells of servers', () => readWanHello({ self: server, servers: [{ ...server, wanAddress: evil }] })],
   ['the answer to a ping', () => readPong({ self: { ...server, name: evil } })],
-  ['a way in', () => readEnterAnswer({ cluster: 'c', members: [{ name: evil, peerUrl: 'http://192.0.2.1:8300' }] })],
-  ['a standing', () => readStanding({ ...standing, leader: evil })],
+  [
+    'a way in',
+    () => readRaftJoinResponse({ cluster: 'c', members: [{ name: evil, peerUrl: 'http://192.0.2.1:8300' }] }),
+  ],
+  ['a standing', () => readServerRaftStatus({ ...standing, leader: evil })],
   ['entries of a node', () => readChanges(changes({ node: evil }))],
   ['its address in the catalog', () => readChanges(changes({ address: evil }))],
 ]

@@ -2,9 +2,9 @@ import fc from 'fast-check'
 import t from 'tap'
 import type { Job, JobName, Step } from '../../../src/cluster/formation/action.js'
 import type { Disk, Event, Outcome } from '../../../src/cluster/formation/event.js'
-import { beginning, next } from '../../../src/cluster/formation/next.js'
+import { initialTransition, next } from '../../../src/cluster/formation/next.js'
 import type { Transition } from '../../../src/cluster/formation/phases/transition.js'
-import { clusterOf, shownPhase, type Phase, type State } from '../../../src/cluster/formation/state.js'
+import { clusterOf, reportedPhase, type Phase, type State } from '../../../src/cluster/formation/state.js'
 import { EmptyObject } from '../../support/empty.js'
 import { propertyRuns } from '../../support/property-runs.js'
 
@@ -183,7 +183,7 @@ t.test('each phase by what happens in it', async t => {
 
 t.test('what the actions carry', async t => {
   const last = <Value>(list: readonly Value[]): Value | undefined => list.at(-1)
-  t.strictSame(jobs(beginning), [{ do: 'read-disk' }])
+  t.strictSame(jobs(initialTransition), [{ do: 'read-disk' }])
   t.strictSame(jobs(next(states.searching, { type: 'cluster-found', through: 'b', token: 't2' })), [
     { do: 'enter', through: 'b', token: 't2' },
   ])
@@ -243,7 +243,7 @@ t.test('leaving in every phase: nothing that was under way counts any more', asy
   for (const [phase, underWay] of Object.entries(under)) {
     const after = next(states[phase as keyof typeof states], { type: 'leave' })
     t.strictSame(after, { state: { phase: 'leaving', step: 'ending' }, actions: [{ do: 'abort' }] }, phase)
-    t.equal(shownPhase(after.state), 'left', 'nobody takes it for one that waits or is a member')
+    t.equal(reportedPhase(after.state), 'left', 'nobody takes it for one that waits or is a member')
     for (const outcome of underWay.flatMap(endsOf)) {
       const ended = next(after.state, outcome)
       t.strictSame(ended.state, { phase: 'leaving', step: 'giving-back' }, `${phase}, ${outcome.type}`)
@@ -268,7 +268,7 @@ t.test('closing in every phase ends with etcd stopped, after what was under way'
     if (state.phase === 'closing' || state.phase === 'closed') continue
     const after = next(state, { type: 'close' })
     t.strictSame(names(after).slice(0, 4), ['abort', 'refuse-store', 'begin-stop', 'answer'], state.phase)
-    t.equal(shownPhase(after.state), shownPhase(state), 'until its end it is what it was')
+    t.equal(reportedPhase(after.state), reportedPhase(state), 'until its end it is what it was')
     t.equal(clusterOf(after.state), clusterOf(state))
     const idle = state.phase === 'left' || state.phase === 'halted'
     t.match(after.state, { phase: 'closing', awaits: idle ? 'etcd' : 'job' })
@@ -288,7 +288,7 @@ interface Life {
 }
 
 function lead(choices: readonly number[]): Life {
-  const life: Life = { state: beginning.state, underWay: [...jobs(beginning)], phases: [], answers: [] }
+  const life: Life = { state: initialTransition.state, underWay: [...jobs(initialTransition)], phases: [], answers: [] }
   const follow = (transition: Transition): void => {
     life.state = transition.state
     life.phases.push(transition.state.phase)
@@ -357,7 +357,7 @@ t.test('every phase is reached by some life, and a server is shown as a member o
     fc.property(fc.array(fc.nat(1 << 16), { minLength: 10, maxLength: 40 }), choices => {
       const { phases, state } = lead(choices)
       for (const phase of phases) reached.add(phase)
-      return (shownPhase(state) === 'member') === (clusterOf(state) !== undefined)
+      return (reportedPhase(state) === 'member') === (clusterOf(state) !== undefined)
     }),
     { numRuns: 5000, seed: 1 },
   )

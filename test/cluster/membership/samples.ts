@@ -1,5 +1,5 @@
 import type { Test } from 'tap'
-import { usualAutopilot } from '../../../src/common/autopilot.js'
+import { defaultAutopilot } from '../../../src/common/autopilot.js'
 import { Catalog } from '../../../src/catalog/index.js'
 import {
   ClusterMembership,
@@ -12,7 +12,7 @@ import { hours, milliseconds } from '../../../src/common/duration.js'
 import { openMemoryStore, type Store } from '../../../src/store/index.js'
 import { FakeClock } from '../../support/fake-clock.js'
 import { RecordingLog } from '../../support/recording-log.js'
-import type { CallTerms, RpcHandler } from '../../../src/rpc/index.js'
+import type { RpcRequirements, RpcHandler } from '../../../src/rpc/index.js'
 import { unreachable } from '../../../src/rpc/unreachable.js'
 import { anybody } from '../../support/open-calls.js'
 
@@ -57,7 +57,7 @@ export function callTwin() {
       return handler(body)
     },
     server: {
-      handle: (method: string, _terms: CallTerms, handler: RpcHandler) => {
+      handle: (method: string, _terms: RpcRequirements, handler: RpcHandler) => {
         handlers.set(method, body => handler(body, caller))
       },
       handleStream: () => undefined,
@@ -116,7 +116,7 @@ export async function startServer(
     calls: { server: calls.server, client: network.client },
     reconnectTimeout: hours(72),
     holdTimeout: milliseconds(7000),
-    autopilot: usualAutopilot,
+    autopilot: defaultAutopilot,
     encrypted: false,
     clock,
     random: () => 0.5,

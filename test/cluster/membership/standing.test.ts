@@ -1,5 +1,5 @@
 import t from 'tap'
-import { readStanding, serverStanding, serverUnheard, type ServerFacts } from '../../../src/cluster/index.js'
+import { readServerReadiness, serverReadiness, serverUnheard, type ServerFacts } from '../../../src/cluster/index.js'
 import { Quorum } from '../../../src/cluster/membership/quorum.js'
 import { FakeClock } from '../../support/fake-clock.js'
 import { serverInfo } from './samples.js'
@@ -56,17 +56,21 @@ t.test('how a server among others stands', async t => {
     ['etcd is full', { full: true }, /space quota/, false],
   ]
   for (const [what, given, reason, unheard] of cases) {
-    const standing = serverStanding({ ...facts, ...given })
+    const standing = serverReadiness({ ...facts, ...given })
     if (standing.writable) t.equal(reason, undefined, what)
     else {
       t.match(standing.reason, reason ?? /never/, what)
       t.ok(standing.hint.length > 10 && standing.serving === (given.loaded ?? true), `${what}: what to do`)
     }
-    t.strictSame(readStanding(JSON.parse(JSON.stringify(standing))), standing, `${what}: what another agent reads`)
+    t.strictSame(
+      readServerReadiness(JSON.parse(JSON.stringify(standing))),
+      standing,
+      `${what}: what another agent reads`,
+    )
     t.equal(serverUnheard({ ...facts, ...given }) !== undefined, unheard, `${what}: the members`)
   }
   t.strictSame(serverUnheard({ ...facts, silence: 10_000 }), { since: now - 10_000, heard: ['a'] })
-  t.throws(() => readStanding({ writable: false }), { code: 'CLUSTER_MESSAGE' })
+  t.throws(() => readServerReadiness({ writable: false }), { code: 'CLUSTER_MESSAGE' })
 })
 
 t.test('a majority is asked once a second, and one question at a time', async t => {

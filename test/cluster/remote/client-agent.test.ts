@@ -2,7 +2,7 @@ import { mkdirSync, readFileSync, rmSync } from 'node:fs'
 import path from 'node:path'
 import type { Test } from 'tap'
 import t from 'tap'
-import { usualAutopilot } from '../../../src/common/autopilot.js'
+import { defaultAutopilot } from '../../../src/common/autopilot.js'
 import {
   Catalog,
   preparedQueries,
@@ -64,7 +64,7 @@ async function startServer(t: Test, name = 's1', datacenter = 'dc1') {
     calls: { server: rpc, client },
     reconnectTimeout: hours(72),
     holdTimeout: seconds(7),
-    autopilot: usualAutopilot,
+    autopilot: defaultAutopilot,
     encrypted: false,
     clock: systemClock,
     random: Math.random,
@@ -301,11 +301,7 @@ void t.test('the servers are remembered', async t => {
   await until('that it failed is told', () => log.messages('warn').length === 1)
   await clock.advance(10_000)
   await until('it failed again', () => clock.pending === 1)
-  t.strictSame(
-    log.messages('warn'),
-    ['failed to persist the known servers; retrying'],
-    'said once',
-  )
+  t.strictSame(log.messages('warn'), ['failed to persist the known servers; retrying'], 'said once')
   mkdirSync(directory)
   await clock.advance(10_000)
   await again.close()

@@ -1,10 +1,10 @@
 import t from 'tap'
-import { checkMay } from '../../../src/acl/index.js'
-import { RemoteRights } from '../../../src/cluster/index.js'
+import { checkPermission } from '../../../src/acl/index.js'
+import { RemoteTokenResolver } from '../../../src/cluster/index.js'
 import { MusterError } from '../../../src/common/errors.js'
 import { FakeClock } from '../../support/fake-clock.js'
 
-type Options = ConstructorParameters<typeof RemoteRights>[0]
+type Options = ConstructorParameters<typeof RemoteTokenResolver>[0]
 
 const reads = {
   accessor: 'a1',
@@ -19,7 +19,7 @@ function asked(parts: Partial<Options> = {}) {
   const clock = new FakeClock()
   const calls: string[] = []
   const server: { says: object } = { says: reads }
-  const rights = new RemoteRights({
+  const rights = new RemoteTokenResolver({
     pool: {
       call: async (_method, _body, { token = '' } = {}) => {
         calls.push(token)
@@ -118,7 +118,7 @@ void t.test('a denial says so when no server could resolve the token', async t =
   const caller = await rights.of('x')
   t.throws(
     () => {
-      checkMay(caller, 'key', 'read', 'a')
+      checkPermission(caller, 'key', 'read', 'a')
     },
     { message: 'Permission denied', hint: /^no server could be reached/ },
   )

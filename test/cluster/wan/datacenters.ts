@@ -1,8 +1,8 @@
 import { randomUUID } from 'node:crypto'
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import { Catalog, TokenRights } from '../../../src/catalog/index.js'
+import { Catalog, TokenPermissions } from '../../../src/catalog/index.js'
 import {
-  CallAccess,
+  RpcAccess,
   catalogDirectory,
   createWan,
   type ServerInfo,
@@ -56,7 +56,7 @@ export class TestDatacenter {
     const { id = randomUUID(), port = 0, rules = false, ...more } = options
     const log = new RecordingLog()
     const listen = { bind: this.host, port, allowed: [] }
-    const access = new CallAccess({ isOn: true, key: { isKnown: true, proves: () => false } })
+    const access = new RpcAccess({ isOn: true, key: { isKnown: true, proves: () => false } })
     const rpc = testRpcServer({
       lan: { ...listen, port: 0 },
       wan: listen,
@@ -66,7 +66,7 @@ export class TestDatacenter {
     const client = createRpcClient({ clock: patientClock })
     const catalog = await Catalog.open({ store: this.store, clock: systemClock })
     const now = (): number => systemClock.now()
-    access.decideBy(new TokenRights({ state: catalog, datacenter: this.name, defaultPolicy: 'deny', now }))
+    access.decideBy(new TokenPermissions({ state: catalog, datacenter: this.name, defaultPolicy: 'deny', now }))
     const info = (): ServerInfo => ({
       id,
       name,

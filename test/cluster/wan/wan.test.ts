@@ -3,7 +3,7 @@ import http from 'node:http'
 import type { AddressInfo } from 'node:net'
 import t, { type Test } from 'tap'
 import { seconds } from '../../../src/common/duration.js'
-import { foundAcl, register, type ServiceQuery } from '../../../src/catalog/index.js'
+import { initializeAcls, register, type ServiceQuery } from '../../../src/catalog/index.js'
 import { until } from '../../support/until.js'
 import { TestDatacenter, shown, type TestServer } from './datacenters.js'
 
@@ -333,7 +333,7 @@ void t.test('under access rules a stranger is answered, and what it says of serv
   ]
   const secret = randomUUID()
   const e1 = await east.start('e1', { rules: true })
-  await e1.catalog.execute(foundAcl({ now: 0, initial: { accessor: randomUUID(), secret } }))
+  await e1.catalog.execute(initializeAcls({ now: 0, initial: { accessor: randomUUID(), secret } }))
   const w1 = await west.start('w1', { token: () => secret })
   const s1 = await south.start('s1', { token: () => 'unknown' })
   t.equal(await w1.wan.join([e1.address]), 1)

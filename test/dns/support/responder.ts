@@ -1,6 +1,6 @@
 import type { Catalog } from '../../../src/catalog/index.js'
 import { systemClock } from '../../../src/common/clock.js'
-import { Counts } from '../../../src/dns/counts.js'
+import { DnsCounters } from '../../../src/dns/counts.js'
 import { Recursors } from '../../../src/dns/recursors.js'
 import { Responder } from '../../../src/dns/responder.js'
 import { RecordingLog } from '../../support/recording-log.js'
@@ -8,8 +8,8 @@ import { RecordingMetrics } from '../../support/recording-metrics.js'
 import { dnsSettings } from './settings.js'
 
 /** What answers questions from a catalog, with the usual settings, and its counts. */
-export function responderOn(catalog: Catalog, log = new RecordingLog()): { responder: Responder; counts: Counts } {
-  const counts = new Counts(new RecordingMetrics(), systemClock)
+export function responderOn(catalog: Catalog, log = new RecordingLog()): { responder: Responder; counts: DnsCounters } {
+  const counts = new DnsCounters(new RecordingMetrics(), systemClock)
   const responder = new Responder(dnsSettings(), {
     sources: { catalog },
     ready: () => true,

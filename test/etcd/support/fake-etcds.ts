@@ -1,5 +1,5 @@
 import type { Report, StartFailure } from '../../../src/etcd/child/actions.js'
-import type { ExitFacts } from '../../../src/etcd/child/events.js'
+import type { ExitDetails } from '../../../src/etcd/child/events.js'
 import type { ChildProcess } from '../../../src/etcd/child/phases.js'
 import type { ChildEffects, LaunchedProcess, ProcessExit } from '../../../src/etcd/child/runner.js'
 import type { FoundEtcd } from '../../../src/etcd/etcd-processes.js'
@@ -104,7 +104,7 @@ export class FakeEtcds implements ChildEffects {
     this.signals.push(signal)
     if (signal === 'SIGKILL') this.crash(pid, { signal })
   }
-  exitFacts(exit: ProcessExit): ExitFacts {
+  exitFacts(exit: ProcessExit): ExitDetails {
     return { ...exit, lines: [], lacksRoom: false, isInPlace: this.inPlace }
   }
   isUp(): Promise<boolean> {

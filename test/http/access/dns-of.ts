@@ -1,7 +1,7 @@
 import type { Test } from 'tap'
-import { preparedQueries, TokenRights, type Catalog } from '../../../src/catalog/index.js'
+import { preparedQueries, TokenPermissions, type Catalog } from '../../../src/catalog/index.js'
 import { systemClock } from '../../../src/common/clock.js'
-import { createDnsServer, DnsRights, seesFound, type DnsRefused } from '../../../src/dns/index.js'
+import { createDnsServer, DnsPermissions, queryResultFilter, type DnsDenialListener } from '../../../src/dns/index.js'
 import { dnsSettings } from '../../dns/support/settings.js'
 import { RecordingLog } from '../../support/recording-log.js'
 import { RecordingMetrics } from '../../support/recording-metrics.js'
@@ -14,15 +14,26 @@ export async function startDnsOf(
   t: Test,
   catalog: Catalog,
   token: () => string,
-  onRefused: DnsRefused = () => undefined,
+  onRefused: DnsDenialListener = () => undefined,
 ): Promise<number> {
-  const rights = new TokenRights({ state: catalog, datacenter: 'dc1', defaultPolicy: 'deny', now: () => Date.now() })
+  const rights = new TokenPermissions({
+    state: catalog,
+    datacenter: 'dc1',
+    defaultPolicy: 'deny',
+    now: () => Date.now(),
+  })
   const random = Math.random
   const server = createDnsServer({
     settings: dnsSettings(),
     catalog,
-    access: new DnsRights({ rights, token, onRefused }),
-    queries: preparedQueries({ catalog, datacenter: 'dc1', nodeName: 'n1', random, sees: seesFound(rights, token) }),
+    access: new DnsPermissions({ rights, token, onRefused }),
+    queries: preparedQueries({
+      catalog,
+      datacenter: 'dc1',
+      nodeName: 'n1',
+      random,
+      sees: queryResultFilter(rights, token),
+    }),
     ready: () => true,
     log: new RecordingLog(),
     metrics: new RecordingMetrics(),

@@ -7,7 +7,7 @@ import {
   createSession,
   createToken,
   fireEvent,
-  foundAcl,
+  initializeAcls,
   kvAcquire,
   kvPut,
   putLegacyToken,
@@ -67,7 +67,7 @@ export interface World extends Served {
 }
 
 const commands: readonly Command<unknown>[] = [
-  foundAcl({ now, initial: { accessor: id(10), secret: ids.manager } }),
+  initializeAcls({ now, initial: { accessor: id(10), secret: ids.manager } }),
   register({
     node: 'box',
     id: ids.node,

@@ -1,5 +1,5 @@
 import t, { type Test } from 'tap'
-import { createLoginToken, foundAcl, setAuthMethod } from '../../../src/catalog/index.js'
+import { createLoginToken, initializeAcls, setAuthMethod } from '../../../src/catalog/index.js'
 import { addPolicy, addRole, addToken, ids, methodRequest, now, run } from '../../catalog/acl/requests.js'
 import { serve } from '../support/serve.js'
 import { settingsWith } from '../support/settings.js'
@@ -30,7 +30,7 @@ async function secondary(t: Test, enableTokenReplication: boolean) {
     },
   )
   const { catalog } = served
-  await run(catalog, foundAcl({ now, initial: { accessor: ids().accessor, secret } }))
+  await run(catalog, initializeAcls({ now, initial: { accessor: ids().accessor, secret } }))
   await addRole(catalog, 'crew')
   await run(catalog, setAuthMethod(methodRequest({ name: 'door' }), 'first'))
   const login = {

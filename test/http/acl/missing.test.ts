@@ -1,5 +1,5 @@
 import t from 'tap'
-import { refusedOverDns } from '../../../src/daemon/refused-access.js'
+import { recordDnsDenial } from '../../../src/daemon/refused-access.js'
 import { ask } from '../../dns/support/dns-client.js'
 import { startDnsOf } from '../access/dns-of.js'
 import { serveAcl } from './served.js'
@@ -65,7 +65,7 @@ void t.test('what DNS does not show counts as well, and with the rules it is sho
   const { ok, call, catalog, refusals } = await serveAcl(t)
   await call('PUT', '/v1/catalog/register', { Node: 'n9', Address: '192.0.2.9', Service: { Service: 'web' } })
   const { AccessorID: accessor = '', SecretID: secret = '' } = await ok('PUT', '/v1/acl/token', { Description: 'dns' })
-  const port = await startDnsOf(t, catalog, () => secret, refusals && refusedOverDns(refusals))
+  const port = await startDnsOf(t, catalog, () => secret, refusals && recordDnsDenial(refusals))
   const answers = async (): Promise<number> => (await ask(port, { name: 'web.service.consul' })).answers.length
   t.equal(await answers(), 0)
   const [missing] = (await ok<Found>('GET', `/v1/acl/missing?accessor=${accessor}`)).Tokens

@@ -1,5 +1,5 @@
 import t, { type Test } from 'tap'
-import { copiedKinds, followPrimary, type Catalog, type CopiedKind } from '../../../src/catalog/index.js'
+import { replicatedKinds, replicateFromPrimary, type Catalog, type ReplicatedKind } from '../../../src/catalog/index.js'
 import { errorMessage } from '../../../src/common/errors.js'
 import { openCatalog } from '../../catalog/samples.js'
 import { hurriedClock } from '../../support/hurried-clock.js'
@@ -12,12 +12,15 @@ async function follow(
   t: Test,
   { port }: ServedAcl,
   catalog: Catalog,
-  { token = master, kinds = copiedKinds }: { readonly token?: string; readonly kinds?: readonly CopiedKind[] } = {},
+  {
+    token = master,
+    kinds = replicatedKinds,
+  }: { readonly token?: string; readonly kinds?: readonly ReplicatedKind[] } = {},
 ) {
   const closed = new AbortController()
   const faults = new Set<string>()
   const line = { cut: false }
-  const running = followPrimary(
+  const running = replicateFromPrimary(
     {
       catalog,
       source: 'dc1',

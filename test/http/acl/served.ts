@@ -1,5 +1,5 @@
 import type { Test } from 'tap'
-import { foundAcl } from '../../../src/catalog/index.js'
+import { initializeAcls } from '../../../src/catalog/index.js'
 import type { Settings } from '../../../src/config/index.js'
 import type { Reply } from '../support/ask.js'
 import { ask } from '../support/ask.js'
@@ -24,7 +24,7 @@ export interface ServedAcl extends Served {
 export async function serveAcl(t: Test, settings: Partial<Settings> = {}, withMaster = true): Promise<ServedAcl> {
   const served = await serve(t, settings, { acl: true })
   const initial = { accessor: 'aaaaaaaa-1111-4111-8111-000000000001', secret: master }
-  await served.catalog.execute(foundAcl({ now: Date.now(), ...(withMaster && { initial }) }))
+  await served.catalog.execute(initializeAcls({ now: Date.now(), ...(withMaster && { initial }) }))
   const call: ServedAcl['call'] = (method, path, body, token = master) =>
     ask(served.port, path, { method, body, headers: token === '' ? {} : { 'X-Consul-Token': token } })
   return {

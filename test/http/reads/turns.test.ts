@@ -1,12 +1,12 @@
 import t from 'tap'
-import { Turns, type SlicedWork } from '../../../src/http/reads/turns.js'
+import { TimeSlicer, type SlicedWork } from '../../../src/http/reads/turns.js'
 import { MusterError } from '../../../src/common/errors.js'
 import { ItemFilter, type FilterWork } from '../../../src/http/reads/item-filter.js'
 
 /** Turns of the event loop that come when the test says so. */
 function handCranked() {
   const booked: (() => void)[] = []
-  const turns = new Turns(run => {
+  const turns = new TimeSlicer(run => {
     booked.push(run)
   })
   /** One turn of the event loop; false when nothing is left to be done. */

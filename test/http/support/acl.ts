@@ -1,7 +1,7 @@
 import type { Test } from 'tap'
-import { Refusals } from '../../../src/acl/index.js'
-import { TokenRights, type Catalog } from '../../../src/catalog/index.js'
-import { gatherRefusals } from '../../../src/cluster/index.js'
+import { DenialTracker } from '../../../src/acl/index.js'
+import { TokenPermissions, type Catalog } from '../../../src/catalog/index.js'
+import { collectDenials } from '../../../src/cluster/index.js'
 import { systemClock } from '../../../src/common/clock.js'
 import type { Settings } from '../../../src/config/index.js'
 import type { HttpServerOptions } from '../../../src/http/index.js'
@@ -20,13 +20,13 @@ export function aclFor(
     closing.abort()
   })
   const now = (): number => systemClock.now()
-  const rights = new TokenRights({ state: catalog, datacenter, defaultPolicy: 'deny', now })
-  const refusals = new Refusals(now, () => undefined)
+  const rights = new TokenPermissions({ state: catalog, datacenter, defaultPolicy: 'deny', now })
+  const refusals = new DenialTracker(now, () => undefined)
   return {
     acl: {
       rights,
       refused: accessor =>
-        gatherRefusals({ own: refusals, servers: () => [], id: '', rpc: nobody, clock: systemClock }, accessor),
+        collectDenials({ own: refusals, servers: () => [], id: '', rpc: nobody, clock: systemClock }, accessor),
       logins: new Logins({ catalog, datacenter, ask, clock: systemClock, closing: closing.signal }),
       defaultPolicy: 'deny',
       downPolicy: 'extend-cache',

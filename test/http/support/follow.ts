@@ -1,11 +1,11 @@
 import http from 'node:http'
 import type { Test } from 'tap'
-import { bodyAfter, EventReader, type AnswerEvent } from '../../../src/ui/live/events.js'
+import { bodyAfter, EventReader, type ResponseEvent } from '../../../src/ui/live/events.js'
 import type { Served } from './serve.js'
 
 /** Opens `/v1/agent/stream` as the web page does. `bodies`: the current response to each request. */
 export function follow(t: Test, { port }: Served, watches: readonly string[], headers: http.OutgoingHttpHeaders = {}) {
-  const events: AnswerEvent[] = []
+  const events: ResponseEvent[] = []
   const bodies: string[] = []
   const stream = { events, bodies, hasEnded: false, close: (): void => void request.destroy() }
   const reader = new EventReader()

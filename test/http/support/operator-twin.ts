@@ -1,4 +1,4 @@
-import { usualAutopilot } from '../../../src/common/autopilot.js'
+import { defaultAutopilot } from '../../../src/common/autopilot.js'
 import type { AutopilotConfiguration, ClusterOperator, ServerHealth } from '../../../src/cluster/index.js'
 import { unknownPeer } from '../../../src/cluster/formation/unknown-peer.js'
 import { revision } from '../../../src/store/index.js'
@@ -11,7 +11,7 @@ export class OperatorTwin implements ClusterOperator {
   readonly told: string[] = []
   healthy = true
   modified = 7
-  configuration: AutopilotConfiguration = usualAutopilot
+  configuration: AutopilotConfiguration = defaultAutopilot
 
   raft(): ReturnType<ClusterOperator['raft']> {
     return Promise.resolve({

@@ -1,4 +1,4 @@
-import type { Refusals } from '../../../src/acl/index.js'
+import type { DenialTracker } from '../../../src/acl/index.js'
 import type { Test } from 'tap'
 import { Catalog } from '../../../src/catalog/index.js'
 import { aclFor } from './acl.js'
@@ -24,7 +24,7 @@ export interface Served {
   readonly settings: Settings
   readonly port: number
   /** What was refused; undefined without access control. */
-  readonly refusals: Refusals | undefined
+  readonly refusals: DenialTracker | undefined
   readonly get: (path: string, options?: AskOptions) => Promise<Reply>
   /** PUTs; anything but a text or bytes goes as JSON. */
   readonly put: (path: string, body?: unknown, options?: AskOptions) => Promise<Reply>

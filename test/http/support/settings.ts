@@ -1,4 +1,4 @@
-import { usualAutopilot } from '../../../src/common/autopilot.js'
+import { defaultAutopilot } from '../../../src/common/autopilot.js'
 import { milliseconds, minutes, seconds, hours } from '../../../src/common/duration.js'
 import type { TlsSettings } from '../../../src/common/tls-settings.js'
 import type { Settings } from '../../../src/config/index.js'
@@ -148,7 +148,7 @@ export const settingsWith = (parts: Partial<Settings> = {}): Settings => ({
     discoveryMaxStale: milliseconds(0),
     useStreamingBackend: true,
     rpcMaxConnsPerClient: 100,
-    autopilot: usualAutopilot,
+    autopilot: defaultAutopilot,
   },
   etcd: {
     endpoints: [],

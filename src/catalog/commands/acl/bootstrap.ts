@@ -36,7 +36,7 @@ export const bootstrapAcl =
       return made.accessor
     })(state)
 
-export interface AclFounding {
+export interface AclInitOptions {
   /** Unix milliseconds. */
   readonly now: number
   /** The initial management token from the configuration, with an accessor ID to use if it is new. */
@@ -48,8 +48,8 @@ export interface AclFounding {
  * token, and the configured initial management token, which counts as the bootstrap. Returns whether anything was
  * written.
  */
-export const foundAcl =
-  ({ now, initial }: AclFounding): Command<boolean> =>
+export const initializeAcls =
+  ({ now, initial }: AclInitOptions): Command<boolean> =>
   state =>
     drafted(draft => {
       const standing = state.policies.get(managementPolicyId)
@@ -78,7 +78,7 @@ function markBootstrapped(draft: KeyDraft, done: Revision | undefined): void {
 }
 
 const anonymousToken = (now: number): TokenData => ({
-  ...withoutRights,
+  ...withoutGrants,
   accessor: anonymousAccessor,
   secret: anonymousSecret,
   description: 'Anonymous Token',
@@ -86,7 +86,7 @@ const anonymousToken = (now: number): TokenData => ({
 })
 
 const managementToken = ({ accessor, secret }: TokenIds, description: string, now: number): TokenData => ({
-  ...withoutRights,
+  ...withoutGrants,
   accessor,
   secret,
   description,
@@ -94,7 +94,7 @@ const managementToken = ({ accessor, secret }: TokenIds, description: string, no
   createTime: now,
 })
 
-const withoutRights = {
+const withoutGrants = {
   policies: [],
   serviceIdentities: [],
   nodeIdentities: [],

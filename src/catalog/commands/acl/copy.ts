@@ -1,10 +1,15 @@
 import { sameData } from '../../../common/plain-data.js'
-import type { CopiedObjects } from '../../acl/copies.js'
-import { encodeCopyState, nothingCopied, type CopiedKind, type CopyStateData } from '../../acl/copy-state.js'
+import type { ReplicatedObjects } from '../../acl/copies.js'
+import {
+  encodeReplicationState,
+  initialReplicationState,
+  type ReplicatedKind,
+  type ReplicationStateData,
+} from '../../acl/copy-state.js'
 import type { Token } from '../../acl/types.js'
 import type { CatalogReads, Command } from '../../api.js'
 import { withoutRevisions } from '../../fields.js'
-import { aclCopyKey } from '../../keys.js'
+import { aclReplicationKey } from '../../keys.js'
 import type { Revisions } from '../../types.js'
 import { drafted } from '../draft.js'
 import { policyWrites } from './policy.js'
@@ -12,8 +17,8 @@ import { roleWrites } from './role.js'
 import { putToken, removeToken } from './token-writes.js'
 
 /** Objects to replicate from the primary datacenter, and IDs of objects to delete. */
-export interface Copies<Kind extends CopiedKind> {
-  readonly wanted: readonly CopiedObjects[Kind][]
+export interface ReplicationBatch<Kind extends ReplicatedKind> {
+  readonly wanted: readonly ReplicatedObjects[Kind][]
   readonly surplus: readonly string[]
 }
 
@@ -22,7 +27,9 @@ export interface Copies<Kind extends CopiedKind> {
  * has done. Returns the IDs that could not be written: either a local token has their accessor ID or secret, or a
  * conflicting global token was just removed and the next round will succeed.
  */
-export const copyObjects: { readonly [Kind in CopiedKind]: (copies: Copies<Kind>) => Command<readonly string[]> } = {
+export const replicateObjects: {
+  readonly [Kind in ReplicatedKind]: (copies: ReplicationBatch<Kind>) => Command<readonly string[]>
+} = {
   policies:
     ({ wanted, surplus }) =>
     state =>
@@ -81,21 +88,21 @@ const holdersOf = ({ tokens }: CatalogReads, { accessor, secret }: Token): reado
 ]
 
 /** A partial update of the replication status. */
-export interface CopyNews extends Partial<Omit<CopyStateData, 'source' | 'copiedTo'>> {
-  readonly copiedTo?: Partial<CopyStateData['copiedTo']>
+export interface ReplicationStateUpdate extends Partial<Omit<ReplicationStateData, 'source' | 'copiedTo'>> {
+  readonly copiedTo?: Partial<ReplicationStateData['copiedTo']>
 }
 
 /** Stores the replication status so that every server can report it. Each kind of object updates its own index. */
-export const noteCopyState =
-  (source: string, { copiedTo, ...news }: CopyNews): Command<true> =>
+export const updateReplicationState =
+  (source: string, { copiedTo, ...news }: ReplicationStateUpdate): Command<true> =>
   state =>
     drafted(draft => {
       const standing = state.aclCopies.get(source)
-      const before = standing ?? nothingCopied(source)
-      draft.relyOnKey(aclCopyKey(source), standing?.modified)
+      const before = standing ?? initialReplicationState(source)
+      draft.relyOnKey(aclReplicationKey(source), standing?.modified)
       draft.put(
-        aclCopyKey(source),
-        encodeCopyState({ ...before, ...news, copiedTo: { ...before.copiedTo, ...copiedTo } }),
+        aclReplicationKey(source),
+        encodeReplicationState({ ...before, ...news, copiedTo: { ...before.copiedTo, ...copiedTo } }),
       )
       return true as const
     })(state)

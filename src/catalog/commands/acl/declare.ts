@@ -15,7 +15,7 @@ import { createPolicy, removePolicy, replacePolicy } from './policy.js'
 import { createRole, removeRole, replaceRole } from './role.js'
 import { putDeclaredToken, removeDeclaredToken } from './token.js'
 
-export interface DeclaringParts {
+export interface DeclareAclDeps {
   /** Position of the declaration, such as `conf/acl.hcl:4`. */
   readonly place: string
   /** Node ID of the server that writes it. */
@@ -46,37 +46,37 @@ export function declaredId(definition: DeclaredAccess): string {
  * ACL_NAME_TAKEN if an object with that name was created through the API, and otherwise validates as the API does.
  */
 export const declareAccess =
-  (definition: DeclaredAccess, parts: DeclaringParts): Command<boolean> =>
+  (definition: DeclaredAccess, parts: DeclareAclDeps): Command<boolean> =>
   state => {
     const { kind, name } = definition
     const id = declaredId(definition)
     const key = declaredKey({ kind, id })
     const noted = state.aclOrigins.get(key)
-    if (noted === undefined && isTaken(state, definition, id)) return { refusal: taken(definition) }
-    const plan = writing(state, definition, id, parts)(state)
+    if (noted === undefined && isTaken(state, definition, id)) return { refusal: nameTakenError(definition) }
+    const plan = writeCommand(state, definition, id, parts)(state)
     if ('refusal' in plan) return plan
     const result = plan.then.length > 0
     const note: AclOriginData = { kind, id, name, place: parts.place, server: parts.server }
     if (noted !== undefined && sameData(withoutRevisions(noted), note)) return { ...plan, result }
     const put: PlannedWrite = { kind: 'put', key: aclOriginKey(key), value: encodeAclOrigin(note) }
-    return { when: [...plan.when, asNoted(key, noted)], then: [...plan.then, put], result }
+    return { when: [...plan.when, originUnchanged(key, noted)], then: [...plan.then, put], result }
   }
 
 /** Deletes an object that is no longer declared in any file. */
 export const withdrawAccess =
   (noted: AclOrigin): Command<true> =>
   state => {
-    const plan = removing(noted)(state)
+    const plan = removeCommand(noted)(state)
     if ('refusal' in plan) return plan
     const key = declaredKey(noted)
     return {
       ...plan,
-      when: [...plan.when, asNoted(key, noted)],
+      when: [...plan.when, originUnchanged(key, noted)],
       then: [...plan.then, { kind: 'delete', key: aclOriginKey(key) }],
     }
   }
 
-const asNoted = (key: string, noted: AclOrigin | undefined) =>
+const originUnchanged = (key: string, noted: AclOrigin | undefined) =>
   noted === undefined
     ? ({ test: 'absent', key: aclOriginKey(key) } as const)
     : ({ test: 'unmodified', key: aclOriginKey(key), modified: noted.modified } as const)
@@ -96,7 +96,7 @@ function isTaken(state: CatalogReads, { kind, name }: DeclaredAccess, id: string
   }
 }
 
-const taken = ({ kind, name }: DeclaredAccess): MusterError =>
+const nameTakenError = ({ kind, name }: DeclaredAccess): MusterError =>
   new MusterError(
     'ACL_NAME_TAKEN',
     `there is already a ${kind.replace('-', ' ')} ${JSON.stringify(name)}, which was created through the API`,
@@ -114,11 +114,11 @@ const grantsOf = (
   templatedPolicies: definition.templatedPolicies,
 })
 
-function writing(
+function writeCommand(
   state: CatalogReads,
   definition: DeclaredAccess,
   id: string,
-  { assertSelector, secretOf, now }: DeclaringParts,
+  { assertSelector, secretOf, now }: DeclareAclDeps,
 ): Command<unknown> {
   const { name, description } = definition
   switch (definition.kind) {
@@ -147,7 +147,7 @@ function writing(
   }
 }
 
-function removing({ kind, id }: AclOrigin): Command<true> {
+function removeCommand({ kind, id }: AclOrigin): Command<true> {
   switch (kind) {
     case 'policy':
       return removePolicy(id)

@@ -2,9 +2,9 @@ import {
   joinNodeIdentities,
   joinServiceIdentities,
   joinTemplatedPolicies,
-  nodeIdentityFault,
-  serviceIdentityFault,
-  templatedPolicyFault,
+  nodeIdentityError,
+  serviceIdentityError,
+  templatedPolicyError,
   type NodeIdentity,
   type ServiceIdentity,
   type TemplatedPolicy,
@@ -38,12 +38,12 @@ export function resolveIdentities(
   holder: 'token' | 'role',
   isLocal = false,
 ): Omit<Grants, 'policies'> {
-  assertFew('service identities', serviceIdentities)
-  assertFew('node identities', nodeIdentities)
-  assertFew('templated policies', templatedPolicies)
-  refuseFirst(serviceIdentities.map(identity => serviceIdentityFault(identity, holder, isLocal)))
-  refuseFirst(nodeIdentities.map(identity => nodeIdentityFault(identity, holder)))
-  refuseFirst(templatedPolicies.map(use => templatedPolicyFault(use, holder, isLocal)))
+  assertWithinLimit('service identities', serviceIdentities)
+  assertWithinLimit('node identities', nodeIdentities)
+  assertWithinLimit('templated policies', templatedPolicies)
+  throwFirstError(serviceIdentities.map(identity => serviceIdentityError(identity, holder, isLocal)))
+  throwFirstError(nodeIdentities.map(identity => nodeIdentityError(identity, holder)))
+  throwFirstError(templatedPolicies.map(use => templatedPolicyError(use, holder, isLocal)))
   return {
     serviceIdentities: joinServiceIdentities(serviceIdentities),
     nodeIdentities: joinNodeIdentities(nodeIdentities),
@@ -63,7 +63,7 @@ export function resolveLinks(
     named(name: string): { readonly id: string } | undefined
   },
 ): readonly string[] {
-  assertFew(what === 'policy' ? 'policies' : 'roles', links)
+  assertWithinLimit(what === 'policy' ? 'policies' : 'roles', links)
   const ids = links.map(({ id, name }) => {
     const found = id === '' ? there.named(name) : there.get(id)
     if (found !== undefined) return found.id
@@ -77,11 +77,11 @@ export function resolveLinks(
   return [...new Set(ids)]
 }
 
-function refuseFirst(faults: readonly (string | undefined)[]): void {
+function throwFirstError(faults: readonly (string | undefined)[]): void {
   const fault = faults.find(text => text !== undefined)
   if (fault !== undefined) throw invalidAcl(fault, 'identity names must be lowercase; use a policy for other names')
 }
 
-function assertFew(what: string, list: readonly unknown[]): void {
+function assertWithinLimit(what: string, list: readonly unknown[]): void {
   if (list.length > maxLinks) throw invalidAcl(`${list.length} ${what} are given, at most ${maxLinks} are allowed`)
 }

@@ -6,23 +6,23 @@ interface Named {
   readonly name: string
 }
 
-type Standing = Named & { readonly modified: Revision }
+type ExistingObject = Named & { readonly modified: Revision }
 
 /** Writes and removes objects that have unique names. A plan fails if its object was changed concurrently. */
 export interface NamedWrites<Data extends Named> {
   /** Creates or replaces an object. */
-  put(draft: KeyDraft, data: Data, standing: Standing | undefined): void
-  remove(draft: KeyDraft, standing: Standing): void
+  put(draft: KeyDraft, data: Data, standing: ExistingObject | undefined): void
+  remove(draft: KeyDraft, standing: ExistingObject): void
   /**
    * Applies replicated objects and removes `surplus`. The primary datacenter decides who has a name: a local object
    * that still has it is deleted, and is recreated when it is replicated itself.
    */
-  copy(draft: KeyDraft, there: NamedStandings, wanted: readonly Data[], surplus: readonly string[]): void
+  copy(draft: KeyDraft, there: ExistingObjects, wanted: readonly Data[], surplus: readonly string[]): void
 }
 
-interface NamedStandings {
-  get(id: string): Standing | undefined
-  named(name: string): Standing | undefined
+interface ExistingObjects {
+  get(id: string): ExistingObject | undefined
+  named(name: string): ExistingObject | undefined
 }
 
 /** Stores each object under its ID, and the ID under a key for its name, which must be free. */

@@ -1,4 +1,4 @@
-import { maxTokenLife, minTokenLife } from '../../../acl/index.js'
+import { maxTokenLifetime, minTokenLifetime } from '../../../acl/index.js'
 import { formatDuration, milliseconds, type Duration } from '../../../common/duration.js'
 import { invalidAcl } from '../../acl/names.js'
 
@@ -21,16 +21,16 @@ export function expiryOf({ expirationTtl, expirationTime }: ExpiryRequest, now: 
   if (at === undefined) return undefined
   if (at < now) throw invalidAcl('ExpirationTime cannot be before CreateTime')
   const life = milliseconds(at - now)
-  if (life > maxTokenLife) throw outOfBounds('more', maxTokenLife, life)
-  if (life < minTokenLife) throw outOfBounds('less', minTokenLife, life)
+  if (life > maxTokenLifetime) throw outOfBounds('more', maxTokenLifetime, life)
+  if (life < minTokenLifetime) throw outOfBounds('less', minTokenLifetime, life)
   return at
 }
 
 /** @throws MusterError ACL_INVALID with Consul's message if an auth method's `MaxTokenTTL` is out of range */
 export function assertMaxTokenTtl(ttl: Duration): void {
   const named = `MaxTokenTTL ${formatDuration(ttl)} cannot be`
-  if (ttl > maxTokenLife) throw invalidAcl(`${named} more than ${formatDuration(maxTokenLife)}`)
-  if (ttl !== 0 && ttl < minTokenLife) throw invalidAcl(`${named} less than ${formatDuration(minTokenLife)}`)
+  if (ttl > maxTokenLifetime) throw invalidAcl(`${named} more than ${formatDuration(maxTokenLifetime)}`)
+  if (ttl !== 0 && ttl < minTokenLifetime) throw invalidAcl(`${named} less than ${formatDuration(minTokenLifetime)}`)
 }
 
 const outOfBounds = (than: 'more' | 'less', bound: Duration, life: Duration): Error =>

@@ -7,7 +7,7 @@ import { unlessDeclared } from '../../acl/origins.js'
 import type { Token, TokenData } from '../../acl/types.js'
 import type { CatalogReads, Command } from '../../api.js'
 import { withoutRevisions } from '../../fields.js'
-import { uuidFault } from '../../uuid-fault.js'
+import { uuidError } from '../../uuid-fault.js'
 import { drafted } from '../draft.js'
 import { resolveIdentities, resolveLinks, type GrantsRequest, type Link } from './grants.js'
 import { expiryOf, type ExpiryRequest } from './token-expiry.js'
@@ -63,13 +63,13 @@ const replaceToken =
   (request: TokenRequest, now: number): Command<string> =>
   state =>
     drafted(draft => {
-      const fault = uuidFault(request.accessor)
+      const fault = uuidError(request.accessor)
       if (fault !== undefined)
         throw invalidAcl(`Failed acl token lookup by accessor: failed acl token lookup: ${fault}`)
       const standing = state.tokens.get(request.accessor)
       if (standing === undefined || !isLive(state, standing, now))
         throw invalidAcl(`Cannot find token ${JSON.stringify(request.accessor)}`)
-      assertKept(standing, request)
+      assertImmutableFields(standing, request)
       const before = withoutRevisions(standing)
       const after: TokenData = { ...before, ...contentOf(state, request) }
       if (!sameData(before, after)) putToken(draft, after, standing)
@@ -170,7 +170,7 @@ export const reapTokens =
  * @throws MusterError ACL_NOT_FOUND (403) if there is none, or ACL_INVALID (500) if the ID is malformed
  */
 export function liveToken(state: Pick<CatalogReads, 'tokens' | 'authMethods'>, accessor: string, now: number): Token {
-  const fault = uuidFault(accessor)
+  const fault = uuidError(accessor)
   if (fault !== undefined) throw invalidAcl(`failed acl token lookup: ${fault}`)
   const found = state.tokens.get(accessor)
   if (found === undefined || !isLive(state, found, now)) throw aclNotFound()
@@ -199,7 +199,7 @@ function contentOf(
 }
 
 /** @throws MusterError ACL_INVALID with Consul's message if the request changes an immutable field */
-function assertKept(standing: Token, request: TokenRequest): void {
+function assertImmutableFields(standing: Token, request: TokenRequest): void {
   const { accessor, secret, local, authMethod, expirationTtl = 0, expirationTime } = request
   if (secret !== '' && secret !== standing.secret) throw invalidAcl('Changing a tokens SecretID is not permitted')
   if (local !== standing.local) throw invalidAcl(`cannot toggle local mode of ${accessor}`)

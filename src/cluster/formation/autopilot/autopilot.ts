@@ -1,10 +1,10 @@
 import type { Clock } from '../../../common/clock.js'
 import { errorMessage } from '../../../common/errors.js'
 import type { Logger } from '../../../telemetry/index.js'
-import type { ServerStanding } from '../../server-messages.js'
+import type { ServerRaftStatus } from '../../server-messages.js'
 import type { AutopilotConfiguration, MemberStatus, RaftServer, ServerHealth, ServerInfo } from '../../types.js'
 import { failureTolerance, isHealthy, removableServers } from './judge.js'
-import { configurationInForce } from './kept-configuration.js'
+import { effectiveConfiguration } from './kept-configuration.js'
 import type { ConfigurationStore } from './types.js'
 
 export interface AutopilotOptions {
@@ -14,7 +14,7 @@ export interface AutopilotOptions {
   readonly servers: () => readonly RaftServer[]
   readonly known: (id: string) => ServerInfo | undefined
   /** Fetches a server's Raft status. Rejects if the server does not respond. */
-  readonly standing: (server: RaftServer) => Promise<ServerStanding>
+  readonly standing: (server: RaftServer) => Promise<ServerRaftStatus>
   /** Returns a server's membership status, or undefined if it is not known yet. */
   readonly memberStatus: (id: string) => MemberStatus | undefined
   /** Returns the milliseconds since the last contact with a server, or undefined for an unknown server. */
@@ -29,12 +29,12 @@ export interface AutopilotOptions {
  * In milliseconds: the health check interval, the cleanup interval, and how long a server may be silent before it
  * counts as failed.
  */
-const every = { examination: 2000, cleanup: 10_000, silent: 15_000 }
+const intervals = { examination: 2000, cleanup: 10_000, silent: 15_000 }
 
 interface Examined {
   readonly health: ServerHealth
   readonly since: number
-  readonly standing: ServerStanding | undefined
+  readonly standing: ServerRaftStatus | undefined
   readonly heard: number | undefined
   readonly answered: boolean
 }
@@ -67,8 +67,8 @@ export class Autopilot {
     }
     const now = this.#options.clock.monotonic()
     if (leadingSince === undefined) return
-    if (now - this.#lastExamination >= every.examination) await this.#examine()
-    if (now - (this.#lastCleanup ?? now) >= every.cleanup) {
+    if (now - this.#lastExamination >= intervals.examination) await this.#examine()
+    if (now - (this.#lastCleanup ?? now) >= intervals.cleanup) {
       this.#lastCleanup = now
       await this.#cleanUp()
     }
@@ -85,8 +85,9 @@ export class Autopilot {
   }> {
     const age = this.#options.clock.monotonic() - this.#lastExamination
     // The results are too old to show the servers' health or how long they have been silent.
-    if (this.#leading === undefined && age > every.silent) this.#examined.clear()
-    if (this.#examined.size === 0 || (this.#leading === undefined && age >= every.examination)) await this.#examine()
+    if (this.#leading === undefined && age > intervals.silent) this.#examined.clear()
+    if (this.#examined.size === 0 || (this.#leading === undefined && age >= intervals.examination))
+      await this.#examine()
     const servers = [...this.#examined.values()].map(({ health }) => health)
     return {
       healthy: servers.length > 0 && servers.every(({ healthy }) => healthy),
@@ -118,7 +119,7 @@ export class Autopilot {
     const { clock, configuration, servers, standing } = this.#options
     this.#lastExamination = clock.monotonic()
     try {
-      this.#configuration = (await configurationInForce(configuration)).configuration
+      this.#configuration = (await effectiveConfiguration(configuration)).configuration
     } catch (error) {
       this.#options.log.debug('failed to read the autopilot configuration', {
         reason: errorMessage(error),
@@ -129,13 +130,13 @@ export class Autopilot {
     const leader = standings.find((_, i) => present[i]?.leader === true) ?? furthest(standings)
     for (const id of this.#examined.keys()) if (!present.some(server => server.id === id)) this.#examined.delete(id)
     present.forEach((server, i) => {
-      this.#judge(server, standings[i], { term: leader?.term ?? -1, index: leader?.index ?? 0 })
+      this.#updateHealth(server, standings[i], { term: leader?.term ?? -1, index: leader?.index ?? 0 })
     })
   }
 
-  #judge(
+  #updateHealth(
     server: RaftServer,
-    standing: ServerStanding | undefined,
+    standing: ServerRaftStatus | undefined,
     leader: { readonly term: number; readonly index: number },
   ): void {
     const { clock, known } = this.#options
@@ -177,7 +178,7 @@ export class Autopilot {
     const status = this.#options.memberStatus(id)
     if (status !== undefined) return status
     if (answers) return 'alive'
-    return (this.#options.silence(id) ?? Infinity) > every.silent ? 'failed' : 'alive'
+    return (this.#options.silence(id) ?? Infinity) > intervals.silent ? 'failed' : 'alive'
   }
 
   async #cleanUp(): Promise<void> {
@@ -186,13 +187,14 @@ export class Autopilot {
       [...this.#examined.values()].map(async ({ health, answered, heard }) => {
         const silent = this.#options.clock.monotonic() - (heard ?? this.#leading ?? 0)
         // A restarted server is listed as failed until its next heartbeat.
-        const seemsDead = health.status === 'left' || (health.status === 'failed' && !answered && silent > every.silent)
+        const seemsDead =
+          health.status === 'left' || (health.status === 'failed' && !answered && silent > intervals.silent)
         const dead = seemsDead && (health.status === 'left' || !(await this.#options.etcdAnswers(health)))
         return {
           id: health.id,
           voter: health.voter,
           dead,
-          answers: !dead && (seemsDead || (heard !== undefined && silent <= every.silent)),
+          answers: !dead && (seemsDead || (heard !== undefined && silent <= intervals.silent)),
         }
       }),
     )
@@ -215,7 +217,7 @@ export class Autopilot {
  * still leads.
  */
 function furthest(
-  standings: readonly (ServerStanding | undefined)[],
+  standings: readonly (ServerRaftStatus | undefined)[],
 ): { readonly term: number; readonly index: number } | undefined {
   const known = standings.filter(one => one !== undefined)
   return known.length === 0

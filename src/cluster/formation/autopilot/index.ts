@@ -1,4 +1,4 @@
 export { Autopilot } from './autopilot.js'
-export { configurationInForce } from './kept-configuration.js'
+export { effectiveConfiguration } from './kept-configuration.js'
 export { quorum } from './judge.js'
-export type { ConfigurationStore, KeptConfiguration } from './types.js'
+export type { ConfigurationStore, StoredConfiguration } from './types.js'

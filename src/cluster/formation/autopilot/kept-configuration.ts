@@ -1,8 +1,8 @@
 import { revision } from '../../../store/index.js'
-import type { ConfigurationStore, KeptConfiguration } from './types.js'
+import type { ConfigurationStore, StoredConfiguration } from './types.js'
 
 /** Returns the stored configuration, initializing it from the settings if there is none. */
-export async function configurationInForce(store: ConfigurationStore): Promise<KeptConfiguration> {
+export async function effectiveConfiguration(store: ConfigurationStore): Promise<StoredConfiguration> {
   const kept = await store.read()
   if (kept !== undefined) return kept
   await store.write(store.initial, 0)

@@ -2,7 +2,7 @@ import type { Revision } from '../../../store/index.js'
 import type { AutopilotConfiguration } from '../../types.js'
 
 /** The autopilot configuration as stored in the catalog. */
-export interface KeptConfiguration {
+export interface StoredConfiguration {
   readonly configuration: AutopilotConfiguration
   readonly created: Revision
   readonly modified: Revision
@@ -13,7 +13,7 @@ export interface ConfigurationStore {
   /** The configuration from the settings: written when the cluster has none yet, and used until then. */
   readonly initial: AutopilotConfiguration
   /** Returns undefined if none was ever written. */
-  read(): Promise<KeptConfiguration | undefined>
+  read(): Promise<StoredConfiguration | undefined>
   /**
    * With `cas`, writes only if that is the last modified revision (0: only if none exists). Resolves with whether it
    * wrote.

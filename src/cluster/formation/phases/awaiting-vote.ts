@@ -1,9 +1,9 @@
-import { closeAfterJob, go, leave, run, searchAgain, serve, startAfresh, type Row } from './transition.js'
+import { closeAfterJob, go, leave, run, searchAgain, serve, rejoinFromScratch, type Row } from './transition.js'
 
 export const awaitingVote: Row<'awaiting-vote'> = {
   'entered': (_, event) => serve(event),
   'not-entered': state => go(state, run({ do: 'await-vote' })),
-  'unusable': (_, { reason }) => startAfresh(reason, { atStart: false }),
+  'unusable': (_, { reason }) => rejoinFromScratch(reason, { atStart: false }),
   'failed': searchAgain,
   leave,
   'close': closeAfterJob,

@@ -1,6 +1,6 @@
-import { answer, go, stopping, type Row } from './transition.js'
+import { settleCall, go, stopping, type Row } from './transition.js'
 
 export const closed: Row<'closed'> = {
-  leave: state => go(state, answer('leave', stopping())),
-  close: state => go(state, answer('close')),
+  leave: state => go(state, settleCall('leave', stopping())),
+  close: state => go(state, settleCall('close')),
 }

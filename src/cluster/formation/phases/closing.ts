@@ -1,6 +1,6 @@
 import type { Outcome } from '../event.js'
 import type { StateOf } from '../state.js'
-import { answer, go, run, stopping, whateverEnds, type Row, type Transition } from './transition.js'
+import { settleCall, go, run, stopping, onAnyOutcome, type Row, type Transition } from './transition.js'
 
 type Closing = StateOf<'closing'>
 
@@ -9,20 +9,20 @@ function ended(state: Closing, event: Outcome): Transition {
   if (state.awaits === 'etcd') return go(state)
   return go(
     { ...state, awaits: 'etcd' },
-    event.type === 'failed' ? answer('start', event.error) : answer('start'),
+    event.type === 'failed' ? settleCall('start', event.error) : settleCall('start'),
     run({ do: 'stop-etcd' }),
   )
 }
 
 export const closing: Row<'closing'> = {
-  ...whateverEnds(ended),
+  ...onAnyOutcome(ended),
   'cleared': ended,
-  'etcd-stopped': ({ was }) => go({ phase: 'closed', was }, answer('close')),
+  'etcd-stopped': ({ was }) => go({ phase: 'closed', was }, settleCall('close')),
   'failed': (state, event) => {
     if (event.job === 'depart') return go(state)
     return event.job === 'stop-etcd'
-      ? go({ phase: 'closed', was: state.was }, answer('close', event.error))
+      ? go({ phase: 'closed', was: state.was }, settleCall('close', event.error))
       : ended(state, event)
   },
-  'leave': state => go(state, answer('leave', stopping())),
+  'leave': state => go(state, settleCall('leave', stopping())),
 }

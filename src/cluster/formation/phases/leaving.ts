@@ -1,7 +1,7 @@
 import type { Job } from '../action.js'
 import type { Outcome } from '../event.js'
 import type { StateOf } from '../state.js'
-import { answer, closeAfterJob, closeNow, go, run, whateverEnds, type Row, type Transition } from './transition.js'
+import { settleCall, closeAfterJob, closeNow, go, run, onAnyOutcome, type Row, type Transition } from './transition.js'
 
 type Leaving = StateOf<'leaving'>
 
@@ -15,11 +15,11 @@ function ended(state: Leaving, event: Outcome): Transition {
   // The server may have just become a voter. It must then leave Raft properly, or the others would still count it
   // toward the quorum.
   const { state: next, actions } = beginLeaving(event.type === 'entered' ? 'always' : 'entering')
-  return go(next, event.type === 'failed' ? answer('start', event.error) : answer('start'), ...actions)
+  return go(next, event.type === 'failed' ? settleCall('start', event.error) : settleCall('start'), ...actions)
 }
 
 export const leaving: Row<'leaving'> = {
-  ...whateverEnds(ended),
+  ...onAnyOutcome(ended),
   'place-given-back': () => go({ phase: 'leaving', step: 'saying-farewell' }, run({ do: 'say-farewell' })),
   'farewell-said': () => go({ phase: 'leaving', step: 'clearing' }, run({ do: 'clear' })),
   'cleared': (state, event) =>
@@ -39,10 +39,10 @@ export const leaving: Row<'leaving'> = {
             },
           },
           { do: 'log', level: 'info', message: 'left the cluster' },
-          answer('leave'),
+          settleCall('leave'),
         ),
   // The server has left even if a step of leaving failed.
   'failed': (state, event) =>
-    state.step === 'ending' ? ended(state, event) : go({ phase: 'left' }, answer('leave', event.error)),
+    state.step === 'ending' ? ended(state, event) : go({ phase: 'left' }, settleCall('leave', event.error)),
   'close': state => (state.step === 'ending' ? closeAfterJob(state) : closeNow(state)),
 }

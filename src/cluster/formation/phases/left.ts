@@ -1,6 +1,6 @@
-import { answer, closeNow, go, type Row } from './transition.js'
+import { settleCall, closeNow, go, type Row } from './transition.js'
 
 export const left: Row<'left'> = {
-  leave: state => go(state, answer('leave')),
+  leave: state => go(state, settleCall('leave')),
   close: closeNow,
 }

@@ -1,11 +1,11 @@
-import { answer, closeAfterJob, go, halt, leave, run, serve, startAfresh, type Row } from './transition.js'
+import { settleCall, closeAfterJob, go, halt, leave, run, serve, rejoinFromScratch, type Row } from './transition.js'
 
 export const resuming: Row<'resuming'> = {
   resumed: ({ cluster }, { at }) =>
     cluster === undefined
-      ? go({ phase: 'awaiting-vote' }, answer('start'), run({ do: 'await-vote' }))
-      : serve({ cluster, at }, answer('start')),
-  unusable: (_, { reason }) => startAfresh(reason, { atStart: true }),
+      ? go({ phase: 'awaiting-vote' }, settleCall('start'), run({ do: 'await-vote' }))
+      : serve({ cluster, at }, settleCall('start')),
+  unusable: (_, { reason }) => rejoinFromScratch(reason, { atStart: true }),
   failed: halt,
   leave,
   close: closeAfterJob,

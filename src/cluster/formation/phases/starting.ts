@@ -1,5 +1,5 @@
 import type { Step } from '../action.js'
-import { answer, closeAfterJob, go, halt, leave, run, search, type Row } from './transition.js'
+import { settleCall, closeAfterJob, go, halt, leave, run, search, type Row } from './transition.js'
 
 /**
  * Depends on the persisted state: a member resumes, an elected bootstrap server bootstraps, and any other server
@@ -22,10 +22,10 @@ export const starting: Row<'starting'> = {
       // The Raft membership is useless without its data, but the cluster may still exist, so search for it.
       const lost: readonly Step[] =
         cluster === undefined ? [] : [{ do: 'record', change: { cluster: undefined, removed: true, founding: {} } }]
-      return go({ phase: 'searching' }, ...useless, ...lost, answer('start'), search)
+      return go({ phase: 'searching' }, ...useless, ...lost, settleCall('start'), search)
     }
     if (listed !== undefined) return go({ phase: 'recovering', position: undefined }, run({ do: 'recover', listed }))
-    if (decided && cluster === undefined) return go({ phase: 'searching' }, answer('start'), search)
+    if (decided && cluster === undefined) return go({ phase: 'searching' }, settleCall('start'), search)
     if (moved) return go({ phase: 'moving', cluster }, run({ do: 'announce-address' }))
     return go({ phase: 'resuming', cluster }, { do: 'tell-addresses' }, run({ do: 'resume' }))
   },

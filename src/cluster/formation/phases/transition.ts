@@ -1,7 +1,7 @@
 import { MusterError } from '../../../common/errors.js'
 import type { Action, Job, Step } from '../action.js'
 import type { Event, EventOf, Outcome } from '../event.js'
-import { shownPhase, type Phase, type State, type StateOf } from '../state.js'
+import { reportedPhase, type Phase, type State, type StateOf } from '../state.js'
 
 /** The next state and the actions to run: steps first, then the job. */
 export interface Transition {
@@ -15,7 +15,7 @@ export type Row<Name extends Phase> = {
 }
 
 /** Maps job outcomes other than failure to one handler, for phases that only wait for the job to finish. */
-export const whateverEnds = <From>(ended: (state: From, event: Outcome) => Transition) => ({
+export const onAnyOutcome = <From>(ended: (state: From, event: Outcome) => Transition) => ({
   'disk-read': ended,
   'recovered': ended,
   'superseded': ended,
@@ -36,13 +36,13 @@ export const whateverEnds = <From>(ended: (state: From, event: Outcome) => Trans
  * Delays in milliseconds: between searches, between handshake rounds as a member and as a new member, and after a
  * failure.
  */
-export const every = { search: 300, member: 2000, young: 500, failure: 1000 }
+export const delays = { search: 300, member: 2000, young: 500, failure: 1000 }
 
 export const go = (state: State, ...actions: readonly Action[]): Transition => ({ state, actions })
 export const run = (job: Job): Action => ({ do: 'run', job })
 export const search: Action = run({ do: 'search' })
 export const pause = (ms: number): Action => run({ do: 'pause', ms })
-export const answer = (to: 'start' | 'leave' | 'close', error?: unknown): Step => ({
+export const settleCall = (to: 'start' | 'leave' | 'close', error?: unknown): Step => ({
   do: 'answer',
   to,
   ...(error !== undefined && { error }),
@@ -70,7 +70,7 @@ export const serve = (
  * Moves unusable data aside and rejoins the cluster from scratch. The server never bootstraps another cluster in
  * between.
  */
-export const startAfresh = (
+export const rejoinFromScratch = (
   reason: string,
   { atStart, recovered = false }: { readonly atStart: boolean; readonly recovered?: boolean },
 ): Transition =>
@@ -79,8 +79,7 @@ export const startAfresh = (
     {
       do: 'log',
       level: 'warn',
-      message:
-        'this server cannot resume its cluster membership; moving its data aside and rejoining from scratch',
+      message: 'this server cannot resume its cluster membership; moving its data aside and rejoining from scratch',
       fields: { reason },
     },
     { do: 'record', change: { removed: true, cluster: undefined, entering: undefined, founding: {} } },
@@ -90,11 +89,11 @@ export const startAfresh = (
 
 /** The attempt failed: search for other servers again after a pause. */
 export const searchAgain = (state: State, { error }: EventOf<'failed'>): Transition =>
-  go({ phase: 'searching' }, { do: 'log-failure', phase: shownPhase(state), error }, pause(every.failure))
+  go({ phase: 'searching' }, { do: 'log-failure', phase: reportedPhase(state), error }, pause(delays.failure))
 
 /** Fails the start. */
 export const halt = (_: State, { error }: EventOf<'failed'>): Transition =>
-  go({ phase: 'halted' }, answer('start', error))
+  go({ phase: 'halted' }, settleCall('start', error))
 
 /** Leaves as soon as the running job finishes. */
 export const leave = (): Transition => go({ phase: 'leaving', step: 'ending' }, { do: 'abort' })
@@ -104,7 +103,7 @@ const close = (): readonly Step[] => [
   { do: 'abort' },
   { do: 'refuse-store' },
   { do: 'begin-stop' },
-  answer('leave', stopping()),
+  settleCall('leave', stopping()),
 ]
 
 /** Stops as soon as the running job finishes. */

@@ -1,11 +1,11 @@
-import { Sight } from '../../../acl/index.js'
+import { ResultFilter } from '../../../acl/index.js'
 import type { Decisions } from '../../../common/access.js'
 import type { CatalogReads, Topic } from '../../../catalog/index.js'
 import { isExact, type ViewId } from './view-messages.js'
-import { changeLine, difference, rowsOf, topicOf, wholeLine, type EncodedRows } from './view-rows.js'
+import { changeLine, difference, rowsOf, topicOf, snapshotLine, type EncodedRows } from './view-rows.js'
 
 /** The ACL resources that views contain. */
-export const shownByViews = ['node', 'service'] as const
+export const viewResources = ['node', 'service'] as const
 
 /** Maximum changes retained for readers that are more than one change behind. */
 const maxChanges = 16
@@ -47,7 +47,7 @@ export class LiveView {
   /** Rebuilds the view from the catalog and returns the topic of the state it was built from. */
   build(catalog: CatalogReads): Topic {
     const topic = topicOf(catalog, this.id)
-    const sight = new Sight(this.#authorizer, shownByViews)
+    const sight = new ResultFilter(this.#authorizer, viewResources)
     const rows = rowsOf(catalog, this.id, sight)
     const { put, remove } = difference(this.#rows, rows)
     const moved = (isExact(this.id.kind) && topic.index !== this.#index) || sight.leftOut !== this.#isFiltered
@@ -64,7 +64,7 @@ export class LiveView {
         },
       )
       this.#changes.push({ state: this.#state, line })
-      this.#forgetChanges()
+      this.#trimChanges()
     }
     this.#rows = rows
     this.#index = topic.index
@@ -81,12 +81,12 @@ export class LiveView {
     if (state === this.#state) return []
     const first = state === 0 ? -1 : this.#changes.findIndex(change => change.state === state)
     if (first >= 0) return this.#changes.slice(first).map(({ line }) => line)
-    this.#whole ??= wholeLine(this.id, this.#index, this.#rows, this.#isFiltered)
+    this.#whole ??= snapshotLine(this.id, this.#index, this.#rows, this.#isFiltered)
     return [this.#whole]
   }
 
   /** Retains only the newest changes, up to about half the size of all rows. */
-  #forgetChanges(): void {
+  #trimChanges(): void {
     let room = 1024
     for (const text of this.#rows.values()) room += text.length / 2
     const newestFirst = this.#changes.slice(-maxChanges).reverse()

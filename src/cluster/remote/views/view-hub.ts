@@ -10,20 +10,20 @@ import type { Caller } from '../../../common/access.js'
 import { MusterError } from '../../../common/errors.js'
 import type { Clock } from '../../../common/clock.js'
 import { wholeViews } from '../../../compat/whole-views.js'
-import type { CallTerms, RpcServer, RpcSink } from '../../../rpc/index.js'
-import { LiveView, shownByViews } from './live-view.js'
-import { Stream, type Live } from './view-stream.js'
+import type { RpcRequirements, RpcServer, RpcSink } from '../../../rpc/index.js'
+import { LiveView, viewResources } from './live-view.js'
+import { ViewStream, type SharedView } from './view-stream.js'
 import {
   incrementalViews,
   isExact,
   maxViews,
-  noRights,
-  readWants,
+  noFingerprint,
+  readViewStreamRequest,
   viewKey,
   type ViewId,
   type ViewProtocol,
-  type Want,
-  type Wants,
+  type ViewRequest,
+  type ViewStreamRequest,
 } from './view-messages.js'
 
 export interface ViewHubOptions {
@@ -43,22 +43,22 @@ export interface ViewHubOptions {
  */
 const maxStreams = 20_000
 /** Minimum rebuild interval, in ms, for views whose topic changes with every write. */
-const coarseEvery = 1000
+const minRebuildIntervalMs = 1000
 /** Views backed by a remote catalog are requested again regularly, so that they are not evicted. */
 const maxWait = { own: 600_000, elsewhere: 30_000 }
 const wantLimit = 8 * 1024 * 1024
 
-const terms: CallTerms = {
+const viewAccess: RpcRequirements = {
   from: 'agents',
   needs: { decidedInside: 'each view is filtered by the token it was requested with' },
-  shows: shownByViews,
+  shows: viewResources,
   wan: true,
   bodyLimit: wantLimit,
   anyServer: true,
 }
 
 /** What a token may see in a view. */
-interface Seen {
+interface Visibility {
   /** ACL fingerprint, equal for tokens that get the same results; '' if ACLs are disabled. */
   readonly sight: string
   readonly caller: Caller | undefined
@@ -70,8 +70,8 @@ interface Seen {
  */
 export class ViewHub {
   readonly #options: ViewHubOptions
-  readonly #live = new Map<string, Live>()
-  readonly #streams = new Map<string, Stream>()
+  readonly #live = new Map<string, SharedView>()
+  readonly #streams = new Map<string, ViewStream>()
   readonly #permissions: PermissionWatch | undefined
 
   constructor(options: ViewHubOptions) {
@@ -93,12 +93,12 @@ export class ViewHub {
       return hub
     }
     for (const protocol of [incrementalViews, wholeViews]) {
-      server.handleStream(protocol.stream, terms, async (body, caller, sink) => {
-        const wants = readWants(body)
+      server.handleStream(protocol.stream, viewAccess, async (body, caller, sink) => {
+        const wants = readViewStreamRequest(body)
         await hubOf(wants.datacenter).#serve(wants, protocol, sink, caller.aborted)
       })
-      server.handle(protocol.want, terms, async body => {
-        const wants = readWants(body)
+      server.handle(protocol.want, viewAccess, async body => {
+        const wants = readViewStreamRequest(body)
         await hubOf(wants.datacenter).#change(wants)
         return {}
       })
@@ -106,16 +106,19 @@ export class ViewHub {
   }
 
   async #serve(
-    { stream: id, add, pace }: Wants,
+    { stream: id, add, pace }: ViewStreamRequest,
     protocol: ViewProtocol,
     sink: RpcSink,
     aborted: EndSignal,
   ): Promise<void> {
     this.#assertLoaded()
-    if (this.#streams.has(id)) throw new MusterError('CLUSTER_MESSAGE', 'a stream with this ID already exists', { status: 409 })
+    if (this.#streams.has(id))
+      throw new MusterError('CLUSTER_MESSAGE', 'a stream with this ID already exists', { status: 409 })
     if (this.#streams.size >= maxStreams)
-      throw new MusterError('CLUSTER_BUSY', `${maxStreams} agents are already streaming views from this server`, { status: 429 })
-    const stream: Stream = new Stream(sink, this.#options.clock, {
+      throw new MusterError('CLUSTER_BUSY', `${maxStreams} agents are already streaming views from this server`, {
+        status: 429,
+      })
+    const stream: ViewStream = new ViewStream(sink, this.#options.clock, {
       pace,
       protocol,
       isStillSeen: async (live, token) => (await this.#reauthorize(live, stream, token)) !== undefined,
@@ -128,17 +131,16 @@ export class ViewHub {
     } finally {
       this.#streams.delete(id)
       stream.close()
-      for (const live of stream.views.keys()) this.#leave(live, stream)
+      for (const live of stream.views.keys()) this.#unsubscribe(live, stream)
     }
   }
 
-  async #change({ stream: id, add, remove }: Wants): Promise<void> {
+  async #change({ stream: id, add, remove }: ViewStreamRequest): Promise<void> {
     const stream = this.#streams.get(id)
-    if (stream === undefined)
-      throw new MusterError('CLUSTER_UNKNOWN_STREAM', 'unknown view stream', { status: 404 })
+    if (stream === undefined) throw new MusterError('CLUSTER_UNKNOWN_STREAM', 'unknown view stream', { status: 404 })
     for (const want of remove) {
       const live = stream.wanted(want)
-      if (live !== undefined) this.#leave(live, stream)
+      if (live !== undefined) this.#unsubscribe(live, stream)
     }
     await this.#add(stream, add)
   }
@@ -152,12 +154,12 @@ export class ViewHub {
     if (!this.#options.catalog.loaded) throw new MusterError('STORE_NO_LEADER', 'No cluster leader', { status: 500 })
   }
 
-  async #add(stream: Stream, wants: readonly Want[]): Promise<void> {
+  async #add(stream: ViewStream, wants: readonly ViewRequest[]): Promise<void> {
     const { catalog, ready } = this.#options
     // The client has seen a higher index: this server lags, or the store was replaced and old indexes are meaningless.
     if (wants.some(({ index }) => index > catalog.revision)) await catalog.barrier().catch(() => undefined)
     for (const want of wants) {
-      const found = this.#seenBy(want)
+      const found = this.#authorize(want)
       const seen = found instanceof Promise ? await found : found
       if (seen === undefined) {
         stream.refuse(want)
@@ -169,7 +171,7 @@ export class ViewHub {
       live.streams.add(stream)
       const { index, state } = live.view
       // An agent's own views carry no fingerprint, so an equal index does not prove that the permissions are unchanged.
-      const isSame = index === want.index && (seen.caller === undefined || want.rights !== noRights)
+      const isSame = index === want.index && (seen.caller === undefined || want.rights !== noFingerprint)
       const has = ready === undefined && isSame ? state : 0
       if (!stream.views.has(live)) {
         stream.follow(live, has, want.token)
@@ -180,7 +182,7 @@ export class ViewHub {
   }
 
   /** Authorizes a view again as soon as the permissions of its token change, even if its content does not. */
-  #watchToken(live: Live, stream: Stream, caller: Caller | undefined): void {
+  #watchToken(live: SharedView, stream: ViewStream, caller: Caller | undefined): void {
     const followed = stream.views.get(live)
     if (caller === undefined || followed === undefined) return
     followed.unwatch?.()
@@ -195,7 +197,7 @@ export class ViewHub {
     })
   }
 
-  #leave(live: Live, stream: Stream): void {
+  #unsubscribe(live: SharedView, stream: ViewStream): void {
     live.streams.delete(stream)
     stream.drop(live)
     if (live.streams.size > 0) return
@@ -207,41 +209,43 @@ export class ViewHub {
    * Authorizes a view request. Returns undefined if the token is unknown or its fingerprint differs from the requested
    * one.
    */
-  #seenBy(want: Want): Seen | undefined | Promise<Seen | undefined> {
+  #authorize(want: ViewRequest): Visibility | undefined | Promise<Visibility | undefined> {
     const { callerOf } = this.#options
-    if (callerOf === undefined) return want.rights === noRights ? everything : undefined
-    const seenBy = (caller: Caller): Seen | undefined => {
-      const sight = caller.authorizer.view(...shownByViews)
-      return want.rights === sight || (want.rights === noRights && !isExact(want.kind)) ? { sight, caller } : undefined
+    if (callerOf === undefined) return want.rights === noFingerprint ? unfiltered : undefined
+    const seenBy = (caller: Caller): Visibility | undefined => {
+      const sight = caller.authorizer.view(...viewResources)
+      return want.rights === sight || (want.rights === noFingerprint && !isExact(want.kind))
+        ? { sight, caller }
+        : undefined
     }
     try {
       const caller = callerOf(want.token)
-      return caller instanceof Promise ? caller.then(seenBy, refusedToken) : seenBy(caller)
+      return caller instanceof Promise ? caller.then(seenBy, ignoreAclError) : seenBy(caller)
     } catch (error) {
-      return refusedToken(error)
+      return ignoreAclError(error)
     }
   }
 
   /** Undefined if the token no longer sees this view; the stream then gets another view or a denial. */
-  async #reauthorize(live: Live, stream: Stream, token: string): Promise<Seen | undefined> {
-    if (this.#options.callerOf === undefined) return everything
+  async #reauthorize(live: SharedView, stream: ViewStream, token: string): Promise<Visibility | undefined> {
+    if (this.#options.callerOf === undefined) return unfiltered
     const want = { ...live.view.id, index: 0, token }
-    const found = this.#seenBy(want)
+    const found = this.#authorize(want)
     const seen = found instanceof Promise ? await found : found
     // The stream may have closed or dropped the view during the lookup.
     if (!stream.views.has(live)) return undefined
     if (seen?.sight === live.sight) return seen
-    this.#leave(live, stream)
+    this.#unsubscribe(live, stream)
     await this.#add(stream, [want])
     return undefined
   }
 
-  #view({ kind, name, rights }: ViewId, { sight, caller }: Seen): Live {
+  #view({ kind, name, rights }: ViewId, { sight, caller }: Visibility): SharedView {
     const { ready, catalog } = this.#options
     const key = `${sight} ${viewKey({ kind, name, rights })}`
     const known = this.#live.get(key)
     if (known !== undefined) return known
-    const live: Live = {
+    const live: SharedView = {
       key,
       sight,
       view: new LiveView({ kind, name, rights }, caller?.authorizer),
@@ -249,18 +253,18 @@ export class ViewHub {
       gone: new AbortController(),
     }
     this.#live.set(key, live)
-    const there = ready?.(inViews(kind), name) ?? true
-    void this.#follow(live, there === true ? live.view.build(catalog) : undefined)
+    const there = ready?.(requireReducedKind(kind), name) ?? true
+    void this.#watch(live, there === true ? live.view.build(catalog) : undefined)
     return live
   }
 
-  async #follow(live: Live, first: Topic | undefined): Promise<void> {
+  async #watch(live: SharedView, first: Topic | undefined): Promise<void> {
     const { catalog, clock, ready } = this.#options
     const { signal } = live.gone
     const { kind, name } = live.view.id
     const pause = () =>
       new Promise<void>(resolve => {
-        clock.after(coarseEvery, resolve)
+        clock.after(minRebuildIntervalMs, resolve)
       })
     let topic = first
     // Copy the index, since the topic's own index keeps advancing.
@@ -275,7 +279,7 @@ export class ViewHub {
           ready === undefined ? maxWait.own : maxWait.elsewhere,
           signal,
         ))
-      const there = signal.aborted || ready === undefined || (await ready(inViews(kind), name))
+      const there = signal.aborted || ready === undefined || (await ready(requireReducedKind(kind), name))
       if (signal.aborted) return
       if (topic !== undefined && kind === 'address') await pause()
       if (there) {
@@ -285,20 +289,20 @@ export class ViewHub {
         if (live.view.state !== before) for (const stream of live.streams) stream.offer(live)
       }
       // Pause, since waits return immediately on a closed catalog, and a failed remote query may succeed later.
-      if (!there || (!moved && clock.monotonic() - asked < coarseEvery)) await pause()
+      if (!there || (!moved && clock.monotonic() - asked < minRebuildIntervalMs)) await pause()
     }
   }
 }
 
 /** @throws MusterError for a kind of view that is not available for other datacenters */
-function inViews(kind: ViewId['kind']): ViewKind {
+function requireReducedKind(kind: ViewId['kind']): ViewKind {
   if (!isExact(kind)) return kind
   throw new MusterError('CLUSTER_MESSAGE', `${kind} views are not available for other datacenters`, { status: 400 })
 }
 
-const everything: Seen = { sight: '', caller: undefined }
+const unfiltered: Visibility = { sight: '', caller: undefined }
 
 /** Swallows ACL errors and rethrows all others. */
-function refusedToken(error: unknown): undefined {
+function ignoreAclError(error: unknown): undefined {
   if (!(error instanceof MusterError) || !error.code.startsWith('ACL_')) throw error
 }

@@ -1,7 +1,7 @@
 import { exactKinds, viewKinds, type ExactKind, type ViewKind } from '../../../catalog/index.js'
 import { MusterError } from '../../../common/errors.js'
-import { Shape } from '../../../rpc/index.js'
-import type { ViewPace } from './view-pace.js'
+import { MessageReader } from '../../../rpc/index.js'
+import type { ViewRateLimit } from './view-pace.js'
 
 export const viewMethods = { stream: 'view/entries', want: 'view/wanted', datacenters: 'view/datacenters' } as const
 
@@ -33,10 +33,10 @@ export interface ViewId {
 }
 
 /** The fingerprint of every caller when ACLs are disabled. */
-export const noRights = ''
+export const noFingerprint = ''
 
 /** A request for one view, with the index that the client already has (0: none). */
-export interface Want extends ViewId {
+export interface ViewRequest extends ViewId {
   readonly index: number
   /** The token that the view is filtered by; '' for anonymous. Never logged. */
   readonly token: string
@@ -60,7 +60,7 @@ export type ViewRow =
  *
  * A different format needs a new {@link ViewProtocol}, because a missing field would be read as no change.
  */
-export interface ViewUpdate extends Omit<Want, 'token'> {
+export interface ViewUpdate extends Omit<ViewRequest, 'token'> {
   /** Whether ACLs filtered out any entries. */
   readonly isFiltered: boolean
   readonly from: number | undefined
@@ -74,33 +74,33 @@ export interface ViewUpdate extends Omit<Want, 'token'> {
 export const viewKey = ({ kind, name, rights }: ViewId): string => `${kind} ${rights} ${name}`
 
 /** A request that opens a view stream or changes its subscriptions. */
-export interface Wants {
+export interface ViewStreamRequest {
   readonly stream: string
   /** The datacenter of the views; '' for the server's own. */
   readonly datacenter: string
   /** Views to add to and remove from the stream. */
-  readonly add: readonly Want[]
-  readonly remove: readonly Want[]
+  readonly add: readonly ViewRequest[]
+  readonly remove: readonly ViewRequest[]
   /** Per-view rate limit for changes, set when the stream opens. If omitted, each change is sent immediately. */
-  readonly pace?: ViewPace | undefined
+  readonly pace?: ViewRateLimit | undefined
 }
 
 /** Whether views of this kind contain whole entries with their revisions. */
 export const isExact = (kind: ViewKind | ExactKind): kind is ExactKind => exactKinds.some(one => one === kind)
 
 /** @throws MusterError CLUSTER_MESSAGE */
-export function readWants(body: unknown): Wants {
-  const wants = new Shape(body, 'a view request')
+export function readViewStreamRequest(body: unknown): ViewStreamRequest {
+  const wants = new MessageReader(body, 'a view request')
   return {
     stream: wants.text('stream'),
     datacenter: wants.optionalText('datacenter') ?? '',
-    add: wants.list('add', maxViews, readWant),
-    remove: wants.list('remove', maxViews, readWant),
-    pace: wants.has('pace') ? readPace(wants.object('pace')) : undefined,
+    add: wants.list('add', maxViews, readViewRequest),
+    remove: wants.list('remove', maxViews, readViewRequest),
+    pace: wants.has('pace') ? readRateLimit(wants.object('pace')) : undefined,
   }
 }
 
-function readPace(pace: Shape): ViewPace {
+function readRateLimit(pace: MessageReader): ViewRateLimit {
   const [rate, burst] = [pace.number('rate'), pace.number('burst')]
   if (rate <= 0 || burst < 1) throw malformed('the view rate limit must be greater than 0')
   return { rate, burst }
@@ -108,8 +108,8 @@ function readPace(pace: Shape): ViewPace {
 
 /** @throws MusterError CLUSTER_MESSAGE */
 export function readUpdate(value: unknown): ViewUpdate {
-  const update = new Shape(value, 'a view')
-  const { token: _none, ...id } = readWant(value)
+  const update = new MessageReader(value, 'a view')
+  const { token: _none, ...id } = readViewRequest(value)
   const want = { ...id, isFiltered: update.has('filtered') }
   if (update.has('refused'))
     return { ...want, from: undefined, isRefused: update.flag('refused'), rows: [], remove: [] }
@@ -138,15 +138,25 @@ function readKey(value: unknown): string {
   throw malformed('a row key is not a string')
 }
 
-function readWant(value: unknown): Want {
-  const { kind, name, index, rights = noRights, token = '' } = (value ?? {}) as Partial<Record<keyof Want, unknown>>
+function readViewRequest(value: unknown): ViewRequest {
+  const {
+    kind,
+    name,
+    index,
+    rights = noFingerprint,
+    token = '',
+  } = (value ?? {}) as Partial<Record<keyof ViewRequest, unknown>>
   const known = [...viewKinds, ...exactKinds].find(one => one === kind)
   if (known === undefined || typeof name !== 'string' || name.length > maxNameLength || typeof index !== 'number') {
     throw malformed('a view has a missing or invalid kind, name or index')
   }
-  if (typeof rights !== 'string' || typeof token !== 'string') throw malformed('the fingerprint or token of a view is not a string')
+  if (typeof rights !== 'string' || typeof token !== 'string')
+    throw malformed('the fingerprint or token of a view is not a string')
   return { kind: known, name, index, rights, token }
 }
 
 const malformed = (message: string): MusterError =>
-  new MusterError('CLUSTER_MESSAGE', message, { status: 400, hint: 'the other agent may be running a different version' })
+  new MusterError('CLUSTER_MESSAGE', message, {
+    status: 400,
+    hint: 'the other agent may be running a different version',
+  })

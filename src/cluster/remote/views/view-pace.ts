@@ -1,25 +1,25 @@
 /** Rate limit for one view's changes: `rate` per second, with bursts of up to `burst`. */
-export interface ViewPace {
+export interface ViewRateLimit {
   readonly rate: number
   readonly burst: number
 }
 
 /** Token bucket for one view's changes. */
-export class Allowance {
-  readonly #pace: ViewPace
+export class ViewTokenBucket {
+  readonly #limit: ViewRateLimit
   #left: number
   #at: number
 
   /** @param now in milliseconds, like all times in this class */
-  constructor(pace: ViewPace, now: number) {
-    this.#pace = pace
+  constructor(pace: ViewRateLimit, now: number) {
+    this.#limit = pace
     this.#left = pace.burst
     this.#at = now
   }
 
   /** Takes a token and returns 0, or returns the milliseconds until one is available. */
   take(now: number): number {
-    const { rate, burst } = this.#pace
+    const { rate, burst } = this.#limit
     this.#left = Math.min(burst, this.#left + ((now - this.#at) * rate) / 1000)
     this.#at = now
     // Tolerate early timers and rounding, which would otherwise cause another wait.

@@ -1,4 +1,4 @@
-import { wholeSight, type Sight } from '../../../acl/index.js'
+import { unfiltered, type ResultFilter } from '../../../acl/index.js'
 import { sameName } from '../../../common/same-name.js'
 import {
   checkKey,
@@ -14,7 +14,7 @@ import {
   type Service,
   type Topic,
 } from '../../../catalog/index.js'
-import { isExact, noRights, type ViewId } from './view-messages.js'
+import { isExact, noFingerprint, type ViewId } from './view-messages.js'
 
 /** A view's rows by store key, each as the JSON of a {@link ViewRow}. */
 export type EncodedRows = ReadonlyMap<string, string>
@@ -31,7 +31,7 @@ interface Entries {
 export function rowsOf(
   catalog: CatalogReads,
   { kind, name }: Pick<ViewId, 'kind' | 'name'>,
-  sight: Sight = wholeSight,
+  sight: ResultFilter = unfiltered,
 ): EncodedRows {
   if (kind === 'names')
     return new Map(sight.of(catalog.services.names(), one => sight.sees('service', one.name)).map(namesRow))
@@ -120,7 +120,7 @@ const ofInstances = (instances: readonly Instance[]): Entries => ({
 })
 
 /** Encodes a full snapshot of a view. */
-export const wholeLine = (id: ViewId, index: number, rows: EncodedRows, isFiltered: boolean): Buffer =>
+export const snapshotLine = (id: ViewId, index: number, rows: EncodedRows, isFiltered: boolean): Buffer =>
   Buffer.from(`{${idText(id)}${filteredText(isFiltered)},"rows":[${[...rows.values()].join()}],"index":${index}}\n`)
 
 /** Encodes the changes in a view between two indexes. */
@@ -140,7 +140,7 @@ export const changeLine = (
 const filteredText = (isFiltered: boolean): string => (isFiltered ? ',"filtered":true' : '')
 
 const idText = ({ kind, name, rights }: ViewId): string =>
-  `"kind":${JSON.stringify(kind)},"name":${JSON.stringify(name)}${rights === noRights ? '' : `,"rights":${JSON.stringify(rights)}`}`
+  `"kind":${JSON.stringify(kind)},"name":${JSON.stringify(name)}${rights === noFingerprint ? '' : `,"rights":${JSON.stringify(rights)}`}`
 
 /** Returns the rows that changed between two states of a view, and the keys that were removed. */
 export function difference(

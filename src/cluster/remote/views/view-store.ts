@@ -12,7 +12,7 @@ import {
 } from '../../../store/index.js'
 import { viewKey, type ViewId, type ViewRow } from './view-messages.js'
 
-interface Held {
+interface SharedEntry {
   readonly text: string
   readonly created: Revision
   readonly modified: Revision
@@ -24,7 +24,7 @@ interface Held {
  * views is stored once, with the value received last. Revisions are local to this store.
  */
 export class ViewStore extends ReadOnlyStore implements Store {
-  readonly #held = new Map<string, Held>()
+  readonly #entries = new Map<string, SharedEntry>()
   readonly #views = new Map<string, Set<string>>()
   readonly #watchers = new Set<(batch: Batch) => void>()
   #revision = 1
@@ -35,7 +35,7 @@ export class ViewStore extends ReadOnlyStore implements Store {
 
   /** Number of entries. */
   get size(): number {
-    return this.#held.size
+    return this.#entries.size
   }
 
   /** Replaces all rows of a view. Watchers are notified synchronously. */
@@ -80,7 +80,7 @@ export class ViewStore extends ReadOnlyStore implements Store {
   }
 
   load(): Promise<Snapshot> {
-    const entries = [...this.#held]
+    const entries = [...this.#entries]
       .map(([key, held]) => entryOf(key, held))
       .sort((a, b) => Buffer.compare(Buffer.from(a.key), Buffer.from(b.key)))
     return Promise.resolve({ revision: revision(this.#revision), entries })
@@ -118,18 +118,18 @@ export class ViewStore extends ReadOnlyStore implements Store {
   }
 
   #put(key: string, text: string, isNew: boolean, at: Revision, changes: Change[]): void {
-    const held = this.#held.get(key)
+    const held = this.#entries.get(key)
     if (held !== undefined && isNew) held.uses++
     if (held?.text === text) return
-    const row: Held = { text, created: held?.created ?? at, modified: at, uses: held?.uses ?? 1 }
-    this.#held.set(key, row)
+    const row: SharedEntry = { text, created: held?.created ?? at, modified: at, uses: held?.uses ?? 1 }
+    this.#entries.set(key, row)
     changes.push({ kind: 'put', entry: entryOf(key, row) })
   }
 
   #release(key: string, at: Revision, changes: Change[]): void {
-    const held = this.#held.get(key)
+    const held = this.#entries.get(key)
     if (held === undefined || --held.uses > 0) return
-    this.#held.delete(key)
+    this.#entries.delete(key)
     changes.push({ kind: 'delete', key, revision: at })
   }
 
@@ -140,7 +140,7 @@ export class ViewStore extends ReadOnlyStore implements Store {
   }
 }
 
-const entryOf = (key: string, { text, created, modified }: Held): Entry => ({
+const entryOf = (key: string, { text, created, modified }: SharedEntry): Entry => ({
   key,
   value: Buffer.from(text),
   created,

@@ -2,28 +2,28 @@ import type { Clock, Timer } from '../../../common/clock.js'
 import type { RpcSink } from '../../../rpc/index.js'
 import type { LiveView } from './live-view.js'
 import { viewKey, type ViewId, type ViewProtocol } from './view-messages.js'
-import { Allowance, type ViewPace } from './view-pace.js'
+import { ViewTokenBucket, type ViewRateLimit } from './view-pace.js'
 
 /** Delay in ms before retrying a change whose token could not be resolved. */
 const retryMs = 1000
 
 /** A view with subscribers. It is watched and built once for all of them. */
-export interface Live {
+export interface SharedView {
   readonly key: string
   /** ACL fingerprint, equal for tokens that get the same results; '' if ACLs are disabled. */
   readonly sight: string
   readonly view: LiveView
-  readonly streams: Set<Stream>
+  readonly streams: Set<ViewStream>
   readonly gone: AbortController
 }
 
 /** A stream's subscription to a view. */
-interface Followed {
+interface ViewSubscription {
   readonly token: string
   /** The view state that the agent has; 0: none. */
   state: number
   /** Set if the stream is rate limited. */
-  readonly allowance: Allowance | undefined
+  readonly allowance: ViewTokenBucket | undefined
   /** Pending while a change waits for the rate limit or a retry. */
   later?: Timer | undefined
   /** Stops watching the permissions of the token. */
@@ -31,15 +31,15 @@ interface Followed {
 }
 
 /** One agent's stream. */
-export class Stream {
-  readonly views = new Map<Live, Followed>()
-  readonly #byName = new Map<string, Live>()
+export class ViewStream {
+  readonly views = new Map<SharedView, ViewSubscription>()
+  readonly #byName = new Map<string, SharedView>()
   readonly #sink: RpcSink
   readonly #clock: Clock
-  readonly #pace: ViewPace | undefined
+  readonly #rateLimit: ViewRateLimit | undefined
   readonly #protocol: ViewProtocol
-  readonly #isStillSeen: (live: Live, token: string) => Promise<boolean>
-  readonly #waiting = new Set<Live>()
+  readonly #isStillSeen: (live: SharedView, token: string) => Promise<boolean>
+  readonly #waiting = new Set<SharedView>()
   #busy = false
   #closed = false
 
@@ -51,31 +51,31 @@ export class Stream {
       protocol,
       isStillSeen,
     }: {
-      readonly pace: ViewPace | undefined
+      readonly pace: ViewRateLimit | undefined
       readonly protocol: ViewProtocol
-      readonly isStillSeen: (live: Live, token: string) => Promise<boolean>
+      readonly isStillSeen: (live: SharedView, token: string) => Promise<boolean>
     },
   ) {
     this.#sink = sink
     this.#clock = clock
-    this.#pace = pace
+    this.#rateLimit = pace
     this.#protocol = protocol
     this.#isStillSeen = isStillSeen
   }
 
   /** Returns the subscribed view with this ID. */
-  wanted(want: ViewId): Live | undefined {
+  wanted(want: ViewId): SharedView | undefined {
     return this.#byName.get(viewKey(want))
   }
 
   /** Subscribes to a view. `state` is the state the agent already has; 0: none. */
-  follow(live: Live, state: number, token: string): void {
-    const allowance = this.#pace && new Allowance(this.#pace, this.#clock.monotonic())
+  follow(live: SharedView, state: number, token: string): void {
+    const allowance = this.#rateLimit && new ViewTokenBucket(this.#rateLimit, this.#clock.monotonic())
     this.views.set(live, { state, allowance, token })
     this.#byName.set(viewKey(live.view.id), live)
   }
 
-  drop(live: Live): void {
+  drop(live: SharedView): void {
     this.views.get(live)?.later?.cancel()
     this.views.get(live)?.unwatch?.()
     this.views.delete(live)
@@ -84,7 +84,7 @@ export class Stream {
   }
 
   /** Sends a view's latest state as soon as backpressure and the rate limit allow. */
-  offer(live: Live): void {
+  offer(live: SharedView): void {
     const followed = this.views.get(live)
     if (followed === undefined || followed.later !== undefined || followed.state === live.view.state) return
     const wait = followed.allowance?.take(this.#clock.monotonic()) ?? 0
@@ -110,7 +110,7 @@ export class Stream {
   }
 
   /** Whether a change may be sent. If the token cannot be resolved, schedules a retry. */
-  async #mayGo(live: Live, followed: Followed): Promise<boolean> {
+  async #maySend(live: SharedView, followed: ViewSubscription): Promise<boolean> {
     try {
       return await this.#isStillSeen(live, followed.token)
     } catch {
@@ -128,7 +128,7 @@ export class Stream {
       this.#waiting.delete(live)
       const has = this.views.get(live)
       if (this.#closed || has === undefined) continue
-      if (live.sight !== '' && !(await this.#mayGo(live, has))) continue
+      if (live.sight !== '' && !(await this.#maySend(live, has))) continue
       const lines = this.#protocol.lines(live.view, has.state)
       has.state = live.view.state
       let isTaken = true

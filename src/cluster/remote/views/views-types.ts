@@ -3,7 +3,7 @@ import type { Clock } from '../../../common/clock.js'
 import type { RpcClient } from '../../../rpc/index.js'
 import type { Logger } from '../../../telemetry/index.js'
 import type { Candidates } from '../upstreams.js'
-import type { ViewPace } from './view-pace.js'
+import type { ViewRateLimit } from './view-pace.js'
 import type { ViewStore } from './view-store.js'
 
 export interface ViewsOptions {
@@ -17,7 +17,7 @@ export interface ViewsOptions {
   readonly clock: Clock
   readonly log: Logger
   /** Returns the per-view rate limit for changes; none if omitted. Called when a stream opens. */
-  readonly pace?: () => ViewPace | undefined
+  readonly pace?: () => ViewRateLimit | undefined
   /** Maximum cached views. Defaults to 16,384. */
   readonly maxViews?: number
   /** Maximum cached views of whole entries, which use more memory. Defaults to 4,096. */

@@ -6,14 +6,14 @@ import { MusterError, errorMessage } from '../../../common/errors.js'
 import { fieldsOf } from '../../../common/plain-data.js'
 import { retryDelay } from '../../../common/retry-delay.js'
 import {
-  noRights,
+  noFingerprint,
   readUpdate,
   viewKey,
   viewMethods,
   type ViewId,
   type ViewUpdate,
-  type Want,
-  type Wants,
+  type ViewRequest,
+  type ViewStreamRequest,
 } from './view-messages.js'
 import { ViewStore } from './view-store.js'
 import type { ExactView, Views, ViewsOptions } from './views-types.js'
@@ -45,7 +45,7 @@ interface View extends ViewId {
 }
 
 /** A view with its own catalog; the others share {@link Views.store}. */
-interface HeldExact extends View {
+interface CachedExactView extends View {
   readonly catalog: ViewedCatalog
 }
 
@@ -54,10 +54,10 @@ class LiveViews implements Views {
   readonly #options: ViewsOptions
   /** In approximate LRU order: the sweep moves recently used views to the end. */
   readonly #reduced = new Map<string, View>()
-  readonly #exact = new Map<string, HeldExact>()
+  readonly #exact = new Map<string, CachedExactView>()
   readonly #closing = closingController()
   #add: View[] = []
-  #remove: Want[] = []
+  #remove: ViewRequest[] = []
   #stream: { readonly id: string; readonly address: string; readonly end: AbortController; open: boolean } | undefined
   #running = false
   #flushing = false
@@ -76,8 +76,8 @@ class LiveViews implements Views {
   }
 
   ready(kind: ViewKind, name: string): true | Promise<boolean> {
-    const id = { kind, name, rights: noRights }
-    const view = this.#reduced.get(viewKey(id)) ?? this.#begin(this.#reduced, this.#maxReduced, this.#newView(id))
+    const id = { kind, name, rights: noFingerprint }
+    const view = this.#reduced.get(viewKey(id)) ?? this.#subscribe(this.#reduced, this.#maxReduced, this.#newView(id))
     view.used = this.#options.clock.monotonic()
     return view.known ? true : this.#wait(view)
   }
@@ -87,7 +87,10 @@ class LiveViews implements Views {
     const id = { kind, name: name.toLowerCase(), rights }
     const view =
       this.#exact.get(viewKey(id))
-      ?? this.#begin(this.#exact, this.#maxExact, { ...this.#newView(id, token), catalog: new ViewedCatalog(clock) })
+      ?? this.#subscribe(this.#exact, this.#maxExact, {
+        ...this.#newView(id, token),
+        catalog: new ViewedCatalog(clock),
+      })
     view.used = clock.monotonic()
     // The denied token may have been deleted, so retry with this one, which has the same fingerprint.
     if (view.refused && view.token !== token) {
@@ -131,7 +134,7 @@ class LiveViews implements Views {
     return { ...id, token, index: 0, known: false, refused: false, empty: true, used: 0, waiters: [] }
   }
 
-  #begin<Held extends View>(views: Map<string, Held>, max: number, view: Held): Held {
+  #subscribe<Held extends View>(views: Map<string, Held>, max: number, view: Held): Held {
     if (views.size >= max) this.#dropOldest(views)
     views.set(viewKey(view), view)
     this.#add.push(view)
@@ -176,7 +179,7 @@ class LiveViews implements Views {
     while (!this.#closing.signal.aborted && this.size > 0) {
       const addresses = this.#options.servers.addresses()
       for (const address of addresses) {
-        if (this.#closing.signal.aborted || (await this.#follow(address))) break
+        if (this.#closing.signal.aborted || (await this.#runStream(address))) break
       }
       this.#tried = this.#options.clock.monotonic()
       if (this.#stream === undefined) this.#lost ??= this.#options.clock.monotonic()
@@ -187,7 +190,7 @@ class LiveViews implements Views {
   }
 
   /** Runs one stream until it closes. Resolves to whether it ever opened. */
-  async #follow(address: string): Promise<boolean> {
+  async #runStream(address: string): Promise<boolean> {
     const { rpc, servers, log } = this.#options
     const end = new AbortController()
     const stream = { id: randomUUID(), address, end, open: false }
@@ -198,13 +201,13 @@ class LiveViews implements Views {
       if (!stream.open) end.abort()
     })
     try {
-      const add = [...this.#all()].map(view => this.#wantOf(view))
+      const add = [...this.#all()].map(view => this.#viewRequest(view))
       await rpc.stream(
         address,
         viewMethods.stream,
-        this.#wants(stream.id, add, []),
+        this.#streamRequest(stream.id, add, []),
         value => {
-          this.#take(stream, value)
+          this.#onMessage(stream, value)
         },
         end.signal,
       )
@@ -221,7 +224,7 @@ class LiveViews implements Views {
     return stream.open
   }
 
-  #take(stream: { open: boolean }, value: unknown): void {
+  #onMessage(stream: { open: boolean }, value: unknown): void {
     if (!stream.open) {
       stream.open = true
       this.#failures = 0
@@ -234,7 +237,7 @@ class LiveViews implements Views {
     const view = this.#reduced.get(key) ?? this.#exact.get(key)
     if (view === undefined) return
     if (update.isRefused) {
-      this.#refused(view)
+      this.#onDenied(view)
       return
     }
     if (update.from !== undefined && update.from !== view.index) {
@@ -242,7 +245,7 @@ class LiveViews implements Views {
       if (!view.known) return
       throw new MusterError('CLUSTER_MESSAGE', `a view change does not start at index ${view.index}`)
     }
-    this.#show(view, this.#exact.get(key)?.catalog, update)
+    this.#apply(view, this.#exact.get(key)?.catalog, update)
     view.index = update.index
     view.known = true
     view.refused = false
@@ -250,7 +253,7 @@ class LiveViews implements Views {
   }
 
   /** Discards the contents of a denied view, so that the next query goes to a server. */
-  #refused(view: View): void {
+  #onDenied(view: View): void {
     view.refused = true
     if (view.known) {
       const catalog = this.#exact.get(viewKey(view))?.catalog
@@ -262,7 +265,7 @@ class LiveViews implements Views {
     this.#settle(view, false)
   }
 
-  #show(view: View, catalog: ViewedCatalog | undefined, update: ViewUpdate): void {
+  #apply(view: View, catalog: ViewedCatalog | undefined, update: ViewUpdate): void {
     const { index, from, rows, remove } = update
     if (catalog === undefined) {
       if (from === undefined) this.store.show(view, rows)
@@ -285,12 +288,12 @@ class LiveViews implements Views {
     // Batch the requests made in the same tick.
     await Promise.resolve()
     while (this.#add.length + this.#remove.length > 0 && this.#stream === stream) {
-      const add = this.#add.map(view => this.#wantOf(view))
+      const add = this.#add.map(view => this.#viewRequest(view))
       const remove = this.#remove
       this.#add = []
       this.#remove = []
       try {
-        await this.#options.rpc.call(stream.address, viewMethods.want, this.#wants(stream.id, add, remove))
+        await this.#options.rpc.call(stream.address, viewMethods.want, this.#streamRequest(stream.id, add, remove))
       } catch (error) {
         this.#options.log.debug('failed to request views', { server: stream.address, error: errorMessage(error) })
         // The next stream requests all views anyway.
@@ -303,12 +306,16 @@ class LiveViews implements Views {
     if (this.#add.length + this.#remove.length > 0 && this.#stream?.open === true) void this.#flush()
   }
 
-  #wants(stream: string, add: readonly Want[], remove: readonly Want[]): Partial<Wants> {
+  #streamRequest(
+    stream: string,
+    add: readonly ViewRequest[],
+    remove: readonly ViewRequest[],
+  ): Partial<ViewStreamRequest> {
     const { datacenter, pace } = this.#options
     return { stream, add, remove, pace: pace?.(), ...(datacenter !== undefined && { datacenter }) }
   }
 
-  #wantOf({ kind, name, rights, index, token = this.#options.token?.() ?? '' }: View): Want {
+  #viewRequest({ kind, name, rights, index, token = this.#options.token?.() ?? '' }: View): ViewRequest {
     return { kind, name, rights, index, token }
   }
 
@@ -364,7 +371,7 @@ class LiveViews implements Views {
     this.#exact.get(key)?.catalog.retire()
     views.delete(key)
     this.#add = this.#add.filter(one => one !== view)
-    this.#remove.push({ ...this.#wantOf(view), index: 0, token: '' })
+    this.#remove.push({ ...this.#viewRequest(view), index: 0, token: '' })
     this.#settle(view, false)
     this.store.drop(view)
   }

@@ -1,10 +1,10 @@
-import { hiddenFindings, maxShown } from '../capped.js'
+import { omittedSummary, maxShown } from '../capped.js'
 import type { Diagnostic, Origin } from '../../types.js'
 import type { LineMap } from '../../../common/syntax/line-map.js'
-import type { Fault } from '../../../common/syntax/fault.js'
+import type { SyntaxProblem } from '../../../common/syntax/fault.js'
 
 /** Converts a syntax problem to an error diagnostic in `file`. */
-export function diagnose(file: string, lines: LineMap, fault: Fault): Diagnostic {
+export function diagnose(file: string, lines: LineMap, fault: SyntaxProblem): Diagnostic {
   return {
     severity: 'error',
     code: fault.code ?? 'syntax',
@@ -17,9 +17,9 @@ export function diagnose(file: string, lines: LineMap, fault: Fault): Diagnostic
 }
 
 /** Converts problems to diagnostics up to the display limit, plus one that counts the rest. */
-export const diagnoseAll = (file: string, lines: LineMap, faults: readonly Fault[]): readonly Diagnostic[] => [
+export const diagnoseAll = (file: string, lines: LineMap, faults: readonly SyntaxProblem[]): readonly Diagnostic[] => [
   ...faults.slice(0, maxShown).map(fault => diagnose(file, lines, fault)),
-  ...hiddenFindings(file, { errors: Math.max(faults.length - maxShown, 0), warnings: 0 }),
+  ...omittedSummary(file, { errors: Math.max(faults.length - maxShown, 0), warnings: 0 }),
 ]
 
 /** Converts an offset to a position in `file`. */
@@ -32,7 +32,7 @@ export function duplicateKey(
   first: number,
   at: number,
   hint?: string,
-): Fault {
+): SyntaxProblem {
   const name = String(path.at(-1))
   return {
     code: 'duplicate-key',
@@ -48,7 +48,7 @@ export function duplicateKey(
 export const protoKey = '__proto__'
 
 /** Returns the error for {@link protoKey}. */
-export const protoFault = (path: readonly (string | number)[], at: number): Fault => ({
+export const protoKeyError = (path: readonly (string | number)[], at: number): SyntaxProblem => ({
   code: 'unknown-key',
   at,
   key: dotted(path),

@@ -1,22 +1,22 @@
-import type { Fault } from '../../../common/syntax/fault.js'
+import type { SyntaxProblem } from '../../../common/syntax/fault.js'
 import { LineMap } from '../../../common/syntax/line-map.js'
 import type { LineColumn } from '../../../common/syntax/line-map.js'
 import type { HclItem, HclValue } from '../../../common/hcl/parser.js'
-import { diagnoseAll, dotted, duplicateKey, protoFault, protoKey } from './fault.js'
+import { diagnoseAll, dotted, duplicateKey, protoKeyError, protoKey } from './fault.js'
 import { parseHcl } from './hcl-file.js'
-import { findPlace } from './places.js'
-import type { Place } from './places.js'
+import { findOffsets } from './places.js'
+import type { ValueOffsets } from './places.js'
 import type { Document, ListKeys, ParseResult } from './types.js'
 
 /**
  * Parses HCL into the structure of the equivalent JSON: repeated blocks become lists, and labels become nested objects.
  */
-export function parseHclDocument(file: string, text: string, listKeys: ListKeys = usualListKeys): ParseResult {
+export function parseHclDocument(file: string, text: string, listKeys: ListKeys = defaultListKeys): ParseResult {
   const parsed = parseHcl(file, text)
   if (!parsed.ok) return parsed
   const lines = new LineMap(text)
   const builder = new Builder(lines, listKeys)
-  const root: Place = { key: 0, value: 0 }
+  const root: ValueOffsets = { key: 0, value: 0 }
   const value = builder.object(parsed.file.items, [], root)
   return {
     ok: true,
@@ -26,24 +26,24 @@ export function parseHclDocument(file: string, text: string, listKeys: ListKeys 
 }
 
 /** Sufficient for service, check and watch files; agent settings need the schema. */
-const usualListKeys: ListKeys = path => {
+const defaultListKeys: ListKeys = path => {
   const key = String(path.at(-1))
   return /^(?:services|checks|watches)$/i.test(key) ? 'list' : /^(?:service|check)$/i.test(key) ? 'object' : 'unknown'
 }
 
 class HclDocument implements Document {
   readonly value: Readonly<Record<string, unknown>>
-  readonly #root: Place
+  readonly #root: ValueOffsets
   readonly #lines: LineMap
 
-  constructor(value: Readonly<Record<string, unknown>>, root: Place, lines: LineMap) {
+  constructor(value: Readonly<Record<string, unknown>>, root: ValueOffsets, lines: LineMap) {
     this.value = value
     this.#root = root
     this.#lines = lines
   }
 
   locate(path: readonly (string | number)[], what: 'key' | 'value' = 'value'): LineColumn {
-    return this.#lines.place(findPlace(this.#root, path)[what])
+    return this.#lines.place(findOffsets(this.#root, path)[what])
   }
 }
 
@@ -53,7 +53,7 @@ type Path = readonly (string | number)[]
 interface Scope {
   readonly value: Record<string, unknown>
   readonly path: Path
-  readonly members: Map<string | number, Place>
+  readonly members: Map<string | number, ValueOffsets>
   /** The first item for each key. */
   readonly written: Map<string, HclItem>
   /** The objects created by labels. */
@@ -61,7 +61,7 @@ interface Scope {
 }
 
 class Builder {
-  readonly faults: Fault[] = []
+  readonly faults: SyntaxProblem[] = []
   readonly #lines: LineMap
   readonly #listKeys: ListKeys
 
@@ -71,7 +71,7 @@ class Builder {
   }
 
   /** Builds an object from the items of one block and records their positions in `place`. */
-  object(items: readonly HclItem[], path: Path, place: Place): Record<string, unknown> {
+  object(items: readonly HclItem[], path: Path, place: ValueOffsets): Record<string, unknown> {
     const scope = newScope({}, path, place)
     for (const item of items) this.#put(scope, item)
     return scope.value
@@ -80,7 +80,7 @@ class Builder {
   #put(scope: Scope, item: HclItem): void {
     const bad = [item.key, ...item.labels].find(key => key.text === protoKey)
     if (bad !== undefined) {
-      this.faults.push(protoFault([...scope.path, protoKey], bad.at))
+      this.faults.push(protoKeyError([...scope.path, protoKey], bad.at))
       return
     }
     const { text } = item.key
@@ -94,13 +94,13 @@ class Builder {
   #putFirst(scope: Scope, item: HclItem): void {
     const path = [...scope.path, item.key.text]
     const list = item.value.type === 'object' && this.#listKeys(path) === 'list'
-    const place: Place = { key: item.key.at, value: item.value.at }
+    const place: ValueOffsets = { key: item.key.at, value: item.value.at }
     scope.members.set(item.key.text, place)
     if (!list) {
       scope.value[item.key.text] = this.#value(item.value, path, place)
       return
     }
-    const element: Place = { key: item.key.at, value: item.value.at }
+    const element: ValueOffsets = { key: item.key.at, value: item.value.at }
     place.members = new Map([[0, element]])
     scope.value[item.key.text] = [this.#value(item.value, [...path, 0], element)]
   }
@@ -119,7 +119,7 @@ class Builder {
     const place = scope.members.get(text)
     if (place === undefined) return
     if (!Array.isArray(present)) {
-      const first: Place = {
+      const first: ValueOffsets = {
         key: place.key,
         value: place.value,
         ...(place.members === undefined ? {} : { members: place.members }),
@@ -128,7 +128,7 @@ class Builder {
       scope.value[text] = [present]
     }
     const list = scope.value[text] as unknown[]
-    const element: Place = { key: at, value: item.value.at }
+    const element: ValueOffsets = { key: at, value: item.value.at }
     place.members?.set(list.length, element)
     list.push(this.#value(item.value, [...path, list.length], element))
   }
@@ -164,7 +164,7 @@ class Builder {
       this.faults.push(duplicateKey(this.#lines, path, before.key.at, at))
       return undefined
     }
-    const place: Place = { key: at, value: item.labels[0]?.at ?? at }
+    const place: ValueOffsets = { key: at, value: item.labels[0]?.at ?? at }
     const inner = newScope({}, path, place)
     scope.value[text] = inner.value
     scope.members.set(text, place)
@@ -172,20 +172,20 @@ class Builder {
     return inner
   }
 
-  #value(value: HclValue, path: Path, place: Place): unknown {
+  #value(value: HclValue, path: Path, place: ValueOffsets): unknown {
     if (value.type === 'object') return this.object(value.items, path, place)
     if (value.type !== 'list') return value.value
-    const members = (place.members = new Map<string | number, Place>())
+    const members = (place.members = new Map<string | number, ValueOffsets>())
     return value.elements.map((element, index) => {
-      const here: Place = { key: element.at, value: element.at }
+      const here: ValueOffsets = { key: element.at, value: element.at }
       members.set(index, here)
       return this.#value(element, [...path, index], here)
     })
   }
 }
 
-function newScope(value: Record<string, unknown>, path: Path, place: Place): Scope {
-  const members = (place.members = new Map<string | number, Place>())
+function newScope(value: Record<string, unknown>, path: Path, place: ValueOffsets): Scope {
+  const members = (place.members = new Map<string | number, ValueOffsets>())
   return { value, path, members, written: new Map(), labelled: new Map() }
 }
 

@@ -1,4 +1,4 @@
-import { FaultError } from '../../../common/syntax/fault.js'
+import { SyntaxProblemError } from '../../../common/syntax/fault.js'
 import { LineMap } from '../../../common/syntax/line-map.js'
 import { parseHclItems, type HclItem } from '../../../common/hcl/parser.js'
 import type { Diagnostic, Origin } from '../../types.js'
@@ -20,7 +20,7 @@ export function parseHcl(file: string, text: string): HclResult {
   try {
     return { ok: true, file: { items: parseHclItems(text, lines), place: at => origin(file, lines, at) } }
   } catch (error) {
-    if (!(error instanceof FaultError)) throw error
+    if (!(error instanceof SyntaxProblemError)) throw error
     return { ok: false, diagnostics: [diagnose(file, lines, error.fault)] }
   }
 }

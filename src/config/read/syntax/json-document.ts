@@ -1,18 +1,18 @@
 import JSON5 from 'json5'
 import { depthLimit, tooDeep } from '../../../common/syntax/fault.js'
-import type { Fault } from '../../../common/syntax/fault.js'
+import type { SyntaxProblem } from '../../../common/syntax/fault.js'
 import { LineMap } from '../../../common/syntax/line-map.js'
 import type { LineColumn } from '../../../common/syntax/line-map.js'
 import { json5File } from '../../../common/json/dialects.js'
-import { findJsonFault } from '../../../common/json/fault-finder.js'
+import { findJsonSyntaxError } from '../../../common/json/fault-finder.js'
 import { skipTrivia } from '../../../common/json/skip.js'
 import { isObject } from '../../../common/plain-data.js'
 import type { Diagnostic } from '../../types.js'
-import { diagnose, diagnoseAll, duplicateKey, protoFault, protoKey } from './fault.js'
+import { diagnose, diagnoseAll, duplicateKey, protoKeyError, protoKey } from './fault.js'
 import { jsonPlaces } from './json-places.js'
 import { countKeys, offsetBeyondDepth, withoutSeparators } from './json-text.js'
-import { findPlace } from './places.js'
-import type { Place } from './places.js'
+import { findOffsets } from './places.js'
+import type { ValueOffsets } from './places.js'
 import type { Document, ParseResult } from './types.js'
 
 /** Depth of the cheap first scan: `services`, `services[3]`. */
@@ -27,7 +27,7 @@ export function parseJson(file: string, text: string): ParseResult {
     try {
       value = JSON5.parse<unknown>(withoutSeparators(text))
     } catch (error) {
-      return refused(file, text, error)
+      return onParseError(file, text, error)
     }
   }
   const lines = new LineMap(text)
@@ -52,8 +52,8 @@ class JsonDocument implements Document {
   readonly value: Readonly<Record<string, unknown>>
   readonly #text: string
   readonly #lines: LineMap
-  #shallow: Place | undefined
-  #deep: Place | undefined
+  #shallow: ValueOffsets | undefined
+  #deep: ValueOffsets | undefined
 
   constructor(text: string, value: Readonly<Record<string, unknown>>, lines: LineMap) {
     this.#text = text
@@ -64,7 +64,7 @@ class JsonDocument implements Document {
   locate(path: readonly (string | number)[], what: 'key' | 'value' = 'value'): LineColumn {
     if (path.length > shallowLevels) this.#deep ??= jsonPlaces(this.#text, depthLimit).root
     const root = this.#deep ?? (this.#shallow ??= jsonPlaces(this.#text, shallowLevels).root)
-    return this.#lines.place(findPlace(root, path)[what])
+    return this.#lines.place(findOffsets(root, path)[what])
   }
 }
 
@@ -113,16 +113,16 @@ function badKeys(
   )
 }
 
-function protoPlaces(place: Place, path: readonly (string | number)[]): Fault[] {
+function protoPlaces(place: ValueOffsets, path: readonly (string | number)[]): SyntaxProblem[] {
   return [...(place.members ?? [])].flatMap(([key, member]) => {
     const here = [...path, key]
-    return key === protoKey ? [protoFault(here, member.key)] : protoPlaces(member, here)
+    return key === protoKey ? [protoKeyError(here, member.key)] : protoPlaces(member, here)
   })
 }
 
-function refused(file: string, text: string, error: unknown): ParseResult {
+function onParseError(file: string, text: string, error: unknown): ParseResult {
   const lines = new LineMap(text)
-  const fault = findJsonFault(text, json5File)
+  const fault = findJsonSyntaxError(text, json5File)
   if (fault === 'empty') return { ok: true, document: new JsonDocument(text, {}, lines), diagnostics: [] }
   return failure(
     file,
@@ -142,7 +142,7 @@ function offsetOf(text: string, error: unknown): number {
   return start + (columnNumber ?? 1) - 1
 }
 
-const failure = (file: string, lines: LineMap, fault: Fault): ParseResult => ({
+const failure = (file: string, lines: LineMap, fault: SyntaxProblem): ParseResult => ({
   ok: false,
   diagnostics: [diagnose(file, lines, fault)],
 })

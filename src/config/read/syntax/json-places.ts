@@ -1,7 +1,7 @@
 import { isSpace } from '../../../common/syntax/space.js'
 import JSON5 from 'json5'
 import { isQuote, skipComment, skipString, skipTrivia } from '../../../common/json/skip.js'
-import type { Place } from './places.js'
+import type { ValueOffsets } from './places.js'
 
 /** Two keys of one object that are the same; the offsets are the keys'. */
 export interface Duplicate {
@@ -12,7 +12,7 @@ export interface Duplicate {
 
 /** A text's keys and elements with their offsets, and what was met on the way. */
 export interface JsonPlaces {
-  readonly root: Place
+  readonly root: ValueOffsets
   readonly duplicates: readonly Duplicate[]
 }
 
@@ -29,7 +29,7 @@ const comma = 44
 export function jsonPlaces(text: string, levels: number): JsonPlaces {
   const scanner = new Scanner(text)
   const start = skipTrivia(text, 0)
-  const root: Place = { key: start, value: start }
+  const root: ValueOffsets = { key: start, value: start }
   scanner.value(root, levels)
   return { root, duplicates: scanner.duplicates }
 }
@@ -45,7 +45,7 @@ class Scanner {
   }
 
   /** Steps over the value at `place`, filling in its members while levels are left. */
-  value(place: Place, levels: number): void {
+  value(place: ValueOffsets, levels: number): void {
     this.#at = place.value
     const code = this.#text.charCodeAt(place.value)
     if (code === openBrace && levels > 0) this.#object(place, levels)
@@ -55,14 +55,14 @@ class Scanner {
     else this.#skipWord()
   }
 
-  #object(place: Place, levels: number): void {
-    const members = (place.members = new Map<string | number, Place>())
+  #object(place: ValueOffsets, levels: number): void {
+    const members = (place.members = new Map<string | number, ValueOffsets>())
     for (let code = this.#enter(); code !== closeBrace && this.#at < this.#text.length; code = this.#separator()) {
       const at = this.#at
       const key = this.#key()
       this.#at = skipTrivia(this.#text, this.#at)
       const value = skipTrivia(this.#text, this.#at + 1)
-      const member: Place = { key: at, value }
+      const member: ValueOffsets = { key: at, value }
       this.#path.push(key)
       const before = members.get(key)
       if (before !== undefined) this.duplicates.push({ path: [...this.#path], first: before.key, second: at })
@@ -73,10 +73,10 @@ class Scanner {
     this.#at++
   }
 
-  #list(place: Place, levels: number): void {
-    const members = (place.members = new Map<string | number, Place>())
+  #list(place: ValueOffsets, levels: number): void {
+    const members = (place.members = new Map<string | number, ValueOffsets>())
     for (let code = this.#enter(); code !== closeBracket && this.#at < this.#text.length; code = this.#separator()) {
-      const element: Place = { key: this.#at, value: this.#at }
+      const element: ValueOffsets = { key: this.#at, value: this.#at }
       this.#path.push(members.size)
       members.set(members.size, element)
       this.value(element, levels - 1)

@@ -1,7 +1,7 @@
 import { nearest } from '../../../common/nearest.js'
 import { quote } from '../../read/finding.js'
 import type { Entry } from './entries.js'
-import { steps, TemplateFault } from './steps.js'
+import { steps, TemplateError } from './steps.js'
 
 /** Evaluates a template against a machine's addresses. Returns '' if none match. */
 export type Template = (entries: readonly Entry[]) => string
@@ -25,25 +25,25 @@ export function compileTemplate(source: string): Template {
   rejectControlStructures(source.slice(0, maxTemplateLength))
   const calls = read(source.slice(0, maxTemplateLength))
   const first = calls[0]
-  if (first === undefined) throw new TemplateFault('the template {{ }} is empty', 'write e.g. {{ GetPrivateIP }}')
+  if (first === undefined) throw new TemplateError('the template {{ }} is empty', 'write e.g. {{ GetPrivateIP }}')
   let entries = (all: readonly Entry[]): readonly Entry[] => all
   for (const [i, call] of calls.entries()) {
     const step = steps.get(call.name) ?? unknown(call.name)
     const [one = '', two = ''] = call.args
     if (call.args.length !== step.takes)
-      throw new TemplateFault(
+      throw new TemplateError(
         `${call.name} takes ${countOf(step.takes)}, found ${call.args.length}`,
         'put each argument in double quotes, separated by spaces',
       )
     const begins = step.kind === 'source' || step.kind === 'whole'
     if (begins !== (i === 0))
-      throw new TemplateFault(
+      throw new TemplateError(
         begins ? `${call.name} must come first in a template` : `${call.name} must follow a "|"`,
         'write e.g. {{ GetPrivateInterfaces | sort "default" | attr "address" }}',
       )
     if (step.kind === 'whole' || step.kind === 'text') {
       if (i < calls.length - 1)
-        throw new TemplateFault(
+        throw new TemplateError(
           `${call.name} returns a string, so it must come last`,
           `remove what follows ${call.name}`,
         )
@@ -55,14 +55,17 @@ export function compileTemplate(source: string): Template {
     const filter = step.make(one, two)
     entries = all => filter(before(all))
   }
-  throw new TemplateFault('the template returns interfaces instead of a string', 'add | attr "address", or | join "address" " "')
+  throw new TemplateError(
+    'the template returns interfaces instead of a string',
+    'add | attr "address", or | join "address" " "',
+  )
 }
 
 function rejectControlStructures(source: string): void {
   const code = source.replace(/"(?:[^"\\]|\\.)*"|`[^`]*`/g, '""')
   const [found] = /^(?:if|else|end|range|with|define|block|template)\b|\$\w*|\(/.exec(code) ?? []
   if (found === undefined) return
-  throw new TemplateFault(
+  throw new TemplateError(
     `control structures, variables and parentheses are not supported in address templates, found ${quote(found)}`,
     'use a pipeline, e.g. {{ GetAllInterfaces | include "name" "eth0" | limit 1 | attr "address" }}',
   )
@@ -73,7 +76,7 @@ const countOf = (arguments_: number): string =>
 
 function unknown(name: string): never {
   const near = nearest(name, [...steps.keys()])
-  throw new TemplateFault(
+  throw new TemplateError(
     `${quote(name)} is not a template function`,
     near === undefined ? `the functions are ${[...steps.keys()].join(', ')}` : `did you mean ${near}?`,
   )
@@ -91,12 +94,12 @@ function read(source: string): readonly Call[] {
     else if (open !== undefined && other === undefined && bar === undefined && name === undefined)
       open.args.push(quoted?.replace(/\\(.)/g, '$1') ?? raw ?? number ?? '')
     else
-      throw new TemplateFault(
+      throw new TemplateError(
         `template syntax error at ${quote(name ?? bar ?? other ?? quoted ?? raw ?? number ?? '')}`,
         'write functions with "|" between them, and their arguments in double quotes',
       )
   }
   if (calls.length > 0 && open === undefined)
-    throw new TemplateFault('the template ends with "|"', 'add | attr "address", or remove the "|"')
+    throw new TemplateError('the template ends with "|"', 'add | attr "address", or remove the "|"')
   return calls
 }

@@ -6,7 +6,7 @@ import { bitsOf } from './ip-address.js'
 import { isForwardable, isOfRfc, knownRfcs } from './special-networks.js'
 
 /** A template error with a hint. */
-export class TemplateFault extends Error {
+export class TemplateError extends Error {
   constructor(
     message: string,
     readonly hint: string,
@@ -184,7 +184,7 @@ function matcher(by: string, what: string): (entry: Entry) => boolean {
     case 'network':
       return (
         byNetwork(what)
-        ?? fault(`${quote(what)} is not a valid network`, 'write e.g. "10.0.0.0/8", several with "|" between them')
+        ?? fail(`${quote(what)} is not a valid network`, 'write e.g. "10.0.0.0/8", several with "|" between them')
       )
     case 'port': {
       const matches = expression(what)
@@ -195,7 +195,7 @@ function matcher(by: string, what: string): (entry: Entry) => boolean {
       const unknown = words.find(rfc => !knownRfcs.includes(rfc))
       return unknown === undefined
         ? ({ ip }) => words.some(rfc => isOfRfc(rfc, ip))
-        : fault(`RFC ${quote(unknown)} is not known`, `known RFCs are ${knownRfcs.join(', ')}`)
+        : fail(`RFC ${quote(unknown)} is not known`, `known RFCs are ${knownRfcs.join(', ')}`)
     }
     case 'size': {
       const bits = wholeNumber('size', what, /^\d+$/)
@@ -203,11 +203,11 @@ function matcher(by: string, what: string): (entry: Entry) => boolean {
     }
     case 'type': {
       const unknown = words.find(type => !['ip', 'ipv4', 'ipv6', 'unix'].includes(type))
-      if (unknown !== undefined) return fault(`the type ${quote(unknown)} is not known`, 'write IP, IPv4 or IPv6')
+      if (unknown !== undefined) return fail(`the type ${quote(unknown)} is not known`, 'write IP, IPv4 or IPv6')
       return ({ ip }) => words.includes('ip') || words.includes(`ipv${ip.family}`)
     }
     default:
-      return fault(
+      return fail(
         `cannot filter by ${quote(by)}`,
         `filter by ${alternatives(['address', 'flags', 'name', 'network', 'port', 'rfc', 'size', 'type'])}`,
       )
@@ -219,7 +219,8 @@ function flagMatcher(words: readonly string[]): (entry: Entry) => boolean {
   const bits: Readonly<Record<string, number>> = interfaceFlags
   const known = [...new Set([...Object.keys(bits), ...Object.keys(addressFlags), 'down'])]
   const unknown = words.find(word => !known.includes(word))
-  if (unknown !== undefined) return fault(`the flag ${quote(unknown)} is not known`, `known flags are ${known.join(', ')}`)
+  if (unknown !== undefined)
+    return fail(`the flag ${quote(unknown)} is not known`, `known flags are ${known.join(', ')}`)
   const ofInterfaces = words.filter(word => bits[word] !== undefined)
   const wanted = ofInterfaces.reduce((sum, word) => sum | (bits[word] ?? 0), 0)
   const ofAddresses = words.flatMap(word => addressFlags[word] ?? [])
@@ -233,7 +234,7 @@ function orderOf(clause: string): Order {
   const [, sign, name = ''] = /^\s*([+-]?)(\w+)\s*$/.exec(clause.toLowerCase()) ?? []
   const order = orders[name]
   if (order === undefined)
-    return fault(
+    return fail(
       `cannot sort by ${quote(clause)}`,
       `sort by ${alternatives(Object.keys(orders))}; prefix with "-" for descending order`,
     )
@@ -241,21 +242,20 @@ function orderOf(clause: string): Order {
 }
 
 function unique(by: string): Filter {
-  if (by !== 'address' && by !== 'name')
-    return fault(`cannot deduplicate by ${quote(by)}`, 'write "address" or "name"')
+  if (by !== 'address' && by !== 'name') return fail(`cannot deduplicate by ${quote(by)}`, 'write "address" or "name"')
   const read = attribute(by)
   return entries => entries.filter((entry, i) => i === 0 || read(entry) !== read(entries[i - 1] ?? entry))
 }
 
 function attribute(name: string): (entry: Entry) => string | undefined {
   const read = Object.hasOwn(attributes, name.toLowerCase()) ? attributes[name.toLowerCase()] : undefined
-  return read ?? fault(`${quote(name)} is not an attribute`, `the attributes are ${Object.keys(attributes).join(', ')}`)
+  return read ?? fail(`${quote(name)} is not an attribute`, `the attributes are ${Object.keys(attributes).join(', ')}`)
 }
 
 function wholeNumber(what: string, text: string, form: RegExp): number {
   return form.test(text) && Number(text) <= Math.max(bitsOf(6), 1_000_000)
     ? Number(text)
-    : fault(`${what} takes a whole number, found ${quote(text)}`, `write e.g. ${what} 1`)
+    : fail(`${what} takes a whole number, found ${quote(text)}`, `write e.g. ${what} 1`)
 }
 
 function expression(source: string): (text: string) => boolean {
@@ -263,10 +263,10 @@ function expression(source: string): (text: string) => boolean {
     const regex = compileRegex(source)
     return text => regex.test(text)
   } catch {
-    return fault(`${quote(source)} is not a valid regular expression`, 'use Go (RE2) syntax')
+    return fail(`${quote(source)} is not a valid regular expression`, 'use Go (RE2) syntax')
   }
 }
 
-function fault(message: string, hint: string): never {
-  throw new TemplateFault(message, hint)
+function fail(message: string, hint: string): never {
+  throw new TemplateError(message, hint)
 }

@@ -1,16 +1,16 @@
 import type { Clock, Timer } from '../../../common/clock.js'
-import type { LeaseRecord, Life } from './record.js'
-import { standingAfter, type HeldElsewhere, type Standing } from './standing.js'
+import type { LeaseRecord, ServerRun } from './record.js'
+import { nextLeaseStatus, type HeldElsewhere, type ReadLeaseStatus } from './standing.js'
 import type { ReadPeers } from './types.js'
 
 /** Milliseconds that a change waits for the lease holder before the lease is broken. */
-const answerTimeoutMs = 250
+const holderTimeoutMs = 250
 /** Milliseconds before reconnecting to the holder after its stream breaks. */
 const retryMs = 50
 
-interface GateParts {
+interface GateDeps {
   readonly clock: Clock
-  readonly self: Life
+  readonly self: ServerRun
   readonly peers: ReadPeers
   /** Called when withheld changes may have become visible. */
   readonly onOpen: () => void
@@ -27,22 +27,22 @@ interface GateParts {
  * arrives here after the record, and waits until `heedMs` after the record or until the holder confirms it.
  */
 export class Gate {
-  readonly #parts: GateParts
-  #standing: Standing = { kind: 'free' }
+  readonly #deps: GateDeps
+  #status: ReadLeaseStatus = { kind: 'free' }
   /** The last revision that the holder reported. */
   #reached = 0
-  #following: AbortController | undefined
+  #holderWatch: AbortController | undefined
   /** The first withheld change and when it started waiting. */
   #waiting: { readonly revision: number; readonly since: number } | undefined
   #timer: Timer | undefined
   #isBreaking = false
 
-  constructor(parts: GateParts) {
-    this.#parts = parts
+  constructor(parts: GateDeps) {
+    this.#deps = parts
   }
 
-  get standing(): Standing {
-    return this.#standing
+  get standing(): ReadLeaseStatus {
+    return this.#status
   }
 
   /** The holder's address, if it is another server and its lease has not expired. */
@@ -52,15 +52,15 @@ export class Gate {
 
   /** Applies a lease record. Must be called in revision order with the surrounding changes. */
   observe(record: LeaseRecord | undefined): void {
-    const before = this.#standing
-    this.#standing = standingAfter(before, record, this.#parts.self, this.#parts.clock.monotonic())
-    if (lifeOf(before) !== lifeOf(this.#standing)) {
-      this.#following?.abort()
-      this.#following = undefined
+    const before = this.#status
+    this.#status = nextLeaseStatus(before, record, this.#deps.self, this.#deps.clock.monotonic())
+    if (lifeOf(before) !== lifeOf(this.#status)) {
+      this.#holderWatch?.abort()
+      this.#holderWatch = undefined
       this.#reached = 0
     }
-    if (this.#standing.kind === 'other' && this.#following === undefined) void this.#follow(this.#standing)
-    this.#parts.onOpen()
+    if (this.#status.kind === 'other' && this.#holderWatch === undefined) void this.#watchHolder(this.#status)
+    this.#deps.onOpen()
   }
 
   /** Whether a change at this revision may be made visible. */
@@ -72,21 +72,19 @@ export class Gate {
   wait(revision: number): void {
     const first = this.#waiting?.revision
     if (first !== undefined && first <= revision && !this.allows(first)) return
-    this.#waiting = { revision, since: this.#parts.clock.monotonic() }
+    this.#waiting = { revision, since: this.#deps.clock.monotonic() }
     this.#arm()
   }
 
   close(): void {
-    this.#following?.abort()
+    this.#holderWatch?.abort()
     this.#timer?.cancel()
-    this.#standing = { kind: 'free' }
-    this.#parts.onOpen()
+    this.#status = { kind: 'free' }
+    this.#deps.onOpen()
   }
 
   #elsewhere(): HeldElsewhere | undefined {
-    return this.#standing.kind === 'other' && this.#parts.clock.monotonic() < this.#standing.until
-      ? this.#standing
-      : undefined
+    return this.#status.kind === 'other' && this.#deps.clock.monotonic() < this.#status.until ? this.#status : undefined
   }
 
   /** Schedules a recheck for when the holder's response timeout or its lease expires. */
@@ -96,14 +94,14 @@ export class Gate {
     const held = this.#elsewhere()
     if (held === undefined || this.#waiting === undefined || this.allows(this.#waiting.revision)) {
       this.#waiting = undefined
-      this.#parts.onOpen()
+      this.#deps.onOpen()
       return
     }
-    const now = this.#parts.clock.monotonic()
-    const left = this.#waiting.since + answerTimeoutMs - now
+    const now = this.#deps.clock.monotonic()
+    const left = this.#waiting.since + holderTimeoutMs - now
     if (left <= 0) this.#break()
     const next = left > 0 ? Math.min(left, held.until - now) : Math.min(retryMs, held.until - now)
-    this.#timer = this.#parts.clock.after(Math.max(1, next), () => {
+    this.#timer = this.#deps.clock.after(Math.max(1, next), () => {
       this.#arm()
     })
   }
@@ -111,35 +109,35 @@ export class Gate {
   #break(): void {
     if (this.#isBreaking) return
     this.#isBreaking = true
-    void this.#parts.breakLease().finally(() => {
+    void this.#deps.breakLease().finally(() => {
       this.#isBreaking = false
     })
   }
 
   /** Watches the holder's revision until its lease expires. */
-  async #follow({ address, life }: HeldElsewhere): Promise<void> {
+  async #watchHolder({ address, life }: HeldElsewhere): Promise<void> {
     const following = new AbortController()
-    this.#following = following
+    this.#holderWatch = following
     while (this.#elsewhere()?.life === life) {
-      await this.#parts.peers
+      await this.#deps.peers
         .follow(
           address,
           revision => {
-            if (following.signal.aborted || lifeOf(this.#standing) !== life) return
+            if (following.signal.aborted || lifeOf(this.#status) !== life) return
             this.#reached = Math.max(this.#reached, revision)
-            this.#parts.onOpen()
+            this.#deps.onOpen()
           },
           following.signal,
         )
         .catch(() => undefined)
       if (following.signal.aborted) return
       await new Promise<void>(resolve => {
-        this.#parts.clock.after(retryMs, resolve)
+        this.#deps.clock.after(retryMs, resolve)
       })
       if (following.signal.aborted) return
     }
-    this.#following = undefined
+    this.#holderWatch = undefined
   }
 }
 
-const lifeOf = (standing: Standing): string => (standing.kind === 'other' ? standing.life : '')
+const lifeOf = (standing: ReadLeaseStatus): string => (standing.kind === 'other' ? standing.life : '')

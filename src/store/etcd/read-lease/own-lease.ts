@@ -1,5 +1,5 @@
 import type { Clock, Timer } from '../../../common/clock.js'
-import type { Standing } from './standing.js'
+import type { ReadLeaseStatus } from './standing.js'
 import { leaseMs } from './standing.js'
 
 /** Interval for sampling the read rate and renewing the lease, in milliseconds. */
@@ -14,10 +14,10 @@ const idleTicks = 8
  */
 const brokenPauseMs = 30_000
 
-interface OwnLeaseParts {
+interface OwnLeaseDeps {
   readonly clock: Clock
   /** The lease status as this server sees it. */
-  readonly standing: () => Standing
+  readonly standing: () => ReadLeaseStatus
   /** Whether others can reach this server. */
   readonly isReachable: () => boolean
   /**
@@ -34,7 +34,7 @@ interface OwnLeaseParts {
  * all other servers wait for this one before they expose or acknowledge a change.
  */
 export class OwnLease {
-  readonly #parts: OwnLeaseParts
+  readonly #deps: OwnLeaseDeps
   #validUntil = Number.NEGATIVE_INFINITY
   #isHeld = false
   #isClosed = false
@@ -44,13 +44,13 @@ export class OwnLease {
   #timer: Timer | undefined
   #writing: Promise<void> | undefined
 
-  constructor(parts: OwnLeaseParts) {
-    this.#parts = parts
+  constructor(parts: OwnLeaseDeps) {
+    this.#deps = parts
   }
 
   /** Whether a read may be served from memory right now. */
   get isValid(): boolean {
-    return this.#parts.clock.monotonic() < this.#validUntil
+    return this.#deps.clock.monotonic() < this.#validUntil
   }
 
   /** Records a read that the lease would speed up. */
@@ -61,7 +61,7 @@ export class OwnLease {
 
   /** Records that another server broke the lease. */
   broken(): void {
-    this.#notBefore = this.#parts.clock.monotonic() + brokenPauseMs
+    this.#notBefore = this.#deps.clock.monotonic() + brokenPauseMs
     this.#lose()
   }
 
@@ -74,7 +74,7 @@ export class OwnLease {
   }
 
   #arm(): void {
-    this.#timer = this.#parts.clock.after(tickMs, () => {
+    this.#timer = this.#deps.clock.after(tickMs, () => {
       this.#timer = undefined
       this.#tick()
     })
@@ -85,7 +85,7 @@ export class OwnLease {
     this.#idle = isBusy ? 0 : this.#idle + 1
     this.#reads = 0
     if (this.#writing === undefined) {
-      const next = this.#isHeld ? this.#hold() : isBusy && this.#mayTake() ? this.#write() : undefined
+      const next = this.#isHeld ? this.#hold() : isBusy && this.#canAcquire() ? this.#write() : undefined
       this.#writing = next?.finally(() => {
         this.#writing = undefined
       })
@@ -94,30 +94,30 @@ export class OwnLease {
   }
 
   #hold(): Promise<void> {
-    return this.#idle >= idleTicks || !this.#parts.isReachable() ? this.#release() : this.#write()
+    return this.#idle >= idleTicks || !this.#deps.isReachable() ? this.#release() : this.#write()
   }
 
-  #mayTake(): boolean {
-    const now = this.#parts.clock.monotonic()
-    const standing = this.#parts.standing()
-    if (now < this.#notBefore || !this.#parts.isReachable()) return false
+  #canAcquire(): boolean {
+    const now = this.#deps.clock.monotonic()
+    const standing = this.#deps.standing()
+    if (now < this.#notBefore || !this.#deps.isReachable()) return false
     return standing.kind !== 'other' || now >= standing.until
   }
 
   /** Acquires or renews the lease. Its term starts before the request is sent. */
   async #write(): Promise<void> {
-    const asked = this.#parts.clock.monotonic()
-    const revision = await this.#parts.put('held')
-    if (revision !== undefined && !this.#isHeld) this.#parts.onHeld(true)
+    const asked = this.#deps.clock.monotonic()
+    const revision = await this.#deps.put('held')
+    if (revision !== undefined && !this.#isHeld) this.#deps.onHeld(true)
     this.#isHeld = revision !== undefined
-    if (this.#isHeld && !this.#isClosed && this.#parts.standing().kind === 'own') this.#validUntil = asked + leaseMs
+    if (this.#isHeld && !this.#isClosed && this.#deps.standing().kind === 'own') this.#validUntil = asked + leaseMs
   }
 
   async #release(): Promise<void> {
     if (!this.#isHeld) return
     this.#lose()
-    this.#parts.onHeld(false)
-    await this.#parts.put('released')
+    this.#deps.onHeld(false)
+    await this.#deps.put('released')
   }
 
   #lose(): void {

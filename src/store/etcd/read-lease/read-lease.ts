@@ -5,21 +5,21 @@ import type { Keyspace } from '../keyspace.js'
 import { methods } from '../methods.js'
 import { Gate } from './gate.js'
 import { OwnLease } from './own-lease.js'
-import { decodeRecord, encodeRecord, type LeaseRecord, type Life } from './record.js'
+import { decodeRecord, encodeRecord, type LeaseRecord, type ServerRun } from './record.js'
 import type { ReadPeers, ReadSource } from './types.js'
 
 /** Timeout for writing a lease record. A lease granted late is useless. */
 const writeTimeoutMs = 500
 
-interface ReadLeaseParts {
+interface ReadLeaseDeps {
   readonly caller: Caller
   readonly keys: Keyspace
-  readonly self: Life
+  readonly self: ServerRun
   readonly peers: ReadPeers
 }
 
 /** The watch feed whose changes the lease withholds. */
-interface Followed {
+interface GatedFeed {
   /** The revision that watchers have seen. */
   readonly reached: { readonly revision: number }
   /** Resolves when watchers reach a revision. */
@@ -33,22 +33,22 @@ interface Followed {
  * Every server sees the record in order with the changes, and withholds changes that the holder may not have yet.
  */
 export class ReadLease implements ReadSource {
-  readonly #parts: ReadLeaseParts
+  readonly #deps: ReadLeaseDeps
   readonly #key: Buffer
   readonly #gate: Gate
   readonly #own: OwnLease
-  readonly #followers = new Set<(revision: number) => void>()
+  readonly #subscribers = new Set<(revision: number) => void>()
   #record: LeaseRecord | undefined
   #recordAt = 0
   /** Whether the current lease record has been read. */
   #isKnown = false
-  #followed: Followed | undefined
+  #feed: GatedFeed | undefined
   /** Resolvers of pending {@link admit} calls. */
   #admitting: (() => void)[] = []
 
-  constructor(parts: ReadLeaseParts) {
+  constructor(parts: ReadLeaseDeps) {
     const { caller, keys, self, peers } = parts
-    this.#parts = parts
+    this.#deps = parts
     this.#key = keys.note('read-lease')
     this.#gate = new Gate({
       clock: caller.clock,
@@ -76,9 +76,9 @@ export class ReadLease implements ReadSource {
   }
 
   /** Starts gating a feed and serving other servers. */
-  begin(followed: Followed): void {
-    this.#followed = followed
-    this.#parts.peers.serve(this)
+  begin(followed: GatedFeed): void {
+    this.#feed = followed
+    this.#deps.peers.serve(this)
   }
 
   /** Whether this is the key of the lease record. */
@@ -91,9 +91,9 @@ export class ReadLease implements ReadSource {
     if (revision <= this.#recordAt) return
     this.#recordAt = revision
     this.#record = value === undefined ? undefined : decodeRecord(value)
-    if (this.#record?.state === 'broken' && this.#record.life === this.#parts.self.life) {
+    if (this.#record?.state === 'broken' && this.#record.life === this.#deps.self.life) {
       this.#own.broken()
-      this.#parts.caller.report({
+      this.#deps.caller.report({
         kind: 'lease-broken',
         message: 'another server revoked the read lease because this one was too slow to see its changes',
       })
@@ -104,7 +104,7 @@ export class ReadLease implements ReadSource {
   /** Reads the record directly, for when the feed starts after it or has a gap. All changes are withheld until then. */
   async learn(): Promise<void> {
     this.#isKnown = false
-    const { header, kvs } = await this.#parts.caller.ask(methods.range, { key: this.#key }, { hold: Infinity })
+    const { header, kvs } = await this.#deps.caller.ask(methods.range, { key: this.#key }, { hold: Infinity })
     const [found] = kvs
     // A missing record was never written, or was deleted by something other than a server.
     this.observe(found?.value, found?.modRevision ?? header.revision)
@@ -134,19 +134,19 @@ export class ReadLease implements ReadSource {
 
   /** Reports the local watchers' revision to other servers. */
   tell(revision: number): void {
-    for (const on of this.#followers) on(revision)
+    for (const on of this.#subscribers) on(revision)
   }
 
   /** Also counts as a read toward acquiring the lease. */
   current(): number | undefined {
     this.#own.read()
-    return this.#own.isValid ? this.#followed?.reached.revision : undefined
+    return this.#own.isValid ? this.#feed?.reached.revision : undefined
   }
 
   /** Requests the read revision from the lease holder. Returns undefined if there is none or it does not respond. */
   async ask(): Promise<number | undefined> {
     const address = this.#gate.holder
-    return address === undefined ? undefined : await this.#parts.peers.current(address).catch(() => undefined)
+    return address === undefined ? undefined : await this.#deps.peers.current(address).catch(() => undefined)
   }
 
   /** Whether another server holds the lease. */
@@ -155,11 +155,11 @@ export class ReadLease implements ReadSource {
   }
 
   follow(on: (revision: number) => void): Subscription {
-    this.#followers.add(on)
-    if (this.#followed !== undefined) on(this.#followed.reached.revision)
+    this.#subscribers.add(on)
+    if (this.#feed !== undefined) on(this.#feed.reached.revision)
     return {
       close: () => {
-        this.#followers.delete(on)
+        this.#subscribers.delete(on)
       },
     }
   }
@@ -170,7 +170,7 @@ export class ReadLease implements ReadSource {
   }
 
   #opened(): void {
-    this.#followed?.release()
+    this.#feed?.release()
     for (const go of this.#admitting.splice(0)) go()
   }
 
@@ -181,7 +181,7 @@ export class ReadLease implements ReadSource {
   /** Replaces the last seen record. Returns undefined on a conflict or if etcd does not respond in time. */
   async #put(record: LeaseRecord): Promise<number | undefined> {
     try {
-      const { header, succeeded } = await this.#parts.caller.channel.call(
+      const { header, succeeded } = await this.#deps.caller.channel.call(
         methods.txn,
         {
           compare: [
@@ -197,7 +197,7 @@ export class ReadLease implements ReadSource {
         { timeout: writeTimeoutMs, needsLeader: true },
       )
       if (!succeeded) return undefined
-      await this.#followed?.until(header.revision)
+      await this.#feed?.until(header.revision)
       return header.revision
     } catch {
       return undefined

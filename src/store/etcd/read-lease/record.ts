@@ -1,7 +1,7 @@
 import { isObject } from '../../../common/plain-data.js'
 
 /** Identifies a server process: `instance` is the server, and `life` is unique to this run. */
-export interface Life {
+export interface ServerRun {
   readonly instance: string
   readonly life: string
 }
@@ -10,7 +10,7 @@ export interface Life {
  * Specifies who may serve reads from memory. `held`: the named server, until the lease expires. `released`: no server.
  * `broken`: another server stopped waiting for the holder, whose lease is running out.
  */
-export interface LeaseRecord extends Life {
+export interface LeaseRecord extends ServerRun {
   readonly state: 'held' | 'released' | 'broken'
   /** The holder's address. */
   readonly address: string

@@ -1,4 +1,4 @@
-import type { LeaseRecord, Life } from './record.js'
+import type { LeaseRecord, ServerRun } from './record.js'
 
 /** How long the holder may serve reads from memory after requesting or renewing the lease, in milliseconds. */
 export const leaseMs = 1000
@@ -15,13 +15,18 @@ export interface HeldElsewhere {
 }
 
 /** The lease as one server sees it. */
-export type Standing = { readonly kind: 'free' } | { readonly kind: 'own' } | HeldElsewhere
+export type ReadLeaseStatus = { readonly kind: 'free' } | { readonly kind: 'own' } | HeldElsewhere
 
 /**
  * Returns the lease status after a record arrives at monotonic time `now`.
  * @param record undefined if there is none yet
  */
-export function standingAfter(before: Standing, record: LeaseRecord | undefined, self: Life, now: number): Standing {
+export function nextLeaseStatus(
+  before: ReadLeaseStatus,
+  record: LeaseRecord | undefined,
+  self: ServerRun,
+  now: number,
+): ReadLeaseStatus {
   if (record === undefined || record.state === 'released') return { kind: 'free' }
   const { life, address } = record
   if (record.instance === self.instance)

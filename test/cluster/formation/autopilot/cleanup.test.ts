@@ -1,5 +1,5 @@
 import t from 'tap'
-import { usualAutopilot } from '../../../../src/common/autopilot.js'
+import { defaultAutopilot } from '../../../../src/common/autopilot.js'
 import { Autopilot } from '../../../../src/cluster/formation/autopilot/autopilot.js'
 import type { MemberStatus, RaftServer } from '../../../../src/cluster/types.js'
 import { FakeClock } from '../../../support/fake-clock.js'
@@ -35,7 +35,7 @@ async function minuteOf({
     servers: () => servers,
     known: () => undefined,
     configuration: {
-      initial: usualAutopilot,
+      initial: defaultAutopilot,
       read: () => Promise.resolve(undefined),
       write: () => Promise.resolve(true),
     },

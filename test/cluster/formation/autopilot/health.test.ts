@@ -1,5 +1,5 @@
 import t from 'tap'
-import { usualAutopilot } from '../../../../src/common/autopilot.js'
+import { defaultAutopilot } from '../../../../src/common/autopilot.js'
 import { Autopilot } from '../../../../src/cluster/formation/autopilot/autopilot.js'
 import type { RaftServer } from '../../../../src/cluster/types.js'
 import { FakeClock } from '../../../support/fake-clock.js'
@@ -22,7 +22,7 @@ t.test('a server that does not lead tells how all are, while the agent of the le
     servers: () => servers,
     known: () => undefined,
     configuration: {
-      initial: usualAutopilot,
+      initial: defaultAutopilot,
       read: () => Promise.resolve(undefined),
       write: () => Promise.resolve(true),
     },

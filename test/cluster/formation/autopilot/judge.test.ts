@@ -1,5 +1,5 @@
 import t from 'tap'
-import { usualAutopilot } from '../../../../src/common/autopilot.js'
+import { defaultAutopilot } from '../../../../src/common/autopilot.js'
 import {
   failureTolerance,
   isHealthy,
@@ -19,9 +19,9 @@ t.test('health', async t => {
     ['too far behind', { lastIndex: 749 }, false],
   ]
   for (const [name, change, expected] of rows)
-    t.equal(isHealthy({ ...well, ...change }, leader, usualAutopilot), expected, name)
+    t.equal(isHealthy({ ...well, ...change }, leader, defaultAutopilot), expected, name)
   t.equal(
-    isHealthy({ status: 'alive', lastContact: undefined, lastTerm: 3, lastIndex: 1000 }, leader, usualAutopilot),
+    isHealthy({ status: 'alive', lastContact: undefined, lastTerm: 3, lastIndex: 1000 }, leader, defaultAutopilot),
     false,
     'never heard of',
   )
