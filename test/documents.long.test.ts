@@ -1,3 +1,4 @@
+// @requires root ip bash coreutils curl dig etcd openssl
 import t from 'tap'
 import { runDocument } from './support/shell-document.js'
 

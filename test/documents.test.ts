@@ -1,3 +1,4 @@
+// @requires root ip bash coreutils curl dig etcd openssl
 import path from 'node:path'
 import t from 'tap'
 import { documents } from './support/documents.js'

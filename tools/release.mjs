@@ -53,7 +53,8 @@ if (dryRun) {
   try {
     if (!options.includes('--tested')) {
       run('npm', ['run', 'lint'])
-      run('npm', ['test'])
+      // A release must not skip tests.
+      run('npm', ['test'], { env: { CI: 'true' } })
     }
     writeVersion()
     run('npm', ['run', 'package'], { env: { SOURCE_DATE_EPOCH: epoch } })

@@ -1,20 +1,19 @@
 #!/usr/bin/env node
-// Runs every test: sets up the system programs they need, builds, then runs the test files and replays the recorded
-// conformance cases against the built agent, side by side and the longest first.
-//   node tools/test.mjs                     everything
-//   node tools/test.mjs test/dns            these files and folders only
-//   node tools/test.mjs --long              all that CONTRIBUTING.md lists under "Long tests" as well
-//   node tools/test.mjs --record [...]      keeps how long each took in tools/test/durations.json
-// HISTORY_SECONDS and HISTORY_SEED set how long the cluster's history is recorded under faults, and which faults: to
-// replay a failure. LEAK_SECONDS and LEAK_SEED do the same for tenants and what they ask. PROPERTY_RUNS is the part of
-// their runs that the costliest properties are tried for.
+// Builds muster, then runs the test files and replays the recorded Consul cases, in parallel and the longest first.
+// Tests whose programs or privileges are missing are skipped and listed; with CI=true a skip is a failure.
+//   node tools/test.mjs                     unit and system tests
+//   node tools/test.mjs test/dns            only these files and folders
+//   node tools/test.mjs --unit              only unit tests
+//   node tools/test.mjs --long              the long tests as well
+//   node tools/test.mjs --record [...]      also updates tools/test/durations.json
 import fs from 'node:fs'
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { inspectNode } from './package/node.mjs'
 import { groupFiles } from './test/groups.mjs'
-import { ensureNamespaces, ensurePrograms, run } from './test/programs.mjs'
+import { isAvailable, remedies, run } from './test/programs.mjs'
 import { recordedCases } from './test/recorded-cases.mjs'
+import { requirementsOf } from './test/requirements.mjs'
 import { runTasks } from './test/schedule.mjs'
 import { runTestFiles } from './test/test-files.mjs'
 
@@ -25,41 +24,68 @@ const durationsFile = 'tools/test/durations.json'
 
 const args = process.argv.slice(2)
 const only = args.filter(arg => !arg.startsWith('-'))
-const unknown = args.find(arg => arg.startsWith('-') && !['--long', '--record'].includes(arg))
+const unknown = args.find(arg => arg.startsWith('-') && !['--unit', '--long', '--record'].includes(arg))
 if (unknown !== undefined) {
-  console.log('npm test [-- [--long] [--record] [FILE or FOLDER ...]]: CONTRIBUTING.md says more')
+  console.log('Usage: npm test [-- [--unit] [--long] [--record] [FILE or FOLDER ...]]. See CONTRIBUTING.md.')
   process.exit(['--help', '-h'].includes(unknown) ? 0 : 1)
 }
+const unit = args.includes('--unit')
 const long = args.includes('--long') || only.some(name => name.endsWith(longEnding))
-process.env.HISTORY_SECONDS ??= args.includes('--long') ? '120' : '20'
-process.env.LEAK_SECONDS ??= args.includes('--long') ? '60' : '5'
-process.env.PROPERTY_RUNS ??= args.includes('--long') ? '1' : '0.25'
-
-ensurePrograms({ long })
-ensureNamespaces()
-const files = [...new Set((only.length > 0 ? only : ['test']).flatMap(testFilesAt))]
-// Making packages builds dist/ anew, so no test may run meanwhile.
-if (process.env.MUSTER_PACKAGES === undefined && files.some(needsPackages))
-  run('node', ['tools/package.mjs', ...packageFlags()])
-run('node', ['tools/build.mjs', '--tests'])
-const durations = JSON.parse(fs.readFileSync(durationsFile, 'utf8'))
-const tasks = [
-  ...groupFiles(files, durations).map(names => ({ names, run: () => runTestFiles(names) })),
-  ...(only.length > 0 ? [] : recordedCases({ long })),
-].map(task => ({ ...task, measured: measuredOf(task.names) }))
+const skipsFail = ['true', '1'].includes(process.env.CI)
+if (args.includes('--long')) {
+  process.env.HISTORY_SECONDS ??= '120'
+  process.env.LEAK_SECONDS ??= '60'
+  process.env.PROPERTY_RUNS ??= '1'
+}
 
 const results = []
+const missing = new Set()
+const files = [...new Set((only.length > 0 ? only : ['test']).flatMap(testFilesAt))]
+  .filter(file => !unit || requirementsOf(file).unit)
+  .filter(file => admit(file, requirementsOf(file).requires))
+const replays =
+  only.length > 0 || unit ? [] : recordedCases({ long }).filter(task => admit(task.names[0], task.requires))
+
+// Packaging rebuilds dist/, so it must finish before any test starts.
+if (process.env.MUSTER_PACKAGES === undefined && files.some(needsPackages))
+  run(process.execPath, ['tools/package.mjs', ...packageFlags()])
+run(process.execPath, ['tools/build.mjs', '--tests'])
+const durations = JSON.parse(fs.readFileSync(durationsFile, 'utf8'))
+// A unit test that has not been measured is assumed to be short, so that it shares a process.
+for (const file of files) if (requirementsOf(file).unit && !file.endsWith(longEnding)) durations[file] ??= [2, 1]
+const tasks = [
+  ...groupFiles(files, durations).map(names => ({ names, run: () => runTestFiles(names) })),
+  ...replays,
+].map(task => ({ ...task, measured: measuredOf(task.names) }))
 await runTasks(tasks, (_task, { results: ended, lines }) => {
   console.log(lines.join('\n'))
   results.push(...ended)
 })
-const passed = sum(results.map(result => result.passed))
-const failed = sum(results.map(result => result.failed))
-if (args.includes('--record')) keepDurations()
-if (failed > 0)
-  console.log(`\nfailed:\n${results.flatMap(result => (result.failed > 0 ? `  ${result.name}` : [])).join('\n')}`)
-console.log(`\n${passed} passed, ${failed} failed`)
-process.exitCode = failed === 0 && passed > 0 ? 0 : 1
+if (args.includes('--record')) saveDurations()
+report()
+
+/** Whether a test can run here. One that cannot is recorded as skipped. */
+function admit(name, requires) {
+  const absent = requires.filter(requirement => !isAvailable(requirement))
+  if (absent.length === 0) return true
+  for (const requirement of absent) missing.add(requirement)
+  results.push({ name, passed: 0, failed: 0, skips: [`needs ${absent.join(', ')}`] })
+  return false
+}
+
+/** Prints what was skipped and what failed, then the totals, and sets the exit code. */
+function report() {
+  const skips = results.flatMap(({ name, skips = [] }) => skips.map(reason => `  ${name}: ${reason}`))
+  const failures = results.filter(result => result.failed > 0).map(result => `  ${result.name}`)
+  if (skips.length > 0) console.log(`\nskipped${skipsFail ? ', which is a failure in CI' : ''}:\n${skips.join('\n')}`)
+  if (missing.size > 0) console.log(`\n${remedies([...missing]).join('\n')}`)
+  if (failures.length > 0) console.log(`\nfailed:\n${failures.join('\n')}`)
+  const passed = sum(results.map(result => result.passed))
+  const failed = sum(results.map(result => result.failed)) + (skipsFail ? skips.length : 0)
+  const skipped = skipsFail ? 0 : skips.length
+  console.log(`\n${passed} passed, ${failed} failed${skipped > 0 ? `, ${skipped} skipped` : ''}`)
+  process.exitCode = failed === 0 && passed + skipped > 0 ? 0 : 1
+}
 
 function sum(numbers) {
   return numbers.reduce((total, number) => total + number, 0)
@@ -96,11 +122,11 @@ function testFilesAt(place) {
     .sort()
 }
 
-/** Of what did not run now, as long as it exists, the earlier durations stay. */
-function keepDurations() {
+/** Tests that exist but did not run keep their earlier durations. */
+function saveDurations() {
   const recorded = new Set(recordedCases({ long: true }).flatMap(task => task.names))
   const kept = new Map(Object.entries(durations).filter(([name]) => recorded.has(name) || fs.existsSync(name)))
-  for (const { name, seconds, computing } of results) kept.set(name, [seconds, computing])
+  for (const { name, seconds, computing } of results) if (seconds !== undefined) kept.set(name, [seconds, computing])
   const lines = [...kept]
     .sort(([, a], [, b]) => b[0] - a[0])
     .map(

@@ -1,4 +1,4 @@
-# The commands of .ci/run, one step each, on the oldest Node.js that is supported and on the current LTS.
+# The commands of .ci/run, one step each, on the oldest supported Node.js, the current LTS and the newest release.
 name: ci
 on:
   push: { branches: [main] }
@@ -11,12 +11,13 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        node: ['20.19', 'lts/*']
+        node: ['20.19', 'lts/*', latest]
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-node@v4
+      - uses: actions/checkout@v7
+      - uses: actions/setup-node@v7
         with: { node-version: '${{ matrix.node }}', cache: npm }
       - run: npm ci
       - run: npm run lint
-      # Root's: it installs the programs that tests start, and makes the network namespaces that they cut agents off with.
-      - run: sudo env "PATH=$PATH" npm test
+      - run: sudo env "PATH=$PATH" npm run test:setup
+      # Some system tests need root. sudo drops CI, which turns a skipped test into a failure.
+      - run: sudo env "PATH=$PATH" CI=true npm test

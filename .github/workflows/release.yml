@@ -8,8 +8,8 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 60
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-node@v4
+      - uses: actions/checkout@v7
+      - uses: actions/setup-node@v7
         with: { node-version: 'lts/*', cache: npm }
       - run: npm ci
       - name: Copy the official builds of Node.js out of the Node.js project's images
@@ -22,7 +22,8 @@ jobs:
           done
       - run: sudo apt-get update -qq && sudo apt-get install -y -qq debian-archive-keyring
       - run: npm run package -- --node "$RUNNER_TEMP/node-amd64" --node "$RUNNER_TEMP/node-arm64"
-      - run: sudo env "PATH=$PATH" MUSTER_PACKAGES=release npm test -- test/packaging/{debian,debian-arm64,image}.long.test.ts
+      - run: sudo env "PATH=$PATH" npm run test:setup -- --long
+      - run: sudo env "PATH=$PATH" CI=true MUSTER_PACKAGES=release npm test -- test/packaging/{debian,debian-arm64,image}.long.test.ts
       # The checkout left the tag without its text, which is what is new.
       - run: git fetch --force origin "$GITHUB_REF:$GITHUB_REF"
       - run: gh release create "$GITHUB_REF_NAME" --verify-tag --notes-from-tag --prerelease="$BEFORE" release/*
@@ -40,14 +41,14 @@ jobs:
     permissions: { contents: read, pages: write, id-token: write }
     environment: { name: github-pages, url: '${{ steps.deployment.outputs.page_url }}' }
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-node@v4
+      - uses: actions/checkout@v7
+      - uses: actions/setup-node@v7
         with: { node-version: 'lts/*', cache: npm, cache-dependency-path: site/package-lock.json }
-      - uses: actions/configure-pages@v5
+      - uses: actions/configure-pages@v6
         id: pages
       - run: npm run docs
         env: { DOCS_BASE: '${{ steps.pages.outputs.base_path }}/' }
-      - uses: actions/upload-pages-artifact@v3
+      - uses: actions/upload-pages-artifact@v5
         with: { path: site/dist }
-      - uses: actions/deploy-pages@v4
+      - uses: actions/deploy-pages@v5
         id: deployment

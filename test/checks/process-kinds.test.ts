@@ -1,3 +1,4 @@
+// @requires coreutils
 import { chmod, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import t from 'tap'

@@ -176,6 +176,7 @@ t.test('the commands against an agent', async t => {
   t.match(await ok('reload'), /^Configuration reload triggered: 0 added, 0 changed, 0 removed/)
   t.equal(await ok('leave'), 'Graceful leave complete\n')
   t.match((await commandLine(['members'], { port })).err, /no agent answers/, 'its port is free')
+  await until('it exits', () => agent.child.exitCode !== null || agent.child.signalCode !== null)
   t.equal(await agent.stop(), 0, 'a left agent ends with 0')
 })
 

@@ -1,3 +1,4 @@
+// @requires coreutils
 import fs from 'node:fs'
 import net, { type AddressInfo } from 'node:net'
 import path from 'node:path'

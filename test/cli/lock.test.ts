@@ -1,3 +1,4 @@
+// @requires coreutils
 import t from 'tap'
 import { startAgent } from '../support/agent-process.js'
 import { musterProcess as muster } from '../support/muster.js'

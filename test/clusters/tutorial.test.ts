@@ -1,3 +1,4 @@
+// @requires bash coreutils curl
 import t from 'tap'
 import { newCluster } from '../support/cluster.js'
 import { until } from '../support/until.js'

@@ -1,3 +1,4 @@
+// @requires coreutils
 import { spawnSync } from 'node:child_process'
 import fs from 'node:fs'
 import net from 'node:net'

@@ -1,3 +1,4 @@
+// @requires coreutils
 import fs from 'node:fs'
 import path from 'node:path'
 import t from 'tap'

@@ -1,3 +1,4 @@
+// @requires etcd
 import { randomBytes } from 'node:crypto'
 import path from 'node:path'
 import t, { type Test } from 'tap'

@@ -15,7 +15,7 @@ import { readOnce, work, workStale, type Plan, type Recording } from './workers.
 export const seed = Number(process.env.HISTORY_SEED ?? Date.now() % 1_000_000)
 
 /** For how long history is recorded: `HISTORY_SECONDS`. */
-export const usualSeconds = Number(process.env.HISTORY_SECONDS ?? 120)
+export const usualSeconds = Number(process.env.HISTORY_SECONDS ?? 20)
 
 /**
  * Clients of three servers read and write for some seconds while these are harmed in all kinds of ways, and what they

@@ -1,3 +1,4 @@
+// @requires curl tar gzip coreutils
 import { createHash } from 'node:crypto'
 import fs from 'node:fs'
 import path from 'node:path'

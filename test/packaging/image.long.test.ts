@@ -1,3 +1,4 @@
+// @requires root systemd-nspawn qemu-aarch64-static
 import { spawn } from 'node:child_process'
 import fs from 'node:fs'
 import path from 'node:path'

@@ -1,3 +1,4 @@
+// @requires npm gzip
 import fs from 'node:fs'
 import path from 'node:path'
 import t, { type Test } from 'tap'

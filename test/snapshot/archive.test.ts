@@ -1,3 +1,4 @@
+// @requires coreutils
 import { execFileSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import fs from 'node:fs'

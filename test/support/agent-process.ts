@@ -11,7 +11,7 @@ export const program = path.resolve(process.env.MUSTER_PROGRAM ?? 'dist/muster.j
  * Runs a program as users do, without what a test runner loads into every Node.js process: `env` becomes that program.
  */
 export const plainly = (command: string, args: readonly string[]): [string, string[]] => [
-  'env',
+  '/usr/bin/env',
   ['-u', 'NODE_OPTIONS', command, ...args],
 ]
 

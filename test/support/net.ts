@@ -1,3 +1,4 @@
+// @requires root iptables
 import type { Test } from 'tap'
 import type { Place } from './place.js'
 import { isRunning, killAll } from './processes.js'

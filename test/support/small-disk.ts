@@ -1,3 +1,4 @@
+// @requires root
 import { spawnSync } from 'node:child_process'
 import type { Test } from 'tap'
 

@@ -4,6 +4,7 @@ const ticksPerSecond = 100
 
 /** Seconds for which this process, and those that it started and waited for, have kept a core busy. */
 export function computing() {
+  if (process.platform !== 'linux') return (process.cpuUsage().user + process.cpuUsage().system) / 1e6
   const fields = fs
     .readFileSync('/proc/self/stat', 'utf8')
     .replace(/^.*\) /s, '')

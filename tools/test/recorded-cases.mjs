@@ -28,10 +28,11 @@ const areas = [
  * run replays there. Answers of the others come from the catalog, which is the same on every store.
  */
 const stores = [
-  { store: 'kept by the server itself', flags: [], usual: areas },
+  { store: 'kept by the server itself', flags: [], requires: [], usual: areas },
   {
     store: 'kept in an etcd of someone else',
     flags: ['--etcd'],
+    requires: ['etcd'],
     usual: ['blocking', 'catalog', 'kv', 'session', 'txn'],
   },
 ]
@@ -67,14 +68,23 @@ export function recordedCases({ long }) {
   )
   for (const [name, expected] of Object.entries(decided))
     groups.push({ area: areaOf(name), group: path.basename(name, '.json'), files: [name], expected })
-  return stores.flatMap(({ store, flags, usual }) =>
+  return stores.flatMap(({ store, flags, requires, usual }) =>
     groups
       .filter(({ area }) => long || usual.includes(area))
       .map(({ group, files, expected }) => {
         const name = `recorded cases of ${group}, ${store}`
-        return { names: [name], run: () => replay(name, files, flags, expected) }
+        return {
+          names: [name],
+          requires: [...requires, ...(files.some(runsTrue) ? ['coreutils'] : [])],
+          run: () => replay(name, files, flags, expected),
+        }
       }),
   )
+}
+
+/** Whether a file has a script check that starts the program `true`. */
+function runsTrue(file) {
+  return /"args": ?\["true"/i.test(fs.readFileSync(path.join(folder, file), 'utf8'))
 }
 
 function areaOf(file) {

@@ -22,5 +22,6 @@ export function watchRunQueue() {
 
 /** The fourth field is `runnable/all` (proc(5)); the thread that reads it is one of them. */
 function runnable() {
+  if (process.platform !== 'linux') return os.loadavg()[0]
   return Number.parseInt(fs.readFileSync('/proc/loadavg', 'utf8').split(' ')[3], 10) - 1
 }

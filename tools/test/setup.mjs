@@ -1,6 +1,36 @@
 #!/usr/bin/env node
-// `npm run test:setup`: installs the system programs that the tests start, and does nothing where all are there.
-import { ensureNamespaces, ensurePrograms } from './programs.mjs'
+// `npm run test:setup [-- --long]`: installs the missing programs of the system tests, as root on Debian or Ubuntu.
+import fs from 'node:fs'
+import path from 'node:path'
+import { isAvailable, packagesOf, remedies, run } from './programs.mjs'
+import { requirementsOf } from './requirements.mjs'
 
-ensurePrograms()
-ensureNamespaces()
+const long = process.argv.includes('--long')
+const missing = fs
+  .readdirSync('test', { recursive: true })
+  .filter(name => name.endsWith('.test.ts') && (long || !name.endsWith('.long.test.ts')))
+  .flatMap(name => requirementsOf(path.join('test', name)).requires)
+  .filter(name => !isAvailable(name))
+const wanted = packagesOf(missing)
+
+if (wanted.length > 0) {
+  if (process.getuid?.() !== 0 || !fs.existsSync('/etc/debian_version')) {
+    console.error(remedies(missing).join('\n'))
+    process.exit(1)
+  }
+  console.log(`Installing ${wanted.join(' ')}`)
+  preventServiceStarts()
+  const quiet = { env: { ...process.env, DEBIAN_FRONTEND: 'noninteractive' } }
+  run('apt-get', ['update', '-qq'], quiet)
+  run('apt-get', ['install', '-y', '-qq', '--no-install-recommends', ...wanted], quiet)
+}
+
+/** Debian starts etcd, HAProxy and Prometheus on installation unless this policy forbids it. */
+function preventServiceStarts() {
+  const policy = '/usr/sbin/policy-rc.d'
+  if (fs.existsSync(policy)) return
+  fs.writeFileSync(policy, '#!/bin/sh\nexit 101\n', { mode: 0o755 })
+  process.once('exit', () => {
+    fs.rmSync(policy, { force: true })
+  })
+}

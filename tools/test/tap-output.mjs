@@ -4,11 +4,13 @@
  * What the output of one test file says.
  * `passed`, `failed`: assertions; `complete`: the file ran to its end and summed itself up.
  * `failures`: every assertion that failed, with its tests' names from the outside in, the details that tap gives (place,
- * difference, source) and the comments of the test that it is the end of. `noise`: lines that are no TAP, and skipped tests.
+ * difference, source) and the comments of the test that it is the end of. `noise`: lines that are not TAP.
+ * `skips`: the skipped tests, each with the name of its file and its own name and reason.
  */
 export function readTap(output) {
   const failures = []
   const noise = []
+  const skips = []
   // Of the test that is open at each depth: its name, its comments, and whether an assertion inside it has failed.
   const open = []
   let passed = 0
@@ -33,7 +35,8 @@ export function readTap(output) {
       at = last
       const inner = open[depth + 1]?.name === point[2] ? open[depth + 1] : undefined
       if (inner) open[depth + 1] = undefined
-      if (text.includes(' # SKIP')) noise.push(text.replace(/^ok \d+ - /, 'skipped: ').replace(' # SKIP', ':'))
+      if (text.includes(' # SKIP'))
+        skips.push({ file: open[1]?.name, reason: text.replace(/^ok \d+ - /, '').replace(' # SKIP', ':') })
       if (!point[1] || / # (SKIP|TODO)/.test(text)) continue
       // A test that failed because of an assertion inside it has been told of already, except for its comments.
       if (inner?.failed !== true || inner.comments.length > 0)
@@ -49,7 +52,7 @@ export function readTap(output) {
       noise.push(line)
     }
   }
-  return { passed, failed, complete, failures: failures.filter(isFirst), noise }
+  return { passed, failed, complete, failures: failures.filter(isFirst), noise, skips }
 }
 
 /** The details of the test point at `at`, without their indentation, and the index of their last line. */

@@ -1,5 +1,6 @@
 // Test files in a process of their own, without tap's runner: that would cost a second of computing for each file.
 import { runProcess } from './process.mjs'
+import { requirementsOf } from './requirements.mjs'
 import { readTap, showFailure } from './tap-output.mjs'
 
 /** How long a test may take that sets no limit itself, in seconds: for the slowest machine, it only ends what hangs. */
@@ -24,7 +25,7 @@ export async function runTestFiles(names) {
     maxSeconds: limit + graceSeconds,
     env: { TAP: '1', TAP_TIMEOUT: String(limit), TEST_FILES: JSON.stringify(built), ...authoritiesFor(names) },
   })
-  const { failures, noise, complete, failed } = readTap(ended.stdout)
+  const { failures, noise, skips, complete, failed } = readTap(ended.stdout)
   const reports = new Map(
     ended.report
       .split('\n')
@@ -37,7 +38,17 @@ export async function runTestFiles(names) {
     const report = reports.get(name)
     const own = failures.filter(failure => failure.names[0] === name)
     const wrong = report === undefined ? 1 : Math.max(report.failed, own.length > 0 ? 1 : 0)
-    return { name, seconds: ended.seconds, computing: 0, passed: 0, ...report, failed: wrong, failures: own }
+    const reasons = skips.filter(({ file = names[0] }) => file === name).map(skip => skip.reason)
+    return {
+      name,
+      seconds: ended.seconds,
+      computing: 0,
+      passed: 0,
+      ...report,
+      failed: wrong,
+      failures: own,
+      skips: reasons,
+    }
   })
   // What is wrong with the process as a whole is told with the file that ran last.
   const last = results.findLast(({ name }) => reports.has(name)) ?? results[0]
@@ -58,7 +69,7 @@ export async function runTestFiles(names) {
 
 /** Only packages come from outside, and their registry may have a certificate of an authority that the machine adds. */
 const authoritiesFor = names =>
-  names.some(name => name.startsWith('test/packaging/'))
+  names.some(name => name.endsWith('.long.test.ts') || requirementsOf(name).requires.includes('npm'))
     ? { NODE_EXTRA_CA_CERTS: process.env.NODE_EXTRA_CA_CERTS ?? '' }
     : {}
 

@@ -1,3 +1,4 @@
+// @requires python3-consul
 import path from 'node:path'
 import type { Test } from 'tap'
 import { run } from '../../support/run.js'

@@ -1,3 +1,4 @@
+// @requires etcd
 import fs from 'node:fs'
 import path from 'node:path'
 import { randomUUID } from 'node:crypto'

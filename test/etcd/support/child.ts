@@ -1,3 +1,4 @@
+// @requires etcd
 import path from 'node:path'
 import type { Test } from 'tap'
 import { openEtcdProcess, type EtcdProcess, type EtcdProcessOptions, type EtcdState } from '../../../src/etcd/index.js'

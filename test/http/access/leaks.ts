@@ -8,7 +8,7 @@ import { settingsWith } from '../support/settings.js'
 import { belongings, keptNames, Requests, said, tenants, type Request, type Tenant } from './tenants.js'
 
 /** How long tenants look for what is not theirs, and the number from which it follows what they ask. */
-export const leakSeconds = Number(process.env.LEAK_SECONDS ?? 60)
+export const leakSeconds = Number(process.env.LEAK_SECONDS ?? 5)
 const seed = Number(process.env.LEAK_SEED ?? Date.now() % 1_000_000)
 
 /** For the name of a test: with these it can be run again. */

@@ -1,3 +1,4 @@
+// @requires chromium
 import fs from 'node:fs'
 import path from 'node:path'
 import { setTimeout } from 'node:timers/promises'
