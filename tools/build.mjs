@@ -2,6 +2,7 @@
 // Builds muster: schemas -> src/generated, then src -> dist (one bundle with chunks a command can load on its own).
 //   node tools/build.mjs              dist/
 //   node tools/build.mjs --tests      build/, which is what tests and benchmarks run; and dist/
+//   node tools/build.mjs --unit       build/ only: unit tests do not need dist/
 //   node tools/build.mjs --generate   src/generated only
 import { build } from 'esbuild'
 import fs from 'node:fs'
@@ -31,8 +32,8 @@ process.chdir(path.join(path.dirname(fileURLToPath(import.meta.url)), '..'))
 
 await generate()
 if (!process.argv.includes('--generate')) {
-  await bundle()
-  if (process.argv.includes('--tests')) await bundleTests()
+  if (!process.argv.includes('--unit')) await bundle()
+  if (process.argv.includes('--tests') || process.argv.includes('--unit')) await bundleTests()
 }
 
 /** Writes dist/: the entry point, and chunks that each command loads as it needs them. */

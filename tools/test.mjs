@@ -49,7 +49,7 @@ const replays =
 // Packaging rebuilds dist/, so it must finish before any test starts.
 if (process.env.MUSTER_PACKAGES === undefined && files.some(needsPackages))
   run(process.execPath, ['tools/package.mjs', ...packageFlags()])
-run(process.execPath, ['tools/build.mjs', '--tests'])
+run(process.execPath, ['tools/build.mjs', unit ? '--unit' : '--tests'])
 const durations = JSON.parse(fs.readFileSync(durationsFile, 'utf8'))
 // A unit test that has not been measured is assumed to be short, so that it shares a process.
 for (const file of files) if (requirementsOf(file).unit && !file.endsWith(longEnding)) durations[file] ??= [2, 1]
