@@ -1,4 +1,4 @@
 export { watchPlan } from './plan.js'
 export { Watches } from './watches.js'
-export { parseWatchBody, indexOf, nextPosition, waitParameters, type Position } from './position.js'
-export type { WatchQuery } from './types.js'
+export { handlerInputs, isResult, liveQuery } from './live-query.js'
+export type { WatchQuery, WatchSource } from './types.js'

@@ -1,6 +1,7 @@
 import t from 'tap'
+import { systemClock } from '../../src/common/clock.js'
 import { jsonText } from '../../src/common/json/write.js'
-import { parseWatchBody, watchPlan } from '../../src/watch/index.js'
+import { liveQuery, watchPlan } from '../../src/watch/index.js'
 
 const origin = { file: 'conf/w.json', line: 3, column: 5 }
 const plan = (written: Record<string, unknown>) => watchPlan({ written, origin })
@@ -31,25 +32,29 @@ t.test('what each type asks', async t => {
   t.equal(plan({ type: 'keyprefix', prefix: 'a', args }).query.pick(null, false), null)
 })
 
-t.test('what Consul tells handlers, the API leaves out where there is nothing to say', t => {
-  const seen = (written: Record<string, unknown>, text: string): string => {
+t.test('handlers receive the empty fields that the API omits', async t => {
+  const seen = async (written: Record<string, unknown>, body: string): Promise<string> => {
     const { query } = plan({ ...written, args: ['true'] })
-    return jsonText(query.pick(parseWatchBody(query, text), true))
+    const source = { get: async () => ({ status: 200, index: '1', body }) }
+    const live = liveQuery(query, { source, clock: systemClock, onError: error => t.threw(error) })
+    for await (const { data } of live.results(new AbortController().signal)) return jsonText(data)
+    return ''
   }
   const lock = '[{"Key":"a/.lock","Flags":3304740253564472344}]'
   t.equal(
-    seen({ type: 'keyprefix', prefix: 'a' }, lock),
+    await seen({ type: 'keyprefix', prefix: 'a' }, lock),
     '[{"Session":"","Key":"a/.lock","Flags":3304740253564472344}]',
     'and flags have all their digits',
   )
-  t.match(JSON.parse(seen({ type: 'key', key: 'a' }, '[{"Key":"a","Session":"s"}]')), { Session: 's' })
+  t.match(JSON.parse(await seen({ type: 'key', key: 'a' }, '[{"Key":"a","Session":"s"}]')), { Session: 's' })
   const definition = { HTTP: 'http://x', Interval: '10s', Timeout: '0s', TLSSkipVerify: false, Header: null }
   const check = { CheckID: 'c', Definition: { HTTP: 'http://x', Interval: '10s' } }
-  t.match(JSON.parse(seen({ type: 'checks' }, JSON.stringify([check]))), [{ CheckID: 'c', Definition: definition }])
-  t.match(JSON.parse(seen({ type: 'service', service: 'web' }, JSON.stringify([{ Checks: [check] }]))), [
+  t.match(JSON.parse(await seen({ type: 'checks' }, JSON.stringify([check]))), [
+    { CheckID: 'c', Definition: definition },
+  ])
+  t.match(JSON.parse(await seen({ type: 'service', service: 'web' }, JSON.stringify([{ Checks: [check] }]))), [
     { Checks: [{ Definition: definition }] },
   ])
-  t.end()
 })
 
 t.test('missing and surplus parameters are refused, with the place', async t => {

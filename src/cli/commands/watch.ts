@@ -2,15 +2,7 @@ import { MusterError, errorMessage } from '../../common/errors.js'
 import { flagIsSet, flagValue, type ParsedFlags } from '../../common/flags.js'
 import { jsonText } from '../../common/json/write.js'
 import { parseBool } from '../../common/parse-bool.js'
-import {
-  parseWatchBody,
-  indexOf,
-  nextPosition,
-  waitParameters,
-  watchPlan,
-  type Position,
-  type WatchQuery,
-} from '../../watch/index.js'
+import { handlerInputs, isResult, liveQuery, watchPlan, type WatchQuery, type WatchSource } from '../../watch/index.js'
 import { failureOf, startChild } from '../child.js'
 import { Client, unexpected, type Query } from '../client.js'
 import { clientFlags, serverFlags } from '../client-settings.js'
@@ -18,8 +10,6 @@ import type { Command } from '../command.js'
 import { printJson } from '../format.js'
 import type { Io } from '../io.js'
 import { commandClock } from '../../common/clock.js'
-import { pause } from '../../common/pause.js'
-import { PollPacer } from '../../common/poll-pacer.js'
 
 /** String flags that map directly to keys of a watch definition. */
 const stringFlags = ['type', 'key', 'prefix', 'service', 'state', 'name'] as const
@@ -74,13 +64,7 @@ export const command: Command = {
   runsProgram: true,
   async run(flags, io) {
     const query = queryOf(flags)
-    const client = await Client.connect(flags, io)
-    try {
-      return await watch(client, query, flags, io)
-    } catch (error) {
-      if (io.interrupted.aborted) return 0
-      throw error
-    }
+    return watch(await Client.connect(flags, io), query, flags, io)
   },
 }
 
@@ -110,57 +94,28 @@ function queryOf(flags: ParsedFlags): WatchQuery {
   }
 }
 
-/** Backoff after a failed request: this base times the square of the failure count, up to the limit. */
-const retryBase = 5000
-const retryLimit = 180_000
-
 async function watch(client: Client, query: WatchQuery, flags: ParsedFlags, io: Io): Promise<number> {
   const words = flags.positional
   const shell = flagValue(flags, 'shell') === undefined || flagIsSet(flags, 'shell')
-  const [path = '', search] = query.path.split('?')
-  const parameters = listsOf(new URLSearchParams(search))
-  let position: Position | undefined
-  let given: string | undefined
-  let before: unknown
-  let failures = 0
-  const pacer = new PollPacer(commandClock)
-  for (;;) {
-    await pacer.next(position?.value ?? '', io.interrupted)
-    let answer: Awaited<ReturnType<Client['request']>>
-    try {
-      answer = await client.request(
-        'GET',
-        path,
-        { ...parameters, ...waitParameters(position) },
-        undefined,
-        io.interrupted,
-      )
-      if (answer.status !== 200 && (answer.status !== 404 || query.byHash === true)) throw unexpected(answer)
-      failures = 0
-    } catch (error) {
+  let hasResponded = false
+  const live = liveQuery(query, {
+    source: sourceOf(client, query),
+    clock: commandClock,
+    onResponse: () => (hasResponded = true),
+    onError: error => {
       // Give up if the agent never responded, since the address is probably wrong. Otherwise it may come back.
-      if (given === undefined || io.interrupted.aborted) throw error
+      if (!hasResponded) throw error
       io.err(`watch: ${errorMessage(error)}\n`)
-      position = undefined
-      await pause(commandClock, Math.min(retryBase * (++failures) ** 2, retryLimit), io.interrupted)
-      continue
-    }
-    const body: unknown = answer.status === 404 ? null : parseWatchBody(query, answer.body)
-    position = nextPosition(query, String(answer.headers['x-consul-index'] ?? ''), body)
-    const data = query.pick(body, answer.status === 200)
-    const text = jsonText(data)
-    if (text === given) continue
-    const shown = given === undefined || query.news === undefined ? data : query.news(before, data)
-    given = text
-    before = data
-    if (shown === undefined) continue
+    },
+  })
+  for await (const { data: shown, index } of handlerInputs(query, live.results(io.interrupted))) {
     if (words.length === 0) {
       printJson(io, shown, ' '.repeat(4))
       return 0
     }
     const child = startChild(words, {
       shell,
-      env: { ...io.env, CONSUL_INDEX: indexOf(position) },
+      env: { ...io.env, CONSUL_INDEX: index },
       input: `${jsonText(shown)}\n`,
     })
     const failure = failureOf(await child.ended)
@@ -170,7 +125,17 @@ async function watch(client: Client, query: WatchQuery, flags: ParsedFlags, io: 
       return 1
     }
   }
+  return 0
 }
+
+const sourceOf = (client: Client, query: WatchQuery): WatchSource => ({
+  get: async (target, signal) => {
+    const [path = '', search] = target.split('?')
+    const response = await client.request('GET', path, listsOf(new URLSearchParams(search)), undefined, signal)
+    if (!isResult(query, response.status)) throw unexpected(response)
+    return { ...response, index: String(response.headers['x-consul-index'] ?? '') }
+  },
+})
 
 const listsOf = (search: URLSearchParams): Query =>
   Object.fromEntries([...new Set(search.keys())].map(name => [name, search.getAll(name)]))
