@@ -15,6 +15,10 @@ import { LocalState } from './local-state.js'
 import type { Persistence, Restored } from './persistence.js'
 import { Registrations } from './registrations.js'
 import { Reloader, type ConfigReader, type InitialLoad, type NamedFiles } from './reload.js'
+import { ApiSource } from './sources/api/source.js'
+import { FileSource } from './sources/files/source.js'
+import { originText } from './sources/source.js'
+import { Sources } from './sources/sources.js'
 import { logStatusChanges } from './status-log.js'
 import { Sync } from './sync.js'
 
@@ -93,9 +97,20 @@ export function createAgentComponents(deps: AgentDependencies, events: ReloadEve
   )
   const registrations = new Registrations({ local, runner, states, persistence, log })
   const sync = createSync(deps, local, () => reloader.settings)
-  const reloader = createReloader(deps, { local, registrations, sync }, events)
+  const reloader = createReloader(deps, { local, sync }, events)
   registerGauges(deps, local)
   return { local, restored, aliases, runner, states, history, registrations, sync, reloader }
+}
+
+/** The agent's sources in order of precedence. A new source is one more entry of this list. */
+export function createSources(
+  deps: AgentDependencies,
+  { local, registrations, reloader, restored }: AgentComponents,
+  firstSync: Promise<void>,
+): Sources {
+  const log = deps.log.child('agent')
+  const sources = [new FileSource({ ...deps, log, reloader, firstSync }), new ApiSource(registrations, restored)]
+  return new Sources(sources, { local, registrations, settings: () => reloader.settings, log })
 }
 
 function createRunner(
@@ -138,7 +153,7 @@ function createSync(deps: AgentDependencies, local: LocalState, current: () => S
 
 function createReloader(
   deps: AgentDependencies,
-  { local, registrations, sync }: Pick<AgentComponents, 'local' | 'registrations' | 'sync'>,
+  { local, sync }: Pick<AgentComponents, 'local' | 'sync'>,
   events: ReloadEvents,
 ): Reloader {
   const { source, initial, settings, clock, metrics } = deps
@@ -148,7 +163,6 @@ function createReloader(
     settings,
     readNamedFiles: deps.readNamedFiles,
     local,
-    registrations,
     clock,
     metrics,
     log: deps.log.child('config'),
@@ -182,8 +196,8 @@ function reapService(
   log.warn('deregistered a service that was critical for too long', {
     service: serviceId,
     check: checkId,
-    ...(service.origin.by === 'file'
-      ? { returns: `with the next reload, it is declared at ${service.origin.at.file}:${service.origin.at.line}` }
+    ...(service.origin.source.isDeclarative
+      ? { returns: `with the next reload, it is declared at ${originText(service.origin)}` }
       : {}),
   })
   registrations.removeService(serviceId).catch((error: unknown) => {

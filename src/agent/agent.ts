@@ -1,20 +1,11 @@
 import { startsProgram } from '../check-kinds/index.js'
-import type { Timer } from '../common/clock.js'
 import type { CountedReads } from '../common/counted-map.js'
+import { deferred } from '../common/deferred.js'
 import type { EndSignal } from '../common/end-signal.js'
-import { MusterError, errorMessage } from '../common/errors.js'
+import { MusterError } from '../common/errors.js'
 import type { CheckStatus } from '../common/health.js'
-import {
-  isConfigFile,
-  isNoLeftover,
-  type CheckDefinition,
-  type Declared,
-  type LoadedFile,
-  type Origin,
-  type Settings,
-} from '../config/index.js'
-import type { Logger } from '../telemetry/index.js'
-import { createAgentComponents, type AgentDependencies, type AgentComponents } from './agent-parts.js'
+import { type CheckDefinition, type Declared, type LoadedFile, type Origin, type Settings } from '../config/index.js'
+import { createAgentComponents, createSources, type AgentDependencies, type AgentComponents } from './agent-parts.js'
 import type {
   AgentApi,
   LocalCheck,
@@ -27,27 +18,23 @@ import type {
   StatusChange,
   SyncDenial,
 } from './api.js'
-import { ConfigWatcher, type WatchTarget } from './watcher.js'
-
-/** Start watching files after this delay even if the first sync has not finished. */
-const watchAfterMs = 2000
+import { apiKind } from './sources/api/kind.js'
+import type { Sources } from './sources/sources.js'
 
 /** The local agent: this node's services and checks, their config files, and their sync to the catalog. */
 export class Agent implements AgentApi {
   readonly nodeId: string
   readonly #deps: AgentDependencies
-  readonly #log: Logger
   readonly #components: AgentComponents
   readonly #settingsListeners: ((settings: Settings) => void)[] = []
   readonly #reloadListeners: ((report: ReloadReport) => void)[] = []
-  #watcher: ConfigWatcher | undefined
+  #sources: Sources | undefined
   #phase: 'starting' | 'syncing' | 'ready' | 'leaving' | 'closed' = 'starting'
 
   /** Nothing runs before {@link start}. */
   constructor(deps: AgentDependencies) {
     this.#deps = deps
     this.nodeId = deps.nodeId
-    this.#log = deps.log.child('agent')
     this.#components = createAgentComponents(deps, {
       onSettings: settings => {
         this.#settingsChanged(settings)
@@ -105,28 +92,16 @@ export class Agent implements AgentApi {
    * registrations.
    */
   async start(): Promise<void> {
-    const { settings, clock } = this.#deps
-    this.#components.registrations.restoreServices(this.#components.restored.services)
-    this.#components.reloader.applyInitial()
-    this.#components.registrations.restoreChecks(this.#components.restored.checks)
+    const firstSync = deferred()
+    this.#sources = createSources(this.#deps, this.#components, firstSync.promise)
+    const watching = this.#sources.start()
     this.#components.states.forgetFound()
     this.#phase = 'syncing'
     const synced = this.#components.sync.start().then(() => {
       if (this.#phase === 'syncing') this.#phase = 'ready'
+      firstSync.resolve()
     })
-    if (settings.autoReloadConfig) {
-      // Let the first sync finish before the watcher reads every file.
-      let startTimer: Timer | undefined
-      await Promise.race([
-        synced,
-        new Promise<void>(resolve => {
-          startTimer = clock.after(watchAfterMs, resolve)
-        }),
-      ])
-      startTimer?.cancel()
-      await this.#watch()
-    }
-    await synced
+    await Promise.all([watching, synced])
   }
 
   readiness(): Readiness {
@@ -203,7 +178,7 @@ export class Agent implements AgentApi {
 
   /** Reloads after a change to files that the settings refer to. */
   namedFilesChanged(): void {
-    this.#reloadFiles(new Set())
+    this.#components.reloader.reloadInBackground(new Set())
   }
 
   /** Schedules a full sync within seconds, since a new server may not know this node. */
@@ -235,44 +210,12 @@ export class Agent implements AgentApi {
   /** Stops the agent and persists its state. The node stays in the catalog. */
   async close(): Promise<void> {
     this.#phase = 'closed'
-    await this.#watcher?.close()
-    await this.#components.reloader.close()
+    await this.#sources?.close()
     // Close this while the checks still run, since it asks TTL checks for their deadline.
     this.#components.states.close()
     await Promise.all([this.#components.sync.stop(), this.#components.runner.close()])
     this.#components.aliases.close()
     await this.#deps.persistence.close()
-  }
-
-  async #watch(): Promise<void> {
-    const { source, configPaths, clock, initial, readsAnyName } = this.#deps
-    if (this.#isOver()) return
-    const folders = new Set(source.watchTargets.folders)
-    const targets = configPaths.map((path): WatchTarget => ({ path, kind: folders.has(path) ? 'directory' : 'file' }))
-    const watcher = new ConfigWatcher({
-      targets,
-      isConfigFile: readsAnyName ? isNoLeftover : isConfigFile,
-      clock,
-      log: this.#log,
-      onChange: changed => {
-        this.#reloadFiles(changed)
-      },
-    })
-    this.#watcher = watcher
-    await watcher.start(
-      initial.load.files.map(file => file.path),
-      initial.at,
-    )
-  }
-
-  #reloadFiles(changed: ReadonlySet<string>): void {
-    this.#components.reloader.reload('file', changed).catch((error: unknown) => {
-      this.#log.error('a reload failed', { error: errorMessage(error) })
-    })
-  }
-
-  #isOver(): boolean {
-    return this.#phase === 'leaving' || this.#phase === 'closed'
   }
 
   /** Waits for the write to disk and the sync together. */
@@ -293,7 +236,7 @@ export class Agent implements AgentApi {
   }
 
   #assertAllowed({ kind, id }: CheckDefinition): void {
-    if (!startsProgram(kind.type) || this.settings.enableScriptChecks) return
+    if (!startsProgram(kind.type) || apiKind.allowsScripts(this.settings)) return
     throw new MusterError(
       'AGENT_SCRIPTS_DISABLED',
       "Scripts are disabled on this agent from remote calls; to enable, configure 'enable_script_checks' to true",

@@ -12,10 +12,8 @@ import type {
   ServiceDefinition,
   Settings,
 } from '../config/index.js'
+import type { EntryOrigin } from './sources/source.js'
 import type { WithFirstSeen } from './standing.js'
-
-/** Where an entry was registered: a position in a file, or the HTTP API. */
-export type EntryOrigin = { readonly by: 'file'; readonly at: Origin } | { readonly by: 'api' }
 
 /** A local service. `contentHash` is the hash for `/v1/agent/service/:id?hash=`. */
 export interface LocalService {

@@ -1,5 +1,6 @@
-import { difference, type Declared, type DeclaredChange, type DeclaredService, type Origin } from '../config/index.js'
-import type { EntryOrigin, LocalReads } from './api.js'
+import { difference, type DeclaredChange, type DeclaredService, type Origin } from '../config/index.js'
+import type { LocalReads } from './api.js'
+import type { Declarations, SourceKind } from './sources/source.js'
 
 /** An unchanged entry whose position in the config files has changed. */
 interface MovedEntry {
@@ -19,12 +20,13 @@ export interface DeclaredComparison {
 }
 
 /**
- * Compares the current declarations with the previous ones and with the local state in one pass. For files that
+ * Compares a source's current declarations with the previous ones and with the local state in one pass. For files that
  * `isRead` excludes, only `changes` are reported.
  */
 export function compareDeclared(
-  before: Declared,
-  after: Declared,
+  source: SourceKind,
+  before: Declarations,
+  after: Declarations,
   local: LocalReads,
   isRead: (file: string) => boolean,
 ): DeclaredComparison {
@@ -34,7 +36,7 @@ export function compareDeclared(
   const checks = local.checks()
   /** Whether a service exists after the changes are applied. '' means the node. */
   const stays = (serviceId: string): boolean =>
-    serviceId === '' || after.services.has(serviceId) || services.get(serviceId)?.origin.by === 'api'
+    serviceId === '' || after.services.has(serviceId) || (services.get(serviceId)?.origin.source ?? source) !== source
   const isComplete = ({ definition }: DeclaredService): boolean =>
     definition.checks.every(({ id }) => {
       const check = checks.get(id)
@@ -45,20 +47,17 @@ export function compareDeclared(
       const { origin } = declared
       if (!isRead(origin.file)) return
       const known = services.get(id)?.origin
-      if (known?.by !== 'file' || !isComplete(declared)) missing.push({ kind: 'service', op: 'add', id, declared })
-      else if (hasMoved(known, origin)) moved.push({ kind: 'service', id, at: origin })
+      if (known?.source !== source || !isComplete(declared)) missing.push({ kind: 'service', op: 'add', id, declared })
+      else if (known.at !== origin) moved.push({ kind: 'service', id, at: origin })
     },
     check: (declared, id) => {
       const { origin, definition } = declared
       if (!isRead(origin.file)) return
       const known = checks.get(id)?.origin
-      if (known?.by === 'file') {
-        if (hasMoved(known, origin)) moved.push({ kind: 'check', id, at: origin })
+      if (known?.source === source) {
+        if (known.at !== origin) moved.push({ kind: 'check', id, at: origin })
       } else if (stays(definition.serviceId)) missing.push({ kind: 'check', op: 'add', id, declared })
     },
   })
   return { changes, missing, moved }
 }
-
-/** Unchanged files reuse their objects, so comparing by identity is enough. */
-const hasMoved = (known: Extract<EntryOrigin, { by: 'file' }>, origin: Origin): boolean => known.at !== origin

@@ -39,7 +39,7 @@ export class EntryTokens {
     if (service === undefined) return this.#tokens.agent
     const { definition, origin } = service
     if (definition.token !== '') return definition.token
-    return origin.by === 'file' ? this.#tokens.configFileServiceRegistration : this.#tokens.default
+    return this.#tokens[origin.source.defaultToken]
   }
 
   /** A check without its own token uses that of its service or node. */

@@ -5,5 +5,6 @@ export { isReadinessLevel, readinessLevels, readyAt } from './readiness-level.js
 export { resolveNodeId } from './node-id.js'
 export { noPersistence, openPersistence, type Persistence } from './persistence.js'
 export type { InitialLoad } from './reload.js'
+export { originText, type EntryOrigin } from './sources/source.js'
 export { catalogTarget } from './sync-target.js'
 export type { SyncDenial } from './api.js'

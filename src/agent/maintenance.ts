@@ -1,5 +1,6 @@
 import { nodeMaintenanceCheckId, serviceMaintenancePrefix } from '../common/health.js'
 import type { LocalCheck, LocalService } from './api.js'
+import { apiOrigin } from './sources/api/kind.js'
 
 /** The check type of maintenance markers. */
 export const maintenanceType = 'maintenance'
@@ -28,7 +29,7 @@ export function maintenanceMarker(service: LocalService | undefined, reason: str
     serviceTags: service?.definition.tags ?? [],
     type: maintenanceType,
     definition: undefined,
-    origin: { by: 'api' },
+    origin: apiOrigin,
     since,
   }
 }

@@ -1,13 +1,15 @@
 import type { CheckRunner } from '../checks/index.js'
 import { MusterError, errorMessage } from '../common/errors.js'
-import type { CheckDefinition, DeclaredCheck, DeclaredService, Origin, ServiceDefinition } from '../config/index.js'
+import type { CheckDefinition, DeclaredCheck, DeclaredService, ServiceDefinition } from '../config/index.js'
 import type { Logger } from '../telemetry/index.js'
-import type { EntryOrigin, LocalCheck, ServiceRegistration } from './api.js'
+import type { LocalCheck, ServiceRegistration } from './api.js'
 import type { CheckStates } from './check-states.js'
 import type { LocalState, RestoreStatus, Touched } from './local-state.js'
 import { maintenanceCheckId, maintenanceType } from './maintenance.js'
 import type { PersistedCheck } from './persisted-shape.js'
 import type { Persistence } from './persistence.js'
+import { apiKind, apiOrigin } from './sources/api/kind.js'
+import { originText, type SourceKind } from './sources/source.js'
 
 export interface RegistrationsDependencies {
   readonly local: LocalState
@@ -35,7 +37,7 @@ export class Registrations {
   /** Restores services registered through the API. Call it before applying config files, which override them. */
   restoreServices(services: readonly ServiceDefinition[]): void {
     for (const service of services)
-      this.#deps.local.putService(service, byApi, { replaceChecks: 'none', withoutChecks: true })
+      this.#deps.local.putService(service, apiOrigin, { replaceChecks: 'none', withoutChecks: true })
   }
 
   /**
@@ -54,23 +56,23 @@ export class Registrations {
         this.#forget(this.#deps.persistence.deleteCheck(id))
       } else if (entry.Source === 'maintenance') {
         local.mark(serviceId === '' ? undefined : serviceId, entry.Reason, entry.Since)
-      } else if (local.checks().get(id)?.origin.by === 'file') {
+      } else if (local.checks().get(id)?.origin.source.isDeclarative === true) {
         log.warn('a file declares a check that was registered over the API: the file wins', { check: id })
         this.#forget(this.#deps.persistence.deleteCheck(id))
       } else {
-        this.#run({ put: present(local.putCheck(entry.Check, byApi, this.#restore)), gone: [] })
+        this.#run({ put: present(local.putCheck(entry.Check, apiOrigin, this.#restore)), gone: [] })
       }
     }
   }
 
-  /** Registers or updates a service from a config file. */
-  declareService({ definition, origin }: DeclaredService): void {
+  /** Registers or updates a service of a declarative source. */
+  declareService(source: SourceKind, { definition, origin }: DeclaredService): void {
     const { local, log, persistence } = this.#deps
-    if (local.services().get(definition.id)?.origin.by === 'api') {
+    if (local.services().get(definition.id)?.origin.source === apiKind) {
       const owned = local.registered(definition.id)?.checks ?? []
       log.warn('a file declares a service that was registered over the API: the file wins', {
         service: definition.id,
-        at: formatOrigin(origin),
+        at: source.describe(origin),
       })
       this.#forget(persistence.deleteService(definition.id))
       for (const check of owned) {
@@ -78,42 +80,40 @@ export class Registrations {
         this.#forget(persistence.deleteCheck(check.id))
       }
     }
-    this.#run(
-      local.putService(definition, { by: 'file', at: origin }, { replaceChecks: 'own', restore: this.#restore }),
-    )
+    this.#run(local.putService(definition, { source, at: origin }, { replaceChecks: 'own', restore: this.#restore }))
   }
 
-  /** Registers a standalone check from a config file. Logs and returns false if its service does not exist. */
-  declareCheck({ definition, origin }: DeclaredCheck): boolean {
+  /** Registers a standalone check of a declarative source. Logs and returns false if its service does not exist. */
+  declareCheck(source: SourceKind, { definition, origin }: DeclaredCheck): boolean {
     const { local, log, persistence } = this.#deps
     if (definition.serviceId !== '' && !local.services().has(definition.serviceId)) {
       log.warn('a file declares a check of a service that does not exist', {
         check: definition.id,
         service: definition.serviceId,
-        at: formatOrigin(origin),
+        at: source.describe(origin),
       })
       return false
     }
-    if (local.checks().get(definition.id)?.origin.by === 'api') {
+    if (local.checks().get(definition.id)?.origin.source === apiKind) {
       log.warn('a file declares a check that was registered over the API: the file wins', {
         check: definition.id,
-        at: formatOrigin(origin),
+        at: source.describe(origin),
       })
       this.#forget(persistence.deleteCheck(definition.id))
     }
-    this.#run({ put: present(local.putCheck(definition, { by: 'file', at: origin }, this.#restore)), gone: [] })
+    this.#run({ put: present(local.putCheck(definition, { source, at: origin }, this.#restore)), gone: [] })
     return true
   }
 
-  /** Removes a service that is no longer in the config files, unless it has since been registered through the API. */
-  withdrawService(id: string): void {
-    if (this.#deps.local.services().get(id)?.origin.by === 'file') this.#removeService(id)
+  /** Removes a service that its source no longer declares, unless another source has taken it over. */
+  withdrawService(source: SourceKind, id: string): void {
+    if (this.#deps.local.services().get(id)?.origin.source === source) this.#removeService(id)
   }
 
-  /** Removes a check that is no longer in the config files. */
-  withdrawCheck(id: string): void {
+  /** Removes a check that its source no longer declares. */
+  withdrawCheck(source: SourceKind, id: string): void {
     const { local, runner } = this.#deps
-    if (local.checks().get(id)?.origin.by !== 'file') return
+    if (local.checks().get(id)?.origin.source !== source) return
     local.removeCheck(id)
     runner.stop(id)
   }
@@ -122,13 +122,13 @@ export class Registrations {
   registerService({ definition, replaceExistingChecks }: ServiceRegistration): Promise<void> {
     const { local, log, persistence } = this.#deps
     const before = local.services().get(definition.id)?.origin
-    if (before?.by === 'file') {
+    if (before?.source.isDeclarative === true) {
       log.warn('a client registered a service that a file declares: the file wins at the next reload', {
         service: definition.id,
-        at: formatOrigin(before.at),
+        at: originText(before),
       })
     }
-    const touched = local.putService(definition, byApi, { replaceChecks: replaceExistingChecks ? 'all' : 'none' })
+    const touched = local.putService(definition, apiOrigin, { replaceChecks: replaceExistingChecks ? 'all' : 'none' })
     this.#run(touched)
     const service = saved(`service ${definition.id}`, persistence.putService(definition))
     if (definition.checks.length === 0 && touched.gone.length === 0 && !replaceExistingChecks) return service
@@ -144,7 +144,7 @@ export class Registrations {
   /** Registers a check from the API. Resolves when it is on disk. */
   async registerCheck(definition: CheckDefinition): Promise<void> {
     const { local, persistence } = this.#deps
-    this.#run({ put: present(local.putCheck(definition, byApi)), gone: [] })
+    this.#run({ put: present(local.putCheck(definition, apiOrigin)), gone: [] })
     await saved(`check ${definition.id}`, persistence.putCheck(definition))
   }
 
@@ -155,7 +155,7 @@ export class Registrations {
   async removeService(id: string): Promise<boolean> {
     const { local, persistence } = this.#deps
     const wasThere = local.services().has(id)
-    const kept = wasThere ? local.checksOfService(id).filter(check => check.origin.by === 'api') : []
+    const kept = wasThere ? local.checksOfService(id).filter(check => check.origin.source === apiKind) : []
     this.#removeService(id)
     await Promise.all([
       // Delete even if it did not exist: an earlier removal may not be on disk yet.
@@ -231,8 +231,6 @@ export class Registrations {
   }
 }
 
-const byApi: EntryOrigin = { by: 'api' }
-
 /** Returns a function that wraps a failed write in an error explaining the consequence to the client. */
 const explained =
   (but: string, hint: string) =>
@@ -256,5 +254,3 @@ async function all(works: readonly Promise<void>[]): Promise<void> {
 }
 
 const present = (check: LocalCheck | undefined): readonly LocalCheck[] => (check === undefined ? [] : [check])
-
-const formatOrigin = (origin: Origin): string => `${origin.file}:${origin.line}`

@@ -5,15 +5,15 @@ import { errorMessage } from '../common/errors.js'
 import type { ConfigLoad, DeclaredChange, Diagnostic, LoadedFile, Origin, Settings } from '../config/index.js'
 import type { Logger, Metrics } from '../telemetry/index.js'
 import type { PlanReport, ReloadReport, ReloadSummary } from './api.js'
-import { applyChanges } from './apply-declared.js'
 import { compareDeclared } from './compare-declared.js'
 import { applyLiveSettings, type SettingsUpdate } from './live-settings.js'
 import type { LocalState } from './local-state.js'
-import type { Registrations } from './registrations.js'
 import { RecentReloads } from './recent-reloads.js'
 import { measureBrokenFiles } from './broken-files.js'
 import { ReloadLog } from './reload-log.js'
 import type { Loaded } from './reload-log.js'
+import { fileKind } from './sources/files/kind.js'
+import type { UpdateSource } from './sources/source.js'
 import { diagnosticIdentity, FirstSeenTracker, pendingRestartIdentity } from './standing.js'
 
 /** The part of `ConfigSource` that reloads use. */
@@ -38,7 +38,6 @@ export interface ReloaderDependencies {
   readonly source: ConfigReader
   readonly initial: InitialLoad
   readonly local: LocalState
-  readonly registrations: Registrations
   /** The initial settings. The daemon may have filled in values, such as ports that the OS assigned. */
   readonly settings: Settings
   /** Called when new settings take effect. */
@@ -78,6 +77,7 @@ const maxReadAttempts = 10
 export class Reloader {
   readonly #deps: ReloaderDependencies
   readonly #log: ReloadLog
+  #update: UpdateSource = () => []
   #load: ConfigLoad
   #settings: Settings
   /** The initially loaded settings. Getting the same object again means that no file changed them. */
@@ -121,13 +121,10 @@ export class Reloader {
     return this.#recent.all
   }
 
-  /**
-   * Registers the entries of the initial load. Call it after restoring API services and before restoring their checks.
-   */
-  applyInitial(): void {
-    const { registrations } = this.#deps
-    for (const service of this.#load.declared.services.values()) registrations.declareService(service)
-    for (const check of this.#load.declared.checks.values()) registrations.declareCheck(check)
+  /** Declares the current entries through `update`, and those of every later reload. */
+  start(update: UpdateSource): void {
+    this.#update = update
+    update(this.#load.declared)
     this.#log.tell(this.#last, loadedBy(this.#load))
   }
 
@@ -145,12 +142,25 @@ export class Reloader {
     return waiting.done.promise
   }
 
+  /** Reloads the given files without waiting. An internal error is logged. */
+  reloadInBackground(changed: ReadonlySet<string>): void {
+    this.reload('file', changed).catch((error: unknown) => {
+      this.#deps.log.error('a reload failed', { error: errorMessage(error) })
+    })
+  }
+
   /** Returns what a reload would change, without applying it. */
   async plan(): Promise<PlanReport> {
     await this.#working
     const load = this.#deps.source.preview()
     const { live, needsRestart } = this.#step(load)
-    const { changes, missing } = compareDeclared(this.#load.declared, load.declared, this.#deps.local, () => true)
+    const { changes, missing } = compareDeclared(
+      fileKind,
+      this.#load.declared,
+      load.declared,
+      this.#deps.local,
+      () => true,
+    )
     const { diagnostics, files } = load
     return { changes: [...changes, ...missing], settings: live, needsRestart, diagnostics, files }
   }
@@ -180,18 +190,15 @@ export class Reloader {
   }
 
   async #perform({ cause, changed }: Request): Promise<ReloadReport> {
-    const { clock, local, pushed } = this.#deps
+    const { clock, pushed } = this.#deps
     const at = clock.now()
     const started = clock.monotonic()
     const paths = changed === 'everything' ? undefined : changed
     const load = paths === undefined ? this.#deps.source.load() : await this.#loadWritten(paths)
     const step = this.#step(load)
-    const compared = compareDeclared(this.#load.declared, load.declared, local, file => paths?.has(file) ?? true)
-    const changes = [...compared.changes, ...compared.missing]
+    const changes = this.#update(load.declared, file => paths?.has(file) ?? true)
     this.#load = load
     this.#settleLater(load)
-    applyChanges(changes, load.declared, this.#deps.registrations)
-    for (const { kind, id, at } of compared.moved) local.moveOrigin(kind, id, { by: 'file', at })
     if (step.settings !== this.#settings) {
       this.#settings = step.settings
       this.#deps.onSettings(step.settings)
@@ -230,15 +237,13 @@ export class Reloader {
 
   /** Schedules another reload for when the pending removals are due. */
   #settleLater({ waiting }: ConfigLoad): void {
-    const { clock, log } = this.#deps
+    const { clock } = this.#deps
     this.#settling?.cancel()
     this.#settling = undefined
     if (waiting.length === 0 || this.#closed) return
     const due = Math.min(...waiting.map(({ at }) => at))
     this.#settling = clock.after(Math.max(due - clock.monotonic(), 1), () => {
-      this.reload('file', new Set(waiting.map(({ path }) => path))).catch((error: unknown) => {
-        log.error('a reload failed', { error: errorMessage(error) })
-      })
+      this.reloadInBackground(new Set(waiting.map(({ path }) => path)))
     })
   }
 

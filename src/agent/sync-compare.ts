@@ -10,7 +10,8 @@ import {
 } from '../catalog/index.js'
 import { serfHealthCheckId } from '../common/health.js'
 import { sameData } from '../common/plain-data.js'
-import type { EntryOrigin, LocalCheck, LocalReads } from './api.js'
+import type { LocalCheck, LocalReads } from './api.js'
+import { originText } from './sources/source.js'
 import { checkData, serviceData } from './catalog-data.js'
 
 /** This server's `consul` service in the catalog. Undefined on a client agent. */
@@ -46,8 +47,6 @@ export interface CompareOptions {
   readonly ignoreOutput: boolean
   readonly own: ServersService
 }
-
-const ownerOf = (origin: EntryOrigin): string => (origin.by === 'api' ? 'api' : `${origin.at.file}:${origin.at.line}`)
 
 export const isEmpty = ({ put, remove }: SyncRequest): boolean =>
   put.services.length + put.checks.length + remove.services.length + remove.checks.length === 0
@@ -92,7 +91,7 @@ function compareServices(local: LocalReads, remote: NodeContents, node: string, 
     put.push(wanted)
     corrections.push({
       entry: `service ${id}`,
-      owner: ownerOf(origin),
+      owner: originText(origin),
       reason: there === undefined ? 'missing in the catalog' : 'changed by someone else',
     })
   }
@@ -127,7 +126,7 @@ function compareChecks(local: LocalReads, remote: NodeContents, node: string, op
     if (same) continue
     corrections.push({
       entry: `check ${id}`,
-      owner: ownerOf(check.origin),
+      owner: originText(check.origin),
       reason: there === undefined ? 'missing in the catalog' : 'changed by someone else',
     })
   }

@@ -1,6 +1,7 @@
 import type { SyncRefusal } from '../catalog/index.js'
 import { isIdentityName } from '../common/identity-names.js'
-import type { EntryOrigin, LocalReads, SyncDenial } from './api.js'
+import type { LocalReads, SyncDenial } from './api.js'
+import type { EntryOrigin } from './sources/source.js'
 import type { EntryTokens } from './entry-tokens.js'
 
 interface Context {
@@ -24,7 +25,8 @@ export function describeDenial(refusal: SyncRefusal, context: Context): SyncDeni
     refusal.permission
     ?? (name === '' ? `node:write on ${JSON.stringify(node)}` : `service:write on ${JSON.stringify(name)}`)
   // `agent-tokens` replaces the tokens of the node and of services in files, but not the default token.
-  const usesAgentTokens = kind === 'node' || (!tokens.hasOwn(kind, id) && service?.origin.by !== 'api')
+  const usesAgentTokens =
+    kind === 'node' || (!tokens.hasOwn(kind, id) && service?.origin.source.defaultToken !== 'default')
   const fix =
     usesAgentTokens || (name !== '' && permission.startsWith('node:'))
       ? renewTokens
@@ -41,6 +43,7 @@ function grantFor(service: string, { node, datacenter }: Context): string {
 /** The fix for an entry that is synced with a token of its own. */
 function ownTokenFix({ accessor = '' }: SyncRefusal, grant: string, origin: EntryOrigin | undefined): string {
   if (accessor !== '') return `muster acl token update -id ${accessor} -append-${grant} && muster reload`
-  const use = origin?.by === 'file' ? 'set it as "token" in the file' : 'register again with it'
+  const use =
+    origin?.source.isDeclarative === true ? `set it as "token" in the ${origin.source.name}` : 'register again with it'
   return `muster acl token create -${grant}  # then ${use}`
 }

@@ -1,6 +1,10 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { Declared, DeclaredChange, DeclaredCheck, DeclaredService } from './types.js'
 
+type Comparable = Pick<Declared, 'services' | 'checks'> & Partial<Pick<Declared, 'access'>>
+
+const noAcls: Declared['access'] = new Map()
+
 /** Callbacks for each unchanged entry, services first. */
 export interface SameEntries {
   service(declared: DeclaredService, id: string): void
@@ -12,7 +16,7 @@ export interface SameEntries {
  * order: checks are removed before their services and added after them. `unchanged` receives the unchanged entries of
  * `after` in the same pass.
  */
-export function difference(before: Declared, after: Declared, unchanged?: SameEntries): readonly DeclaredChange[] {
+export function difference(before: Comparable, after: Comparable, unchanged?: SameEntries): readonly DeclaredChange[] {
   const changes: DeclaredChange[] = []
   if (before.checks !== after.checks) {
     for (const [id, old] of before.checks)
@@ -40,7 +44,7 @@ export function difference(before: Declared, after: Declared, unchanged?: SameEn
       else unchanged?.check(declared, id)
     })
   }
-  return [...changes, ...aclDifference(before.access, after.access)]
+  return [...changes, ...aclDifference(before.access ?? noAcls, after.access ?? noAcls)]
 }
 
 /** Diffs ACL objects. Their order does not matter, since they refer to each other by name. */

@@ -94,8 +94,8 @@ t.test('files win over what clients registered, for good', async t => {
   await first.stop()
   at.write('web.json', { service: { name: 'web', port: 2 }, check: { id: 'disk', name: 'disk', ttl: '1h' } })
   const second = await startNode(t, at)
-  t.match(second.agent.services().get('web'), { definition: { port: 2 }, origin: { by: 'file' } })
-  t.match(second.agent.checks().get('disk')?.origin, { by: 'file' })
+  t.match(second.agent.services().get('web'), { definition: { port: 2 }, origin: { source: { name: 'file' } } })
+  t.match(second.agent.checks().get('disk')?.origin, { source: { name: 'file' } })
   t.equal(second.agent.checks().has('api-check'), false)
   t.strictSame([...new Set(second.log.messages('warn'))].sort(), [
     'a file declares a check that was registered over the API: the file wins',

@@ -1,4 +1,5 @@
 import t from 'tap'
+import { apiOrigin } from '../../src/agent/sources/api/kind.js'
 import { CheckHistory } from '../../src/agent/check-history.js'
 import { LocalState } from '../../src/agent/local-state.js'
 import { check } from './definitions.js'
@@ -9,7 +10,7 @@ t.test('the last twenty changes of a check are known, the newest first', async t
   const history = new CheckHistory(local, () => now)
   const shown = (): readonly string[] => history.of('disk').map(({ status, at, output }) => `${at} ${status} ${output}`)
   t.strictSame(shown(), [])
-  local.putCheck(check('disk'), { by: 'api' })
+  local.putCheck(check('disk'), apiOrigin)
   t.strictSame(shown(), ['0 critical '])
   local.setStatus('disk', 'critical', 'the first result')
   t.strictSame(shown(), ['0 critical the first result'], 'the first output belongs to the status that there is')

@@ -1,4 +1,6 @@
 import t from 'tap'
+import { apiOrigin } from '../../src/agent/sources/api/kind.js'
+import { fileKind } from '../../src/agent/sources/files/kind.js'
 import { compareDeclared } from '../../src/agent/compare-declared.js'
 import { LocalState } from '../../src/agent/local-state.js'
 import type { CheckDefinition, Declared, Origin, ServiceDefinition } from '../../src/config/index.js'
@@ -21,14 +23,19 @@ const declared = (
 function running({ services, checks }: Declared): LocalState {
   const local = new LocalState({ discardOutput: false, now: () => 0 })
   for (const { definition, origin } of services.values())
-    local.putService(definition, { by: 'file', at: origin }, { replaceChecks: 'own' })
-  for (const { definition, origin } of checks.values()) local.putCheck(definition, { by: 'file', at: origin })
+    local.putService(definition, { source: fileKind, at: origin }, { replaceChecks: 'own' })
+  for (const { definition, origin } of checks.values()) local.putCheck(definition, { source: fileKind, at: origin })
   return local
 }
 
 /** What a comparison comes to, in short. */
-const compared = (...of: Parameters<typeof compareDeclared>): unknown => {
-  const { changes, missing, moved } = compareDeclared(...of)
+const compared = (
+  before: Declared,
+  after: Declared,
+  local: LocalState,
+  wasRead: (file: string) => boolean,
+): unknown => {
+  const { changes, missing, moved } = compareDeclared(fileKind, before, after, local, wasRead)
   return {
     changes: changes.map(({ op, id }) => `${op} ${id}`),
     missing: missing.map(({ op, id }) => `${op} ${id}`),
@@ -49,7 +56,7 @@ t.test('what runs as declared needs nothing', t => {
 
 t.test('a changed entry counts as changed only, also one that a client replaced', t => {
   const local = running(before)
-  local.putService(web, { by: 'api' }, { replaceChecks: 'none' })
+  local.putService(web, apiOrigin, { replaceChecks: 'none' })
   const after = declared([[service('web', { port: 1 }), at(5)]], [[ofWeb, places[1]]])
   t.strictSame(compared(before, after, local, all), { changes: ['change web'], missing: [], moved: [] })
   t.end()
@@ -57,7 +64,7 @@ t.test('a changed entry counts as changed only, also one that a client replaced'
 
 t.test('what a client removed or replaced is missing, where its file was read', t => {
   const replaced = running(before)
-  replaced.putCheck(ofWeb, { by: 'api' })
+  replaced.putCheck(ofWeb, apiOrigin)
   t.strictSame(compared(before, before, replaced, all), { changes: [], missing: ['add extra'], moved: [] })
   const withoutCheck = running(before)
   withoutCheck.removeCheck('web:1')
@@ -79,7 +86,7 @@ t.test(
     local.removeCheck('extra')
     const after = declared([], [[ofWeb, places[1]]])
     t.strictSame(compared(before, after, local, all), { changes: ['remove web'], missing: [], moved: [] })
-    local.putService(web, { by: 'api' }, { replaceChecks: 'none' })
+    local.putService(web, apiOrigin, { replaceChecks: 'none' })
     t.strictSame(compared(after, after, local, all), { changes: [], missing: ['add extra'], moved: [] })
     t.end()
   },
@@ -92,7 +99,7 @@ t.test("a service's check that goes with another service is missing", t => {
     [db, places[1]],
   ])
   const local = running(both)
-  local.putCheck(check('web:1', { serviceId: 'db' }), { by: 'api' })
+  local.putCheck(check('web:1', { serviceId: 'db' }), apiOrigin)
   t.strictSame(compared(both, declared([[web, places[0]]]), local, all), {
     changes: ['remove db'],
     missing: ['add web'],

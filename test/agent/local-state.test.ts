@@ -1,10 +1,12 @@
 import t from 'tap'
+import { apiOrigin } from '../../src/agent/sources/api/kind.js'
+import { fileKind } from '../../src/agent/sources/files/kind.js'
 import { LocalState, type LocalChange } from '../../src/agent/local-state.js'
-import type { EntryOrigin } from '../../src/agent/api.js'
+import type { EntryOrigin } from '../../src/agent/sources/source.js'
 import { check, service } from './definitions.js'
 
-const api: EntryOrigin = { by: 'api' }
-const file = (line: number): EntryOrigin => ({ by: 'file', at: { file: 'web.json', line, column: 1 } })
+const api: EntryOrigin = apiOrigin
+const file = (line: number): EntryOrigin => ({ source: fileKind, at: { file: 'web.json', line, column: 1 } })
 
 /** A local state and what it has announced since last asked. */
 function observed(discardOutput = false) {

@@ -256,7 +256,7 @@ t.test('files are watched: dropped, edited, half written, broken, removed', asyn
   at.write('new.json', { service: { name: 'new', port: 1 } })
   await until('a dropped file is in the catalog', () => catalog.services.get('n1', 'new')?.port === 1)
   t.match(agent.lastReload, { cause: 'file', outcome: 'applied' })
-  t.equal(agent.services().get('new')?.origin.by, 'file')
+  t.equal(agent.services().get('new')?.origin.source.name, 'file')
   const number = agent.lastReload.number
   fs.writeFileSync(file, '{"service": {"na')
   fs.writeFileSync(file, '{"service": {"name": "new", "port": 2}}')

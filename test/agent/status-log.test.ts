@@ -1,4 +1,5 @@
 import t from 'tap'
+import { apiOrigin } from '../../src/agent/sources/api/kind.js'
 import { LocalState } from '../../src/agent/local-state.js'
 import { logStatusChanges, shownOutput } from '../../src/agent/status-log.js'
 import { RecordingLog } from '../support/recording-log.js'
@@ -10,12 +11,8 @@ t.test('each change of a status is one line, a new output is none', async t => {
   const log = new RecordingLog()
   const local = new LocalState({ discardOutput: false, now: () => 0 })
   logStatusChanges(local, log)
-  local.putService(
-    service('web-1', { name: 'web', checks: [check('web-ttl')] }),
-    { by: 'api' },
-    { replaceChecks: 'none' },
-  )
-  local.putCheck(check('disk'), { by: 'api' }, () => ({ status: 'passing', output: 'as before', reported: true }))
+  local.putService(service('web-1', { name: 'web', checks: [check('web-ttl')] }), apiOrigin, { replaceChecks: 'none' })
+  local.putCheck(check('disk'), apiOrigin, () => ({ status: 'passing', output: 'as before', reported: true }))
   t.strictSame(log.lines, [], 'what a check begins with is no change, restored or not')
   const cases = [
     { id: 'web-ttl', status: 'critical', output: 'the first result', line: undefined },

@@ -1,14 +1,16 @@
 import { randomUUID } from 'node:crypto'
 import t, { type Test } from 'tap'
-import type { EntryOrigin } from '../../src/agent/api.js'
+import { apiOrigin } from '../../src/agent/sources/api/kind.js'
+import { fileKind } from '../../src/agent/sources/files/kind.js'
+import type { EntryOrigin } from '../../src/agent/sources/source.js'
 import { deleteToken, pushNode, type Catalog } from '../../src/catalog/index.js'
 import { addPolicy, addToken, byName, run } from '../catalog/acl/requests.js'
 import { check, service } from './definitions.js'
 import { own, servers, syncing } from './syncing.js'
 import { EmptyArray } from '../support/empty.js'
 
-const api: EntryOrigin = { by: 'api' }
-const file: EntryOrigin = { by: 'file', at: { file: 'conf/web.json', line: 4, column: 3 } }
+const api: EntryOrigin = apiOrigin
+const file: EntryOrigin = { source: fileKind, at: { file: 'conf/web.json', line: 4, column: 3 } }
 
 /** Makes a token with these rules, and gives its ids. */
 async function tokenWith(catalog: Catalog, rules: string) {

@@ -1,6 +1,8 @@
 import fc from 'fast-check'
 import t from 'tap'
-import type { EntryOrigin } from '../../src/agent/api.js'
+import { apiOrigin } from '../../src/agent/sources/api/kind.js'
+import { fileKind } from '../../src/agent/sources/files/kind.js'
+import type { EntryOrigin } from '../../src/agent/sources/source.js'
 import { nodeData } from '../../src/agent/catalog-data.js'
 import { LocalState } from '../../src/agent/local-state.js'
 import { compare, isEmpty } from '../../src/agent/sync-compare.js'
@@ -13,8 +15,8 @@ import { check, service } from './definitions.js'
 import { own, servers, syncing } from './syncing.js'
 import { EmptyArray } from '../support/empty.js'
 
-const api: EntryOrigin = { by: 'api' }
-const fromFile: EntryOrigin = { by: 'file', at: { file: 'conf/web.json', line: 4, column: 3 } }
+const api: EntryOrigin = apiOrigin
+const fromFile: EntryOrigin = { source: fileKind, at: { file: 'conf/web.json', line: 4, column: 3 } }
 const put = (
   catalog: Catalog,
   services: Parameters<typeof pushNode>[1]['put']['services'],

@@ -1,5 +1,5 @@
 import { checkPermission, type ResultFilter } from '../../acl/index.js'
-import type { LocalService } from '../../agent/index.js'
+import { originText, type LocalService } from '../../agent/index.js'
 import type { Caller } from '../../common/access.js'
 import { checkFromApi, serviceFromApi } from '../../config/index.js'
 import type { CountedReads } from '../../common/counted-map.js'
@@ -242,7 +242,7 @@ async function service({ agent, settings, callers, revocations }: Deps, request:
   requireServiceRead(caller, found, id)
   const shown = {
     ...agentServiceJson(found, settings().datacenter),
-    ...(found.origin.by === 'api' && (await registrant(callers, found))),
+    ...(!found.origin.source.isDeclarative && (await registrant(callers, found))),
     ContentHash: found.contentHash,
   }
   return json(shown, 200, ['X-Consul-Contenthash', headerText(found.contentHash)])
@@ -289,11 +289,11 @@ async function deregister({ agent }: Deps, { rest: id, caller }: ApiRequest): Pr
   await agent.deregisterService(id)
   return empty(
     200,
-    found?.origin.by === 'file'
+    found?.origin.source.isDeclarative === true
       ? [
           'X-Muster-Warning',
           headerText(
-            `service "${id}" is declared by ${found.origin.at.file}:${found.origin.at.line} and comes back with the next reload unless you remove the declaration`,
+            `service "${id}" is declared by ${originText(found.origin)} and comes back with the next reload unless you remove the declaration`,
           ),
         ]
       : [],

@@ -1,8 +1,8 @@
+import { originText } from '../../agent/index.js'
 import { visibleDenials } from '../access/sync-denials.js'
 import { json } from '../answer/answer.js'
 import type { Deps } from '../deps.js'
 import type { Route } from '../route.js'
-import { originText } from '../views/agent-views.js'
 
 /** `/v1/agent/sync`: the entries of this agent that the servers deny. */
 export const agentSyncRoutes = ({ agent }: Deps): readonly Route[] => [

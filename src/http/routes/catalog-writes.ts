@@ -1,5 +1,5 @@
 import { sameName } from '../../common/same-name.js'
-import type { EntryOrigin } from '../../agent/index.js'
+import { originText, type EntryOrigin } from '../../agent/index.js'
 import { deregister, entryId, register, authorizeDeregister, authorizeRegister, guarded } from '../../catalog/index.js'
 import { json, type ApiResponse } from '../answer/answer.js'
 import type { HeaderList } from '../header-list.js'
@@ -7,7 +7,6 @@ import type { Deps } from '../deps.js'
 import { namedDatacenter, readDeregistration, readRegistration } from '../request/registration-body.js'
 import { addressWarnings, warningHeader } from '../rules/registration-warnings.js'
 import type { ApiRequest, Route } from '../route.js'
-import { originText } from '../views/agent-views.js'
 
 /** `/v1/catalog/register` and `deregister`. */
 export const catalogWriteRoutes = (deps: Deps): readonly Route[] => [
@@ -82,7 +81,7 @@ async function remove(deps: Deps, { body, caller }: ApiRequest): Promise<ApiResp
   }
   const entry = serviceId !== '' ? agent.services().get(serviceId) : agent.checks().get(checkId)
   // This agent owns the entry. Deregister it here, since the next sync would undo a removal from the catalog alone.
-  if (entry?.origin.by === 'api') {
+  if (entry?.origin.source.isDeclarative === false) {
     if (!caller.unrestricted) authorizeDeregister(caller, catalog, { node, serviceId, checkId })
     await (serviceId !== '' ? agent.deregisterService(serviceId) : agent.deregisterCheck(checkId))
   } else await catalog.execute(command)
@@ -97,7 +96,7 @@ function removalWarning(owner: string, serviceId: string, checkId: string, from:
     ])
   if (from === undefined) return []
   return warningHeader([
-    from.by === 'api'
+    !from.source.isDeclarative
       ? `agent ${owner} owned ${what} (registered over its API); it was removed there too`
       : `agent ${owner} owns ${what} (${origin(from)}) and restores it on the next sync; remove the declaration instead`,
   ])
@@ -112,4 +111,4 @@ const othersWarning = (catalog: Deps['catalog'], node: string): readonly string[
     : []
 
 const origin = (from: EntryOrigin): string =>
-  from.by === 'api' ? 'registered over its API' : `declared by ${originText(from)}`
+  !from.source.isDeclarative ? 'registered over its API' : `declared by ${originText(from)}`

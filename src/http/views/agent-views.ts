@@ -1,11 +1,7 @@
-import { checkTimes, type EntryOrigin, type LocalCheck, type LocalService } from '../../agent/index.js'
+import { checkTimes, originText, type LocalCheck, type LocalService } from '../../agent/index.js'
 import type { MemberStatus } from '../../catalog/index.js'
 import type { Member, LostContact } from '../../cluster/index.js'
 import { checkJson, proxyJson, taggedAddresses } from './catalog-views.js'
-
-/** Formats the origin of an entry: `conf/web3.json:4` or `api`. */
-export const originText = (origin: EntryOrigin): string =>
-  origin.by === 'api' ? 'api' : `${origin.at.file}:${origin.at.line}`
 
 export const agentServiceJson = ({ definition, origin }: LocalService, datacenter: string) => ({
   ...(definition.kind !== '' && { Kind: definition.kind }),

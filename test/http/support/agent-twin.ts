@@ -1,4 +1,6 @@
 import { createHash } from 'node:crypto'
+import { apiOrigin } from '../../../src/agent/sources/api/kind.js'
+import { fileKind } from '../../../src/agent/sources/files/kind.js'
 import type {
   AgentApi,
   LocalCheck,
@@ -63,7 +65,7 @@ export class AgentTwin implements AgentApi {
   declare(service: LocalService['definition'], file: string, line: number): void {
     this.#services.set(service.id, {
       definition: service,
-      origin: { by: 'file', at: { file, line, column: 3 } },
+      origin: { source: fileKind, at: { file, line, column: 3 } },
       contentHash: hashOf(service),
     })
   }
@@ -91,7 +93,7 @@ export class AgentTwin implements AgentApi {
 
   registerService({ definition, replaceExistingChecks }: ServiceRegistration): Promise<void> {
     this.told.push(`register ${definition.id}${replaceExistingChecks ? ' replacing' : ''}`)
-    this.#services.set(definition.id, { definition, origin: { by: 'api' }, contentHash: hashOf(definition) })
+    this.#services.set(definition.id, { definition, origin: apiOrigin, contentHash: hashOf(definition) })
     for (const look of this.#listeners) look()
     return Promise.resolve()
   }
@@ -178,7 +180,7 @@ export class AgentTwin implements AgentApi {
   }
 
   #put(id: string, check: Omit<LocalCheck, 'id' | 'output' | 'origin'>): void {
-    this.#checks.set(id, { id, output: '', origin: { by: 'api' }, ...check })
+    this.#checks.set(id, { id, output: '', origin: apiOrigin, ...check })
   }
 }
 

@@ -1,0 +1,12 @@
+import type { EntryOrigin, SourceKind } from '../source.js'
+
+/** Entries that clients register through `/v1/agent/`. */
+export const apiKind: SourceKind = {
+  name: 'api',
+  isDeclarative: false,
+  defaultToken: 'default',
+  allowsScripts: settings => settings.enableScriptChecks,
+  describe: () => 'api',
+}
+
+export const apiOrigin: EntryOrigin = { source: apiKind }

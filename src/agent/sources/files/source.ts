@@ -1,0 +1,70 @@
+import type { Clock } from '../../../common/clock.js'
+import { pause } from '../../../common/pause.js'
+import { isConfigFile, isNoLeftover, type WatchTargets } from '../../../config/index.js'
+import type { Logger } from '../../../telemetry/index.js'
+import type { InitialLoad, Reloader } from '../../reload.js'
+import { ConfigWatcher, type WatchTarget } from '../../watcher.js'
+import type { ServiceSource, UpdateSource } from '../source.js'
+import { fileKind } from './kind.js'
+
+/** Milliseconds after which files are watched even if the first sync has not finished. */
+const watchAfterMs = 2000
+
+interface FileSourceDeps {
+  readonly reloader: Reloader
+  readonly initial: InitialLoad
+  readonly source: { readonly watchTargets: WatchTargets }
+  readonly configPaths: readonly string[]
+  readonly readsAnyName: boolean
+  /** Resolves when the agent's entries are in the catalog for the first time. */
+  readonly firstSync: Promise<void>
+  readonly clock: Clock
+  readonly log: Logger
+}
+
+/** Declares what the configuration files contain, and reloads them when they change. */
+export class FileSource implements ServiceSource {
+  readonly kind = fileKind
+  readonly #deps: FileSourceDeps
+  #isClosed = false
+  #watcher: ConfigWatcher | undefined
+
+  constructor(deps: FileSourceDeps) {
+    this.#deps = deps
+  }
+
+  async start(update: UpdateSource): Promise<void> {
+    const { reloader, firstSync, clock } = this.#deps
+    reloader.start(update)
+    if (!reloader.settings.autoReloadConfig) return
+    // The watcher stats every file, which would delay the first sync.
+    const waiting = new AbortController()
+    await Promise.race([firstSync, pause(clock, watchAfterMs, waiting.signal)])
+    waiting.abort()
+    if (!this.#isClosed) await this.#watch()
+  }
+
+  async close(): Promise<void> {
+    this.#isClosed = true
+    await this.#watcher?.close()
+    await this.#deps.reloader.close()
+  }
+
+  #watch(): Promise<void> {
+    const { reloader, source, configPaths, clock, log, initial, readsAnyName } = this.#deps
+    const folders = new Set(source.watchTargets.folders)
+    this.#watcher = new ConfigWatcher({
+      targets: configPaths.map((path): WatchTarget => ({ path, kind: folders.has(path) ? 'directory' : 'file' })),
+      isConfigFile: readsAnyName ? isNoLeftover : isConfigFile,
+      clock,
+      log,
+      onChange: changed => {
+        reloader.reloadInBackground(changed)
+      },
+    })
+    return this.#watcher.start(
+      initial.load.files.map(file => file.path),
+      initial.at,
+    )
+  }
+}

@@ -1,0 +1,47 @@
+import type { Declared, DeclaredChange, Origin, Settings } from '../../config/index.js'
+
+/** The properties of a source. Other code reads these instead of asking which source an entry came from. */
+export interface SourceKind {
+  readonly name: string
+  /**
+   * A declarative source holds the truth about its entries: they are never persisted, and one that is removed through
+   * the API returns with the source's next update.
+   */
+  readonly isDeclarative: boolean
+  /** The agent token that syncs entries without a token of their own. */
+  readonly defaultToken: 'default' | 'configFileServiceRegistration'
+  /** Whether its checks may run programs on this machine. */
+  allowsScripts(settings: Settings): boolean
+  /** Where an entry came from, for people: `conf/web.json:4`. */
+  describe(at: Origin | undefined): string
+}
+
+/** Where an entry was registered. */
+export interface EntryOrigin {
+  readonly source: SourceKind
+  /** The position of its declaration, if it has one. */
+  readonly at?: Origin
+}
+
+export const originText = ({ source, at }: EntryOrigin): string => source.describe(at)
+
+/** Everything that a source currently declares. Unchanged entries should be the same objects as last time. */
+export type Declarations = Pick<Declared, 'services' | 'checks'> & Partial<Pick<Declared, 'access'>>
+
+/**
+ * Applies the difference to the source's previous declarations, and returns it.
+ * @param wasRead selects the files whose unchanged entries are restored if they are missing; all by default
+ */
+export type UpdateSource = (declared: Declarations, wasRead?: (file: string) => boolean) => readonly DeclaredChange[]
+
+/** Puts services and checks on this agent. A new source implements this and is listed in `createSources`. */
+export interface ServiceSource {
+  readonly kind: SourceKind
+  /**
+   * Calls `update` with the whole current set, at the start and after each change. Resolves once changes are being
+   * watched. What it registers before its first `await` is part of the agent's first sync.
+   */
+  start(update: UpdateSource): Promise<void>
+  /** No update follows once this has resolved. */
+  close(): Promise<void>
+}

@@ -1,0 +1,101 @@
+import { startsProgram } from '../../check-kinds/index.js'
+import type { CheckDefinition, DeclaredChange, Settings } from '../../config/index.js'
+import type { Logger } from '../../telemetry/index.js'
+import { compareDeclared } from '../compare-declared.js'
+import type { LocalState } from '../local-state.js'
+import type { Registrations } from '../registrations.js'
+import type { Declarations, ServiceSource, SourceKind } from './source.js'
+
+interface SourcesDeps {
+  readonly local: LocalState
+  readonly registrations: Registrations
+  readonly settings: () => Settings
+  readonly log: Logger
+}
+
+const nothing: Declarations = { services: new Map(), checks: new Map() }
+
+/** Runs the sources of an agent and applies what they declare. If two declare the same ID, the earlier one wins. */
+export class Sources {
+  readonly #sources: readonly ServiceSource[]
+  readonly #deps: SourcesDeps
+  readonly #declared = new Map<SourceKind, Declarations>()
+  /** The declarations without those that another source overrides. */
+  readonly #applied = new Map<SourceKind, Declarations>()
+
+  constructor(sources: readonly ServiceSource[], deps: SourcesDeps) {
+    this.#sources = sources
+    this.#deps = deps
+  }
+
+  /** Starts all sources synchronously, in order. */
+  async start(): Promise<void> {
+    const kinds = this.#sources.map(({ kind }) => kind)
+    const started = this.#sources.map((source, rank) =>
+      source.start((declared, wasRead = () => true) => {
+        this.#declared.set(source.kind, declared)
+        const changes = this.#apply(source.kind, kinds.slice(0, rank), wasRead)
+        for (const [at, kind] of kinds.entries()) if (at > rank) this.#apply(kind, kinds.slice(0, at), () => false)
+        return changes
+      }),
+    )
+    await Promise.all(started)
+  }
+
+  async close(): Promise<void> {
+    await Promise.all(this.#sources.map(source => source.close()))
+  }
+
+  #apply(source: SourceKind, winners: readonly SourceKind[], wasRead: (file: string) => boolean): DeclaredChange[] {
+    const { local, registrations } = this.#deps
+    const declared = this.#declared.get(source)
+    if (declared === undefined) return []
+    const wanted = winners.reduce((rest, winner) => without(rest, this.#declared.get(winner) ?? nothing), declared)
+    const compared = compareDeclared(source, this.#applied.get(source) ?? nothing, wanted, local, wasRead)
+    const changes = [...compared.changes, ...compared.missing]
+    this.#applied.set(source, wanted)
+    // Removals come last, so that a check that moves to another service, or out of one, keeps its status.
+    for (const change of changes)
+      if (
+        change.kind === 'service'
+        && change.op !== 'remove'
+        && this.#mayRun(source, change.declared.definition.checks)
+      )
+        registrations.declareService(source, change.declared)
+    for (const change of changes)
+      if (change.kind === 'check' && change.op !== 'remove' && this.#mayRun(source, [change.declared.definition]))
+        registrations.declareCheck(source, change.declared)
+    const removals = changes.filter(({ op }) => op === 'remove')
+    const checks = removals.length === 0 ? undefined : checkIdsOf(wanted)
+    for (const { kind, id } of removals)
+      if (kind === 'check' && !checks?.has(id)) registrations.withdrawCheck(source, id)
+    for (const { kind, id } of removals) if (kind === 'service') registrations.withdrawService(source, id)
+    for (const { kind, id, at } of compared.moved) local.moveOrigin(kind, id, { source, at })
+    return changes
+  }
+
+  #mayRun(source: SourceKind, checks: readonly CheckDefinition[]): boolean {
+    const script = checks.find(({ kind }) => startsProgram(kind.type))
+    if (script === undefined || source.allowsScripts(this.#deps.settings())) return true
+    this.#deps.log.warn('skipped a declaration because its source may not run scripts', {
+      source: source.name,
+      check: script.id,
+    })
+    return false
+  }
+}
+
+function without(declared: Declarations, taken: Declarations): Declarations {
+  return {
+    ...declared,
+    services: new Map([...declared.services].filter(([id]) => !taken.services.has(id))),
+    checks: new Map([...declared.checks].filter(([id]) => !taken.checks.has(id))),
+  }
+}
+
+/** The IDs of all declared checks, including those of services. */
+function checkIdsOf({ services, checks }: Declarations): ReadonlySet<string> {
+  const ids = new Set(checks.keys())
+  for (const { definition } of services.values()) for (const check of definition.checks) ids.add(check.id)
+  return ids
+}
