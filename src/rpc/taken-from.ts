@@ -24,7 +24,7 @@ export const serversOnlyError = (method: string): MusterError =>
 
 /** The error for an agent without a certificate that requests anything other than a certificate. */
 export const noCertificateError = (): MusterError =>
-  new MusterError('PEER_NO_CERTIFICATE', 'it showed no certificate', {
+  new MusterError('PEER_NO_CERTIFICATE', 'it presented no certificate', {
     status: 403,
     hint: 'configure it with "cert_file" and "key_file", or with "auto_encrypt"',
   })

@@ -146,7 +146,7 @@ export class ClusterIdentity {
     if (certificate === undefined)
       return peerError(
         'NO_CERTIFICATE',
-        'it showed no certificate',
+        'it presented no certificate',
         'configure it with the same "encrypt" key as this agent',
       )
     const { validFrom, validTo, issuer } = certificate

@@ -89,7 +89,7 @@ export class FileIdentity implements AgentIdentity {
       if (!this.verifyIncoming) return undefined
       if (autoEncrypt.allowTls && end === 'caller' && trusted === 'agents')
         return { kind: 'applicant', key: '', proven: true }
-      throw peerError('NO_CERTIFICATE', 'it showed no certificate', 'configure it with "cert_file" and "key_file"')
+      throw peerError('NO_CERTIFICATE', 'it presented no certificate', 'configure it with "cert_file" and "key_file"')
     }
     if (byKey !== undefined && isKeyDerived(certificate))
       return this.#peerByKey(trusted, end, () => byKey.judge(socket, certificate))

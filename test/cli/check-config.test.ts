@@ -51,7 +51,7 @@ t.test('what keeps an agent from its start is told first, and by the exit code',
   })
   t.match(await muster(['check-config', 'cloud.hcl'], { cwd }), {
     code: 1,
-    out: /^Must be fixed before an agent can start:\n {2}retry_join +cloud\.hcl:2:1 .*Name a DNS name[^]* server +cloud\.hcl:1:1\n/,
+    out: /^Must be fixed before an agent can start:\n {2}retry_join +cloud\.hcl:2:1 .*Use a DNS name[^]* server +cloud\.hcl:1:1\n/,
   })
   t.match(await muster(['check-config', 'half.json'], { cwd }), {
     code: 1,

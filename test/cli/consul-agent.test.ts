@@ -75,5 +75,5 @@ t.test('a server that is no agent is not taken for a Consul agent', async t => {
   const stub = await startApiStub(t, {})
   const env = { CONSUL_HTTP_ADDR: `127.0.0.1:${stub.port}` }
   t.match(await muster(['plan'], { env }), { code: 1, err: /^Error: Unexpected response code: 404/ })
-  t.match(await muster(['ready'], { env }), { code: 1, err: 'The agent is not ready: it answered 404\n' })
+  t.match(await muster(['ready'], { env }), { code: 1, err: 'The agent is not ready: it responded with status 404\n' })
 })

@@ -39,7 +39,7 @@ t.test('an agent that may open few files', async t => {
   const { out } = await commandLine(['doctor'], { port: agent.http })
   t.match(
     out,
-    new RegExp(`^warning  files: .* ${agent.child.pid} may open 500, and has \\d+ open\n +raise LimitNOFILE`, 'm'),
+    new RegExp(`^warning  files: .* ${agent.child.pid} may open 500 files and has \\d+ open\n +raise LimitNOFILE`, 'm'),
   )
 })
 

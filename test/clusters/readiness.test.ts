@@ -21,6 +21,6 @@ t.test('the first server of three has started, and says what it waits for', asyn
     code: 1,
     err: /^The agent is not serving: the cluster has not formed/,
   })
-  t.match(await server.cli('ready', '-level=x'), { code: 1, err: /"x" is no level/ })
+  t.match(await server.cli('ready', '-level=x'), { code: 1, err: /"x" is not a valid readiness level/ })
   t.equal((await server.api('/v1/agent/ready?level=x')).status, 400)
 })

@@ -97,12 +97,12 @@ t.test('templates and what they stand for on a machine', t => {
 const faults: readonly (readonly [template: string, fault: RegExp])[] = [
   ['{{ GetPrivateIPX }}', /"GetPrivateIPX" is not a template function; did you mean GetPrivateIPs?\?/],
   ['{{ range . }}', /control structures/],
-  ['{{ GetAllInterfaces | math "address" "+1" | attr "address" }}', /"math" is no function/],
+  ['{{ GetAllInterfaces | math "address" "+1" | attr "address" }}', /"math" is not a template function/],
   ['{{ }}', /is empty/],
   ['{{ GetAllInterfaces }}', /returns interfaces instead of a string; add \| attr "address"/],
   ['{{ GetAllInterfaces | }}', /ends with "\|"/],
   ['{{ attr "address" }}', /attr must follow a "\|"/],
-  ['{{ GetPrivateIP | limit 1 }}', /GetPrivateIP gives a text/],
+  ['{{ GetPrivateIP | limit 1 }}', /GetPrivateIP returns a string/],
   [
     '{{ GetAllInterfaces | GetPrivateInterfaces | attr "address" }}',
     /GetPrivateInterfaces must come first in a template/,

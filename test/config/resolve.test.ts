@@ -207,6 +207,7 @@ t.test('every part of the settings is a key of the schemas with an effect', t =>
   for (const { key } of keys) {
     if (
       [
+        'performance.readers',
         'ports.grpc',
         'enable_syslog',
         'syslog_facility',

@@ -190,7 +190,7 @@ void t.test('why it ended', async t => {
       '{"level":"panic","msg":"failed to create WAL","error":"no space left on device"}',
       /the disk is full/,
       'crash',
-      /free space/,
+      /free up space/,
     ],
     [
       'a damaged log',

@@ -102,7 +102,7 @@ t.test('a program that is silent is told to run still, and killed with its child
   t.ok(isRunning(child))
   kv.living = false
   await until('the child is gone', () => !isRunning(child))
-  await until('it is said', () => log.lines.some(({ message }) => message.includes('given up')))
+  await until('it is said', () => log.lines.some(({ message }) => message.includes('job aborted')))
   t.notOk(kv.keys.has('n1/exit'))
 })
 
@@ -123,7 +123,7 @@ t.test('the end of the agent kills what runs; servers may be away for a while; a
 t.test('invalid jobs are not run', async t => {
   for (const kv of [new Kv({ Command: 'true' }, ''), new Kv({ Command: '' }), new Kv(null)]) {
     const { log } = start(t, kv)
-    await until('it is said', () => log.lines.some(({ message }) => message.includes('no job')))
+    await until('it is said', () => log.lines.some(({ message }) => message.includes('job not found')))
     t.equal(kv.keys.size, 0)
   }
   for (const payload of [{}, null, 'x', { Prefix: '_rexec', Session: '../x' }, { Prefix: '', Session: session }])

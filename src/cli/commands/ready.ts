@@ -56,7 +56,7 @@ export const command: Command = {
     const words = levels.get(level)
     if (words === undefined)
       throw new MusterError('USAGE', `-level: "${level}" is not a valid readiness level`, {
-        hint: `write ${[...levels.keys()].join(', ')}`,
+        hint: `use one of: ${[...levels.keys()].join(', ')}`,
       })
     const json = wantsJson(flags)
     const client = await Client.connect(flags, io)

@@ -16,7 +16,7 @@ void t.test('what is refused', async t => {
   for (const [body, expected] of [
     [undefined, /is not an object/],
     [[], /is not an object/],
-    [{}, /agent is no object/],
+    [{}, /agent is not an object/],
     [{ info: { ...info, id: 'x' } }, /not a valid node ID/],
     [{ info: { ...info, id: undefined } }, /has no string 'id'/],
     [{ info: { ...info, name: '' } }, /no name/],

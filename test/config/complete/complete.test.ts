@@ -343,8 +343,8 @@ t.test('what a service gets wrong', async t => {
     message: RegExp,
   ])[] = [
     [{ name: '' }, '', 'error', 'missing-name', /no name/],
-    [{ address: '0.0.0.0' }, 'address', 'error', 'bad-address', /listens/],
-    [{ address: '::' }, 'address', 'error', 'bad-address', /listens/],
+    [{ address: '0.0.0.0' }, 'address', 'error', 'bad-address', /is a wildcard bind address/],
+    [{ address: '::' }, 'address', 'error', 'bad-address', /is a wildcard bind address/],
     [{ address: '10.0.0.1:80' }, 'address', 'warning', 'dns-address', /has a port/],
     [{ port: 65536 }, 'port', 'error', 'out-of-range', /65535/],
     [{ port: -1 }, 'port', 'error', 'out-of-range', /-1/],
@@ -360,7 +360,7 @@ t.test('what a service gets wrong', async t => {
       'tagged_addresses.wan.address',
       'error',
       'bad-address',
-      /listens/,
+      /is a wildcard bind address/,
     ],
     [{ socket_path: '/s', port: 80 }, 'socket_path', 'error', 'conflict', /socket_path and port/],
     [{ socket_path: '/s', address: 'h' }, 'socket_path', 'error', 'conflict', /socket_path and address/],
@@ -372,7 +372,7 @@ t.test('what a service gets wrong', async t => {
     [{ meta: { k: 'é'.repeat(257) } }, 'meta.k', 'error', 'bad-meta', /too long/],
     [{ meta: pairs }, 'meta', 'error', 'bad-meta', /more than 64/],
     [{ name: 'my_web' }, 'name', 'warning', 'dns-name', /DNS/],
-    [{ name: 'a'.repeat(64) }, 'name', 'warning', 'dns-name', /64 letters/],
+    [{ name: 'a'.repeat(64) }, 'name', 'warning', 'dns-name', /64 characters/],
     [{ check: { service_id: 'other', ttl: '1h' } }, 'check.service_id', 'warning', 'no-effect', /belongs to it/],
     [{ checks: [{ ttl: '1h' }, { tcp: 'h:1' }] }, 'checks.1', 'error', 'missing-interval', /no interval/],
     [
