@@ -1,4 +1,4 @@
-# Hooks for pre-commit (https://pre-commit.com). See "Validate in CI" in docs/configuration.md.
+# Hooks for pre-commit (https://pre-commit.com). See "Validate in CI" in docs/services-and-checks.md.
 - id: muster-validate
   name: muster validate
   description: Validates muster configuration files.

@@ -12,7 +12,7 @@ tests:
           - exp_labels: { severity: critical, job: muster, instance: a }
             exp_annotations:
               summary: 'Prometheus cannot scrape a'
-              runbook: docs/monitoring.md#musteragentdown
+              runbook: docs/troubleshooting.md#musteragentdown
   - interval: 1m
     input_series:
       - { series: 'consul_cluster_has_leader{job="muster", instance="a"}', values: '0x60' }
@@ -23,7 +23,7 @@ tests:
           - exp_labels: { severity: critical, job: muster, instance: a }
             exp_annotations:
               summary: 'a has no cluster leader; registrations and writes fail'
-              runbook: docs/monitoring.md#musternoleader
+              runbook: docs/troubleshooting.md#musternoleader
   - interval: 1m
     input_series:
       - { series: 'consul_store_full{job="muster", instance="a"}', values: '1x60' }
@@ -34,7 +34,7 @@ tests:
           - exp_labels: { severity: critical, job: muster, instance: a }
             exp_annotations:
               summary: 'the etcd of a rejects writes because it exceeded its storage quota'
-              runbook: docs/monitoring.md#musterstorefull
+              runbook: docs/troubleshooting.md#musterstorefull
   - interval: 1m
     input_series:
       - { series: 'consul_etcd_size_bytes{job="muster", instance="a"}', values: '90x60' }
@@ -46,7 +46,7 @@ tests:
           - exp_labels: { severity: warning, job: muster, instance: a }
             exp_annotations:
               summary: 'the etcd of a has used 90% of its quota'
-              runbook: docs/monitoring.md#musteretcdnearquota
+              runbook: docs/troubleshooting.md#musteretcdnearquota
   - interval: 1m
     input_series:
       - { series: 'consul_cluster_members{job="muster", instance="a", status="failed"}', values: '2x60' }
@@ -57,7 +57,7 @@ tests:
           - exp_labels: { severity: warning, job: muster }
             exp_annotations:
               summary: '2 agents have failed and not recovered'
-              runbook: docs/monitoring.md#mustermembersfailed
+              runbook: docs/troubleshooting.md#mustermembersfailed
   - interval: 1m
     input_series:
       - { series: 'consul_reload_oldest_error_seconds{job="muster", instance="a"}', values: '0+60x60' }
@@ -68,7 +68,7 @@ tests:
           - exp_labels: { severity: warning, job: muster, instance: a }
             exp_annotations:
               summary: 'a has had configuration errors for 30m 0s'
-              runbook: docs/monitoring.md#musterconfigurationbroken
+              runbook: docs/troubleshooting.md#musterconfigurationbroken
   - interval: 1m
     input_series:
       - { series: 'consul_sync_lag_seconds{job="muster", instance="a"}', values: '0+60x60' }
@@ -79,7 +79,7 @@ tests:
           - exp_labels: { severity: warning, job: muster, instance: a }
             exp_annotations:
               summary: 'catalog sync on a is 30m 0s behind'
-              runbook: docs/monitoring.md#mustersyncbehind
+              runbook: docs/troubleshooting.md#mustersyncbehind
   - interval: 1m
     input_series:
       - { series: 'consul_sync_refused{job="muster", instance="a"}', values: '3x60' }
@@ -90,7 +90,7 @@ tests:
           - exp_labels: { severity: warning, job: muster, instance: a }
             exp_annotations:
               summary: '3 entries of a cannot be synced because their ACL token lacks permission'
-              runbook: docs/monitoring.md#mustersyncrefused
+              runbook: docs/troubleshooting.md#mustersyncrefused
   - interval: 1m
     input_series:
       - { series: 'consul_agent_tls_cert_expiry{job="muster", instance="a"}', values: '864000x120' }
@@ -101,7 +101,7 @@ tests:
           - exp_labels: { severity: warning, job: muster, instance: a }
             exp_annotations:
               summary: 'the certificate of a expires in 10d 0h 0m 0s'
-              runbook: docs/monitoring.md#mustercertificateexpires
+              runbook: docs/troubleshooting.md#mustercertificateexpires
   - interval: 1m
     input_series:
       - { series: 'consul_runtime_event_loop_lag_seconds{job="muster", instance="a"}', values: '1x60' }
@@ -112,7 +112,7 @@ tests:
           - exp_labels: { severity: warning, job: muster, instance: a }
             exp_annotations:
               summary: 'the event loop of a lags by 1s'
-              runbook: docs/monitoring.md#mustereventloopbusy
+              runbook: docs/troubleshooting.md#mustereventloopbusy
   - interval: 1m
     input_series:
       - { series: 'consul_dns_failed{job="muster", instance="a"}', values: '0+6x60' }
@@ -124,7 +124,7 @@ tests:
           - exp_labels: { severity: warning, job: muster, instance: a }
             exp_annotations:
               summary: 'a fails 10% of its DNS queries'
-              runbook: docs/monitoring.md#musterdnsfailing
+              runbook: docs/troubleshooting.md#musterdnsfailing
   # A healthy agent triggers no alerts.
   - interval: 1m
     input_series:

@@ -1,4 +1,4 @@
-# Prometheus alerting rules. docs/monitoring.md explains each alert and how to respond.
+# Prometheus alerting rules. docs/troubleshooting.md explains each alert and how to respond.
 groups:
   - name: muster
     rules:
@@ -8,74 +8,74 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: 'Prometheus cannot scrape {{ $labels.instance }}'
-          runbook: docs/monitoring.md#musteragentdown
+          runbook: docs/troubleshooting.md#musteragentdown
       - alert: MusterNoLeader
         expr: consul_cluster_has_leader == 0
         for: 1m
         labels: { severity: critical }
         annotations:
           summary: '{{ $labels.instance }} has no cluster leader; registrations and writes fail'
-          runbook: docs/monitoring.md#musternoleader
+          runbook: docs/troubleshooting.md#musternoleader
       - alert: MusterStoreFull
         expr: consul_store_full == 1
         for: 0m
         labels: { severity: critical }
         annotations:
           summary: 'the etcd of {{ $labels.instance }} rejects writes because it exceeded its storage quota'
-          runbook: docs/monitoring.md#musterstorefull
+          runbook: docs/troubleshooting.md#musterstorefull
       - alert: MusterEtcdNearQuota
         expr: consul_etcd_size_bytes / consul_etcd_quota_bytes > 0.8
         for: 10m
         labels: { severity: warning }
         annotations:
           summary: 'the etcd of {{ $labels.instance }} has used {{ $value | humanizePercentage }} of its quota'
-          runbook: docs/monitoring.md#musteretcdnearquota
+          runbook: docs/troubleshooting.md#musteretcdnearquota
       - alert: MusterMembersFailed
         expr: max by (job) (consul_cluster_members{status="failed"}) > 0
         for: 10m
         labels: { severity: warning }
         annotations:
           summary: '{{ $value }} agents have failed and not recovered'
-          runbook: docs/monitoring.md#mustermembersfailed
+          runbook: docs/troubleshooting.md#mustermembersfailed
       - alert: MusterConfigurationBroken
         expr: consul_reload_oldest_error_seconds > 900
         for: 0m
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.instance }} has had configuration errors for {{ $value | humanizeDuration }}'
-          runbook: docs/monitoring.md#musterconfigurationbroken
+          runbook: docs/troubleshooting.md#musterconfigurationbroken
       - alert: MusterSyncBehind
         expr: consul_sync_lag_seconds > 60
         for: 2m
         labels: { severity: warning }
         annotations:
           summary: 'catalog sync on {{ $labels.instance }} is {{ $value | humanizeDuration }} behind'
-          runbook: docs/monitoring.md#mustersyncbehind
+          runbook: docs/troubleshooting.md#mustersyncbehind
       - alert: MusterSyncRefused
         expr: consul_sync_refused > 0
         for: 10m
         labels: { severity: warning }
         annotations:
           summary: '{{ $value }} entries of {{ $labels.instance }} cannot be synced because their ACL token lacks permission'
-          runbook: docs/monitoring.md#mustersyncrefused
+          runbook: docs/troubleshooting.md#mustersyncrefused
       - alert: MusterCertificateExpires
         expr: consul_agent_tls_cert_expiry < 14 * 86400
         for: 1h
         labels: { severity: warning }
         annotations:
           summary: 'the certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}'
-          runbook: docs/monitoring.md#mustercertificateexpires
+          runbook: docs/troubleshooting.md#mustercertificateexpires
       - alert: MusterEventLoopBusy
         expr: consul_runtime_event_loop_lag_seconds > 0.5
         for: 5m
         labels: { severity: warning }
         annotations:
           summary: 'the event loop of {{ $labels.instance }} lags by {{ $value | humanizeDuration }}'
-          runbook: docs/monitoring.md#mustereventloopbusy
+          runbook: docs/troubleshooting.md#mustereventloopbusy
       - alert: MusterDnsFailing
         expr: rate(consul_dns_failed[5m]) / rate(consul_dns_queries[5m]) > 0.05
         for: 5m
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.instance }} fails {{ $value | humanizePercentage }} of its DNS queries'
-          runbook: docs/monitoring.md#musterdnsfailing
+          runbook: docs/troubleshooting.md#musterdnsfailing

@@ -125,7 +125,7 @@ t.test('every block in the documents is right, and of a language that somebody l
 
 t.test('every command that the texts name is one, with its flags', async t => {
   // That page has names of certificates, which begin with the same word.
-  for (const { name, text } of documents.filter(({ name }) => name !== 'docs/transport-security.md')) {
+  for (const { name, text } of documents.filter(({ name }) => name !== 'docs/reference/key-derivation.md')) {
     const named = text.match(/(?<=`muster )[a-z][^`]*/g) ?? []
     // A text may name a flag without its value.
     t.strictSame(await complaints(named.map(line => line.replace(/ -[a-z-]+$/, '$&=1'))), [], name)
@@ -134,7 +134,7 @@ t.test('every command that the texts name is one, with its flags', async t => {
 
 t.test('a wrong block is found', async t => {
   const wrong = async (language: string, text: string): Promise<readonly string[]> =>
-    (await judges[language]?.({ language, text, line: 1 }, 'docs/start.md:1')) ?? []
+    (await judges[language]?.({ language, text, line: 1 }, 'docs/getting-started.md:1')) ?? []
   t.match(await wrong('json5', '{ service: { nmae: "web" } }'), [/nmae/])
   t.match(await wrong('hcl', 'servcie "web" { policy = "write" }'), [/servcie/])
   t.match(await wrong('sh', 'if muster members'), [/syntax error/])

@@ -1,14 +1,11 @@
 // @requires root ip bash coreutils curl dig etcd openssl
 import path from 'node:path'
 import t from 'tap'
-import { documents } from './support/documents.js'
-import { blocksOf, runBlocks, runDocument } from './support/shell-document.js'
+import { documents, tutorials } from './support/documents.js'
+import { blocksOf, runBlocks, runTutorial, tutorialBlocks } from './support/shell-document.js'
 
-/** Pages that are stories: each command counts on those before it. */
-const stories = ['docs/start.md', 'docs/access-control.md', 'docs/secure-cluster.md']
-
-for (const document of stories)
-  t.test(`every command of ${document} does what the page says`, t => runDocument(t, document))
+for (const tutorial of [tutorials.firstService, tutorials.acls, tutorials.secureCluster])
+  t.test(`the tutorial "${tutorial[1]}" works as documented`, t => runTutorial(t, tutorial))
 
 /**
  * What somebody has who moves over: a Consul with an agent on another machine, for which muster stands, with the data
@@ -40,8 +37,8 @@ app=$!
 muster ready -wait=60s -http-addr=http://192.0.2.31:8500
 `
 
-t.test('every step of docs/migrate-from-consul.md, and the way back, does what the page says', t =>
-  runDocument(t, 'docs/migrate-from-consul.md', consul),
+t.test('the migration from Consul and its rollback work as documented', t =>
+  runTutorial(t, tutorials.migration, consul),
 )
 
 /** What the other pages speak of: an agent on the files of the example, and a file with a mistake. */
@@ -55,10 +52,16 @@ echo '{
 }' > conf/web3.json
 muster agent -dev -node=my-host -config-dir=example > agent.log 2>&1 &
 muster ready -wait=60s
+# The HTTP check of web3 has run and passed.
+timeout 30 sh -c 'until muster checks | grep "web3.*passing.*200 OK"; do sleep 0.2; done'
 `
 
-t.test('what all other pages show on a console is what it shows', t => {
-  const elsewhere = [...stories, 'docs/migrate-from-consul.md', 'docs/clusters.md']
-  const others = documents.map(({ name }) => name).filter(name => !elsewhere.includes(name))
-  return runBlocks(t, { blocks: others.flatMap(name => blocksOf(name, 'console')), before: example })
+t.test('every console block outside the tutorials prints what it shows', t => {
+  const inTutorials = new Set(
+    Object.values(tutorials).flatMap(tutorial => tutorialBlocks(tutorial).map(({ where }) => where)),
+  )
+  const blocks = documents
+    .flatMap(({ name }) => blocksOf(name, 'console'))
+    .filter(({ where }) => !inTutorials.has(where))
+  return runBlocks(t, { blocks, before: example })
 })

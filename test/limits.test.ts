@@ -4,8 +4,8 @@ import { runInNewContext } from 'node:vm'
 import t from 'tap'
 
 /**
- * Where each row of docs/limits.md gets its value: `FILE EXPRESSION`, where the expression starts with a constant of
- * that file. A row with a key and no entry here has the key's default. Times are in milliseconds.
+ * Where each row of docs/reference/limits.md gets its value: `FILE EXPRESSION`, where the expression starts with a
+ * constant of that file. A row with a key and no entry here has the key's default. Times are in milliseconds.
  */
 const sources: Readonly<Record<string, string>> = {
   'URL and headers': 'config/resolve/http defaultHeaderBytes',
@@ -26,7 +26,8 @@ const sources: Readonly<Record<string, string>> = {
   'Large responses that clients have not read yet': 'http/answer/unread-answers defaultUnreadLimits.bytes',
   'Time in which a client reads nothing of a large response':
     'http/answer/unread-answers defaultUnreadLimits.timeoutMs',
-  '`watch` parameters of a [stream](web-page.md)': 'http/routes/agent-stream maxWatches',
+  '`watch` parameters of a [stream](../finding-services.md#streaming-several-queries)':
+    'http/routes/agent-stream maxWatches',
   'Responses held by one stream': 'http/answer/stream-memory maxStreamBytes',
   'Responses held by all streams': 'http/answer/stream-memory maxTotalBytes',
   'Log lines waiting for a `monitor` client': 'http/routes/agent-monitor monitorBacklog.lines',
@@ -134,7 +135,7 @@ const defaultOf = (key: string): number =>
     String(key.split('.').reduce<SchemaNode | undefined>((node, part) => node?.properties?.[part], schema)?.default),
   )
 
-const rows = read('docs/limits.md')
+const rows = read('docs/reference/limits.md')
   .split('\n')
   .filter(line => /^\| (?!Limit \||---)/.test(line))
   .map(line => {

@@ -45,7 +45,7 @@ t.test('every link of the documents leads to a file and, where it names one, to 
     }
   t.ok(links > 100)
   t.match(problem('README.md', 'docs/nowhere.md'), /no file/)
-  t.match(problem('README.md', 'docs/start.md#nowhere'), /no such heading/)
+  t.match(problem('README.md', 'docs/getting-started.md#nowhere'), /no such heading/)
 })
 
 t.test('every file that a document names in backticks exists', async t => {

@@ -9,7 +9,8 @@ import { fencedBlocks } from './support/shell-document.js'
 import { temporaryDirectory } from './support/temporary-directory.js'
 import { until } from './support/until.js'
 
-const page = fs.readFileSync('docs/monitoring.md', 'utf8')
+const page = fs.readFileSync('docs/operations.md', 'utf8')
+const runbooks = fs.readFileSync('docs/troubleshooting.md', 'utf8')
 const rules = fs.readFileSync('monitoring/alerts.yml', 'utf8')
 const found = (text: string, pattern: RegExp): readonly string[] =>
   [...text.matchAll(pattern)].map(([, first = '']) => first)
@@ -49,7 +50,7 @@ async function startPrometheus(t: Test, agent: AgentProcess): Promise<string> {
   return `http://${address}`
 }
 
-t.test('every alert fires when it should, and has its part of the page', async t => {
+t.test('every alert fires when it should, and has a runbook', async t => {
   for (const args of [
     ['check', 'rules', 'monitoring/alerts.yml'],
     ['test', 'rules', 'monitoring/alerts.test.yml'],
@@ -58,7 +59,7 @@ t.test('every alert fires when it should, and has its part of the page', async t
     t.equal(code, 0, out + err)
   }
   const alerts = found(rules, /alert: (\w+)/g)
-  t.strictSame(found(page, /^### (\w+)$/gm), alerts)
+  t.strictSame(found(runbooks, /^### (\w+)$/gm), alerts)
   const tried = fs.readFileSync('monitoring/alerts.test.yml', 'utf8')
   t.strictSame(found(tried, /alertname: (\w+)/g), alerts)
 })
@@ -84,7 +85,7 @@ t.test('Prometheus scrapes an agent, and has what the dashboard, the alerts and 
     'consul_store_full',
     'consul_agent_tls_cert_expiry',
   ]
-  const named = new Set(found([...questions(), page].join('\n'), /\b(consul_\w+)/g))
+  const named = new Set(found([...questions(), page, runbooks].join('\n'), /\b(consul_\w+)/g))
   for (const name of named) {
     const metric = name.replace(/_bucket$/, '')
     t.ok(elsewhere.includes(name) || shown.includes(`# TYPE ${metric} `), name)

@@ -21,8 +21,8 @@ t.test('what the example configuration suggests in comments is valid too', async
   }
 })
 
-t.test('docs/configuration.md has an example of every kind of check', async t => {
-  const page = fs.readFileSync('docs/configuration.md', 'utf8')
+t.test('docs/services-and-checks.md has an example of every kind of check', async t => {
+  const page = fs.readFileSync('docs/services-and-checks.md', 'utf8')
   for (const target of checkKinds.flatMap(kind => kind.targets))
     t.match(page, new RegExp(`\\{ id: .* ${target}: `), target)
 })

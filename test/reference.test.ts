@@ -29,7 +29,10 @@ const schemaOf = (part: string): KeySchema =>
   JSON.parse(fs.readFileSync(`schemas/${part}.schema.json`, 'utf8')) as KeySchema
 
 t.test('the reference is what the program says of itself', async t => {
-  const { referencePages } = (await import(pathToFileURL(path.resolve('tools/reference.mjs')).href)) as {
+  const { referencePages, handWrittenPages } = (await import(
+    pathToFileURL(path.resolve('tools/reference.mjs')).href
+  )) as {
+    handWrittenPages: readonly string[]
     referencePages: (sources: object) => Promise<Readonly<Record<string, string>>>
   }
   const pages = await referencePages({
@@ -44,17 +47,17 @@ t.test('the reference is what the program says of itself', async t => {
     Router,
     endpointAt,
   })
-  t.strictSame([...files.map(name => `reference/${name}`), 'consul.md'].sort(), Object.keys(pages).sort())
+  t.strictSame(files.toSorted(), [...Object.keys(pages), ...handWrittenPages].sort())
   for (const [name, text] of Object.entries(pages))
     t.ok(
-      fs.readFileSync(path.join('docs', name), 'utf8') === `${text}\n`,
-      `docs/${name} is out of date: run "node tools/reference.mjs"`,
+      fs.readFileSync(path.join(folder, name), 'utf8') === `${text}\n`,
+      `${folder}/${name} is out of date: run "node tools/reference.mjs"`,
     )
 })
 
 t.test('every key that files may have is in the reference, or among those of Consul alone', async t => {
-  const text = ['reference/configuration.md', 'reference/declarations.md', 'consul.md']
-    .map(name => fs.readFileSync(path.join('docs', name), 'utf8'))
+  const text = ['configuration.md', 'declarations.md', 'consul.md']
+    .map(name => fs.readFileSync(path.join(folder, name), 'utf8'))
     .join('')
   for (const part of ['agent', 'service', 'check', 'watch'])
     for (const key of Object.keys(schemaOf(part).properties ?? {}))

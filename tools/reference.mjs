@@ -1,6 +1,6 @@
 #!/usr/bin/env node
-// Generates docs/reference from the CLI help, schemas/ and src/http/routes, and docs/consul.md, which lists the
-// differences from Consul. test/reference.test.ts fails if a page is out of date.
+// Generates docs/reference from the CLI help, schemas/, src/http/routes and the notes on differences from Consul.
+// test/reference.test.ts fails if a page is out of date.
 //   node tools/reference.mjs
 import fs from 'node:fs'
 import path from 'node:path'
@@ -39,7 +39,10 @@ function recorded() {
   return { examples: stepsOf('examples.json'), recordings: others.flatMap(stepsOf) }
 }
 
-/** Returns all pages by their path under docs/, given the result of `loadSources`. */
+/** The pages of docs/reference that are not generated. */
+export const handWrittenPages = ['key-derivation.md', 'limits.md']
+
+/** Returns the generated pages by their path under docs/reference, given the result of `loadSources`. */
 export async function referencePages(sources) {
   const { commands, sharedFlags, flagUsage, checkKinds, entryKeys, runKeys, allRoutes, parameters } = sources
   const loaded = await Promise.all(
@@ -49,22 +52,20 @@ export async function referencePages(sources) {
     ['agent', 'service', 'check', 'watch'].map(part => [part, readJson(`schemas/${part}.schema.json`)]),
   )
   const routes = allRoutes(anything)
-  const pages = {
+  return {
     'configuration.md': configurationPage(schemas.agent),
     'declarations.md': declarationsPage({ schemas, checkKinds, entryKeys, runKeys }),
     ...httpPages({ routes, parameters, ...recorded(), endpointAt: finderOf(routes, sources) }),
     'command-line.md': commandLinePage({ commands: loaded, shared: sharedFlags, usageOf: flagUsage }),
-  }
-  return {
-    ...Object.fromEntries(Object.entries(pages).map(([name, text]) => [`reference/${name}`, text])),
     'consul.md': consulPage({ endpoints: endpointsOf(routes), commands, schemas }),
   }
 }
 
 if (process.argv[1] !== undefined && path.resolve(process.argv[1]) === fileURLToPath(import.meta.url)) {
-  const folder = path.join(root, 'docs')
+  const folder = path.join(root, 'docs/reference')
   const pages = await referencePages(await loadSources(root))
-  fs.rmSync(path.join(folder, 'reference'), { recursive: true, force: true })
+  for (const name of fs.readdirSync(folder))
+    if (!handWrittenPages.includes(name)) fs.rmSync(path.join(folder, name), { recursive: true })
   for (const [name, text] of Object.entries(pages)) {
     fs.mkdirSync(path.dirname(path.join(folder, name)), { recursive: true })
     fs.writeFileSync(path.join(folder, name), `${text}\n`)

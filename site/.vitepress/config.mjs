@@ -25,11 +25,11 @@ const first = {
     tagline,
     image: {
       src: `/${picture}`,
-      alt: 'A file is read by the agent of its machine, checked, told to the catalog, and answered for',
+      alt: 'An agent reads a service definition, runs its checks and syncs it to the catalog',
     },
     actions: [
-      { text: 'Start in five minutes', link: '/start' },
-      { text: 'Install', link: '/install', theme: 'alt' },
+      { text: 'Get started', link: '/getting-started' },
+      { text: 'Install', link: '/install-and-upgrade', theme: 'alt' },
     ],
   },
 }
@@ -46,7 +46,7 @@ const vueFromHere = {
 
 export default {
   title: 'muster',
-  description: 'Service discovery from files: checked, catalogued and answered over DNS and HTTP, within milliseconds',
+  description: 'Service discovery from files: health checks, DNS and an HTTP API, compatible with Consul',
   lang: 'en',
   base,
   srcDir: '..',
@@ -60,6 +60,8 @@ export default {
     languageAlias: { conf: 'ini' },
     config: md => {
       md.use(linksOfTheRepository, { repository, linked })
+      // Without v-pre, Vue evaluates `{{ }}` in inline code.
+      md.renderer.rules.code_inline = (tokens, i) => `<code v-pre>${md.utils.escapeHtml(tokens[i].content)}</code>`
     },
   },
   vite: {
@@ -80,6 +82,6 @@ export default {
       items: pages.map(page => ({ text: page.title, link: `/${pageOf(path.join('docs', page.file))}` })),
     })),
     nav: [{ text: `Version ${version}`, link: '/changelog' }],
-    docFooter: { prev: 'Before', next: 'Next' },
+    docFooter: { prev: 'Previous', next: 'Next' },
   },
 }

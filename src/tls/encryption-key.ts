@@ -5,8 +5,8 @@ import { createCertificate, type Issuer } from './certificate.js'
 import { readIssuer } from './issuer.js'
 
 /**
- * Two CAs that every holder of the key derives identically, byte for byte. docs/transport-security.md specifies the
- * format.
+ * Two CAs that every holder of the key derives identically, byte for byte. docs/reference/key-derivation.md
+ * specifies the format.
  */
 export interface EncryptionKey {
   /** The value of `encrypt`. Secret; never logged. */

@@ -27,7 +27,9 @@ t.test('a healthy agent, with names that nobody forwards', async t => {
   const of = (topic: string): readonly Finding[] => findings.filter(({ Topic }) => Topic === topic)
   t.match(of('agent'), [{ State: 'good', Found: /ready/ }])
   t.matchStrict(of('configuration'), [{ State: 'good', Remedy: '' }])
-  t.match(of('names'), [{ State: 'warning', Found: /cannot resolve consul\.service\.consul/, Remedy: /docs\/dns\.md/ }])
+  t.match(of('names'), [
+    { State: 'warning', Found: /cannot resolve consul\.service\.consul/, Remedy: /docs\/finding-services\.md/ },
+  ])
   t.match(of('disk'), [{ Found: /GB are free/ }])
   t.ok(of('files').length > 0)
   t.strictSame(of('ports'), [], 'they are its own')

@@ -6,7 +6,7 @@ import { testKeys } from '../support/identity.js'
 import { until } from '../support/until.js'
 import { Writers } from './writers.js'
 
-/** Settings of agents, by the rounds of docs/transport-security.md: all have one before any gets the next. */
+/** Settings of agents, by the rounds of docs/security.md: all have one before any gets the next. */
 export const rounds = {
   clear: {},
   understandsBoth: { encrypt: testKeys.one, encrypt_verify_incoming: false, encrypt_verify_outgoing: false },

@@ -221,8 +221,8 @@ consul agent -config-dir=consul.d -data-dir=consul-data -node=app-1 > consul.log
 until consul catalog nodes -http-addr=http://192.0.2.10:8500 -service=web | grep app-1; do sleep 0.2; done
 `
 
-void t.test('every step of docs/migrate-from-consul.md, and the way back', { skip }, async t => {
-  const page = fs.readFileSync('docs/migrate-from-consul.md', 'utf8')
+void t.test('every step of docs/coming-from-consul.md, and the way back', { skip }, async t => {
+  const page = fs.readFileSync('docs/coming-from-consul.md', 'utf8')
   // What an archive has that is left out differs from one version of Consul to the next.
   const own = page.replace(/( \| tail) -3\n[^]*?(?=```)/, '$1 -1\n   ... records ...: internal Consul bookkeeping\n')
   const file = `${temporaryDirectory(t)}/page.md`

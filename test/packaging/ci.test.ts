@@ -156,8 +156,8 @@ t.test('the hook for pre-commit judges the files that it is given', async t => {
   t.match(await commit('conf/good.json', 'bad one.json'), { code: 1, err: /bad one\.json:1:29 error unknown-key/ })
 })
 
-t.test('the examples in docs/configuration.md use what there is', async t => {
-  const page = fs.readFileSync('docs/configuration.md', 'utf8')
+t.test('the examples in docs/services-and-checks.md use what there is', async t => {
+  const page = fs.readFileSync('docs/services-and-checks.md', 'utf8')
   const section = page.slice(page.indexOf('## Validate in CI'))
   const examples = fencedBlocks(section, 'yaml').map(({ text }) => JSON.stringify(yaml('example', text)))
   t.equal(examples.length, 3)

@@ -9,3 +9,12 @@ export const documents: readonly { readonly name: string; readonly text: string 
     .map(name => path.join('docs', String(name)))
     .filter(name => name.endsWith('.md')),
 ].map(name => ({ name, text: fs.readFileSync(name, 'utf8') }))
+
+/** The sections of the manual that the tests run from top to bottom, as file and heading. */
+export const tutorials = {
+  firstService: ['docs/getting-started.md', 'Run your first service'],
+  cluster: ['docs/clusters.md', 'Try a cluster on one machine'],
+  secureCluster: ['docs/security.md', 'Set up a secure cluster'],
+  acls: ['docs/security.md', 'ACLs'],
+  migration: ['docs/coming-from-consul.md', 'Migrate a cluster'],
+} as const

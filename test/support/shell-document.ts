@@ -42,18 +42,45 @@ const stepsOf = ({ language, text }: Block): readonly Step[] =>
           return { command: part.slice(0, end), prints: part.slice(end + 1) }
         })
 
-/** What a document shows, where `...` stands for anything within a line. */
-const shown = (text: string): RegExp =>
-  new RegExp(
-    `^${text
-      .trimEnd()
-      .replace(/[\\^$*+?.()|[\]{}]/g, '\\$&')
-      .replaceAll('\\.\\.\\.', '.+')}\\s*$`,
+/** Values that differ from run to run: UUIDs, timestamps, ages, indexes and the padding of table columns. */
+const varying = [
+  /[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}/,
+  /\d{4}-\d\d-\d\d [\d:.]+/,
+  /(?<= {2})\d+s(?= {2})/,
+  /(?<=index |"index":")\d+/,
+  /(?<=\w) {2,}/,
+].map(({ source }) => source)
+
+/** Matches the output that a document shows. Varying values match others of their kind, and `...` any text. */
+function shown(text: string): RegExp {
+  const token = new RegExp([...varying, '\\.{3}', '[^]'].map(source => `(${source})`).join('|'), 'g')
+  const patterns = [...varying, '.+']
+  const parts = [...text.trimEnd().matchAll(token)].map(
+    ([literal, ...groups]) => patterns[groups.indexOf(literal)] ?? literal.replace(/[\\^$*+?.()|[\]{}]/, '\\$&'),
   )
+  return new RegExp(`^${parts.join('')}\\s*$`)
+}
 
 /** Runs the `sh` and `console` blocks of a document in order, as a reader would. */
 export const runDocument = (t: Test, file: string, before = ''): Promise<void> =>
   runBlocks(t, { blocks: blocksOf(file, 'sh', 'console'), before })
+
+/** A `##` section of a document whose commands build on each other. */
+export type Tutorial = readonly [file: string, heading: string]
+
+/** Returns the `sh` and `console` blocks of a tutorial. Throws if the section is missing or has none. */
+export function tutorialBlocks([file, heading]: Tutorial): readonly PlacedBlock[] {
+  const lines = fs.readFileSync(file, 'utf8').split('\n')
+  const sectionOf = ({ line }: Block): string | undefined =>
+    lines.slice(0, line).findLast(text => text.startsWith('## '))
+  const blocks = blocksOf(file, 'sh', 'console').filter(block => sectionOf(block) === `## ${heading}`)
+  if (blocks.length === 0) throw new Error(`${file} has no commands under the heading "${heading}"`)
+  return blocks
+}
+
+/** Runs the commands of a tutorial in order, after the commands in `before`. */
+export const runTutorial = (t: Test, tutorial: Tutorial, before = ''): Promise<void> =>
+  runBlocks(t, { blocks: tutorialBlocks(tutorial), before })
 
 /** The blocks of a document in some languages, with where they stand. */
 export const blocksOf = (file: string, ...languages: readonly string[]): readonly PlacedBlock[] =>

@@ -6,7 +6,7 @@ import { writePem } from '../support/authority.js'
 import { run } from '../support/run.js'
 import { temporaryDirectory } from '../support/temporary-directory.js'
 
-/** The vectors of docs/transport-security.md. */
+/** The vectors of docs/reference/key-derivation.md. */
 const vectors = [
   {
     key: 'AAECAwQFBgcICQoLDA0ODw==',

@@ -5,11 +5,11 @@ const durations = 'Write durations as `300ms`, `5s`, `2m` or `1h30m`; days are n
 
 const agentIntroduction = `# Configuration keys
 
-This page lists all agent settings by topic. A configuration file is JSON, JSON5 or HCL and can contain any of these keys. [The guide](../configuration.md) explains
+This page lists all agent settings by topic. A configuration file is JSON, JSON5 or HCL and can contain any of these keys. [The guide](../services-and-checks.md) explains
 how files are merged. ${durations}
 
 A *live* setting takes effect as soon as its file changes, like services, checks and watches. For a *restart* setting, the agent reports the change and uses the
-previous value until you restart it. Aliases, and Consul keys that have no effect in muster, are listed under [differences from Consul](../consul.md).`
+previous value until you restart it. Aliases, and Consul keys that have no effect in muster, are listed under [differences from Consul](consul.md).`
 
 const declarationsIntroduction = `# Services, checks and watches
 

@@ -1,5 +1,5 @@
 // Hand-written notes on how muster's endpoints, commands and keys differ from Consul 1.10. Used to generate
-// docs/consul.md.
+// docs/reference/consul.md.
 
 const aliasRights =
   'an alias check requires read permission on its target, because it exposes the output of that target'
@@ -30,7 +30,7 @@ export const endpointNotes = {
   '/v1/agent/self':
     "has no gossip statistics; `Version` is `1.10.0`, which clients use for feature detection, and muster's version is in `MusterVersion`; a member's `build` tag contains both, as in `1.10.0:0.1.0`; `DebugConfig` contains only settings that apply to muster; `Stats` and `Coord` may be up to a second old",
   '/v1/agent/members':
-    'adds `UnheardSince` to members whose status is unknown because there is no leader; statuses are based on leases, see [failure detection times](production.md#failure-detection-times)',
+    'adds `UnheardSince` to members whose status is unknown because there is no leader; statuses are based on leases, see [failure detection times](../clusters.md#failure-detection)',
   '/v1/agent/services': 'each entry also reports its source',
   '/v1/agent/service/*':
     "also reports the source of the service, with the token's accessor ID if it was registered through the API; `?node=` forwards the request to that node's agent",

@@ -12,8 +12,8 @@ import { anchor, blocks, code, plain, table } from './markdown.mjs'
 const introduction = `# Differences from Consul 1.10
 
 muster supports every endpoint, command and configuration key of Consul 1.10 except those of the service mesh. See the references for the
-[HTTP API](reference/http-api.md), the [command line](reference/command-line.md), [configuration keys](reference/configuration.md) and
-[services, checks and watches](reference/declarations.md). This page lists the differences. Anything not listed here behaves as in Consul.
+[HTTP API](http-api.md), the [command line](command-line.md), [configuration keys](configuration.md) and
+[services, checks and watches](declarations.md). This page lists the differences. Anything not listed here behaves as in Consul.
 
 **Not supported:** the service mesh (Connect, intentions, proxies, gateways, config entries). Consul Enterprise keys (namespaces, partitions, segments, audit, read
 replicas) are accepted but have no effect. Requests that specify a namespace or a partition are rejected.
@@ -54,7 +54,7 @@ export function consulPage({ endpoints, commands, schemas }) {
       ['command', 'description'],
       ownCommands.map(own => {
         const { name, summary } = commands.find(({ name }) => name === own)
-        return [`[${code(name)}](reference/command-line.md${anchor(name)})`, plain(summary)]
+        return [`[${code(name)}](command-line.md${anchor(name)})`, plain(summary)]
       }),
     ),
     '## Configuration keys',

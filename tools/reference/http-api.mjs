@@ -28,7 +28,7 @@ export const endpointsOf = routes =>
     entries.map(({ path, operation: { summary } }) => ({
       path,
       summary,
-      place: `reference/${file}${anchor(summary)}`,
+      place: `${file}${anchor(summary)}`,
     })),
   )
 
@@ -65,12 +65,12 @@ const overview = (pages, { common, waiting, freshness, cached }) =>
   blocks(
     `# HTTP API
 
-muster implements the HTTP API of Consul 1.10 and adds some endpoints; see the [differences](../consul.md). Every agent serves the API, by default on port 8500. In a path, \`*\` is a name, an ID
+muster implements the HTTP API of Consul 1.10 and adds some endpoints; see the [differences](consul.md). Every agent serves the API, by default on port 8500. In a path, \`*\` is a name, an ID
 or a key. Request and response bodies are JSON unless noted, with field names such as \`NodeName\` and \`ID\`. The IDs, times and indexes in the examples will differ from yours.`,
     `## Common parameters
 
 Send an ACL token in the \`X-Consul-Token\` header or as \`Authorization: Bearer\`. Permissions use the same notation as the CLI: \`service:read\` is the permission to
-read services, granted by [ACL rules](../access-control.md). List endpoints omit entries that the token cannot read, and then set \`X-Consul-Results-Filtered-By-ACLs\`.
+read services, granted by [ACL rules](../security.md#acls). List endpoints omit entries that the token cannot read, and then set \`X-Consul-Results-Filtered-By-ACLs\`.
 
 Endpoints that accept \`dc\` are served by the servers of that datacenter. Endpoints that accept \`node\` apply to one agent and are forwarded to that node's agent.
 All other endpoints apply to the agent that receives the request.`,

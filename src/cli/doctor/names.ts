@@ -35,7 +35,7 @@ export async function examineNames(patient: DoctorContext): Promise<readonly Doc
           topic: 'names',
           state: 'warning',
           found: `programs on this machine cannot resolve ${name}: ${forwarded}`,
-          remedy: `configure the name server in /etc/resolv.conf to forward .${domain} to ${at}; see docs/dns.md`,
+          remedy: `configure the name server in /etc/resolv.conf to forward .${domain} to ${at}; see docs/finding-services.md`,
         },
   ]
 }

@@ -1,4 +1,4 @@
-/** The alternative to cloud auto-join, as given in diagnostics and in docs/consul.md. */
+/** The alternative to cloud auto-join, as given in diagnostics and in docs/reference/consul.md. */
 export const insteadOfCloudJoin =
   'use a DNS name that resolves to the servers, list their addresses, or have a script write them to a file in this directory, '
   + 'as {"retry_join": [...]}'
