@@ -1,4 +1,4 @@
-// @requires root ip bash coreutils curl dig etcd openssl
+// @requires root ip bash coreutils curl dig etcd openssl pgrep
 import t from 'tap'
 import { tutorials } from './support/documents.js'
 import { runTutorial } from './support/shell-document.js'

@@ -1,4 +1,4 @@
-// @requires root ip bash coreutils curl dig etcd openssl
+// @requires root ip bash coreutils curl dig etcd openssl python3
 import path from 'node:path'
 import t from 'tap'
 import { documents, tutorials } from './support/documents.js'
