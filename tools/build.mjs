@@ -85,7 +85,7 @@ async function bundleTests() {
     // What nobody calls would count as reached by `npm run coverage` if it were left out.
     treeShaking: false,
     // tap is the one below build/; the others find files of theirs at run time.
-    external: [...unbundled, 'tap', 'playwright-core', 'protobufjs'],
+    external: [...unbundled, 'tap', 'playwright-core', 'protobufjs', '@grpc/grpc-js'],
     format: 'esm',
     platform: 'node',
     target: 'node20.19',

@@ -1,6 +1,6 @@
 /**
  * Packages that are not bundled. All others are, because resolving and reading their 400 files would add a third of the
- * agent's startup time. lmdb has a native module, few agents load grpc-js, and cosmiconfig loads typescript only for a
+ * agent's startup time. lmdb has a native module and cosmiconfig loads typescript only for a
  * file type that muster does not read.
  */
-export const unbundled = ['lmdb', '@grpc/grpc-js', 'typescript']
+export const unbundled = ['lmdb', 'typescript']

@@ -1,11 +1,20 @@
-import type * as Library from '@grpc/grpc-js'
+import net from 'node:net'
+import { connect as connectTls } from 'node:tls'
+import { Call } from '../common/grpc/call.js'
+import { GrpcConnection } from '../common/grpc/connection.js'
+import { GrpcFault, grpcCode, grpcCodeName } from '../common/grpc/fault.js'
 import { bracketed, type HostPort } from '../common/host-port.js'
+import { lookUp } from '../common/look-up.js'
+import { MalformedMessage } from '../common/protobuf.js'
 import { readAddress } from '../common/service-ports.js'
-import { decodeServingStatus, encodeHealthRequest, servingStatusName } from './grpc-health.js'
-import type { CheckResult, CheckTls, PolledKind } from './types.js'
 import { withDeadline } from '../common/with-deadline.js'
+import { decodeServingStatus, encodeHealthRequest, servingStatusName } from './grpc-health.js'
+import type { CheckTls, PolledKind } from './types.js'
 
 type Options = Parameters<PolledKind<'grpc'>['run']>[0]
+
+/** The default of gRPC clients. */
+const maxMessageBytes = 4 * 1024 * 1024
 
 /** Calls grpc.health.v1.Health/Check: SERVING is passing, anything else critical. */
 export const grpc: PolledKind<'grpc'> = {
@@ -14,56 +23,69 @@ export const grpc: PolledKind<'grpc'> = {
     const at = await readAddress(options.address, 'tcp')
     if (typeof at === 'string') return { status: 'critical', output: at }
     const target = options.service === '' ? options.address : `${options.address}/${options.service}`
-    // Imported lazily, because it takes longer to load than the rest of the agent.
-    const library = await import('@grpc/grpc-js')
-    const client = open(library, options, at, tls)
-    const ended = await withDeadline<CheckResult>(signal, options.timeout, done => {
-      const call = client.makeUnaryRequest(
-        '/grpc.health.v1.Health/Check',
-        encodeHealthRequest,
-        decodeServingStatus,
-        options.service,
-        { deadline: Date.now() + options.timeout },
-        (error, status) => {
-          done(resultOf(target, library.status, error, status))
-        },
-      )
-      return () => {
-        call.cancel()
-      }
-    })
-    client.close()
-    if (ended !== 'timeout' && ended !== 'aborted') return ended
-    return { status: 'critical', output: `gRPC check ${target}: rpc error: code = DEADLINE_EXCEEDED desc = timed out` }
+    const ended = await withDeadline<number | GrpcFault>(signal, options.timeout, done =>
+      checkHealth(options, at, tls, done),
+    )
+    if (ended === 1) return { status: 'passing', output: `gRPC check ${target}: success` }
+    const result = typeof ended === 'string' ? new GrpcFault(grpcCode.deadline, 'timed out') : ended
+    const reason =
+      typeof result === 'number'
+        ? servingStatusName(result)
+        : `rpc error: code = ${grpcCodeName(result.code)} desc = ${result.details}`
+    return { status: 'critical', output: `gRPC check ${target}: ${reason}` }
   },
 }
 
-function open(library: typeof Library, options: Options, at: HostPort, tls: CheckTls): Library.Client {
-  const credentials = options.useTls
-    ? library.credentials.createFromSecureContext(tls.context(), { rejectUnauthorized: !options.tlsSkipVerify })
-    : library.credentials.createInsecure()
+/** Requests the serving status over a new connection. Returns a function that closes the connection. */
+function checkHealth(
+  options: Options,
+  at: HostPort,
+  tls: CheckTls,
+  done: (result: number | GrpcFault) => void,
+): () => void {
   const name = options.useTls ? options.tlsServerName || tls.serverName() : options.tlsServerName
-  const host = bracketed(at.host)
-  return new library.Client(`${host}:${at.port}`, credentials, {
-    // Each run makes its own direct connection, without DNS lookups for service configs.
-    'grpc.use_local_subchannel_pool': 1,
-    'grpc.enable_http_proxy': 0,
-    'grpc.service_config_disable_resolution': 1,
-    'grpc.enable_retries': 0,
-    ...(name === '' ? {} : { 'grpc.ssl_target_name_override': name, 'grpc.default_authority': name }),
-  })
-}
-
-function resultOf(
-  target: string,
-  codes: Readonly<Record<number, string>>,
-  error: Library.ServiceError | null,
-  status: number | undefined,
-): CheckResult {
-  if (error !== null) {
-    const code = codes[error.code] ?? error.code
-    return { status: 'critical', output: `gRPC check ${target}: rpc error: code = ${code} desc = ${error.details}` }
+  const servername = name || (net.isIP(at.host) === 0 ? at.host : '')
+  const address = { host: at.host, port: at.port, lookup: lookUp }
+  const socket = options.useTls
+    ? connectTls({
+        ...address,
+        ...(servername !== '' && { servername }),
+        secureContext: tls.context(),
+        rejectUnauthorized: !options.tlsSkipVerify,
+        ALPNProtocols: ['h2'],
+      })
+    : net.connect(address)
+  // The check's own deadline comes first, so that every timeout has the same output.
+  const timeout = Math.min(options.timeout + 1000, 2 ** 31 - 1)
+  const origin = `${options.useTls ? 'https' : 'http'}://localhost`
+  const connection = new GrpcConnection(socket, { name: options.address, origin, timeoutMs: timeout })
+  const metadata = {
+    ':authority': name || `${bracketed(at.host.replace(/%.*/, ''))}:${at.port}`,
+    // The header allows eight digits.
+    'grpc-timeout': `${Math.min(Math.ceil(options.timeout), 99_999_999)}m`,
   }
-  if (status === 1) return { status: 'passing', output: `gRPC check ${target}: success` }
-  return { status: 'critical', output: `gRPC check ${target}: ${servingStatusName(status ?? 0)}` }
+  let status: number | undefined
+  new Call(
+    connection,
+    { path: '/grpc.health.v1.Health/Check', metadata, timeout, maxMessageBytes },
+    {
+      begun: call => {
+        call.write(encodeHealthRequest(options.service), true)
+      },
+      message: bytes => {
+        if (status !== undefined) throw new GrpcFault(grpcCode.unimplemented, 'Too many responses received')
+        try {
+          status = decodeServingStatus(bytes)
+        } catch (error) {
+          throw error instanceof MalformedMessage ? new GrpcFault(grpcCode.internal, error.message) : error
+        }
+      },
+      end: fault => {
+        done(fault ?? status ?? new GrpcFault(grpcCode.unimplemented, 'No message received'))
+      },
+    },
+  )
+  return () => {
+    connection.close()
+  }
 }

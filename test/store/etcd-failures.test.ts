@@ -1,6 +1,6 @@
 import t from 'tap'
 import { isAuthError, isEndpointFault, isSafeToRetry, isUncertain } from '../../src/store/etcd/failures.js'
-import { GrpcFault, grpcCode } from '../../src/store/etcd/grpc/fault.js'
+import { GrpcFault, grpcCode } from '../../src/common/grpc/fault.js'
 
 const { invalid, unknown, unavailable, failedPrecondition, exhausted, unauthenticated, denied, deadline } = grpcCode
 

@@ -1,11 +1,15 @@
+import { sensitiveHeaders } from 'node:http2'
 import { MalformedMessage } from '../../common/protobuf.js'
 import { storeClosed } from '../errors.js'
 import { isAuthDisabled, isAuthError } from './failures.js'
-import { Call, type CallEvents } from './grpc/call.js'
-import { GrpcFault, grpcCode } from './grpc/fault.js'
+import { Call, type CallEvents } from '../../common/grpc/call.js'
+import { GrpcFault, grpcCode } from '../../common/grpc/fault.js'
 import { Link } from './link.js'
 import { methods, type Method } from './methods.js'
 import type { EtcdConnection } from './types.js'
+
+/** A page of the initial load can have hundreds of megabytes. */
+const maxMessageBytes = 2 ** 31 - 1
 
 export interface CallOptions {
   /** In milliseconds. */
@@ -172,7 +176,11 @@ export class EtcdChannel {
   ): Call {
     const link = this.#links[this.#at]
     if (this.#closed || link === undefined) throw storeClosed()
-    return new Call({ reach: link.reach, headers: link.headers(path, needsLeader, token), timeout }, events)
+    const metadata = {
+      ...(needsLeader && { hasleader: 'true' }),
+      ...(token !== undefined && { token, [sensitiveHeaders]: ['token'] }),
+    }
+    return new Call(link.connection(), { path, metadata, timeout, maxMessageBytes }, events)
   }
 
   #authenticated(options: { readonly timeout: number }): Promise<string | undefined> {

@@ -1,5 +1,5 @@
 import { MusterError, errorMessage } from '../../common/errors.js'
-import { GrpcFault, grpcCode } from './grpc/fault.js'
+import { GrpcFault, grpcCode } from '../../common/grpc/fault.js'
 
 const codeOf = (fault: unknown): number | undefined => (fault instanceof GrpcFault ? fault.code : undefined)
 

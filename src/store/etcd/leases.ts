@@ -7,7 +7,7 @@ import type { Caller } from './caller.js'
 import type { Stream } from './channel.js'
 import { isEndpointFault, isLeaseGone, noLeader } from './failures.js'
 import type { KeepAliveRequest, KeepAliveResponse } from './etcd-messages.js'
-import { GrpcFault, grpcCode } from './grpc/fault.js'
+import { GrpcFault, grpcCode } from '../../common/grpc/fault.js'
 import type { FeedSync } from './settle.js'
 import { methods } from './methods.js'
 

@@ -3,12 +3,10 @@ import type { ServerHttp2Stream } from 'node:http2'
 import net from 'node:net'
 import fc from 'fast-check'
 import t from 'tap'
-import { systemClock } from '../../../src/common/clock.js'
-import { GrpcFault } from '../../../src/store/etcd/grpc/fault.js'
-import { encodeHeaders } from '../../../src/store/etcd/grpc/hpack.js'
-import { Http2Connection, type StreamSink } from '../../../src/store/etcd/grpc/http2-connection.js'
-import { prefixed } from '../../../src/store/etcd/grpc/message-reader.js'
-import { channelTo, echo, node, respond } from './peers.js'
+import { Call } from '../../../src/common/grpc/call.js'
+import { GrpcConnection } from '../../../src/common/grpc/connection.js'
+import { prefixed } from '../../../src/common/grpc/message-reader.js'
+import { channelTo, echo, hostile, introduction, node, respond } from './peers.js'
 
 /** Only ends what hangs, on the busiest machine. */
 const timeout = 120_000
@@ -87,9 +85,9 @@ void t.test("a call's headers do not depend on earlier calls", async t => {
   await channel.call(echo, Buffer.alloc(0), { timeout, needsLeader: true })
   const plain = {
     ':method': 'POST',
-    ':scheme': 'http',
-    ':authority': 'localhost',
     ':path': '/test/Echo',
+    ':authority': 'localhost:80',
+    ':scheme': 'http',
     'te': 'trailers',
     'content-type': 'application/grpc',
   }
@@ -292,76 +290,46 @@ void t.test('an endpoint that cannot be reached', async t => {
   await t.rejects(channel.call(echo, Buffer.alloc(0), { timeout }), { code: 'STORE_CLOSED' })
 })
 
-void t.test('a connection by itself', async t => {
-  const open = async (
-    endpoint: string,
-    options: { readonly keepAlive: { intervalMs: number; timeoutMs: number }; readonly firstStreamId?: number },
-  ): Promise<Http2Connection> => {
-    const socket = net.connect(endpoint.replace('unix://', ''))
-    await new Promise(resolve => socket.once('connect', resolve))
-    const connection = new Http2Connection(socket, { clock: systemClock, ...options })
-    t.teardown(() => {
-      connection.close(new GrpcFault(1, 'the test is over'))
-    })
-    await connection.ready
-    return connection
-  }
-  const headers = encodeHeaders([
-    [':method', 'POST'],
-    [':scheme', 'http'],
-    [':authority', 'localhost'],
-    [':path', '/'],
-  ])
-  const outcome = (connection: Http2Connection): Promise<string> =>
+void t.test('a call that waits for a free stream was not sent', async t => {
+  let requests = 0
+  const endpoint = await node(t, { maxConcurrentStreams: 1 }, () => {
+    requests++
+  })
+  const channel = channelTo(t, endpoint)
+  await channel.stream(echo, { data: () => undefined, end: () => undefined }, { timeout })
+  await t.rejects(channel.call(echo, Buffer.alloc(0), { timeout: 50 }), { code: 14, sent: false })
+  t.ok(requests <= 1)
+})
+
+void t.test('keep-alive pings close only a silent connection', async t => {
+  const outcome = (socket: net.Socket): Promise<string | undefined> =>
     new Promise(resolve => {
-      const sink: StreamSink = {
-        headers: (_, end) => {
-          if (end) resolve('ended')
+      const keepAlive = { intervalMs: 20, timeoutMs: 300 }
+      const origin = 'http://localhost'
+      const connection = new GrpcConnection(socket, { name: 'test', origin, timeoutMs: timeout, keepAlive })
+      new Call(
+        connection,
+        { path: echo.path, metadata: {}, timeout, maxMessageBytes: 10 },
+        {
+          begun: () => undefined,
+          message: () => undefined,
+          end: fault => {
+            connection.close()
+            resolve(fault?.details)
+          },
         },
-        data: () => undefined,
-        failed: ({ details }) => {
-          resolve(details)
-        },
-      }
-      connection.request(headers, sink).write(Buffer.alloc(0), true)
+      )
     })
-  await t.test('has no more streams than numbers', async t => {
-    const endpoint = await node(t, {}, stream => {
-      stream.respond({ ':status': 200 }, { endStream: true })
-    })
-    const keepAlive = { intervalMs: 1000, timeoutMs: 1000 }
-    const connection = await open(endpoint, { keepAlive, firstStreamId: 2 ** 31 - 3 })
-    t.equal(connection.isUsable, true)
-    t.equal(await outcome(connection), 'ended')
-    t.equal(await outcome(connection), 'ended')
-    t.equal(connection.isUsable, false)
-    const nobody = { headers: () => undefined, data: () => undefined, failed: () => undefined }
-    t.throws(() => connection.request(headers, nobody), {
-      code: 14,
-      sent: false,
+  const living = await node(t, {}, stream => {
+    let pings = 0
+    stream.session?.on('ping', () => {
+      if (++pings === 2) respond(stream, Buffer.alloc(0))
     })
   })
-  await t.test('asks for a sign of life, and is over without one', async t => {
-    const keepAlive = { intervalMs: 20, timeoutMs: 100 }
-    let end: (() => void) | undefined
-    const endpoint = await node(t, {}, stream => {
-      end = () => {
-        stream.respond({ ':status': 200 }, { endStream: true })
-      }
-    })
-    const living = outcome(await open(endpoint, { keepAlive }))
-    await new Promise(resolve => setTimeout(resolve, 250))
-    end?.()
-    t.equal(await living, 'ended')
-    const silent = net.createServer(socket => {
-      socket.write(Buffer.from('000000040000000000', 'hex'))
-      socket.on('error', () => undefined)
-      socket.resume()
-    })
-    await new Promise<void>(resolve => {
-      silent.listen(`${endpoint.replace('unix://', '')}-silent`, resolve)
-    })
-    t.match(await outcome(await open(`${endpoint}-silent`, { keepAlive })), /nothing was heard for 120 ms/)
-    await new Promise(resolve => silent.close(resolve))
-  })
+  t.equal(await outcome(net.connect(living.replace('unix://', ''))), undefined)
+  const oversizedFrame = Buffer.from('004001000000000001', 'hex')
+  for (const answer of [[], oversizedFrame]) {
+    const { port } = new URL((await hostile(t, introduction, answer)).endpoint)
+    t.match(await outcome(net.connect(Number(port), '127.0.0.1')), /the connection was lost/)
+  }
 })

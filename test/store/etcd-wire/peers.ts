@@ -3,7 +3,6 @@ import net from 'node:net'
 import { join } from 'node:path'
 import type { Test } from 'tap'
 import { EtcdChannel } from '../../../src/store/etcd/channel.js'
-import { frame, frameType, settingsFrame } from '../../../src/store/etcd/grpc/frames.js'
 import type { Method } from '../../../src/store/etcd/methods.js'
 import { temporaryDirectory } from '../../support/temporary-directory.js'
 
@@ -59,8 +58,18 @@ export function respond(stream: http2.ServerHttp2Stream, message: Buffer): void 
   stream.end(message)
 }
 
-/** What a well-behaved server says first. */
-export const introduction = settingsFrame([])
+export const frameType = { data: 0, headers: 1, reset: 3, settings: 4, ping: 6, goAway: 7 } as const
+
+/** Encodes an HTTP/2 frame. */
+export function frame(type: number, flags: number, stream: number, payload: Buffer): Buffer {
+  const head = Buffer.from([0, 0, 0, type, flags, 0, 0, 0, 0])
+  head.writeUIntBE(payload.length, 0, 3)
+  head.writeUInt32BE(stream, 5)
+  return Buffer.concat([head, payload])
+}
+
+/** The empty SETTINGS frame that a server sends first. */
+export const introduction = frame(frameType.settings, 0, 0, Buffer.alloc(0))
 
 /**
  * A server that says these bytes as soon as somebody connects, and the next ones after the first request, one piece in
@@ -81,8 +90,7 @@ export async function hostile(
     let answered = false
     socket.on('data', chunk => {
       heard = Buffer.concat([heard, chunk])
-      // The first request is the first time that its path can be read.
-      if (answered || !heard.includes(echo.path)) return
+      if (answered || !hasRequest(heard)) return
       answered = true
       if (then === 'close') socket.end()
       else if (then === 'reset') socket.resetAndDestroy()
@@ -100,6 +108,13 @@ export async function hostile(
   const { port } = server.address() as net.AddressInfo
   const found = { endpoint: `http://127.0.0.1:${port}`, connections: 0 }
   return found
+}
+
+/** Whether the client's bytes, after the 24 of the preface, include a HEADERS frame. */
+function hasRequest(bytes: Buffer): boolean {
+  for (let at = 24; at + 9 <= bytes.length; at += 9 + bytes.readUIntBE(at, 3))
+    if (bytes[at + 3] === frameType.headers) return true
+  return false
 }
 
 async function say(socket: net.Socket, pieces: readonly Buffer[]): Promise<void> {

@@ -1,12 +1,9 @@
 import { GrpcFault, grpcCode } from './fault.js'
 
-/** Of every message: whether it is compressed, and its length. */
+/** The compression flag and the length that precede every message. */
 const prefixBytes = 5
 
-/** Bytes of a message that are taken: a page of a load may well be hundreds of megabytes. */
-const maxMessageBytes = 2 ** 31 - 1
-
-/** A message with its prefix, as it goes into a stream. */
+/** Returns a message with its prefix. */
 export function prefixed(message: Uint8Array): Buffer {
   const made = Buffer.allocUnsafe(prefixBytes + message.length)
   made[0] = 0
@@ -15,23 +12,22 @@ export function prefixed(message: Uint8Array): Buffer {
   return made
 }
 
-/**
- * Cuts the body of a stream into messages. One that came in one piece is a part of that piece; others are put together
- * once, when all of them is there.
- */
+/** Splits a response body into messages. Copies only messages that span several chunks. */
 export class MessageReader {
+  readonly #maxBytes: number
   readonly #take: (message: Buffer) => void
   #pieces: Buffer[] = []
   #have = 0
-  /** Bytes of what is under way: of a prefix, or of a message whose prefix was read. */
+  /** Size of the prefix or message being read. */
   #need = prefixBytes
   #inMessage = false
 
-  constructor(take: (message: Buffer) => void) {
+  constructor(maxBytes: number, take: (message: Buffer) => void) {
+    this.#maxBytes = maxBytes
     this.#take = take
   }
 
-  /** Whether a message has begun and is not whole. */
+  /** Whether a message is incomplete. */
   get isPartial(): boolean {
     return this.#inMessage || this.#have > 0
   }
@@ -48,7 +44,7 @@ export class MessageReader {
         this.#need = prefixBytes
         this.#take(whole)
       } else {
-        this.#need = lengthOf(whole)
+        this.#need = lengthOf(whole, this.#maxBytes)
         this.#inMessage = true
       }
     }
@@ -66,9 +62,9 @@ export class MessageReader {
   }
 }
 
-function lengthOf(prefix: Buffer): number {
-  if (prefix[0] !== 0) throw new GrpcFault(grpcCode.internal, 'a compressed message, which was not asked for')
+function lengthOf(prefix: Buffer, maxBytes: number): number {
+  if (prefix[0] !== 0) throw new GrpcFault(grpcCode.internal, 'unexpected compressed message')
   const length = prefix.readUInt32BE(1)
-  if (length > maxMessageBytes) throw new GrpcFault(grpcCode.exhausted, `a message of ${length} bytes`)
+  if (length > maxBytes) throw new GrpcFault(grpcCode.exhausted, `a message of ${length} bytes`)
   return length
 }
