@@ -5,6 +5,12 @@ import { isIPv4, isIPv6 } from 'node:net'
  * bytes.
  */
 export function parseAddress(text: string): Uint8Array | undefined {
+  const bytes = addressBytes(text)
+  return bytes !== undefined && isMapped(bytes) ? bytes.slice(12) : bytes
+}
+
+/** Like {@link parseAddress}, but every IPv6 address yields 16 bytes. */
+export function addressBytes(text: string): Uint8Array | undefined {
   if (isIPv4(text)) return Uint8Array.from(text.split('.'), Number)
   if (!isIPv6(text) || text.includes('%')) return undefined
   const bytes = new Uint8Array(16)
@@ -13,7 +19,7 @@ export function parseAddress(text: string): Uint8Array | undefined {
   const tail = groups(halves[1] ?? '')
   bytes.set(head, 0)
   bytes.set(tail, 16 - tail.length)
-  return isMapped(bytes) ? bytes.slice(12) : bytes
+  return bytes
 }
 
 function groups(text: string): number[] {

@@ -29,6 +29,7 @@ const names: readonly (readonly [string, string])[] = [
   ['cluster.lanAllowedCidrs', 'serf_lan_allowed_cidrs'],
   ['cluster.wanAllowedCidrs', 'serf_wan_allowed_cidrs'],
   ['cluster.rpcHoldTimeout', 'performance.rpc_hold_timeout'],
+  ['cluster.readLease', 'performance.read_lease'],
   ['cluster.raftMultiplier', 'performance.raft_multiplier'],
   ['cluster.rpcMaxConnsPerClient', 'limits.rpc_max_conns_per_client'],
   ['cluster.autopilot', 'autopilot'],

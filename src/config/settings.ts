@@ -210,6 +210,8 @@ export interface Settings {
     readonly rpcHoldTimeout: Duration
     /** 1 to 10: scales Raft's heartbeat and election times; 5 is Consul's default. */
     readonly raftMultiplier: number
+    /** Whether this server may acquire the read lease. */
+    readonly readLease: boolean
     readonly disableCoordinates: boolean
     readonly disableRemoteExec: boolean
     /**

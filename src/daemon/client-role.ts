@@ -2,12 +2,10 @@ import { Catalog } from '../catalog/index.js'
 import {
   ClientMembership,
   coordinateUpdateMethod,
-  measureServer,
   remoteQueries,
   DenialReporter,
   RemoteTokenResolver,
   remoteSyncTarget,
-  ServerChoice,
   serverFeed,
   ServerPool,
   type Views,
@@ -36,7 +34,6 @@ export async function clientRole(parts: RoleDeps): Promise<Role> {
       pool.failed(address)
     },
   }
-  const choice = new ServerChoice({ servers, measure: address => measureServer(calls.client, address, clock), clock })
   const views = parts.views.open({ rpc: calls.client, servers, clock, log: log.child('views') })
   opened.add('views', () => {
     views.close()
@@ -57,7 +54,7 @@ export async function clientRole(parts: RoleDeps): Promise<Role> {
     alone: false,
     ...(rights && { callers: rights }),
     forward: {
-      servers: upstreams(calls.client, choice),
+      servers: upstreams(calls.client, servers),
       views,
       owner: node => nodeAgentUpstream(membership, calls.anyone, node),
     },

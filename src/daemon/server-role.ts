@@ -8,7 +8,6 @@ import {
 } from '../catalog/index.js'
 import {
   registerDenialHandlers,
-  answerServerTimes,
   asAgent,
   ClusterMembership,
   type RpcTokenResolver,
@@ -34,6 +33,7 @@ import {
   type Wan,
   type WanDirectory,
 } from '../cluster/index.js'
+import { registerServerTimes } from '../compat/server-times.js'
 import type { Caller } from '../common/access.js'
 import { MusterError, errorMessage } from '../common/errors.js'
 import { DnsPermissions, queryResultFilter } from '../dns/index.js'
@@ -301,7 +301,7 @@ function registerHandlers(
     membership.connectionLost(node)
   })
   server.handle(memberMethods.standing, { ...openRpc, anyServer: true }, () => standing.standing())
-  answerServerTimes(server, catalog, clock)
+  registerServerTimes(server, catalog, clock)
   registerQueryHandler(server, (node, { secret }) => queriesOf(node, () => secret))
   new ViewHub({ catalog, clock, ...(rights && { callerOf: token => rights.of(token) }) }).register(server, datacenter =>
     views.hub(datacenter),

@@ -37,11 +37,11 @@ export function openSharedStore(
 
 /**
  * Returns the other servers of a shared store. This server advertises its address, and so may acquire the read lease,
- * once its cluster port is bound and all servers respect the lease.
+ * if `performance.read_lease` allows it, its cluster port is bound and all servers respect the lease.
  */
 export const sharedPeers = ({ settings, nodeId, calls }: RoleDeps, catalog: () => Catalog): ReadPeers =>
   readPeers(calls, () =>
-    calls.server.ports.lan > 0 && allRespectReadLease(catalog().members.servers())
+    settings.cluster.readLease && calls.server.ports.lan > 0 && allRespectReadLease(catalog().members.servers())
       ? lanAddress(selfServer(settings, nodeId, calls.server))
       : '',
   )

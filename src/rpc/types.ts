@@ -166,11 +166,10 @@ export interface CallOptions {
 /**
  * Options for forwarding an API request. `target` replaces the original target, and `body` is a body that was already
  * read. Headers are flat lists of names and values, added to the request and prepended to the response. `isQuick` marks
- * a non-blocking read that may be batched, and `isDefaultRead` such a read with default consistency.
+ * a non-blocking read that may be batched.
  */
 export interface ProxyOptions {
   readonly isQuick?: boolean
-  readonly isDefaultRead?: boolean
   readonly target?: string
   readonly body?: Buffer
   readonly requestHeaders?: readonly string[]

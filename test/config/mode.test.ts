@@ -301,6 +301,7 @@ t.test("settings of a cluster, with Consul's defaults", t => {
     lanBind: '127.0.0.1',
     wanBind: '127.0.0.1',
     rpcHoldTimeout: 7000,
+    readLease: true,
     raftMultiplier: 5,
     disableCoordinates: false,
     disableRemoteExec: true,

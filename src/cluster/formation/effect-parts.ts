@@ -1,4 +1,4 @@
-import type { Deferred } from './deferred.js'
+import type { Deferred } from '../../common/deferred.js'
 import type { Event } from './event.js'
 import type { FormationDeps } from './formation-parts.js'
 import type { MemberStore } from './member-store.js'

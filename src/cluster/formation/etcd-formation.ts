@@ -1,7 +1,7 @@
 import type { Store } from '../../store/index.js'
 import type { ClusterOperator, ServerInfo } from '../types.js'
 import { Admission } from './admission.js'
-import { Deferred } from './deferred.js'
+import { deferred } from '../../common/deferred.js'
 import type { PendingCalls } from './effect-parts.js'
 import { formationEffects } from './effects.js'
 import { createFormationDeps, type FormationDeps } from './formation-parts.js'
@@ -25,7 +25,7 @@ export class EtcdFormation implements OpenedFormation {
   readonly started: Promise<void>
   readonly #expect: number
   readonly #deps: FormationDeps
-  readonly #waiting: PendingCalls = { start: new Deferred(), leave: undefined, close: undefined }
+  readonly #waiting: PendingCalls = { start: deferred(), leave: undefined, close: undefined }
   readonly #runner: Runner
 
   constructor(options: FormationOptions) {
@@ -95,7 +95,7 @@ export class EtcdFormation implements OpenedFormation {
   }
 
   async leave(): Promise<void> {
-    this.#waiting.leave ??= new Deferred()
+    this.#waiting.leave ??= deferred()
     const { promise } = this.#waiting.leave
     this.#runner.tell({ type: 'leave' })
     try {
@@ -106,7 +106,7 @@ export class EtcdFormation implements OpenedFormation {
   }
 
   async close(): Promise<void> {
-    this.#waiting.close ??= new Deferred()
+    this.#waiting.close ??= deferred()
     this.#runner.tell({ type: 'close' })
     await this.#waiting.close.promise
   }

@@ -1,11 +1,11 @@
 import { MusterError, errorMessage } from '../../common/errors.js'
 import type { Store } from '../../store/index.js'
 import type { Logger } from '../../telemetry/index.js'
-import { Deferred } from './deferred.js'
+import { deferred } from '../../common/deferred.js'
 
 /** The store on the local etcd. It is opened once, when this server first becomes a voter. */
 export class MemberStore {
-  readonly #store = new Deferred<Store>()
+  readonly #store = deferred<Store>()
   readonly #open: () => Promise<Store>
   readonly #log: Logger
   #opened = false

@@ -32,7 +32,7 @@ export async function survivors({
     })
   }
   if (text === undefined) return undefined
-  const listed = await readSurvivors(file, text)
+  const listed = readSurvivors(file, text)
   if (!listed.some(survivor => isSelf(survivor, self))) {
     throw new MusterError(
       'CLUSTER_RECOVERY_FILE',

@@ -1,7 +1,11 @@
 import { isIP } from 'node:net'
 import { MusterError } from '../../common/errors.js'
 import { parseHostPort } from '../../common/host-port.js'
+import { jsonBody } from '../../common/json/dialects.js'
+import { findJsonSyntaxError } from '../../common/json/fault-finder.js'
+import { skipString, skipTrivia } from '../../common/json/skip.js'
 import { isObject } from '../../common/plain-data.js'
+import { LineMap } from '../../common/syntax/line-map.js'
 
 /** A server listed in `raft/peers.json`. `id` is '' in the short form. */
 export interface SurvivingServer {
@@ -15,27 +19,34 @@ export interface SurvivingServer {
  * "address": "10.0.1.8:8300", "non_voter": false}`.
  * @throws MusterError CLUSTER_RECOVERY_FILE with the file, line and column
  */
-export async function readSurvivors(file: string, text: string): Promise<readonly SurvivingServer[]> {
-  // Loaded on demand, since recoveries are rare.
-  const { parse, evaluate } = await import('@humanwhocodes/momoa')
-  const refuse = ({ line, column }: { readonly line: number; readonly column: number }, what: string): MusterError =>
-    new MusterError('CLUSTER_RECOVERY_FILE', `${file}:${line}:${column}: ${what}`, {
+export function readSurvivors(file: string, text: string): readonly SurvivingServer[] {
+  const invalid = (offset: number, what: string): MusterError =>
+    new MusterError('CLUSTER_RECOVERY_FILE', `${file}:${new LineMap(text).label(offset)}: ${what}`, {
       hint: 'list the Raft addresses of the surviving servers, e.g. ["10.0.1.8:8300"], or delete the file',
     })
-  let body
-  try {
-    ;({ body } = parse(text, { mode: 'json' }))
-  } catch (error) {
-    const place = error as { readonly line?: number; readonly column?: number; readonly message: string }
-    throw refuse({ line: place.line ?? 1, column: place.column ?? 1 }, place.message.replace(/ \(\d+:\d+\)$/, ''))
-  }
-  if (body.type !== 'Array' || body.elements.length === 0)
-    throw refuse(body.loc.start, 'expected a non-empty list of servers')
-  return body.elements.map(({ value }) => {
-    const survivor = readSurvivor(evaluate(value))
-    if (typeof survivor === 'string') throw refuse(value.loc.start, survivor)
+  const problem = findJsonSyntaxError(text, { ...jsonBody, holder: 'file' })
+  if (typeof problem === 'object') throw invalid(problem.at, problem.message)
+  const list: unknown = problem === 'empty' ? [] : JSON.parse(text)
+  if (!Array.isArray(list) || list.length === 0)
+    throw invalid(skipTrivia(text, 0), 'expected a non-empty list of servers')
+  return list.map((item, index) => {
+    const survivor = readSurvivor(item)
+    if (typeof survivor === 'string') throw invalid(elementOffset(text, index), survivor)
     return survivor
   })
+}
+
+/** Returns the offset of an element in a valid JSON list. */
+function elementOffset(text: string, index: number): number {
+  let at = text.indexOf('[') + 1
+  for (let depth = 0, commas = 0; commas < index; at++) {
+    const char = text.charAt(at)
+    if (char === '"') at = skipString(text, at) - 1
+    else if ('[{'.includes(char)) depth++
+    else if (']}'.includes(char)) depth--
+    else if (char === ',' && depth === 0) commas++
+  }
+  return skipTrivia(text, at)
 }
 
 function readSurvivor(item: unknown): SurvivingServer | string {

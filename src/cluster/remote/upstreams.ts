@@ -7,8 +7,7 @@ import { isUnreachable } from '../../rpc/index.js'
  * and are read again for each request.
  */
 export interface Candidates {
-  /** @param isDefaultRead whether the request is a read that only waits for a barrier */
-  addresses(isDefaultRead?: boolean): readonly string[]
+  addresses(): readonly string[]
   /** Called when an agent is unreachable. */
   failed?(address: string): void
 }
@@ -20,7 +19,7 @@ const maxTries = 5
 export function upstreams(rpc: RpcClient, candidates: Candidates): RequestRoute {
   return {
     proxy: async (request, response, options) => {
-      for (const address of candidates.addresses(options?.isDefaultRead).slice(0, maxTries)) {
+      for (const address of candidates.addresses().slice(0, maxTries)) {
         if (await rpc.proxy(address, request, response, options)) return true
         candidates.failed?.(address)
       }

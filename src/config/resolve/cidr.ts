@@ -1,6 +1,7 @@
-import { BlockList, isIP, isIPv6 } from 'node:net'
+import { isIP, isIPv6 } from 'node:net'
 import { quote } from '../read/finding.js'
 import type { SettingsReader } from './reader.js'
+import { parseIp } from './template/ip-address.js'
 
 /** Returns and validates the CIDR list under a key. */
 export function networks(reader: SettingsReader, key: string): readonly string[] {
@@ -16,15 +17,6 @@ export function networks(reader: SettingsReader, key: string): readonly string[]
   return list
 }
 
-function isCidr(text: string): boolean {
-  const match = /^([^/]+)\/(\d{1,3})$/.exec(text)
-  const [, address = '', prefix = ''] = match ?? []
-  const family = isIP(address)
-  if (family === 0) return false
-  try {
-    new BlockList().addSubnet(address, Number(prefix), family === 4 ? 'ipv4' : 'ipv6')
-    return true
-  } catch {
-    return false
-  }
-}
+/** The zone of an IPv6 address is ignored. */
+const isCidr = (text: string): boolean =>
+  text.includes('/') && isIP(text.replace(/\/.*/, '')) !== 0 && parseIp(text.replace(/%[^/]*/, '')) !== undefined

@@ -45,6 +45,7 @@ export function resolveCluster(reader: SettingsReader, bindAddr: string, interfa
     lanAllowedCidrs: networks(reader, 'serf_lan_allowed_cidrs'),
     wanAllowedCidrs: networks(reader, 'serf_wan_allowed_cidrs'),
     rpcHoldTimeout: reader.duration('performance.rpc_hold_timeout'),
+    readLease: reader.flag('performance.read_lease'),
     raftMultiplier: reader.number('performance.raft_multiplier'),
     disableCoordinates: reader.flag('disable_coordinates'),
     disableRemoteExec,

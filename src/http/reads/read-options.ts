@@ -67,12 +67,6 @@ function mayBeStale(query: Query, maxStale: number, { cluster }: QuerySettings, 
   return cluster.discoveryMaxStale > 0 && age <= cluster.discoveryMaxStale && /^\/v1\/(?:catalog|health)\//.test(path)
 }
 
-/** Whether a server in contact with its leader would use default consistency for this read. Never throws. */
-export function isDefaultRead(query: Query, path: string, settings: QuerySettings): boolean {
-  const maxStale = query.has('max_stale') ? (parseDuration(query.first('max_stale')) ?? 0) : 0
-  return !query.has('consistent') && !mayBeStale(query, maxStale, settings, { path, age: 0 })
-}
-
 /**
  * Parses `wait` to milliseconds, capped at the maximum. Uses the default if it is absent or not positive.
  * @throws MusterError 400

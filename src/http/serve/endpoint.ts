@@ -32,7 +32,6 @@ import {
 } from '../rules/forwarding.js'
 import type { Prepared } from './prepared.js'
 import { exchangeOf, batchedExchange, inProcessExchange, noBody, type Exchange } from './exchange.js'
-import { isDefaultRead } from '../reads/read-options.js'
 import { Query } from '../request/query.js'
 import { Readiness } from '../rules/readiness.js'
 import { RequestFailureLog } from './refusal-log.js'
@@ -307,7 +306,6 @@ export class Endpoints {
     const answer = await exchange.handOn(upstreams, {
       target: forwardedTarget(url, settings, !first, home),
       isQuick: quick,
-      isDefaultRead: quick && isDefaultRead(query, parts.path, settings),
       requestHeaders: [
         ...(first ? [agentHeader, headerText(settings.nodeName)] : []),
         ...(token === '' ? [] : [tokenHeader, tokenForHeader(token)]),

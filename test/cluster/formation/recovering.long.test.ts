@@ -64,7 +64,7 @@ t.test('a peers.json that cannot be followed stops the agent and says where', as
   await servers.agree([one])
   await one.kill()
   const rows: readonly (readonly [string, RegExp])[] = [
-    ['["10.0.1.8:8300",', /raft\/peers\.json:1:17: /],
+    ['["10.0.1.8:8300",', /raft\/peers\.json:1:18: /],
     ['{}', /raft\/peers\.json:1:1: expected a non-empty list of servers/],
     ['[]', /raft\/peers\.json:1:1: expected a non-empty list of servers/],
     ['[\n  "10.0.1.8:8300",\n  "10.0.1.8"\n]', /raft\/peers\.json:3:3: '10\.0\.1\.8' is not a valid ip:port/],

@@ -1,5 +1,4 @@
 import t from 'tap'
-import { readSurvivors } from '../../../src/cluster/formation/recovery-file.js'
 import type { MemoryCluster } from '../../support/memory-etcd.js'
 import { keptAlone } from './kept-alone.js'
 import { MemoryServers, type MemoryServer } from './memory-servers.js'
@@ -20,9 +19,7 @@ const raftIds = (world: MemoryServers): readonly string[] =>
 
 const ids = (servers: readonly MemoryServer[]): readonly string[] => servers.map(({ id }) => id).sort()
 
-/** Writes `raft/peers.json`, its parser loaded: loading takes time of the machine, which the clock outruns. */
-async function writeSurvivors({ files }: MemoryServer, text: string): Promise<void> {
-  await readSurvivors('', '["10.0.0.1:8300"]')
+function writeSurvivors({ files }: MemoryServer, text: string): void {
   files.texts.set('raft/peers.json', text)
 }
 
@@ -193,7 +190,7 @@ t.test('raft/peers.json: the last of three goes on alone, and one of the lost en
   const world = new MemoryServers()
   const [one, , all] = await pair(world)
   for (const server of all) await server.kill()
-  await writeSurvivors(one, JSON.stringify([`${one.host}:8300`]))
+  writeSurvivors(one, JSON.stringify([`${one.host}:8300`]))
   one.start()
   await world.settle(one.formation.started)
   await world.agree([one])
@@ -214,7 +211,7 @@ t.test('raft/peers.json: of two that are left the one that is further goes on', 
   for (const server of all) await server.kill()
   if (two.disk.data !== undefined) two.disk.data.index++
   const listed = JSON.stringify([one, two].map(({ id, host }) => ({ id, address: `${host}:8300` })))
-  for (const server of [one, two]) await writeSurvivors(server, listed)
+  for (const server of [one, two]) writeSurvivors(server, listed)
   one.start()
   await world.clock.advance(30_000)
   t.strictSame([one.phase, warned(one, 'waiting for the other servers')], ['forming', 3], 'it waits for the other')
@@ -237,14 +234,14 @@ t.test('raft/peers.json: of two that are left the one that is further goes on', 
 t.test('raft/peers.json that cannot be followed ends the start; without data it is of no use', async t => {
   const world = new MemoryServers()
   const one = world.make({ expect: 1 })
-  await writeSurvivors(one, '["10.0.9.9:8300"]')
+  writeSurvivors(one, '["10.0.9.9:8300"]')
   one.start()
   await t.rejects(world.settle(one.formation.started), {
     code: 'CLUSTER_RECOVERY_FILE',
     message: `/data/raft/peers.json does not list this server: 10.0.0.1:8300, id ${one.id}`,
   })
   await one.stop()
-  await writeSurvivors(one, '["10.0.0.1:8300"]')
+  writeSurvivors(one, '["10.0.0.1:8300"]')
   one.start()
   await world.agree([one])
   t.strictSame(one.log.messages('warn'), ['deleting raft/peers.json because there is no data to recover'])

@@ -142,6 +142,7 @@ export const settingsWith = (parts: Partial<Settings> = {}): Settings => ({
     lanAllowedCidrs: [],
     wanAllowedCidrs: [],
     rpcHoldTimeout: seconds(7),
+    readLease: true,
     raftMultiplier: 5,
     disableCoordinates: false,
     disableRemoteExec: true,

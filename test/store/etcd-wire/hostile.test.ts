@@ -32,7 +32,10 @@ void t.test('after a connection error, only calls above the last stream ID of a 
 void t.test('a protocol error leaves the outcome unknown', async t => {
   for (const answer of [Buffer.from('004001000000000001', 'hex'), headers('80')]) {
     const { endpoint } = await hostile(t, introduction, answer)
-    await t.rejects(channelTo(t, endpoint).call(echo, Buffer.alloc(0), { timeout: 500 }), { sent: true })
+    await t.rejects(channelTo(t, endpoint).call(echo, Buffer.alloc(0), { timeout: 500 }), {
+      name: 'GrpcFault',
+      sent: true,
+    })
   }
 })
 

@@ -1,4 +1,4 @@
-import { isIPv4, isIPv6 } from 'node:net'
+import { addressBytes } from '../../../common/address-bytes.js'
 
 /** An IP address as a number, with its prefix length. */
 export interface IpAddress {
@@ -17,28 +17,12 @@ export const bitsOf = (family: 4 | 6): number => (family === 4 ? 32 : 128)
  */
 export function parseIp(text: string): IpAddress | undefined {
   const [, address = '', length] = /^([^/]+)(?:\/(\d{1,3}))?$/.exec(text) ?? []
-  const family = isIPv4(address) ? 4 : isIPv6(address) && !address.includes('%') ? 6 : undefined
-  if (family === undefined) return undefined
+  const bytes = addressBytes(address)
+  if (bytes === undefined) return undefined
+  const family = bytes.length === 4 ? 4 : 6
   const prefix = length === undefined ? bitsOf(family) : Number(length)
   if (prefix > bitsOf(family)) return undefined
-  return { family, value: family === 4 ? fromIpv4(address) : fromIpv6(address), prefix }
-}
-
-function fromIpv4(address: string): bigint {
-  return address.split('.').reduce((value, part) => (value << 8n) | BigInt(part), 0n)
-}
-
-function fromIpv6(address: string): bigint {
-  const plain = address.replace(/\d+\.\d+\.\d+\.\d+$/, tail => {
-    const value = fromIpv4(tail)
-    return `${(value >> 16n).toString(16)}:${(value & 0xffffn).toString(16)}`
-  })
-  const [head = '', tail] = plain.split('::')
-  const groups = (part: string): string[] => (part === '' ? [] : part.split(':'))
-  const before = groups(head)
-  const after = groups(tail ?? '')
-  const zeros = tail === undefined ? [] : Array<string>(8 - before.length - after.length).fill('0')
-  return [...before, ...zeros, ...after].reduce((value, group) => (value << 16n) | BigInt(`0x${group}`), 0n)
+  return { family, value: bytes.reduce((value, byte) => (value << 8n) | BigInt(byte), 0n), prefix }
 }
 
 /** Formats an address; IPv6 in compressed form (RFC 5952). */

@@ -1,0 +1,16 @@
+import type { CatalogWrites } from '../catalog/index.js'
+import { openRpc } from '../cluster/call-terms.js'
+import type { Clock } from '../common/clock.js'
+import type { RpcServer } from '../rpc/index.js'
+
+/**
+ * Serves `server/times`, which returns how many milliseconds a read barrier takes. Client agents of release 690de368
+ * call it to choose a server.
+ */
+export function registerServerTimes(server: RpcServer, catalog: Pick<CatalogWrites, 'barrier'>, clock: Clock): void {
+  server.handle('server/times', openRpc, async () => {
+    const begun = clock.monotonic()
+    await catalog.barrier()
+    return { barrier: clock.monotonic() - begun }
+  })
+}
