@@ -10,7 +10,7 @@ export async function readDisk(life: Pick<MemberContext, 'files' | 'self' | 'pro
   const { process, record } = life
   // Let the caller register its handlers first.
   await Promise.resolve()
-  const listed = await survivors(life)
+  const listed = survivors(life)
   const { cluster, founding, peerUrl } = record.facts
   return {
     hasData: process.hasData,

@@ -16,10 +16,10 @@ const recoveryFile = 'raft/peers.json'
  * Returns the surviving servers listed in `raft/peers.json`, or undefined if the file does not exist.
  * @throws MusterError CLUSTER_RECOVERY_FILE
  */
-export async function survivors({
+export function survivors({
   files,
   self,
-}: Pick<MemberContext, 'files' | 'self'>): Promise<readonly SurvivingServer[] | undefined> {
+}: Pick<MemberContext, 'files' | 'self'>): readonly SurvivingServer[] | undefined {
   const file = files.path(recoveryFile)
   let text: string | undefined
   try {
