@@ -88,7 +88,7 @@ async function text(response: IncomingMessage): Promise<string> {
   let size = 0
   for await (const chunk of response) {
     size += (chunk as Buffer).length
-    if (size > maxResponseBytes) throw new Error('the answer is larger than any of a Docker engine')
+    if (size > maxResponseBytes) throw new Error('the response is too large to be from a Docker engine')
     chunks.push(chunk as Buffer)
   }
   return Buffer.concat(chunks).toString('utf8')

@@ -66,7 +66,7 @@ async function createExec(endpoint: DockerEndpoint, options: Options, signal: Ab
     },
     signal,
   )
-  if (typeof created.Id !== 'string') throw new Error('the answer to "create exec" has no Id')
+  if (typeof created.Id !== 'string') throw new Error('the response to "create exec" has no Id')
   return encodeURIComponent(created.Id)
 }
 

@@ -48,7 +48,7 @@ export const h2ping: PolledKind<'h2ping'> = {
       }
     })
     if (ended !== 'timeout' && ended !== 'aborted') return ended
-    const doing = connected ? 'waiting for the ping answer of' : 'connecting to'
+    const doing = connected ? 'waiting for the ping response of' : 'connecting to'
     return {
       status: 'critical',
       output: `timed out after ${formatDuration(milliseconds(options.timeout))} ${doing} ${options.address}`,

@@ -48,7 +48,7 @@ export const http: PolledKind<'http'> = {
     if (ended === 'timeout' || ended === 'aborted') {
       return {
         status: 'critical',
-        output: `${what} timed out after ${formatDuration(milliseconds(options.timeout))} awaiting the answer`,
+        output: `${what} timed out after ${formatDuration(milliseconds(options.timeout))} waiting for the response`,
       }
     }
     return { status: 'critical', output: `${what} ${ended.message ?? 'no answer'}` }

@@ -18,7 +18,7 @@ const label = /^[a-z0-9_](?:[a-z0-9_-]{0,61}[a-z0-9_])?$/i
 export function dnsAddressError(address: string): DnsAddressError | undefined {
   if (address === '' || isPlainIp(address)) return undefined
   const fault = (why: string, hint: string): DnsAddressError => ({
-    text: `${shown(address)} cannot be answered over DNS: ${why}`,
+    text: `${shown(address)} cannot be served over DNS: ${why}`,
     hint,
   })
   if (/\s/.test(address)) return fault('it contains whitespace', 'write one IP address or one host name')

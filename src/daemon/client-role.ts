@@ -88,7 +88,7 @@ function openPermissions(
   const rights = new RemoteTokenResolver({ ttl, downPolicy, defaultPolicy, pool, clock })
   calls.access.decideBy(rights)
   const reports = new DenialReporter({ pool, secretOf: accessor => rights.secretOf(accessor), clock })
-  opened.add('reports of refusals', () => {
+  opened.add('denial reports', () => {
     reports.close()
   })
   refusals.follow(reports.add)

@@ -125,7 +125,7 @@ async function start(options: DaemonOptions, opened: Closers): Promise<Daemon> {
   calls.server.serveApi(servers.http.serve, servers.http.read)
   propagateSettings(agent, servers, parts, options)
   await startComponents(context, agent, servers, opened)
-  opened.add('requests that agents hand on', () => calls.server.retire())
+  opened.add('requests forwarded by agents', () => calls.server.retire())
   return {
     agent,
     nodeId,

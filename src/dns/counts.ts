@@ -6,7 +6,7 @@ const helps = {
   cacheHits: 'Queries answered from the cache',
   refused: 'Queries refused: outside the zone, or of an unknown class',
   malformed: 'Packets with a query header and a malformed body',
-  truncated: 'Truncated answers',
+  truncated: 'Truncated responses',
   failed: 'Queries answered SERVFAIL',
   recursed: 'Queries forwarded to recursors',
 } as const

@@ -83,7 +83,7 @@ export class Recursors {
     try {
       return (packet.decode(answer).answers ?? []).flatMap(recordOf)
     } catch (thrown) {
-      this.#deps.log.debug('a recursor sent a malformed answer', {
+      this.#deps.log.debug('a recursor sent a malformed response', {
         name: name.name,
         reason: errorMessage(thrown),
       })

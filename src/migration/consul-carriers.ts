@@ -55,7 +55,7 @@ const byName = ({ Name }: Fields): string => text(Name)
 
 /** Plain services have an empty kind or `typical`; all others belong to the service mesh. */
 const isMesh = (kind: string): boolean => kind !== '' && kind !== 'typical'
-const meshUnsupported = 'of the service mesh, which muster does not have'
+const meshUnsupported = 'service mesh data, which muster does not support'
 
 const registration: RecordImporter = {
   what: 'registration',

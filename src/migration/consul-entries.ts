@@ -127,7 +127,7 @@ function rulesError(rules: string, language: 'current' | 'legacy'): string | und
 
 /** Returns a skip reason if the object belongs to a peer, namespace or partition. */
 function tenancySkipReason({ Namespace, Partition, PeerName }: Fields): string | undefined {
-  if (text(PeerName) !== '') return 'of a peer of the service mesh, which muster does not have'
+  if (text(PeerName) !== '') return 'imported by cluster peering, which muster does not support'
   const isOther = [Namespace, Partition].some(name => !['', 'default'].includes(text(name)))
   return isOther ? 'of a namespace or partition, which muster does not have' : undefined
 }

@@ -72,7 +72,7 @@ class Lines implements Exchange {
     this.#status = status
     if (!rawHeaders.some((name, i) => i % 2 === 0 && name.toLowerCase() === headers.protocol)) {
       this.#finish(
-        new MusterError('CLUSTER_PROTOCOL', `what answers at ${this.#address} does not speak muster's protocol`, {
+        new MusterError('CLUSTER_PROTOCOL', `the server at ${this.#address} does not speak muster's protocol`, {
           status: 400,
         }),
       )

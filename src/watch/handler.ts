@@ -63,7 +63,7 @@ async function callUrl(
     const first = { url: target(handler.url), method: handler.method, headers: headersOf(handler, index), body }
     const { status, text } = await requestWithRedirects(first, handler.tlsSkipVerify, limited.signal)
     if (status >= 200 && status < 300) return text
-    throw new MusterError('WATCH_HANDLER', `${where} answered ${status}`, { hint: text })
+    throw new MusterError('WATCH_HANDLER', `${where} responded with status ${status}`, { hint: text })
   } catch (error) {
     if (error instanceof MusterError) throw error
     if (limited.signal.aborted && !signal.aborted) {

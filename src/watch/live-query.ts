@@ -77,7 +77,7 @@ async function request(
   const wait = after && new URLSearchParams({ [after[0]]: after[1], wait: '5m' }).toString()
   const path = wait === undefined ? query.path : `${query.path}${query.path.includes('?') ? '&' : '?'}${wait}`
   const { status, index, body } = await source.get(path, signal)
-  if (!isResult(query, status)) throw new MusterError('WATCH_QUERY', `answered ${status}: ${body}`)
+  if (!isResult(query, status)) throw new MusterError('WATCH_QUERY', `unexpected status ${status}: ${body}`)
   const parsed: unknown = status === 404 || body === '' ? null : (query.read ?? JSON.parse)(body)
   const value = query.byHash === true ? fieldsOf(parsed).ContentHash : index
   const parameter = query.byHash === true ? 'hash' : 'index'

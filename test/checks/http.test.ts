@@ -178,7 +178,7 @@ void t.test('the timeout is for the headers; of a body that does not end, what c
   )
   t.strictSame(await check(`http://127.0.0.1:${silent}/`, { timeout: 60 }), {
     status: 'critical',
-    output: `HTTP GET http://127.0.0.1:${silent}/: timed out after 60ms awaiting the answer`,
+    output: `HTTP GET http://127.0.0.1:${silent}/: timed out after 60ms waiting for the response`,
   })
   const slow = await serve(t, (request, response) => {
     response.writeHead(Number((request.url ?? '').slice(1)))

@@ -70,7 +70,7 @@ t.test("inspect counts in Consul's archives what Consul counts", async t => {
   const { out } = await muster(['snapshot', 'inspect', `${file}.snap`])
   const counted = rows(fs.readFileSync(`${file}.inspect.txt`, 'utf8'))
   t.strictSame(rows(out).slice(0, counted.length - 1), counted.slice(0, -1))
-  t.match(out, /\n muster does not restore:\n[^]*records \(ConfigEntry, FederationState\): of the service mesh/)
+  t.match(out, /\n muster does not restore:\n[^]*records \(ConfigEntry, FederationState\): service mesh data/)
 })
 
 t.test('commands against an agent that answers as Consul does', async t => {

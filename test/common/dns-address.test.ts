@@ -47,7 +47,7 @@ t.test('addresses that DNS can carry', t => {
 t.test('addresses that it cannot, why, and what to write', t => {
   for (const [address, why, hint] of faulty) {
     const found = dnsAddressError(address)
-    t.ok(found?.text.endsWith(` cannot be answered over DNS: ${why}`), `${address}: ${found?.text ?? 'fine'}`)
+    t.ok(found?.text.endsWith(` cannot be served over DNS: ${why}`), `${address}: ${found?.text ?? 'fine'}`)
     t.equal(found?.hint, hint)
   }
   t.end()

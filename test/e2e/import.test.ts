@@ -77,7 +77,7 @@ for (const engine of ['lmdb', 'etcd'] as const)
     t.match(plan, {
       code: 0,
       out: /policies: 1 to add, 0 to replace, 0 the same\n {2}\+ kv-read\n[^]*keys: 10 to add, 1 to replace, 0 the same\n[^]*~ app\/flag/,
-      err: /1 intention \(web -> postgres allow\): of the service mesh[^]*1 config entry \(proxy-defaults\/global\)/,
+      err: /1 intention \(web -> postgres allow\): service mesh data[^]*1 config entry \(proxy-defaults\/global\)/,
     })
     t.match(plan.err, /1 node \(old-1\): managed by an agent/)
     t.equal((await muster(['kv', 'get', 'app/flag'], own)).out, 'theirs\n', 'a plan writes nothing')

@@ -120,11 +120,11 @@ void t.test('what files are warned about is said of what clients register, too',
   t.equal(await warningOf(service, { Name: 'fine', Address: 'web.example' }), '')
   t.equal(
     await warningOf(service, { Name: 'web', Address: '10.1.2.3:80' }),
-    '"10.1.2.3:80" cannot be answered over DNS: it has a port; write "address": "10.1.2.3", "port": 80',
+    '"10.1.2.3:80" cannot be served over DNS: it has a port; write "address": "10.1.2.3", "port": 80',
   )
   t.match(
     await warningOf(service, { Name: 'web', TaggedAddresses: { wan: { Address: '[fd00::1]' } } }),
-    '"[fd00::1]" cannot be answered over DNS: it has brackets',
+    '"[fd00::1]" cannot be served over DNS: it has brackets',
   )
   const check = '/v1/agent/check/register'
   t.equal(await warningOf(check, { Name: 'x', ServiceID: 'fine', AliasService: 'web' }), '')

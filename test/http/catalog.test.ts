@@ -468,7 +468,7 @@ void t.test('refused writes', async t => {
     t.equal(reply.body.split('\n')[0], message)
   }
   t.equal(
-    logs.root.messages('warn').filter(line => line === 'a request was refused').length,
+    logs.root.messages('warn').filter(line => line === 'request rejected').length,
     cases.length,
     'each is logged with its reason',
   )

@@ -146,7 +146,7 @@ t.test('texts that clients compare as a whole go out without their hints, which 
     const { status, body } = await get('/v1/operator/raft/configuration')
     t.strictSame([status, body], [500, message])
     t.match(logs.root.lines.at(-1), {
-      message: 'a request was refused',
+      message: 'request rejected',
       fields: { code, hint: 'look after the servers' },
     })
   }

@@ -149,7 +149,7 @@ void t.test('what other versions add is counted and named, and holds up nothing'
   for (const part of [
     /4 records \(PeeringDelete, Unknown\(99\)\): unknown to this version/,
     /2 registration fields \(Locality, Service\.Ports\): unknown/,
-    /1 registration \(n\/p\): of the service mesh/,
+    /1 registration \(n\/p\): service mesh data/,
     /1 registration \(n\/c\): its service was left out/,
     /1 registration \(far\): of a peer/,
     /1 key \(a\): of a namespace/,

@@ -99,10 +99,13 @@ void t.test(
     })
     await call({ path: `${url}/moved` })
     t.match(seen.at(-1), { method: 'POST', url: '/here', body: '{"a":1}' })
-    await t.rejects(call({ path: `${url}/on/` }), { code: 'WATCH_HANDLER', message: `${url} answered 307` })
+    await t.rejects(call({ path: `${url}/on/` }), {
+      code: 'WATCH_HANDLER',
+      message: `${url} responded with status 307`,
+    })
     t.equal(seen.length, 13, 'it is not followed for ever')
     await t.rejects(call({ path: `${url.replace('//', '//user:secret@')}/bad?key=secret` }), {
-      message: `${url} answered 503`,
+      message: `${url} responded with status 503`,
       hint: 'why',
     })
     await t.rejects(call({ path: `${url}/silent`, timeout: '200ms' }), {
@@ -120,7 +123,7 @@ void t.test('headers for one origin are not sent to another', async t => {
     response.end()
   })
   const header = { 'Authorization': ['a'], 'Cookie': ['b'], 'X-Consul-Token': ['c'], 'X-Kept': ['d'] }
-  await t.rejects(call({ path: `${url}/307`, header }), { message: `${url} answered 307` })
+  await t.rejects(call({ path: `${url}/307`, header }), { message: `${url} responded with status 307` })
   t.equal(other.seen.length, 0, 'the data stays')
   t.equal(await call({ path: `${url}/302`, header }), 'there')
   const [seen] = other.seen

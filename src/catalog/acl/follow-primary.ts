@@ -181,7 +181,7 @@ function replicationError(source: string, kind: ReplicatedKind, answer: PrimaryR
       'give it a policy with acl = "write" in the primary datacenter, or turn acl.enable_token_replication off',
     )
   if (answer.status === 401) return refused(`ACLs are disabled in ${source}`, 'set acl.enabled there')
-  return refused(`${source} answered ${answer.status}: ${said}`, 'see the server logs in that datacenter')
+  return refused(`${source} responded with status ${answer.status}: ${said}`, 'see the server logs in that datacenter')
 }
 
 function* inBatches(ids: readonly string[]): Iterable<readonly string[]> {

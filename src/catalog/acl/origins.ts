@@ -28,7 +28,7 @@ export const unlessDeclared =
       refusal: new MusterError(
         'ACL_DECLARED',
         `the ${kind.replace('-', ' ')} ${JSON.stringify(name)} is declared at ${place}: change it there`,
-        { status: 409, hint: 'files are read again as soon as they change' },
+        { status: 409, hint: 'the agent reloads a file as soon as it changes' },
       ),
     }
   }

@@ -7,7 +7,7 @@ import type { Command } from '../command.js'
 export const command: Command = {
   usage: 'acl agent-tokens [options]',
   description:
-    'Makes the tokens that the agent which is asked needs itself where everything is denied that no rule allows, and gives them to it: for its node, for the services of its files, and for DNS. It has them after a restart too. Services that are added to its files later are registered too, by the shared policy config-file-services. Running it again renews the tokens and deletes those of earlier runs.',
+    'Creates and sets the tokens that an agent needs when the default policy is deny: one for its node, one for the services in its config files, and one for DNS. The agent persists them. The shared policy config-file-services also covers services that are added later. Running the command again replaces the tokens and deletes the old ones.',
   examples: [
     ['muster acl agent-tokens -token-file root.token', 'for the local agent'],
     ['muster acl agent-tokens -token-file root.token -http-addr=n2:8500', 'for a remote agent'],

@@ -75,7 +75,7 @@ function section({ AccessorID: accessor, Description, Refused, Rules, Denied }: 
       ? `requests without a token (${accessor})`
       : `token ${accessor} (${printable(Description)})`
   return [
-    `# ${whose}: refused ${times === 1 ? 'once' : `${times} times`}, last at ${formatGoTime(last)}`,
+    `# ${whose}: denied ${times === 1 ? 'once' : `${times} times`}, last at ${formatGoTime(last)}`,
     ...(accessor === anonymousAccessor && Rules !== ''
       ? ['# These rules would apply to all anonymous requests. Prefer giving the client or agent its own token.']
       : []),

@@ -14,7 +14,7 @@ const maxWaitMs = 30_000
 export const command: Command = {
   usage: 'leave [options]',
   description:
-    'Takes the agent with its services and checks out of the catalog, then stops it and waits until it has closed its ports. Its files and API registrations stay: started again, it brings them back.',
+    'Deregisters the node with its services and checks, stops the agent, and waits until its ports are closed. Config files and API registrations are retained, and are registered again at the next start.',
   examples: [['muster leave', 'before decommissioning a machine']],
   flags: clientFlags,
   refusesArguments: true,

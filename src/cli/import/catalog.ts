@@ -30,7 +30,7 @@ async function readNodes({ client, leftOut }: ImportReadContext): Promise<readon
     const found = fieldsOf(await client.get(`/v1/catalog/node/${encodeURIComponent(name)}`))
     const services = Object.values(fieldsOf(found.Services)).map(fieldsOf)
     for (const service of services.filter(isMesh))
-      leftOut.add('service', 'of the service mesh, which muster does not have', text(service.ID))
+      leftOut.add('service', 'service mesh data, which muster does not support', text(service.ID))
     held.push(nodeItem({ node: fieldsOf(found.Node), services: services.filter(one => !isMesh(one)), checks: own }))
   }
   return held
@@ -119,7 +119,7 @@ const configKinds = [
 
 /** Reports service mesh objects, none of which are copied. Clusters without a mesh lack these endpoints. */
 export async function reportMesh({ client, leftOut }: ImportReadContext): Promise<void> {
-  const why = 'of the service mesh, which muster does not have'
+  const why = 'service mesh data, which muster does not support'
   const read = async (path: string): Promise<readonly Fields[]> => {
     const { status, body } = await client.request('GET', path)
     if (status === 403) leftOut.add('list of the service mesh', 'the -from token cannot read it', path)

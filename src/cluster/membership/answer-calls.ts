@@ -31,7 +31,7 @@ export interface MembershipRpcDeps {
 /** For RPCs about a member. The caller needs write permission on the member's node. */
 const aboutMember: RpcRequirements = {
   from: 'agents',
-  needs: { decidedInside: 'the right is that on the node of the member, which the message names by id' },
+  needs: { decidedInside: 'needs permission on the node of the member that the message names by ID' },
   shows: 'nothing secret',
   anyServer: true,
 }

@@ -34,6 +34,6 @@ export class RequestFailureLog {
       return
     }
     reason.lines++
-    this.#log.warn('a request was refused', { ...fields, code, ...(reason.lines === 1 && others > 0 && { others }) })
+    this.#log.warn('request rejected', { ...fields, code, ...(reason.lines === 1 && others > 0 && { others }) })
   }
 }

@@ -99,7 +99,7 @@ export function adminFailure(fault: unknown, endpoints: readonly string[]): Must
         cause: fault,
       })
   }
-  return new MusterError('STORE_REFUSED', `etcd refused: ${details}`, { cause: fault })
+  return new MusterError('STORE_REFUSED', `etcd rejected the request: ${details}`, { cause: fault })
 }
 
 /** etcd has raised its NOSPACE alarm, or is about to. */
@@ -118,7 +118,7 @@ export const noSpaceHint =
 export const refused = (fault: unknown): MusterError =>
   fault instanceof MusterError
     ? fault
-    : new MusterError('STORE_FAILED', `etcd refused: ${detailsOf(fault)}`, {
+    : new MusterError('STORE_FAILED', `etcd rejected the request: ${detailsOf(fault)}`, {
         status: 503,
         cause: fault,
         ...(codeOf(fault) === grpcCode.denied || codeOf(fault) === grpcCode.unauthenticated || isAuthError(fault)
