@@ -1,87 +1,98 @@
 /**
- * The import directions of the architecture: data flows
- * config -> agent (local state, sync) -> catalog -> store, and dns and http only ask.
- * A folder may import the folders listed for it and nothing else, through their index.ts.
- * The exception is compat, which adapts internals for earlier releases: any folder may import it, and it any file.
+ * The import rules of src/. Each entry is a module, and lists the other modules that it may import. A file belongs to
+ * the longest entry that its path starts with. A module with an index.ts is imported through that file only.
  */
-const allowed = {
-  'common': [],
-  'generated': [],
-  'telemetry': ['common'],
-  'snapshot': ['common'],
-  'rpc': ['common', 'telemetry', 'tls'],
-  'tls': ['common'],
-  'store': ['common'],
-  'etcd': ['common', 'store', 'telemetry', 'tls'],
-  'check-kinds': ['common', 'generated'],
-  'config': ['common', 'generated', 'check-kinds', 'acl', 'tls'],
-  'filter': ['common'],
-  'acl': ['common'],
-  'catalog': ['common', 'store', 'check-kinds', 'acl'],
-  'login': ['common', 'filter', 'acl', 'catalog'],
-  'migration': ['common', 'store', 'acl', 'catalog', 'login', 'snapshot'],
-  'checks': ['common', 'config', 'check-kinds', 'tls'],
-  'cluster': ['common', 'store', 'rpc', 'tls', 'etcd', 'acl', 'catalog', 'telemetry'],
-  'exec': ['common', 'catalog', 'telemetry'],
-  'agent': ['common', 'config', 'check-kinds', 'catalog', 'checks', 'cluster', 'telemetry'],
-  'dns': ['common', 'config', 'catalog', 'telemetry'],
-  'http': [
-    'common',
-    'filter',
+const fs = require('node:fs');
+
+/** Leaf modules that every module outside lib/ may import. */
+const shared = ['lib', 'lib/telemetry', 'version.ts', 'generated', 'compat', 'acl/model', 'catalog/model'];
+const catalogWithAcls = ['catalog', 'acl/policy', 'acl/store'];
+
+const modules = {
+  'cli': [
+    'app',
+    'consumers/watch',
+    'consumers/model',
+    'backup/consul',
+    'backup/snapshot',
     'config',
-    'check-kinds',
-    'acl',
-    'catalog',
-    'login',
-    'agent',
-    'rpc',
-    'tls',
-    'cluster',
-    'snapshot',
-    'migration',
-    'telemetry',
+    'acl/policy',
+    'store/etcd/supervisor',
+    'lib/tls',
   ],
-  'watch': ['common', 'config', 'telemetry'],
-  'daemon': [
-    ...['common', 'acl', 'config', 'store', 'rpc', 'tls', 'etcd', 'catalog', 'checks', 'cluster', 'exec', 'agent'],
-    ...['dns', 'http', 'login', 'migration', 'watch', 'telemetry'],
+  'app': [
+    ...[
+      'http',
+      'dns',
+      'consumers/watch',
+      'consumers/exec',
+      'backup/consul',
+      'agent',
+      'cluster',
+      'cluster/rpc',
+      'checks',
+    ],
+    ...['config', 'acl/auth', 'acl/replication', ...catalogWithAcls, 'store', 'store/etcd/supervisor', 'lib/tls'],
   ],
-  'cli': ['common', 'acl', 'config', 'daemon', 'etcd', 'migration', 'snapshot', 'tls', 'watch'],
-  // Runs in browsers, and knows of the agent what its API says.
+  'http': [
+    ...['backup/consul', 'backup/snapshot', 'agent', 'cluster', 'cluster/rpc', 'checks/schema', 'config'],
+    ...['acl/auth', 'acl/replication', ...catalogWithAcls, 'lib/tls', 'lib/filter'],
+  ],
+  'dns': ['config', ...catalogWithAcls],
+  'consumers/watch': ['consumers/model', 'config'],
+  'consumers/exec': ['consumers/model', 'catalog'],
+  'consumers/model': [],
+  'backup/consul': ['backup/snapshot', 'acl/auth', 'acl/replication', ...catalogWithAcls, 'store'],
+  'backup/snapshot': [],
+  'agent': ['cluster', 'checks', 'checks/schema', 'config', 'catalog'],
+  'cluster': ['cluster/rpc', ...catalogWithAcls, 'store', 'store/etcd/supervisor', 'lib/tls'],
+  'cluster/rpc': ['lib/tls'],
+  'checks': ['config', 'checks/schema', 'lib/tls'],
+  'config': ['consumers/model', 'checks/schema', 'acl/policy', 'lib/tls'],
+  'checks/schema': [],
+  'acl/auth': [...catalogWithAcls, 'lib/filter'],
+  'acl/replication': [...catalogWithAcls, 'store'],
+  'acl/store': ['catalog', 'acl/policy', 'store'],
+  'catalog': ['checks/schema', 'acl/policy', 'store'],
+  'acl/policy': [],
+  'acl/model': [],
+  'catalog/model': [],
+  'store/etcd/supervisor': ['store', 'lib/tls'],
+  'store': [],
+  'lib/telemetry': ['lib', 'compat'],
+  'lib/tls': ['lib'],
+  'lib/filter': ['lib'],
+  'lib': [],
+  // Runs in the browser, and knows the agent through its HTTP API only.
   'ui': [],
 };
 
-/**
- * The same within a folder: a room may import the rooms listed for it, and where it says '.', the files that lie beside
- * the rooms.
- */
-const rooms = {
-  acl: {
-    '.': ['rules', 'auth'],
-    'rules': [],
-    'auth': [],
-  },
+/** Modules that may import another one's files directly. compat/ may import any file. */
+const friends = { 'catalog': ['acl/store', 'acl/replication'], 'acl/store': ['acl/replication'] };
+
+/** The same within a module: a subfolder may import those listed for it. '.' stands for the module's own files. */
+const subfolders = {
   cluster: {
     '.': [],
     'coordinates': ['.'],
     'events': ['.'],
-    'formation': ['.'],
-    'keyring': ['.', 'formation', 'wan'],
-    'membership': ['.', 'formation'],
-    'remote': ['.', 'membership'],
-    'refusals': ['.', 'remote'],
+    'bootstrap': ['.'],
+    'keyring': ['.', 'bootstrap', 'wan'],
+    'membership': ['.', 'bootstrap'],
+    'client': ['.', 'membership'],
+    'denials': ['.', 'client'],
     'wan': ['.', 'coordinates'],
   },
   http: {
-    '.': ['access', 'answer', 'request', 'rules', 'reads', 'views'],
+    '.': ['access', 'response', 'request', 'middleware', 'reads', 'serializers'],
     'access': ['.', 'request'],
     'request': [],
-    'answer': ['.', 'request'],
-    'rules': ['.', 'request', 'answer'],
-    'views': ['.'],
-    'reads': ['.', 'access', 'request', 'answer', 'rules', 'views'],
-    'routes': ['.', 'access', 'request', 'answer', 'rules', 'reads', 'views'],
-    'serve': ['.', 'access', 'request', 'answer', 'rules', 'reads', 'routes', 'views'],
+    'response': ['.', 'request'],
+    'middleware': ['.', 'request', 'response'],
+    'serializers': ['.'],
+    'reads': ['.', 'access', 'request', 'response', 'middleware', 'serializers'],
+    'routes': ['.', 'access', 'request', 'response', 'middleware', 'reads', 'serializers'],
+    'server': ['.', 'access', 'request', 'response', 'middleware', 'reads', 'routes', 'serializers'],
   },
   config: {
     '.': ['read', 'complete', 'combine', 'fallback', 'resolve'],
@@ -94,82 +105,66 @@ const rooms = {
   },
 };
 
-const folders = Object.keys(allowed);
+/** A check kind's schema sits next to its runner, but belongs to the module below config/. */
+const kindSchemas = 'kinds/[^/]+/schema\\.ts$';
+
+/** A pattern for the files of a module, without those of the modules nested in it. */
+function filesOf(name) {
+  if (name === 'checks/schema') return `^src/checks/(?:schema/|${kindSchemas})`;
+  const nested = Object.keys(modules).flatMap(other =>
+    other.startsWith(`${name}/`) ? `${other.slice(name.length + 1)}/` : [],
+  );
+  if (name === 'checks') nested.push(kindSchemas);
+  return `^src/${name}(?:$|/${nested.length === 0 ? '' : `(?!${nested.join('|')})`})`;
+}
+
+const rule = (name, from, to, comment) => ({ name, severity: 'error', comment, from, to });
+
+const importRules = Object.entries(modules).map(([name, allowed]) => {
+  const others = /^(lib|ui)\b/.test(name) ? allowed : [...allowed, ...shared];
+  const to = { path: '^src/', pathNot: [name, ...others].map(filesOf) };
+  return rule(`${name}-imports`, { path: filesOf(name) }, to, `${name} may import: ${others.join(', ') || 'nothing'}`);
+});
+
+const indexRules = Object.keys(modules)
+  .filter(name => fs.existsSync(`${__dirname}/src/${name}/index.ts`))
+  .map(name =>
+    rule(
+      `${name}-index`,
+      { path: '^src/', pathNot: [name, 'compat', ...(friends[name] ?? [])].map(filesOf) },
+      { path: filesOf(name), pathNot: [`^src/${name}/index\\.ts$`, '^src/store/data-format\\.ts$'] },
+      `import ${name} through its index.ts`,
+    ),
+  );
+
+const subfolderRules = Object.entries(subfolders).flatMap(([name, inner]) => {
+  const pattern = folder => (folder === '.' ? `^src/${name}/[^/]+$` : `^src/${name}/${folder}/`);
+  return Object.entries(inner).map(([folder, allowed]) =>
+    rule(
+      `${name}/${folder}-imports`,
+      { path: pattern(folder), pathNot: `^src/${name}/index\\.ts$` },
+      { path: filesOf(name), pathNot: [folder, ...allowed].map(pattern) },
+      `within ${name}, ${folder} may import: ${allowed.join(', ') || 'nothing'}`,
+    ),
+  );
+});
+
+/** Lets only the files that match `owner` import a package. */
+const ownedBy = (name, owner, path) => rule(name, { path: '^src/', pathNot: owner }, { path });
 
 module.exports = {
   forbidden: [
-    {
-      name: 'no-circular',
-      severity: 'error',
-      from: {},
-      to: { circular: true },
-    },
-    {
-      name: 'no-orphans',
-      severity: 'error',
-      from: { orphan: true, pathNot: ['src/main\\.ts$', 'src/ui/main\\.tsx$', '\\.d\\.ts$'] },
-      to: {},
-    },
-    {
-      name: 'not-to-dev-dep',
-      severity: 'error',
-      // The page is built with what it needs in it.
-      from: { path: '^src', pathNot: '^src/ui/' },
-      to: { dependencyTypes: ['npm-dev'] },
-    },
-    ...folders.map(folder => ({
-      name: `${folder}-imports`,
-      comment: `${folder} may import: ${allowed[folder].join(', ') || 'nothing of ours'}`,
-      severity: 'error',
-      from: { path: `^src/${folder}/` },
-      to: { path: '^src/', pathNot: [`^src/(${[folder, 'compat', ...allowed[folder]].join('|')})/`] },
-    })),
-    ...folders
-      .filter(folder => !['common', 'generated'].includes(folder))
-      .map(folder => ({
-        name: `${folder}-public-face`,
-        comment: `other folders import ${folder} through its index.ts`,
-        severity: 'error',
-        from: { path: '^src/', pathNot: `^src/(${folder}|compat)/` },
-        to: { path: `^src/${folder}/(?!index\\.ts$)`, pathNot: folder === 'cli' ? '^src/cli/' : undefined },
-      }))
-      .map(({ to, ...rule }) => ({ ...rule, to: to.pathNot ? to : { path: to.path } })),
-    ...Object.entries(rooms).flatMap(([folder, inner]) =>
-      Object.entries(inner).map(([room, others]) => ({
-        name: `${folder}-${room === '.' ? 'beside-rooms' : room}-imports`,
-        comment: `${folder}/${room} may import within ${folder}: ${others.join(', ') || 'nothing'}`,
-        severity: 'error',
-        from:
-          room === '.'
-            ? { path: `^src/${folder}/[^/]+$`, pathNot: `^src/${folder}/index\\.ts$` }
-            : { path: `^src/${folder}/${room}/` },
-        to: {
-          path: `^src/${folder}/`,
-          pathNot: [room, ...others].map(other =>
-            other === '.' ? `^src/${folder}/[^/]+$` : `^src/${folder}/${other}/`,
-          ),
-        },
-      })),
-    ),
-    {
-      name: 'lmdb-only-in-store',
-      severity: 'error',
-      from: { path: '^src', pathNot: '^src/store/' },
-      to: { path: 'node_modules/lmdb' },
-    },
-    {
-      name: 'programs-start-in-one-place',
-      severity: 'error',
-      comment: 'what native code holds open is kept from children by common/spawn.ts alone',
-      from: { path: '^src', pathNot: '^src/common/spawn\\.ts$' },
-      to: { path: '^(node:)?(child_process|cluster)$' },
-    },
-    {
-      name: 'chokidar-only-in-agent',
-      severity: 'error',
-      from: { path: '^src', pathNot: '^src/agent/' },
-      to: { path: 'node_modules/chokidar' },
-    },
+    rule('no-circular', {}, { circular: true }),
+    rule('no-orphans', { orphan: true, pathNot: ['src/ui/main\\.tsx$', '\\.d\\.ts$'] }, {}),
+    // The web UI is bundled with its dependencies.
+    rule('not-to-dev-dep', { path: '^src', pathNot: '^src/ui/' }, { dependencyTypes: ['npm-dev'] }),
+    ...importRules,
+    ...indexRules,
+    ...subfolderRules,
+    ownedBy('lmdb-only-in-store', '^src/store/lmdb/', 'node_modules/lmdb'),
+    ownedBy('chokidar-only-in-file-source', '^src/agent/sources/files/', 'node_modules/chokidar'),
+    // spawn.ts hides the descriptors of native code from child processes.
+    ownedBy('one-spawn', '^src/lib/process/spawn\\.ts$', '^(node:)?(child_process|cluster)$'),
   ],
   options: {
     doNotFollow: { path: 'node_modules' },

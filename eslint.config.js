@@ -75,14 +75,14 @@ export default tseslint.config(
   },
   {
     files: ['src/**/*.ts'],
-    ignores: ['src/tls/new-key.ts'],
+    ignores: ['src/lib/tls/new-key.ts'],
     rules: {
       'no-restricted-imports': [
         'error',
         {
           name: 'node:crypto',
           importNames: ['generateKeyPair', 'generateKeyPairSync'],
-          message: 'Use newKey of src/tls: a generated key object can hang the process.',
+          message: 'Use newKey of src/lib/tls: a generated key object can hang the process.',
         },
       ],
     },

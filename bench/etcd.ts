@@ -5,8 +5,8 @@ import type { AddressInfo } from 'node:net'
 import os from 'node:os'
 import path from 'node:path'
 import { openEtcdAdmin, openEtcdStore } from '../src/store/index.js'
-import { EtcdChannel } from '../src/store/etcd/channel.js'
-import { methods } from '../src/store/etcd/methods.js'
+import { EtcdChannel } from '../src/store/etcd/client/channel.js'
+import { methods } from '../src/store/etcd/client/protocol/methods.js'
 import { row } from './support/row.js'
 
 /** Milliseconds per round. The store and the baseline alternate, so that a slow disk affects both. */

@@ -1,5 +1,5 @@
 import { dispatch } from './cli/dispatch.js'
-import { processIo } from './cli/io.js'
+import { processIo } from './cli/output/io.js'
 
 // A closed pipe (`muster monitor | head`) is not an error.
 process.stdout.on('error', (error: NodeJS.ErrnoException) => {

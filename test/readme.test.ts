@@ -1,6 +1,6 @@
 import fs from 'node:fs'
 import t from 'tap'
-import { checkKinds } from '../src/check-kinds/index.js'
+import { checkKinds } from '../src/checks/schema/index.js'
 import { validatePaths, validateText } from '../src/config/index.js'
 
 t.test('the example configuration is valid', async t => {

@@ -1,4 +1,4 @@
-// Generates src/generated from schemas/ and from the check kinds in src/check-kinds, which define the check schema.
+// Generates src/generated from schemas/ and from the check kinds in src/checks/schema, which define the check schema.
 //   validators.js, .d.ts   Ajv validators, precompiled into one module without imports
 //   types.ts               TypeScript types of a configuration file, after aliases are resolved
 //   keys.ts                every key with its kind, default, aliases, and whether a reload applies it
@@ -53,7 +53,7 @@ export async function generate() {
 /** Returns the check schema built from the check kinds, with one line per key. */
 export async function checkSchemaText() {
   const bundled = await build({
-    entryPoints: [path.join(root, 'src/check-kinds/schema.ts')],
+    entryPoints: [path.join(root, 'src/checks/schema/schema.ts')],
     bundle: true,
     format: 'esm',
     platform: 'node',
@@ -64,7 +64,7 @@ export async function checkSchemaText() {
   const code = Buffer.from(bundled.outputFiles[0].contents).toString('base64')
   const module = await import(`data:text/javascript;base64,${code}`)
   const { properties, ...rest } = module.checkSchema()
-  const note = { $comment: 'Written by tools/generate.mjs from src/check-kinds.' }
+  const note = { $comment: 'Written by tools/generate.mjs from src/checks/schema.' }
   const lines = Object.entries({ ...note, ...rest, properties }).map(([key, value]) =>
     key === 'properties' || key === '$defs'
       ? `  "${key}": {\n${Object.entries(value)

@@ -12,14 +12,8 @@ import { fileURLToPath } from 'node:url'
 process.chdir(path.join(path.dirname(fileURLToPath(import.meta.url)), '..'))
 
 /** The files that contain the version. A release changes only these. */
-const versionedFiles = [
-  'package.json',
-  'package-lock.json',
-  'client/package.json',
-  'src/common/version.ts',
-  'CHANGELOG.md',
-]
-const versionFile = 'src/common/version.ts'
+const versionedFiles = ['package.json', 'package-lock.json', 'client/package.json', 'src/version.ts', 'CHANGELOG.md']
+const versionFile = 'src/version.ts'
 const folder = 'release'
 
 const options = process.argv.slice(2).filter(word => word.startsWith('--'))

@@ -1,6 +1,6 @@
 import type { Deps } from '../../src/http/deps.js'
 import { allRoutes } from '../../src/http/routes/index.js'
-import { recordType } from '../../src/dns/protocol.js'
+import { recordType } from '../../src/dns/wire/protocol.js'
 import type { Question } from '../../test/dns/support/dns-client.js'
 import { ids, type Generated } from './data.js'
 

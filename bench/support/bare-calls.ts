@@ -3,7 +3,7 @@
 //   node bare-calls.js get|put SOCKET CALLERS MILLISECONDS
 import http2 from 'node:http2'
 import net from 'node:net'
-import { methods } from '../../src/store/etcd/methods.js'
+import { methods } from '../../src/store/etcd/client/protocol/methods.js'
 
 const [kind = 'get', socket = '', callers = '1', milliseconds = '1000'] = process.argv.slice(2)
 

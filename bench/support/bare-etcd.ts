@@ -1,6 +1,6 @@
 import type { Test } from 'tap'
-import { EtcdChannel } from '../../src/store/etcd/channel.js'
-import { methods } from '../../src/store/etcd/methods.js'
+import { EtcdChannel } from '../../src/store/etcd/client/channel.js'
+import { methods } from '../../src/store/etcd/client/protocol/methods.js'
 import { startEtcdCluster } from '../../test/support/etcd.js'
 
 /** Measures puts per second with bare gRPC calls to three local etcd members, both unbatched and batched. */

@@ -1,7 +1,7 @@
 // Runs muster's DNS server on a test catalog: `few` has 3 instances and `many` has 100. Prints its port when it
 // listens.
 import { Catalog, register } from '../../src/catalog/index.js'
-import { systemClock } from '../../src/common/clock.js'
+import { systemClock } from '../../src/lib/async/clock.js'
 import { createDnsServer } from '../../src/dns/index.js'
 import { openMemoryStore } from '../../src/store/index.js'
 import { dnsSettings } from '../../test/dns/support/settings.js'

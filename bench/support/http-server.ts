@@ -5,7 +5,7 @@
 import path from 'node:path'
 import { monitorEventLoopDelay } from 'node:perf_hooks'
 import { Catalog, register } from '../../src/catalog/index.js'
-import { systemClock } from '../../src/common/clock.js'
+import { systemClock } from '../../src/lib/async/clock.js'
 import { createHttpServer } from '../../src/http/index.js'
 import { openMemoryStore } from '../../src/store/index.js'
 import { AgentTwin } from '../../test/http/support/agent-twin.js'

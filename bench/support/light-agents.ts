@@ -3,8 +3,8 @@
 // CONNECTIONS is `own` (per agent) or `shared` (a few for all agents, and no event watches).
 //   light-agents CONNECTIONS FIRST COUNT SERVICES SERVER...
 import { randomUUID } from 'node:crypto'
-import { createRpcClient, type RpcClient } from '../../src/rpc/index.js'
-import { systemClock } from '../../src/common/clock.js'
+import { createRpcClient, type RpcClient } from '../../src/cluster/rpc/index.js'
+import { systemClock } from '../../src/lib/async/clock.js'
 
 const [first = 0, count = 0, services = 0] = process.argv.slice(3, 6).map(Number)
 const servers = process.argv.slice(6)

@@ -1,11 +1,16 @@
-import { startsProgram } from '../check-kinds/index.js'
-import type { CountedReads } from '../common/counted-map.js'
-import { deferred } from '../common/deferred.js'
-import type { EndSignal } from '../common/end-signal.js'
-import { MusterError } from '../common/errors.js'
-import type { CheckStatus } from '../common/health.js'
+import { startsProgram } from '../checks/schema/index.js'
+import type { CountedReads } from '../lib/data/counted-map.js'
+import { deferred } from '../lib/async/deferred.js'
+import type { EndSignal } from '../lib/async/end-signal.js'
+import { MusterError } from '../lib/errors.js'
+import type { CheckStatus } from '../catalog/model/health.js'
 import { type CheckDefinition, type Declared, type LoadedFile, type Origin, type Settings } from '../config/index.js'
-import { createAgentComponents, createSources, type AgentDependencies, type AgentComponents } from './agent-parts.js'
+import {
+  createAgentComponents,
+  createSources,
+  type AgentDependencies,
+  type AgentComponents,
+} from './agent-components.js'
 import type {
   AgentApi,
   LocalCheck,

@@ -1,6 +1,6 @@
-import type { CountedReads } from '../common/counted-map.js'
-import type { EndSignal } from '../common/end-signal.js'
-import type { CheckStatus } from '../common/health.js'
+import type { CountedReads } from '../lib/data/counted-map.js'
+import type { EndSignal } from '../lib/async/end-signal.js'
+import type { CheckStatus } from '../catalog/model/health.js'
 import type {
   CheckDefinition,
   Declared,
@@ -13,7 +13,7 @@ import type {
   Settings,
 } from '../config/index.js'
 import type { EntryOrigin } from './sources/source.js'
-import type { WithFirstSeen } from './standing.js'
+import type { WithFirstSeen } from './sources/files/first-seen.js'
 
 /** A local service. `contentHash` is the hash for `/v1/agent/service/:id?hash=`. */
 export interface LocalService {

@@ -1,12 +1,12 @@
-import type { EndSignal } from '../common/end-signal.js'
-import { CountedMap, type CountedReads } from '../common/counted-map.js'
-import type { CheckStatus } from '../common/health.js'
-import { sameData } from '../common/plain-data.js'
+import type { EndSignal } from '../lib/async/end-signal.js'
+import { CountedMap, type CountedReads } from '../lib/data/counted-map.js'
+import type { CheckStatus } from '../catalog/model/health.js'
+import { sameData } from '../lib/data/plain-data.js'
 import type { CheckDefinition, ServiceDefinition } from '../config/index.js'
 import type { LocalCheck, LocalReads, LocalService } from './api.js'
 import type { EntryOrigin } from './sources/source.js'
 import { contentHash } from './content-hash.js'
-import { maintenanceCheckId, maintenanceMarker, maintenanceType } from './maintenance.js'
+import { maintenanceCheckId, maintenanceMarker, maintenanceType } from './checks/maintenance.js'
 import { ServiceWaits } from './service-waits.js'
 
 /** A change to the local state. `output` means that only a check's output changed. */

@@ -1,4 +1,4 @@
-import type { EndSignal } from '../common/end-signal.js'
+import type { EndSignal } from '../lib/async/end-signal.js'
 
 /** Blocking queries that wait for a service to change or be removed, by service ID. */
 export class ServiceWaits {

@@ -1,4 +1,4 @@
-import { compareText } from '../common/text-order.js'
+import { compareText } from '../lib/text/text-order.js'
 
 /** A table value with its store key, which identifies it, and its sort key. */
 export interface Row<Value> {

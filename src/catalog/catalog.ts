@@ -1,7 +1,7 @@
-import type { Clock } from '../common/clock.js'
-import { milliseconds } from '../common/duration.js'
-import type { Duration } from '../common/duration.js'
-import { MusterError } from '../common/errors.js'
+import type { Clock } from '../lib/async/clock.js'
+import { milliseconds } from '../lib/time/duration.js'
+import type { Duration } from '../lib/time/duration.js'
+import { MusterError } from '../lib/errors.js'
 import { revision as revisionOf } from '../store/index.js'
 import type {
   Batch,

@@ -1,4 +1,4 @@
-import { deferred, type Deferred } from '../common/deferred.js'
+import { deferred, type Deferred } from '../lib/async/deferred.js'
 import type { Condition, Write } from '../store/index.js'
 import { inRange } from './keys.js'
 import type { KeyRange } from './keys.js'

@@ -1,5 +1,5 @@
-import { picked } from '../common/picked.js'
-import { isObject, type Fields } from '../common/plain-data.js'
+import { picked } from '../lib/data/picked.js'
+import { isObject, type Fields } from '../lib/data/plain-data.js'
 import { revision, type Entry } from '../store/index.js'
 import { bytes, list, number, parse, text, stringMap } from './fields.js'
 import type { Check, CheckData, Instance, MeshData, Node, NodeData, Revisions, Service, ServiceData } from './types.js'

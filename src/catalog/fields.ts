@@ -1,8 +1,8 @@
-import { MusterError } from '../common/errors.js'
-import { isObject, type Fields } from '../common/plain-data.js'
+import { MusterError } from '../lib/errors.js'
+import { isObject, type Fields } from '../lib/data/plain-data.js'
 import type { Entry } from '../store/index.js'
 
-export { list, number, text, stringMap } from '../common/field-values.js'
+export { list, number, text, stringMap } from '../lib/data/field-values.js'
 
 /*
  * Store values are the JSON of the `Data` types. Revisions come from the store entry and are never part of the value.

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto'
-import { MusterError } from '../common/errors.js'
-import { lengthError, maxIdBytes, maxNodeBytes } from '../common/name-limits.js'
-import { compareText } from '../common/text-order.js'
+import { MusterError } from '../lib/errors.js'
+import { lengthError, maxIdBytes, maxNodeBytes } from './model/name-limits.js'
+import { compareText } from '../lib/text/text-order.js'
 
 /**
  * Store keys have the form `<table>/<component>/...`. Node names are lowercased, since they are case-insensitive.

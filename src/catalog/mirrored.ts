@@ -1,5 +1,5 @@
-import { MusterError } from '../common/errors.js'
-import type { DraftReads } from './commands/key-draft.js'
+import { MusterError } from '../lib/errors.js'
+import type { DraftReads } from './commands/kv/key-draft.js'
 import { nodeNamed } from './named-node.js'
 
 /**

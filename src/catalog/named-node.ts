@@ -1,4 +1,4 @@
-import { sameName } from '../common/same-name.js'
+import { sameName } from '../lib/text/same-name.js'
 import type { Node } from './types.js'
 
 /** `find` accepts a name, an ID or an ID prefix. */

@@ -1,4 +1,4 @@
-import { sameName } from '../common/same-name.js'
+import { sameName } from '../lib/text/same-name.js'
 import { revision, type Entry, type Snapshot, type Transaction, type Write } from '../store/index.js'
 import { decodeNode, encodeNode } from './entry-codec.js'
 import { nodeKey, tableOf } from './keys.js'

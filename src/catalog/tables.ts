@@ -1,5 +1,5 @@
 import { decodeAclOrigin, decodeAuthMethod, decodeBindingRule, decodePolicy, decodeRole } from './acl/acl-codec.js'
-import { decodeReplicationState } from './acl/copy-state.js'
+import { decodeReplicationState } from './acl/replication-state.js'
 import {
   aclBindingRuleKey,
   aclBootstrapKey,

@@ -1,5 +1,5 @@
-import type { Clock } from '../common/clock.js'
-import type { EndSignal } from '../common/end-signal.js'
+import type { Clock } from '../lib/async/clock.js'
+import type { EndSignal } from '../lib/async/end-signal.js'
 import { revision } from '../store/index.js'
 import type { Revision } from '../store/index.js'
 

@@ -1,5 +1,5 @@
-import type { Clock } from '../common/clock.js'
-import type { EndSignal } from '../common/end-signal.js'
+import type { Clock } from '../lib/async/clock.js'
+import type { EndSignal } from '../lib/async/end-signal.js'
 import { revision, type Change, type Entry, type Revision } from '../store/index.js'
 import { CatalogState } from './state.js'
 import type { Topic } from './topics.js'

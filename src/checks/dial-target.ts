@@ -1,6 +1,6 @@
 import { isIP } from 'node:net'
-import type { HostPort } from '../common/host-port.js'
-import { lookUp } from '../common/look-up.js'
+import type { HostPort } from '../lib/net/host-port.js'
+import { lookUp } from '../lib/net/host-resolver.js'
 
 /** Returns connect options that try both IPv4 and IPv6 addresses of a name. `timeout` is the total in milliseconds. */
 export const dialTarget = ({ host, port }: HostPort, timeout: number) => ({

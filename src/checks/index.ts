@@ -1,3 +1,3 @@
 export * from './types.js'
-export { kinds } from './kinds.js'
+export { kinds } from './runners.js'
 export { createCheckRunner } from './runner.js'

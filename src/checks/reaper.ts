@@ -1,5 +1,5 @@
-import type { Clock, Timer } from '../common/clock.js'
-import type { CheckStatus } from '../common/health.js'
+import type { Clock, Timer } from '../lib/async/clock.js'
+import type { CheckStatus } from '../catalog/model/health.js'
 import type { CheckDefinition } from '../config/index.js'
 
 /** Scan interval in milliseconds, as in Consul. A service may be deregistered up to this much later than configured. */

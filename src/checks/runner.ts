@@ -1,11 +1,11 @@
-import { checkKinds, type KindName } from '../check-kinds/index.js'
-import type { CheckStatus } from '../common/health.js'
-import { sameData } from '../common/plain-data.js'
+import { checkKinds, type KindName } from './schema/index.js'
+import type { CheckStatus } from '../catalog/model/health.js'
+import { sameData } from '../lib/data/plain-data.js'
 import type { CheckDefinition } from '../config/index.js'
-import { AliasChecks } from './alias-checks.js'
+import { AliasChecks } from './kinds/alias/runner.js'
 import { PolledChecks } from './polled-checks.js'
 import { Reaper } from './reaper.js'
-import { TtlChecks } from './ttl-checks.js'
+import { TtlChecks } from './kinds/ttl/runner.js'
 import type { CheckReports, CheckResult, CheckRunner, ResumedState, RunnerDependencies } from './types.js'
 
 /** Creates an agent's check runner. Nothing runs before `start`. */

@@ -1,4 +1,4 @@
-import type { Clock, Timer } from '../common/clock.js'
+import type { Clock, Timer } from '../lib/async/clock.js'
 
 /** An item in a {@link Schedule}, which manages both fields. `place` is the heap index and must start as -1. */
 export interface Scheduled {

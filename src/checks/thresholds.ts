@@ -1,4 +1,4 @@
-import type { CheckStatus } from '../common/health.js'
+import type { CheckStatus } from '../catalog/model/health.js'
 import type { CheckDefinition } from '../config/index.js'
 import type { CheckResult } from './types.js'
 

@@ -1,8 +1,8 @@
 import type { SecureContext } from 'node:tls'
-import type { KindName, PolledName, PolledOptions } from '../check-kinds/index.js'
-import type { Clock } from '../common/clock.js'
-import type { EndSignal } from '../common/end-signal.js'
-import type { CheckStatus } from '../common/health.js'
+import type { KindName, PolledName, PolledOptions } from './schema/index.js'
+import type { Clock } from '../lib/async/clock.js'
+import type { EndSignal } from '../lib/async/end-signal.js'
+import type { CheckStatus } from '../catalog/model/health.js'
 import type { CheckDefinition } from '../config/index.js'
 
 /**

@@ -1,6 +1,6 @@
-import { spawn, type ChildProcess } from '../common/spawn.js'
-import { commandClock } from '../common/clock.js'
-import { pause } from '../common/pause.js'
+import { spawn, type ChildProcess } from '../lib/process/spawn.js'
+import { commandClock } from '../lib/async/clock.js'
+import { pause } from '../lib/async/pause.js'
 
 export type ChildExit =
   | { readonly type: 'exit'; readonly code: number }

@@ -1,5 +1,5 @@
-import type { FlagSpec, ParsedFlags } from '../common/flags.js'
-import type { Io } from './io.js'
+import type { FlagSpec, ParsedFlags } from '../lib/process/flags.js'
+import type { Io } from './output/io.js'
 
 /** A CLI command. Its file exports it as `command`, and commands.ts lists it. */
 export interface Command {

@@ -1,12 +1,12 @@
-import { MusterError, errorCode } from '../common/errors.js'
-import { flagIsSet, parseFlags, type FlagSpec, type ParsedFlags } from '../common/flags.js'
-import { nearest } from '../common/nearest.js'
-import { checkArgumentEncoding } from './argument-encoding.js'
+import { MusterError, errorCode } from '../lib/errors.js'
+import { flagIsSet, parseFlags, type FlagSpec, type ParsedFlags } from '../lib/process/flags.js'
+import { nearest } from '../lib/text/nearest.js'
+import { checkArgumentEncoding } from './input/argument-encoding.js'
 import type { Command, CommandEntry } from './command.js'
 import { commands } from './commands.js'
-import { errorLines } from './error-lines.js'
-import { commandHelp, groupHelp, overview } from './help.js'
-import type { Io } from './io.js'
+import { errorLines } from './output/error-lines.js'
+import { commandHelp, groupHelp, overview } from './output/help.js'
+import type { Io } from './output/io.js'
 
 /**
  * Runs the command and resolves with the exit code: 0 for success, 1 for an error or wrong usage, 127 for an unknown

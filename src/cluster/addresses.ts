@@ -1,4 +1,4 @@
-import { hostPort } from '../common/host-port.js'
+import { hostPort } from '../lib/net/host-port.js'
 import type { AgentInfo } from './types.js'
 
 /** Returns the address where an agent serves RPCs from its datacenter. */

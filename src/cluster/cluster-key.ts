@@ -1,5 +1,5 @@
 import { createHmac } from 'node:crypto'
-import { sameSecret } from '../common/same-secret.js'
+import { sameSecret } from '../lib/text/same-secret.js'
 
 /**
  * A secret in the catalog, shared by all servers of a cluster. Servers use it to authenticate RPCs to each other

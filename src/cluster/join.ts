@@ -1,10 +1,10 @@
 import { lookup } from 'node:dns/promises'
 import { isIP } from 'node:net'
-import type { Clock } from '../common/clock.js'
-import { MusterError, errorMessage } from '../common/errors.js'
-import { hostPort, parseHostPort } from '../common/host-port.js'
-import { pause } from '../common/pause.js'
-import { retryDelay } from '../common/retry-delay.js'
+import type { Clock } from '../lib/async/clock.js'
+import { MusterError, errorMessage } from '../lib/errors.js'
+import { hostPort, parseHostPort } from '../lib/net/host-port.js'
+import { pause } from '../lib/async/pause.js'
+import { retryDelay } from '../lib/async/retry-delay.js'
 
 export interface JoinAddressOptions {
   /** The default port. */

@@ -1,4 +1,4 @@
-import { buildTag } from '../common/version.js'
+import { buildTag } from '../version.js'
 import type { AgentInfo } from './types.js'
 
 /** The protocol version tags that Consul clients expect. */

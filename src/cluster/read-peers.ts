@@ -1,7 +1,7 @@
-import { untilEnded, type EndSignal } from '../common/end-signal.js'
-import { fieldsOf } from '../common/plain-data.js'
-import { openToServers } from './call-terms.js'
-import type { RpcClient, RpcServer, RpcSink } from '../rpc/index.js'
+import { untilEnded, type EndSignal } from '../lib/async/end-signal.js'
+import { fieldsOf } from '../lib/data/plain-data.js'
+import { openToServers } from './rpc-requirements.js'
+import type { RpcClient, RpcServer, RpcSink } from './rpc/index.js'
 import type { ReadPeers, ReadSource } from '../store/index.js'
 
 /** RPCs that servers sharing a store use to exchange their current revision, for lease-based reads. */

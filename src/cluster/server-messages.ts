@@ -1,8 +1,8 @@
 import { isIP } from 'node:net'
-import { MusterError } from '../common/errors.js'
-import { nodeNameError } from '../common/name-limits.js'
+import { MusterError } from '../lib/errors.js'
+import { nodeNameError } from '../catalog/model/name-limits.js'
 import type { AgentInfo, ServerInfo } from './types.js'
-import { MessageReader } from '../rpc/index.js'
+import { MessageReader } from './rpc/index.js'
 
 /** Maximum servers in a message or known to a server: about ten times a practical Raft cluster. */
 export const maxServers = 64

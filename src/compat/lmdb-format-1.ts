@@ -2,9 +2,9 @@
  * Release 4b75d01 wrote LMDB format `muster-store-1`: records of another kind, and no checksums on records or on the
  * revision.
  */
-import { corrupt } from '../store/lmdb-errors.js'
-import { damagedRecord, format, formatKey, type Database } from '../store/lmdb-format.js'
-import { decodeRecord, encodeRevision, entryRange, revisionKey, fillChecksum } from '../store/lmdb-record.js'
+import { corrupt } from '../store/lmdb/errors.js'
+import { damagedRecord, format, formatKey, type Database } from '../store/lmdb/format.js'
+import { decodeRecord, encodeRevision, entryRange, revisionKey, fillChecksum } from '../store/lmdb/record.js'
 import { revision } from '../store/store.js'
 
 /** The upper four bits of a record's first byte. */

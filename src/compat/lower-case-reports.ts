@@ -2,7 +2,7 @@
  * Release 4b75d01 wrote the JSON of validate, plan, reload and /v1/agent/config with lower-case field names. Reports
  * carry those fields first: a decoder that ignores case, such as Go's, then ends up with the current values.
  */
-import { isObject, type Fields } from '../common/plain-data.js'
+import { isObject, type Fields } from '../lib/data/plain-data.js'
 
 /** The fields that 4b75d01 had, by their current names. */
 const fieldNames = [

@@ -1,5 +1,5 @@
-import { picked } from '../common/picked.js'
-import type { Fields } from '../common/plain-data.js'
+import { picked } from '../lib/data/picked.js'
+import type { Fields } from '../lib/data/plain-data.js'
 import type { Settings } from '../config/settings.js'
 
 // prettier-ignore

@@ -1,7 +1,7 @@
 import type { CatalogWrites } from '../catalog/index.js'
-import { openRpc } from '../cluster/call-terms.js'
-import type { Clock } from '../common/clock.js'
-import type { RpcServer } from '../rpc/index.js'
+import { openRpc } from '../cluster/rpc-requirements.js'
+import type { Clock } from '../lib/async/clock.js'
+import type { RpcServer } from '../cluster/rpc/index.js'
 
 /**
  * Serves `server/times`, which returns how many milliseconds a read barrier takes. Client agents of release 690de368

@@ -4,10 +4,10 @@ import {
   readViewStreamRequest,
   viewMethods,
   type ViewRequest,
-} from '../cluster/remote/views/view-messages.js'
-import { MusterError } from '../common/errors.js'
-import { fieldsOf } from '../common/plain-data.js'
-import type { RpcClient } from '../rpc/types.js'
+} from '../cluster/client/views/view-messages.js'
+import { MusterError } from '../lib/errors.js'
+import { fieldsOf } from '../lib/data/plain-data.js'
+import type { RpcClient } from '../cluster/rpc/types.js'
 import { fromWholeView, wholeViews, type WholeView } from './whole-views.js'
 
 type ViewCalls = Pick<RpcClient, 'call' | 'stream'>

@@ -13,7 +13,7 @@ import {
 import type { StoredCheck } from '../catalog/entry-codec.js'
 import { checkKey, nodeKey, serviceKey } from '../catalog/keys.js'
 import type { NodeData, ServiceData } from '../catalog/types.js'
-import { readUpdate, type ViewProtocol, type ViewRow } from '../cluster/remote/views/view-messages.js'
+import { readUpdate, type ViewProtocol, type ViewRow } from '../cluster/client/views/view-messages.js'
 import { revision, type Entry } from '../store/store.js'
 
 /** One message of `view/stream`. */

@@ -1,4 +1,4 @@
-import type { FlagSpec, ParsedFlags } from '../common/flags.js'
+import type { FlagSpec, ParsedFlags } from '../lib/process/flags.js'
 
 /**
  * A flag of `muster agent`. `key` is the setting it controls. List flags are merged before the config files, all others

@@ -1,4 +1,4 @@
-import { fieldsOf } from '../common/plain-data.js'
+import { fieldsOf } from '../lib/data/plain-data.js'
 import { HeldContent } from './fallback/held-content.js'
 import type { Content } from './read/content.js'
 import { listedEntries } from './read/listed-entries.js'

@@ -1,6 +1,6 @@
-import type { AutopilotConfiguration } from '../common/autopilot.js'
-import type { Duration } from '../common/duration.js'
-import type { AgentTls, ListenerTls } from '../common/tls-settings.js'
+import type { AutopilotConfiguration } from '../catalog/model/autopilot.js'
+import type { Duration } from '../lib/time/duration.js'
+import type { AgentTls, ListenerTls } from '../lib/net/certificates/tls-settings.js'
 
 /** The tokens that an agent uses for its own operations and for requests without a token. */
 export type AgentToken = 'default' | 'agent' | 'agentRecovery' | 'replication' | 'configFileServiceRegistration' | 'dns'

@@ -1,6 +1,6 @@
-import { errorCode, MusterError } from '../common/errors.js'
-import type { TlsFiles } from '../common/tls-settings.js'
-import { tlsFileErrorCodes, readTlsFiles } from '../tls/index.js'
+import { errorCode, MusterError } from '../lib/errors.js'
+import type { TlsFiles } from '../lib/net/certificates/tls-settings.js'
+import { tlsFileErrorCodes, readTlsFiles } from '../lib/tls/index.js'
 import type { Settings } from './settings.js'
 import type { Diagnostic, Origin } from './types.js'
 

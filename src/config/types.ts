@@ -1,5 +1,5 @@
-import type { AccessKind, DeclaredAccess } from '../acl/index.js'
-import type { CheckKindOptions } from '../check-kinds/index.js'
+import type { AccessKind, DeclaredAccess } from '../acl/policy/index.js'
+import type { CheckKindOptions } from '../checks/schema/index.js'
 
 /**
  * A position in a file. `file` is the path as the user gave it (directory plus file name); line and column are 1-based.

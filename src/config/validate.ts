@@ -1,6 +1,6 @@
 import fs from 'node:fs'
-import { aliasCycleWarnings } from './combine/alias-circles.js'
-import { capped } from './read/capped.js'
+import { aliasCycleWarnings } from './combine/alias-cycles.js'
+import { capped } from './read/diagnostic-limit.js'
 import { combine } from './combine/combine.js'
 import { readContent } from './read/content.js'
 import { maskDiagnostics } from './read/mask-diagnostics.js'

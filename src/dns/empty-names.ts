@@ -1,10 +1,10 @@
 import type { Instance } from '../catalog/index.js'
-import { noData, noSuchName, type ZoneQuestion } from './answer-sets.js'
-import type { LookupContext } from './gathering.js'
-import { hasTag, isHealthy } from './health.js'
+import { noData, noSuchName, type ZoneQuestion } from './cache/answer-sets.js'
+import type { LookupContext } from './lookup-context.js'
+import { hasTag, isHealthy } from './records/health.js'
 import { readName, type NamedQuestion } from './names.js'
-import { rcode, recordType } from './protocol.js'
-import type { AnswerSet } from './records.js'
+import { rcode, recordType } from './wire/protocol.js'
+import type { AnswerSet } from './records/records.js'
 
 /**
  * Turns NXDOMAIN into NODATA where names exist below the name. A resolver takes NXDOMAIN to cover the whole subtree

@@ -1,4 +1,4 @@
-import { recordType } from './protocol.js'
+import { recordType } from './wire/protocol.js'
 
 /** The domains served, lowercase and without a trailing dot. `altDomain` is '' if not set. */
 export interface Zones {

@@ -1,5 +1,5 @@
 import type { Settings } from '../config/index.js'
-import type { TruncationSettings } from './truncate.js'
+import type { TruncationSettings } from './wire/truncate.js'
 import type { Zones } from './names.js'
 
 /**

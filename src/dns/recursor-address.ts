@@ -1,6 +1,6 @@
 import { isIP } from 'node:net'
-import type { Clock } from '../common/clock.js'
-import { lookUpOne } from '../common/look-up.js'
+import type { Clock } from '../lib/async/clock.js'
+import { lookUpOne } from '../lib/net/host-resolver.js'
 import type { Upstream } from './upstream.js'
 
 /** Milliseconds until the host name of a recursor is resolved again. */

@@ -1,13 +1,13 @@
-import { answerSet, failure, noSuchName, type ZoneQuestion } from './answer-sets.js'
+import { answerSet, failure, noSuchName, type ZoneQuestion } from './cache/answer-sets.js'
 import { withEmptyNames } from './empty-names.js'
-import type { LookupContext } from './gathering.js'
+import type { LookupContext } from './lookup-context.js'
 import { readName, type NamedQuestion } from './names.js'
-import { answerAddress, answerNode } from './node-records.js'
-import { rcode, recordType } from './protocol.js'
-import type { Query } from './query.js'
-import type { AnswerSet } from './records.js'
-import { answerQuery, answerService } from './service-records.js'
-import { answerApex, answerReverse } from './zone-records.js'
+import { answerAddress, answerNode } from './records/node-records.js'
+import { rcode, recordType } from './wire/protocol.js'
+import type { Query } from './wire/query.js'
+import type { AnswerSet } from './records/records.js'
+import { answerQuery, answerService } from './records/service-records.js'
+import { answerApex, answerReverse } from './records/zone-records.js'
 
 /** Maximum length of a chain of names followed inside the zone. */
 const maxDepth = 3

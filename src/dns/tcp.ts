@@ -1,6 +1,6 @@
 import { createServer, isIPv6, type AddressInfo, type Server, type Socket } from 'node:net'
-import { errorMessage } from '../common/errors.js'
-import type { Logger } from '../telemetry/index.js'
+import { errorMessage } from '../lib/errors.js'
+import type { Logger } from '../lib/telemetry/index.js'
 import type { Responder } from './responder.js'
 
 /** Resource limits for TCP clients. */

@@ -1,7 +1,7 @@
 import { createSocket, type RemoteInfo, type Socket } from 'node:dgram'
 import { isIPv6 } from 'node:net'
-import { errorMessage } from '../common/errors.js'
-import type { Logger } from '../telemetry/index.js'
+import { errorMessage } from '../lib/errors.js'
+import type { Logger } from '../lib/telemetry/index.js'
 import type { Responder } from './responder.js'
 
 /** Absorbs bursts of queries while the process is busy. The kernel may grant less. */

@@ -1,8 +1,8 @@
 import { createSocket } from 'node:dgram'
 import { connect } from 'node:net'
-import { End } from '../common/end-signal.js'
-import { errorMessage } from '../common/errors.js'
-import { withDeadline } from '../common/with-deadline.js'
+import { End } from '../lib/async/end-signal.js'
+import { errorMessage } from '../lib/errors.js'
+import { withDeadline } from '../lib/async/with-deadline.js'
 
 /** A recursor's address. */
 export interface Upstream {

@@ -1,5 +1,6 @@
 import type { AgentApi } from '../agent/index.js'
-import type { CatalogReads, CatalogWrites, RemoteDatacenters, TokenPermissions } from '../catalog/index.js'
+import type { CatalogReads, CatalogWrites, RemoteDatacenters } from '../catalog/index.js'
+import type { TokenPermissions } from '../acl/store/index.js'
 import type {
   EventLog,
   CollectedDenials,
@@ -8,20 +9,20 @@ import type {
   ServerCoordinates,
   ReadinessSource,
 } from '../cluster/index.js'
-import type { Clock } from '../common/clock.js'
+import type { Clock } from '../lib/async/clock.js'
 import type { Settings } from '../config/index.js'
-import type { Logins } from '../login/index.js'
-import type { InternalResponse, InternalRequest } from '../rpc/index.js'
-import type { Logger, LogHub, Metrics } from '../telemetry/index.js'
-import type { WebUi } from './page.js'
+import type { Logins } from '../acl/auth/index.js'
+import type { InternalResponse, InternalRequest } from '../cluster/rpc/index.js'
+import type { Logger, LogHub, Metrics } from '../lib/telemetry/index.js'
+import type { WebUi } from './web-ui.js'
 import type { Callers } from './access/caller.js'
 import type { Revocations } from './access/revocations.js'
-import type { PermissionWatch } from '../catalog/index.js'
-import type { Forwarding } from './rules/forwarding.js'
+import type { PermissionWatch } from '../acl/store/index.js'
+import type { Forwarding } from './middleware/forwarding.js'
 import type { FilterWork } from './reads/item-filter.js'
 import type { Reads } from './reads/reads.js'
-import type { UnreadResponses } from './answer/unread-answers.js'
-import type { Fragments } from './views/fragments.js'
+import type { UnreadResponses } from './response/unread-responses.js'
+import type { Fragments } from './serializers/fragments.js'
 
 /** Dependencies of the ACL endpoints. */
 export interface AclEndpointDeps {

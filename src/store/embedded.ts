@@ -1,14 +1,14 @@
 import { randomUUID } from 'node:crypto'
-import { systemClock } from '../common/clock.js'
-import type { Clock } from '../common/clock.js'
-import { GroupCommit } from '../common/group-commit.js'
-import type { Duration } from '../common/duration.js'
-import type { MusterError } from '../common/errors.js'
-import { evaluateBatch } from './decide.js'
-import type { BatchResult, FinalState, KeyState, Request } from './decide.js'
+import { systemClock } from '../lib/async/clock.js'
+import type { Clock } from '../lib/async/clock.js'
+import { GroupCommit } from '../lib/async/group-commit.js'
+import type { Duration } from '../lib/time/duration.js'
+import type { MusterError } from '../lib/errors.js'
+import { evaluateBatch } from './evaluate-batch.js'
+import type { BatchResult, FinalState, KeyState, Request } from './evaluate-batch.js'
 import { storeClosed } from './errors.js'
 import { Leases } from './leases.js'
-import { SortedKeys } from '../common/sorted-keys.js'
+import { SortedKeys } from '../lib/data/sorted-keys.js'
 import type {
   Batch,
   Committed,

@@ -1,4 +1,4 @@
-import { MusterError } from '../common/errors.js'
+import { MusterError } from '../lib/errors.js'
 
 /** The store is closed or closing. */
 export const storeClosed = (): MusterError =>

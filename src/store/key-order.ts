@@ -1,4 +1,4 @@
-import { compareText } from '../common/text-order.js'
+import { compareText } from '../lib/text/text-order.js'
 
 const loneSurrogate = /\p{Surrogate}/u
 

@@ -1,5 +1,5 @@
-import type { Clock, Timer } from '../common/clock.js'
-import type { Duration } from '../common/duration.js'
+import type { Clock, Timer } from '../lib/async/clock.js'
+import type { Duration } from '../lib/time/duration.js'
 import { invalid, leaseLost } from './errors.js'
 import type { Lease, LeaseId } from './store.js'
 

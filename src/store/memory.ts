@@ -1,4 +1,4 @@
-import { compareText } from '../common/text-order.js'
+import { compareText } from '../lib/text/text-order.js'
 import { EmbeddedStore } from './embedded.js'
 import type { EmbeddedOptions, Engine } from './embedded.js'
 import { revision } from './store.js'

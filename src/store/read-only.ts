@@ -1,4 +1,4 @@
-import { MusterError } from '../common/errors.js'
+import { MusterError } from '../lib/errors.js'
 import type { Committed, Lease, Store } from './store.js'
 
 /** Base class for replica stores; rejects all writes. */

@@ -1,4 +1,4 @@
-import type { Duration } from '../common/duration.js'
+import type { Duration } from '../lib/time/duration.js'
 
 /**
  * The position of a write in the store: a store-wide number that is never 0 and never decreases. Embedded stores

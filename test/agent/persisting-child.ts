@@ -1,7 +1,7 @@
 // Registers, marks and removes services, many at the same time, and says so when each is acknowledged, until it is
 // killed. Started by persistence.test.ts.
-import { openPersistence } from '../../src/agent/persistence.js'
-import { systemClock } from '../../src/common/clock.js'
+import { openPersistence } from '../../src/agent/persistence/persistence.js'
+import { systemClock } from '../../src/lib/async/clock.js'
 import { RecordingLog } from '../support/recording-log.js'
 import { check, service } from './definitions.js'
 

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { systemClock } from '../../src/common/clock.js'
+import { systemClock } from '../../src/lib/async/clock.js'
 import { Catalog, deregister, nodeKey, register, removeNode, serviceKey } from '../../src/catalog/index.js'
 import type { Command } from '../../src/catalog/index.js'
 import { openMemoryStore } from '../../src/store/index.js'

@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import t from 'tap'
 import { canonicalAddress, checkKey, nodeKey, serviceKey } from '../../src/catalog/index.js'
-import { compareText } from '../../src/common/text-order.js'
+import { compareText } from '../../src/lib/text/text-order.js'
 import {
   decodeCheck,
   decodeNode,
@@ -10,7 +10,7 @@ import {
   encodeNode,
   encodeService,
 } from '../../src/catalog/entry-codec.js'
-import { sameCheck, sameService } from '../../src/catalog/same.js'
+import { sameCheck, sameService } from '../../src/catalog/equality.js'
 import { pair } from '../../src/catalog/order.js'
 import { revision } from '../../src/store/index.js'
 import { checkData, nodeData, serviceData } from './samples.js'

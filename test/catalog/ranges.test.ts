@@ -15,7 +15,7 @@ import {
 } from '../../src/catalog/index.js'
 import { WriteSet } from '../../src/catalog/commands/write-set.js'
 import { inRange, prefixRange } from '../../src/catalog/keys.js'
-import { milliseconds, seconds } from '../../src/common/duration.js'
+import { milliseconds, seconds } from '../../src/lib/time/duration.js'
 import { revision } from '../../src/store/index.js'
 import { nodeData, openCatalog, serviceData, uuid } from './samples.js'
 

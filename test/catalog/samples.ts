@@ -1,5 +1,5 @@
-import { systemClock } from '../../src/common/clock.js'
-import type { Clock } from '../../src/common/clock.js'
+import { systemClock } from '../../src/lib/async/clock.js'
+import type { Clock } from '../../src/lib/async/clock.js'
 import { Catalog } from '../../src/catalog/index.js'
 import type { CatalogReads, CheckData, NodeData, ServiceData } from '../../src/catalog/index.js'
 import { openMemoryStore } from '../../src/store/index.js'

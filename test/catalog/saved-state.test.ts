@@ -4,8 +4,8 @@ import { Catalog, createSession, kvPut, register } from '../../src/catalog/index
 import { encodeNode, decodeNode } from '../../src/catalog/entry-codec.js'
 import { nodeKey } from '../../src/catalog/keys.js'
 import { forMembers, isSaved, restoreSteps } from '../../src/catalog/saved-state.js'
-import { systemClock } from '../../src/common/clock.js'
-import { milliseconds, seconds } from '../../src/common/duration.js'
+import { systemClock } from '../../src/lib/async/clock.js'
+import { milliseconds, seconds } from '../../src/lib/time/duration.js'
 import { openMemoryStore, revision, type Entry } from '../../src/store/index.js'
 
 const tables = ['node', 'service', 'kv', 'session', 'alive', 'member', 'lock-delay']

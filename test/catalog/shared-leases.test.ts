@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto'
 import t from 'tap'
 import { Catalog, fireEvent } from '../../src/catalog/index.js'
 import { SharedLeases } from '../../src/catalog/shared-leases.js'
-import { minutes, seconds, type Duration } from '../../src/common/duration.js'
+import { minutes, seconds, type Duration } from '../../src/lib/time/duration.js'
 import { openMemoryStore, type Store } from '../../src/store/index.js'
 import { FakeClock } from '../support/fake-clock.js'
 

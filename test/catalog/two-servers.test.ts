@@ -14,8 +14,8 @@ import {
   runTransaction,
   type Command,
 } from '../../src/catalog/index.js'
-import { MusterError } from '../../src/common/errors.js'
-import { milliseconds, seconds } from '../../src/common/duration.js'
+import { MusterError } from '../../src/lib/errors.js'
+import { milliseconds, seconds } from '../../src/lib/time/duration.js'
 import { openMemoryStore, type Store } from '../../src/store/index.js'
 import { FakeClock } from '../support/fake-clock.js'
 import { propertyRuns } from '../support/property-runs.js'

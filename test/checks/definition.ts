@@ -1,6 +1,6 @@
 import { createSecureContext } from 'node:tls'
 import type { CheckTls, RunContext } from '../../src/checks/index.js'
-import type { CheckKindOptions } from '../../src/check-kinds/index.js'
+import type { CheckKindOptions } from '../../src/checks/schema/index.js'
 import type { CheckDefinition } from '../../src/config/index.js'
 
 /** A complete check definition around one kind, of service `web` unless told otherwise. */

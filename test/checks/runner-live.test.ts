@@ -1,6 +1,6 @@
 import t from 'tap'
 import { createCheckRunner, type CheckRunner } from '../../src/checks/index.js'
-import { systemClock } from '../../src/common/clock.js'
+import { systemClock } from '../../src/lib/async/clock.js'
 import { startWebServer } from '../support/web-server.js'
 import { until } from '../support/until.js'
 import { definition, plainTls } from './definition.js'

@@ -1,6 +1,6 @@
 import t from 'tap'
-import { renderText, styled } from '../../src/cli/style.js'
-import { printable, printableLines } from '../../src/common/printable.js'
+import { renderText, styled } from '../../src/cli/output/style.js'
+import { printable, printableLines } from '../../src/lib/text/printable.js'
 import { plainly, program } from '../support/agent-process.js'
 import { startApiStub } from '../support/api-stub.js'
 import { musterProcess as muster } from '../support/muster.js'

@@ -1,7 +1,7 @@
 import fs from 'node:fs'
 import path from 'node:path'
 import t from 'tap'
-import { decodeText } from '../../src/common/decode-text.js'
+import { decodeText } from '../../src/lib/text/decode-text.js'
 import { program, startAgent } from '../support/agent-process.js'
 import { muster } from '../support/muster.js'
 import { run, type Outcome } from '../support/run.js'

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { printJson } from '../../src/cli/format.js'
+import { printJson } from '../../src/cli/output/format.js'
 import { commands } from '../../src/cli/commands.js'
 import { startAgent } from '../support/agent-process.js'
 import { commandLine } from '../support/command-line.js'

@@ -2,7 +2,7 @@ import http from 'node:http'
 import type { AddressInfo } from 'node:net'
 import t, { type Test } from 'tap'
 import { untilLost } from '../../src/cli/lock/monitor.js'
-import { MusterError } from '../../src/common/errors.js'
+import { MusterError } from '../../src/lib/errors.js'
 import { startAgent, type AgentProcess } from '../support/agent-process.js'
 import { musterProcess as muster } from '../support/muster.js'
 

@@ -1,8 +1,8 @@
 import t from 'tap'
-import { changeLines, changeSummary, type ChangeReport } from '../../src/cli/changes.js'
-import { renderText } from '../../src/cli/style.js'
-import { pairs } from '../../src/cli/pairs.js'
-import { table } from '../../src/cli/table.js'
+import { changeLines, changeSummary, type ChangeReport } from '../../src/cli/config/changes.js'
+import { renderText } from '../../src/cli/output/style.js'
+import { pairs } from '../../src/cli/input/pairs.js'
+import { table } from '../../src/cli/output/table.js'
 
 t.test('columns align and end where the text ends', async t => {
   t.equal(

@@ -1,6 +1,6 @@
 import t from 'tap'
 import { waitUntilRaftDropsKey } from '../../src/cluster/keyring/raft-keys.js'
-import { MusterError } from '../../src/common/errors.js'
+import { MusterError } from '../../src/lib/errors.js'
 import { FakeClock } from '../support/fake-clock.js'
 import { serverInfo } from './membership/samples.js'
 

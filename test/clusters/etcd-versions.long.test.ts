@@ -1,7 +1,7 @@
 import fs from 'node:fs'
 import path from 'node:path'
 import t from 'tap'
-import { hasEtcdData } from '../../src/etcd/index.js'
+import { hasEtcdData } from '../../src/store/etcd/supervisor/index.js'
 import type { ClusterAgent } from '../support/cluster-agent.js'
 import { newCluster, startCluster } from '../support/cluster.js'
 import { twoEtcdVersions, type EtcdProgram } from '../support/other-etcd.js'

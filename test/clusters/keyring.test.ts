@@ -1,6 +1,6 @@
 import fs from 'node:fs'
 import t from 'tap'
-import { readEncryptionKey } from '../../src/tls/index.js'
+import { readEncryptionKey } from '../../src/lib/tls/index.js'
 import { startCluster } from '../support/cluster.js'
 import { testKeys } from '../support/identity.js'
 import { until } from '../support/until.js'

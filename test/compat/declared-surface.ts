@@ -4,7 +4,7 @@ import { commands } from '../../src/cli/commands.js'
 import type { Deps } from '../../src/http/deps.js'
 import { methods } from '../../src/http/route.js'
 import { allRoutes } from '../../src/http/routes/index.js'
-import { protocolRange } from '../../src/rpc/protocol.js'
+import { protocolRange } from '../../src/cluster/rpc/protocol.js'
 import { settingsWith } from '../http/support/settings.js'
 
 /** The part of the public surface that the source declares, one line per item. */
@@ -85,7 +85,10 @@ const inSource = (folders: readonly string[], pattern: RegExp): readonly string[
 
 function clusterLines(): readonly string[] {
   const [lowest = 0, highest = 0] = protocolRange.split('-').map(Number)
-  const calls = inSource(['src/cluster', 'src/rpc', 'src/compat'], /'((?!application\/)(?:\/rpc|[a-z]+)\/[a-z-]+)'/g)
+  const calls = inSource(
+    ['src/cluster', 'src/cluster/rpc', 'src/compat'],
+    /'((?!application\/)(?:\/rpc|[a-z]+)\/[a-z-]+)'/g,
+  )
   return [
     ...Array.from({ length: highest - lowest + 1 }, (_, at) => `protocol ${lowest + at}`),
     ...calls.map(name => `call ${name}`),

@@ -1,7 +1,7 @@
 import { generateKeyPairSync } from 'node:crypto'
 import os from 'node:os'
 import path from 'node:path'
-import { isObject } from '../../src/common/plain-data.js'
+import { isObject } from '../../src/lib/data/plain-data.js'
 import type { Outcome } from '../support/run.js'
 import { until } from '../support/until.js'
 import type { ReleaseAgent } from './agent.js'

@@ -1,4 +1,4 @@
-import { isObject } from '../../src/common/plain-data.js'
+import { isObject } from '../../src/lib/data/plain-data.js'
 import { until } from '../support/until.js'
 import type { ReleaseAgent } from './agent.js'
 

@@ -1,6 +1,6 @@
 import t from 'tap'
 import { registerServerTimes } from '../../src/compat/server-times.js'
-import { createRpcClient } from '../../src/rpc/index.js'
+import { createRpcClient } from '../../src/cluster/rpc/index.js'
 import { FakeClock } from '../support/fake-clock.js'
 import { testRpcServer } from '../support/rpc-server.js'
 

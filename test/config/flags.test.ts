@@ -1,5 +1,5 @@
 import t from 'tap'
-import { parseFlags } from '../../src/common/flags.js'
+import { parseFlags } from '../../src/lib/process/flags.js'
 import { agentFlags, configPaths } from '../../src/config/index.js'
 import type { Settings } from '../../src/config/index.js'
 import { nodeAt } from '../../src/config/read/keys.js'

@@ -1,6 +1,6 @@
 import t from 'tap'
 import { report, reporters, type ReportFormat } from '../../src/config/report/index.js'
-import { withoutSecretValues } from '../../src/common/syntax/secret-spans.js'
+import { withoutSecretValues } from '../../src/lib/syntax/secret-spans.js'
 import { validateText } from '../../src/config/validate.js'
 import { propertyRuns } from '../support/property-runs.js'
 import { seeded } from '../support/seeded.js'

@@ -1,7 +1,7 @@
 import fs from 'node:fs'
 import path from 'node:path'
 import type { Test } from 'tap'
-import { parseFlags } from '../../src/common/flags.js'
+import { parseFlags } from '../../src/lib/process/flags.js'
 import { agentFlags, ConfigSource, configPaths } from '../../src/config/index.js'
 import type { ConfigLoad, LastGoodStore, SourceInput } from '../../src/config/index.js'
 

@@ -1,8 +1,8 @@
 import fc from 'fast-check'
 import t from 'tap'
-import { formatAddress } from '../../src/dns/addresses.js'
+import { formatAddress } from '../../src/dns/records/addresses.js'
 import { isDomainName, readName } from '../../src/dns/names.js'
-import { recordType } from '../../src/dns/protocol.js'
+import { recordType } from '../../src/dns/wire/protocol.js'
 
 const zones = { domain: 'consul', altDomain: 'test.example' }
 const read = (name: string, type: keyof typeof recordType = 'A'): string => {

@@ -1,6 +1,6 @@
 import t from 'tap'
 import type { RegisterRequest } from '../../src/catalog/index.js'
-import { seconds } from '../../src/common/duration.js'
+import { seconds } from '../../src/lib/time/duration.js'
 import { openCatalog, startDns } from './support/fixture.js'
 import { ttls } from './support/settings.js'
 

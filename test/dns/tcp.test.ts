@@ -1,7 +1,7 @@
 import { connect, type Socket } from 'node:net'
 import os from 'node:os'
 import t, { type Test } from 'tap'
-import type { DnsCounters } from '../../src/dns/counts.js'
+import type { DnsCounters } from '../../src/dns/counters.js'
 import { TcpListener, type TcpLimits } from '../../src/dns/tcp.js'
 import { RecordingLog } from '../support/recording-log.js'
 import { until } from '../support/until.js'

@@ -1,6 +1,6 @@
 import { decode } from 'dns-packet'
 import t from 'tap'
-import { systemClock } from '../../src/common/clock.js'
+import { systemClock } from '../../src/lib/async/clock.js'
 import type { RegisterRequest } from '../../src/catalog/index.js'
 import { EmptyArray } from '../support/empty.js'
 import { encodeQuestion, exchangeUdp } from './support/dns-client.js'

@@ -1,6 +1,6 @@
 import t from 'tap'
 import type { ServiceDefinition } from '../../src/config/index.js'
-import { version } from '../../src/common/version.js'
+import { version } from '../../src/version.js'
 import { serve } from './support/serve.js'
 import { report } from './support/agent-twin.js'
 import { FakeClock } from '../support/fake-clock.js'

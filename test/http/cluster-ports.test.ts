@@ -1,7 +1,7 @@
 import http from 'node:http'
 import type { Test } from 'tap'
 import t from 'tap'
-import { type RpcServer } from '../../src/rpc/index.js'
+import { type RpcServer } from '../../src/cluster/rpc/index.js'
 import type { Settings } from '../../src/config/index.js'
 import type { Deps } from '../../src/http/deps.js'
 import { methods, type Endpoint } from '../../src/http/route.js'

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { startCoordinate } from '../../src/common/coordinate.js'
+import { startCoordinate } from '../../src/catalog/model/coordinate.js'
 import { EmptyArray } from '../support/empty.js'
 import { until } from '../support/until.js'
 import type { Reply } from './support/ask.js'

@@ -1,6 +1,6 @@
 import t from 'tap'
-import { minutes, seconds } from '../../src/common/duration.js'
-import { debugConfigJson } from '../../src/http/views/debug-config-view.js'
+import { minutes, seconds } from '../../src/lib/time/duration.js'
+import { debugConfigJson } from '../../src/http/serializers/debug-config-json.js'
 import { EmptyArray } from '../support/empty.js'
 import { settingsWith } from './support/settings.js'
 

@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import t from 'tap'
-import { packTar } from '../../src/snapshot/index.js'
+import { packTar } from '../../src/backup/snapshot/index.js'
 import { gzipSync } from 'node:zlib'
 import { ask, type Reply } from './support/ask.js'
 import { operatorIds, OperatorTwin } from './support/operator-twin.js'

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { MusterError } from '../../src/common/errors.js'
+import { MusterError } from '../../src/lib/errors.js'
 import { ask } from './support/ask.js'
 import { operatorIds as ids, OperatorTwin } from './support/operator-twin.js'
 import { serve } from './support/serve.js'

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { RequestFailureLog } from '../../src/http/serve/refusal-log.js'
+import { RequestFailureLog } from '../../src/http/server/failure-log.js'
 import { FakeClock } from '../support/fake-clock.js'
 import { RecordingLog } from '../support/recording-log.js'
 

@@ -1,7 +1,7 @@
 import http from 'node:http'
 import net from 'node:net'
 import t from 'tap'
-import { milliseconds } from '../../src/common/duration.js'
+import { milliseconds } from '../../src/lib/time/duration.js'
 import { until } from '../support/until.js'
 import { ask } from './support/ask.js'
 import { serve } from './support/serve.js'

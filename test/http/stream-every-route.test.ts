@@ -1,6 +1,6 @@
 import t, { type Test } from 'tap'
 import { createQuery, kvPut, register } from '../../src/catalog/index.js'
-import { Endpoints } from '../../src/http/serve/endpoint.js'
+import { Endpoints } from '../../src/http/server/endpoint.js'
 import { queryData } from '../catalog/queries/samples.js'
 import { until } from '../support/until.js'
 import { follow } from './support/follow.js'

@@ -1,6 +1,6 @@
 import t from 'tap'
 import { kvPut } from '../../src/catalog/index.js'
-import { addPolicy, addToken, byName } from '../catalog/acl/requests.js'
+import { addPolicy, addToken, byName } from '../acl/store/requests.js'
 import { until } from '../support/until.js'
 import { follow } from './support/follow.js'
 import { serve } from './support/serve.js'

@@ -1,6 +1,6 @@
 import fs from 'node:fs'
 import t from 'tap'
-import { parseFlags } from '../../src/common/flags.js'
+import { parseFlags } from '../../src/lib/process/flags.js'
 import { isReadinessLevel } from '../../src/agent/index.js'
 import { agentFlags, validatePaths, validateText } from '../../src/config/index.js'
 

@@ -2,7 +2,7 @@
 import fs from 'node:fs'
 import path from 'node:path'
 import t from 'tap'
-import { errorMessage } from '../../src/common/errors.js'
+import { errorMessage } from '../../src/lib/errors.js'
 import { plainly } from '../support/agent-process.js'
 import { run } from '../support/run.js'
 import { temporaryDirectory } from '../support/temporary-directory.js'

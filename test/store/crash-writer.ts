@@ -1,5 +1,5 @@
 import { writeSync } from 'node:fs'
-import { errorCode } from '../../src/common/errors.js'
+import { errorCode } from '../../src/lib/errors.js'
 import { openLmdbStore } from '../../src/store/index.js'
 
 /*

@@ -1,4 +1,4 @@
-import { MusterError } from '../../src/common/errors.js'
+import { MusterError } from '../../src/lib/errors.js'
 import { openLmdbStore } from '../../src/store/index.js'
 
 /*

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { milliseconds, seconds } from '../../src/common/duration.js'
+import { milliseconds, seconds } from '../../src/lib/time/duration.js'
 import { openMemoryStore } from '../../src/store/index.js'
 import type { LeaseId } from '../../src/store/index.js'
 import { Leases } from '../../src/store/leases.js'

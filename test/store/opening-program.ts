@@ -1,5 +1,5 @@
 // Opens the store of a directory, and prints how that went: opening one may end the whole process.
-import { MusterError } from '../../src/common/errors.js'
+import { MusterError } from '../../src/lib/errors.js'
 import { openLmdbStore } from '../../src/store/index.js'
 
 const [directory = ''] = process.argv.slice(2)

@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import t from 'tap'
 import type { Test } from 'tap'
-import { seconds } from '../../src/common/duration.js'
+import { seconds } from '../../src/lib/time/duration.js'
 import { revision } from '../../src/store/index.js'
 import type { Batch, Store, Transaction, Write } from '../../src/store/index.js'
 import { until } from '../support/until.js'

@@ -1,7 +1,7 @@
 import { randomBytes, type KeyObject } from 'node:crypto'
 import fs from 'node:fs'
 import path from 'node:path'
-import { createCertificate, newKey, readIssuer } from '../../src/tls/index.js'
+import { createCertificate, newKey, readIssuer } from '../../src/lib/tls/index.js'
 
 /** An authority for tests, and the certificates that it signs. */
 export interface TestAuthority {

@@ -1,6 +1,6 @@
 import { Readable } from 'node:stream'
 import { dispatch } from '../../src/cli/dispatch.js'
-import { renderText } from '../../src/cli/style.js'
+import { renderText } from '../../src/cli/output/style.js'
 import type { Outcome } from './run.js'
 
 /**

@@ -1,6 +1,6 @@
 import path from 'node:path'
 import type { Test } from 'tap'
-import type { Clock } from '../../src/common/clock.js'
+import type { Clock } from '../../src/lib/async/clock.js'
 import { openEtcdStore, openLmdbStore, openMemoryStore, type Store } from '../../src/store/index.js'
 import { startEtcd, type TestEtcd } from './etcd.js'
 import { temporaryDirectory } from './temporary-directory.js'

@@ -1,4 +1,4 @@
-import type { Clock, Timer } from '../../src/common/clock.js'
+import type { Clock, Timer } from '../../src/lib/async/clock.js'
 
 /** A clock that stands still until the test moves it. Begins at 1,000,000 s after 1970, its monotonic side at 0. */
 export class FakeClock implements Clock {

@@ -1,4 +1,4 @@
-import { systemClock, type Clock } from '../../src/common/clock.js'
+import { systemClock, type Clock } from '../../src/lib/async/clock.js'
 
 /**
  * The machine's clock, on which time passes so many times as fast: for tests of things that take their time, over real

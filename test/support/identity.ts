@@ -1,4 +1,4 @@
-import { ClusterIdentity, Keyring, readEncryptionKey, type EncryptionKey } from '../../src/tls/index.js'
+import { ClusterIdentity, Keyring, readEncryptionKey, type EncryptionKey } from '../../src/lib/tls/index.js'
 
 /** Keys for tests, as `encrypt` has them. */
 export const testKeys = {

@@ -1,7 +1,7 @@
-import type { EtcdProcess, EtcdStart, EtcdState } from '../../src/etcd/types.js'
-import type { Clock } from '../../src/common/clock.js'
-import { plaintextSecurity, type PeerSecurity } from '../../src/etcd/peer-security.js'
-import { MusterError } from '../../src/common/errors.js'
+import type { EtcdProcess, EtcdStart, EtcdState } from '../../src/store/etcd/supervisor/types.js'
+import type { Clock } from '../../src/lib/async/clock.js'
+import { plaintextSecurity, type PeerSecurity } from '../../src/store/etcd/supervisor/peers/peer-security.js'
+import { MusterError } from '../../src/lib/errors.js'
 import {
   openMemoryStore,
   revision,

@@ -1,5 +1,5 @@
-import { unrestrictedCaller } from '../../src/acl/index.js'
-import type { RpcAuthorizer, RpcRequirements } from '../../src/rpc/index.js'
+import { unrestrictedCaller } from '../../src/acl/policy/index.js'
+import type { RpcAuthorizer, RpcRequirements } from '../../src/cluster/rpc/index.js'
 
 /** Calls where access control is off. */
 export const openCalls: RpcAuthorizer = { admit: () => unrestrictedCaller, isServer: () => true }

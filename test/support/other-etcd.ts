@@ -1,6 +1,6 @@
 import fs from 'node:fs'
 import path from 'node:path'
-import { etcdVersion, isOlderMinor } from '../../src/etcd/index.js'
+import { etcdVersion, isOlderMinor } from '../../src/store/etcd/supervisor/index.js'
 import { run } from './run.js'
 
 export interface EtcdProgram {

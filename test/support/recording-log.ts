@@ -1,4 +1,4 @@
-import type { Logger, LogLevel } from '../../src/telemetry/index.js'
+import type { Logger, LogLevel } from '../../src/lib/telemetry/index.js'
 
 /** One line that was logged. */
 export interface RecordedLine {

@@ -1,4 +1,4 @@
-import type { Metrics } from '../../src/telemetry/index.js'
+import type { Metrics } from '../../src/lib/telemetry/index.js'
 
 /** Metrics that only add up, by name. */
 export class RecordingMetrics implements Metrics {

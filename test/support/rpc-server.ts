@@ -1,5 +1,5 @@
-import { systemClock } from '../../src/common/clock.js'
-import { createRpcServer, type RpcServer, type RpcServerOptions } from '../../src/rpc/index.js'
+import { systemClock } from '../../src/lib/async/clock.js'
+import { createRpcServer, type RpcServer, type RpcServerOptions } from '../../src/cluster/rpc/index.js'
 import { openCalls } from './open-calls.js'
 import { RecordingLog } from './recording-log.js'
 import { RecordingMetrics } from './recording-metrics.js'

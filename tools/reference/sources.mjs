@@ -6,14 +6,14 @@ import { pathToFileURL } from 'node:url'
 
 /** The modules and exports to load. The reference test passes in the same exports from its own build. */
 const sources = `
-export { checkKinds, entryKeys, runKeys } from './src/check-kinds/index.js'
+export { checkKinds, entryKeys, runKeys } from './src/checks/schema/index.js'
 export { commands } from './src/cli/commands.js'
-export { sharedFlags } from './src/cli/client-settings.js'
-export { Router } from './src/http/serve/router.js'
+export { sharedFlags } from './src/cli/api/client-settings.js'
+export { Router } from './src/http/server/router.js'
 export { endpointAt } from './src/http/route.js'
 export { allRoutes } from './src/http/routes/index.js'
 export * as parameters from './src/http/parameters.js'
-export { flagUsage } from './src/cli/flag-usage.js'
+export { flagUsage } from './src/cli/output/flag-usage.js'
 `
 
 /** Loads the tables. The temporary module must be inside the repository, so that it can resolve node_modules. */

@@ -1,6 +1,6 @@
-import { accessKinds, type NodeIdentity, type ServiceIdentity, type TemplatedPolicy } from '../../acl/index.js'
-import { milliseconds } from '../../common/duration.js'
-import { isObject, type Fields } from '../../common/plain-data.js'
+import { accessKinds, type NodeIdentity, type ServiceIdentity, type TemplatedPolicy } from '../../acl/policy/index.js'
+import { milliseconds } from '../../lib/time/duration.js'
+import { isObject, type Fields } from '../../lib/data/plain-data.js'
 import type { Entry } from '../../store/index.js'
 import { bytes, list, number, parse, revisionsOf, text, unreadable } from '../fields.js'
 import type {

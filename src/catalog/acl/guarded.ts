@@ -1,5 +1,5 @@
-import type { Caller } from '../../common/access.js'
-import { MusterError } from '../../common/errors.js'
+import type { Caller } from '../../acl/model/access.js'
+import { MusterError } from '../../lib/errors.js'
 import type { CatalogReads, Command } from '../api.js'
 
 /**

@@ -1,5 +1,5 @@
-import { isAclName, type NamedObject } from '../../acl/index.js'
-import { MusterError } from '../../common/errors.js'
+import { isAclName, type NamedObject } from '../../acl/policy/index.js'
+import { MusterError } from '../../lib/errors.js'
 
 /** Creates an ACL validation error. Consul returns status 500 for nearly all of these. */
 export const invalidAcl = (message: string, hint?: string): MusterError =>

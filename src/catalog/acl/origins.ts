@@ -1,5 +1,5 @@
-import type { AccessKind } from '../../acl/index.js'
-import { MusterError } from '../../common/errors.js'
+import type { AccessKind } from '../../acl/policy/index.js'
+import { MusterError } from '../../lib/errors.js'
 import type { CatalogReads, Command } from '../api.js'
 import { declaredKey } from '../keys.js'
 

@@ -5,9 +5,9 @@ import type {
   NodeIdentity,
   ServiceIdentity,
   TemplatedPolicy,
-} from '../../acl/index.js'
-import { reservedPrefix } from '../../common/access.js'
-import type { Duration } from '../../common/duration.js'
+} from '../../acl/policy/index.js'
+import { reservedPrefix } from '../../acl/model/access.js'
+import type { Duration } from '../../lib/time/duration.js'
 import type { Revisions } from '../types.js'
 
 /** ID of the `global-management` policy. */

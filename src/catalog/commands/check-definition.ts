@@ -1,5 +1,5 @@
-import { impliedType } from '../../check-kinds/index.js'
-import { formatDuration, milliseconds, parseDuration } from '../../common/duration.js'
+import { impliedType } from '../../checks/schema/index.js'
+import { formatDuration, milliseconds, parseDuration } from '../../lib/time/duration.js'
 
 type Definition = Readonly<Record<string, unknown>>
 

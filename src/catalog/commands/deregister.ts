@@ -1,4 +1,4 @@
-import { MusterError } from '../../common/errors.js'
+import { MusterError } from '../../lib/errors.js'
 import type { Command } from '../api.js'
 import { assertNodeIsOwn } from '../mirrored.js'
 import { drafted } from './draft.js'

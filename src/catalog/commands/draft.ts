@@ -1,5 +1,5 @@
-import { MusterError } from '../../common/errors.js'
-import { sameName } from '../../common/same-name.js'
+import { MusterError } from '../../lib/errors.js'
+import { sameName } from '../../lib/text/same-name.js'
 import type { Condition, Revision } from '../../store/index.js'
 import type { Command } from '../api.js'
 import { encodeCheck, encodeNode, encodeService } from '../entry-codec.js'
@@ -16,10 +16,10 @@ import {
   servicesRange,
 } from '../keys.js'
 import { nodeNamed, nodeWithId } from '../named-node.js'
-import { sameCheck, sameNode, sameService } from '../same.js'
+import { sameCheck, sameNode, sameService } from '../equality.js'
 import type { Check, CheckData, Node, NodeData, Service, ServiceData } from '../types.js'
 import { endSession } from './end-session.js'
-import { KeyDraft } from './key-draft.js'
+import { KeyDraft } from './kv/key-draft.js'
 
 /**
  * Builds a transaction on nodes, services and checks, including the sessions that it invalidates. Omits writes that

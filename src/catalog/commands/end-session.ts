@@ -1,4 +1,4 @@
-import { milliseconds } from '../../common/duration.js'
+import { milliseconds } from '../../lib/time/duration.js'
 import { noValue } from '../fields.js'
 import {
   lockDelayKey,
@@ -11,9 +11,9 @@ import {
 } from '../keys.js'
 import { encodeKv } from '../kv/kv-codec.js'
 import type { Session } from '../sessions/types.js'
-import type { KeyDraft } from './key-draft.js'
-import { releaseLock } from './kv-lock.js'
-import { endQueries } from './query-removal.js'
+import type { KeyDraft } from './kv/key-draft.js'
+import { releaseLock } from './kv/kv-lock.js'
+import { endQueries } from './queries/query-removal.js'
 
 /** Upper limit on the lock delay, regardless of what the session requested. */
 const maxLockDelay = milliseconds(60_000)

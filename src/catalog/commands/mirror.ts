@@ -1,5 +1,5 @@
-import { serfHealthCheckId } from '../../common/health.js'
-import { sameData } from '../../common/plain-data.js'
+import { serfHealthCheckId } from '../model/health.js'
+import { sameData } from '../../lib/data/plain-data.js'
 import type { CatalogReads, Command } from '../api.js'
 import { bytes } from '../fields.js'
 import { kvKey, mirrorKey } from '../keys.js'
@@ -7,7 +7,7 @@ import { encodeKv } from '../kv/kv-codec.js'
 import type { KvData } from '../kv/types.js'
 import type { MirrorData } from '../tables/mirror.js'
 import { drafted } from './draft.js'
-import { sameContent } from './kv-write.js'
+import { sameContent } from './kv/kv-write.js'
 import { syncNode, type SyncProgress, type SyncRequest } from './sync-node.js'
 
 /** Sets what is mirrored. A concurrent lock acquisition on any server either commits first or is rejected. */

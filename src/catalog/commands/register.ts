@@ -1,4 +1,4 @@
-import { MusterError } from '../../common/errors.js'
+import { MusterError } from '../../lib/errors.js'
 import type { Command } from '../api.js'
 import { entryId } from '../entry-id.js'
 import { assertId } from '../keys.js'
@@ -8,8 +8,8 @@ import { checkType, normalizeDefinition } from './check-definition.js'
 import { drafted } from './draft.js'
 import type { Draft } from './draft.js'
 import { nodeIdError } from './node-id.js'
-import { upsertNode } from './place-node.js'
-import { outputProblem, tagsProblem } from '../../common/entry-limits.js'
+import { upsertNode } from './upsert-node.js'
+import { outputProblem, tagsProblem } from '../model/entry-limits.js'
 
 /** A service in `PUT /v1/catalog/register`. Omitted fields get Consul's defaults. */
 export type RegisterService = Partial<Omit<ServiceData, 'node'>>

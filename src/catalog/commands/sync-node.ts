@@ -1,16 +1,16 @@
-import { unrestrictedCaller } from '../../acl/index.js'
-import { MusterError } from '../../common/errors.js'
-import { grouped } from '../../common/grouped.js'
-import { sameName } from '../../common/same-name.js'
+import { unrestrictedCaller } from '../../acl/policy/index.js'
+import { MusterError } from '../../lib/errors.js'
+import { grouped } from '../../lib/data/grouped.js'
+import { sameName } from '../../lib/text/same-name.js'
 import type { Revision } from '../../store/index.js'
 import type { CatalogWrites, Command } from '../api.js'
 import { assertId } from '../keys.js'
 import type { Check, CheckData, NodeContents, NodeData, ServiceData } from '../types.js'
 import { drafted } from './draft.js'
 import type { Draft } from './draft.js'
-import { upsertNode } from './place-node.js'
-import { SyncAuthorizer, type SyncRefusal } from './sync-permits.js'
-import { storedOutput } from '../../common/entry-limits.js'
+import { upsertNode } from './upsert-node.js'
+import { SyncAuthorizer, type SyncRefusal } from './sync-authorizer.js'
+import { storedOutput } from '../model/entry-limits.js'
 
 /**
  * An agent's changes to its own node. `put` holds entries to write and `remove` the IDs to delete; other entries are

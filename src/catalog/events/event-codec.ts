@@ -1,4 +1,4 @@
-import { isObject, type Fields } from '../../common/plain-data.js'
+import { isObject, type Fields } from '../../lib/data/plain-data.js'
 import { revision, type Entry } from '../../store/index.js'
 import { bytes, number, parse, text } from '../fields.js'
 import type { Revisions } from '../types.js'

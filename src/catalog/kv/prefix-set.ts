@@ -1,4 +1,4 @@
-import { SortedKeys } from '../../common/sorted-keys.js'
+import { SortedKeys } from '../../lib/data/sorted-keys.js'
 
 /**
  * A set that finds all of its prefixes of a string without trying every length. Each member links to its own longest

@@ -1,5 +1,5 @@
-import type { AutopilotConfiguration } from '../../common/autopilot.js'
-import type { Duration } from '../../common/duration.js'
+import type { AutopilotConfiguration } from '../model/autopilot.js'
+import type { Duration } from '../../lib/time/duration.js'
 import type { LeaseId } from '../../store/index.js'
 import type { Revisions } from '../types.js'
 

@@ -1,4 +1,4 @@
-import { shuffled } from '../../common/shuffled.js'
+import { shuffled } from '../../lib/data/shuffled.js'
 import type { CatalogReads } from '../api.js'
 import type { Instance } from '../types.js'
 import { lookUp } from './lookup.js'

@@ -1,4 +1,4 @@
-import { isObject } from '../../common/plain-data.js'
+import { isObject } from '../../lib/data/plain-data.js'
 import type { Entry } from '../../store/index.js'
 import { bytes, parse, revisionsOf, text } from '../fields.js'
 import { readServiceQuery } from './service-query.js'

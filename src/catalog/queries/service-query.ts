@@ -1,4 +1,4 @@
-import { isObject } from '../../common/plain-data.js'
+import { isObject } from '../../lib/data/plain-data.js'
 import { list, number, text, stringMap } from '../fields.js'
 import type { ServiceQuery } from './types.js'
 

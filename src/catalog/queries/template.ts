@@ -1,9 +1,9 @@
-import { errorMessage, MusterError } from '../../common/errors.js'
-import { maxIdBytes } from '../../common/name-limits.js'
-import { compileRegex, type Regex } from '../../common/regex.js'
+import { errorMessage, MusterError } from '../../lib/errors.js'
+import { maxIdBytes } from '../model/name-limits.js'
+import { compileRegex, type Regex } from '../../lib/text/regex.js'
 import { parseInterpolation } from './interpolation.js'
 import type { Interpolation, Scope } from './interpolation.js'
-import { mapStrings } from './texts.js'
+import { mapStrings } from './map-strings.js'
 import type { PreparedQuery, QueryData, ServiceQuery } from './types.js'
 
 /** In characters. */

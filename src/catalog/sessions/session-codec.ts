@@ -1,4 +1,4 @@
-import { milliseconds } from '../../common/duration.js'
+import { milliseconds } from '../../lib/time/duration.js'
 import type { Entry } from '../../store/index.js'
 import { bytes, list, number, parse, revisionsOf, text } from '../fields.js'
 import type { Session, SessionData } from './types.js'

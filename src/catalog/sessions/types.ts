@@ -1,4 +1,4 @@
-import type { Duration } from '../../common/duration.js'
+import type { Duration } from '../../lib/time/duration.js'
 import type { Revisions } from '../types.js'
 
 /** What happens to a session's locked keys when it is invalidated. */

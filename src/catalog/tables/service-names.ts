@@ -1,4 +1,4 @@
-import { compareText } from '../../common/text-order.js'
+import { compareText } from '../../lib/text/text-order.js'
 import type { Service } from '../types.js'
 
 /** A service name as registered, with the sorted tags of all its instances. */

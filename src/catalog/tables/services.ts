@@ -1,4 +1,4 @@
-import { sameData } from '../../common/plain-data.js'
+import { sameData } from '../../lib/data/plain-data.js'
 import type { Change } from '../../store/index.js'
 import { canonicalAddress } from '../address.js'
 import { Index } from '../bucket.js'

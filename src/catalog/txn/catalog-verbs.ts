@@ -1,7 +1,7 @@
 import { entryId } from '../entry-id.js'
 import type { Draft } from '../commands/draft.js'
 import { nodeIdError } from '../commands/node-id.js'
-import { upsertNode } from '../commands/place-node.js'
+import { upsertNode } from '../commands/upsert-node.js'
 import { assertWithinLimit, completeCheck, completeService } from '../commands/register.js'
 import { checkKey, nodeKey, serviceKey } from '../keys.js'
 import { assertNodeIsOwn } from '../mirrored.js'
@@ -9,7 +9,7 @@ import type { Check, Node, Service } from '../types.js'
 import { failure, invalidOp, quoted } from './failure.js'
 import type { After } from './kv-verbs.js'
 import type { CheckOp, NodeOp, ServiceOp, TxnResult } from './types.js'
-import { outputProblem, tagsProblem } from '../../common/entry-limits.js'
+import { outputProblem, tagsProblem } from '../model/entry-limits.js'
 
 const none: After = () => []
 

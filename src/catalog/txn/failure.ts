@@ -1,4 +1,4 @@
-import { MusterError } from '../../common/errors.js'
+import { MusterError } from '../../lib/errors.js'
 
 /** Creates the error for a failed operation. The message appears in the transaction's error list. */
 export const failure = (what: string): MusterError => new MusterError('TXN_FAILED', what, { status: 409 })

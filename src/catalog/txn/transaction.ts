@@ -1,4 +1,4 @@
-import { MusterError } from '../../common/errors.js'
+import { MusterError } from '../../lib/errors.js'
 import type { Condition, Revision } from '../../store/index.js'
 import type { CatalogReads, CatalogWrites, Command } from '../api.js'
 import { Draft } from '../commands/draft.js'

@@ -1,6 +1,6 @@
-import { errorMessage } from '../../common/errors.js'
+import { errorMessage } from '../../lib/errors.js'
 import { unmarkedAgentTokens } from '../../compat/unmarked-agent-tokens.js'
-import { unexpected, type Client } from '../client.js'
+import { unexpected, type Client } from '../api/client.js'
 import type { Links, Token } from './objects.js'
 
 /** The part of `/v1/agent/self` that is used here. */

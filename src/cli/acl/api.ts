@@ -1,10 +1,10 @@
-import { errorMessage, MusterError } from '../../common/errors.js'
-import type { ParsedFlags } from '../../common/flags.js'
-import { flagValue } from '../../common/flags.js'
-import { isUuid } from '../../common/uuid.js'
-import { unexpected, type Client, type Query } from '../client.js'
-import type { Io } from '../io.js'
-import { aclCommandError } from './failing.js'
+import { errorMessage, MusterError } from '../../lib/errors.js'
+import type { ParsedFlags } from '../../lib/process/flags.js'
+import { flagValue } from '../../lib/process/flags.js'
+import { isUuid } from '../../lib/text/uuid.js'
+import { unexpected, type Client, type Query } from '../api/client.js'
+import type { Io } from '../output/io.js'
+import { aclCommandError } from './command-errors.js'
 import type { Policy } from './objects.js'
 
 /** For each kind of object with an ID: its name in messages, its list endpoint and its ID field. */

@@ -1,4 +1,4 @@
-import { flagValue, type FlagSpec, type ParsedFlags } from '../../common/flags.js'
+import { flagValue, type FlagSpec, type ParsedFlags } from '../../lib/process/flags.js'
 import { stringFlag } from './flags.js'
 
 export const bindingRuleFlags: readonly FlagSpec[] = [

@@ -1,5 +1,5 @@
-import { fieldsOf, isObject } from '../../common/plain-data.js'
-import type { Io } from '../io.js'
+import { fieldsOf, isObject } from '../../lib/data/plain-data.js'
+import type { Io } from '../output/io.js'
 
 /** Warns of the list items, configuration keys and fields that an update has removed from an ACL object. */
 export function warnOfDropped(io: Io, before: object, after: object, hint: string): void {

@@ -1,6 +1,6 @@
 import type { Policy, Role, Token } from './objects.js'
-import { indented, lines } from './lines.js'
-import { tokenLines } from './shown.js'
+import { indented, lines } from './format-fields.js'
+import { tokenLines } from './format-objects.js'
 
 /** A token with its resolved policies and roles, and the agent's ACL defaults. */
 export interface ExpandedToken extends Token {

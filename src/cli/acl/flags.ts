@@ -1,7 +1,7 @@
-import type { FlagSpec } from '../../common/flags.js'
-import { clientFlags, serverFlags, tenancyFlags } from '../client-settings.js'
-import { formatFlag } from '../format.js'
-import { metaFlag } from './lines.js'
+import type { FlagSpec } from '../../lib/process/flags.js'
+import { clientFlags, serverFlags, tenancyFlags } from '../api/client-settings.js'
+import { formatFlag } from '../output/format.js'
+import { metaFlag } from './format-fields.js'
 
 /** Connection flags shared by all ACL commands. */
 export const agentFlags: readonly FlagSpec[] = [...clientFlags, ...serverFlags, ...tenancyFlags]

@@ -1,4 +1,4 @@
-import { leadingWords, type CompletionPoint } from './places.js'
+import { leadingWords, type CompletionPoint } from './candidates.js'
 
 /** Returns the bash completion script. Falls back to file names where there are no candidates. */
 export const bashScript = (

@@ -1,4 +1,4 @@
-import { leadingWords, type Candidate, type CompletionPoint } from './places.js'
+import { leadingWords, type Candidate, type CompletionPoint } from './candidates.js'
 
 /** Returns the fish completion script. Falls back to file names where there are no candidates. */
 export const fishScript = (

@@ -1,4 +1,4 @@
-import { leadingWords, type Candidate, type CompletionPoint } from './places.js'
+import { leadingWords, type Candidate, type CompletionPoint } from './candidates.js'
 
 /** Returns the zsh completion script. It can be sourced or installed as `_muster` in an fpath directory. */
 export const zshScript = (places: readonly CompletionPoint[]): string => `#compdef muster

@@ -1,9 +1,9 @@
-import { MusterError, errorMessage } from '../../common/errors.js'
-import { limitedSignal } from '../../common/limited-signal.js'
-import type { TarFile } from '../../snapshot/index.js'
-import { unexpected, type Client } from '../client.js'
-import { commandClock } from '../../common/clock.js'
-import { pause } from '../../common/pause.js'
+import { MusterError, errorMessage } from '../../lib/errors.js'
+import { limitedSignal } from '../../lib/async/limited-signal.js'
+import type { TarFile } from '../../backup/snapshot/index.js'
+import { unexpected, type Client } from '../api/client.js'
+import { commandClock } from '../../lib/async/clock.js'
+import { pause } from '../../lib/async/pause.js'
 import { profiles } from './profiles.js'
 
 /** The parts of a debug bundle. */

@@ -1,6 +1,6 @@
-import { MusterError, errorMessage } from '../../common/errors.js'
-import type { TarFile } from '../../snapshot/index.js'
-import { unexpected, type Client } from '../client.js'
+import { MusterError, errorMessage } from '../../lib/errors.js'
+import type { TarFile } from '../../backup/snapshot/index.js'
+import { unexpected, type Client } from '../api/client.js'
 
 /** Maximum profile duration that an agent accepts, in seconds. */
 const maxSeconds = 300

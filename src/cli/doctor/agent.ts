@@ -1,7 +1,7 @@
-import { errorMessage } from '../../common/errors.js'
-import { fieldsOf } from '../../common/plain-data.js'
-import { version } from '../../common/version.js'
-import type { Client } from '../client.js'
+import { errorMessage } from '../../lib/errors.js'
+import { fieldsOf } from '../../lib/data/plain-data.js'
+import { version } from '../../version.js'
+import type { Client } from '../api/client.js'
 import type { DoctorResult, DoctorContext } from './types.js'
 
 /** Checks whether the agent responds, and returns a diagnostic if it does not. */

@@ -1,7 +1,7 @@
 import { X509Certificate } from 'node:crypto'
-import { MusterError, errorMessage } from '../../common/errors.js'
-import type { TlsFiles } from '../../common/tls-settings.js'
-import { readTlsFiles } from '../../tls/index.js'
+import { MusterError, errorMessage } from '../../lib/errors.js'
+import type { TlsFiles } from '../../lib/net/certificates/tls-settings.js'
+import { readTlsFiles } from '../../lib/tls/index.js'
 import type { DoctorResult, DoctorContext } from './types.js'
 
 const day = 86_400_000

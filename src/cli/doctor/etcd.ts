@@ -1,5 +1,5 @@
-import { MusterError, errorMessage } from '../../common/errors.js'
-import { etcdVersion } from '../../etcd/index.js'
+import { MusterError, errorMessage } from '../../lib/errors.js'
+import { etcdVersion } from '../../store/etcd/supervisor/index.js'
 import type { DoctorResult, DoctorContext } from './types.js'
 
 /** Checks that the etcd executable is available. Only servers that use the etcd engine need it. */

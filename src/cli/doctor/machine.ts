@@ -1,8 +1,8 @@
 import fs from 'node:fs'
 import path from 'node:path'
-import { errorMessage } from '../../common/errors.js'
-import { runProcess } from '../../common/process.js'
-import { tryReadFile } from '../../common/readable-text.js'
+import { errorMessage } from '../../lib/errors.js'
+import { runProcess } from '../../lib/process/process.js'
+import { tryReadFile } from '../../lib/fs/try-read-file.js'
 import type { DoctorResult, DoctorContext } from './types.js'
 
 /** Free bytes below which the disk counts as nearly full. etcd alone can temporarily need this much. */

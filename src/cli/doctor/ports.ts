@@ -1,8 +1,8 @@
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { createServer } from 'node:net'
-import { errorMessage } from '../../common/errors.js'
-import { listenErrorHint } from '../../common/listen-remedy.js'
+import { errorMessage } from '../../lib/errors.js'
+import { listenErrorHint } from '../../lib/net/listen-hint.js'
 import type { Settings } from '../../config/index.js'
 import type { DoctorResult, DoctorContext } from './types.js'
 

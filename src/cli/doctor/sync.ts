@@ -1,4 +1,4 @@
-import { denialText, distinctDenials, readDenials } from '../sync-denials.js'
+import { denialText, distinctDenials, readDenials } from '../services/sync-denials.js'
 import type { DoctorResult, DoctorContext } from './types.js'
 
 const unchecked: DoctorResult = {

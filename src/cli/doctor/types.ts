@@ -1,5 +1,5 @@
 import type { Settings } from '../../config/index.js'
-import type { Client } from '../client.js'
+import type { Client } from '../api/client.js'
 
 /** The result of one examination, with a suggested fix. */
 export interface DoctorResult {

@@ -1,9 +1,9 @@
-import { MusterError } from '../../common/errors.js'
-import { jobEvent, type JobLocation } from '../../common/job-place.js'
-import { unexpected, type Client } from '../client.js'
-import { kvQuery, kvWrite } from '../kv.js'
-import { commandClock } from '../../common/clock.js'
-import { PollPacer } from '../../common/poll-pacer.js'
+import { MusterError } from '../../lib/errors.js'
+import { jobEvent, type JobLocation } from '../../consumers/model/exec-job.js'
+import { unexpected, type Client } from '../api/client.js'
+import { kvQuery, kvWrite } from '../kv/keys.js'
+import { commandClock } from '../../lib/async/clock.js'
+import { PollPacer } from '../../lib/async/poll-pacer.js'
 
 /** A remote exec job. Agents read it from the KV store. The field names are Consul's. */
 export interface Job {

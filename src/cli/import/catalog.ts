@@ -1,11 +1,11 @@
-import { MusterError } from '../../common/errors.js'
-import { text } from '../../common/field-values.js'
-import { grouped } from '../../common/grouped.js'
-import { serfHealthCheckId } from '../../common/health.js'
-import { fieldsOf, type Fields } from '../../common/plain-data.js'
-import { unexpected, type Client } from '../client.js'
+import { MusterError } from '../../lib/errors.js'
+import { text } from '../../lib/data/field-values.js'
+import { grouped } from '../../lib/data/grouped.js'
+import { serfHealthCheckId } from '../../catalog/model/health.js'
+import { fieldsOf, type Fields } from '../../lib/data/plain-data.js'
+import { unexpected, type Client } from '../api/client.js'
 import { contentOf, without } from './content.js'
-import type { ImportItem, ImportKind, ImportReadContext } from './held.js'
+import type { ImportItem, ImportKind, ImportReadContext } from './types.js'
 
 /** An external node (one without an agent) with its services and checks. */
 interface Registered {

@@ -1,4 +1,4 @@
-import { isObject, type Fields } from '../../common/plain-data.js'
+import { isObject, type Fields } from '../../lib/data/plain-data.js'
 
 /** Fields whose values are specific to one cluster. */
 const own: ReadonlySet<string> = new Set(['CreateIndex', 'ModifyIndex', 'Hash', 'Origin'])

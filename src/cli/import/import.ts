@@ -1,10 +1,10 @@
-import { errorMessage, MusterError } from '../../common/errors.js'
-import { sameData } from '../../common/plain-data.js'
-import { SkippedRecordList } from '../../migration/index.js'
-import type { Client } from '../client.js'
-import { accessKinds, canReadAll } from './access.js'
+import { errorMessage, MusterError } from '../../lib/errors.js'
+import { sameData } from '../../lib/data/plain-data.js'
+import { SkippedRecordList } from '../../backup/consul/index.js'
+import type { Client } from '../api/client.js'
+import { accessKinds, canReadAll } from './acl.js'
 import { nodes, queries, reportMesh } from './catalog.js'
-import type { ImportItem, ImportKind } from './held.js'
+import type { ImportItem, ImportKind } from './types.js'
 import { compareKeys, writeKeys } from './keys.js'
 
 /** The source and destination clusters. */

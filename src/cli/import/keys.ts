@@ -1,5 +1,5 @@
-import { kvPairs, kvWrite, type KvPair } from '../kv.js'
-import { unexpected, type Client } from '../client.js'
+import { kvPairs, kvWrite, type KvPair } from '../kv/keys.js'
+import { unexpected, type Client } from '../api/client.js'
 
 /** The differences between two clusters for one group of keys. */
 export interface KeyDifference {

@@ -1,10 +1,10 @@
-import { parseDuration } from '../../common/duration.js'
-import { MusterError } from '../../common/errors.js'
-import { limitedSignal } from '../../common/limited-signal.js'
-import { commandClock } from '../../common/clock.js'
-import { pause } from '../../common/pause.js'
+import { parseDuration } from '../../lib/time/duration.js'
+import { MusterError } from '../../lib/errors.js'
+import { limitedSignal } from '../../lib/async/limited-signal.js'
+import { commandClock } from '../../lib/async/clock.js'
+import { pause } from '../../lib/async/pause.js'
 import { responseTimeout, blockingWait, type Lock } from './types.js'
-import { PollPacer } from '../../common/poll-pacer.js'
+import { PollPacer } from '../../lib/async/poll-pacer.js'
 
 /** All values are in milliseconds. */
 export interface MonitorTimes {

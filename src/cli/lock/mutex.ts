@@ -1,10 +1,10 @@
-import { MusterError } from '../../common/errors.js'
-import type { Client } from '../client.js'
-import { kvQuery, kvWrite, type KvPair } from '../kv.js'
-import { commandClock } from '../../common/clock.js'
-import { pause } from '../../common/pause.js'
+import { MusterError } from '../../lib/errors.js'
+import type { Client } from '../api/client.js'
+import { kvQuery, kvWrite, type KvPair } from '../kv/keys.js'
+import { commandClock } from '../../lib/async/clock.js'
+import { pause } from '../../lib/async/pause.js'
 import { delayedRetry, responseDeadline, blockingWait, type Lock } from './types.js'
-import { PollPacer } from '../../common/poll-pacer.js'
+import { PollPacer } from '../../lib/async/poll-pacer.js'
 
 /** The KV flags value that identifies a lock key to all Consul tools. */
 const lockFlags = 3304740253564472344n

@@ -1,8 +1,8 @@
-import { MusterError } from '../../common/errors.js'
-import { unexpected, type Client } from '../client.js'
-import { commandClock } from '../../common/clock.js'
-import { pause } from '../../common/pause.js'
-import { sameName } from '../../common/same-name.js'
+import { MusterError } from '../../lib/errors.js'
+import { unexpected, type Client } from '../api/client.js'
+import { commandClock } from '../../lib/async/clock.js'
+import { pause } from '../../lib/async/pause.js'
+import { sameName } from '../../lib/text/same-name.js'
 import { responseDeadline } from './types.js'
 
 /** Session TTL in seconds. The session is renewed every half TTL. */

@@ -1,5 +1,5 @@
-import { errorCode } from '../../common/errors.js'
-import { certificateError } from '../../common/trust-fault.js'
+import { errorCode } from '../../lib/errors.js'
+import { certificateError } from '../../lib/net/certificates/certificate-errors.js'
 
 /** The TLS settings that the CLI connected with. */
 export interface ClientTlsSetup {

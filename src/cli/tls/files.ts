@@ -1,11 +1,11 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { randomBytes, type KeyObject } from 'node:crypto'
-import { decodeText } from '../../common/decode-text.js'
-import { MusterError, errorCode, errorMessage } from '../../common/errors.js'
-import { flagValue, type FlagSpec, type ParsedFlags } from '../../common/flags.js'
-import { newKey } from '../../tls/index.js'
-import type { Io } from '../io.js'
+import { decodeText } from '../../lib/text/decode-text.js'
+import { MusterError, errorCode, errorMessage } from '../../lib/errors.js'
+import { flagValue, type FlagSpec, type ParsedFlags } from '../../lib/process/flags.js'
+import { newKey } from '../../lib/tls/index.js'
+import type { Io } from '../output/io.js'
 
 /** In milliseconds. */
 const day = 86_400_000

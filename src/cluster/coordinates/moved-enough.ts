@@ -1,4 +1,4 @@
-import { rawRoundTrip, type Coordinate } from '../../common/coordinate.js'
+import { rawRoundTrip, type Coordinate } from '../../catalog/model/coordinate.js'
 
 /** A distance in seconds that is too small to affect sorting by proximity. */
 const noiseFloor = 50e-6

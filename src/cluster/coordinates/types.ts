@@ -1,4 +1,4 @@
-import type { Coordinate } from '../../common/coordinate.js'
+import type { Coordinate } from '../../catalog/model/coordinate.js'
 
 /** The WAN coordinates of a datacenter's servers. */
 export interface DatacenterCoordinates {

@@ -1,6 +1,6 @@
 import type { UserEvent } from '../../catalog/index.js'
-import type { Clock } from '../../common/clock.js'
-import type { EndSignal } from '../../common/end-signal.js'
+import type { Clock } from '../../lib/async/clock.js'
+import type { EndSignal } from '../../lib/async/end-signal.js'
 import { acceptsEvent } from './filters.js'
 
 /** Delivers each event fired in the datacenter after subscription, once. */

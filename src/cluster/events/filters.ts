@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto'
 import type { EventData } from '../../catalog/index.js'
-import { MusterError, errorMessage } from '../../common/errors.js'
-import { compileRegex } from '../../common/regex.js'
+import { MusterError, errorMessage } from '../../lib/errors.js'
+import { compileRegex } from '../../lib/text/regex.js'
 
 /** Maximum combined size of an event's name, payload and filters. It is small because events go to every agent. */
 const maxEventBytes = 512

@@ -1,5 +1,5 @@
-import { MusterError } from '../../common/errors.js'
-import { MessageReader, type RpcRequirements } from '../../rpc/index.js'
+import { MusterError } from '../../lib/errors.js'
+import { MessageReader, type RpcRequirements } from '../rpc/index.js'
 
 /**
  * `list` returns an agent's keys, and `change` changes them. `datacenter` makes a server run either on all agents in

@@ -1,5 +1,5 @@
-import { MusterError } from '../../common/errors.js'
-import { keyringChangeError } from '../../tls/index.js'
+import { MusterError } from '../../lib/errors.js'
+import { keyringChangeError } from '../../lib/tls/index.js'
 import type { AgentKeyringResponse, DatacenterKeyringResponse, HeldKeys, KeyChange } from './keyring-messages.js'
 
 /**

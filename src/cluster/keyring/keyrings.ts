@@ -1,13 +1,13 @@
 import PQueue from 'p-queue'
-import type { Clock } from '../../common/clock.js'
-import { hostPort } from '../../common/host-port.js'
-import { MusterError, errorMessage } from '../../common/errors.js'
-import { isUnreachable, type RpcClient, type RpcServer } from '../../rpc/index.js'
-import { readEncryptionKey, type Keyring } from '../../tls/index.js'
+import type { Clock } from '../../lib/async/clock.js'
+import { hostPort } from '../../lib/net/host-port.js'
+import { MusterError, errorMessage } from '../../lib/errors.js'
+import { isUnreachable, type RpcClient, type RpcServer } from '../rpc/index.js'
+import { readEncryptionKey, type Keyring } from '../../lib/tls/index.js'
 import type { Member, ServerInfo } from '../types.js'
 import { wanAddress } from '../wan/known-servers.js'
 import type { Wan } from '../wan/types.js'
-import { changeKeyring, heldKeys } from './answer-keyring.js'
+import { changeKeyring, heldKeys } from './keyring-handlers.js'
 import {
   keyringMethods,
   keyringRequirements,

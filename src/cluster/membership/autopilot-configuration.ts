@@ -1,5 +1,5 @@
 import { initializeAutopilot, setAutopilot, type Catalog } from '../../catalog/index.js'
-import type { ConfigurationStore } from '../formation/autopilot/index.js'
+import type { ConfigurationStore } from '../bootstrap/autopilot/index.js'
 import type { AutopilotConfiguration } from '../types.js'
 
 /** Stores the autopilot configuration in the catalog. `initial` comes from the settings. */

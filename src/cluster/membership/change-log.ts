@@ -1,9 +1,9 @@
 import type { Catalog } from '../../catalog/index.js'
-import type { Clock } from '../../common/clock.js'
-import type { Logger } from '../../telemetry/index.js'
-import { hostPort } from '../../common/host-port.js'
-import { pause } from '../../common/pause.js'
-import { untilClosed } from '../../common/until-closed.js'
+import type { Clock } from '../../lib/async/clock.js'
+import type { Logger } from '../../lib/telemetry/index.js'
+import { hostPort } from '../../lib/net/host-port.js'
+import { pause } from '../../lib/async/pause.js'
+import { untilClosed } from '../../lib/async/until-closed.js'
 import type { Member, Membership, MemberStatus } from '../types.js'
 
 /**

@@ -3,31 +3,31 @@ import {
   memberLeft,
   removeNode,
   startSessionReaper,
-  startTokenReaper,
   type Catalog,
   type MemberRecord,
 } from '../../catalog/index.js'
-import { MusterError } from '../../common/errors.js'
-import { serfHealthCheckId } from '../../common/health.js'
-import type { RpcServer } from '../../rpc/index.js'
+import { startTokenReaper } from '../../acl/store/index.js'
+import { MusterError } from '../../lib/errors.js'
+import { serfHealthCheckId } from '../../catalog/model/health.js'
+import type { RpcServer } from '../rpc/index.js'
 import { raftAddress } from '../addresses.js'
 import type { ClusterOperator, Member, Membership, MemberStatus, ServerInfo } from '../types.js'
-import { agentProbe } from './answering.js'
-import { registerMembershipHandlers } from './answer-calls.js'
+import { agentProbe } from './agent-probe.js'
+import { registerMembershipHandlers } from './rpc-handlers.js'
 import { catalogConfiguration } from './autopilot-configuration.js'
 import { LeaseElection, singleServerElection, raftElection, type Election } from './election.js'
-import { Heartbeats } from './heartbeats.js'
+import { Heartbeats } from './leases/heartbeats.js'
 import { joinMembers, singleServerJoinError, sharedStoreJoinError } from './lan-join.js'
-import { livenessTask } from './liveness-duty.js'
-import { NoRaftOperator } from './lone-operator.js'
-import { byName, preferredRecord, lanMember, wanMember } from '../member-view.js'
+import { livenessTask } from './liveness-task.js'
+import { NoRaftOperator } from './no-raft-operator.js'
+import { byName, preferredRecord, lanMember, wanMember } from '../member-entries.js'
 import { serverTags } from '../member-tags.js'
 import { membershipStats } from './membership-stats.js'
-import { OwnHeartbeat } from './own-heartbeat.js'
-import { forgetAfter, reconcileTask } from './reconcile-duty.js'
+import { OwnHeartbeat } from './leases/own-heartbeat.js'
+import { forgetAfter, reconcileTask } from './reconcile-task.js'
 import { RefutedLeaves } from './refuted-leaves.js'
-import { renewAtLeader } from './renewals.js'
-import { LeaderTasks } from './steward.js'
+import { renewAtLeader } from './leases/renewals.js'
+import { LeaderTasks } from './leader-tasks.js'
 import type { MembershipOptions } from './types.js'
 
 /**

@@ -1,5 +1,5 @@
 import type { ServiceData } from '../../catalog/index.js'
-import { apiVersion } from '../../common/version.js'
+import { apiVersion } from '../../version.js'
 import type { AgentInfo } from '../types.js'
 
 /** Returns the `consul` service that a server registers, or undefined for a client agent. */

@@ -1,8 +1,8 @@
-import { MusterError } from '../../common/errors.js'
-import { isPrintable, printable } from '../../common/printable.js'
-import { isUuid } from '../../common/uuid.js'
+import { MusterError } from '../../lib/errors.js'
+import { isPrintable, printable } from '../../lib/text/printable.js'
+import { isUuid } from '../../lib/text/uuid.js'
 import { readAgent } from '../server-messages.js'
-import { MessageReader } from '../../rpc/index.js'
+import { MessageReader } from '../rpc/index.js'
 import type { Heartbeat } from './types.js'
 
 /** Limits for the number and length of a member's tags, several times what an agent sends. */

@@ -1,7 +1,7 @@
 import type { CatalogReads } from '../../catalog/index.js'
 import { raftAddress } from '../addresses.js'
-import { configurationText } from '../formation/raft-stats.js'
-import type { Formation } from '../formation/types.js'
+import { configurationText } from '../bootstrap/raft/raft-stats.js'
+import type { Formation } from '../bootstrap/types.js'
 import type { Member, Membership, ServerInfo } from '../types.js'
 
 export interface MembershipStatsDeps {

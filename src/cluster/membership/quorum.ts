@@ -1,6 +1,6 @@
-import type { Clock } from '../../common/clock.js'
-import { closingController } from '../../common/closing-controller.js'
-import { pause } from '../../common/pause.js'
+import type { Clock } from '../../lib/async/clock.js'
+import { closingController } from '../../lib/async/closing-controller.js'
+import { pause } from '../../lib/async/pause.js'
 
 /** Probe interval in milliseconds. */
 const interval = 1000

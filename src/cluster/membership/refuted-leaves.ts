@@ -1,4 +1,4 @@
-import type { Clock } from '../../common/clock.js'
+import type { Clock } from '../../lib/async/clock.js'
 import type { Member } from '../types.js'
 
 /** Milliseconds that Consul agents take to spread the refutation of a forced leave. */

@@ -1,9 +1,9 @@
 import type { Catalog } from '../../catalog/index.js'
-import type { Clock } from '../../common/clock.js'
-import type { Duration } from '../../common/duration.js'
-import type { Logger } from '../../telemetry/index.js'
-import type { RpcClient, RpcServer } from '../../rpc/index.js'
-import type { Formation } from '../formation/types.js'
+import type { Clock } from '../../lib/async/clock.js'
+import type { Duration } from '../../lib/time/duration.js'
+import type { Logger } from '../../lib/telemetry/index.js'
+import type { RpcClient, RpcServer } from '../rpc/index.js'
+import type { Formation } from '../bootstrap/types.js'
 import type { AgentInfo, AutopilotConfiguration, Member, ServerInfo } from '../types.js'
 
 /** The part of the WAN that membership exposes. */

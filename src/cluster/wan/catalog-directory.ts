@@ -1,8 +1,8 @@
 import { putWanServer, removeWanServer, type CatalogReads, type CatalogWrites } from '../../catalog/index.js'
-import { systemClock } from '../../common/clock.js'
-import { milliseconds, type Duration } from '../../common/duration.js'
-import { pause } from '../../common/pause.js'
-import { untilClosed } from '../../common/until-closed.js'
+import { systemClock } from '../../lib/async/clock.js'
+import { milliseconds, type Duration } from '../../lib/time/duration.js'
+import { pause } from '../../lib/async/pause.js'
+import { untilClosed } from '../../lib/async/until-closed.js'
 import type { ServerInfo } from '../types.js'
 import type { WanDirectory } from './types.js'
 

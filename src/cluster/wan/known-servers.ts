@@ -1,6 +1,6 @@
-import type { Coordinate } from '../../common/coordinate.js'
-import { hostPort } from '../../common/host-port.js'
-import { sameName } from '../../common/same-name.js'
+import type { Coordinate } from '../../catalog/model/coordinate.js'
+import { hostPort } from '../../lib/net/host-port.js'
+import { sameName } from '../../lib/text/same-name.js'
 import type { MemberStatus, ServerInfo } from '../types.js'
 import { maxServers } from './wan-messages.js'
 

@@ -1,4 +1,4 @@
-import { ResultFilter } from '../../acl/index.js'
+import { ResultFilter } from '../../acl/policy/index.js'
 import {
   readInstances,
   readServiceQuery,
@@ -6,10 +6,10 @@ import {
   type CatalogReads,
   type RemoteDatacenters,
 } from '../../catalog/index.js'
-import { errorMessage } from '../../common/errors.js'
-import { fieldsOf } from '../../common/plain-data.js'
-import type { Logger } from '../../telemetry/index.js'
-import type { RpcClient, RpcServer } from '../../rpc/index.js'
+import { errorMessage } from '../../lib/errors.js'
+import { fieldsOf } from '../../lib/data/plain-data.js'
+import type { Logger } from '../../lib/telemetry/index.js'
+import type { RpcClient, RpcServer } from '../rpc/index.js'
 import { methods } from './wan-messages.js'
 import type { Routes } from './routes.js'
 

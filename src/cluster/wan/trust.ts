@@ -1,8 +1,8 @@
-import type { Caller } from '../../common/access.js'
-import { MusterError } from '../../common/errors.js'
-import type { Clock } from '../../common/clock.js'
-import type { RpcRequirements } from '../../rpc/index.js'
-import { DeduplicatingLog, type Logger } from '../../telemetry/index.js'
+import type { Caller } from '../../acl/model/access.js'
+import { MusterError } from '../../lib/errors.js'
+import type { Clock } from '../../lib/async/clock.js'
+import type { RpcRequirements } from '../rpc/index.js'
+import { DeduplicatingLog, type Logger } from '../../lib/telemetry/index.js'
 import type { ServerInfo } from '../types.js'
 import { wanAddress, wanName } from './known-servers.js'
 

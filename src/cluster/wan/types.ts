@@ -1,11 +1,11 @@
 import type { CatalogReads, RemoteDatacenters } from '../../catalog/index.js'
-import type { Clock } from '../../common/clock.js'
-import type { Coordinate } from '../../common/coordinate.js'
-import type { Duration } from '../../common/duration.js'
-import type { MusterError } from '../../common/errors.js'
-import type { Logger } from '../../telemetry/index.js'
+import type { Clock } from '../../lib/async/clock.js'
+import type { Coordinate } from '../../catalog/model/coordinate.js'
+import type { Duration } from '../../lib/time/duration.js'
+import type { MusterError } from '../../lib/errors.js'
+import type { Logger } from '../../lib/telemetry/index.js'
 import type { DatacenterCoordinates } from '../coordinates/types.js'
-import type { RequestRoute, RpcClient, RpcServer } from '../../rpc/index.js'
+import type { RequestRoute, RpcClient, RpcServer } from '../rpc/index.js'
 import type { Member, MemberStatus, ServerInfo } from '../types.js'
 
 /** Persists the servers of other datacenters, shared by all local servers and across restarts. */

@@ -1,6 +1,6 @@
-import { readCoordinate, type Coordinate } from '../../common/coordinate.js'
+import { readCoordinate, type Coordinate } from '../../catalog/model/coordinate.js'
 import { readServer } from '../server-messages.js'
-import { MessageReader } from '../../rpc/index.js'
+import { MessageReader } from '../rpc/index.js'
 import type { ServerInfo } from '../types.js'
 
 /** Maximum known servers across all datacenters. */

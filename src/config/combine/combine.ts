@@ -1,7 +1,7 @@
-import { nearest } from '../../common/nearest.js'
-import { omittedSummary, maxShown } from '../read/capped.js'
+import { nearest } from '../../lib/text/nearest.js'
+import { omittedSummary, maxShown } from '../read/diagnostic-limit.js'
 import type { Claim, Contribution } from './contribution.js'
-import { quote } from '../read/finding.js'
+import { quote } from '../read/key-diagnostic.js'
 import type { DeclaredCheck, DeclaredEntries, DeclaredService, DeclaredWatch, Diagnostic } from '../types.js'
 
 /** External context for validating declarations. */

@@ -1,4 +1,4 @@
-import { startsProgram } from '../../check-kinds/index.js'
+import { startsProgram } from '../../checks/schema/index.js'
 import type { Content } from '../read/content.js'
 import type { Entries } from '../complete/entries.js'
 import type { Path } from '../read/keys.js'

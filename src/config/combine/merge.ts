@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util'
-import { isObject } from '../../common/plain-data.js'
-import { isSecret, quote } from '../read/finding.js'
+import { isObject } from '../../lib/data/plain-data.js'
+import { isSecret, quote } from '../read/key-diagnostic.js'
 import type { Path } from '../read/keys.js'
 import { dotted, nodeAt } from '../read/keys.js'
 import type { Diagnostic, Origin } from '../types.js'

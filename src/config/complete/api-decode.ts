@@ -1,6 +1,6 @@
-import { MusterError } from '../../common/errors.js'
-import { goDurationError } from '../../common/go-duration.js'
-import { isObject } from '../../common/plain-data.js'
+import { MusterError } from '../../lib/errors.js'
+import { goDurationError } from '../../lib/time/go-duration.js'
+import { isObject } from '../../lib/data/plain-data.js'
 import { durationText } from './go-duration.js'
 
 /** The type of a field. `any` is not validated; `free` is an object with arbitrary keys, kept unchanged. */

@@ -1,4 +1,4 @@
-import { apiKeys } from '../../check-kinds/index.js'
+import { apiKeys } from '../../checks/schema/index.js'
 import { fields } from './api-decode.js'
 import type { Field, Fields } from './api-decode.js'
 

@@ -1,11 +1,11 @@
-import { kindNamed } from '../../check-kinds/index.js'
-import type { KindName } from '../../check-kinds/index.js'
-import { isNonEmpty } from '../../common/filled.js'
-import { durationOf } from '../../common/read-duration.js'
+import { kindNamed } from '../../checks/schema/index.js'
+import type { KindName } from '../../checks/schema/index.js'
+import { isNonEmpty } from '../../lib/data/non-empty.js'
+import { durationOf } from '../../lib/time/read-duration.js'
 import type { WrittenCheck } from '../../generated/types.js'
 import type { CheckDefinition } from '../types.js'
 import type { Limits } from './problem.js'
-import { apiSpelling } from './written-keys.js'
+import { apiSpelling } from './api-spelling.js'
 
 /** Minimum `deregister_critical_service_after`, in milliseconds. */
 export const minDeregister = 60_000

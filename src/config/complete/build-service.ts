@@ -1,5 +1,5 @@
 import { isIPv4, isIPv6 } from 'node:net'
-import { isNonEmpty } from '../../common/filled.js'
+import { isNonEmpty } from '../../lib/data/non-empty.js'
 import type { WrittenService } from '../../generated/types.js'
 import type { CheckDefinition, ServiceDefinition } from '../types.js'
 

@@ -1,15 +1,15 @@
 import type { WrittenConfig } from '../../generated/types.js'
-import { firstOf, omittedSummary } from '../read/capped.js'
+import { firstOf, omittedSummary } from '../read/diagnostic-limit.js'
 import { diagnosticIn } from '../read/content.js'
 import type { Content } from '../read/content.js'
 import { completeCheck, completeService } from './index.js'
 import type { Problem, WrittenCheck, WrittenService } from './index.js'
-import type { KeyDiagnostic } from '../read/finding.js'
+import type { KeyDiagnostic } from '../read/key-diagnostic.js'
 import { partOf } from '../read/keys.js'
 import type { Path } from '../read/keys.js'
 import { listedEntries } from '../read/listed-entries.js'
 import type { DeclaredCheck, DeclaredService, DeclaredWatch, Diagnostic } from '../types.js'
-import { validateWatch } from './watch-findings.js'
+import { validateWatch } from './validate-watch.js'
 
 /** Settings that definitions depend on. */
 export interface EntryLimits {

@@ -1,11 +1,11 @@
-import { dnsAddressError } from '../../common/dns-address.js'
-import { isNonEmpty } from '../../common/filled.js'
-import { metaError } from '../../common/meta-limits.js'
-import { lengthError, maxServiceIdBytes } from '../../common/name-limits.js'
+import { dnsAddressError } from '../../lib/net/dns-address.js'
+import { isNonEmpty } from '../../lib/data/non-empty.js'
+import { metaError } from '../../catalog/model/meta-limits.js'
+import { lengthError, maxServiceIdBytes } from '../../catalog/model/name-limits.js'
 import type { WrittenService } from '../../generated/types.js'
 import { isWildcard } from './build-service.js'
 import type { Problems } from './problem.js'
-import { tagsProblem } from '../../common/entry-limits.js'
+import { tagsProblem } from '../../catalog/model/entry-limits.js'
 
 /** Maximum length of a DNS label (RFC 1035). */
 const labelLimit = 63

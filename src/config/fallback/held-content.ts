@@ -1,4 +1,4 @@
-import { isObject } from '../../common/plain-data.js'
+import { isObject } from '../../lib/data/plain-data.js'
 import type { Content } from '../read/content.js'
 import type { Contribution } from '../combine/contribution.js'
 import type { Path } from '../read/keys.js'

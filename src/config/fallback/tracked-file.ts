@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto'
 import fs from 'node:fs'
-import { errorCode } from '../../common/errors.js'
+import { errorCode } from '../../lib/errors.js'
 import { readContent, unreadable } from '../read/content.js'
 import type { Content } from '../read/content.js'
 import { contributionOf } from '../combine/contribution.js'

@@ -1,11 +1,11 @@
-import { flagIsSet } from '../../common/flags.js'
-import type { ParsedFlags } from '../../common/flags.js'
+import { flagIsSet } from '../../lib/process/flags.js'
+import type { ParsedFlags } from '../../lib/process/flags.js'
 import { agentFlags } from '../agent-flags.js'
 import type { AgentFlag } from '../agent-flags.js'
-import type { KeyDiagnostic } from './finding.js'
+import type { KeyDiagnostic } from './key-diagnostic.js'
 import { keyNotes } from './key-notes.js'
 import { dotted } from './keys.js'
-import { schemaDiagnostics } from './schema-findings.js'
+import { schemaDiagnostics } from './schema-diagnostics.js'
 import type { Diagnostic } from '../types.js'
 
 /** The command line as two sources of settings: one merged before the files, and one that overrides them. */

@@ -1,8 +1,8 @@
 import { isDeepStrictEqual } from 'node:util'
-import { isObject } from '../../common/plain-data.js'
+import { isObject } from '../../lib/data/plain-data.js'
 import { configKeys } from '../../generated/keys.js'
 import type { KeyNode } from '../../generated/keys.js'
-import type { KeyDiagnostic } from './finding.js'
+import type { KeyDiagnostic } from './key-diagnostic.js'
 import { dotted, findKey, nodeAt } from './keys.js'
 import type { Path } from './keys.js'
 

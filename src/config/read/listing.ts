@@ -1,6 +1,6 @@
 import fs from 'node:fs'
 import path from 'node:path'
-import { errorCode, errorMessage } from '../../common/errors.js'
+import { errorCode, errorMessage } from '../../lib/errors.js'
 import type { ConfigFormat } from './syntax/index.js'
 import type { Diagnostic } from '../types.js'
 

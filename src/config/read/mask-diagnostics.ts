@@ -1,7 +1,7 @@
-import { withoutRequestSecrets } from '../../common/secret-words.js'
-import { LineMap } from '../../common/syntax/line-map.js'
+import { withoutRequestSecrets } from '../../lib/text/secret-words.js'
+import { LineMap } from '../../lib/syntax/line-map.js'
 import type { Diagnostic } from '../types.js'
-import { secretsIn } from '../../common/syntax/secret-spans.js'
+import { secretsIn } from '../../lib/syntax/secret-spans.js'
 
 /**
  * A diagnostic quotes the source at its own position, so secrets are searched for within this many characters of it.

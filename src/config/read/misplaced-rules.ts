@@ -1,5 +1,5 @@
-import { readRules, unknownRuleWords } from '../../acl/index.js'
-import { MusterError } from '../../common/errors.js'
+import { readRules, unknownRuleWords } from '../../acl/policy/index.js'
+import { MusterError } from '../../lib/errors.js'
 import type { Diagnostic } from '../types.js'
 
 /** The error for a file that holds ACL rules instead of configuration; undefined for any other file. */

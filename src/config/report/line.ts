@@ -1,4 +1,4 @@
-import { printable } from '../../common/printable.js'
+import { printable } from '../../lib/text/printable.js'
 import type { Diagnostic } from '../types.js'
 
 /**

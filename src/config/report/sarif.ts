@@ -1,4 +1,4 @@
-import { version } from '../../common/version.js'
+import { version } from '../../version.js'
 import { diagnosticText } from './line.js'
 import type { Diagnostic, Origin } from '../types.js'
 import type { ReportInput } from './types.js'

@@ -1,4 +1,4 @@
-import { withoutSecretValues } from '../../common/syntax/secret-spans.js'
+import { withoutSecretValues } from '../../lib/syntax/secret-spans.js'
 import { diagnosticLine, summary } from './line.js'
 import type { ReportInput } from './types.js'
 

@@ -1,6 +1,6 @@
-import { milliseconds, type Duration } from '../../common/duration.js'
+import { milliseconds, type Duration } from '../../lib/time/duration.js'
 import type { Settings } from '../settings.js'
-import type { SettingsReader } from './reader.js'
+import type { SettingsReader } from './settings-reader.js'
 
 const downPolicies = ['allow', 'deny', 'extend-cache', 'async-cache'] as const
 

@@ -1,9 +1,9 @@
 import { isIP, isIPv4, isIPv6 } from 'node:net'
-import { quote } from '../read/finding.js'
+import { quote } from '../read/key-diagnostic.js'
 import type { Settings } from '../settings.js'
 import { expandTemplates, privateAddresses, publicIpv6Addresses } from './address-template.js'
 import type { InterfaceAddress } from './interface-address.js'
-import type { SettingsReader } from './reader.js'
+import type { SettingsReader } from './settings-reader.js'
 
 type Interfaces = (() => readonly InterfaceAddress[]) | undefined
 

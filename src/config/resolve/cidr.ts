@@ -1,6 +1,6 @@
 import { isIP, isIPv6 } from 'node:net'
-import { quote } from '../read/finding.js'
-import type { SettingsReader } from './reader.js'
+import { quote } from '../read/key-diagnostic.js'
+import type { SettingsReader } from './settings-reader.js'
 import { parseIp } from './template/ip-address.js'
 
 /** Returns and validates the CIDR list under a key. */

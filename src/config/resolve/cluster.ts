@@ -1,14 +1,14 @@
-import type { AutopilotConfiguration } from '../../common/autopilot.js'
+import type { AutopilotConfiguration } from '../../catalog/model/autopilot.js'
 import { isIPv6 } from 'node:net'
-import type { Duration } from '../../common/duration.js'
-import { quote } from '../read/finding.js'
-import { insteadOfCloudJoin } from '../read/gone-keys.js'
+import type { Duration } from '../../lib/time/duration.js'
+import { quote } from '../read/key-diagnostic.js'
+import { insteadOfCloudJoin } from '../read/unsupported-keys.js'
 import { nodeAt } from '../read/keys.js'
 import type { Settings } from '../settings.js'
 import type { InterfaceAddress } from './interface-address.js'
 import { expandAddress, singleAddress } from './addresses.js'
 import { networks } from './cidr.js'
-import type { SettingsReader } from './reader.js'
+import type { SettingsReader } from './settings-reader.js'
 
 type Interfaces = (() => readonly InterfaceAddress[]) | undefined
 

@@ -1,9 +1,9 @@
 import { isIP, isIPv6 } from 'node:net'
-import { quote } from '../read/finding.js'
+import { quote } from '../read/key-diagnostic.js'
 import type { Settings } from '../settings.js'
 import type { InterfaceAddress } from './interface-address.js'
 import { expandAddress, stripBrackets } from './addresses.js'
-import type { SettingsReader } from './reader.js'
+import type { SettingsReader } from './settings-reader.js'
 
 export function resolveDns(reader: SettingsReader): Settings['dns'] {
   const key = (name: string): string => `dns_config.${name}`

@@ -1,7 +1,7 @@
-import { MusterError } from '../../common/errors.js'
-import { readEncryptionKey } from '../../tls/index.js'
+import { MusterError } from '../../lib/errors.js'
+import { readEncryptionKey } from '../../lib/tls/index.js'
 import type { Settings } from '../settings.js'
-import type { SettingsReader } from './reader.js'
+import type { SettingsReader } from './settings-reader.js'
 
 /** Resolves the settings with which agents authenticate each other. */
 export function resolveEncryption(

@@ -1,7 +1,7 @@
-import { quote } from '../read/finding.js'
+import { quote } from '../read/key-diagnostic.js'
 import type { Settings } from '../settings.js'
 import { isHostPort } from './cluster.js'
-import type { SettingsReader } from './reader.js'
+import type { SettingsReader } from './settings-reader.js'
 
 const key = (name: string): string => `store.etcd.${name}`
 

@@ -1,7 +1,7 @@
-import { quote } from '../read/finding.js'
+import { quote } from '../read/key-diagnostic.js'
 import { isSingleServer, type Settings } from '../settings.js'
 import { networks } from './cidr.js'
-import type { SettingsReader } from './reader.js'
+import type { SettingsReader } from './settings-reader.js'
 
 /** Used when `max_header_bytes` is 0. */
 const defaultHeaderBytes = 1 << 20

@@ -1,9 +1,9 @@
-import { lengthError, maxNodeBytes, nodeNameError } from '../../common/name-limits.js'
-import { nearest } from '../../common/nearest.js'
-import { isUuid } from '../../common/uuid.js'
-import { quote } from '../read/finding.js'
+import { lengthError, maxNodeBytes, nodeNameError } from '../../catalog/model/name-limits.js'
+import { nearest } from '../../lib/text/nearest.js'
+import { isUuid } from '../../lib/text/uuid.js'
+import { quote } from '../read/key-diagnostic.js'
 import type { Settings } from '../settings.js'
-import type { SettingsReader } from './reader.js'
+import type { SettingsReader } from './settings-reader.js'
 
 type Identity = Pick<
   Settings,

@@ -1,4 +1,4 @@
-import { networks } from '../../common/networks.js'
+import { networks } from '../../lib/net/networks.js'
 import type { InterfaceAddress } from './interface-address.js'
 
 /**

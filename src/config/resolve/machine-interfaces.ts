@@ -1,5 +1,5 @@
 import os from 'node:os'
-import { tryReadFile } from '../../common/readable-text.js'
+import { tryReadFile } from '../../lib/fs/try-read-file.js'
 import { idleInterfaces } from './idle-interfaces.js'
 import type { InterfaceAddress } from './interface-address.js'
 

@@ -1,6 +1,6 @@
-import { quote } from '../read/finding.js'
+import { quote } from '../read/key-diagnostic.js'
 import type { Settings } from '../settings.js'
-import type { SettingsReader } from './reader.js'
+import type { SettingsReader } from './settings-reader.js'
 
 /** Resolves the settings for mirroring a Consul cluster. */
 export function resolveMirror(reader: SettingsReader, { server }: Pick<Settings, 'server'>): Settings['mirror'] {

@@ -1,6 +1,6 @@
-import { quote } from '../read/finding.js'
+import { quote } from '../read/key-diagnostic.js'
 import type { Settings } from '../settings.js'
-import type { SettingsReader } from './reader.js'
+import type { SettingsReader } from './settings-reader.js'
 
 /** The agent's previous state, according to its data directory. */
 export interface AgentHistory {

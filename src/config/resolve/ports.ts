@@ -1,6 +1,6 @@
 import { isIPv6 } from 'node:net'
 import type { Settings } from '../settings.js'
-import type { SettingsReader } from './reader.js'
+import type { SettingsReader } from './settings-reader.js'
 
 /**
  * Resolves listener ports. Any negative port becomes -1 (disabled), and 0 means any free port. gRPC is for the service

@@ -1,7 +1,7 @@
-import { readEncryptionKey } from '../../tls/index.js'
-import { quote } from '../read/finding.js'
+import { readEncryptionKey } from '../../lib/tls/index.js'
+import { quote } from '../read/key-diagnostic.js'
 import type { Settings } from '../settings.js'
-import type { SettingsReader } from './reader.js'
+import type { SettingsReader } from './settings-reader.js'
 
 type SecuritySettings = Pick<Settings, 'engine' | 'server' | 'lone' | 'tls' | 'autoEncrypt' | 'encryption'>
 

@@ -1,7 +1,7 @@
-import { parseHostPort } from '../../common/host-port.js'
-import { quote } from '../read/finding.js'
+import { parseHostPort } from '../../lib/net/host-port.js'
+import { quote } from '../read/key-diagnostic.js'
 import type { Settings } from '../settings.js'
-import type { SettingsReader } from './reader.js'
+import type { SettingsReader } from './settings-reader.js'
 
 /** Default port of StatsD and DogStatsD servers. */
 export const statsdPort = 8125

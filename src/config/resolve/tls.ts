@@ -1,7 +1,12 @@
-import { cipherSuites, tlsVersions, type TlsSettings, type TlsVersion } from '../../common/tls-settings.js'
-import { quote } from '../read/finding.js'
+import {
+  cipherSuites,
+  tlsVersions,
+  type TlsSettings,
+  type TlsVersion,
+} from '../../lib/net/certificates/tls-settings.js'
+import { quote } from '../read/key-diagnostic.js'
 import type { Settings } from '../settings.js'
-import type { SettingsReader } from './reader.js'
+import type { SettingsReader } from './settings-reader.js'
 
 /** Resolves the TLS settings for the HTTPS API, RPC between agents, and checks. */
 export function resolveTls(reader: SettingsReader, nodeName: string): Settings['tls'] {

@@ -1,4 +1,4 @@
-import { MusterError } from '../../common/errors.js'
+import { MusterError } from '../../lib/errors.js'
 
 /** Consul's error for an operation that requires ACLs while they are disabled. */
 export const aclDisabled = (): MusterError =>

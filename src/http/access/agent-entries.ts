@@ -1,9 +1,9 @@
-import { checkPermission, denied, disclosableName, type Subject } from '../../acl/index.js'
+import { checkPermission, denied, disclosableName, type Subject } from '../../acl/policy/index.js'
 import type { AgentApi } from '../../agent/index.js'
 import { exactNode, type CatalogReads } from '../../catalog/index.js'
-import type { Caller } from '../../common/access.js'
-import { MusterError } from '../../common/errors.js'
-import { sameName } from '../../common/same-name.js'
+import type { Caller } from '../../acl/model/access.js'
+import { MusterError } from '../../lib/errors.js'
+import { sameName } from '../../lib/text/same-name.js'
 import type { CheckDefinition } from '../../config/index.js'
 
 /**

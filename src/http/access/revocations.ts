@@ -1,9 +1,9 @@
-import type { PermissionWatch } from '../../catalog/index.js'
-import type { Caller } from '../../common/access.js'
-import { End, type EndSignal } from '../../common/end-signal.js'
+import type { PermissionWatch } from '../../acl/store/index.js'
+import type { Caller } from '../../acl/model/access.js'
+import { End, type EndSignal } from '../../lib/async/end-signal.js'
 import type { ApiRequest } from '../route.js'
-import type { Clock } from '../../common/clock.js'
-import { pause } from '../../common/pause.js'
+import type { Clock } from '../../lib/async/clock.js'
+import { pause } from '../../lib/async/pause.js'
 import type { Callers } from './caller.js'
 
 /** The parts of a request needed to reauthorize it. */

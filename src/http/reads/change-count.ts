@@ -1,4 +1,4 @@
-import type { Source } from '../answer/prepared-body.js'
+import type { Source } from '../response/prepared-body.js'
 
 /**
  * A change index for values that have none of their own. Each read of `index` compares the values by identity and

@@ -1,8 +1,8 @@
 import { wanTranslation } from '../../catalog/index.js'
 import type { Deps } from '../deps.js'
-import { addressTranslationFor } from '../rules/forwarding.js'
+import { addressTranslationFor } from '../middleware/forwarding.js'
 import type { ApiRequest } from '../route.js'
-import type { Fragments } from '../views/fragments.js'
+import type { Fragments } from '../serializers/fragments.js'
 
 /** Returns the JSON fragments of this datacenter's entries, with addresses translated for the request's client. */
 export function fragmentsFor(

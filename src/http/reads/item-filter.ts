@@ -1,8 +1,8 @@
 import { aborted } from '../request/aborted.js'
-import { Meter, compileFilter, filterTooCostly } from '../../filter/index.js'
+import { Meter, compileFilter, filterTooCostly } from '../../lib/filter/index.js'
 import { selectors } from './selectors.js'
-import { TimeSlicer, type SlicedWork } from './turns.js'
-import type { Content } from '../answer/body-serializer.js'
+import { TimeSlicer, type SlicedWork } from './time-slicer.js'
+import type { Content } from '../response/body-serializer.js'
 import type { Query } from '../request/query.js'
 
 /** The item types that can be filtered. */

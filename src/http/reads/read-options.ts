@@ -1,6 +1,6 @@
-import { maxUint64 } from '../../common/big-numbers.js'
-import { parseDuration } from '../../common/duration.js'
-import { MusterError } from '../../common/errors.js'
+import { maxUint64 } from '../../lib/data/big-numbers.js'
+import { parseDuration } from '../../lib/time/duration.js'
+import { MusterError } from '../../lib/errors.js'
 import type { Settings } from '../../config/index.js'
 import type { Query } from '../request/query.js'
 

@@ -1,6 +1,6 @@
-import { keepNewest } from '../../common/keep-newest.js'
+import { keepNewest } from '../../lib/data/keep-newest.js'
 import type { HeaderList } from '../header-list.js'
-import { minGzipBytes, type PreparedBody } from '../answer/prepared-body.js'
+import { minGzipBytes, type PreparedBody } from '../response/prepared-body.js'
 import type { Reach } from '../route.js'
 
 /** A serialized response for an exact request line, sent without parsing, lookups or serialization. */

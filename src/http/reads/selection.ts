@@ -1,6 +1,6 @@
-import type { ResultFilter } from '../../acl/index.js'
+import type { ResultFilter } from '../../acl/policy/index.js'
 import { nearestFirst, type CatalogReads, type Instance, type Node, type Topic } from '../../catalog/index.js'
-import { MusterError } from '../../common/errors.js'
+import { MusterError } from '../../lib/errors.js'
 import type { Query } from '../request/query.js'
 
 /** Returns a predicate that requires every `?node-meta=key:value`; undefined if the query has none. */

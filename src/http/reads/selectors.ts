@@ -1,4 +1,4 @@
-import type { SelectorTree } from '../../filter/index.js'
+import type { SelectorTree } from '../../lib/filter/index.js'
 
 /* As in Consul, every JSON field can be selected except indexes and service mesh fields. */
 

@@ -1,4 +1,4 @@
-import { MusterError } from '../../common/errors.js'
+import { MusterError } from '../../lib/errors.js'
 
 /** Error that stops work on a request whose client has disconnected. No response is sent. */
 export const aborted = (how: string): MusterError => new MusterError('HTTP_ABORTED', how, { status: 400 })

@@ -1,12 +1,7 @@
-import type { PermissionQuery } from '../../acl/index.js'
-import type {
-  AuthMethodRequest,
-  BindingRuleRequest,
-  PolicyData,
-  RoleRequest,
-  TokenRequest,
-} from '../../catalog/index.js'
-import { milliseconds, parseDuration, type Duration } from '../../common/duration.js'
+import type { PermissionQuery } from '../../acl/policy/index.js'
+import type { AuthMethodRequest, BindingRuleRequest, RoleRequest, TokenRequest } from '../../acl/store/index.js'
+import type { PolicyData } from '../../catalog/index.js'
+import { milliseconds, parseDuration, type Duration } from '../../lib/time/duration.js'
 import {
   anything,
   boolean,

@@ -1,4 +1,4 @@
-import { parseExactly, readUint64 } from '../../common/big-numbers.js'
+import { parseExactly, readUint64 } from '../../lib/data/big-numbers.js'
 import type { Reader } from './decode.js'
 import { decodeFailed, parseJson } from './json-body.js'
 

@@ -1,7 +1,7 @@
 import type { CoordinateUpdate } from '../../catalog/index.js'
 import { decodeBody, list, object, openObject, string, type Reader } from './decode.js'
 import { decodeFailed } from './json-body.js'
-import { MusterError } from '../../common/errors.js'
+import { MusterError } from '../../lib/errors.js'
 
 const number: Reader<number> = (value, where) => {
   if (typeof value !== 'number') throw decodeFailed(`${where}: expected a number`)

@@ -1,5 +1,5 @@
-import { nearest } from '../../common/nearest.js'
-import { isObject } from '../../common/plain-data.js'
+import { nearest } from '../../lib/text/nearest.js'
+import { isObject } from '../../lib/data/plain-data.js'
 import { parseJson, decodeFailed } from './json-body.js'
 
 /** Reads one value of a request body. `where` is its dotted path, for messages. @throws MusterError 400 */

@@ -1,8 +1,8 @@
-import { MusterError, errorMessage } from '../../common/errors.js'
-import { LineMap } from '../../common/syntax/line-map.js'
-import { jsonBody } from '../../common/json/dialects.js'
-import { findJsonSyntaxError } from '../../common/json/fault-finder.js'
-import { jsonExcess } from './json-excess.js'
+import { MusterError, errorMessage } from '../../lib/errors.js'
+import { LineMap } from '../../lib/syntax/line-map.js'
+import { jsonBody } from '../../lib/json/dialects.js'
+import { findJsonSyntaxError } from '../../lib/json/syntax-error-finder.js'
+import { jsonExcess } from './json-limits.js'
 
 /** Error for an invalid request body, in Consul's wording. */
 export const decodeFailed = (detail: string, hint?: string): MusterError => decodeError(defaultPrefix, detail, hint)

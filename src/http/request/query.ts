@@ -1,5 +1,5 @@
-import { MusterError } from '../../common/errors.js'
-import { parseBool } from '../../common/parse-bool.js'
+import { MusterError } from '../../lib/errors.js'
+import { parseBool } from '../../lib/text/parse-bool.js'
 
 /** The decoded query parameters. Invalid escape sequences are left unchanged. */
 export class Query {

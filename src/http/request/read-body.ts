@@ -1,6 +1,6 @@
 import type { IncomingMessage } from 'node:http'
-import { declaredContentLength, takeBufferedBody } from '../../common/arrived-body.js'
-import { MusterError } from '../../common/errors.js'
+import { declaredContentLength, takeBufferedBody } from '../../lib/http/buffered-body.js'
+import { MusterError } from '../../lib/errors.js'
 import { aborted } from './aborted.js'
 
 /**

@@ -1,7 +1,7 @@
 import type { RegisterCheck, RegisterRequest, RegisterService } from '../../catalog/index.js'
-import { apiKeys, type KeyValue } from '../../check-kinds/index.js'
-import { parseDuration } from '../../common/duration.js'
-import { isNonEmpty } from '../../common/filled.js'
+import { apiKeys, type KeyValue } from '../../checks/schema/index.js'
+import { parseDuration } from '../../lib/time/duration.js'
+import { isNonEmpty } from '../../lib/data/non-empty.js'
 import {
   anything,
   boolean,
@@ -15,7 +15,7 @@ import {
   type Reader,
 } from './decode.js'
 import { decodeFailed, invalidDuration } from './json-body.js'
-import { jsonExcess } from './json-excess.js'
+import { jsonExcess } from './json-limits.js'
 
 /** A duration as a string or in nanoseconds; Go clients send both. */
 const duration: Reader<string | number> = (value, where) => {

@@ -1,6 +1,6 @@
 import type { TxnOp } from '../../catalog/index.js'
-import { base64ErrorOffset } from '../../common/base64.js'
-import { MusterError } from '../../common/errors.js'
+import { base64ErrorOffset } from '../../lib/text/base64.js'
+import { MusterError } from '../../lib/errors.js'
 import { decodeExactly, uint64 } from './big-numbers.js'
 import { integer, list, map, object, string, type Decoded, type Reader } from './decode.js'
 import { decodedAs, decodeFailed } from './json-body.js'

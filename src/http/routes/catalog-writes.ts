@@ -1,11 +1,11 @@
-import { sameName } from '../../common/same-name.js'
+import { sameName } from '../../lib/text/same-name.js'
 import { originText, type EntryOrigin } from '../../agent/index.js'
 import { deregister, entryId, register, authorizeDeregister, authorizeRegister, guarded } from '../../catalog/index.js'
-import { json, type ApiResponse } from '../answer/answer.js'
+import { json, type ApiResponse } from '../response/api-response.js'
 import type { HeaderList } from '../header-list.js'
 import type { Deps } from '../deps.js'
 import { namedDatacenter, readDeregistration, readRegistration } from '../request/registration-body.js'
-import { addressWarnings, warningHeader } from '../rules/registration-warnings.js'
+import { addressWarnings, warningHeader } from '../middleware/registration-warnings.js'
 import type { ApiRequest, Route } from '../route.js'
 
 /** `/v1/catalog/register` and `deregister`. */

@@ -1,6 +1,6 @@
-import type { ResultFilter } from '../../acl/index.js'
+import type { ResultFilter } from '../../acl/policy/index.js'
 import type { Node, Service } from '../../catalog/index.js'
-import { json, type ApiResponse } from '../answer/answer.js'
+import { json, type ApiResponse } from '../response/api-response.js'
 import type { Deps, ReadDeps } from '../deps.js'
 import { cached, filter, near, nodeMeta, tag, waiting } from '../parameters.js'
 import { cacheHit } from '../reads/cache-hit.js'
@@ -10,8 +10,8 @@ import { readOptions } from '../reads/read-options.js'
 import { builtJson } from '../reads/reads.js'
 import type { ApiRequest, Route } from '../route.js'
 import { nodeMetaFilter, orderOf, required, selectInstances, sortNear } from '../reads/selection.js'
-import { catalogServiceJson, nodeServiceJson, nodeJson } from '../views/catalog-views.js'
-import { jsonList } from '../answer/body-serializer.js'
+import { catalogServiceJson, nodeServiceJson, nodeJson } from '../serializers/catalog-json.js'
+import { jsonList } from '../response/body-serializer.js'
 
 /** Reads of `/v1/catalog/*`. */
 export const catalogRoutes = (deps: Deps): readonly Route[] => [

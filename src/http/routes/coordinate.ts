@@ -1,14 +1,14 @@
-import { denied } from '../../acl/index.js'
+import { denied } from '../../acl/policy/index.js'
 import { authorizeNodeWrite, guarded, updateCoordinates, type NodeCoordinate } from '../../catalog/index.js'
-import { startCoordinate } from '../../common/coordinate.js'
-import { empty, json, type ApiResponse } from '../answer/answer.js'
+import { startCoordinate } from '../../catalog/model/coordinate.js'
+import { empty, json, type ApiResponse } from '../response/api-response.js'
 import { waiting } from '../parameters.js'
 import { readCoordinateUpdate } from '../request/coordinate-body.js'
 import type { Deps } from '../deps.js'
 import { builtJson } from '../reads/reads.js'
 import type { ApiRequest, Route } from '../route.js'
 import { required } from '../reads/selection.js'
-import { coordinateJson, nodeCoordinateJson } from '../views/coordinate-views.js'
+import { coordinateJson, nodeCoordinateJson } from '../serializers/coordinate-json.js'
 
 /** The body is a name and a few numbers. */
 const bodyLimit = (): number => 16 * 1024

@@ -1,10 +1,10 @@
-import { ResultFilter } from '../../acl/index.js'
+import { ResultFilter } from '../../acl/policy/index.js'
 import { fireEvent, type EventData, type UserEvent } from '../../catalog/index.js'
 import { EventLog, newEvent } from '../../cluster/index.js'
-import { json, type ApiResponse } from '../answer/answer.js'
+import { json, type ApiResponse } from '../response/api-response.js'
 import type { Deps } from '../deps.js'
 import { readExactIndex, readWait } from '../reads/read-options.js'
-import { aclFilterHeaders } from '../reads/sight-headers.js'
+import { aclFilterHeaders } from '../reads/acl-filter-headers.js'
 import type { ApiRequest, Route } from '../route.js'
 
 /** An event is at most 512 bytes. */

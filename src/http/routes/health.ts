@@ -1,5 +1,5 @@
 import { isPassing, type Check, type CatalogReads, type Topic } from '../../catalog/index.js'
-import type { ApiResponse } from '../answer/answer.js'
+import type { ApiResponse } from '../response/api-response.js'
 import type { ReadDeps } from '../deps.js'
 import { cached, filter, near, nodeMeta, tag, waiting } from '../parameters.js'
 import { fragmentsFor } from '../reads/fragments-for.js'
@@ -7,8 +7,8 @@ import { itemFilter, buildFiltered } from '../reads/item-filter.js'
 import { type Read } from '../reads/reads.js'
 import type { ApiRequest, Route } from '../route.js'
 import { nodeMetaFilter, orderOf, required, selectInstances, sortNear } from '../reads/selection.js'
-import { checkJson, healthEntryJson } from '../views/catalog-views.js'
-import { jsonList } from '../answer/body-serializer.js'
+import { checkJson, healthEntryJson } from '../serializers/catalog-json.js'
+import { jsonList } from '../response/body-serializer.js'
 
 export const healthRoutes = (deps: ReadDeps): readonly Route[] => [
   {

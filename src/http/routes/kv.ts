@@ -1,4 +1,4 @@
-import { checkPermission, checkWritesTree, denied } from '../../acl/index.js'
+import { checkPermission, checkWritesTree, denied } from '../../acl/policy/index.js'
 import {
   kvAcquire,
   kvCas,
@@ -10,18 +10,18 @@ import {
   type Command,
   type KvData,
 } from '../../catalog/index.js'
-import { maxUint64 } from '../../common/big-numbers.js'
-import { MusterError } from '../../common/errors.js'
-import { json, type ApiResponse } from '../answer/answer.js'
+import { maxUint64 } from '../../lib/data/big-numbers.js'
+import { MusterError } from '../../lib/errors.js'
+import { json, type ApiResponse } from '../response/api-response.js'
 import type { Deps } from '../deps.js'
 import { waiting } from '../parameters.js'
 import type { Query } from '../request/query.js'
 import { absent, builtJson } from '../reads/reads.js'
 import type { ApiRequest, Route } from '../route.js'
 import { required } from '../reads/selection.js'
-import { foldKeys, kvJson } from '../views/kv-views.js'
-import type { Caller } from '../../common/access.js'
-import { jsonList, mappedJsonList } from '../answer/body-serializer.js'
+import { foldKeys, kvJson } from '../serializers/kv-json.js'
+import type { Caller } from '../../acl/model/access.js'
+import { jsonList, mappedJsonList } from '../response/body-serializer.js'
 
 /** `/v1/kv/*`. The rest of the path is the key, or a prefix with `recurse` and `keys`. */
 export const kvRoutes = (deps: Deps): readonly Route[] => [

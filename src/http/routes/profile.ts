@@ -1,10 +1,10 @@
-import { MusterError } from '../../common/errors.js'
-import { empty, type ApiResponse } from '../answer/answer.js'
+import { MusterError } from '../../lib/errors.js'
+import { empty, type ApiResponse } from '../response/api-response.js'
 import type { Deps } from '../deps.js'
-import { activeResources, takeProfile, type ProfileKind } from '../../telemetry/index.js'
+import { activeResources, takeProfile, type ProfileKind } from '../../lib/telemetry/index.js'
 import type { Parameters } from '../parameters.js'
 import type { ApiRequest, Operation, Route } from '../route.js'
-import { pause } from '../../common/pause.js'
+import { pause } from '../../lib/async/pause.js'
 
 /**
  * Default and maximum durations in seconds. The heap default is short because Go returns it immediately, and `consul

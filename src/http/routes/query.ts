@@ -1,5 +1,5 @@
-import { checkPermission, denied, ResultFilter } from '../../acl/index.js'
-import type { Caller } from '../../common/access.js'
+import { checkPermission, denied, ResultFilter } from '../../acl/policy/index.js'
+import type { Caller } from '../../acl/model/access.js'
 import { randomUUID } from 'node:crypto'
 import { isIP } from 'node:net'
 import {
@@ -15,19 +15,19 @@ import {
   type QueryRun,
   guarded,
 } from '../../catalog/index.js'
-import { MusterError } from '../../common/errors.js'
-import { parseBool } from '../../common/parse-bool.js'
-import { empty, json, type ApiResponse } from '../answer/answer.js'
+import { MusterError } from '../../lib/errors.js'
+import { parseBool } from '../../lib/text/parse-bool.js'
+import { empty, json, type ApiResponse } from '../response/api-response.js'
 import type { Deps } from '../deps.js'
 import { cached, freshness, waiting } from '../parameters.js'
 import { freshRead } from '../reads/fresh-read.js'
-import { aclFilterHeaders } from '../reads/sight-headers.js'
+import { aclFilterHeaders } from '../reads/acl-filter-headers.js'
 import { readQuery } from '../request/query-body.js'
-import { agentHeader, addressTranslationFor } from '../rules/forwarding.js'
+import { agentHeader, addressTranslationFor } from '../middleware/forwarding.js'
 import { builtJson } from '../reads/reads.js'
 import type { ApiRequest, Route } from '../route.js'
-import { hiddenToken, QueryNodes, preparedQueryJson } from '../views/query-views.js'
-import { jsonList, mappedJsonList } from '../answer/body-serializer.js'
+import { hiddenToken, QueryNodes, preparedQueryJson } from '../serializers/query-json.js'
+import { jsonList, mappedJsonList } from '../response/body-serializer.js'
 
 /** Large enough for hundreds of tags and datacenters, yet small enough to evaluate on every execution. */
 const bodyLimit = (): number => 64 * 1024

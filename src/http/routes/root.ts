@@ -1,4 +1,4 @@
-import { empty, text } from '../answer/answer.js'
+import { empty, text } from '../response/api-response.js'
 import type { Deps } from '../deps.js'
 import type { Operation, Route } from '../route.js'
 

@@ -1,4 +1,4 @@
-import { checkPermission, type ResultFilter } from '../../acl/index.js'
+import { checkPermission, type ResultFilter } from '../../acl/policy/index.js'
 import { randomUUID } from 'node:crypto'
 import {
   assertSessionId,
@@ -9,15 +9,15 @@ import {
   type Session,
   guarded,
 } from '../../catalog/index.js'
-import { json, text, type ApiResponse } from '../answer/answer.js'
+import { json, text, type ApiResponse } from '../response/api-response.js'
 import type { Deps } from '../deps.js'
 import { waiting } from '../parameters.js'
-import { agentHeader } from '../rules/forwarding.js'
+import { agentHeader } from '../middleware/forwarding.js'
 import type { ApiRequest, Route } from '../route.js'
 import { required } from '../reads/selection.js'
 import { readSessionCreation } from '../request/session-body.js'
-import { sessionJson } from '../views/session-views.js'
-import { mappedJsonList, type Content } from '../answer/body-serializer.js'
+import { sessionJson } from '../serializers/session-json.js'
+import { mappedJsonList, type Content } from '../response/body-serializer.js'
 
 /** Far more than any session's names, checks and few numbers need. */
 const creationLimit = 64 * 1024

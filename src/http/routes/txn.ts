@@ -1,4 +1,4 @@
-import { ResultFilter } from '../../acl/index.js'
+import { ResultFilter } from '../../acl/policy/index.js'
 import {
   isWriteOp,
   readTransaction as answerFrom,
@@ -10,16 +10,16 @@ import {
   permits,
   isResultVisible,
 } from '../../catalog/index.js'
-import { builtResponse, type ApiResponse } from '../answer/answer.js'
+import { builtResponse, type ApiResponse } from '../response/api-response.js'
 import type { HeaderList } from '../header-list.js'
 import type { Deps } from '../deps.js'
 import { freshness } from '../parameters.js'
 import { readOptions } from '../reads/read-options.js'
 import type { ApiRequest, Route } from '../route.js'
 import { readTransaction } from '../request/txn-body.js'
-import { resultJson } from '../views/txn-views.js'
-import { jsonList, jsonType, type Content } from '../answer/body-serializer.js'
-import { layoutLength } from '../answer/json-layout.js'
+import { resultJson } from '../serializers/txn-json.js'
+import { jsonList, jsonType, type Content } from '../response/body-serializer.js'
+import { layoutLength } from '../response/json-layout.js'
 
 /** Bytes charged for a result that the caller cannot read: it costs work, but its real size must not leak. */
 const hiddenResultSize = 100

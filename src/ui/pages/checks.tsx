@@ -1,8 +1,8 @@
 import { withQuery } from '../api.js'
 import { datacenter } from '../address.js'
-import { StatusMark } from '../parts/status.js'
-import { Ago, clockText } from '../parts/time.js'
-import { useData } from '../parts/use-data.js'
+import { StatusMark } from '../components/status.js'
+import { Ago, clockText } from '../components/time.js'
+import { useData } from '../components/use-data.js'
 import { texts } from '../texts.js'
 import type { Check, StatusChange } from '../types.js'
 

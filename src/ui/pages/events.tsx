@@ -1,9 +1,9 @@
 import { useState } from 'preact/hooks'
 import { request } from '../api.js'
 import { useLive } from '../live/live.js'
-import { useWork } from '../parts/action.js'
-import { LoadedList } from '../parts/answered.js'
-import { Table } from '../parts/table.js'
+import { useWork } from '../components/action.js'
+import { LoadedList } from '../components/loaded-data.js'
+import { Table } from '../components/table.js'
 import { texts } from '../texts.js'
 
 const { events: words } = texts

@@ -1,7 +1,7 @@
 import type { ComponentChildren } from 'preact'
 import { linkTo } from '../address.js'
 import { useLive } from '../live/live.js'
-import { Table } from '../parts/table.js'
+import { Table } from '../components/table.js'
 import { texts } from '../texts.js'
 import type { Member, Self } from '../types.js'
 

@@ -1,7 +1,7 @@
 import { withQuery } from '../api.js'
 import { datacenter, linkTo } from '../address.js'
 import { useLive } from '../live/live.js'
-import { LoadedData } from '../parts/answered.js'
+import { LoadedData } from '../components/loaded-data.js'
 import { token } from '../session.js'
 import { texts } from '../texts.js'
 import type { Check, Configuration, Member, ServiceSummary } from '../types.js'

@@ -1,6 +1,6 @@
 import { datacenter, linkTo } from '../address.js'
-import { StatusMark } from '../parts/status.js'
-import { Ago } from '../parts/time.js'
+import { StatusMark } from '../components/status.js'
+import { Ago } from '../components/time.js'
 import { texts } from '../texts.js'
 import type { Check, Configuration, Member, Status } from '../types.js'
 import { nodeOf, type ServerHealth } from './members.js'

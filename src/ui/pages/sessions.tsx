@@ -1,10 +1,10 @@
 import { request, withQuery } from '../api.js'
 import { queryParam, datacenter, linkTo } from '../address.js'
 import { useLive } from '../live/live.js'
-import { Action } from '../parts/action.js'
-import { LoadedList } from '../parts/answered.js'
-import { matches, Search } from '../parts/search.js'
-import { Table } from '../parts/table.js'
+import { Action } from '../components/action.js'
+import { LoadedList } from '../components/loaded-data.js'
+import { matches, Search } from '../components/search.js'
+import { Table } from '../components/table.js'
 import { texts } from '../texts.js'
 
 const { sessions: words } = texts

@@ -1,6 +1,6 @@
 import { datacenter } from '../address.js'
 import { useLive } from '../live/live.js'
-import { Copyable } from '../parts/copy.js'
+import { Copyable } from '../components/copy.js'
 import { texts } from '../texts.js'
 import type { SyncState } from '../types.js'
 

@@ -17,7 +17,7 @@ import {
   runTransaction,
 } from '../../../src/catalog/index.js'
 import type { CatalogReads, Topic, TxnOp } from '../../../src/catalog/index.js'
-import { milliseconds, seconds } from '../../../src/common/duration.js'
+import { milliseconds, seconds } from '../../../src/lib/time/duration.js'
 import { revision } from '../../../src/store/index.js'
 import { counted, engines, type Counted, type Engine } from '../../support/engines.js'
 import { FakeClock } from '../../support/fake-clock.js'

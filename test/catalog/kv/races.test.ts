@@ -16,7 +16,7 @@ import {
   register,
   runTransaction,
 } from '../../../src/catalog/index.js'
-import { milliseconds, seconds } from '../../../src/common/duration.js'
+import { milliseconds, seconds } from '../../../src/lib/time/duration.js'
 import { openMemoryStore } from '../../../src/store/index.js'
 import { FakeClock } from '../../support/fake-clock.js'
 import { propertyRuns } from '../../support/property-runs.js'

@@ -12,8 +12,8 @@ import {
   startSessionReaper,
 } from '../../../src/catalog/index.js'
 import type { SessionRequest } from '../../../src/catalog/index.js'
-import { MusterError } from '../../../src/common/errors.js'
-import { milliseconds, seconds } from '../../../src/common/duration.js'
+import { MusterError } from '../../../src/lib/errors.js'
+import { milliseconds, seconds } from '../../../src/lib/time/duration.js'
 import { openLmdbStore, openMemoryStore } from '../../../src/store/index.js'
 import type { Store } from '../../../src/store/index.js'
 import { FakeClock } from '../../support/fake-clock.js'

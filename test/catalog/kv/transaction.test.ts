@@ -9,7 +9,7 @@ import {
   runTransaction,
 } from '../../../src/catalog/index.js'
 import type { Catalog, TxnOp, TxnOutcome } from '../../../src/catalog/index.js'
-import { milliseconds, seconds } from '../../../src/common/duration.js'
+import { milliseconds, seconds } from '../../../src/lib/time/duration.js'
 import { contents, nodeData, openCatalog, uuid } from '../samples.js'
 
 const kv = (verb: string, key: string, more: { value?: string; index?: number; session?: string } = {}): TxnOp => ({

@@ -10,8 +10,8 @@ import {
   updateQuery,
 } from '../../../src/catalog/index.js'
 import type { QueryData, SessionRequest } from '../../../src/catalog/index.js'
-import { milliseconds, seconds } from '../../../src/common/duration.js'
-import { systemClock } from '../../../src/common/clock.js'
+import { milliseconds, seconds } from '../../../src/lib/time/duration.js'
+import { systemClock } from '../../../src/lib/async/clock.js'
 import { openCatalog, uuid } from '../samples.js'
 import { queryData, queryId } from './samples.js'
 

@@ -1,5 +1,5 @@
 import t, { type Test } from 'tap'
-import { Authorizer, unrestrictedCaller, readRules } from '../../../src/acl/index.js'
+import { Authorizer, unrestrictedCaller, readRules } from '../../../src/acl/policy/index.js'
 import { Catalog, register, type CoordinateUpdate } from '../../../src/catalog/index.js'
 import {
   createCoordinateBatch,
@@ -8,13 +8,18 @@ import {
   type Coordinates,
   type Member,
 } from '../../../src/cluster/index.js'
-import { createRpcClient, type RpcRequirements, type RpcHandler, type RpcServer } from '../../../src/rpc/index.js'
-import { Neighbors } from '../../../src/cluster/coordinates/neighbours.js'
+import {
+  createRpcClient,
+  type RpcRequirements,
+  type RpcHandler,
+  type RpcServer,
+} from '../../../src/cluster/rpc/index.js'
+import { Neighbors } from '../../../src/cluster/coordinates/neighbors.js'
 import { movedEnough } from '../../../src/cluster/coordinates/moved-enough.js'
-import type { Caller } from '../../../src/common/access.js'
-import { systemClock } from '../../../src/common/clock.js'
-import { End } from '../../../src/common/end-signal.js'
-import { startCoordinate } from '../../../src/common/coordinate.js'
+import type { Caller } from '../../../src/acl/model/access.js'
+import { systemClock } from '../../../src/lib/async/clock.js'
+import { End } from '../../../src/lib/async/end-signal.js'
+import { startCoordinate } from '../../../src/catalog/model/coordinate.js'
 import { openMemoryStore } from '../../../src/store/index.js'
 import { FakeClock } from '../../support/fake-clock.js'
 import { hurriedClock, patientClock } from '../../support/hurried-clock.js'

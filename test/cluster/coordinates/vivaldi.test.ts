@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import t from 'tap'
-import { dimensions, roundTrip, startCoordinate, type Coordinate } from '../../../src/common/coordinate.js'
-import { CoordinateEstimator, median } from '../../../src/cluster/coordinates/place.js'
+import { dimensions, roundTrip, startCoordinate, type Coordinate } from '../../../src/catalog/model/coordinate.js'
+import { CoordinateEstimator, median } from '../../../src/cluster/coordinates/estimator.js'
 import { moved, startPlacement, type Placement } from '../../../src/cluster/coordinates/vivaldi.js'
 
 /** Numbers from 0 to below 1 that are the same in each run. */

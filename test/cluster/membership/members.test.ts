@@ -1,8 +1,8 @@
 import t from 'tap'
 import { createSession, deregister, kvAcquire, register } from '../../../src/catalog/index.js'
-import { reconcile } from '../../../src/cluster/membership/reconcile-duty.js'
-import { hours, milliseconds, seconds } from '../../../src/common/duration.js'
-import { MusterError } from '../../../src/common/errors.js'
+import { reconcile } from '../../../src/cluster/membership/reconcile-task.js'
+import { hours, milliseconds, seconds } from '../../../src/lib/time/duration.js'
+import { MusterError } from '../../../src/lib/errors.js'
 import { RecordingLog } from '../../support/recording-log.js'
 import { agentInfo, heartbeatOf, pass, serverInfo, standing, startServer, uuid } from './samples.js'
 

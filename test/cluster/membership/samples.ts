@@ -1,5 +1,5 @@
 import type { Test } from 'tap'
-import { defaultAutopilot } from '../../../src/common/autopilot.js'
+import { defaultAutopilot } from '../../../src/catalog/model/autopilot.js'
 import { Catalog } from '../../../src/catalog/index.js'
 import {
   ClusterMembership,
@@ -8,12 +8,12 @@ import {
   type MembershipOptions,
   type ServerInfo,
 } from '../../../src/cluster/index.js'
-import { hours, milliseconds } from '../../../src/common/duration.js'
+import { hours, milliseconds } from '../../../src/lib/time/duration.js'
 import { openMemoryStore, type Store } from '../../../src/store/index.js'
 import { FakeClock } from '../../support/fake-clock.js'
 import { RecordingLog } from '../../support/recording-log.js'
-import type { RpcRequirements, RpcHandler } from '../../../src/rpc/index.js'
-import { unreachable } from '../../../src/rpc/unreachable.js'
+import type { RpcRequirements, RpcHandler } from '../../../src/cluster/rpc/index.js'
+import { unreachable } from '../../../src/cluster/rpc/unreachable.js'
 import { anybody } from '../../support/open-calls.js'
 
 /** A node id that is told from others by its first digits. */

@@ -1,6 +1,7 @@
 import { randomUUID } from 'node:crypto'
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import { Catalog, TokenPermissions } from '../../../src/catalog/index.js'
+import { Catalog } from '../../../src/catalog/index.js'
+import { TokenPermissions } from '../../../src/acl/store/index.js'
 import {
   RpcAccess,
   catalogDirectory,
@@ -9,9 +10,9 @@ import {
   type Wan,
   type WanOptions,
 } from '../../../src/cluster/index.js'
-import { createRpcClient, type RpcClient, type RpcServer } from '../../../src/rpc/index.js'
-import { systemClock } from '../../../src/common/clock.js'
-import { hours, seconds } from '../../../src/common/duration.js'
+import { createRpcClient, type RpcClient, type RpcServer } from '../../../src/cluster/rpc/index.js'
+import { systemClock } from '../../../src/lib/async/clock.js'
+import { hours, seconds } from '../../../src/lib/time/duration.js'
 import { openMemoryStore, type Store } from '../../../src/store/index.js'
 import { hurriedClock, patientClock } from '../../support/hurried-clock.js'
 import { RecordingLog } from '../../support/recording-log.js'

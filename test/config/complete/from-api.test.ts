@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import t from 'tap'
-import { MusterError } from '../../../src/common/errors.js'
+import { MusterError } from '../../../src/lib/errors.js'
 import { checkFromApi, serviceFromApi } from '../../../src/config/complete/index.js'
 import { EmptyArray, EmptyObject } from '../../support/empty.js'
 

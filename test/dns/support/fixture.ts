@@ -1,6 +1,6 @@
 import type { Test } from 'tap'
 import { Catalog, register, type RegisterRequest } from '../../../src/catalog/index.js'
-import { systemClock, type Clock } from '../../../src/common/clock.js'
+import { systemClock, type Clock } from '../../../src/lib/async/clock.js'
 import { createDnsServer, type DnsServer, type DnsServerDeps } from '../../../src/dns/index.js'
 import { openMemoryStore } from '../../../src/store/index.js'
 import { RecordingLog } from '../../support/recording-log.js'

@@ -1,6 +1,6 @@
 import type { Catalog } from '../../../src/catalog/index.js'
-import { systemClock } from '../../../src/common/clock.js'
-import { DnsCounters } from '../../../src/dns/counts.js'
+import { systemClock } from '../../../src/lib/async/clock.js'
+import { DnsCounters } from '../../../src/dns/counters.js'
 import { Recursors } from '../../../src/dns/recursors.js'
 import { Responder } from '../../../src/dns/responder.js'
 import { RecordingLog } from '../../support/recording-log.js'

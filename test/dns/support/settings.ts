@@ -1,4 +1,4 @@
-import { hours, seconds, type Duration } from '../../../src/common/duration.js'
+import { hours, seconds, type Duration } from '../../../src/lib/time/duration.js'
 import type { Settings } from '../../../src/config/index.js'
 
 /** DNS settings as a test may change them. */

@@ -1,6 +1,6 @@
 import t from 'tap'
-import { milliseconds } from '../../../src/common/duration.js'
-import { addToken } from '../../catalog/acl/requests.js'
+import { milliseconds } from '../../../src/lib/time/duration.js'
+import { addToken } from '../../acl/store/requests.js'
 import type { Reply } from '../support/ask.js'
 import { registered } from '../support/registered.js'
 import { expected, type Expected, type Told } from './expected.js'

@@ -1,4 +1,4 @@
-import { startCoordinate } from '../../../src/common/coordinate.js'
+import { startCoordinate } from '../../../src/catalog/model/coordinate.js'
 import { ids } from './world.js'
 
 /** An answer: its status, and its body as it is, what it matches, or what it does not show. */

@@ -1,9 +1,10 @@
 import http from 'node:http'
 import t from 'tap'
-import { deleteToken, kvPut, register, updatePolicy, type Catalog } from '../../../src/catalog/index.js'
+import { deleteToken, updatePolicy } from '../../../src/acl/store/index.js'
+import { kvPut, register, type Catalog } from '../../../src/catalog/index.js'
 import { seeded } from '../../support/seeded.js'
 import { until } from '../../support/until.js'
-import { addPolicy, addToken, byName, policyData } from '../../catalog/acl/requests.js'
+import { addPolicy, addToken, byName, policyData } from '../../acl/store/requests.js'
 import type { AskOptions } from '../support/ask.js'
 import { serve } from '../support/serve.js'
 

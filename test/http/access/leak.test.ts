@@ -1,6 +1,6 @@
 import t from 'tap'
 import { register } from '../../../src/catalog/index.js'
-import { addPolicy, addToken, byName } from '../../catalog/acl/requests.js'
+import { addPolicy, addToken, byName } from '../../acl/store/requests.js'
 import { ask as askDns } from '../../dns/support/dns-client.js'
 import { serve } from '../support/serve.js'
 import { startDnsOf } from './dns-of.js'

@@ -1,6 +1,6 @@
 import t from 'tap'
 import { register, updateCoordinates } from '../../../src/catalog/index.js'
-import { startCoordinate } from '../../../src/common/coordinate.js'
+import { startCoordinate } from '../../../src/catalog/model/coordinate.js'
 import { startWorld } from './world.js'
 
 void t.test('the order of a list does not tell where a node is that one may not know of', async t => {

@@ -1,5 +1,5 @@
 import { gunzipSync } from 'node:zlib'
-import { startCoordinate } from '../../../src/common/coordinate.js'
+import { startCoordinate } from '../../../src/catalog/model/coordinate.js'
 import type { AskOptions, Reply } from '../support/ask.js'
 
 /**

@@ -2,22 +2,24 @@ import type { Test } from 'tap'
 import {
   createBindingRule,
   createPolicy,
-  createQuery,
   createRole,
-  createSession,
   createToken,
-  fireEvent,
   initializeAcls,
+  putLegacyToken,
+  setAuthMethod,
+} from '../../../src/acl/store/index.js'
+import {
+  createQuery,
+  createSession,
+  fireEvent,
   kvAcquire,
   kvPut,
-  putLegacyToken,
   register,
-  setAuthMethod,
   updateCoordinates,
   type Command,
 } from '../../../src/catalog/index.js'
-import { startCoordinate } from '../../../src/common/coordinate.js'
-import { milliseconds } from '../../../src/common/duration.js'
+import { startCoordinate } from '../../../src/catalog/model/coordinate.js'
+import { milliseconds } from '../../../src/lib/time/duration.js'
 import { checkFromApi, serviceFromApi } from '../../../src/config/index.js'
 import {
   addPolicy,
@@ -29,7 +31,7 @@ import {
   roleRequest,
   ruleRequest,
   tokenRequest,
-} from '../../catalog/acl/requests.js'
+} from '../../acl/store/requests.js'
 import { queryData } from '../../catalog/queries/samples.js'
 import { OperatorTwin } from '../support/operator-twin.js'
 import { serve, type Served } from '../support/serve.js'

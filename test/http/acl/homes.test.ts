@@ -1,6 +1,6 @@
 import t, { type Test } from 'tap'
-import { createLoginToken, initializeAcls, setAuthMethod } from '../../../src/catalog/index.js'
-import { addPolicy, addRole, addToken, ids, methodRequest, now, run } from '../../catalog/acl/requests.js'
+import { createLoginToken, initializeAcls, setAuthMethod } from '../../../src/acl/store/index.js'
+import { addPolicy, addRole, addToken, ids, methodRequest, now, run } from '../../acl/store/requests.js'
 import { serve } from '../support/serve.js'
 import { settingsWith } from '../support/settings.js'
 

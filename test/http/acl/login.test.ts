@@ -1,5 +1,5 @@
 import t from 'tap'
-import { signed, signingKey } from '../../login/signing.js'
+import { signed, signingKey } from '../../acl/auth/signing.js'
 import { serveAcl } from './served.js'
 
 void t.test('a login gives a token that lives as long as its method says, and a logout takes it away', async t => {

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { recordDnsDenial } from '../../../src/daemon/refused-access.js'
+import { recordDnsDenial } from '../../../src/app/acl/acl-denials.js'
 import { ask } from '../../dns/support/dns-client.js'
 import { startDnsOf } from '../access/dns-of.js'
 import { serveAcl } from './served.js'

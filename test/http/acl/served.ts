@@ -1,5 +1,5 @@
 import type { Test } from 'tap'
-import { initializeAcls } from '../../../src/catalog/index.js'
+import { initializeAcls } from '../../../src/acl/store/index.js'
 import type { Settings } from '../../../src/config/index.js'
 import type { Reply } from '../support/ask.js'
 import { ask } from '../support/ask.js'

@@ -1,6 +1,6 @@
 import t from 'tap'
 import { createQuery, preparedQueries } from '../../../src/catalog/index.js'
-import { systemClock } from '../../../src/common/clock.js'
+import { systemClock } from '../../../src/lib/async/clock.js'
 import { createDnsServer } from '../../../src/dns/index.js'
 import { queryData, queryId } from '../../catalog/queries/samples.js'
 import { ask } from '../../dns/support/dns-client.js'

@@ -1,7 +1,7 @@
 import type http from 'node:http'
 import t from 'tap'
 import { createSession, destroySession, register } from '../../../src/catalog/index.js'
-import { milliseconds, seconds } from '../../../src/common/duration.js'
+import { milliseconds, seconds } from '../../../src/lib/time/duration.js'
 import { EmptyArray, EmptyObject } from '../../support/empty.js'
 import { until } from '../../support/until.js'
 import type { AskOptions } from '../support/ask.js'

@@ -1,11 +1,12 @@
 import type { Test } from 'tap'
-import { DenialTracker } from '../../../src/acl/index.js'
-import { TokenPermissions, type Catalog } from '../../../src/catalog/index.js'
+import { DenialTracker } from '../../../src/acl/policy/index.js'
+import { TokenPermissions } from '../../../src/acl/store/index.js'
+import type { Catalog } from '../../../src/catalog/index.js'
 import { collectDenials } from '../../../src/cluster/index.js'
-import { systemClock } from '../../../src/common/clock.js'
+import { systemClock } from '../../../src/lib/async/clock.js'
 import type { Settings } from '../../../src/config/index.js'
 import type { HttpServerOptions } from '../../../src/http/index.js'
-import { ask, Logins } from '../../../src/login/index.js'
+import { ask, Logins } from '../../../src/acl/auth/index.js'
 
 const nobody = { call: () => Promise.reject(new Error('there is no other agent')) }
 

@@ -11,9 +11,13 @@ import type {
   ReloadReport,
   ServiceRegistration,
 } from '../../../src/agent/index.js'
-import { CountedMap, type CountedReads } from '../../../src/common/counted-map.js'
-import { MusterError } from '../../../src/common/errors.js'
-import { nodeMaintenanceCheckId, serviceMaintenancePrefix, type CheckStatus } from '../../../src/common/health.js'
+import { CountedMap, type CountedReads } from '../../../src/lib/data/counted-map.js'
+import { MusterError } from '../../../src/lib/errors.js'
+import {
+  nodeMaintenanceCheckId,
+  serviceMaintenancePrefix,
+  type CheckStatus,
+} from '../../../src/catalog/model/health.js'
 import type { CheckDefinition, Declared, LoadedFile, Settings } from '../../../src/config/index.js'
 
 /** An agent in memory that keeps what it is told and pushes it nowhere. Tests reach into its maps. */

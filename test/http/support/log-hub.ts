@@ -1,4 +1,4 @@
-import type { LogHub, LogLevel, LogLine } from '../../../src/telemetry/index.js'
+import type { LogHub, LogLevel, LogLine } from '../../../src/lib/telemetry/index.js'
 import { RecordingLog } from '../../support/recording-log.js'
 
 /** A log hub whose lines a test writes itself with {@link TestLogHub.emit}. */

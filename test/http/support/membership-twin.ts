@@ -1,5 +1,5 @@
 import type { ClusterOperator, Member, Membership, ServerInfo } from '../../../src/cluster/index.js'
-import { MusterError } from '../../../src/common/errors.js'
+import { MusterError } from '../../../src/lib/errors.js'
 
 /** One server, n1, that leads. */
 export class MembershipTwin implements Membership {

@@ -1,6 +1,6 @@
-import { defaultAutopilot } from '../../../src/common/autopilot.js'
+import { defaultAutopilot } from '../../../src/catalog/model/autopilot.js'
 import type { AutopilotConfiguration, ClusterOperator, ServerHealth } from '../../../src/cluster/index.js'
-import { unknownPeer } from '../../../src/cluster/formation/unknown-peer.js'
+import { unknownPeer } from '../../../src/cluster/bootstrap/raft/unknown-peer.js'
 import { revision } from '../../../src/store/index.js'
 
 /** Node ids of its two servers. */

@@ -1,5 +1,5 @@
 import type { Test } from 'tap'
-import type { ListenerTls } from '../../../src/common/tls-settings.js'
+import type { ListenerTls } from '../../../src/lib/net/certificates/tls-settings.js'
 import { testAuthority, writePem, type TestAuthority } from '../../support/authority.js'
 import { run } from '../../support/run.js'
 import { temporaryDirectory } from '../../support/temporary-directory.js'

@@ -1,6 +1,6 @@
-import { defaultAutopilot } from '../../../src/common/autopilot.js'
-import { milliseconds, minutes, seconds, hours } from '../../../src/common/duration.js'
-import type { TlsSettings } from '../../../src/common/tls-settings.js'
+import { defaultAutopilot } from '../../../src/catalog/model/autopilot.js'
+import { milliseconds, minutes, seconds, hours } from '../../../src/lib/time/duration.js'
+import type { TlsSettings } from '../../../src/lib/net/certificates/tls-settings.js'
 import type { Settings } from '../../../src/config/index.js'
 
 const noCertificates: TlsSettings = {

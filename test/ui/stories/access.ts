@@ -1,6 +1,6 @@
 import type { Browser, Page } from 'playwright-core'
 import type { Test } from 'tap'
-import { signed, signingKey } from '../../login/signing.js'
+import { signed, signingKey } from '../../acl/auth/signing.js'
 import { startAgent } from '../../support/agent-process.js'
 import { barriers, picture, visit } from '../support/browser.js'
 

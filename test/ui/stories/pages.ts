@@ -1,7 +1,7 @@
 import path from 'node:path'
 import type { Browser } from 'playwright-core'
 import type { Test } from 'tap'
-import { version } from '../../../src/common/version.js'
+import { version } from '../../../src/version.js'
 import { startAgent, writeConf, type AgentProcess } from '../../support/agent-process.js'
 import { testAuthority } from '../../support/authority.js'
 import { loopbackAddress } from '../../support/loopback-address.js'

@@ -1,4 +1,4 @@
-import type { Restored } from '../../persistence.js'
+import type { Restored } from '../../persistence/persistence.js'
 import type { Registrations } from '../../registrations.js'
 import type { ServiceSource } from '../source.js'
 import { apiKind } from './kind.js'

@@ -1,7 +1,7 @@
-import { tryDecodeText } from '../../../common/decode-text.js'
-import { LineMap } from '../../../common/syntax/line-map.js'
+import { tryDecodeText } from '../../../lib/text/decode-text.js'
+import { LineMap } from '../../../lib/syntax/line-map.js'
 import type { Diagnostic } from '../../types.js'
-import { diagnose } from './fault.js'
+import { diagnose } from './syntax-diagnostics.js'
 
 /** Decodes a configuration file. An invalid byte becomes a diagnostic with its position. */
 export function decodeFile(

@@ -1,11 +1,11 @@
-import type { SyntaxProblem } from '../../../common/syntax/fault.js'
-import { LineMap } from '../../../common/syntax/line-map.js'
-import type { LineColumn } from '../../../common/syntax/line-map.js'
-import type { HclItem, HclValue } from '../../../common/hcl/parser.js'
-import { diagnoseAll, dotted, duplicateKey, protoKeyError, protoKey } from './fault.js'
+import type { SyntaxProblem } from '../../../lib/syntax/syntax-problem.js'
+import { LineMap } from '../../../lib/syntax/line-map.js'
+import type { LineColumn } from '../../../lib/syntax/line-map.js'
+import type { HclItem, HclValue } from '../../../lib/hcl/parser.js'
+import { diagnoseAll, dotted, duplicateKey, protoKeyError, protoKey } from './syntax-diagnostics.js'
 import { parseHcl } from './hcl-file.js'
-import { findOffsets } from './places.js'
-import type { ValueOffsets } from './places.js'
+import { findOffsets } from './value-offsets.js'
+import type { ValueOffsets } from './value-offsets.js'
 import type { Document, ListKeys, ParseResult } from './types.js'
 
 /**

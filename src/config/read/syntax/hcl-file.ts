@@ -1,8 +1,8 @@
-import { SyntaxProblemError } from '../../../common/syntax/fault.js'
-import { LineMap } from '../../../common/syntax/line-map.js'
-import { parseHclItems, type HclItem } from '../../../common/hcl/parser.js'
+import { SyntaxProblemError } from '../../../lib/syntax/syntax-problem.js'
+import { LineMap } from '../../../lib/syntax/line-map.js'
+import { parseHclItems, type HclItem } from '../../../lib/hcl/parser.js'
 import type { Diagnostic, Origin } from '../../types.js'
-import { diagnose, origin } from './fault.js'
+import { diagnose, origin } from './syntax-diagnostics.js'
 
 /** A file as written: items in order, blocks with their labels, nothing merged. */
 export interface HclFile {

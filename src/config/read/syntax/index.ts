@@ -1,12 +1,12 @@
 import type { Diagnostic } from '../../types.js'
-import { diagnose } from './fault.js'
+import { diagnose } from './syntax-diagnostics.js'
 import { parseHclDocument } from './hcl-document.js'
 import { parseJson } from './json-document.js'
-import { LineMap } from '../../../common/syntax/line-map.js'
+import { LineMap } from '../../../lib/syntax/line-map.js'
 import type { ConfigFormat, ListKeys, ParseResult } from './types.js'
 
 export { decodeFile } from './decode-file.js'
-export { dotted } from './fault.js'
+export { dotted } from './syntax-diagnostics.js'
 export { parseHcl } from './hcl-file.js'
 export type { ConfigFormat, Document, ListKeys, ParseResult } from './types.js'
 

@@ -1,7 +1,7 @@
-import { isSpace } from '../../../common/syntax/space.js'
+import { isSpace } from '../../../lib/syntax/space.js'
 import JSON5 from 'json5'
-import { isQuote, skipComment, skipString, skipTrivia } from '../../../common/json/skip.js'
-import type { ValueOffsets } from './places.js'
+import { isQuote, skipComment, skipString, skipTrivia } from '../../../lib/json/skip.js'
+import type { ValueOffsets } from './value-offsets.js'
 
 /** Two keys of one object that are the same; the offsets are the keys'. */
 export interface Duplicate {

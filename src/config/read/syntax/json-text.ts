@@ -1,4 +1,4 @@
-import { isQuote, skipComment, skipString } from '../../../common/json/skip.js'
+import { isQuote, skipComment, skipString } from '../../../lib/json/skip.js'
 
 const slash = 47
 

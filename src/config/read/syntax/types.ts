@@ -1,5 +1,5 @@
 import type { Diagnostic } from '../../types.js'
-import type { LineColumn } from '../../../common/syntax/line-map.js'
+import type { LineColumn } from '../../../lib/syntax/line-map.js'
 
 /** `json` is parsed as JSON5 and covers `.json` and `.json5` files; `hcl` is HCL 1. */
 export type ConfigFormat = 'json' | 'hcl'

@@ -1,4 +1,4 @@
-import { addressBytes } from '../../../common/address-bytes.js'
+import { addressBytes } from '../../../lib/net/address-bytes.js'
 
 /** An IP address as a number, with its prefix length. */
 export interface IpAddress {

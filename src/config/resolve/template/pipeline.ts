@@ -1,5 +1,5 @@
-import { nearest } from '../../../common/nearest.js'
-import { quote } from '../../read/finding.js'
+import { nearest } from '../../../lib/text/nearest.js'
+import { quote } from '../../read/key-diagnostic.js'
 import type { Entry } from './entries.js'
 import { steps, TemplateError } from './steps.js'
 

@@ -1,0 +1,45 @@
+import { isObject } from '../../lib/data/plain-data.js'
+import type { ProviderFetch } from './fetch.js'
+import type { KeySetLocation } from './key-sets.js'
+import { providerError } from './errors.js'
+
+/** OIDC provider metadata. */
+export interface Provider {
+  readonly issuer: string
+  /** Location of the provider's JWKS. */
+  readonly keys: KeySetLocation
+}
+
+/** Maximum length of an unexpected response quoted in an error. */
+const maxShown = 1024
+
+/**
+ * Fetches an OIDC provider's discovery document. The issuer in it must equal `url`.
+ * @throws MusterError ACL_LOGIN_UNANSWERED
+ */
+export async function discover(
+  ask: ProviderFetch,
+  { url, caCert }: KeySetLocation,
+  closing: AbortSignal,
+): Promise<Provider> {
+  const reply = await ask({ url: `${url.replace(/\/$/, '')}/.well-known/openid-configuration`, caCert }, closing)
+  const shown = reply.text.slice(0, maxShown)
+  if (reply.status !== 200) throw providerError(`${reply.statusLine}: ${shown}`)
+  const { issuer, jwks_uri: keysUrl } = readObject(reply.text) ?? {}
+  if (typeof issuer !== 'string' || typeof keysUrl !== 'string')
+    throw providerError(`oidc: failed to decode provider discovery object: it has no issuer and jwks_uri: ${shown}`)
+  if (issuer !== url)
+    throw providerError(
+      `oidc: issuer did not match the issuer returned by provider, expected ${JSON.stringify(url)} got ${JSON.stringify(issuer)}`,
+    )
+  return { issuer, keys: { url: keysUrl, caCert } }
+}
+
+function readObject(text: string): Readonly<Record<string, unknown>> | undefined {
+  try {
+    const value: unknown = JSON.parse(text)
+    return isObject(value) ? value : undefined
+  } catch {
+    return undefined
+  }
+}

@@ -1,0 +1,13 @@
+import { MusterError } from '../../lib/errors.js'
+
+/** A failed login. The status is 500, as in Consul. */
+export const loginFailed = (message: string, options: { hint?: string; cause?: unknown } = {}): MusterError =>
+  new MusterError('ACL_LOGIN_FAILED', message, options)
+
+/** An invalid binding rule or auth method. The status is 500, as in Consul. */
+export const invalidLoginConfig = (message: string, options: { hint?: string; cause?: unknown } = {}): MusterError =>
+  new MusterError('ACL_INVALID', message, options)
+
+/** An identity provider returned no usable response. The caller adds context to the message. */
+export const providerError = (message: string, cause?: unknown): MusterError =>
+  new MusterError('ACL_LOGIN_UNANSWERED', message, { cause })

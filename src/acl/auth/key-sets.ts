@@ -1,0 +1,126 @@
+import { createPublicKey, type JsonWebKey, type KeyObject } from 'node:crypto'
+import type { Clock } from '../../lib/async/clock.js'
+import { minutes, seconds } from '../../lib/time/duration.js'
+import { keepNewest } from '../../lib/data/keep-newest.js'
+import { isObject } from '../../lib/data/plain-data.js'
+import type { ProviderFetch } from './fetch.js'
+import { providerError } from './errors.js'
+import { isSignedByOne, type SignedToken } from './signature.js'
+
+/** Location of a JWKS. */
+export interface KeySetLocation {
+  readonly url: string
+  readonly caCert: string
+}
+
+interface KeySet {
+  /** Monotonic time. */
+  readonly fetchedAt: number
+  readonly keys: readonly { readonly id: string; readonly key: KeyObject }[]
+}
+
+/** Maximum cached key sets. A cluster has only a handful of auth methods. */
+const maxKeySets = 100
+/** Maximum keys read from one set. */
+const maxKeys = 100
+/** Limits how often tokens signed with unknown keys can trigger a fetch. */
+const minRefetchInterval = seconds(1)
+/** Revoked keys stay valid for at most this long, provided that the provider is reachable. */
+const maxAge = minutes(10)
+/** Maximum length of an unexpected response quoted in an error. */
+const maxShown = 1024
+
+/**
+ * Caches the public keys of identity providers. Fetches a set on first use, and again when a token uses an unknown key.
+ */
+export class KeySets {
+  readonly #ask: ProviderFetch
+  readonly #clock: Clock
+  readonly #closing: AbortSignal
+  readonly #sets = new Map<string, Promise<KeySet>>()
+
+  constructor(parts: { readonly ask: ProviderFetch; readonly clock: Clock; readonly closing: AbortSignal }) {
+    this.#ask = parts.ask
+    this.#clock = parts.clock
+    this.#closing = parts.closing
+  }
+
+  /**
+   * Fetches and caches a key set.
+   * @throws MusterError ACL_LOGIN_UNANSWERED
+   */
+  async fetch(place: KeySetLocation): Promise<void> {
+    await this.#refresh(place)
+  }
+
+  /**
+   * Whether a key in the set signed the token.
+   * @throws MusterError ACL_LOGIN_UNANSWERED
+   */
+  async isSigned(token: SignedToken, place: KeySetLocation): Promise<boolean> {
+    const known = await this.#recent(place)
+    if (await isSignedByOne(token, keysFor(token, known))) return true
+    if (this.#clock.monotonic() - known.fetchedAt < minRefetchInterval) return false
+    return isSignedByOne(token, keysFor(token, await this.#refresh(place)))
+  }
+
+  /** Returns the key set, refreshing it after `maxAge`. Falls back to the stale set if the refresh fails. */
+  async #recent(place: KeySetLocation): Promise<KeySet> {
+    const kept = this.#sets.get(keyOf(place))
+    if (kept === undefined) return this.#refresh(place)
+    const known = await kept
+    if (this.#clock.monotonic() - known.fetchedAt < maxAge) return known
+    return this.#refresh(place).catch(() => known)
+  }
+
+  /** Caches the pending fetch so that concurrent lookups share it. Failures are not cached. */
+  #refresh(place: KeySetLocation): Promise<KeySet> {
+    const key = keyOf(place)
+    const before = this.#sets.get(key)
+    const fetching = this.#download(place)
+    this.#sets.delete(key)
+    this.#sets.set(key, fetching)
+    keepNewest(this.#sets, maxKeySets)
+    fetching.catch(() => {
+      if (this.#sets.get(key) !== fetching) return
+      if (before === undefined) this.#sets.delete(key)
+      else this.#sets.set(key, before)
+    })
+    return fetching
+  }
+
+  async #download(place: KeySetLocation): Promise<KeySet> {
+    const fetchedAt = this.#clock.monotonic()
+    const reply = await this.#ask(place, this.#closing)
+    if (reply.status !== 200)
+      throw providerError(`get keys failed: ${reply.statusLine} ${reply.text.slice(0, maxShown)}`)
+    return { fetchedAt, keys: readKeySet(reply.text) }
+  }
+}
+
+const keyOf = ({ url, caCert }: KeySetLocation): string => `${url}\n${caCert}`
+
+/** Returns the key that the token names, or all keys if it names none. */
+function keysFor({ keyId }: SignedToken, { keys }: KeySet): readonly KeyObject[] {
+  return keys.filter(({ id }) => keyId === '' || id === keyId).map(({ key }) => key)
+}
+
+/** Parses the signature verification keys of a JWKS, skipping unsupported key types. */
+function readKeySet(text: string): KeySet['keys'] {
+  let set: unknown
+  try {
+    set = JSON.parse(text)
+  } catch {
+    throw providerError(`failed to decode keys: it is not JSON: ${text.slice(0, maxShown)}`)
+  }
+  const written: readonly unknown[] = isObject(set) && Array.isArray(set.keys) ? set.keys : []
+  return written.slice(0, maxKeys).flatMap(jwk => {
+    if (!isObject(jwk) || jwk.use === 'enc' || jwk.kty === 'oct') return []
+    try {
+      const key = createPublicKey({ key: jwk as JsonWebKey, format: 'jwk' })
+      return [{ id: typeof jwk.kid === 'string' ? jwk.kid : '', key }]
+    } catch {
+      return []
+    }
+  })
+}

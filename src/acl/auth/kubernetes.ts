@@ -1,0 +1,103 @@
+import type { KubernetesConfig } from '../policy/index.js'
+import { errorMessage } from '../../lib/errors.js'
+import { fieldsOf, type Fields } from '../../lib/data/plain-data.js'
+import type { ProviderFetch, ProviderRequest, ProviderResponse } from './fetch.js'
+import type { Identity } from './identity.js'
+import { loginFailed } from './errors.js'
+import { readSignedToken } from './signature.js'
+
+interface ServiceAccount {
+  readonly namespace: string
+  readonly name: string
+  readonly uid: string
+}
+
+/** The annotation that overrides a service account's service name. */
+const nameAnnotation = 'consul.hashicorp.com/service-name'
+
+/**
+ * Resolves a token to its service account through the Kubernetes API, applying the name annotation.
+ * @throws MusterError ACL_LOGIN_FAILED with Consul's message
+ */
+export async function identifyByKubernetes(
+  bearer: string,
+  config: KubernetesConfig,
+  { ask, closing }: { readonly ask: ProviderFetch; readonly closing: AbortSignal },
+): Promise<Identity> {
+  const token = readSignedToken(bearer)
+  if (typeof token === 'string') throw loginFailed(`failed to parse and validate JWT: ${token}`)
+  const { caCert, serviceAccountJwt } = config
+  const host = config.host.replace(/\/$/, '')
+  const call = (path: string, what: string, body?: unknown): Promise<Fields> =>
+    callKubernetes(ask, { url: host + path, caCert, bearer: serviceAccountJwt, body }, what, closing)
+  const review = await call('/apis/authentication.k8s.io/v1/tokenreviews', 'post tokenreviews.authentication.k8s.io', {
+    apiVersion: 'authentication.k8s.io/v1',
+    kind: 'TokenReview',
+    spec: { token: token.text },
+  })
+  const account = reviewedAccount(review)
+  const found = await call(
+    `/api/v1/namespaces/${encodeURIComponent(account.namespace)}/serviceaccounts/${encodeURIComponent(account.name)}`,
+    `get serviceaccounts ${account.name}`,
+  )
+  const annotated = fieldsOf(fieldsOf(found.metadata).annotations)[nameAnnotation]
+  const name = typeof annotated === 'string' && annotated !== '' ? annotated : account.name
+  const serviceaccount = { ...account, name }
+  return {
+    selectable: { serviceaccount },
+    variables: new Map(Object.entries(serviceaccount).map(([key, value]) => [`serviceaccount.${key}`, value])),
+  }
+}
+
+/** Extracts the service account from a TokenReview. */
+function reviewedAccount(review: Fields): ServiceAccount {
+  const status = fieldsOf(review.status)
+  if (typeof status.error === 'string' && status.error !== '') throw loginFailed(`lookup failed: ${status.error}`)
+  if (status.authenticated !== true) throw loginFailed('lookup failed: service account jwt not valid')
+  const user = fieldsOf(status.user)
+  const parts = typeof user.username === 'string' ? user.username.split(':') : []
+  const [system, kind, namespace, name] = parts
+  if (parts.length !== 4 || namespace === undefined || name === undefined)
+    throw loginFailed('lookup failed: unexpected username format')
+  if (system !== 'system' || kind !== 'serviceaccount')
+    throw loginFailed('lookup failed: username returned is not a service account')
+  return { namespace, name, uid: typeof user.uid === 'string' ? user.uid : '' }
+}
+
+async function callKubernetes(
+  ask: ProviderFetch,
+  question: ProviderRequest,
+  what: string,
+  closing: AbortSignal,
+): Promise<Fields> {
+  let reply: ProviderResponse
+  try {
+    reply = await ask(question, closing)
+  } catch (error) {
+    throw loginFailed(`${what}: ${errorMessage(error)}`, { cause: error })
+  }
+  const fields = readFields(reply.text)
+  if (reply.status >= 200 && reply.status < 300) {
+    if (fields === undefined) throw loginFailed(`${what}: the response is not a JSON object`)
+    return fields
+  }
+  const said = typeof fields?.message === 'string' ? fields.message.slice(0, maxShown) : undefined
+  throw loginFailed(
+    said ?? `an error on the server ("unknown") has prevented the request from succeeding (${what})`,
+    reply.status === 401 || reply.status === 403
+      ? { hint: 'the ServiceAccountJWT of the auth method needs create on tokenreviews and get on serviceaccounts' }
+      : {},
+  )
+}
+
+/** Maximum length of a Kubernetes error message quoted in an error. */
+const maxShown = 1024
+
+function readFields(text: string): Fields | undefined {
+  try {
+    const value: unknown = JSON.parse(text)
+    return typeof value === 'object' && value !== null && !Array.isArray(value) ? fieldsOf(value) : undefined
+  } catch {
+    return undefined
+  }
+}

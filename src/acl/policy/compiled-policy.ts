@@ -1,0 +1,44 @@
+import { createHash } from 'node:crypto'
+import type { NamedResource, WholeResource } from '../model/access.js'
+import { mergeRulings, type PolicyRules, type Ruling } from './merge.js'
+import { NameRulings } from './name-rulings.js'
+
+/** The lookup tables of one policy. Immutable, so the authorizers of all tokens that have the policy share it. */
+export class CompiledPolicy {
+  readonly #whole: Partial<Record<WholeResource, Ruling>> = {}
+  readonly #named: Partial<Record<NamedResource, NameRulings>> = {}
+  #digest: string | undefined
+
+  constructor({ policy, rules }: PolicyRules) {
+    for (const rule of rules) {
+      const { level } = rule
+      if (rule.match === 'whole') {
+        this.#whole[rule.resource] = mergeRulings(this.#whole[rule.resource], { level, rule, policy })
+        continue
+      }
+      const table = (this.#named[rule.resource] ??= new NameRulings())
+      table.add({ level, rule, policy, ...(rule.intentions && { intentions: rule.intentions }) })
+    }
+  }
+
+  /** A hash of the effective rules, independent of their order and of the policy's name. */
+  get digest(): string {
+    if (this.#digest !== undefined) return this.#digest
+    const rulings = [
+      ...Object.values(this.#whole),
+      ...Object.values(this.#named).flatMap(table => [...table.below('')]),
+    ]
+    const lines = rulings.map(({ rule, level, intentions }) =>
+      JSON.stringify([rule.resource, rule.match, 'name' in rule ? rule.name : '', level, intentions]),
+    )
+    return (this.#digest = createHash('sha256').update(lines.sort().join('\n')).digest('base64url'))
+  }
+
+  whole(resource: WholeResource): Ruling | undefined {
+    return this.#whole[resource]
+  }
+
+  named(resource: NamedResource): NameRulings | undefined {
+    return this.#named[resource]
+  }
+}

@@ -1,0 +1,58 @@
+import { AccessDenied, type MissingPermission } from './missing-permission.js'
+import { DenialHistory, type DenialRecord, type DenialsByAccessor } from './denial-history.js'
+
+/** Log fields that describe the denied request. Must not contain secrets. */
+export type DenialContext = Readonly<Record<string, string>>
+
+export type DenialLogger = (accessor: string, lacked: MissingPermission, where: DenialContext) => void
+
+/** Logs this agent's ACL denials and retains them for an hour. Never stores secrets. */
+export class DenialTracker {
+  readonly #history: DenialHistory
+  readonly #now: () => number
+  readonly #logDenial: DenialLogger
+  #listener: ((accessor: string, refusal: DenialRecord) => void) | undefined
+
+  /**
+   * @param now returns Unix milliseconds
+   * @param tell logs a denial
+   */
+  constructor(now: () => number, tell: DenialLogger) {
+    this.#history = new DenialHistory(now)
+    this.#now = now
+    this.#logDenial = tell
+  }
+
+  /** Records the error if it is an ACL denial, and ignores it otherwise. */
+  note(error: unknown, where: DenialContext): void {
+    if (error instanceof AccessDenied) this.add(error.accessor, error.lacked, where)
+  }
+
+  /** @param accessor accessor ID of the denied token, or '' if there is none */
+  add(accessor: string, lacked: MissingPermission, where: DenialContext): void {
+    this.#logDenial(accessor, lacked, where)
+    this.remember(accessor, lacked)
+  }
+
+  /** Records a denial without logging it. */
+  remember(accessor: string, lacked: MissingPermission): void {
+    const refusal = { lacked, count: 1, last: this.#now() }
+    this.#history.add(accessor, refusal)
+    this.#listener?.(accessor, refusal)
+  }
+
+  /** Records denials that another agent reported and has already logged. */
+  learn(accessor: string, refused: readonly DenialRecord[]): void {
+    for (const refusal of refused) this.#history.add(accessor, refusal)
+  }
+
+  /** Sets the listener for this agent's denials. */
+  follow(on: (accessor: string, refusal: DenialRecord) => void): void {
+    this.#listener = on
+  }
+
+  /** Returns the denials of the last hour. */
+  recent(): DenialsByAccessor {
+    return this.#history.recent()
+  }
+}

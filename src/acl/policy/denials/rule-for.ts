@@ -1,0 +1,28 @@
+import type { MissingPermission } from './missing-permission.js'
+import { ruleText } from '../rules/rule-text.js'
+import type { Rule } from '../rules/types.js'
+
+/** Returns the narrowest rule that grants a permission. An empty name or `list` access yields a prefix rule. */
+export function grantingRule({ resource, access, name = '', isPrefix }: MissingPermission): Rule {
+  switch (resource) {
+    case 'acl':
+    case 'keyring':
+    case 'mesh':
+    case 'operator':
+      return { match: 'whole', resource, level: access }
+    case 'intention':
+      return name === '*'
+        ? { match: 'prefix', resource: 'service', name: '', level: 'read', intentions: access }
+        : { match: 'exact', resource: 'service', name, level: 'read', intentions: access }
+    default:
+      return {
+        match: isPrefix || name === '' || access === 'list' ? 'prefix' : 'exact',
+        resource,
+        name,
+        level: access,
+      }
+  }
+}
+
+/** Returns {@link grantingRule} in policy syntax. */
+export const ruleFor = (lacked: MissingPermission): string => ruleText(grantingRule(lacked))

@@ -1,0 +1,43 @@
+export { Authorizer } from './authorizer.js'
+export type { DefaultPolicy } from './authorizer.js'
+export { AuthorizerCache, parsePolicySource } from './authorizer-cache.js'
+export type { PolicySource } from './authorizer-cache.js'
+export { authMethodTypes, readAuthConfig, variablesOf } from './auth-config/read-auth-config.js'
+export type { AuthMethodType } from './auth-config/read-auth-config.js'
+export type { JwtConfig, KeySource } from './auth-config/jwt-config.js'
+export type { KubernetesConfig } from './auth-config/kubernetes-config.js'
+export {
+  allFilteredHint,
+  checkPermission,
+  checkAccessRequirements,
+  checkWritesTree,
+  denied,
+  disclosableName,
+} from './denials/denial.js'
+export type { Subject } from './denials/denial.js'
+export { unrestrictedCaller } from './unrestricted-caller.js'
+export { bindName } from './identities/bind-name.js'
+export type { BoundPattern } from './identities/bind-name.js'
+export * from './declared.js'
+export * from './identities/identities.js'
+export { AccessDenied } from './denials/missing-permission.js'
+export type { MissingPermission } from './denials/missing-permission.js'
+export { missingRules } from './denials/missing-rules.js'
+export type { MissingRules } from './denials/missing-rules.js'
+export { maxNameLength, maxDenialsPerToken, mergeDenials, DenialHistory } from './denials/denial-history.js'
+export type { DenialRecord, DenialsByAccessor } from './denials/denial-history.js'
+export { DenialTracker } from './denials/denial-tracker.js'
+export { isAclName } from './object-names.js'
+export type { NamedObject } from './object-names.js'
+export { evaluatePermissionQuery, explainPermissionQuery } from './permission-query.js'
+export type { PermissionQuery } from './permission-query.js'
+export { ruleFor } from './denials/rule-for.js'
+export { recoveryAuthorizer } from './recovery.js'
+export { readRules, readStoredRules } from './rules/read-rules.js'
+export { ruleText } from './rules/rule-text.js'
+export { translateLegacyRules } from './rules/translate.js'
+export { unknownRuleWords } from './rules/unknown-keywords.js'
+export { ResultFilter, unfiltered } from './result-filter.js'
+export * from './identities/templated-policies.js'
+export * from './token-lifetime.js'
+export * from './identities/parse-identities.js'

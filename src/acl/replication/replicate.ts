@@ -1,0 +1,108 @@
+import { sameData } from '../../lib/data/plain-data.js'
+import type { ReplicatedObjects } from './replicated-objects.js'
+import {
+  encodeReplicationState,
+  initialReplicationState,
+  type ReplicatedKind,
+  type ReplicationStateData,
+} from '../../catalog/acl/replication-state.js'
+import type { Token } from '../../catalog/acl/types.js'
+import type { CatalogReads, Command } from '../../catalog/api.js'
+import { withoutRevisions } from '../../catalog/fields.js'
+import { aclReplicationKey } from '../../catalog/keys.js'
+import type { Revisions } from '../../catalog/types.js'
+import { drafted } from '../../catalog/commands/draft.js'
+import { policyWrites } from '../store/commands/policy.js'
+import { roleWrites } from '../store/commands/role.js'
+import { putToken, removeToken } from '../store/commands/token-writes.js'
+
+/** Objects to replicate from the primary datacenter, and IDs of objects to delete. */
+export interface ReplicationBatch<Kind extends ReplicatedKind> {
+  readonly wanted: readonly ReplicatedObjects[Kind][]
+  readonly surplus: readonly string[]
+}
+
+/**
+ * Writes objects from the primary datacenter, with their IDs, where they differ. Skips validation, which the primary
+ * has done. Returns the IDs that could not be written: either a local token has their accessor ID or secret, or a
+ * conflicting global token was just removed and the next round will succeed.
+ */
+export const replicateObjects: {
+  readonly [Kind in ReplicatedKind]: (copies: ReplicationBatch<Kind>) => Command<readonly string[]>
+} = {
+  policies:
+    ({ wanted, surplus }) =>
+    state =>
+      drafted(draft => {
+        policyWrites.copy(draft, state.policies, changed(wanted, state.policies), surplus)
+        return []
+      })(state),
+  roles:
+    ({ wanted, surplus }) =>
+    state =>
+      drafted(draft => {
+        roleWrites.copy(draft, state.roles, changed(wanted, state.roles), surplus)
+        return []
+      })(state),
+  tokens:
+    ({ wanted, surplus }) =>
+    state =>
+      drafted(draft => {
+        const gone = new Set(surplus.flatMap(id => globalToken(state, id) ?? []))
+        const late = wanted.filter(token => {
+          const standing = state.tokens.get(token.accessor)
+          const holders = [standing, ...holdersOf(state, token)].filter(holder => holder !== undefined)
+          const others = holders.filter(({ accessor }) => accessor !== token.accessor)
+          for (const holder of others) if (!holder.local) gone.add(holder)
+          if (standing?.local === true || others.length > 0) return true
+          if (standing === undefined || differs(standing, token)) putToken(draft, withoutRevisions(token), standing)
+          return false
+        })
+        for (const token of gone) removeToken(draft, token)
+        return late.map(({ accessor }) => accessor)
+      })(state),
+}
+
+/** Returns the objects that are missing or different locally. */
+const changed = <Row extends Revisions & { readonly id: string }>(
+  wanted: readonly Row[],
+  here: { get(id: string): Row | undefined },
+): readonly Row[] =>
+  wanted.filter(row => {
+    const standing = here.get(row.id)
+    return standing === undefined || differs(standing, row)
+  })
+
+const differs = (a: Revisions, b: Revisions): boolean => !sameData(withoutRevisions(a), withoutRevisions(b))
+
+function globalToken({ tokens }: CatalogReads, accessor: string): Token | undefined {
+  const token = tokens.get(accessor)
+  return token?.local === false ? token : undefined
+}
+
+/** Returns the tokens whose IDs conflict with this one's. An accessor ID may equal another token's secret. */
+const holdersOf = ({ tokens }: CatalogReads, { accessor, secret }: Token): readonly (Token | undefined)[] => [
+  tokens.withSecret(secret),
+  tokens.get(secret),
+  tokens.withSecret(accessor),
+]
+
+/** A partial update of the replication status. */
+export interface ReplicationStateUpdate extends Partial<Omit<ReplicationStateData, 'source' | 'copiedTo'>> {
+  readonly copiedTo?: Partial<ReplicationStateData['copiedTo']>
+}
+
+/** Stores the replication status so that every server can report it. Each kind of object updates its own index. */
+export const updateReplicationState =
+  (source: string, { copiedTo, ...news }: ReplicationStateUpdate): Command<true> =>
+  state =>
+    drafted(draft => {
+      const standing = state.aclCopies.get(source)
+      const before = standing ?? initialReplicationState(source)
+      draft.relyOnKey(aclReplicationKey(source), standing?.modified)
+      draft.put(
+        aclReplicationKey(source),
+        encodeReplicationState({ ...before, ...news, copiedTo: { ...before.copiedTo, ...copiedTo } }),
+      )
+      return true as const
+    })(state)

@@ -1,0 +1,98 @@
+import { sameData } from '../../../lib/data/plain-data.js'
+import { authMethodTypes, readAuthConfig } from '../../policy/index.js'
+import { encodeAuthMethod } from '../../../catalog/acl/acl-codec.js'
+import { assertNamed, invalidAcl } from '../../../catalog/acl/names.js'
+import { unlessDeclared } from '../../../catalog/acl/origins.js'
+import type { AuthMethodData } from '../../../catalog/acl/types.js'
+import type { CatalogReads, Command } from '../../../catalog/api.js'
+import { withoutRevisions } from '../../../catalog/fields.js'
+import { aclBindingRuleKey, aclBindingRulesRange, aclMethodKey } from '../../../catalog/keys.js'
+import { drafted } from '../../../catalog/commands/draft.js'
+import { assertMaxTokenTtl } from './token-expiry.js'
+import { removeToken } from './token-writes.js'
+
+/** An auth method as submitted by a client. An empty `type` keeps the existing type. */
+export interface AuthMethodRequest extends Omit<AuthMethodData, 'type' | 'tokenLocality' | 'instance'> {
+  readonly type: string
+  readonly tokenLocality: string
+}
+
+/**
+ * Maximum tokens deleted in the same transaction as their auth method. The rest become invalid and are reaped shortly
+ * afterward.
+ */
+const maxTokens = 30
+
+/**
+ * Validates an auth method request without network access. Before writing the method, the caller must check that the
+ * servers in its `config` respond.
+ * @throws MusterError ACL_INVALID with Consul's message
+ */
+export function readAuthMethod(
+  state: Pick<CatalogReads, 'authMethods'>,
+  request: AuthMethodRequest,
+): Omit<AuthMethodData, 'instance'> {
+  assertNamed('Auth Method', request.name, request.description)
+  const standing = state.authMethods.get(request.name)
+  const written = request.type === '' && standing !== undefined ? standing.type : request.type
+  if (standing !== undefined && written !== standing.type)
+    throw invalidAcl('the Type field of an Auth Method is immutable')
+  const type = authMethodTypes.find(known => known === written)
+  if (type === undefined) throw invalidAcl(`Invalid Auth Method: Type should be one of: [${authMethodTypes.join(' ')}]`)
+  assertMaxTokenTtl(request.maxTokenTtl)
+  const { tokenLocality } = request
+  if (tokenLocality !== '' && tokenLocality !== 'local' && tokenLocality !== 'global')
+    throw invalidAcl("Invalid Auth Method: TokenLocality should be one of 'local' or 'global'")
+  readAuthConfig(type, request.config)
+  return { ...request, type, tokenLocality }
+}
+
+/** {@link putAuthMethod} for the API. Also rejects a method declared in a config file. */
+export const setAuthMethod = (request: AuthMethodRequest, instance: string): Command<string> =>
+  unlessDeclared('auth-method', request.name, putAuthMethod(request, instance))
+
+/**
+ * Creates or replaces an auth method and returns its name. Writes only if it differs. Validates with
+ * {@link readAuthMethod}.
+ * @param instance distinguishes a new method from deleted ones with the same name
+ */
+export const putAuthMethod =
+  (request: AuthMethodRequest, instance: string): Command<string> =>
+  state =>
+    drafted(draft => {
+      const standing = state.authMethods.get(request.name)
+      const data: AuthMethodData = {
+        ...readAuthMethod(state, request),
+        name: standing?.name ?? request.name,
+        instance: standing?.instance ?? instance,
+      }
+      if (standing !== undefined && sameData(withoutRevisions(standing), data)) return data.name
+      draft.relyOnKey(aclMethodKey(data.name), standing?.modified)
+      draft.put(aclMethodKey(data.name), encodeAuthMethod(data))
+      return data.name
+    })(state)
+
+/** {@link removeAuthMethod} for the API. Also rejects a method declared in a config file. */
+export const deleteAuthMethod = (name: string): Command<true> =>
+  unlessDeclared('auth-method', name, removeAuthMethod(name))
+
+/**
+ * Deletes an auth method, if it exists, with its binding rules and tokens. Tokens beyond `maxTokens` become invalid and
+ * are left for the reaper.
+ */
+export const removeAuthMethod =
+  (name: string): Command<true> =>
+  state =>
+    drafted(draft => {
+      const standing = state.authMethods.get(name)
+      if (standing === undefined) return true as const
+      draft.relyOnKey(aclMethodKey(standing.name), standing.modified)
+      draft.delete(aclMethodKey(standing.name))
+      // Fail if another server adds a binding rule at the same time: it would refer to a deleted method.
+      draft.relyOnQuiet(aclBindingRulesRange)
+      for (const rule of state.bindingRules.all())
+        if (rule.authMethod === standing.name) draft.delete(aclBindingRuleKey(rule.id))
+      const tokens = state.tokens.all().filter(({ login }) => login?.instance === standing.instance)
+      for (const token of tokens.slice(0, maxTokens)) removeToken(draft, token)
+      return true as const
+    })(state)

@@ -1,0 +1,118 @@
+import { sameData } from '../../../lib/data/plain-data.js'
+import { isUuid } from '../../../lib/text/uuid.js'
+import { bindName, readAuthConfig, variablesOf } from '../../policy/index.js'
+import { encodeBindingRule } from '../../../catalog/acl/acl-codec.js'
+import { assertDescription, invalidAcl } from '../../../catalog/acl/names.js'
+import { unlessDeclared } from '../../../catalog/acl/origins.js'
+import type { AuthMethod, BindingRule, BindingRuleData } from '../../../catalog/acl/types.js'
+import type { CatalogReads, Command } from '../../../catalog/api.js'
+import { withoutRevisions } from '../../../catalog/fields.js'
+import { aclBindingRuleKey, aclMethodKey } from '../../../catalog/keys.js'
+import { drafted } from '../../../catalog/commands/draft.js'
+import type { KeyDraft } from '../../../catalog/commands/kv/key-draft.js'
+
+/** A binding rule as submitted by a client. */
+export interface BindingRuleRequest extends Omit<BindingRuleData, 'bindType'> {
+  readonly bindType: string
+}
+
+/**
+ * Validates a rule's selector for its auth method.
+ * @throws MusterError ACL_INVALID
+ */
+export type AssertSelector = (selector: string, method: AuthMethod) => void
+
+/** Creates a binding rule and returns its ID. Rejects with ACL_INVALID. */
+export const createBindingRule =
+  (request: BindingRuleRequest, assertSelector: AssertSelector): Command<string> =>
+  state =>
+    drafted(draft => {
+      putRule(draft, state, request, undefined, assertSelector)
+      return request.id
+    })(state)
+
+/**
+ * Creates or overwrites a binding rule declared in a config file. Writes only if it differs. Rejects like
+ * {@link createBindingRule}.
+ */
+export const putBindingRule =
+  (request: BindingRuleRequest, assertSelector: AssertSelector): Command<string> =>
+  state =>
+    drafted(draft => {
+      putRule(draft, state, request, state.bindingRules.get(request.id), assertSelector)
+      return request.id
+    })(state)
+
+/** {@link replaceBindingRule} for the API. Also rejects a rule declared in a config file. */
+export const updateBindingRule = (request: BindingRuleRequest, assertSelector: AssertSelector): Command<string> =>
+  unlessDeclared('binding-rule', request.id, replaceBindingRule(request, assertSelector))
+
+/**
+ * Replaces a binding rule, whose auth method cannot change. Writes only if it differs. Rejects with ACL_INVALID and
+ * Consul's message.
+ */
+const replaceBindingRule =
+  (request: BindingRuleRequest, assertSelector: AssertSelector): Command<string> =>
+  state =>
+    drafted(draft => {
+      if (!isUuid(request.id)) throw invalidAcl('Binding Rule ID invalid UUID')
+      const standing = state.bindingRules.get(request.id)
+      if (standing === undefined) throw invalidAcl(`cannot find binding rule ${request.id}`)
+      const authMethod = request.authMethod === '' ? standing.authMethod : request.authMethod
+      if (authMethod !== standing.authMethod) throw invalidAcl('the AuthMethod field of an Binding Rule is immutable')
+      putRule(draft, state, { ...request, id: standing.id, authMethod }, standing, assertSelector)
+      return standing.id
+    })(state)
+
+/** {@link removeBindingRule} for the API. Also rejects a rule declared in a config file. */
+export const deleteBindingRule = (id: string): Command<true> =>
+  unlessDeclared('binding-rule', id, removeBindingRule(id))
+
+/** Deletes a binding rule if it exists. */
+export const removeBindingRule =
+  (id: string): Command<true> =>
+  state =>
+    drafted(draft => {
+      const standing = state.bindingRules.get(id)
+      if (standing === undefined) return true as const
+      draft.relyOnKey(aclBindingRuleKey(standing.id), standing.modified)
+      draft.delete(aclBindingRuleKey(standing.id))
+      return true as const
+    })(state)
+
+function putRule(
+  draft: KeyDraft,
+  state: CatalogReads,
+  request: BindingRuleRequest,
+  standing: BindingRule | undefined,
+  assertSelector: AssertSelector,
+): void {
+  if (request.authMethod === '') throw invalidAcl('Invalid Binding Rule: no AuthMethod is set')
+  const method = state.authMethods.get(request.authMethod)
+  if (method === undefined) throw invalidAcl(`cannot find auth method with name ${JSON.stringify(request.authMethod)}`)
+  if (request.selector !== '') assertSelector(request.selector, method)
+  const data = { ...request, authMethod: method.name, bindType: bindTypeOf(request) }
+  assertBindName(data, method)
+  assertDescription('Binding Rule', data.description)
+  if (standing !== undefined && sameData(withoutRevisions(standing), data)) return
+  // The bind name was validated against this version of the method.
+  draft.relyOnKey(aclMethodKey(method.name), method.modified)
+  draft.relyOnKey(aclBindingRuleKey(data.id), standing?.modified)
+  draft.put(aclBindingRuleKey(data.id), encodeBindingRule(data))
+}
+
+function bindTypeOf({ bindType, bindName: name }: BindingRuleRequest): BindingRuleData['bindType'] {
+  if (bindType === '') throw invalidAcl('Invalid Binding Rule: no BindType is set')
+  if (name === '') throw invalidAcl('Invalid Binding Rule: no BindName is set')
+  if (bindType !== 'service' && bindType !== 'node' && bindType !== 'role')
+    throw invalidAcl(`Invalid Binding Rule: unknown BindType ${JSON.stringify(bindType)}`)
+  return bindType
+}
+
+/** Validates the bind name by interpolating a dummy value for every variable. */
+function assertBindName(data: BindingRuleData, method: AuthMethod): void {
+  const variables = variablesOf(readAuthConfig(method.type, method.config))
+  const bound = bindName(data, new Map(variables.map(variable => [variable, 'fake'])))
+  if (!bound.ok) throw invalidAcl(`Invalid Binding Rule: invalid BindName: ${bound.problem}`)
+  if (!bound.isValid) throw invalidAcl('Invalid Binding Rule: invalid BindName')
+}

@@ -1,0 +1,106 @@
+import { managementPolicy } from '../../../catalog/acl/management.js'
+import { invalidAcl, permissionDenied } from '../../../catalog/acl/names.js'
+import { anonymousAccessor } from '../../model/access.js'
+import { anonymousSecret, managementPolicyId } from '../../../catalog/acl/types.js'
+import type { TokenData } from '../../../catalog/acl/types.js'
+import type { Revision } from '../../../store/index.js'
+import type { Command } from '../../../catalog/api.js'
+import { noValue } from '../../../catalog/fields.js'
+import { aclBootstrapKey } from '../../../catalog/keys.js'
+import { drafted } from '../../../catalog/commands/draft.js'
+import type { KeyDraft } from '../../../catalog/commands/kv/key-draft.js'
+import { policyWrites } from './policy.js'
+import { assertFreeId, putToken, type TokenIds } from './token-writes.js'
+
+/**
+ * Creates the initial management token and returns its accessor ID. A second bootstrap is denied (403) unless it
+ * supplies the reset index from the denial. A wrong index is rejected with ACL_INVALID.
+ * @param resetIndex the content of the `acl-bootstrap-reset` file, or undefined if there is none
+ */
+export const bootstrapAcl =
+  (made: TokenIds, now: number, resetIndex?: number): Command<string> =>
+  state =>
+    drafted(draft => {
+      const done = state.aclBootstrap.get('done')
+      if (done !== undefined && resetIndex === undefined)
+        throw permissionDenied(
+          `ACL bootstrap no longer allowed (reset index: ${done})`,
+          `if the first token is lost, write ${done} into the file acl-bootstrap-reset in the server's data directory, and try again`,
+        )
+      if (done !== undefined && resetIndex !== done)
+        throw invalidAcl(`Invalid bootstrap reset index (specified ${resetIndex}, reset index: ${done})`)
+      // Checked last, so that a repeated bootstrap reports that instead of a secret conflict with the first token.
+      assertFreeId(state, 'SecretID', made.secret)
+      markBootstrapped(draft, done)
+      putToken(draft, managementToken(made, 'Bootstrap Token (Global Management)', now))
+      return made.accessor
+    })(state)
+
+export interface AclInitOptions {
+  /** Unix milliseconds. */
+  readonly now: number
+  /** The initial management token from the configuration, with an accessor ID to use if it is new. */
+  readonly initial?: TokenIds
+}
+
+/**
+ * Run by a new leader to create or repair the built-in ACL objects: the `global-management` policy, the anonymous
+ * token, and the configured initial management token, which counts as the bootstrap. Returns whether anything was
+ * written.
+ */
+export const initializeAcls =
+  ({ now, initial }: AclInitOptions): Command<boolean> =>
+  state =>
+    drafted(draft => {
+      const standing = state.policies.get(managementPolicyId)
+      const { rules, datacenters } = managementPolicy
+      if (standing === undefined) policyWrites.put(draft, managementPolicy, undefined)
+      else if (standing.rules !== rules || standing.datacenters.length > 0)
+        policyWrites.put(draft, { ...managementPolicy, ...standing, rules, datacenters }, standing)
+      if (state.tokens.get(anonymousAccessor) === undefined) putToken(draft, anonymousToken(now))
+      if (initial !== undefined && state.tokens.withSecret(initial.secret) === undefined) {
+        putToken(draft, { ...managementToken(initial, 'Master Token', now), type: 'management' })
+        if (!state.aclBootstrap.has('done')) markBootstrapped(draft, undefined)
+      }
+      return draft.size > 0
+    })(state)
+
+/** Marks the ACL system as bootstrapped, which prevents another bootstrap. */
+export const closeBootstrap: Command<true> = state =>
+  drafted(draft => {
+    if (!state.aclBootstrap.has('done')) markBootstrapped(draft, undefined)
+    return true as const
+  })(state)
+
+function markBootstrapped(draft: KeyDraft, done: Revision | undefined): void {
+  draft.relyOnKey(aclBootstrapKey, done)
+  draft.put(aclBootstrapKey, noValue)
+}
+
+const anonymousToken = (now: number): TokenData => ({
+  ...withoutGrants,
+  accessor: anonymousAccessor,
+  secret: anonymousSecret,
+  description: 'Anonymous Token',
+  createTime: now,
+})
+
+const managementToken = ({ accessor, secret }: TokenIds, description: string, now: number): TokenData => ({
+  ...withoutGrants,
+  accessor,
+  secret,
+  description,
+  policies: [managementPolicyId],
+  createTime: now,
+})
+
+const withoutGrants = {
+  policies: [],
+  serviceIdentities: [],
+  nodeIdentities: [],
+  templatedPolicies: [],
+  roles: [],
+  local: false,
+  type: '',
+  rules: '',
+} as const

@@ -1,0 +1,84 @@
+import { readRules } from '../../policy/index.js'
+import { errorMessage } from '../../../lib/errors.js'
+import { sameData } from '../../../lib/data/plain-data.js'
+import { invalidAcl, isRootName, permissionDenied } from '../../../catalog/acl/names.js'
+import { unlessDeclared } from '../../../catalog/acl/origins.js'
+import { anonymousSecret, managementPolicyId } from '../../../catalog/acl/types.js'
+import type { TokenData } from '../../../catalog/acl/types.js'
+import type { Command } from '../../../catalog/api.js'
+import { withoutRevisions } from '../../../catalog/fields.js'
+import { drafted } from '../../../catalog/commands/draft.js'
+import { isLegacy } from './token.js'
+import { putToken, removeToken } from './token-writes.js'
+
+/** A token in the legacy ACL system. `id` is its secret. */
+export interface LegacyTokenRequest {
+  readonly id: string
+  readonly name: string
+  /** `client` or `management`; '' means `client`. */
+  readonly type: string
+  readonly rules: string
+}
+
+/**
+ * Writes a token of the first ACL system, or puts it in the place of the one with its id. The result is the id. Refused
+ * with ACL_INVALID, in Consul's words.
+ * @param accessor for a token that is new
+ * @param parse validates the rules
+ */
+export const putLegacyToken =
+  (request: LegacyTokenRequest, accessor: string, now: number, parse = readRules): Command<string> =>
+  state =>
+    drafted(draft => {
+      const { id, name, rules } = request
+      if (isRootName(id)) throw permissionDenied('Cannot modify root ACL')
+      const type = request.type === '' ? 'client' : request.type
+      if (type !== 'client' && type !== 'management') throw invalidAcl('Invalid ACL Type')
+      const standing = state.tokens.withSecret(id)
+      if (standing !== undefined && !isLegacy(standing))
+        throw invalidAcl('Cannot use legacy endpoint to modify a non-legacy token')
+      assertLegacyRules(rules, parse)
+      const data: TokenData = {
+        accessor: standing?.accessor ?? accessor,
+        secret: id,
+        description: name,
+        policies: type === 'management' ? [managementPolicyId] : [],
+        serviceIdentities: [],
+        nodeIdentities: [],
+        templatedPolicies: [],
+        roles: [],
+        local: false,
+        createTime: standing?.createTime ?? now,
+        type,
+        rules: type === 'management' ? '' : rules,
+      }
+      if (standing === undefined || !sameData(withoutRevisions(standing), data)) putToken(draft, data, standing)
+      return id
+    })(state)
+
+/**
+ * Deletes the token with this secret, if it exists. Rejects the anonymous token (403) and tokens declared in a config
+ * file.
+ */
+export const destroyLegacyToken =
+  (id: string): Command<true> =>
+  state =>
+    unlessDeclared('token', state.tokens.withSecret(id)?.accessor ?? '', destroyToken(id))(state)
+
+const destroyToken =
+  (id: string): Command<true> =>
+  state =>
+    drafted(draft => {
+      if (id === anonymousSecret) throw permissionDenied('Cannot delete anonymous token')
+      const standing = state.tokens.withSecret(id)
+      if (standing !== undefined) removeToken(draft, standing)
+      return true as const
+    })(state)
+
+function assertLegacyRules(rules: string, parse: typeof readRules): void {
+  try {
+    parse(rules, 'legacy')
+  } catch (error) {
+    throw invalidAcl(`ACL rule compilation failed: ${errorMessage(error)}`)
+  }
+}

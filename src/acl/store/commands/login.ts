@@ -1,0 +1,76 @@
+import type { NodeIdentity, ServiceIdentity } from '../../policy/index.js'
+import { MusterError } from '../../../lib/errors.js'
+import { isLive } from '../../../catalog/acl/token-validity.js'
+import { permissionDenied, unknownSecret } from '../../../catalog/acl/names.js'
+import type { TokenData } from '../../../catalog/acl/types.js'
+import type { Command } from '../../../catalog/api.js'
+import { aclMethodKey } from '../../../catalog/keys.js'
+import { drafted } from '../../../catalog/commands/draft.js'
+import { resolveIdentities } from './grants.js'
+import { putToken, removeToken, type TokenIds } from './token-writes.js'
+
+/** What the binding rules grant to an identity that an auth method has verified. */
+export interface LoginRequest {
+  /** Name of the auth method. */
+  readonly method: string
+  readonly description: string
+  /** Role names. Unknown roles are skipped. */
+  readonly roles: readonly string[]
+  readonly serviceIdentities: readonly ServiceIdentity[]
+  readonly nodeIdentities: readonly NodeIdentity[]
+}
+
+/**
+ * Creates a login token and returns its accessor ID. Rejects with ACL_NOT_FOUND (403) if the auth method is gone, and
+ * with ACL_DENIED (403) if nothing is bound.
+ */
+export const createLoginToken =
+  (request: LoginRequest, made: TokenIds, now: number): Command<string> =>
+  state =>
+    drafted(draft => {
+      const method = state.authMethods.get(request.method)
+      if (method === undefined) throw methodNotFound(request.method)
+      draft.relyOnKey(aclMethodKey(method.name), method.modified)
+      const roles = request.roles.flatMap(name => state.roles.named(name)?.id ?? [])
+      const { serviceIdentities, nodeIdentities } = request
+      if (roles.length + serviceIdentities.length + nodeIdentities.length === 0) throw permissionDenied()
+      const local = method.tokenLocality !== 'global'
+      const data: TokenData = {
+        ...made,
+        description: request.description,
+        policies: [],
+        ...resolveIdentities({ serviceIdentities, nodeIdentities, templatedPolicies: [] }, 'token', local),
+        roles: [...new Set(roles)],
+        local,
+        createTime: now,
+        ...(method.maxTokenTtl > 0 && { expirationTime: now + method.maxTokenTtl }),
+        login: { method: method.name, instance: method.instance },
+        type: '',
+        rules: '',
+      }
+      putToken(draft, data)
+      return data.accessor
+    })(state)
+
+/**
+ * Deletes a login token at its holder's request. Rejects with ACL_NOT_FOUND (403) if it does not exist, and with
+ * ACL_DENIED (403) if it was not created by a login.
+ */
+export const logout =
+  (secret: string, now: number): Command<true> =>
+  state =>
+    drafted(draft => {
+      const token = state.tokens.withSecret(secret)
+      if (token === undefined || !isLive(state, token, now)) throw unknownSecret()
+      if (token.login === undefined)
+        throw permissionDenied('', 'the token was not created by a login; use "muster acl token delete" instead')
+      removeToken(draft, token)
+      return true as const
+    })(state)
+
+/** Creates the error for a login with an unknown auth method. */
+export const methodNotFound = (name: string): MusterError =>
+  new MusterError('ACL_NOT_FOUND', `ACL not found: auth method ${JSON.stringify(name)} not found`, {
+    status: 403,
+    hint: 'run "muster acl auth-method list" to see the existing ones',
+  })

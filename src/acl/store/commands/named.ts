@@ -1,0 +1,65 @@
+import type { Revision } from '../../../store/index.js'
+import type { KeyDraft } from '../../../catalog/commands/kv/key-draft.js'
+
+interface Named {
+  readonly id: string
+  readonly name: string
+}
+
+type ExistingObject = Named & { readonly modified: Revision }
+
+/** Writes and removes objects that have unique names. A plan fails if its object was changed concurrently. */
+export interface NamedWrites<Data extends Named> {
+  /** Creates or replaces an object. */
+  put(draft: KeyDraft, data: Data, standing: ExistingObject | undefined): void
+  remove(draft: KeyDraft, standing: ExistingObject): void
+  /**
+   * Applies replicated objects and removes `surplus`. The primary datacenter decides who has a name: a local object
+   * that still has it is deleted, and is recreated when it is replicated itself.
+   */
+  copy(draft: KeyDraft, there: ExistingObjects, wanted: readonly Data[], surplus: readonly string[]): void
+}
+
+interface ExistingObjects {
+  get(id: string): ExistingObject | undefined
+  named(name: string): ExistingObject | undefined
+}
+
+/** Stores each object under its ID, and the ID under a key for its name, which must be free. */
+export const namedWrites = <Data extends Named>(
+  keyOf: (id: string) => string,
+  nameKeyOf: (name: string) => string,
+  encode: (data: Data) => Uint8Array,
+): NamedWrites<Data> => ({
+  put(draft, data, standing) {
+    draft.relyOnKey(keyOf(data.id), standing?.modified)
+    draft.put(keyOf(data.id), encode(data))
+    const wanted = nameKeyOf(data.name)
+    const held = standing === undefined ? undefined : nameKeyOf(standing.name)
+    if (wanted === held) return
+    draft.relyOnKey(wanted, undefined)
+    draft.put(wanted, Buffer.from(data.id))
+    if (held !== undefined) draft.delete(held)
+  },
+  remove(draft, standing) {
+    draft.relyOnKey(keyOf(standing.id), standing.modified)
+    draft.delete(keyOf(standing.id))
+    draft.delete(nameKeyOf(standing.name))
+  },
+  copy(draft, there, wanted, surplus) {
+    const copied = new Set(wanted.map(({ id }) => id))
+    const holders = wanted.flatMap(({ name }) => there.named(name) ?? []).filter(({ id }) => !copied.has(id))
+    for (const standing of [...surplus.flatMap(id => there.get(id) ?? []), ...holders]) this.remove(draft, standing)
+    const named: Data[] = []
+    for (const data of wanted) {
+      const standing = there.get(data.id)
+      draft.relyOnKey(keyOf(data.id), standing?.modified)
+      draft.put(keyOf(data.id), encode(data))
+      if (standing !== undefined && nameKeyOf(standing.name) === nameKeyOf(data.name)) continue
+      if (standing !== undefined) draft.delete(nameKeyOf(standing.name))
+      named.push(data)
+    }
+    // Write names only after all old ones are released, since two objects may have swapped names.
+    for (const { id, name } of named) draft.put(nameKeyOf(name), Buffer.from(id))
+  },
+})

@@ -1,0 +1,77 @@
+import { sameData } from '../../../lib/data/plain-data.js'
+import { isUuid } from '../../../lib/text/uuid.js'
+import { readRules } from '../../policy/index.js'
+import { encodePolicy } from '../../../catalog/acl/acl-codec.js'
+import { assertNamed, invalidAcl } from '../../../catalog/acl/names.js'
+import { unlessDeclared } from '../../../catalog/acl/origins.js'
+import { managementPolicyId } from '../../../catalog/acl/types.js'
+import type { Policy, PolicyData } from '../../../catalog/acl/types.js'
+import type { Command } from '../../../catalog/api.js'
+import { withoutRevisions } from '../../../catalog/fields.js'
+import { aclPolicyKey, aclPolicyNameKey } from '../../../catalog/keys.js'
+import { drafted } from '../../../catalog/commands/draft.js'
+import { namedWrites } from './named.js'
+
+/** Creates a policy and returns its ID. Rejects with ACL_INVALID or ACL_RULES_INVALID and Consul's message. */
+export const createPolicy =
+  (data: PolicyData): Command<string> =>
+  state =>
+    drafted(draft => {
+      assertNamed('Policy', data.name, data.description)
+      if (state.policies.named(data.name) !== undefined)
+        throw invalidAcl(`Invalid Policy: A Policy with Name ${JSON.stringify(data.name)} already exists`)
+      readRules(data.rules)
+      policyWrites.put(draft, data, undefined)
+      return data.id
+    })(state)
+
+/** {@link replacePolicy} for the API. Also rejects a policy declared in a config file. */
+export const updatePolicy = (data: PolicyData): Command<string> =>
+  unlessDeclared('policy', data.id, replacePolicy(data))
+
+/**
+ * Replaces a policy. Writes only if it differs. Rejects like {@link createPolicy}, and also if the policy does not
+ * exist or the rules or datacenters of the built-in policy would change.
+ */
+export const replacePolicy =
+  (data: PolicyData): Command<string> =>
+  state =>
+    drafted(draft => {
+      assertNamed('Policy', data.name, data.description)
+      if (!isUuid(data.id)) throw invalidAcl('Policy ID invalid UUID')
+      const standing = state.policies.get(data.id)
+      if (standing === undefined) throw invalidAcl(`cannot find policy ${data.id}`)
+      const holder = state.policies.named(data.name)
+      if (holder !== undefined && holder.id !== standing.id)
+        throw invalidAcl(`Invalid Policy: A policy with name ${JSON.stringify(data.name)} already exists`)
+      if (standing.id === managementPolicyId) assertStillManages(standing, data)
+      // Restored rules may be stored in a form that is rejected as new input.
+      if (data.rules !== standing.rules) readRules(data.rules)
+      const after = { ...data, id: standing.id }
+      if (!sameData(withoutRevisions(standing), after)) policyWrites.put(draft, after, standing)
+      return standing.id
+    })(state)
+
+/** {@link removePolicy} for the API. Also rejects a policy declared in a config file. */
+export const deletePolicy = (id: string): Command<true> => unlessDeclared('policy', id, removePolicy(id))
+
+/** Deletes a policy if it exists. Remaining links to it have no effect. Rejects the built-in policy. */
+export const removePolicy =
+  (id: string): Command<true> =>
+  state =>
+    drafted(draft => {
+      if (id.toLowerCase() === managementPolicyId)
+        throw invalidAcl('Delete operation not permitted on the builtin global-management policy')
+      const standing = state.policies.get(id)
+      if (standing !== undefined) policyWrites.remove(draft, standing)
+      return true as const
+    })(state)
+
+function assertStillManages(standing: Policy, { datacenters, rules }: PolicyData): void {
+  const what = datacenters.length > 0 ? 'Datacenters' : rules === standing.rules ? undefined : 'Rules'
+  if (what !== undefined)
+    throw invalidAcl(`Changing the ${what} for the builtin global-management policy is not permitted`)
+}
+
+/** Writes or removes a policy and its name key, without validation. */
+export const policyWrites = namedWrites<PolicyData>(aclPolicyKey, aclPolicyNameKey, encodePolicy)

@@ -1,0 +1,75 @@
+import { sameData } from '../../../lib/data/plain-data.js'
+import { isUuid } from '../../../lib/text/uuid.js'
+import { encodeRole } from '../../../catalog/acl/acl-codec.js'
+import { assertNamed, invalidAcl } from '../../../catalog/acl/names.js'
+import { unlessDeclared } from '../../../catalog/acl/origins.js'
+import type { RoleData } from '../../../catalog/acl/types.js'
+import type { CatalogReads, Command } from '../../../catalog/api.js'
+import { withoutRevisions } from '../../../catalog/fields.js'
+import { aclRoleKey, aclRoleNameKey } from '../../../catalog/keys.js'
+import { drafted } from '../../../catalog/commands/draft.js'
+import { resolveIdentities, resolveLinks, type GrantsRequest } from './grants.js'
+import { namedWrites } from './named.js'
+
+export interface RoleRequest extends GrantsRequest {
+  readonly id: string
+  readonly name: string
+  readonly description: string
+}
+
+/** Creates a role and returns its ID. Rejects with ACL_INVALID and Consul's message. */
+export const createRole =
+  (request: RoleRequest): Command<string> =>
+  state =>
+    drafted(draft => {
+      assertNamed('Role', request.name, request.description)
+      if (state.roles.named(request.name) !== undefined)
+        throw invalidAcl(`Invalid Role: A Role with Name ${JSON.stringify(request.name)} already exists`)
+      roleWrites.put(draft, roleOf(state, request), undefined)
+      return request.id
+    })(state)
+
+/** {@link replaceRole} for the API. Also rejects a role declared in a config file. */
+export const updateRole = (request: RoleRequest): Command<string> =>
+  unlessDeclared('role', request.id, replaceRole(request))
+
+/** Replaces a role. Writes only if it differs. Rejects like {@link createRole}, and also if the role does not exist. */
+export const replaceRole =
+  (request: RoleRequest): Command<string> =>
+  state =>
+    drafted(draft => {
+      assertNamed('Role', request.name, request.description)
+      if (!isUuid(request.id)) throw invalidAcl('Role ID invalid UUID')
+      const standing = state.roles.get(request.id)
+      if (standing === undefined) throw invalidAcl(`cannot find role ${request.id}`)
+      const holder = state.roles.named(request.name)
+      if (holder !== undefined && holder.id !== standing.id)
+        throw invalidAcl(`Invalid Role: A role with name ${JSON.stringify(request.name)} already exists`)
+      const after = { ...roleOf(state, request), id: standing.id }
+      if (!sameData(withoutRevisions(standing), after)) roleWrites.put(draft, after, standing)
+      return standing.id
+    })(state)
+
+/** {@link removeRole} for the API. Also rejects a role declared in a config file. */
+export const deleteRole = (id: string): Command<true> => unlessDeclared('role', id, removeRole(id))
+
+/** Deletes a role if it exists. Remaining links to it have no effect. */
+export const removeRole =
+  (id: string): Command<true> =>
+  state =>
+    drafted(draft => {
+      const standing = state.roles.get(id)
+      if (standing !== undefined) roleWrites.remove(draft, standing)
+      return true as const
+    })(state)
+
+const roleOf = (state: CatalogReads, request: RoleRequest): RoleData => ({
+  id: request.id,
+  name: request.name,
+  description: request.description,
+  policies: resolveLinks('policy', request.policies, state.policies),
+  ...resolveIdentities(request, 'role'),
+})
+
+/** Writes or removes a role and its name key, without validation. */
+export const roleWrites = namedWrites<RoleData>(aclRoleKey, aclRoleNameKey, encodeRole)

@@ -1,0 +1,39 @@
+import { maxTokenLifetime, minTokenLifetime } from '../../policy/index.js'
+import { formatDuration, milliseconds, type Duration } from '../../../lib/time/duration.js'
+import { invalidAcl } from '../../../catalog/acl/names.js'
+
+/** A token's expiry as a TTL or a time in Unix milliseconds. With neither, it never expires. */
+export interface ExpiryRequest {
+  readonly expirationTtl?: Duration
+  readonly expirationTime?: number
+}
+
+/**
+ * Returns the expiration time of a token created at `now`.
+ * @throws MusterError ACL_INVALID with Consul's message
+ */
+export function expiryOf({ expirationTtl, expirationTime }: ExpiryRequest, now: number): number | undefined {
+  const ttl = expirationTtl === undefined || expirationTtl === 0 ? undefined : expirationTtl
+  if (ttl !== undefined && ttl < 0) throw invalidAcl(`Token Expiration TTL '${formatDuration(ttl)}' should be > 0`)
+  if (ttl !== undefined && expirationTime !== undefined)
+    throw invalidAcl('Token Expiration TTL and Expiration Time cannot both be set')
+  const at = ttl === undefined ? expirationTime : now + ttl
+  if (at === undefined) return undefined
+  if (at < now) throw invalidAcl('ExpirationTime cannot be before CreateTime')
+  const life = milliseconds(at - now)
+  if (life > maxTokenLifetime) throw outOfBounds('more', maxTokenLifetime, life)
+  if (life < minTokenLifetime) throw outOfBounds('less', minTokenLifetime, life)
+  return at
+}
+
+/** @throws MusterError ACL_INVALID with Consul's message if an auth method's `MaxTokenTTL` is out of range */
+export function assertMaxTokenTtl(ttl: Duration): void {
+  const named = `MaxTokenTTL ${formatDuration(ttl)} cannot be`
+  if (ttl > maxTokenLifetime) throw invalidAcl(`${named} more than ${formatDuration(maxTokenLifetime)}`)
+  if (ttl !== 0 && ttl < minTokenLifetime) throw invalidAcl(`${named} less than ${formatDuration(minTokenLifetime)}`)
+}
+
+const outOfBounds = (than: 'more' | 'less', bound: Duration, life: Duration): Error =>
+  invalidAcl(
+    `ExpirationTime cannot be ${than} than ${formatDuration(bound)} in the future (was ${formatDuration(life)})`,
+  )

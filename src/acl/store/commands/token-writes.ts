@@ -1,0 +1,50 @@
+import { reservedPrefix } from '../../model/access.js'
+import { isUuid } from '../../../lib/text/uuid.js'
+import { encodeToken } from '../../../catalog/acl/acl-codec.js'
+import { invalidAcl } from '../../../catalog/acl/names.js'
+import type { Token, TokenData } from '../../../catalog/acl/types.js'
+import type { CatalogReads } from '../../../catalog/api.js'
+import { noValue } from '../../../catalog/fields.js'
+import { aclClaimKey, aclTokenKey } from '../../../catalog/keys.js'
+import type { KeyDraft } from '../../../catalog/commands/kv/key-draft.js'
+
+export interface TokenIds {
+  readonly accessor: string
+  readonly secret: string
+}
+
+/** Writes a token and claims its new IDs, which no other token may have. */
+export function putToken(draft: KeyDraft, data: TokenData, standing?: Token): void {
+  draft.relyOnKey(aclTokenKey(data.accessor), standing?.modified)
+  draft.put(aclTokenKey(data.accessor), encodeToken(data))
+  if (standing?.secret === data.secret) return
+  const held = standing === undefined ? [] : claimsOf(standing)
+  const wanted = claimsOf(data)
+  for (const key of held) if (!wanted.includes(key)) draft.delete(key)
+  for (const key of wanted) {
+    if (held.includes(key)) continue
+    draft.relyOnKey(key, undefined)
+    draft.put(key, noValue)
+  }
+}
+
+/** Deletes a token, provided it is unmodified, and releases its IDs. */
+export function removeToken(draft: KeyDraft, token: Token): void {
+  draft.relyOnKey(aclTokenKey(token.accessor), token.modified)
+  draft.delete(aclTokenKey(token.accessor))
+  for (const key of claimsOf(token)) draft.delete(key)
+}
+
+/** @throws MusterError ACL_INVALID with Consul's message if a requested ID is invalid, in use or reserved */
+export function assertFreeId(state: CatalogReads, what: 'AccessorID' | 'SecretID', id: string): void {
+  if (!isUuid(id)) throw invalidAcl(`Invalid Token: ${what} is not a valid UUID`)
+  if (state.tokens.get(id) !== undefined || state.tokens.withSecret(id) !== undefined)
+    throw invalidAcl(`Invalid Token: ${what} is already in use`)
+  if (id.startsWith(reservedPrefix))
+    throw invalidAcl(`Invalid Token: UUIDs with the prefix ${JSON.stringify(reservedPrefix)} are reserved`)
+}
+
+const claimsOf = ({ accessor, secret }: TokenIds): readonly string[] => [
+  aclClaimKey(accessor.toLowerCase()),
+  aclClaimKey(secret),
+]

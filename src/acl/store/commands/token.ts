@@ -1,0 +1,210 @@
+import { anonymousAccessor } from '../../model/access.js'
+import { sameData } from '../../../lib/data/plain-data.js'
+import { isUuid } from '../../../lib/text/uuid.js'
+import { isLive } from '../../../catalog/acl/token-validity.js'
+import { aclNotFound, assertDescription, invalidAcl } from '../../../catalog/acl/names.js'
+import { unlessDeclared } from '../../../catalog/acl/origins.js'
+import type { Token, TokenData } from '../../../catalog/acl/types.js'
+import type { CatalogReads, Command } from '../../../catalog/api.js'
+import { withoutRevisions } from '../../../catalog/fields.js'
+import { uuidError } from '../../../catalog/uuid-error.js'
+import { drafted } from '../../../catalog/commands/draft.js'
+import { resolveIdentities, resolveLinks, type GrantsRequest, type Link } from './grants.js'
+import { expiryOf, type ExpiryRequest } from './token-expiry.js'
+import { assertFreeId, putToken, removeToken, type TokenIds } from './token-writes.js'
+
+/** A token as submitted by a client. `accessor` and `secret` are '' if the client did not choose them. */
+export interface TokenRequest extends GrantsRequest, ExpiryRequest {
+  readonly accessor: string
+  readonly secret: string
+  readonly description: string
+  readonly roles: readonly Link[]
+  readonly local: boolean
+  /** Must be '' outside of a login. */
+  readonly authMethod: string
+  /** Must be '': only legacy tokens have their own rules. */
+  readonly rules: string
+}
+
+/**
+ * Creates a token and returns its accessor ID. Rejects with ACL_INVALID and Consul's message.
+ * @param made generated IDs, used where the client chose none
+ * @param now Unix milliseconds
+ */
+export const createToken =
+  (request: TokenRequest, made: TokenIds, now: number): Command<string> =>
+  state =>
+    drafted(draft => {
+      if (request.accessor !== '') assertFreeId(state, 'AccessorID', request.accessor)
+      if (request.secret !== '') assertFreeId(state, 'SecretID', request.secret)
+      const expirationTime = expiryOf(request, now)
+      if (request.authMethod !== '') throw invalidAcl('AuthMethod field is disallowed outside of Login')
+      const data: TokenData = {
+        accessor: request.accessor === '' ? made.accessor : request.accessor.toLowerCase(),
+        secret: request.secret === '' ? made.secret : request.secret,
+        ...contentOf(state, request),
+        local: request.local,
+        createTime: now,
+        ...(expirationTime !== undefined && { expirationTime }),
+      }
+      putToken(draft, data)
+      return data.accessor
+    })(state)
+
+/** {@link replaceToken} for the API. Also rejects a token declared in a config file. */
+export const updateToken = (request: TokenRequest, now: number): Command<string> =>
+  unlessDeclared('token', request.accessor, replaceToken(request, now))
+
+/**
+ * Updates a token by accessor ID, keeping its secret, timestamps and auth method. Writes only if it differs. Upgrades a
+ * legacy token. Rejects with ACL_INVALID and Consul's message.
+ */
+const replaceToken =
+  (request: TokenRequest, now: number): Command<string> =>
+  state =>
+    drafted(draft => {
+      const fault = uuidError(request.accessor)
+      if (fault !== undefined)
+        throw invalidAcl(`Failed acl token lookup by accessor: failed acl token lookup: ${fault}`)
+      const standing = state.tokens.get(request.accessor)
+      if (standing === undefined || !isLive(state, standing, now))
+        throw invalidAcl(`Cannot find token ${JSON.stringify(request.accessor)}`)
+      assertImmutableFields(standing, request)
+      const before = withoutRevisions(standing)
+      const after: TokenData = { ...before, ...contentOf(state, request) }
+      if (!sameData(before, after)) putToken(draft, after, standing)
+      return standing.accessor
+    })(state)
+
+/**
+ * Clones a token, including its expiration time, and returns the new accessor ID. Rejects with ACL_NOT_FOUND (403) if
+ * it does not exist, and with ACL_INVALID for login and legacy tokens.
+ * @param description '' keeps the original description
+ */
+export const cloneToken =
+  (accessor: string, description: string, made: TokenIds, now: number): Command<string> =>
+  state =>
+    drafted(draft => {
+      const original = liveToken(state, accessor, now)
+      if (original.login !== undefined) throw invalidAcl('Cannot clone a token created from an auth method')
+      if (isLegacy(original)) throw invalidAcl('Cannot clone a legacy ACL with this endpoint')
+      const { expirationTime: ends, ...data } = withoutRevisions(original)
+      const expirationTime = expiryOf(ends === undefined ? {} : { expirationTime: ends }, now)
+      assertDescription('Token', description)
+      putToken(draft, {
+        ...data,
+        ...made,
+        description: description === '' ? data.description : description,
+        type: '',
+        createTime: now,
+        ...(expirationTime !== undefined && { expirationTime }),
+      })
+      return made.accessor
+    })(state)
+
+/**
+ * Deletes a token if it exists. Rejects the anonymous token and the caller's own with ACL_INVALID, and also tokens
+ * declared in a config file.
+ * @param ownSecret the caller's secret
+ */
+export const deleteToken = (accessor: string, ownSecret: string): Command<true> =>
+  unlessDeclared('token', accessor, state =>
+    drafted(draft => {
+      if (!isUuid(accessor)) throw invalidAcl('Accessor ID is missing or an invalid UUID')
+      if (accessor.toLowerCase() === anonymousAccessor)
+        throw invalidAcl('Delete operation not permitted on the anonymous token')
+      const standing = state.tokens.get(accessor)
+      if (standing === undefined) return true as const
+      if (standing.secret === ownSecret)
+        throw invalidAcl("Deletion of the request's authorization token is not permitted")
+      removeToken(draft, standing)
+      return true as const
+    })(state),
+  )
+
+/**
+ * Creates or overwrites a token declared in a config file, including its secret. Writes only if it differs. Rejects
+ * with ACL_INVALID and Consul's message.
+ * @param now Unix milliseconds
+ */
+export const putDeclaredToken =
+  (request: TokenRequest, now: number): Command<string> =>
+  state =>
+    drafted(draft => {
+      const { accessor, secret, local } = request
+      const standing = state.tokens.get(accessor)
+      if (standing === undefined) assertFreeId(state, 'AccessorID', accessor)
+      if (standing?.secret !== secret) assertFreeId(state, 'SecretID', secret)
+      const createTime = standing?.createTime ?? now
+      const data: TokenData = { accessor, secret, ...contentOf(state, request), local, createTime }
+      if (standing === undefined || !sameData(withoutRevisions(standing), data)) putToken(draft, data, standing)
+      return accessor
+    })(state)
+
+/** Deletes a declared token if it exists. */
+export const removeDeclaredToken =
+  (accessor: string): Command<true> =>
+  state =>
+    drafted(draft => {
+      const standing = state.tokens.get(accessor)
+      if (standing !== undefined) removeToken(draft, standing)
+      return true as const
+    })(state)
+
+/**
+ * Deletes those of the given tokens that are no longer valid, and returns how many.
+ * @param now Unix milliseconds
+ */
+export const reapTokens =
+  (tokens: readonly Token[], now: number): Command<number> =>
+  state =>
+    drafted(draft => {
+      const gone = tokens.flatMap(({ accessor }) => state.tokens.get(accessor) ?? [])
+      const over = gone.filter(token => !isLive(state, token, now))
+      for (const token of over) removeToken(draft, token)
+      return over.length
+    })(state)
+
+/**
+ * Returns the valid token with this accessor ID.
+ * @throws MusterError ACL_NOT_FOUND (403) if there is none, or ACL_INVALID (500) if the ID is malformed
+ */
+export function liveToken(state: Pick<CatalogReads, 'tokens' | 'authMethods'>, accessor: string, now: number): Token {
+  const fault = uuidError(accessor)
+  if (fault !== undefined) throw invalidAcl(`failed acl token lookup: ${fault}`)
+  const found = state.tokens.get(accessor)
+  if (found === undefined || !isLive(state, found, now)) throw aclNotFound()
+  return found
+}
+
+/** Whether a token has legacy rules, or a legacy type and no policies, roles or identities. */
+export const isLegacy = ({ type, rules, policies, roles, serviceIdentities, nodeIdentities }: TokenData): boolean =>
+  rules !== ''
+  || (type !== '' && policies.length + roles.length + serviceIdentities.length + nodeIdentities.length === 0)
+
+/**
+ * Validates and resolves a token's grants and description.
+ * @throws MusterError ACL_INVALID with Consul's message
+ */
+function contentOf(
+  state: CatalogReads,
+  request: TokenRequest,
+): Pick<TokenData, 'description' | 'roles' | 'type' | 'rules' | keyof GrantsRequest> {
+  const policies = resolveLinks('policy', request.policies, state.policies)
+  const roles = resolveLinks('role', request.roles, state.roles)
+  const identities = resolveIdentities(request, 'token', request.local)
+  if (request.rules !== '') throw invalidAcl('Rules cannot be specified for this token')
+  assertDescription('Token', request.description)
+  return { policies, roles, ...identities, description: request.description, type: '', rules: '' }
+}
+
+/** @throws MusterError ACL_INVALID with Consul's message if the request changes an immutable field */
+function assertImmutableFields(standing: Token, request: TokenRequest): void {
+  const { accessor, secret, local, authMethod, expirationTtl = 0, expirationTime } = request
+  if (secret !== '' && secret !== standing.secret) throw invalidAcl('Changing a tokens SecretID is not permitted')
+  if (local !== standing.local) throw invalidAcl(`cannot toggle local mode of ${accessor}`)
+  if (authMethod !== '' && authMethod !== standing.login?.method)
+    throw invalidAcl(`Cannot change AuthMethod of ${accessor}`)
+  if (expirationTtl !== 0 || (expirationTime !== undefined && expirationTime !== standing.expirationTime))
+    throw invalidAcl(`Cannot change expiration time of ${accessor}`)
+}

@@ -1,0 +1,106 @@
+import type { Caller } from '../model/access.js'
+import type { Clock } from '../../lib/async/clock.js'
+import { End } from '../../lib/async/end-signal.js'
+import { MusterError } from '../../lib/errors.js'
+import { nextTurn } from '../../lib/async/next-turn.js'
+import { pause } from '../../lib/async/pause.js'
+import type { CatalogReads } from '../../catalog/api.js'
+
+export interface PermissionWatchOptions {
+  /** Resolves a token. @throws MusterError ACL_NOT_FOUND for one that was deleted or has expired */
+  readonly callerOf: (secret: string) => Caller | Promise<Caller>
+  /** Set on a server, where a change to an ACL table triggers a check immediately. */
+  readonly catalog?: Pick<CatalogReads, 'wait' | 'tokens' | 'policies' | 'roles'> | undefined
+  readonly clock: Clock
+}
+
+/** Milliseconds between checks. Polling detects expiry, and changes to tokens that another agent resolves. */
+const intervalMs = { min: 50, poll: 1000 }
+const tokensPerTurn = 100
+/** Stands in for the fingerprint of a token that no longer exists. */
+const revoked = ''
+
+type Listener = () => void
+
+/** Notifies long-lived responses when the permissions of their token change. Each token is resolved once per check. */
+export class PermissionWatch {
+  readonly #options: PermissionWatchOptions
+  /** By secret, then by the fingerprint of the permissions that the listener knows. */
+  readonly #listeners = new Map<string, Map<string, Set<Listener>>>()
+  #idle: End | undefined
+
+  constructor(options: PermissionWatchOptions) {
+    this.#options = options
+  }
+
+  /**
+   * Calls `listener` once, when the token no longer has the permissions of `caller`: it was deleted or has expired, or
+   * it, a policy or a role was edited. Returns a function that cancels this.
+   */
+  once({ secret, authorizer, unrestricted }: Caller, listener: Listener): () => void {
+    if (unrestricted) return () => undefined
+    const { fingerprint } = authorizer
+    const groups = this.#listeners.get(secret) ?? new Map<string, Set<Listener>>()
+    const group = groups.get(fingerprint) ?? new Set<Listener>()
+    this.#listeners.set(secret, groups.set(fingerprint, group.add(listener)))
+    if (this.#idle === undefined) void this.#run((this.#idle = new End()))
+    return () => {
+      if (group.delete(listener) && group.size === 0) this.#remove(secret, fingerprint)
+    }
+  }
+
+  #remove(secret: string, fingerprint: string): void {
+    const groups = this.#listeners.get(secret)
+    groups?.delete(fingerprint)
+    if (groups?.size === 0) this.#listeners.delete(secret)
+    if (this.#listeners.size > 0) return
+    this.#idle?.abort()
+    this.#idle = undefined
+  }
+
+  async #run(idle: End): Promise<void> {
+    const { catalog, clock } = this.#options
+    while (!idle.aborted) {
+      const tables = catalog === undefined ? [] : [catalog.tokens, catalog.policies, catalog.roles]
+      const seen = tables.map(({ topics }) => ({ topic: topics.all(), index: topics.all().index }))
+      await this.#checkAll()
+      await pause(clock, catalog === undefined ? intervalMs.poll : intervalMs.min, idle)
+      if (catalog === undefined) continue
+      const round = new End()
+      const endRound = (): void => {
+        round.abort()
+      }
+      idle.addEventListener('abort', endRound)
+      if (idle.aborted) return
+      await Promise.race(seen.map(({ topic, index }) => catalog.wait(topic, index, intervalMs.poll, round)))
+      idle.removeEventListener('abort', endRound)
+      endRound()
+    }
+  }
+
+  async #checkAll(): Promise<void> {
+    for (const [at, secret] of [...this.#listeners.keys()].entries()) {
+      if ((at + 1) % tokensPerTurn === 0) await nextTurn()
+      // Not awaited: a token that needs an RPC must not delay the others.
+      void this.#check(secret)
+    }
+  }
+
+  async #check(secret: string): Promise<void> {
+    let now: string
+    try {
+      now = (await this.#options.callerOf(secret)).authorizer.fingerprint
+    } catch (error) {
+      // Any other failure says nothing about the token; the next check tries again.
+      if (!(error instanceof MusterError) || !error.code.startsWith('ACL_')) return
+      now = revoked
+    }
+    for (const [fingerprint, group] of [...(this.#listeners.get(secret) ?? [])]) {
+      if (fingerprint === now) continue
+      const listeners = [...group]
+      group.clear()
+      this.#remove(secret, fingerprint)
+      for (const listener of listeners) listener()
+    }
+  }
+}

@@ -1,6 +1,0 @@
-import { hours, minutes } from '../common/duration.js'
-
-/** Minimum TTL of an expiring token, as in Consul. */
-export const minTokenLifetime = minutes(1)
-/** Maximum TTL of an expiring token, as in Consul. */
-export const maxTokenLifetime = hours(24)

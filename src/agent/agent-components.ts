@@ -1,0 +1,209 @@
+import type { CatalogReads, SyncTarget } from '../catalog/index.js'
+import type { CheckRunner, RunnerDependencies } from '../checks/index.js'
+import { consulService, type Membership } from '../cluster/index.js'
+import type { Clock } from '../lib/async/clock.js'
+import { errorMessage } from '../lib/errors.js'
+import type { Settings, WatchTargets } from '../config/index.js'
+import type { Logger, Metrics } from '../lib/telemetry/index.js'
+import { aliasSource } from './checks/alias-source.js'
+import type { ReloadReport } from './api.js'
+import { nodeData } from './sync/catalog-data.js'
+import { CheckHistory } from './checks/check-history.js'
+import { CheckStates } from './checks/check-states.js'
+import type { AgentEntryTokens } from './sync/entry-tokens.js'
+import { LocalState } from './local-state.js'
+import type { Persistence, Restored } from './persistence/persistence.js'
+import { Registrations } from './registrations.js'
+import { Reloader, type ConfigReader, type InitialLoad, type NamedFiles } from './sources/files/reload.js'
+import { ApiSource } from './sources/api/source.js'
+import { FileSource } from './sources/files/source.js'
+import { originText } from './sources/source.js'
+import { Sources } from './sources/sources.js'
+import { logStatusChanges } from './checks/status-log.js'
+import { Sync } from './sync/sync.js'
+
+export interface AgentDependencies {
+  readonly settings: Settings
+  readonly nodeId: string
+  /** The configuration that `settings` came from. */
+  readonly initial: InitialLoad
+  readonly source: ConfigReader & { readonly watchTargets: WatchTargets }
+  /** Config files and directories from the command line. */
+  readonly configPaths: readonly string[]
+  /** Treat every file in a directory as configuration, regardless of its name (`-config-format`). */
+  readonly readsAnyName: boolean
+  /** Read by alias checks that target other nodes. */
+  readonly catalog: CatalogReads
+  /** Where the local state is synced to: `catalogTarget(catalog)` on a server. */
+  readonly target: SyncTarget
+  /** The ACL tokens used for syncing. */
+  readonly tokens: AgentEntryTokens
+  readonly membership: Membership
+  readonly createRunner: (deps: Omit<RunnerDependencies, 'tls'>) => CheckRunner
+  readonly persistence: Persistence
+  readonly clock: Clock
+  /** In [0, 1). */
+  readonly random: () => number
+  readonly log: Logger
+  readonly metrics: Metrics
+  readonly readNamedFiles?: NamedFiles | undefined
+  /** Stops the process after the agent has left the cluster. */
+  readonly stop: () => void
+}
+
+/** Maximum concurrent checks: enough for 5,000 checks with slow targets, yet within any open file limit. */
+const checkConcurrency = 128
+/** The agent's components, wired together. */
+export interface AgentComponents {
+  readonly local: LocalState
+  /** State persisted by the previous agent process. */
+  readonly restored: Restored
+  readonly aliases: ReturnType<typeof aliasSource>
+  readonly runner: CheckRunner
+  readonly states: CheckStates
+  readonly history: CheckHistory
+  readonly registrations: Registrations
+  readonly sync: Sync
+  readonly reloader: Reloader
+}
+
+export interface ReloadEvents {
+  readonly onSettings: (settings: Settings) => void
+  readonly onReload: (report: ReloadReport) => void
+}
+
+/** Creates and wires the agent's components. Checks and syncing do not run until they are started. */
+export function createAgentComponents(deps: AgentDependencies, events: ReloadEvents): AgentComponents {
+  const { settings, persistence, clock } = deps
+  const log = deps.log.child('agent')
+  const local = new LocalState({ discardOutput: settings.discardCheckOutput, now: () => clock.now() })
+  logStatusChanges(local, deps.log.child('checks'))
+  const history = new CheckHistory(local, () => clock.now())
+  const restored = persistence.restore()
+  const aliases = aliasSource(settings.nodeName, local, deps.catalog, deps.clock)
+  const runner = createRunner(deps, local, aliases, (serviceId, checkId) => {
+    reapService({ local, registrations, log }, serviceId, checkId)
+  })
+  const states = new CheckStates(
+    {
+      local,
+      clock,
+      save: (id, status) => {
+        persistence.setStatus(id, status)
+      },
+      ttlDeadline: id => runner.ttlDeadline(id),
+    },
+    restored.statuses,
+  )
+  const registrations = new Registrations({ local, runner, states, persistence, log })
+  const sync = createSync(deps, local, () => reloader.settings)
+  const reloader = createReloader(deps, { local, sync }, events)
+  registerGauges(deps, local)
+  return { local, restored, aliases, runner, states, history, registrations, sync, reloader }
+}
+
+/** The agent's sources in order of precedence. A new source is one more entry of this list. */
+export function createSources(
+  deps: AgentDependencies,
+  { local, registrations, reloader, restored }: AgentComponents,
+  firstSync: Promise<void>,
+): Sources {
+  const log = deps.log.child('agent')
+  const sources = [new FileSource({ ...deps, log, reloader, firstSync }), new ApiSource(registrations, restored)]
+  return new Sources(sources, { local, registrations, settings: () => reloader.settings, log })
+}
+
+function createRunner(
+  deps: AgentDependencies,
+  local: LocalState,
+  aliases: AgentComponents['aliases'],
+  reap: (serviceId: string, checkId: string) => void,
+): CheckRunner {
+  return deps.createRunner({
+    clock: deps.clock,
+    random: deps.random,
+    aliases,
+    concurrency: checkConcurrency,
+    reports: {
+      report: (id, status, output) => {
+        local.setStatus(id, status, output)
+      },
+      reap,
+    },
+  })
+}
+
+/** `current` returns the active settings, which reloads replace. */
+function createSync(deps: AgentDependencies, local: LocalState, current: () => Settings): Sync {
+  const { settings, target, tokens, nodeId, membership, clock, random, metrics } = deps
+  return new Sync({
+    local,
+    target,
+    tokens,
+    node: () => nodeData(current(), nodeId),
+    own: consulService({ server: settings.server, ports: { raft: settings.ports.server } }),
+    checkUpdateInterval: () => current().checkUpdateInterval,
+    members: () => membership.members().length,
+    clock,
+    random,
+    log: deps.log.child('sync'),
+    metrics,
+  })
+}
+
+function createReloader(
+  deps: AgentDependencies,
+  { local, sync }: Pick<AgentComponents, 'local' | 'sync'>,
+  events: ReloadEvents,
+): Reloader {
+  const { source, initial, settings, clock, metrics } = deps
+  return new Reloader({
+    source,
+    initial,
+    settings,
+    readNamedFiles: deps.readNamedFiles,
+    local,
+    clock,
+    metrics,
+    log: deps.log.child('config'),
+    pushed: () => sync.pushed(),
+    ...events,
+  })
+}
+
+function registerGauges({ metrics, persistence }: AgentDependencies, local: LocalState): void {
+  metrics.gauge('agent.services', 'services of this node', () => local.services().size)
+  metrics.gauge('agent.checks', 'checks of this node', () => local.checks().size)
+  metrics.gauge('agent.unsaved_entries', 'registrations that are not persisted yet and would be lost on restart', () =>
+    persistence.unsaved(),
+  )
+}
+
+/** Deregisters a service whose check has been critical for `DeregisterCriticalServiceAfter`. */
+function reapService(
+  {
+    local,
+    registrations,
+    log,
+  }: Pick<AgentComponents, 'local' | 'registrations'> & {
+    readonly log: Logger
+  },
+  serviceId: string,
+  checkId: string,
+): void {
+  const service = local.services().get(serviceId)
+  if (service === undefined) return
+  log.warn('deregistered a service that was critical for too long', {
+    service: serviceId,
+    check: checkId,
+    ...(service.origin.source.isDeclarative
+      ? { returns: `with the next reload, it is declared at ${originText(service.origin)}` }
+      : {}),
+  })
+  registrations.removeService(serviceId).catch((error: unknown) => {
+    log.error('failed to remove a deregistered service from disk', {
+      service: serviceId,
+      error: errorMessage(error),
+    })
+  })
+}

@@ -1,0 +1,35 @@
+import { nodeMaintenanceCheckId, serviceMaintenancePrefix } from '../../catalog/model/health.js'
+import type { LocalCheck, LocalService } from '../api.js'
+import { apiOrigin } from '../sources/api/kind.js'
+
+/** The check type of maintenance markers. */
+export const maintenanceType = 'maintenance'
+
+/** Returns the check ID of a service's maintenance marker, or the node's if `serviceId` is undefined. */
+export const maintenanceCheckId = (serviceId: string | undefined): string =>
+  serviceId === undefined ? nodeMaintenanceCheckId : `${serviceMaintenancePrefix}${serviceId}`
+
+/**
+ * Creates the critical check that removes a service or node from DNS and `?passing` results. Names and messages match
+ * Consul.
+ */
+export function maintenanceMarker(service: LocalService | undefined, reason: string, since: number): LocalCheck {
+  const subject = service === undefined ? 'node' : 'service'
+  return {
+    id: maintenanceCheckId(service?.definition.id),
+    name: service === undefined ? 'Node Maintenance Mode' : 'Service Maintenance Mode',
+    status: 'critical',
+    notes:
+      reason === ''
+        ? `Maintenance mode is enabled for this ${subject}, but no reason was provided. This is a default message.`
+        : reason,
+    output: '',
+    serviceId: service?.definition.id ?? '',
+    serviceName: service?.definition.name ?? '',
+    serviceTags: service?.definition.tags ?? [],
+    type: maintenanceType,
+    definition: undefined,
+    origin: apiOrigin,
+    since,
+  }
+}

@@ -1,0 +1,207 @@
+import { dirname } from 'node:path'
+import type { Clock, Timer } from '../../lib/async/clock.js'
+import { MusterError, errorMessage } from '../../lib/errors.js'
+import { ensureFolder } from '../../lib/fs/folder.js'
+import { GroupCommit } from '../../lib/async/group-commit.js'
+import { retryDelay } from '../../lib/async/retry-delay.js'
+import type { Logger } from '../../lib/telemetry/index.js'
+import { JournalFile } from './journal-file.js'
+
+/** Milliseconds from a failed write to the next attempt. The delay doubles with each failure, up to `max`. */
+const retryMs = { min: 1_000, max: 60_000 } as const
+
+/**
+ * Maximum total size of all entries: about 200,000 services. The file can be twice as large and must still be readable
+ * at startup.
+ */
+const defaultMaxBytes = 100 * 1024 * 1024
+
+/**
+ * Bytes of obsolete lines (about 15,000) to tolerate before compacting, since all clients wait while the file is
+ * rewritten.
+ */
+const slack = 4 * 1024 * 1024
+
+/** What a caller waits for: one entry by ID, or all entries. */
+type Wanted = string | typeof everything
+const everything = Symbol('everything')
+
+/**
+ * Durable storage for registrations that are acknowledged to clients. A put or delete is on disk when it resolves and
+ * survives a crash. Concurrent writes share one write and one fsync (group commit). Failed writes, such as on a full
+ * disk, are retried until they succeed.
+ */
+export class EntryLog {
+  readonly #maxBytes: number
+  readonly #clock: Clock
+  readonly #log: Logger
+  readonly #file: JournalFile
+  readonly #groupCommit: GroupCommit<Wanted, true>
+  /** IDs changed since the last write started. */
+  #changed = new Set<string>()
+  /** Resolves when the write that covers `#changed` completes. */
+  #changedSaved: Promise<void> | undefined
+  /** IDs whose write failed. */
+  readonly #unsaved = new Set<string>()
+  /** Runs once all adopted entries are written. */
+  #onceWritten: (() => Promise<void>) | undefined
+  /** Consecutive retries. */
+  #retries = 0
+  #timer: Timer | undefined
+  #closed = false
+
+  /**
+   * Loads the file if it exists.
+   * @throws MusterError NOT_A_FILE, or a system error
+   */
+  constructor(path: string, clock: Clock, log: Logger, maxBytes = defaultMaxBytes) {
+    this.#maxBytes = maxBytes
+    this.#clock = clock
+    this.#log = log
+    ensureFolder(dirname(path), 0o700)
+    this.#file = new JournalFile(path, slack)
+    this.#groupCommit = new GroupCommit(ids => this.#save(ids), logClosed)
+    const { lines, damaged } = this.#file.unreadable
+    if (damaged)
+      log.warn('skipped unreadable lines in the registration journal', { path, lines, copy: `${path}.damaged` })
+  }
+
+  entries(): readonly (readonly [string, unknown])[] {
+    return this.#file.entries()
+  }
+
+  /** Number of entries whose write failed. */
+  get unsaved(): number {
+    return this.#unsaved.size
+  }
+
+  /**
+   * Imports entries. They are persisted by the next write, or at the latest by {@link close}, and then `written` is
+   * called.
+   */
+  adopt(entries: Iterable<readonly [string, unknown]>, written: () => Promise<void>): void {
+    for (const [id, value] of entries) this.#file.set(id, JSON.stringify(value))
+    this.#file.rewriteNext()
+    this.#onceWritten = written
+  }
+
+  /**
+   * Resolves when the entry is on disk. An unchanged entry is not rewritten. Rejects with a system error if the write
+   * fails, or with AGENT_TOO_MANY_ENTRIES if the size limit is reached.
+   */
+  put(id: string, value: unknown): Promise<void> {
+    const json = JSON.stringify(value)
+    if (!this.#file.fits(id, json, this.#maxBytes)) return Promise.reject(tooMany(this.#maxBytes))
+    return this.#set(id, json)
+  }
+
+  /** Resolves when the entry is removed from disk or did not exist. Rejects with a system error if the write fails. */
+  delete(id: string): Promise<void> {
+    return this.#set(id, undefined)
+  }
+
+  /** Resolves when all previous puts and deletes are on disk. Rejects with a system error. */
+  flush(): Promise<void> {
+    return this.#groupCommit.submit(everything).then(done)
+  }
+
+  /** Retries unsaved entries once and resolves when no write is in progress. */
+  async close(): Promise<void> {
+    this.#closed = true
+    this.#timer?.cancel()
+    await this.#groupCommit.close()
+    // `#write` logs failures.
+    if (this.#unsaved.size > 0 || this.#onceWritten !== undefined) await this.#write().catch(() => undefined)
+    if (this.#unsaved.size > 0)
+      this.#log.error('failed to persist registrations; they will be lost on restart', {
+        path: this.#file.path,
+        entries: this.#unsaved.size,
+      })
+    await this.#file.close()
+  }
+
+  /** Closes without retrying unsaved entries. */
+  async discard(): Promise<void> {
+    this.#closed = true
+    this.#timer?.cancel()
+    await this.#groupCommit.close()
+    await this.#file.close()
+  }
+
+  #set(id: string, json: string | undefined): Promise<void> {
+    // An unchanged entry must wait too: its previous write may still be in progress and may fail.
+    if (!this.#file.set(id, json)) return this.#groupCommit.submit(id).then(done)
+    this.#changed.add(id)
+    return (this.#changedSaved ??= this.flush())
+  }
+
+  /** Writes if necessary, and returns for each ID whether its entry is on disk. */
+  async #save(ids: readonly Wanted[]): Promise<readonly (true | Error)[]> {
+    try {
+      if (this.#changed.size > 0 || ids.some(id => this.#isUnsaved(id))) await this.#write()
+      return ids.map(() => true)
+    } catch (error) {
+      if (!(error instanceof Error)) throw error
+      return ids.map(id => (this.#isUnsaved(id) ? error : true))
+    }
+  }
+
+  #isUnsaved(id: Wanted): boolean {
+    return id === everything ? this.#unsaved.size > 0 : this.#unsaved.has(id)
+  }
+
+  /** Writes the changed entries along with any that failed before. */
+  async #write(): Promise<void> {
+    const ids = this.#changed
+    this.#changed = new Set()
+    this.#changedSaved = undefined
+    try {
+      await this.#file.write(ids)
+    } catch (error) {
+      if (this.#unsaved.size === 0)
+        this.#log.error('failed to persist registrations; retrying', {
+          path: this.#file.path,
+          error: errorMessage(error),
+        })
+      for (const id of ids) this.#unsaved.add(id)
+      this.#scheduleRetry()
+      throw error
+    }
+    if (this.#unsaved.size > 0) {
+      this.#unsaved.clear()
+      this.#retries = 0
+      this.#log.info('all registrations are persisted again', { path: this.#file.path })
+    }
+    await this.#endAdoption()
+  }
+
+  async #endAdoption(): Promise<void> {
+    const written = this.#onceWritten
+    this.#onceWritten = undefined
+    try {
+      await written?.()
+    } catch (error) {
+      this.#log.warn('failed to remove migrated registration files', { error: errorMessage(error) })
+    }
+  }
+
+  #scheduleRetry(): void {
+    if (this.#closed) return
+    this.#timer ??= this.#clock.after(retryDelay(retryMs, this.#retries + 1), () => {
+      this.#timer = undefined
+      this.#retries++
+      // A failed write schedules the next retry.
+      this.flush().catch(() => undefined)
+    })
+  }
+}
+
+const logClosed = (): MusterError =>
+  new MusterError('AGENT_STOPPING', 'the agent is stopping', { status: 503, hint: 'register again after it restarts' })
+
+const done = (): void => undefined
+
+const tooMany = (maxBytes: number): MusterError =>
+  new MusterError('AGENT_TOO_MANY_ENTRIES', `the registrations on this agent exceed ${maxBytes} bytes`, {
+    hint: 'deregister unused services and checks, or declare them in config files',
+  })

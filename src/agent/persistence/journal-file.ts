@@ -1,0 +1,160 @@
+import { copyFile } from 'node:fs/promises'
+import { openToAppend, replaceFile, type AppendedFile } from '../../lib/fs/durable-files.js'
+import { errorCode } from '../../lib/errors.js'
+import { readSmallFile } from '../../lib/fs/small-files.js'
+
+/** Lines that could not be parsed when the journal was opened. */
+export interface Unreadable {
+  readonly lines: number
+  /** Whether any line but the last is affected. A crash can truncate only the last line. */
+  readonly damaged: boolean
+}
+
+/**
+ * An append-only file of JSON values by key. Each line is `["key",value]`, or `["key"]` for a deletion. The file is
+ * compacted when most of it is obsolete. The caller schedules writes, and calls to {@link write} must not overlap.
+ */
+export class JournalFile {
+  readonly path: string
+  /** These lines are skipped. */
+  readonly unreadable: Unreadable
+  /** Current JSON by key, including unwritten changes. `bytes` counts key and value. */
+  readonly #live = new Map<string, { readonly json: string; readonly bytes: number }>()
+  readonly #slack: number
+  #liveBytes = 0
+  #fileBytes = 0
+  /** Set when the file's content is unknown or its last line is truncated. */
+  #rewrite = false
+  #keepDamaged: boolean
+  #file: AppendedFile | undefined
+
+  /**
+   * Loads the file if it exists.
+   * @param slack bytes allowed beyond twice the live content before the file is compacted
+   * @throws MusterError NOT_A_FILE, or a system error
+   */
+  constructor(path: string, slack = 1024 * 1024) {
+    this.path = path
+    this.#slack = slack
+    this.unreadable = this.#read()
+    this.#keepDamaged = this.unreadable.damaged
+  }
+
+  /** All values, parsed. */
+  entries(): readonly (readonly [string, unknown])[] {
+    return [...this.#live].map(([key, { json }]) => [key, JSON.parse(json) as unknown] as const)
+  }
+
+  /** Whether all keys and values would fit in `maxBytes` with this value set. */
+  fits(key: string, json: string, maxBytes: number): boolean {
+    const room = maxBytes - this.#liveBytes
+    // Fast path: a UTF-16 code unit takes at most three bytes.
+    return 3 * (key.length + json.length) <= room || bytesOf(key, json) - (this.#live.get(key)?.bytes ?? 0) <= room
+  }
+
+  /** Whether the file must be written even if nothing changes. */
+  get mustRewrite(): boolean {
+    return this.#rewrite
+  }
+
+  /** Sets a value, or deletes the key if `json` is undefined. Returns false if nothing changed. */
+  set(key: string, json: string | undefined): boolean {
+    const before = this.#live.get(key)
+    if (json === before?.json) return false
+    this.#liveBytes -= before?.bytes ?? 0
+    if (json === undefined) this.#live.delete(key)
+    else {
+      const bytes = bytesOf(key, json)
+      this.#live.set(key, { json, bytes })
+      this.#liveBytes += bytes
+    }
+    return true
+  }
+
+  /** Makes the next write replace the whole file. */
+  rewriteNext(): void {
+    this.#rewrite = true
+  }
+
+  /**
+   * Writes the current values of these keys and resolves when they are on disk. Rejects with a system error; the next
+   * write then replaces the file, since this one may have been partial.
+   */
+  async write(keys: Iterable<string>): Promise<void> {
+    try {
+      if (this.#rewrite || this.#fileBytes > 2 * this.#liveBytes + this.#slack) await this.#replace()
+      else await this.#append(this.#lines(keys))
+    } catch (error) {
+      this.#rewrite = true
+      throw error
+    }
+  }
+
+  async close(): Promise<void> {
+    const file = this.#file
+    this.#file = undefined
+    await file?.close()
+  }
+
+  #lines(keys: Iterable<string>): string {
+    let text = ''
+    for (const key of keys) {
+      const kept = this.#live.get(key)
+      text += kept === undefined ? `[${JSON.stringify(key)}]\n` : `[${JSON.stringify(key)},${kept.json}]\n`
+    }
+    return text
+  }
+
+  #read(): Unreadable {
+    const text = readSmallFile(this.path) ?? ''
+    const lines = text.split('\n')
+    const skipped: number[] = []
+    for (const [at, line] of lines.entries()) {
+      if (line === '') continue
+      const entry = parsedLine(line)
+      if (entry === undefined) skipped.push(at)
+      else this.set(entry[0], entry.length === 1 ? undefined : JSON.stringify(entry[1]))
+    }
+    this.#fileBytes = Buffer.byteLength(text)
+    // The last line may be truncated, which would corrupt a line appended to it.
+    this.#rewrite = skipped.length > 0 || (text !== '' && !text.endsWith('\n'))
+    return { lines: skipped.length, damaged: skipped.some(at => at < lines.length - 1) }
+  }
+
+  async #append(text: string): Promise<void> {
+    this.#file ??= await openToAppend(this.path)
+    await this.#file.append(text)
+    this.#fileBytes += Buffer.byteLength(text)
+  }
+
+  async #replace(): Promise<void> {
+    await this.close()
+    // Keep a copy, so that acknowledged data is not lost just because this version cannot read it.
+    if (this.#keepDamaged) await copyIfThere(this.path, `${this.path}.damaged`)
+    const text = this.#lines(this.#live.keys())
+    await replaceFile(this.path, text)
+    this.#fileBytes = Buffer.byteLength(text)
+    this.#rewrite = false
+    this.#keepDamaged = false
+  }
+}
+
+const bytesOf = (key: string, json: string): number => Buffer.byteLength(key) + Buffer.byteLength(json)
+
+async function copyIfThere(from: string, to: string): Promise<void> {
+  try {
+    await copyFile(from, to)
+  } catch (error) {
+    if (errorCode(error) !== 'ENOENT') throw error
+  }
+}
+
+function parsedLine(line: string): readonly [string] | readonly [string, unknown] | undefined {
+  try {
+    const value: unknown = JSON.parse(line)
+    if (!Array.isArray(value) || typeof value[0] !== 'string') return undefined
+    return value.length === 1 ? [value[0]] : [value[0], value[1] as unknown]
+  } catch {
+    return undefined
+  }
+}

@@ -1,0 +1,104 @@
+import { isKindOptions } from '../../checks/schema/index.js'
+import {
+  hasAll,
+  isBoolean,
+  isMapOf,
+  isNumber,
+  isString,
+  isStringArray,
+  type FieldChecks,
+} from '../../lib/data/type-checks.js'
+import { isCheckStatus } from '../../catalog/model/health.js'
+import { isObject } from '../../lib/data/plain-data.js'
+import type { CheckDefinition, ServiceDefinition } from '../../config/index.js'
+
+/** A persisted service. `Source` is informational. */
+export type PersistedService = { readonly Source: 'remote'; readonly Service: ServiceDefinition }
+/**
+ * A check registered through the API, or a maintenance marker. `ServiceID` is '' for the node. `Since` is in Unix
+ * milliseconds and missing in data from older versions.
+ */
+export type PersistedCheck =
+  | { readonly Source: 'remote'; readonly Check: CheckDefinition }
+  | { readonly Source: 'maintenance'; readonly ServiceID: string; readonly Reason: string; readonly Since?: number }
+
+/**
+ * A check's persisted state. `expires` is the TTL deadline and `since` the last status change (missing in data from
+ * older versions), both in Unix milliseconds.
+ */
+export interface PersistedStatus {
+  readonly status: 'passing' | 'warning' | 'critical'
+  readonly output: string
+  readonly reported: boolean
+  readonly expires?: number
+  readonly since?: number
+}
+
+const isMeta = isMapOf(isString)
+
+const checkShape: FieldChecks = {
+  id: isString,
+  name: isString,
+  notes: isString,
+  serviceId: isString,
+  token: isString,
+  status: value => isString(value) && isCheckStatus(value),
+  kind: isKindOptions,
+  successBeforePassing: isNumber,
+  failuresBeforeWarning: isNumber,
+  failuresBeforeCritical: isNumber,
+  outputMaxSize: isNumber,
+  deregisterCriticalServiceAfter: value => value === undefined || isNumber(value),
+  written: isObject,
+}
+
+const isAddresses = (value: unknown): boolean =>
+  value === null
+  || (isObject(value)
+    && Object.values(value).every(at => isObject(at) && hasAll(at, { address: isString, port: isNumber })))
+
+const serviceShape: FieldChecks = {
+  id: isString,
+  name: isString,
+  kind: isString,
+  tags: isStringArray,
+  address: isString,
+  taggedAddresses: isAddresses,
+  meta: isMeta,
+  port: isNumber,
+  socketPath: isString,
+  weights: value => isObject(value) && hasAll(value, { passing: isNumber, warning: isNumber }),
+  enableTagOverride: isBoolean,
+  mesh: value => value === undefined || isObject(value),
+  token: isString,
+  checks: value => Array.isArray(value) && value.every(isCheckDefinition),
+}
+
+const isCheckDefinition = (value: unknown): value is CheckDefinition => isObject(value) && hasAll(value, checkShape)
+const isServiceDefinition = (value: unknown): value is ServiceDefinition =>
+  isObject(value) && hasAll(value, serviceShape)
+
+/** Returns undefined if the value is not a valid service entry. */
+export function parsePersistedService(value: unknown): ServiceDefinition | undefined {
+  return isObject(value) && isServiceDefinition(value.Service) ? value.Service : undefined
+}
+
+/** Returns undefined if the value is not a valid check entry. */
+export function parsePersistedCheck(value: unknown): PersistedCheck | undefined {
+  if (!isObject(value)) return undefined
+  const { Source, ServiceID, Reason, Since, Check } = value
+  if (Source === 'maintenance')
+    return isString(ServiceID) && isString(Reason)
+      ? { Source, ServiceID, Reason, ...(isNumber(Since) && { Since }) }
+      : undefined
+  return isCheckDefinition(Check) ? { Source: 'remote', Check } : undefined
+}
+
+/** Returns undefined if the value is not a valid check state. */
+export function parsePersistedStatus(value: unknown): PersistedStatus | undefined {
+  if (!isObject(value)) return undefined
+  const { status, output, reported, expires, since } = value
+  if (!isString(status) || !isCheckStatus(status) || !isString(output) || typeof reported !== 'boolean')
+    return undefined
+  return { status, output, reported, ...(isNumber(expires) && { expires }), ...(isNumber(since) && { since }) }
+}

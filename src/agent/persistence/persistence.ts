@@ -1,0 +1,152 @@
+import { join } from 'node:path'
+import type { Clock } from '../../lib/async/clock.js'
+import { legacyRegistrations } from '../../compat/registration-files.js'
+import type { CheckDefinition, LastGoodStore, ServiceDefinition } from '../../config/index.js'
+import type { Logger } from '../../lib/telemetry/index.js'
+import { EntryLog } from './entry-log.js'
+import { Journal } from './journal.js'
+import { parsePersistedCheck, parsePersistedService, parsePersistedStatus } from './persisted-format.js'
+import type { PersistedCheck, PersistedService, PersistedStatus } from './persisted-format.js'
+
+/** State loaded from the data directory at startup. */
+export interface Restored {
+  readonly services: readonly ServiceDefinition[]
+  readonly checks: readonly PersistedCheck[]
+  readonly statuses: ReadonlyMap<string, PersistedStatus>
+}
+
+/**
+ * Agent state that survives a restart. Promises resolve when the entry is durable and can be acknowledged to a client.
+ * They reject if the write fails, and the write is then retried. Check statuses and config file contents are batched
+ * and written within a second.
+ */
+export interface Persistence {
+  readonly lastGood: LastGoodStore
+  restore(): Restored
+  putService(definition: ServiceDefinition): Promise<void>
+  deleteService(id: string): Promise<void>
+  putCheck(definition: CheckDefinition): Promise<void>
+  /**
+   * Persists a maintenance marker. `serviceId` is '' for the node. `since` is the start time in Unix milliseconds, if
+   * known.
+   */
+  putMark(markId: string, serviceId: string, reason: string, since: number | undefined): Promise<void>
+  /** Deletes a check or maintenance marker. */
+  deleteCheck(id: string): Promise<void>
+  /** Resolves when all services, checks and maintenance markers are on disk. */
+  flush(): Promise<void>
+  /** Undefined deletes the status. */
+  setStatus(checkId: string, status: PersistedStatus | undefined): void
+  /** Returns the number of services, checks and maintenance markers whose write failed. */
+  unsaved(): number
+  close(): Promise<void>
+  /** Closes without further writes. Used after a failed start, since the directory may belong to another agent. */
+  discard(): Promise<void>
+}
+
+/**
+ * Opens the agent's state in `dataDir`: `registered/journal` for API registrations, `checks/state/journal` for check
+ * states, and `config/last-good` for the last valid content of definition files.
+ */
+export function openPersistence(dataDir: string, clock: Clock, log: Logger): Persistence {
+  const registered = new EntryLog(join(dataDir, 'registered', 'journal'), clock, log)
+  const statuses = new Journal(join(dataDir, 'checks', 'state', 'journal'), clock, log)
+  const texts = new Journal(join(dataDir, 'config', 'last-good'), clock, log)
+  const legacy = legacyRegistrations(dataDir, log)
+  const migrated = [
+    ...legacy.services.map(Service => [servicePrefix + Service.id, { Source: 'remote', Service }] as const),
+    ...legacy.checks.map(([id, check]) => [checkPrefix + id, check] as const),
+  ]
+  if (migrated.length > 0) registered.adopt(migrated, legacy.remove)
+  const kept = registered.entries()
+  const found = {
+    services: readable(kept, servicePrefix, parsePersistedService, log),
+    checks: readable(kept, checkPrefix, parsePersistedCheck, log),
+  }
+  return {
+    lastGood: {
+      all: () => texts.entries().flatMap(([path, text]) => (typeof text === 'string' ? [{ path, text }] : [])),
+      set: (path, text) => {
+        texts.set(path, text)
+      },
+    },
+    restore: () => ({
+      ...found,
+      statuses: new Map(
+        statuses.entries().flatMap(([id, value]) => {
+          const status = parsePersistedStatus(value)
+          return status === undefined ? [] : [[id, status] as const]
+        }),
+      ),
+    }),
+    putService: Service =>
+      registered.put(servicePrefix + Service.id, { Source: 'remote', Service } satisfies PersistedService),
+    deleteService: id => registered.delete(servicePrefix + id),
+    putCheck: Check => registered.put(checkPrefix + Check.id, { Source: 'remote', Check } satisfies PersistedCheck),
+    putMark: (markId, ServiceID, Reason, Since) =>
+      registered.put(checkPrefix + markId, {
+        Source: 'maintenance',
+        ServiceID,
+        Reason,
+        ...(Since !== undefined && { Since }),
+      } satisfies PersistedCheck),
+    deleteCheck: id => registered.delete(checkPrefix + id),
+    flush: () => registered.flush(),
+    setStatus: (checkId, status) => {
+      statuses.set(checkId, status)
+    },
+    unsaved: () => registered.unsaved,
+    close: async () => {
+      await Promise.all([registered.close(), statuses.close(), texts.close()])
+    },
+    discard: async () => {
+      await Promise.all([registered.discard(), statuses.discard(), texts.discard()])
+    },
+  }
+}
+
+const servicePrefix = 'service '
+const checkPrefix = 'check '
+
+/** Parses the entries of one kind. Those that this version cannot parse are logged and left on disk. */
+function readable<Entry>(
+  kept: readonly (readonly [string, unknown])[],
+  prefix: string,
+  parse: (value: unknown) => Entry | undefined,
+  log: Logger,
+): readonly Entry[] {
+  const ofKind = kept.filter(([key]) => key.startsWith(prefix))
+  const entries = ofKind.flatMap(([, value]) => parse(value) ?? [])
+  if (entries.length < ofKind.length)
+    log.warn('skipped persisted entries in an unsupported format', { entries: ofKind.length - entries.length })
+  return entries
+}
+
+/**
+ * Persistence for an agent without a data directory (`-dev`). Writes nothing, and holds the last valid file contents in
+ * memory.
+ */
+export function noPersistence(): Persistence {
+  const texts = new Map<string, string>()
+  const done = (): Promise<void> => Promise.resolve()
+  return {
+    lastGood: {
+      all: () => [...texts].map(([path, text]) => ({ path, text })),
+      set: (path, text) => {
+        if (text === undefined) texts.delete(path)
+        else texts.set(path, text)
+      },
+    },
+    restore: () => ({ services: [], checks: [], statuses: new Map() }),
+    putService: done,
+    deleteService: done,
+    putCheck: done,
+    putMark: done,
+    deleteCheck: done,
+    flush: done,
+    setStatus: () => undefined,
+    unsaved: () => 0,
+    close: done,
+    discard: done,
+  }
+}

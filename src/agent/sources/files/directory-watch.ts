@@ -1,0 +1,69 @@
+import fs from 'node:fs'
+import { FSWatcher } from 'chokidar'
+import { deferred } from '../../../lib/async/deferred.js'
+import { fieldsOf } from '../../../lib/data/plain-data.js'
+
+/**
+ * After each event, chokidar lists the directory and stats every entry, which no option turns off. With 5,000 files
+ * that delays a change by about 100 ms, so a directory with more entries than this is passed on to `fs.watch`.
+ */
+const maxListedEntries = 100
+
+/** A watch on one directory. It ends when that directory is deleted or moved. */
+export interface DirectoryWatch {
+  /** Resolves when the watch is established or closed. */
+  readonly ready: Promise<void>
+  close(): Promise<void>
+}
+
+/**
+ * Calls `on` with the name of each entry that is added, changed, moved or removed directly in a directory, or with
+ * undefined if the system reports no name. Calls `failed` if the directory cannot be watched.
+ */
+export function watchDirectory(
+  directory: string,
+  on: (name: string | undefined) => void,
+  failed: (error: unknown) => void,
+): DirectoryWatch {
+  const ready = deferred()
+  const entries = new Set<string>()
+  let isClosed = false
+  let native: fs.FSWatcher | undefined
+  const report = (_event: unknown, name: unknown): void => {
+    on(typeof name === 'string' ? name : undefined)
+  }
+  const useNativeWatch = (): void => {
+    if (isClosed) return
+    try {
+      native = fs.watch(directory, report).on('error', failed)
+    } catch (error) {
+      failed(error)
+    }
+    ready.resolve()
+    watcher.close().catch(failed)
+  }
+  // The names in the raw events are enough, so chokidar ignores the entries themselves.
+  const ignored = (path: string): boolean => {
+    if (path === directory) return false
+    if (entries.size < maxListedEntries && entries.add(path).size === maxListedEntries) useNativeWatch()
+    return true
+  }
+  const watcher = new FSWatcher({ ignoreInitial: true, atomic: false, ignored })
+  watcher.on('raw', (event, name, details) => {
+    if (fieldsOf(details).watchedPath === directory) report(event, name)
+  })
+  watcher.on('error', failed).once('ready', () => {
+    ready.resolve()
+  })
+  watcher.add(directory)
+  return {
+    ready: ready.promise,
+    close: () => {
+      // A watcher that is closed early never becomes ready.
+      ready.resolve()
+      isClosed = true
+      native?.close()
+      return watcher.close()
+    },
+  }
+}

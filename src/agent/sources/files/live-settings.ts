@@ -1,0 +1,46 @@
+import { isDeepStrictEqual } from 'node:util'
+import { isObject } from '../../../lib/data/plain-data.js'
+import { settingsDifference, type NeedsRestart, type Origin, type Settings } from '../../../config/index.js'
+
+/** The result of applying reloaded settings to the running ones. */
+export interface SettingsUpdate {
+  /** The running settings with the reloadable changes applied. The same object if nothing changed. */
+  readonly settings: Settings
+  /** Dotted keys that took effect. */
+  readonly live: readonly string[]
+  readonly needsRestart: readonly NeedsRestart[]
+}
+
+/** Applies the reloadable settings and leaves the rest unchanged until a restart. */
+export function applyLiveSettings(
+  running: Settings,
+  wanted: Settings,
+  origin: (key: string) => Origin | undefined,
+): SettingsUpdate {
+  const { live, needsRestart } = settingsDifference(running, wanted, origin)
+  if (live.length === 0) return { settings: running, live, needsRestart }
+  if (needsRestart.length === 0) return { settings: wanted, live, needsRestart }
+  let settings = running
+  for (const path of differingPaths(running, wanted, [])) {
+    const trial = withValue(settings, path, valueAt(wanted, path)) as Settings
+    // Try each difference separately, since only `config` knows which settings need a restart.
+    if (settingsDifference(settings, trial, () => undefined).needsRestart.length === 0) settings = Object.freeze(trial)
+  }
+  return { settings, live, needsRestart }
+}
+
+/** Returns the deepest paths at which two values differ. Maps with different keys differ as a whole. */
+function differingPaths(a: unknown, b: unknown, path: readonly string[]): readonly (readonly string[])[] {
+  if (isDeepStrictEqual(a, b)) return []
+  if (!isObject(a) || !isObject(b) || !isDeepStrictEqual(Object.keys(a).sort(), Object.keys(b).sort())) return [path]
+  return Object.keys(a).flatMap(key => differingPaths(a[key], b[key], [...path, key]))
+}
+
+const valueAt = (value: unknown, path: readonly string[]): unknown =>
+  path.reduce<unknown>((branch, key) => (isObject(branch) ? branch[key] : undefined), value)
+
+/** Returns a copy with the value at one path replaced. Other branches are shared. */
+function withValue(branch: unknown, [key, ...rest]: readonly string[], value: unknown): unknown {
+  if (key === undefined || !isObject(branch)) return value
+  return { ...branch, [key]: withValue(branch[key], rest, value) }
+}

@@ -1,0 +1,298 @@
+import { statSync } from 'node:fs'
+import type { Clock, Timer } from '../../../lib/async/clock.js'
+import { deferred, type Deferred } from '../../../lib/async/deferred.js'
+import { errorMessage } from '../../../lib/errors.js'
+import type { ConfigLoad, DeclaredChange, Diagnostic, LoadedFile, Origin, Settings } from '../../../config/index.js'
+import type { Logger, Metrics } from '../../../lib/telemetry/index.js'
+import type { PlanReport, ReloadReport, ReloadSummary } from '../../api.js'
+import { compareDeclared } from '../compare-declared.js'
+import { applyLiveSettings, type SettingsUpdate } from './live-settings.js'
+import type { LocalState } from '../../local-state.js'
+import { RecentReloads } from './recent-reloads.js'
+import { measureBrokenFiles } from './broken-files.js'
+import { ReloadLog } from './reload-log.js'
+import type { Loaded } from './reload-log.js'
+import { fileKind } from './kind.js'
+import type { UpdateSource } from '../source.js'
+import { diagnosticIdentity, FirstSeenTracker, pendingRestartIdentity } from './first-seen.js'
+
+/** The part of `ConfigSource` that reloads use. */
+export interface ConfigReader {
+  /** `now` is in monotonic milliseconds and delays removals from changed HCL files; see {@link ConfigLoad.waiting}. */
+  load(changed?: ReadonlySet<string>, now?: number): ConfigLoad
+  /** Like `load`, but does not update the last valid content of any file. */
+  preview(): ConfigLoad
+}
+
+/** The load at startup. `at` is its start time in Unix milliseconds and `took` its duration in milliseconds. */
+export interface InitialLoad {
+  readonly load: ConfigLoad
+  readonly at: number
+  readonly took: number
+}
+
+/** See {@link ReloaderDependencies.readNamedFiles}. */
+export type NamedFiles = (settings: Settings, origin: (key: string) => Origin | undefined) => readonly Diagnostic[]
+
+export interface ReloaderDependencies {
+  readonly source: ConfigReader
+  readonly initial: InitialLoad
+  readonly local: LocalState
+  /** The initial settings. The daemon may have filled in values, such as ports that the OS assigned. */
+  readonly settings: Settings
+  /** Called when new settings take effect. */
+  readonly onSettings: (settings: Settings) => void
+  /**
+   * Rereads the files that settings refer to, such as certificates, and returns their diagnostics. Called on every
+   * reload. `origin` returns the position that sets a key.
+   */
+  readonly readNamedFiles?: NamedFiles | undefined
+  /** Called with the report of each reload, before its promise resolves. */
+  readonly onReload?: (report: ReloadReport) => void
+  /** Resolves when the changes have been synced to the catalog. */
+  readonly pushed: () => Promise<void>
+  readonly clock: Clock
+  readonly log: Logger
+  readonly metrics: Metrics
+}
+
+type Cause = ReloadReport['cause']
+
+/** A pending reload of some or all files. */
+interface Request {
+  cause: Cause
+  changed: Set<string> | 'everything'
+  readonly done: Deferred<ReloadReport>
+}
+
+/** An invalid file modified within this many milliseconds may be partially written. */
+const writingMs = 100
+/** Maximum reads of a file that keeps changing before its errors are reported. */
+const maxReadAttempts = 10
+
+/**
+ * Reloads the configuration: reads the changed files and applies only the difference. An invalid file never removes
+ * anything, since the source falls back to its last valid content.
+ */
+export class Reloader {
+  readonly #deps: ReloaderDependencies
+  readonly #log: ReloadLog
+  #update: UpdateSource = () => []
+  #load: ConfigLoad
+  #settings: Settings
+  /** The initially loaded settings. Getting the same object again means that no file changed them. */
+  #compared: Settings | undefined
+  #last: ReloadReport
+  readonly #recent = new RecentReloads()
+  readonly #diagnostics = new FirstSeenTracker(diagnosticIdentity)
+  readonly #restarts = new FirstSeenTracker(pendingRestartIdentity)
+  #waiting: Request | undefined
+  #working: Promise<unknown> = Promise.resolve()
+  #busy = false
+  #closed = false
+  /** Timer for pending removals from HCL files. */
+  #settling: Timer | undefined
+
+  constructor(deps: ReloaderDependencies) {
+    this.#deps = deps
+    this.#log = new ReloadLog(deps.log, deps.metrics)
+    this.#load = deps.initial.load
+    this.#settings = deps.settings
+    this.#compared = deps.initial.load.settings
+    this.#last = this.#report(1, 'start', deps.initial.at, deps.initial.took, this.#load, [], unchanged(this.#settings))
+    this.#recent.add(this.#last)
+    measureBrokenFiles(deps.metrics, deps.clock, () => this.#last)
+  }
+
+  get settings(): Settings {
+    return this.#settings
+  }
+  get load(): ConfigLoad {
+    return this.#load
+  }
+  get files(): readonly LoadedFile[] {
+    return this.#load.files
+  }
+  get last(): ReloadReport {
+    return this.#last
+  }
+  /** Recent reloads, newest first. */
+  get recent(): readonly ReloadSummary[] {
+    return this.#recent.all
+  }
+
+  /** Declares the current entries through `update`, and those of every later reload. */
+  start(update: UpdateSource): void {
+    this.#update = update
+    update(this.#load.declared)
+    this.#log.tell(this.#last, loadedBy(this.#load))
+  }
+
+  /**
+   * Reloads after any reload in progress. Queued requests share one reload and its report. `changed` limits the reload
+   * to those files. Config errors go in the report; the promise rejects only on internal errors.
+   */
+  reload(cause: Exclude<Cause, 'start'>, changed?: ReadonlySet<string>): Promise<ReloadReport> {
+    if (this.#waiting === undefined) this.#waiting = request(cause)
+    const waiting = this.#waiting
+    if (waiting.cause === 'file') waiting.cause = cause
+    if (changed === undefined) waiting.changed = 'everything'
+    else if (waiting.changed !== 'everything') for (const path of changed) waiting.changed.add(path)
+    if (!this.#busy) this.#next()
+    return waiting.done.promise
+  }
+
+  /** Reloads the given files without waiting. An internal error is logged. */
+  reloadInBackground(changed: ReadonlySet<string>): void {
+    this.reload('file', changed).catch((error: unknown) => {
+      this.#deps.log.error('a reload failed', { error: errorMessage(error) })
+    })
+  }
+
+  /** Returns what a reload would change, without applying it. */
+  async plan(): Promise<PlanReport> {
+    await this.#working
+    const load = this.#deps.source.preview()
+    const { live, needsRestart } = this.#step(load)
+    const { changes, missing } = compareDeclared(
+      fileKind,
+      this.#load.declared,
+      load.declared,
+      this.#deps.local,
+      () => true,
+    )
+    const { diagnostics, files } = load
+    return { changes: [...changes, ...missing], settings: live, needsRestart, diagnostics, files }
+  }
+
+  /** Stops starting reloads and resolves when the current one has finished. */
+  async close(): Promise<void> {
+    this.#closed = true
+    this.#settling?.cancel()
+    this.#waiting?.done.resolve(Promise.resolve(this.#last))
+    this.#waiting = undefined
+    await this.#working
+  }
+
+  #next(): void {
+    const next = this.#waiting
+    this.#waiting = undefined
+    if (next === undefined || this.#closed) return
+    this.#busy = true
+    const work = this.#perform(next)
+    next.done.resolve(work)
+    this.#working = work
+      .catch(() => undefined)
+      .then(() => {
+        this.#busy = false
+        this.#next()
+      })
+  }
+
+  async #perform({ cause, changed }: Request): Promise<ReloadReport> {
+    const { clock, pushed } = this.#deps
+    const at = clock.now()
+    const started = clock.monotonic()
+    const paths = changed === 'everything' ? undefined : changed
+    const load = paths === undefined ? this.#deps.source.load() : await this.#loadWritten(paths)
+    const step = this.#step(load)
+    const changes = this.#update(load.declared, file => paths?.has(file) ?? true)
+    this.#load = load
+    this.#settleLater(load)
+    if (step.settings !== this.#settings) {
+      this.#settings = step.settings
+      this.#deps.onSettings(step.settings)
+    }
+    const further = this.#deps.readNamedFiles?.(step.settings, key => load.settingOrigin(key)) ?? []
+    const took = clock.monotonic() - started
+    const report = this.#report(this.#last.number + 1, cause, at, took, load, changes, step, further)
+    this.#last = report
+    this.#recent.add(report)
+    this.#log.tell(report, loadedBy(load))
+    this.#deps.onReload?.(report)
+    // Only an explicit reload waits for the sync. The next file change may arrive before a slow catalog responds.
+    if (cause !== 'file') await pushed()
+    return report
+  }
+
+  /**
+   * Reads changed files. An invalid file that was just modified may be partially written, so it is read again before
+   * its error is reported.
+   */
+  async #loadWritten(paths: ReadonlySet<string>): Promise<ConfigLoad> {
+    for (let looks = 1; ; looks++) {
+      const load = this.#deps.source.load(paths, this.#deps.clock.monotonic())
+      const young = Math.max(
+        ...load.diagnostics.flatMap(({ severity, at }) =>
+          severity === 'error' && at !== undefined && paths.has(at.file) ? writingMs - this.#age(at.file) : [],
+        ),
+        0,
+      )
+      if (young <= 0 || looks >= maxReadAttempts || this.#closed) return load
+      await new Promise<void>(resolve => {
+        this.#deps.clock.after(young, resolve)
+      })
+    }
+  }
+
+  /** Schedules another reload for when the pending removals are due. */
+  #settleLater({ waiting }: ConfigLoad): void {
+    const { clock } = this.#deps
+    this.#settling?.cancel()
+    this.#settling = undefined
+    if (waiting.length === 0 || this.#closed) return
+    const due = Math.min(...waiting.map(({ at }) => at))
+    this.#settling = clock.after(Math.max(due - clock.monotonic(), 1), () => {
+      this.reloadInBackground(new Set(waiting.map(({ path }) => path)))
+    })
+  }
+
+  #age(file: string): number {
+    const written = statSync(file, { throwIfNoEntry: false })?.mtimeMs
+    // A modification time in the future comes from a wrong clock, not from a file being written.
+    const age = written === undefined ? writingMs : this.#deps.clock.now() - written
+    return age < 0 ? writingMs : age
+  }
+
+  #step(load: ConfigLoad): SettingsUpdate {
+    if (load.settings === undefined || load.settings === this.#compared) return unchanged(this.#settings)
+    return applyLiveSettings(this.#settings, load.settings, key => load.settingOrigin(key))
+  }
+
+  #report(
+    number: number,
+    cause: Cause,
+    at: number,
+    took: number,
+    load: ConfigLoad,
+    changes: readonly DeclaredChange[],
+    step: SettingsUpdate,
+    further: readonly Diagnostic[] = [],
+  ): ReloadReport {
+    const diagnostics = [...load.diagnostics, ...further]
+    const failed = diagnostics.some(({ severity }) => severity === 'error')
+    return {
+      number,
+      cause,
+      at,
+      took,
+      outcome: load.settingsRefused ? 'refused' : failed ? 'partly' : 'applied',
+      changes,
+      settings: step.live,
+      needsRestart: this.#restarts.look(step.needsRestart, at),
+      diagnostics: this.#diagnostics.look(diagnostics, at),
+      files: load.files,
+      removalsWait: load.waiting.map(({ path }) => path),
+    }
+  }
+}
+
+const loadedBy = ({ files }: ConfigLoad): Loaded => ({
+  files,
+  services: files.reduce((sum, { services }) => sum + services, 0),
+  checks: files.reduce((sum, { checks }) => sum + checks, 0),
+})
+
+const unchanged = (settings: Settings): SettingsUpdate => ({ settings, live: [], needsRestart: [] })
+
+const request = (cause: Cause): Request => ({ cause, changed: new Set(), done: deferred() })

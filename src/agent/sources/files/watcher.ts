@@ -1,0 +1,256 @@
+import { readdirSync } from 'node:fs'
+import { basename, dirname, join } from 'node:path'
+import type { Clock, Timer } from '../../../lib/async/clock.js'
+import { errorMessage } from '../../../lib/errors.js'
+import { addTo } from '../../../lib/data/grouped.js'
+import { nextTurn } from '../../../lib/async/next-turn.js'
+import type { Logger } from '../../../lib/telemetry/index.js'
+import { ChangeDebouncer } from './change-debouncer.js'
+import { watchDirectory, type DirectoryWatch } from './directory-watch.js'
+import { FileSignatures } from './file-signatures.js'
+import { followLinks, type Chain } from './link-chain.js'
+import { FilePoller } from './file-poller.js'
+
+/** A config file, or a directory of config files (not recursive). */
+export interface WatchTarget {
+  readonly path: string
+  readonly kind: 'file' | 'directory'
+}
+
+export interface WatcherDependencies {
+  readonly targets: readonly WatchTarget[]
+  readonly isConfigFile: (name: string) => boolean
+  /** Called with the paths (directory as given, joined with the name) that were added, changed or removed. */
+  readonly onChange: (changed: ReadonlySet<string>) => void
+  readonly clock: Clock
+  readonly log: Logger
+}
+
+/** Files checked per slice at startup. Takes under a millisecond, so the event loop is not blocked. */
+const sliceSize = 100
+/** Maximum directories watched for symlinked files. Beyond this, only polling finds their changes. */
+const maxLinkDirectories = 128
+
+/**
+ * Detects changes to config files. Uses native watches on directories (never on files, whose inodes editors replace),
+ * including those that contain symlinks on the path. Each event costs one stat, regardless of directory size. Slow
+ * polling catches what the watches miss: bind mounts, hard links and network file systems.
+ */
+export class ConfigWatcher {
+  readonly #deps: WatcherDependencies
+  readonly #signatures = new FileSignatures()
+  readonly #debouncer: ChangeDebouncer
+  readonly #watches = new Map<string, DirectoryWatch>()
+  /** Relevant names by real directory: symlinks on the path to a target or linked file, and target files. */
+  #linkEntries = new Map<string, Set<string>>()
+  /** Target directories by real path. */
+  #directories = new Map<string, string[]>()
+  #chains = new Map<string, Chain>()
+  #recheckDue: Timer | undefined
+  #poller: FilePoller | undefined
+  #staleWatches = new Set<string>()
+  #started = false
+  #closed = false
+
+  constructor(deps: WatcherDependencies) {
+    this.#deps = deps
+    this.#debouncer = new ChangeDebouncer(deps.clock, path => this.#signatures.has(path), deps.onChange)
+  }
+
+  /**
+   * Resolves when the watches are established. `read` lists the files present when the configuration was read, starting
+   * at `since` (Unix milliseconds). Changes made since then are reported.
+   */
+  async start(read: Iterable<string>, since: number): Promise<void> {
+    await this.#inSlices(this.#everyFile(), path => {
+      this.#signatures.look(path)
+    })
+    this.#rewire()
+    await Promise.all([...this.#watches.values()].map(watch => watch.ready))
+    const before = new Set(read)
+    await this.#inSlices(new Set([...this.#everyFile(), ...before, ...this.#signatures.known.keys()]), path => {
+      // File timestamps have a granularity of up to 10 ms.
+      const moved = (this.#signatures.changedAt(path) ?? 0) >= since - 10
+      if (!this.#checkFile(path) && (moved || before.has(path) !== this.#signatures.has(path)))
+        this.#debouncer.add(path)
+    })
+    this.#started = true
+    if (this.#closed) return
+    this.#poller = new FilePoller(this.#deps.clock, {
+      known: this.#signatures.known,
+      look: path => {
+        this.#checkFile(path)
+      },
+      roundEnded: () => {
+        for (const path of this.#everyFile()) if (!this.#signatures.has(path)) this.#checkFile(path)
+        this.#recheckMoved()
+      },
+    })
+  }
+
+  async close(): Promise<void> {
+    this.#closed = true
+    this.#recheckDue?.cancel()
+    this.#poller?.close()
+    this.#debouncer.close()
+    const watches = [...this.#watches.values()]
+    this.#watches.clear()
+    await Promise.all(watches.map(watch => watch.close()))
+  }
+
+  /** Yields to the event loop after each slice. */
+  async #inSlices(paths: Iterable<string>, run: (path: string) => void): Promise<void> {
+    let done = 0
+    for (const path of paths) {
+      if (++done % sliceSize === 0) await nextTurn()
+      if (this.#closed) return
+      run(path)
+    }
+  }
+
+  #event(directory: string, name: string | undefined): void {
+    if (this.#closed) return
+    const targets = this.#directories.get(directory) ?? []
+    const isHolder = name === undefined || this.#linkEntries.get(directory)?.has(name) === true
+    if (name !== undefined && this.#deps.isConfigFile(name))
+      for (const target of targets) this.#checkFile(join(target, name))
+    // inotify reports the directory's own name when it is deleted or moved.
+    if (isHolder || (targets.length > 0 && name === basename(directory))) this.#recheckSoon()
+  }
+
+  /** Checks a file and queues any change. Returns whether it changed. */
+  #checkFile(path: string): boolean {
+    const wasLink = this.#signatures.isLink(path)
+    const verdict = this.#signatures.look(path)
+    if (verdict === 'same') return false
+    if (verdict === 'gone') this.#debouncer.remove(path)
+    else this.#debouncer.add(path)
+    if (wasLink || this.#signatures.isLink(path)) this.#recheckSoon()
+    return true
+  }
+
+  /** Schedules a recheck after a symlink or directory was replaced. A burst of events causes only one. */
+  #recheckSoon(): void {
+    this.#recheckDue ??= this.#deps.clock.after(2, () => {
+      this.#recheckDue = undefined
+      this.#recheck()
+    })
+  }
+
+  #recheck(): void {
+    const before = this.#chains
+    const renewed = this.#staleWatches.size > 0
+    this.#rewire()
+    const moved =
+      renewed || this.#deps.targets.some(({ path }) => before.get(path)?.real !== this.#chains.get(path)?.real)
+    if (moved) this.#checkAllFiles()
+    else for (const path of [...this.#linkedFiles(), ...this.#targetFiles()]) this.#checkFile(path)
+  }
+
+  /** Adds the watches that are needed and removes the rest. */
+  #rewire(): void {
+    if (this.#closed) return
+    const memo = new Map<string, Chain>()
+    this.#linkEntries = new Map()
+    this.#directories = new Map()
+    this.#chains = new Map(this.#deps.targets.map(({ path }) => [path, followLinks(path, memo)]))
+    for (const { path, kind } of this.#deps.targets) {
+      const chain = this.#chains.get(path)
+      if (chain === undefined) continue
+      this.#hold(chain, kind)
+      if (kind === 'directory' && chain.real !== undefined) addTo(this.#directories, chain.real, path)
+    }
+    for (const path of this.#linkedFiles())
+      if (this.#linkEntries.size < maxLinkDirectories) this.#hold(followLinks(path, memo), 'file')
+    const wanted = new Set([...this.#linkEntries.keys(), ...this.#directories.keys()])
+    for (const [directory, watch] of this.#watches) {
+      // A watch follows the inode: a directory that was deleted and created again needs a new one.
+      if (wanted.has(directory) && !this.#staleWatches.has(directory)) continue
+      this.#watches.delete(directory)
+      watch.close().catch((error: unknown) => {
+        this.#deps.log.debug('closing a watch failed', { directory, error: errorMessage(error) })
+      })
+    }
+    this.#staleWatches.clear()
+    for (const directory of wanted) if (!this.#watches.has(directory)) this.#watch(directory)
+  }
+
+  #hold(chain: Chain, kind: WatchTarget['kind']): void {
+    const ends =
+      chain.real === undefined
+        ? []
+        : kind === 'file'
+          ? [{ directory: dirname(chain.real), name: basename(chain.real) }]
+          : []
+    for (const { directory, name } of [...chain.holders, ...ends]) {
+      const names = this.#linkEntries.get(directory)
+      if (names === undefined) this.#linkEntries.set(directory, new Set([name]))
+      else names.add(name)
+    }
+  }
+
+  #watch(directory: string): void {
+    const { log } = this.#deps
+    const watch = watchDirectory(
+      directory,
+      name => {
+        if (name === basename(directory)) this.#staleWatches.add(directory)
+        this.#event(directory, name)
+      },
+      error => {
+        log.warn('cannot watch a directory; falling back to polling', {
+          directory,
+          error: errorMessage(error),
+        })
+      },
+    )
+    this.#watches.set(directory, watch)
+    // Changes made before the watch was established cause no event.
+    void watch.ready.then(() => {
+      if (this.#started && this.#watches.get(directory) === watch) this.#checkAllFiles()
+    })
+  }
+
+  #checkAllFiles(): void {
+    for (const path of new Set([...this.#everyFile(), ...this.#signatures.known.keys()])) this.#checkFile(path)
+  }
+
+  /**
+   * Detects a target that resolves differently without any event, for example because a parent directory was moved or
+   * created.
+   */
+  #recheckMoved(): void {
+    const memo = new Map<string, Chain>()
+    const moved = this.#deps.targets.some(({ path }) => followLinks(path, memo).real !== this.#chains.get(path)?.real)
+    if (moved) this.#recheck()
+  }
+
+  #everyFile(): readonly string[] {
+    return this.#deps.targets.flatMap(({ path, kind }) =>
+      kind === 'file' ? [path] : filesIn(path, this.#deps.isConfigFile),
+    )
+  }
+
+  #linkedFiles(): readonly string[] {
+    return this.#signatures.links()
+  }
+
+  #targetFiles(): readonly string[] {
+    return this.#deps.targets.flatMap(({ path, kind }) => (kind === 'file' ? [path] : []))
+  }
+}
+
+function filesIn(directory: string, isConfigFile: (name: string) => boolean): readonly string[] {
+  // Join the directory only once, since there may be thousands of names.
+  const before = join(directory, ' ').slice(0, -1)
+  return namesIn(directory).flatMap(name => (isConfigFile(name) ? before + name : []))
+}
+
+function namesIn(directory: string): readonly string[] {
+  try {
+    return readdirSync(directory)
+  } catch {
+    // The directory is missing or unreadable. Checking its known files reports them as gone.
+    return []
+  }
+}

@@ -1,0 +1,98 @@
+import type { CheckData, NodeData, ServiceData, SyncRefusal, SyncRequest } from '../../catalog/index.js'
+import type { EntryTokens, TokenBatch } from './entry-tokens.js'
+import { entryName, type SyncDenials } from './denial-log.js'
+
+/** Batches that can be sent concurrently, by token. */
+class Wave {
+  readonly #parts = new Map<
+    string,
+    {
+      readonly put: { readonly services: ServiceData[]; readonly checks: CheckData[] }
+      readonly remove: { readonly services: string[]; readonly checks: string[] }
+    }
+  >()
+
+  of(token: string) {
+    const standing = this.#parts.get(token)
+    if (standing !== undefined) return standing
+    const part = { put: { services: [], checks: [] }, remove: { services: [], checks: [] } }
+    this.#parts.set(token, part)
+    return part
+  }
+
+  portions(node: NodeData, agentToken: string): readonly TokenBatch[] {
+    return [...this.#parts].map(([token, part]) => ({
+      token,
+      changes: { node, ...(token !== agentToken && { skipNodeUpdate: true }), ...part },
+    }))
+  }
+}
+
+/**
+ * Changes by the tokens that they go with, in waves that have to go one after the other: the node and its checks, then
+ * services with their checks, then checks whose token is not that of their service, and removals last, with the
+ * agent's token. Where all go
+ * with the agent's own token, as without access control, they stay as they are.
+ * @param withNode whether the node's own entry has to be written
+ */
+export function batchByToken(
+  changes: SyncRequest,
+  tokens: Pick<EntryTokens, 'agent' | 'service' | 'check'>,
+  withNode: boolean,
+): readonly (readonly TokenBatch[])[] {
+  const { node, put, remove } = changes
+  const { agent } = tokens
+  const isPlain =
+    put.services.every(({ id }) => tokens.service(id) === agent)
+    && put.checks.every(({ id }) => tokens.check(id) === agent)
+  if (isPlain) return [[{ token: agent, changes }]]
+  const [ofNode, ofServices, others, removals] = [new Wave(), new Wave(), new Wave(), new Wave()]
+  if (withNode) ofNode.of(agent)
+  const used = new Map<string, string>()
+  for (const service of put.services) {
+    const token = tokens.service(service.id)
+    used.set(service.id, token)
+    ofServices.of(token).put.services.push(service)
+  }
+  for (const check of put.checks) {
+    const token = tokens.check(check.id)
+    const wave = check.serviceId === '' ? ofNode : used.get(check.serviceId) === token ? ofServices : others
+    wave.of(token).put.checks.push(check)
+  }
+  for (const id of remove.services) removals.of(agent).remove.services.push(id)
+  for (const id of remove.checks) removals.of(agent).remove.checks.push(id)
+  return [ofNode, ofServices, others, removals].map(wave => wave.portions(node, agent)).filter(wave => wave.length > 0)
+}
+
+/**
+ * A second attempt at denied changes with another token. The agent's token reports the health of a service whose own
+ * token is gone. A removal falls back to the entry's token, for agents that have none of their own.
+ */
+export function fallbackPortions(
+  { node, put, remove }: SyncRequest,
+  tokens: Pick<EntryTokens, 'agent' | 'check' | 'previous'>,
+  refused: readonly SyncRefusal[],
+  earlier: Pick<SyncDenials, 'has'>,
+): readonly TokenBatch[] {
+  const { agent } = tokens
+  const deniedIds = (kind: SyncRefusal['kind']) => new Set(refused.filter(one => one.kind === kind).map(one => one.id))
+  const [services, checks] = [deniedIds('service'), deniedIds('check')]
+  const written = new Set(put.services.map(({ id }) => id))
+  const isDenied = (id: string): boolean =>
+    written.has(id) ? services.has(id) : earlier.has(entryName({ kind: 'service', id }))
+  const wave = new Wave()
+  for (const check of put.checks) {
+    // A passing status must not vouch for an older definition of the service that the catalog still has.
+    const isOutdated = check.status === 'passing' && isDenied(check.serviceId)
+    if (checks.has(check.id) && !isOutdated && tokens.check(check.id) !== agent) wave.of(agent).put.checks.push(check)
+  }
+  for (const id of remove.services) {
+    const token = tokens.previous('service', id)
+    if (services.has(id) && token !== agent) wave.of(token).remove.services.push(id)
+  }
+  for (const id of remove.checks) {
+    const token = tokens.previous('check', id)
+    if (checks.has(id) && token !== agent) wave.of(token).remove.checks.push(id)
+  }
+  return wave.portions(node, agent)
+}

@@ -1,0 +1,63 @@
+import type { SyncRefusal, SyncRequest } from '../../catalog/index.js'
+import { grouped } from '../../lib/data/grouped.js'
+import type { Logger } from '../../lib/telemetry/index.js'
+
+/** Maximum entries listed in one log line. The rest are counted. */
+const namedEntries = 20
+
+export const entryName = ({ kind, id }: Pick<SyncRefusal, 'kind' | 'id'>): string => `${kind} ${id}`
+
+/** The services and checks of a request, named by {@link entryName}. */
+export const entryNames = ({ put, remove }: SyncRequest): readonly string[] => [
+  ...[...put.services.map(({ id }) => id), ...remove.services].map(id => entryName({ kind: 'service', id })),
+  ...[...put.checks.map(({ id }) => id), ...remove.checks].map(id => entryName({ kind: 'check', id })),
+]
+
+/**
+ * Tracks local entries whose sync was denied by ACLs. Every full sync retries them, and each is logged only once per
+ * reason.
+ */
+export class SyncDenials {
+  readonly #log: Logger
+  readonly #denied = new Map<string, SyncRefusal>()
+
+  constructor(log: Logger) {
+    this.#log = log
+  }
+
+  get count(): number {
+    return this.#denied.size
+  }
+
+  get all(): readonly SyncRefusal[] {
+    return [...this.#denied.values()]
+  }
+
+  /** Whether the last sync of an entry, such as `service web`, was denied. */
+  has(entry: string): boolean {
+    return this.#denied.has(entry)
+  }
+
+  /**
+   * Records the outcome of a write.
+   * @param tried `all` after a full comparison, which has tried every entry that still differs
+   */
+  settle(tried: SyncRequest | 'all', refused: readonly SyncRefusal[]): void {
+    if (refused.length === 0 && this.#denied.size === 0) return
+    // The first reason for an entry is the cause: the node is denied to its own token before it is to any other.
+    const first = [...grouped(refused, entryName).values()].flatMap(same => same.slice(0, 1))
+    const news = first.filter(one => this.#denied.get(entryName(one))?.reason !== one.reason)
+    const names = tried === 'all' ? [...this.#denied.keys()] : entryNames(tried)
+    const ended = names.filter(entry => this.#denied.delete(entry))
+    for (const one of first) this.#denied.set(entryName(one), one)
+    for (const [reason, entries] of grouped(news, one => one.reason))
+      this.#log.warn('sync of local entries was denied by ACLs', { ...named(entries.map(entryName)), reason })
+    const taken = ended.filter(entry => !this.#denied.has(entry))
+    if (taken.length > 0) this.#log.info('synced local entries that were previously denied', named(taken))
+  }
+}
+
+const named = (entries: readonly string[]) => ({
+  entries: entries.slice(0, namedEntries),
+  ...(entries.length > namedEntries && { more: entries.length - namedEntries }),
+})

@@ -1,0 +1,49 @@
+import type { SyncRefusal } from '../../catalog/index.js'
+import { isIdentityName } from '../../acl/model/identity-names.js'
+import type { LocalReads, SyncDenial } from '../api.js'
+import type { EntryOrigin } from '../sources/source.js'
+import type { EntryTokens } from './entry-tokens.js'
+
+interface Context {
+  readonly local: LocalReads
+  readonly tokens: Pick<EntryTokens, 'hasOwn'>
+  readonly node: string
+  readonly datacenter: string
+}
+
+const renewTokens = 'muster acl agent-tokens'
+
+/** Adds to a server's denial what the agent knows of the entry, and the command that fixes it. */
+export function describeDenial(refusal: SyncRefusal, context: Context): SyncDenial {
+  const { local, tokens, node } = context
+  const { kind, id, reason } = refusal
+  const check = kind === 'check' ? local.checks().get(id) : undefined
+  const service = local.services().get(kind === 'service' ? id : (check?.serviceId ?? ''))
+  const name = service?.definition.name ?? ''
+  const origin = (check ?? service)?.origin
+  const permission =
+    refusal.permission
+    ?? (name === '' ? `node:write on ${JSON.stringify(node)}` : `service:write on ${JSON.stringify(name)}`)
+  // `agent-tokens` replaces the tokens of the node and of services in files, but not the default token.
+  const usesAgentTokens =
+    kind === 'node' || (!tokens.hasOwn(kind, id) && service?.origin.source.defaultToken !== 'default')
+  const fix =
+    usesAgentTokens || (name !== '' && permission.startsWith('node:'))
+      ? renewTokens
+      : ownTokenFix(refusal, grantFor(name, context), origin)
+  return { kind, id, service: name, origin, permission, reason, fix }
+}
+
+/** The flag of `acl token` that grants write permission on a service, or on the node for ''. */
+function grantFor(service: string, { node, datacenter }: Context): string {
+  if (!isIdentityName(service || node)) return 'policy-name POLICY'
+  return service === '' ? `node-identity ${node}:${datacenter}` : `service-identity ${service}`
+}
+
+/** The fix for an entry that is synced with a token of its own. */
+function ownTokenFix({ accessor = '' }: SyncRefusal, grant: string, origin: EntryOrigin | undefined): string {
+  if (accessor !== '') return `muster acl token update -id ${accessor} -append-${grant} && muster reload`
+  const use =
+    origin?.source.isDeclarative === true ? `set it as "token" in the ${origin.source.name}` : 'register again with it'
+  return `muster acl token create -${grant}  # then ${use}`
+}

@@ -1,0 +1,378 @@
+import type { NodeContents, NodeData, SyncRefusal, SyncRequest, SyncTarget } from '../../catalog/index.js'
+import type { Clock, Timer } from '../../lib/async/clock.js'
+import { deferred, type Deferred } from '../../lib/async/deferred.js'
+import { MusterError, errorMessage } from '../../lib/errors.js'
+import { serfHealthCheckId } from '../../catalog/model/health.js'
+import { DeduplicatingLog, type Counter, type Logger, type Metrics } from '../../lib/telemetry/index.js'
+import type { SyncDenial } from '../api.js'
+import { checkData, serviceData } from './catalog-data.js'
+import { DeferredOutputs } from './deferred-outputs.js'
+import { EntryTokens, type AgentEntryTokens } from './entry-tokens.js'
+import type { LocalChange, LocalState } from '../local-state.js'
+import { compare, isEmpty, sameNode, type Correction, type ServersService } from './compare.js'
+import { describeDenial } from './denials.js'
+import { SyncLag } from './lag.js'
+import { SyncDenials } from './denial-log.js'
+import { isWorking, next, type SyncEvent, type SyncState } from './state.js'
+import { isUnknownToken, writeChanges } from './write.js'
+
+export interface SyncDependencies {
+  readonly local: LocalState
+  readonly target: SyncTarget
+  readonly tokens: AgentEntryTokens
+  /** Returns the desired node entry. */
+  readonly node: () => NodeData
+  /** This server's `consul` service. It is restored when a local service with the same ID is removed. */
+  readonly own: ServersService
+  /**
+   * Returns `check_update_interval` in milliseconds; 0 syncs every output change. A function, since reloads can change
+   * it.
+   */
+  readonly checkUpdateInterval: () => number
+  /** Returns the cluster size. Large clusters run full syncs less often. */
+  readonly members: () => number
+  readonly clock: Clock
+  /** In [0, 1). */
+  readonly random: () => number
+  readonly log: Logger
+  readonly metrics: Metrics
+}
+
+/** Interval plus stagger stays under a minute, so external changes are corrected and logged within that time. */
+const fullInterval = 45_000
+const fullStagger = 15_000
+const retryInterval = 15_000
+const retryStagger = 15_000
+/**
+ * Staggers full syncs when a server returns: over three seconds from `largeCluster` members up, and proportionally less
+ * below.
+ */
+const serverStagger = 3_000
+const largeCluster = 128
+/** Maximum corrections logged individually per full sync. The rest are counted. */
+const loggedCorrections = 50
+
+/**
+ * Anti-entropy: keeps this node's catalog entries equal to the local state. Local changes are pushed immediately,
+ * batched per event loop turn. A full sync every minute reverts external changes.
+ */
+export class Sync {
+  readonly #deps: SyncDependencies
+  readonly #outputs: DeferredOutputs
+  readonly #failures: Counter
+  readonly #corrections: Counter
+  readonly #repeats: DeduplicatingLog
+  readonly #tokens: EntryTokens
+  readonly #denials: SyncDenials
+  readonly #lag: SyncLag
+  #state: SyncState = 'idle'
+  #services = new Set<string>()
+  #checks = new Set<string>()
+  #fullWanted = false
+  #changesWanted = false
+  #syncedFully = false
+  /** Resolves when the next attempt finishes. Created on demand. */
+  #next: Deferred<void> | undefined
+  #working: Promise<void> = Promise.resolve()
+  /** The current or most recent attempt. Under load, attempts run back to back and `#working` never resolves. */
+  #inFlight: Promise<void> = Promise.resolve()
+  #fullTimer: Timer | undefined
+  #subscription: { close(): void } | undefined
+  #announceFirst: (() => void) | undefined
+
+  constructor(deps: SyncDependencies) {
+    this.#deps = deps
+    this.#outputs = new DeferredOutputs(deps, ids => {
+      for (const id of ids) this.#checks.add(id)
+      this.#push()
+    })
+    this.#failures = deps.metrics.counter('sync.failures', 'failed attempts to sync local state to the catalog')
+    this.#repeats = new DeduplicatingLog(deps.log, deps.clock)
+    this.#tokens = new EntryTokens(deps.local, deps.tokens)
+    this.#denials = new SyncDenials(deps.log)
+    this.#lag = new SyncLag(deps.clock)
+    deps.metrics.gauge(
+      'sync.lag_seconds',
+      'age of the oldest local change that is not synced to the catalog',
+      () => this.#lag.seconds,
+    )
+    deps.metrics.gauge('sync.refused', 'local entries whose sync is denied by ACLs', () => this.#denials.count)
+    this.#corrections = deps.metrics.counter(
+      'sync.corrections',
+      'catalog entries of this node that were restored after an external change',
+    )
+  }
+
+  /**
+   * Starts syncing. Resolves when the first full sync is committed, after any number of retries, or on {@link stop}.
+   */
+  start(): Promise<void> {
+    this.#subscribe()
+    const first = new Promise<void>(resolve => {
+      this.#announceFirst = resolve
+    })
+    this.#fire('full-due')
+    return first
+  }
+
+  /** Resolves when all changes so far have been sent, or the attempt has failed and was logged. */
+  pushed(): Promise<void> {
+    if (this.#state === 'stopped') return Promise.resolve()
+    return this.#changesWanted ? (this.#next ??= deferred()).promise : this.#inFlight
+  }
+
+  /** Schedules a full sync within three seconds, for example when a server appears. */
+  soon(): void {
+    const { members, random } = this.#deps
+    this.#scheduleFull(serverStagger * Math.min(1, members() / largeCluster) * random())
+  }
+
+  /** Runs a full sync now, after the node entry or an agent token has changed. */
+  compareNow(): void {
+    // Before the start, the local state is incomplete and a sync would remove the missing entries.
+    if (this.#subscription !== undefined) this.#fire('full-due')
+  }
+
+  /** The entries that the servers denied at the last attempt. */
+  denials(datacenter: string): readonly SyncDenial[] {
+    const context = { local: this.#deps.local, tokens: this.#tokens, node: this.#deps.node().node, datacenter }
+    return this.#denials.all.map(refusal => describeDenial(refusal, context))
+  }
+
+  /** Retries denied entries, if there are any. Resolves when the attempt is over. */
+  retryDenied(): Promise<void> {
+    if (this.#denials.count === 0 || this.#state === 'stopped') return Promise.resolve()
+    const { promise } = (this.#next ??= deferred())
+    this.#fire('full-due')
+    return promise
+  }
+
+  /** Resumes after {@link stop} with a full sync. */
+  resume(): void {
+    if (this.#state !== 'stopped') return
+    this.#state = 'idle'
+    this.#subscribe()
+    this.#fire('full-due')
+  }
+
+  /** Stops syncing and waits for the attempt in flight. */
+  async stop(): Promise<void> {
+    this.#subscription?.close()
+    this.#fullTimer?.cancel()
+    this.#outputs.close()
+    const working = this.#working
+    this.#state = next(this.#state, 'stop')
+    this.#announceFirst?.()
+    this.#next?.resolve()
+    this.#next = undefined
+    await working
+  }
+
+  #subscribe(): void {
+    this.#subscription = this.#deps.local.subscribe(change => {
+      this.#changed(change)
+    })
+  }
+
+  #changed(change: LocalChange): void {
+    if (change.what === 'gone') this.#tokens.left(change.kind, change.id, change.token ?? '')
+    if (change.kind === 'check' && change.what === 'output' && this.#outputs.defer(change.id)) return
+    if (change.kind === 'check') {
+      this.#outputs.forget(change.id)
+      this.#checks.add(change.id)
+    } else this.#services.add(change.id)
+    this.#lag.changed()
+    this.#push()
+  }
+
+  /** Schedules a push that batches all changes of this event loop turn. */
+  #push(): void {
+    if (this.#changesWanted || this.#state === 'stopped') return
+    this.#changesWanted = true
+    setImmediate(() => {
+      if (this.#changesWanted) this.#fire('changes-due')
+    })
+  }
+
+  #fire(event: SyncEvent): void {
+    if (event === 'full-due') this.#fullWanted = true
+    if (isWorking(this.#state)) return
+    this.#state = next(this.#state, event)
+    if (isWorking(this.#state)) this.#working = this.#work()
+  }
+
+  async #work(): Promise<void> {
+    while (isWorking(this.#state)) {
+      const waitedFor = this.#next
+      this.#next = undefined
+      this.#changesWanted = false
+      if (this.#state === 'full') this.#fullWanted = false
+      this.#lag.begin()
+      const attempt = this.#attempt(this.#state === 'full')
+      this.#inFlight = attempt.then(() => undefined)
+      const outcome = await attempt
+      this.#lag.end(outcome)
+      waitedFor?.resolve()
+      this.#state = next(this.#state, outcome)
+      if (outcome === 'failed') this.#scheduleFull(retryInterval + retryStagger * this.#deps.random())
+      if (this.#fullWanted) this.#state = next(this.#state, 'full-due')
+      else if (this.#changesWanted) this.#state = next(this.#state, 'changes-due')
+    }
+  }
+
+  async #attempt(full: boolean): Promise<'succeeded' | 'failed'> {
+    if (full) this.#queueDeniedRemovals()
+    const services = this.#services
+    const checks = this.#checks
+    this.#services = new Set()
+    this.#checks = new Set()
+    try {
+      if (full) await this.#compareAll(services, checks)
+      else {
+        const changes = this.#changes(services, checks)
+        if (!isEmpty(changes)) this.#denials.settle(changes, await this.#write(changes, false))
+      }
+      this.#repeats.over()
+      return 'succeeded'
+    } catch (error) {
+      for (const id of services) this.#services.add(id)
+      for (const id of checks) this.#checks.add(id)
+      this.#failures.add()
+      this.#repeats.tell(
+        isWaiting(error) ? 'warn' : 'error',
+        'failed to sync local state to the catalog; retrying',
+        errorMessage(error),
+        { full, error: errorMessage(error) },
+      )
+      return 'failed'
+    }
+  }
+
+  /** The comparison would miss them where the agent's token cannot read the entry. */
+  #queueDeniedRemovals(): void {
+    const { local } = this.#deps
+    for (const { kind, id } of this.#denials.all) {
+      if (kind === 'service' && !local.services().has(id)) this.#services.add(id)
+      if (kind === 'check' && !local.checks().has(id)) this.#checks.add(id)
+    }
+  }
+
+  async #compareAll(services: ReadonlySet<string>, checks: ReadonlySet<string>): Promise<void> {
+    const { local, target, node, own, clock, random, members, log } = this.#deps
+    const wanted = node()
+    const started = clock.monotonic()
+    const remote = await target.read(wanted.node, this.#tokens.agent).catch(emptyIfUnknownToken)
+    const { changes, corrections, tags } = compare(local, remote, wanted, {
+      ignoreOutput: this.#deps.checkUpdateInterval() > 0,
+      own,
+    })
+    for (const [id, foreign] of tags) if (!services.has(id)) local.adoptTags(id, foreign)
+    const all = union(changes, this.#changes(services, checks))
+    const isNodeRight = sameNode(remote, wanted)
+    // A previously denied entry is not an external change.
+    const isTaken = (entry: string): boolean => !this.#denials.has(entry)
+    const wrong = corrections.filter(({ entry }) => !isOwn(entry, services, checks) && isTaken(entry))
+    this.#denials.settle('all', !isEmpty(all) || !isNodeRight ? await this.#write(all, !isNodeRight) : [])
+    this.#report(
+      wrong.filter(
+        ({ entry, reason }) =>
+          // An entry that ACLs hide from this agent may still exist.
+          isTaken(entry) && !(remote.leftOut === true && reason === 'missing in the catalog'),
+      ),
+    )
+    log.debug('compared this node with the catalog', {
+      written: all.put.services.length + all.put.checks.length,
+      took: Math.round(clock.monotonic() - started) / 1000,
+    })
+    this.#scheduleFull(scale(members()) * (fullInterval + fullStagger * random()))
+    this.#syncedFully = true
+    this.#announceFirst?.()
+    this.#announceFirst = undefined
+  }
+
+  async #write(changes: SyncRequest, withNode: boolean): Promise<readonly SyncRefusal[]> {
+    const context = { target: this.#deps.target, tokens: this.#tokens, refusals: this.#denials }
+    const refused = await writeChanges(context, changes, withNode)
+    this.#tokens.removed(changes.remove)
+    return refused
+  }
+
+  /** Logs corrections. During the first sync, additions are expected and only removals are logged. */
+  #report(corrections: readonly Correction[]): void {
+    const told = this.#syncedFully
+      ? corrections
+      : corrections.filter(({ reason }) => reason === 'registered by someone else')
+    this.#corrections.add(told.length)
+    for (const correction of told.slice(0, loggedCorrections)) {
+      if (this.#syncedFully) this.#deps.log.warn('corrected an entry of this node in the catalog', { ...correction })
+      else
+        this.#deps.log.info('removed an entry of this node that is not declared any more', { entry: correction.entry })
+    }
+    if (told.length > loggedCorrections)
+      this.#deps.log.warn('corrected more entries of this node in the catalog', {
+        count: told.length - loggedCorrections,
+      })
+  }
+
+  #changes(services: ReadonlySet<string>, checks: ReadonlySet<string>): SyncRequest {
+    const { local, own } = this.#deps
+    const node = this.#deps.node()
+    const put: SyncRequest['put'] & { services: unknown[]; checks: unknown[] } = { services: [], checks: [] }
+    const remove = { services: [] as string[], checks: [] as string[] }
+    for (const id of services) {
+      const service = local.services().get(id)
+      if (service === undefined && id === own?.id) put.services.push({ ...own, node: node.node })
+      else if (service === undefined) remove.services.push(id)
+      else put.services.push(serviceData(node.node, service.definition))
+    }
+    for (const id of checks) {
+      if (id === serfHealthCheckId) continue
+      const check = local.checks().get(id)
+      if (check === undefined) remove.checks.push(id)
+      else put.checks.push(checkData(node.node, check))
+    }
+    return { node, put, remove }
+  }
+
+  #scheduleFull(delay: number): void {
+    this.#fullTimer?.cancel()
+    if (this.#state !== 'stopped')
+      this.#fullTimer = this.#deps.clock.after(delay, () => {
+        this.#fire('full-due')
+      })
+  }
+}
+
+/** Treats an invalid token as seeing nothing. Rethrows other errors. */
+function emptyIfUnknownToken(error: unknown): NodeContents {
+  if (!isUnknownToken(error)) throw error
+  return { node: undefined, services: [], checks: [], leftOut: true }
+}
+
+const isOwn = (entry: string, services: ReadonlySet<string>, checks: ReadonlySet<string>): boolean =>
+  entry.startsWith('service ') ? services.has(entry.slice(8)) : checks.has(entry.slice(6))
+
+/** Interval multiplier: adds 1 for each doubling of the cluster above 128 members, to limit the total load. */
+const scale = (members: number): number => (members <= 128 ? 1 : Math.ceil(Math.log2(members) - 7) + 1)
+
+function union(a: SyncRequest, b: SyncRequest): SyncRequest {
+  const byId = <Entry extends { readonly id: string }>(
+    left: readonly Entry[],
+    right: readonly Entry[],
+  ): readonly Entry[] =>
+    right.length === 0 ? left : [...new Map([...left, ...right].map(entry => [entry.id, entry])).values()]
+  return {
+    node: a.node,
+    put: { services: byId(a.put.services, b.put.services), checks: byId(a.put.checks, b.put.checks) },
+    remove: {
+      services: [...new Set([...a.remove.services, ...b.remove.services])],
+      checks: [...new Set([...a.remove.checks, ...b.remove.checks])],
+    },
+  }
+}
+
+/**
+ * Whether no server is available yet: the cluster is forming or electing a leader, or no server has been discovered.
+ */
+const isWaiting = (error: unknown): boolean =>
+  error instanceof MusterError && (error.code === 'STORE_NO_LEADER' || error.code === 'CLUSTER_NO_SERVERS')

@@ -1,0 +1,42 @@
+import { DenialTracker, ruleFor, type AccessDenied } from '../../acl/policy/index.js'
+import type { Clock } from '../../lib/async/clock.js'
+import type { DnsDenialListener } from '../../dns/index.js'
+import { DeduplicatingLog, type Logger } from '../../lib/telemetry/index.js'
+
+/** Records a denied sync of a node's entries without logging it, since that node's agent logs it. */
+export const recordSyncDenial =
+  (refusals: DenialTracker) =>
+  ({ accessor, lacked }: AccessDenied): void => {
+    refusals.remember(accessor, lacked)
+  }
+
+/** Records results hidden from DNS as denials. */
+export const recordDnsDenial =
+  (refusals: DenialTracker): DnsDenialListener =>
+  (accessor, resource, name) => {
+    refusals.add(accessor, { resource, access: 'read', name, isPrefix: false }, { over: 'DNS' })
+  }
+
+/** Maximum number of token and permission pairs that the log tracks separately. */
+const maxReasons = 1000
+
+/**
+ * Opens the record of ACL denials. Logs the first denial for each token and permission, then a count once a minute, so
+ * that a client trying many names cannot flood the log.
+ */
+export function openDenials(clock: Clock, log: Logger): DenialTracker {
+  const repeats = new DeduplicatingLog(log, clock, maxReasons)
+  return new DenialTracker(
+    () => clock.now(),
+    (accessor, lacked, where) => {
+      const { resource, access, name } = lacked
+      repeats.tell('warn', 'access denied by ACLs', `${accessor} ${resource}:${access}`, {
+        accessor,
+        needs: `${resource}:${access}`,
+        ...(name !== undefined && { name }),
+        rule: ruleFor(lacked),
+        ...where,
+      })
+    },
+  )
+}

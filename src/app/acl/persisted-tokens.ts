@@ -1,0 +1,89 @@
+import path from 'node:path'
+import { replaceFileSync } from '../../lib/fs/durable-files.js'
+import { MusterError, errorMessage } from '../../lib/errors.js'
+import { isObject } from '../../lib/data/plain-data.js'
+import { readSmallFile } from '../../lib/fs/small-files.js'
+import type { AgentToken, Settings } from '../../config/index.js'
+
+/** The file in the data directory, named as in Consul. */
+const fileName = 'acl-tokens.json'
+
+/** Each token's keys in the file. The first is used for writing; all are accepted when reading. */
+const names: Readonly<Record<AgentToken, readonly [string, ...string[]]>> = {
+  replication: ['replication'],
+  agentRecovery: ['agent_master', 'agent_recovery'],
+  default: ['default'],
+  agent: ['agent'],
+  configFileServiceRegistration: ['config_file_service_registration'],
+  dns: ['dns'],
+}
+
+/** Agent tokens that were set through the API and persist across restarts. */
+export class PersistedTokens {
+  /** Undefined if token persistence is off. */
+  readonly #file: string | undefined
+  readonly #persistsAll: boolean
+  #tokens: ReadonlyMap<AgentToken, string> = new Map()
+
+  /** @throws MusterError AGENT_TOKENS_FILE if the file cannot be read */
+  constructor({ dataDir, acl }: Pick<Settings, 'dataDir' | 'acl'>) {
+    this.#persistsAll = acl.tokensKept === 'all'
+    if (dataDir === '' || !acl.enabled || acl.tokensKept === 'none') return
+    this.#file = path.join(dataDir, fileName)
+    this.#tokens = readTokens(this.#file)
+  }
+
+  /** The persisted tokens. None of them is ''. */
+  get all(): ReadonlyMap<AgentToken, string> {
+    return this.#tokens
+  }
+
+  /**
+   * Persists a token if all tokens are persisted, if the caller asked for it, or if it replaces a persisted token; ''
+   * removes it. The write is durable on return.
+   * @returns whether the change survives a restart
+   * @throws MusterError AGENT_NOT_SAVED
+   */
+  set(kind: AgentToken, secret: string, asked: boolean): boolean {
+    if (this.#file === undefined) return false
+    const standing = this.#tokens.get(kind)
+    if (!this.#persistsAll && !asked && standing === undefined) return false
+    if (secret === (standing ?? '')) return true
+    const next = new Map(this.#tokens)
+    if (secret === '') next.delete(kind)
+    else next.set(kind, secret)
+    try {
+      const content = Object.fromEntries([...next].map(([one, value]) => [names[one][0], value]))
+      replaceFileSync(this.#file, `${JSON.stringify(content)}\n`)
+    } catch (cause) {
+      throw new MusterError(
+        'AGENT_NOT_SAVED',
+        `the token is set but could not be persisted, so a restart will revert it: ${errorMessage(cause)}`,
+        { cause, hint: 'set it again once data_dir is writable and has free space' },
+      )
+    }
+    this.#tokens = next
+    return true
+  }
+}
+
+function readTokens(file: string): ReadonlyMap<AgentToken, string> {
+  const tokens = new Map<AgentToken, string>()
+  try {
+    const written: unknown = JSON.parse(readSmallFile(file) ?? '{}')
+    if (!isObject(written)) throw new Error('expected a JSON object')
+    for (const kind of Object.keys(names) as AgentToken[]) {
+      const secret = names[kind].map(name => written[name] ?? '').find(one => one !== '')
+      if (secret === undefined) continue
+      if (typeof secret !== 'string') throw new Error(`"${names[kind][0]}" is not a string`)
+      tokens.set(kind, secret)
+    }
+  } catch (error) {
+    // The parser's error message quotes the input, which contains secrets.
+    const reason = error instanceof SyntaxError ? 'invalid JSON' : errorMessage(error)
+    throw new MusterError('AGENT_TOKENS_FILE', `the agent's tokens cannot be read from ${file}: ${reason}`, {
+      hint: 'fix the file, or move it away to start with the configured tokens',
+    })
+  }
+  return tokens
+}

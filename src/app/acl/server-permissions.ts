@@ -1,0 +1,94 @@
+import { aclNotFound, type Catalog } from '../../catalog/index.js'
+import type { TokenPermissions } from '../../acl/store/index.js'
+import { RemoteTokenResolver, type RpcTokenResolver, type Wan } from '../../cluster/index.js'
+import type { Caller } from '../../acl/model/access.js'
+import type { Clock } from '../../lib/async/clock.js'
+import { keepNewest } from '../../lib/data/keep-newest.js'
+import { isSecondary, type Settings } from '../../config/index.js'
+import { primaryTokenResolver } from './primary-token-resolver.js'
+
+interface ServerPermissionsDeps {
+  readonly settings: Settings
+  readonly catalog: Catalog
+  /** Both resolve tokens from the catalog: `own` immediately, `callers` after waiting for a lagging catalog. */
+  readonly own: TokenPermissions
+  readonly callers: RpcTokenResolver
+  readonly wan: Pick<Wan, 'route'>
+  readonly clock: Clock
+}
+
+/** Maximum number of tokens cached for synchronous callers (DNS and prepared queries). */
+const maxCachedTokens = 1000
+
+/**
+ * Resolves token permissions on a server: from its catalog, or through the primary datacenter if tokens are not
+ * replicated or have not been yet.
+ */
+export class ServerPermissions implements RpcTokenResolver {
+  readonly #deps: ServerPermissionsDeps
+  /** Resolves tokens through the primary datacenter. */
+  readonly #primary: RemoteTokenResolver
+  readonly #last = new Map<string, Caller>()
+
+  constructor(parts: ServerPermissionsDeps) {
+    this.#deps = parts
+    const { settings, wan, clock } = parts
+    this.#primary = new RemoteTokenResolver({ ...settings.acl, pool: primaryTokenResolver(settings, wan), clock })
+  }
+
+  /**
+   * Resolves a token to its caller.
+   * @throws MusterError ACL_NOT_FOUND or ACL_DENIED (403) if the token is not valid here
+   */
+  of(secret: string): Caller | Promise<Caller> {
+    return this.#resolvesInPrimary(secret) ? this.#primary.of(secret) : this.#deps.callers.of(secret)
+  }
+
+  /**
+   * Synchronous variant of `of`: returns the last known result while the primary datacenter is queried.
+   * @throws as {@link ServerPermissions.of}, and also for a token that has not been resolved yet
+   */
+  now(secret: string): Caller {
+    if (!this.#resolvesInPrimary(secret)) return this.#deps.own.of(secret)
+    const found = this.#primary.of(secret)
+    if (!(found instanceof Promise)) return this.#cache(secret, found)
+    found.then(
+      caller => this.#cache(secret, caller),
+      () => this.#last.delete(secret),
+    )
+    const last = this.#last.get(secret)
+    if (last === undefined) throw aclNotFound()
+    return last
+  }
+
+  /**
+   * Returns the data that defines a token's permissions, for agents that enforce them locally.
+   * @throws as {@link ServerPermissions.of}
+   */
+  describe(secret: string): unknown {
+    const { own, settings, wan } = this.#deps
+    return this.#resolvesInPrimary(secret)
+      ? primaryTokenResolver(settings, wan).call('', {}, { token: secret })
+      : own.describe(secret)
+  }
+
+  /** Refreshes a cached token. Only tokens resolved through the primary datacenter are cached. */
+  async refresh(secret: string): Promise<void> {
+    if (this.#resolvesInPrimary(secret)) await this.#primary.refresh(secret)
+  }
+
+  #cache(secret: string, caller: Caller): Caller {
+    this.#last.set(secret, caller)
+    keepNewest(this.#last, maxCachedTokens)
+    return caller
+  }
+
+  #resolvesInPrimary(secret: string): boolean {
+    const { settings, catalog } = this.#deps
+    if (!isSecondary(settings)) return false
+    // Tokens left over from when replication was enabled are stale.
+    if (!settings.acl.enableTokenReplication) return true
+    const { tokens = 0 } = catalog.aclCopies.get(settings.primaryDatacenter)?.copiedTo ?? {}
+    return tokens === 0 && catalog.tokens.withSecret(secret) === undefined
+  }
+}

@@ -1,0 +1,41 @@
+import { unwrittenAccess, type DeclaredAccessSource } from '../../acl/store/index.js'
+import type { Catalog } from '../../catalog/index.js'
+import type { Clock } from '../../lib/async/clock.js'
+import { untilEnded } from '../../lib/async/end-signal.js'
+import { pause } from '../../lib/async/pause.js'
+import { untilClosed } from '../../lib/async/until-closed.js'
+import type { Logger } from '../../lib/telemetry/index.js'
+
+export interface UnappliedAclDeps {
+  readonly catalog: Pick<Catalog, 'aclOrigins' | 'whenLoaded'>
+  readonly declared: DeclaredAccessSource
+  readonly clock: Clock
+  readonly log: Logger
+}
+
+/** Grace period for the leader, whose files may be updated slightly later than this server's. */
+const graceMs = 10_000
+/** Maximum number of file positions in the warning. */
+const maxNamed = 3
+
+/**
+ * Warns about ACL objects that this server's files declare but that are not in the catalog. The leader writes them from
+ * its own files only, so declarations on other servers alone have no effect.
+ */
+export const warnOfUnappliedAcls = ({ catalog, declared, clock, log }: UnappliedAclDeps): { close(): void } =>
+  untilClosed(async closed => {
+    // Rejects if the agent closes first.
+    await catalog.whenLoaded.catch(() => undefined)
+    while (!closed.aborted) {
+      const { changed, entries } = declared
+      await pause(clock, graceMs, closed)
+      const places = unwrittenAccess(catalog, entries).map(({ place }) => place)
+      if (places.length > 0 && !closed.aborted)
+        log.warn('ACL objects declared in the files of this server have not been applied', {
+          at: places.slice(0, maxNamed).join(', '),
+          count: places.length,
+          hint: 'the leader applies only its own files: give all servers the same ACL files',
+        })
+      await Promise.race([changed, untilEnded(closed)])
+    }
+  })

@@ -1,0 +1,123 @@
+import type { DenialTracker } from '../../acl/policy/index.js'
+import { registerKeyringHandlers, registerKeylessHandlers, RpcAccess, type ClusterKey } from '../../cluster/index.js'
+import {
+  createRpcClient,
+  createRpcServer,
+  streamsPerConnection,
+  type RpcAuthorizer,
+  type RpcClient,
+  type RpcServer,
+} from '../../cluster/rpc/index.js'
+import type { Clock } from '../../lib/async/clock.js'
+import { MusterError, errorCode } from '../../lib/errors.js'
+import type { Settings } from '../../config/index.js'
+import type { Logger, Metrics } from '../../lib/telemetry/index.js'
+import type { AgentIdentity, Trusted } from '../../lib/tls/index.js'
+import { openClusterKey } from './cluster-key.js'
+import type { Closers } from '../lifecycle/closers.js'
+
+interface AgentRpcDeps {
+  readonly clock: Clock
+  readonly log: Logger
+  readonly metrics: Metrics
+  readonly opened: Closers
+  readonly refusals: DenialTracker
+  /** The identity that this agent authenticates with. */
+  readonly identity: AgentIdentity
+}
+
+/** The agent's RPC server and clients. */
+export interface AgentRpc {
+  readonly server: RpcServer
+  /** Connects to servers in this datacenter. */
+  readonly client: RpcClient
+  /** Connects to servers in other datacenters. */
+  readonly remote: RpcClient
+  /** Connects to any agent. */
+  readonly anyone: RpcClient
+  /** Authorizes incoming RPCs. */
+  readonly access: Pick<RpcAccess, 'decideBy'>
+  /** The shared key with which servers authenticate to each other. */
+  readonly key: Pick<ClusterKey, 'follow'>
+}
+
+/**
+ * Opens the cluster ports. If they are in use and the agent is not configured for a cluster, it runs without them, so
+ * that several agents can be tried on one machine; other agents cannot discover it. Any other bind failure is an error
+ * for every agent.
+ * @throws MusterError CLUSTER_LISTEN
+ */
+export async function openAgentRpc(settings: Settings, parts: AgentRpcDeps): Promise<AgentRpc> {
+  const key = openClusterKey(settings, parts.log.child('cluster'))
+  const access = new RpcAccess({
+    isOn: settings.acl.enabled,
+    key,
+    onRefused: (error, call) => {
+      parts.refusals.note(error, { call })
+    },
+  })
+  const clients = openClients(parts, settings.server ? key.prove : undefined)
+  try {
+    return { server: await listen(settings, parts, { access, really: true }), ...clients, access, key }
+  } catch (error) {
+    const optional = settings.dev || settings.lone
+    if (
+      !optional
+      || !(error instanceof MusterError)
+      || error.code !== 'CLUSTER_LISTEN'
+      || errorCode(error.cause) !== 'EADDRINUSE'
+    )
+      throw error
+    parts.log.warn('other agents cannot join this agent: its cluster ports are in use', { reason: error.message })
+    return { server: await listen(settings, parts, { access, really: false }), ...clients, access, key }
+  }
+}
+
+function openClients(
+  { clock, opened, identity }: AgentRpcDeps,
+  prove: ClusterKey['prove'] | undefined,
+): Pick<AgentRpc, 'client' | 'remote' | 'anyone'> {
+  const open = (trusted: Trusted): RpcClient => {
+    const client = createRpcClient({
+      clock,
+      ...(prove !== undefined && { prove }),
+      ...(identity.verifyOutgoing && { secured: { identity, trusted } }),
+    })
+    opened.add(`calls to ${trusted}`, () => {
+      client.close()
+    })
+    return client
+  }
+  return { client: open('servers'), remote: open('remote-servers'), anyone: open('agents') }
+}
+
+/** Maximum connections from one address to each cluster port; 0 means unlimited. */
+export const connectionsPerClient = ({ cluster }: Settings): number =>
+  cluster.rpcMaxConnsPerClient * streamsPerConnection
+
+async function listen(
+  settings: Settings,
+  { clock, log, metrics, opened, identity }: AgentRpcDeps,
+  { access, really }: { readonly access: RpcAuthorizer; readonly really: boolean },
+): Promise<RpcServer> {
+  const { ports, cluster, limits } = settings
+  const server = createRpcServer({
+    lan: { bind: cluster.lanBind, port: really ? ports.serfLan : -1, allowed: cluster.lanAllowedCidrs },
+    wan: {
+      bind: cluster.wanBind,
+      port: really && settings.server ? ports.serfWan : -1,
+      allowed: cluster.wanAllowedCidrs,
+    },
+    connectionsPerClient: connectionsPerClient(settings),
+    authority: access,
+    secured: { identity, handshakeMs: limits.rpcHandshakeTimeout },
+    clock,
+    log: log.child('cluster'),
+    metrics,
+  })
+  if (identity.keyring !== undefined) registerKeyringHandlers(server, identity.keyring)
+  else if (identity.keysChanged !== undefined) registerKeylessHandlers(server, identity.keysChanged)
+  await server.start()
+  opened.add('cluster ports', () => server.close())
+  return server
+}

@@ -1,0 +1,27 @@
+import type { CoordinateUpdate } from '../../catalog/index.js'
+import { createCoordinates, type Coordinates, type Membership } from '../../cluster/index.js'
+import type { RoleDeps } from '../roles/role.js'
+
+/** Opens this agent's network coordinate, which closes with the agent. `send` publishes each update. */
+export function openCoordinates(
+  { settings, nodeId, calls, clock, random, log, opened }: RoleDeps,
+  membership: Membership,
+  send: (update: CoordinateUpdate) => Promise<void>,
+): Coordinates {
+  const coordinates = createCoordinates({
+    enabled: !settings.cluster.disableCoordinates,
+    id: nodeId,
+    node: settings.nodeName,
+    members: () => membership.members(),
+    server: calls.server,
+    client: calls.anyone,
+    send,
+    clock,
+    random,
+    log: log.child('coordinates'),
+  })
+  opened.add('coordinates', () => {
+    coordinates.close()
+  })
+  return coordinates
+}

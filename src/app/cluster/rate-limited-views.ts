@@ -1,0 +1,41 @@
+import { isDeepStrictEqual } from 'node:util'
+import { openViews, type Views, type ViewsOptions } from '../../cluster/index.js'
+import { withWholeViews } from '../../compat/whole-views-client.js'
+import type { AgentTokens } from '../acl/agent-tokens.js'
+import type { Settings } from '../../config/index.js'
+
+/** Opens the agent's views and rate-limits their updates according to the current cache settings. */
+export class RateLimitedViews {
+  #cache: Settings['cache']
+  readonly #tokens: Pick<AgentTokens, 'dns'>
+  readonly #open: Views[] = []
+
+  /** @param tokens the agent's tokens; views use the DNS token because DNS clients see their content */
+  constructor({ cache }: Settings, tokens: Pick<AgentTokens, 'dns' | 'onSet'>) {
+    this.#cache = cache
+    this.#tokens = tokens
+    tokens.onSet(() => {
+      this.#renew()
+    })
+  }
+
+  open(options: Omit<ViewsOptions, 'pace' | 'token'>): Views {
+    const pace = () =>
+      this.#cache.entryFetchRate > 0
+        ? { rate: this.#cache.entryFetchRate, burst: this.#cache.entryFetchMaxBurst }
+        : undefined
+    const views = openViews({ ...options, rpc: withWholeViews(options.rpc), pace, token: () => this.#tokens.dns })
+    this.#open.push(views)
+    return views
+  }
+
+  update({ cache }: Settings): void {
+    if (isDeepStrictEqual(cache, this.#cache)) return
+    this.#cache = cache
+    this.#renew()
+  }
+
+  #renew(): void {
+    for (const views of this.#open) views.renew()
+  }
+}

@@ -1,0 +1,160 @@
+import { Catalog, type CatalogReads } from '../../catalog/index.js'
+import {
+  fetchDatacenters,
+  ViewHub,
+  type ServerPool,
+  type ViewHubOptions,
+  type Views,
+  type ViewsOptions,
+  type Wan,
+} from '../../cluster/index.js'
+import { hostPort } from '../../lib/net/host-port.js'
+import { errorMessage } from '../../lib/errors.js'
+import type { DnsViews } from '../../dns/index.js'
+import { DeduplicatingLog } from '../../lib/telemetry/index.js'
+import type { RoleDeps } from '../roles/role.js'
+
+/** Live views of other datacenters for DNS, limited to the names that were queried. */
+export interface RemoteViews extends DnsViews {
+  /** Returns undefined for an unknown datacenter. */
+  of(datacenter: string): CatalogReads | undefined
+}
+
+type Ready = Views['ready']
+type RemoteViewsDeps = Pick<RoleDeps, 'calls' | 'views' | 'clock' | 'log' | 'opened'>
+/** One datacenter's views. `ready` is like {@link Views.ready} but also waits for the catalog to load. */
+interface Remote {
+  readonly catalog: Catalog
+  readonly ready: Ready
+}
+
+/** Opens each datacenter's views on the first query for it. */
+function openLazily(
+  { calls, views: paced, clock, log, opened }: RemoteViewsDeps,
+  from: (datacenter: string) => Pick<ViewsOptions, 'servers' | 'datacenter'>,
+): Remotes {
+  const remotes = new Map<string, Remote>()
+  return {
+    known: datacenter => remotes.get(datacenter),
+    open: datacenter => {
+      const known = remotes.get(datacenter)
+      if (known !== undefined) return known
+      const views = paced.open({ rpc: calls.client, clock, log: log.child('views'), ...from(datacenter) })
+      opened.add(`views of ${datacenter}`, () => {
+        views.close()
+      })
+      const failures = new DeduplicatingLog(log, clock)
+      const catalog = Catalog.follow({
+        store: Promise.resolve(views.store),
+        clock,
+        onLoadFailure: error => {
+          failures.tell('error', 'failed to load the catalog of another datacenter', errorMessage(error), {
+            datacenter,
+            error: errorMessage(error),
+          })
+        },
+      })
+      opened.add(`catalog of ${datacenter}`, () => {
+        catalog.close()
+      })
+      const remote: Remote = {
+        catalog,
+        ready: (kind, name) => {
+          const ready = views.ready(kind, name)
+          return catalog.loaded ? ready : catalog.whenLoaded.then(() => ready)
+        },
+      }
+      remotes.set(datacenter, remote)
+      return remote
+    },
+  }
+}
+
+interface Remotes {
+  known(datacenter: string): Remote | undefined
+  open(datacenter: string): Remote
+}
+
+/**
+ * Opens a server's views of other datacenters, fed by their servers. The local catalog is complete and needs no view.
+ * `hub` serves the views to client agents, which cannot reach WAN ports.
+ * @param callerOf resolves a token; undefined if ACLs are disabled
+ */
+export function serverRemoteViews(
+  parts: RemoteViewsDeps,
+  wan: Wan,
+  callerOf: ViewHubOptions['callerOf'],
+): RemoteViews & { hub(datacenter: string): ViewHub | undefined } {
+  const remotes = openLazily(parts, datacenter => ({
+    servers: {
+      addresses: () => wan.servers(datacenter).map(({ wanAddress, ports }) => hostPort(wanAddress, ports.wan)),
+    },
+  }))
+  const hubs = new Map<string, ViewHub>()
+  const isKnown = (datacenter: string): boolean => wan.servers(datacenter).length > 0
+  return {
+    of: datacenter => (isKnown(datacenter) ? remotes.open(datacenter).catalog : undefined),
+    partial: datacenter => datacenter !== '',
+    ready: (datacenter, kind, name) => {
+      if (datacenter === '') return true
+      return isKnown(datacenter) || remotes.known(datacenter) !== undefined
+        ? remotes.open(datacenter).ready(kind, name)
+        : true
+    },
+    hub: name => {
+      const datacenter = name.toLowerCase()
+      const known = hubs.get(datacenter)
+      if (known !== undefined || !isKnown(datacenter)) return known
+      const { catalog, ready } = remotes.open(datacenter)
+      const hub = new ViewHub({ catalog, clock: parts.clock, ready, ...(callerOf && { callerOf }) })
+      hubs.set(datacenter, hub)
+      return hub
+    },
+  }
+}
+
+/** How long the list of datacenters is cached. */
+const knownDatacentersTtlMs = 10_000
+
+/** Opens a client agent's views of other datacenters, forwarded by its servers. `own` covers the local datacenter. */
+export function clientRemoteViews(parts: RemoteViewsDeps, pool: ServerPool, own: Ready): RemoteViews {
+  const { clock } = parts
+  const remotes = openLazily(parts, datacenter => ({
+    datacenter,
+    servers: {
+      addresses: () => pool.addresses(),
+      failed: address => {
+        pool.failed(address)
+      },
+    },
+  }))
+  let names: ReadonlySet<string> = new Set()
+  let asked = -Infinity
+  let asking: Promise<void> | undefined
+  const ask = async (): Promise<void> => {
+    try {
+      names = new Set(await fetchDatacenters(pool))
+      asked = clock.monotonic()
+    } catch {
+      // Keep the last known list of datacenters.
+    } finally {
+      asking = undefined
+    }
+  }
+  return {
+    of: datacenter => (names.has(datacenter) ? remotes.open(datacenter).catalog : undefined),
+    partial: () => true,
+    ready: (datacenter, kind, name) => {
+      if (datacenter === '') return own(kind, name)
+      if (clock.monotonic() - asked >= knownDatacentersTtlMs) asking ??= ask()
+      if (names.has(datacenter)) return remotes.open(datacenter).ready(kind, name)
+      return asking === undefined
+        ? true
+        : asking.then(() =>
+            names.has(datacenter)
+              ? remotes.open(datacenter).ready(kind, name)
+              : clock.monotonic() - asked < knownDatacentersTtlMs,
+          )
+    },
+  }
+}

@@ -1,0 +1,350 @@
+import { Agent, resolveNodeId } from '../agent/index.js'
+import { RemoteExec } from '../consumers/exec/index.js'
+import { createCheckRunner } from '../checks/index.js'
+import { etcdVersion } from '../store/etcd/supervisor/index.js'
+import { logChanges, type Membership } from '../cluster/index.js'
+import type { Clock } from '../lib/async/clock.js'
+import type { MusterError } from '../lib/errors.js'
+import { errorMessage } from '../lib/errors.js'
+import { createDnsServer, lookUp, type DnsServer } from '../dns/index.js'
+import { createHttpServer, type HttpServer } from '../http/index.js'
+import type { Logger, LogHub, Metrics } from '../lib/telemetry/index.js'
+import { watchPlan, Watches } from '../consumers/watch/index.js'
+import { AgentTokens } from './acl/agent-tokens.js'
+import { connectionsPerClient, openAgentRpc } from './cluster/agent-rpc.js'
+import { AgentCertificates } from './cluster/certificates.js'
+import { clientRole } from './roles/client-role.js'
+import { Closers } from './lifecycle/closers.js'
+import { registerClusterMetrics } from './cluster/cluster-metrics.js'
+import { DeclaredAccessFiles } from './acl/declared-access.js'
+import { unassignedRoleMembership } from './roles/unassigned-role-membership.js'
+import { acceptSecondServer, noteMissingEtcd } from './roles/move-to-etcd.js'
+import { RateLimitedViews } from './cluster/rate-limited-views.js'
+import { markFormat, removeStaleTempFiles } from './lifecycle/data-dir.js'
+import { openIdentities } from './cluster/identity.js'
+import { rememberRole } from './lifecycle/role-file.js'
+import { isSingleServer, type Settings } from '../config/index.js'
+import { openMetrics } from './open-metrics.js'
+import { openWebUi } from './web-ui-files.js'
+import { openDenials } from './acl/acl-denials.js'
+import { warnIfApiExposed } from './exposed-api-warning.js'
+import { openHttpAcl } from './acl/http-acl.js'
+import type { StartConfig } from './lifecycle/read-config.js'
+import type { Role, RoleDeps } from './roles/role.js'
+import { externalKind } from './roles/external-etcd-server.js'
+import { withAgentToken } from './local-api.js'
+import { openSingleServerStore, singleServerKind } from './roles/single-server.js'
+import { raftKind } from './roles/raft-server.js'
+import { serverRole } from './roles/server-role.js'
+
+export interface DaemonOptions {
+  readonly config: StartConfig
+  readonly logs: LogHub
+  readonly clock: Clock
+  /** In [0, 1). */
+  readonly random: () => number
+  /** Requests that the process stop, after the agent was asked to leave. */
+  readonly stop: () => void
+  /** Restarts the agent within the process, after a join has changed its role. */
+  readonly startAnew: () => void
+  /** Exits the process with a fatal error. */
+  readonly giveUp: (error: MusterError) => void
+}
+
+/** The wired components of an agent process. */
+export interface Daemon {
+  readonly agent: Agent
+  readonly nodeId: string
+  readonly http: HttpServer
+  readonly dns: DnsServer
+  /** Bound cluster ports (0 if not bound), and whether other agents can authenticate on them. */
+  readonly cluster: { readonly lan: number; readonly wan: number; readonly encrypted: boolean }
+  /** Stops all components in reverse start order. The node stays in the catalog unless it has left. */
+  close(): Promise<void>
+}
+
+/**
+ * Starts the components in dependency order and resolves once the agent serves requests. An agent with its own catalog
+ * has synced its entries by then; any other may still be joining the cluster. If a component fails, those already
+ * started are stopped and the promise rejects with its error.
+ */
+export async function startDaemon(options: DaemonOptions): Promise<Daemon> {
+  const opened = new Closers(options.logs.root.child('daemon'))
+  try {
+    return await start(options, opened)
+  } catch (error) {
+    await opened.close()
+    throw error
+  }
+}
+
+async function start(options: DaemonOptions, opened: Closers): Promise<Daemon> {
+  const { config, logs, clock, random, giveUp } = options
+  const { settings } = config
+  const log = logs.root
+  const metrics = openMetrics(settings, { clock, log: log.child('metrics'), opened })
+  const own = isSingleServer(settings) ? await openSingleServerStore(settings, log.child('store')) : undefined
+  if (own !== undefined) opened.add('store', () => own.close())
+  // Read after opening the store, which fails if another agent owns the directory.
+  const nodeId = resolveNodeId(settings)
+  const refusals = openDenials(clock, log.child('acl'))
+  let running: Agent | undefined
+  const changed = (): void => running?.namedFilesChanged()
+  const certificates = openCertificates(settings, opened, { clock, metrics, changed })
+  const tokens = new AgentTokens(settings, log.child('acl'))
+  const identities = openIdentities(settings, { nodeId, clock, log, files: certificates.internalRpc, tokens })
+  const calls = await openAgentRpc(settings, { clock, log, metrics, opened, refusals, identity: identities.agent })
+  const serversChanged = (): void => running?.serversChanged()
+  const views = new RateLimitedViews(settings, tokens)
+  const parts: RoleDeps = {
+    settings,
+    tokens,
+    views,
+    refusals,
+    declaredAccess: new DeclaredAccessFiles(config.initial.load.declared.access),
+    nodeId,
+    calls,
+    identities,
+    clock,
+    random,
+    log,
+    metrics,
+    opened,
+    giveUp,
+    serversChanged,
+  }
+  const role = await openRole(parts, own && (await singleServerKind(parts, own)))
+  // The directory is not locked until this point, by the store or by etcd.
+  if (settings.dataDir !== '') for (const step of [removeStaleTempFiles, markFormat]) step(settings.dataDir, log)
+  config.persistLastGood()
+  const membership = openMembership(role, parts, options)
+  const context: Context = { options, nodeId, role, membership, metrics, tokens, certificates }
+  const agent = (running = createAgent(context))
+  config.knownServices(() => agent.services().keys())
+  const servers = createServers(context, agent, openHttpAcl(role, parts))
+  calls.server.serveApi(servers.http.serve, servers.http.read)
+  propagateSettings(agent, servers, parts, options)
+  await startComponents(context, agent, servers, opened)
+  opened.add('requests forwarded by agents', () => calls.server.retire())
+  return {
+    agent,
+    nodeId,
+    http: servers.http,
+    dns: servers.dns,
+    cluster: { ...calls.server.ports, encrypted: identities.agent.keyring !== undefined },
+    close: () => opened.close(),
+  }
+}
+
+/** Returns the role's membership, extended with the joins that restart the agent in another role. */
+function openMembership(
+  { membership, catalog }: Role,
+  parts: RoleDeps,
+  { config, startAnew }: DaemonOptions,
+): Membership {
+  const { server, engine, lone } = parts.settings
+  if (server && engine !== 'etcd') acceptSecondServer(parts, config, startAnew)
+  noteMissingEtcd(parts)
+  return lone ? unassignedRoleMembership(membership, { ...parts, catalog, startAnew }) : membership
+}
+
+/** Propagates reloaded settings and agent token changes to every component. */
+function propagateSettings(
+  agent: Agent,
+  { dns, http }: Servers,
+  { tokens, declaredAccess, views, calls }: RoleDeps,
+  { logs }: DaemonOptions,
+): void {
+  tokens.onSet(() => {
+    agent.tokensChanged()
+  })
+  agent.onSettings(next => {
+    logs.setLevel(next.log.level)
+    tokens.update(next)
+    views.update(next)
+    dns.update(next)
+    http.update(next)
+    calls.server.update(connectionsPerClient(next))
+  })
+  agent.onReload(({ cause }) => {
+    declaredAccess.update(agent.declared.access, { isAsked: cause !== 'file' })
+  })
+}
+
+interface Context {
+  readonly options: DaemonOptions
+  readonly nodeId: string
+  readonly role: Role
+  readonly membership: Membership
+  readonly metrics: Metrics
+  readonly tokens: AgentTokens
+  readonly certificates: AgentCertificates
+}
+
+interface Servers {
+  readonly dns: DnsServer
+  readonly http: HttpServer
+  /** Runs remote exec jobs; undefined if remote exec is disabled. */
+  readonly remoteExec: RemoteExec | undefined
+}
+
+function openCertificates(
+  settings: Settings,
+  opened: Closers,
+  parts: ConstructorParameters<typeof AgentCertificates>[1],
+): AgentCertificates {
+  const certificates = new AgentCertificates(settings, parts)
+  opened.add('certificates', () => {
+    certificates.close()
+  })
+  return certificates
+}
+
+function createAgent({ options, nodeId, role, membership, metrics, tokens, certificates }: Context): Agent {
+  const { config, logs, clock, random, stop } = options
+  return new Agent({
+    settings: config.settings,
+    nodeId,
+    initial: config.initial,
+    source: config.source,
+    configPaths: config.paths,
+    readsAnyName: config.format !== undefined,
+    catalog: role.catalog,
+    target: role.target,
+    tokens,
+    membership,
+    createRunner: deps => createCheckRunner({ ...deps, tls: certificates.checks }),
+    persistence: config.persistence,
+    clock,
+    random,
+    log: logs.root,
+    metrics,
+    readNamedFiles: (settings, origin) => certificates.update(settings, origin),
+    stop,
+  })
+}
+
+/** Whether DNS may answer from the catalog. */
+const mayAnswer = ({ alone, catalog }: Role, agent: Agent): boolean =>
+  alone ? agent.readiness().ready : catalog.loaded
+
+function createServers(
+  { options, role, membership, metrics, certificates, tokens }: Context,
+  agent: Agent,
+  access: ReturnType<typeof openHttpAcl>,
+): Servers {
+  const { config, logs, clock, random } = options
+  const { settings } = config
+  const { catalog } = role
+  const log = logs.root
+  const dns = createDnsServer({
+    settings,
+    catalog,
+    ready: () => mayAnswer(role, agent),
+    log: log.child('dns'),
+    metrics,
+    clock,
+    random,
+    ...role.dns,
+  })
+  const http = createHttpServer({
+    ...role,
+    ...access,
+    settings,
+    certificates: certificates.https,
+    agent,
+    catalog,
+    membership,
+    logs,
+    metrics,
+    clock,
+    random,
+    page: openWebUi(settings),
+    lookUp: settings.ports.dns < 0 ? undefined : (name, type) => lookUp(dns, name, type),
+    internalEvents: event => {
+      remoteExec?.take(event)
+    },
+  })
+  const remoteExec = settings.cluster.disableRemoteExec
+    ? undefined
+    : new RemoteExec({ api: withAgentToken(http, tokens), node: settings.nodeName, clock, log: log.child('exec') })
+  return { dns, http, remoteExec }
+}
+
+/**
+ * Starts the components. DNS and HTTP start before the role, so that they respond while it joins the cluster. Watches
+ * start last because they use the HTTP API.
+ */
+async function startComponents(
+  { options, nodeId, role, membership, metrics }: Context,
+  agent: Agent,
+  { dns, http, remoteExec }: Servers,
+  opened: Closers,
+): Promise<void> {
+  const { config, logs, clock } = options
+  const log = logs.root
+  registerClusterMetrics(metrics, membership, role.catalog)
+  await dns.start()
+  opened.add('dns', () => dns.close())
+  await http.start()
+  warnIfApiExposed(config.settings, http, log.child('http'))
+  opened.add('http', () => http.close())
+  await role.begin()
+  const changes = logChanges({ self: nodeId, membership, catalog: role.catalog, clock, log: log.child('cluster') })
+  opened.add('log of members', () => {
+    changes.close()
+  })
+  rememberRole(config.settings)
+  opened.add('agent', () => agent.close())
+  await startAgent(agent, role, log.child('agent'))
+  const watches = new Watches({ source: http, log: log.child('watch'), clock })
+  opened.add('watches', () => watches.close())
+  if (remoteExec !== undefined) opened.add('jobs of other agents', () => remoteExec.close())
+  runDeclaredWatches(agent, watches, log.child('watch'))
+}
+
+async function openRole(parts: RoleDeps, own: Awaited<ReturnType<typeof singleServerKind>> | undefined): Promise<Role> {
+  if (own !== undefined) return serverRole(parts, own)
+  switch (parts.settings.engine) {
+    case 'external':
+      return serverRole(parts, externalKind(parts))
+    case 'etcd':
+      // Fail early if the etcd executable is missing, rather than after the servers have agreed to bootstrap.
+      await etcdVersion(parts.settings.etcd.program)
+      return serverRole(parts, raftKind(parts))
+    default:
+      return clientRole(parts)
+  }
+}
+
+/**
+ * Starts the agent. An agent with its own catalog waits for the first sync. Others do not, because their servers may be
+ * down indefinitely.
+ */
+async function startAgent(agent: Agent, role: Role, log: Logger): Promise<void> {
+  if (role.alone) {
+    await agent.start()
+    return
+  }
+  agent.start().catch((error: unknown) => {
+    log.error('failed to sync local state to the catalog', { error: errorMessage(error) })
+  })
+}
+
+/** Runs the declared watches and updates them on each reload. An invalid watch is logged and skipped. */
+function runDeclaredWatches(agent: Agent, watches: Watches, log: Logger): void {
+  const update = (): void => {
+    watches.update(
+      agent.declared.watches.flatMap(declared => {
+        try {
+          return [watchPlan(declared)]
+        } catch (error) {
+          log.error('failed to start a watch', { error: errorMessage(error) })
+          return []
+        }
+      }),
+    )
+  }
+  agent.onReload(update)
+  update()
+}

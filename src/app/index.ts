@@ -1,0 +1,1 @@
+export { runAgent } from './lifecycle/run-agent.js'

@@ -1,0 +1,124 @@
+import { bracketed } from '../../lib/net/host-port.js'
+import type { Declared, LoadedFile, Settings } from '../../config/index.js'
+import { version } from '../../version.js'
+import type { DnsAddress } from '../../dns/index.js'
+
+/** An HTTP listener address. Port 0 means a Unix socket. */
+interface HttpAddress {
+  readonly scheme: 'http' | 'https'
+  readonly host: string
+  readonly port: number
+  readonly url: string
+}
+
+/** The banner's data, collected once all listeners are open. */
+export interface BannerData {
+  readonly settings: Settings
+  readonly nodeId: string
+  readonly http: readonly HttpAddress[]
+  readonly dns: readonly DnsAddress[]
+  /** Bound cluster ports (0 if not bound), and whether other agents can authenticate on them. */
+  readonly cluster: { readonly lan: number; readonly wan: number; readonly encrypted: boolean }
+  readonly configPaths: readonly string[]
+  readonly files: readonly LoadedFile[]
+  readonly declared: Declared
+  /** Name of a service that currently resolves, for the example commands. */
+  readonly answered: string
+  /** Milliseconds from process start to ready. */
+  readonly took: number
+}
+
+/**
+ * Returns the startup banner: the fields of Consul's banner under the same names, a summary of the config files, and
+ * two example commands that are ready to run.
+ */
+export function banner(facts: BannerData): string {
+  const { settings, nodeId, declared } = facts
+  const {
+    autoEncrypt,
+    tls: { internalRpc },
+  } = settings
+  const served = (scheme: HttpAddress['scheme']): readonly HttpAddress[] =>
+    facts.http.filter(address => address.scheme === scheme)
+  const checks =
+    declared.checks.size
+    + [...declared.services.values()].reduce((sum, { definition }) => sum + definition.checks.length, 0)
+  const rows: [string, string][] = [
+    ['Version', `'${version}'`],
+    ['Node ID', `'${nodeId}'`],
+    ['Node name', `'${settings.nodeName}'`],
+    ['Datacenter', `'${settings.datacenter}' (Segment: '<all>')`],
+    ['Server', `${settings.server} (Bootstrap: ${settings.bootstrap || settings.bootstrapExpect === 1})`],
+    [
+      'Client Addr',
+      `[${settings.clientAddrs.join(' ')}] (HTTP: ${port(served('http'))}, HTTPS: ${port(served('https'))}, gRPC: -1, DNS: ${port(facts.dns)})`,
+    ],
+    ['Cluster Addr', `${settings.advertiseAddr} (LAN: ${bound(facts.cluster.lan)}, WAN: ${bound(facts.cluster.wan)})`],
+    [
+      'Encrypt',
+      `Gossip: ${facts.cluster.encrypted}, TLS-Outgoing: ${internalRpc.verifyOutgoing}, TLS-Incoming: ${internalRpc.verifyIncoming}, Auto-Encrypt-TLS: ${autoEncrypt.tls || autoEncrypt.allowTls}`,
+    ],
+    ['Store', storeOf(settings)],
+    [
+      'Config',
+      facts.configPaths.length === 0
+        ? 'no files'
+        : `${facts.configPaths.join(' ')} (${count(facts.files.length, 'file')}${settings.autoReloadConfig ? ', watched' : ''})`,
+    ],
+    ['Declared', `${count(declared.services.size, 'service')}, ${count(checks, 'check')}`],
+  ]
+  const width = Math.max(...rows.map(([name]) => name.length)) + 6
+  return [
+    '==> Starting muster agent...',
+    ...rows.map(([name, value]) => `${name.padStart(width)}: ${value}`),
+    '',
+    `==> muster agent running! Ready in ${(facts.took / 1000).toFixed(2)} s. Look next:`,
+    ...examples(facts),
+    '',
+    '==> Log data will now stream in as it occurs:',
+    '',
+    '',
+  ].join('\n')
+}
+
+const bound = (port: number): string => (port === 0 ? 'off' : String(port))
+
+function storeOf({ engine, dataDir, bootstrapExpect, etcd, advertiseAddr, ports }: Settings): string {
+  switch (engine) {
+    case 'memory':
+      return 'memory (-dev: nothing is persisted)'
+    case 'lmdb':
+      return `LMDB in ${dataDir}`
+    case 'etcd':
+      return `etcd in ${dataDir}, for other servers at ${advertiseAddr}:${ports.server}${bootstrapExpect > 1 ? ` (${bootstrapExpect} servers expected)` : ''}`
+    case 'external':
+      return `etcd at ${etcd.endpoints.join(' ')}`
+    case 'none':
+      return 'on the servers (this is a client agent)'
+  }
+}
+
+function examples({ settings, http, dns, answered }: BannerData): string[] {
+  const lines: string[] = []
+  const [firstDns] = dns
+  const [firstHttp] = http
+  if (firstDns !== undefined)
+    lines.push(
+      `      dig @${reachable(firstDns.address)} -p ${firstDns.port} ${answered}.service.${settings.domain} SRV`,
+    )
+  if (firstHttp !== undefined) lines.push(`      curl ${curlTarget(firstHttp)}/v1/health/service/${answered}?pretty`)
+  return lines
+}
+
+const curlTarget = ({ scheme, host, port, url }: HttpAddress): string =>
+  port === 0
+    ? `--unix-socket ${url.replace('unix://', '')} ${scheme}://localhost`
+    : `${scheme}://${bracketed(reachable(host))}:${port}`
+
+const port = (bound: readonly { readonly port: number }[]): number => bound[0]?.port ?? -1
+
+/** Maps a wildcard bind address to the loopback address, which a client can connect to. */
+const reachable = (address: string): string =>
+  address === '0.0.0.0' ? '127.0.0.1' : address === '::' ? '::1' : address
+
+const count = (number: number, word: string): string => `${number} ${word}${number === 1 ? '' : 's'}`

@@ -1,0 +1,32 @@
+import { errorMessage } from '../../lib/errors.js'
+import type { Logger } from '../../lib/telemetry/index.js'
+
+/** Closes resources in reverse order of opening. If one fails to close, the rest are still closed. */
+export class Closers {
+  readonly #log: Logger
+  readonly #open: { readonly name: string; readonly close: () => unknown }[] = []
+  #closing: Promise<void> | undefined
+
+  constructor(log: Logger) {
+    this.#log = log
+  }
+
+  add(name: string, close: () => unknown): void {
+    this.#open.push({ name, close })
+  }
+
+  close(): Promise<void> {
+    this.#closing ??= this.#closeAll()
+    return this.#closing
+  }
+
+  async #closeAll(): Promise<void> {
+    for (const { name, close } of this.#open.reverse()) {
+      try {
+        await close()
+      } catch (error) {
+        this.#log.error('failed to stop a component cleanly', { part: name, error: errorMessage(error) })
+      }
+    }
+  }
+}

@@ -1,0 +1,110 @@
+import fs from 'node:fs'
+import os from 'node:os'
+import path from 'node:path'
+import { openPersistence, type Persistence } from '../../agent/index.js'
+import type { Clock } from '../../lib/async/clock.js'
+import { MusterError, errorCode, errorMessage } from '../../lib/errors.js'
+import { assertWritable, ensureFolder } from '../../lib/fs/folder.js'
+import { checkFormat, formatMarker } from '../../store/data-format.js'
+import { removeTemporaries, replaceFileSync } from '../../lib/fs/durable-files.js'
+import { readSmallFile } from '../../lib/fs/small-files.js'
+import { uploadSuffix } from '../../http/index.js'
+import type { Logger } from '../../lib/telemetry/index.js'
+
+/**
+ * Opens the agent's persisted state, creating the data directory if needed.
+ * @throws MusterError DATA_DIR, with a hint, if the directory is unusable; DATA_FORMAT if its format is too new
+ */
+export function openDataDir(dataDir: string, clock: Clock, log: Logger): Persistence {
+  try {
+    ensureFolder(dataDir, 0o700)
+    checkDataDirFormat(dataDir)
+    assertWritable(dataDir)
+    return openPersistence(dataDir, clock, log)
+  } catch (error) {
+    if (error instanceof MusterError && error.code === 'DATA_FORMAT') throw error
+    throw new MusterError('DATA_DIR', `cannot use the data directory ${dataDir}: ${errorMessage(error)}`, {
+      cause: error,
+      hint: hintFor(dataDir, error),
+    })
+  }
+}
+
+/** The subdirectory that holds a single server's catalog. */
+export const storeFolder = 'store'
+
+const formatFile = 'format.json'
+
+const checkDataDirFormat = (dataDir: string): boolean =>
+  checkFormat(readSmallFile(path.join(dataDir, formatFile)), `the data directory ${dataDir}`)
+
+/** Stores the format marker of a locked data directory. A full disk does not stop the agent: the next start retries. */
+export function markFormat(dataDir: string, log: Logger): void {
+  if (!checkDataDirFormat(dataDir)) return
+  try {
+    replaceFileSync(path.join(dataDir, formatFile), formatMarker)
+  } catch (error) {
+    log.warn('cannot write the format marker of the data directory', { error: errorMessage(error) })
+  }
+}
+
+/** Whether a node has run with this directory before. */
+export const isKnownNode = (dataDir: string): boolean => fs.existsSync(path.join(dataDir, 'node-id'))
+
+/**
+ * Subdirectories that may contain temporary files. If `names` is set, only the `.tmp` files of those names are removed,
+ * so that files of other programs are left alone.
+ */
+const folders: readonly { readonly folder: string; readonly names?: readonly string[] }[] = [
+  { folder: '', names: [formatFile, 'node-id', 'role.json', 'servers.json', 'known-servers.json'] },
+  { folder: 'registered' },
+  { folder: 'services' },
+  { folder: 'checks' },
+  { folder: 'checks/state' },
+  { folder: 'config' },
+  { folder: 'etcd', names: ['members.json'] },
+]
+
+/**
+ * Removes the temporary files left by a killed agent. Call it only after establishing, as far as possible, that no
+ * other agent uses the directory.
+ */
+export function removeStaleTempFiles(dataDir: string, log: Logger): void {
+  const removed = folders.flatMap(({ folder, names }) =>
+    removeTemporaries(
+      path.join(dataDir, folder),
+      name =>
+        names === undefined
+        || names.some(one => name === `${one}.tmp`)
+        || (folder === '' && name.endsWith(uploadSuffix)),
+    ),
+  )
+  if (removed.length > 0)
+    log.info('removed temporary files left by a killed agent', { files: removed.length, first: removed[0] })
+}
+
+function hintFor(dataDir: string, error: unknown): string {
+  if (error instanceof MusterError && error.hint !== undefined) return error.hint
+  switch (errorCode(error)) {
+    case 'EACCES':
+    case 'EPERM':
+      return `make the directory and its contents writable by the user "${user()}", for example with chown -R, or choose another with -data-dir`
+    case 'ENOTDIR':
+    case 'EEXIST':
+      return `${dataDir} must be a directory: choose another path with -data-dir, or remove the file at that path`
+    case 'ENOSPC':
+    case 'EDQUOT':
+      return 'free up space on that disk, or use -data-dir to choose a directory on another disk'
+    default:
+      return 'choose a writable directory with -data-dir'
+  }
+}
+
+/** Returns the user name, or the UID if it has no name, as is common in containers. */
+function user(): string {
+  try {
+    return os.userInfo().username
+  } catch {
+    return String(process.getuid?.() ?? '')
+  }
+}

@@ -1,0 +1,92 @@
+import type { Agent } from '../../agent/index.js'
+import { systemClock } from '../../lib/async/clock.js'
+import { deferred } from '../../lib/async/deferred.js'
+import { errorMessage } from '../../lib/errors.js'
+import type { Logger } from '../../lib/telemetry/index.js'
+import { listenToSignals } from './signals.js'
+
+/** Why the agent stops. */
+export type StopReason = 'left' | 'stopped' | 'gave up' | 'anew'
+
+/** Timeout for a graceful leave. */
+const leaveTimeoutMs = 15_000
+
+/**
+ * Coordinates shutdown, which is awaited in one place and triggered from several. Signals are handled from the
+ * beginning, including during startup.
+ */
+export class Lifecycle {
+  readonly #ended = deferred<StopReason>()
+  readonly ended: Promise<StopReason> = this.#ended.promise
+  /** Aborted on a second stop request, to skip all remaining waits. */
+  readonly forced = new AbortController()
+  readonly #log: Logger
+  readonly #signals: { close(): void }
+  #agent: Agent | undefined
+  /** Requests received before the agent was running. */
+  #pending: { reload: boolean; stop: 'SIGINT' | 'SIGTERM' | undefined } = { reload: false, stop: undefined }
+
+  constructor(log: Logger) {
+    this.#log = log
+    this.#signals = listenToSignals({
+      reload: () => {
+        this.#reload()
+      },
+      stop: signal => {
+        this.#stop(signal)
+      },
+      abort: () => {
+        // A second signal during startup: nothing needs closing yet.
+        if (this.#agent === undefined) process.exit(1)
+        this.forced.abort()
+        this.end('gave up')
+      },
+    })
+  }
+
+  /** Marks the agent as running and handles the requests received during startup. */
+  running(agent: Agent): void {
+    this.#agent = agent
+    if (this.#pending.reload) this.#reload()
+    if (this.#pending.stop !== undefined) this.#stop(this.#pending.stop)
+  }
+
+  end(how: StopReason): void {
+    this.#ended.resolve(how)
+  }
+
+  close(): void {
+    this.#signals.close()
+  }
+
+  #reload(): void {
+    if (this.#agent === undefined) {
+      this.#pending.reload = true
+      return
+    }
+    this.#agent.reload('signal').catch((error: unknown) => {
+      this.#log.error('reload failed', { error: errorMessage(error) })
+    })
+  }
+
+  #stop(signal: 'SIGINT' | 'SIGTERM'): void {
+    const agent = this.#agent
+    if (agent === undefined) {
+      this.#pending.stop = signal
+      return
+    }
+    const leaves = signal === 'SIGINT' ? !agent.settings.skipLeaveOnInterrupt : agent.settings.leaveOnTerminate
+    this.#log.info(leaves ? 'leaving and stopping' : 'stopping', { signal })
+    if (!leaves) {
+      this.end('stopped')
+      return
+    }
+    systemClock.after(leaveTimeoutMs, () => {
+      this.end('gave up')
+    })
+    agent.leave().catch((error: unknown) => {
+      this.#log.error('failed to leave the cluster', { error: errorMessage(error) })
+      this.end('gave up')
+    })
+  }
+}

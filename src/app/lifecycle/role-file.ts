@@ -1,0 +1,84 @@
+import fs from 'node:fs'
+import path from 'node:path'
+import { hasEtcdData } from '../../store/etcd/supervisor/index.js'
+import { replaceFileSync } from '../../lib/fs/durable-files.js'
+import { MusterError, errorMessage } from '../../lib/errors.js'
+import { fieldsOf } from '../../lib/data/plain-data.js'
+import { readSmallFile } from '../../lib/fs/small-files.js'
+import { legacyClientFile, legacyClientRole } from '../../compat/client-file.js'
+import type { AgentHistory, Settings } from '../../config/index.js'
+import { storeFolder } from './data-dir.js'
+
+/** Written once the agent has an explicit role, from its settings or from a join. */
+const roleFile = 'role.json'
+
+/** The content of the role file. `joined` lists the addresses through which a client agent found its servers. */
+interface SavedRole {
+  readonly role: 'server' | 'client' | undefined
+  readonly joined: readonly string[]
+}
+
+const noSavedRole: SavedRole = { role: undefined, joined: [] }
+
+/** Marks a single server's store for import into etcd. The marker is moved aside with the store after the import. */
+export const moveMarker = (dataDir: string): string => path.join(dataDir, storeFolder, 'move-to-etcd')
+
+/** Reads what the data directory records about the agent's earlier runs. */
+export const readHistory = (dataDir: string): AgentHistory => ({
+  etcd: hasEtcdData(path.join(dataDir, 'etcd')) || fs.existsSync(moveMarker(dataDir)),
+  role: readSavedRole(dataDir).role,
+})
+
+/** Returns the addresses through which the agent joined as a client agent, if any. */
+export const joinedThrough = (dataDir: string): readonly string[] => readSavedRole(dataDir).joined
+
+/** An unreadable file counts as empty. */
+function readSavedRole(dataDir: string): SavedRole {
+  try {
+    const text = readSmallFile(path.join(dataDir, roleFile))
+    const legacy = text === undefined ? readSmallFile(path.join(dataDir, legacyClientFile)) : undefined
+    const { role, joined } = legacy === undefined ? fieldsOf(JSON.parse(text ?? '')) : legacyClientRole(legacy)
+    if (role !== 'server' && role !== 'client') return noSavedRole
+    return { role, joined: Array.isArray(joined) ? joined.filter(address => typeof address === 'string') : [] }
+  } catch {
+    return noSavedRole
+  }
+}
+
+/**
+ * Persists the client role, which the agent keeps even after it leaves.
+ * @throws MusterError DATA_DIR
+ */
+export const becomeClient = (dataDir: string, joined: readonly string[]): void => {
+  writeRoleFile(dataDir, { role: 'client', joined })
+}
+
+/**
+ * Persists the configured role, so that a later start without a role keeps it. An agent that is a server only by
+ * default is not recorded.
+ * @throws MusterError DATA_DIR
+ */
+export function rememberRole({ dataDir, dev, server, lone, cluster }: Settings): void {
+  if (dev || dataDir === '' || lone) return
+  const configured = [...cluster.startJoin, ...cluster.retryJoin]
+  writeRoleFile(
+    dataDir,
+    server
+      ? { role: 'server', joined: [] }
+      : { role: 'client', joined: configured.length > 0 ? configured : joinedThrough(dataDir) },
+  )
+}
+
+/** Writes the role file if it changed. The write is durable on return, because the agent then acts in that role. */
+function writeRoleFile(dataDir: string, told: SavedRole): void {
+  const file = path.join(dataDir, roleFile)
+  const text = `${JSON.stringify(told)}\n`
+  try {
+    if (readSmallFile(file) !== text) replaceFileSync(file, text)
+  } catch (cause) {
+    throw new MusterError('DATA_DIR', `cannot save the agent role to ${file}: ${errorMessage(cause)}`, {
+      cause,
+      hint: 'data_dir must be writable by the agent and have free space',
+    })
+  }
+}

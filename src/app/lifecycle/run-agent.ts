@@ -1,0 +1,201 @@
+import { commandClock, systemClock } from '../../lib/async/clock.js'
+import { MusterError, errorMessage } from '../../lib/errors.js'
+import type { ParsedFlags } from '../../lib/process/flags.js'
+import { pause } from '../../lib/async/pause.js'
+import { report, type Settings } from '../../config/index.js'
+import { createLogHub, type Logger, type LogHub } from '../../lib/telemetry/index.js'
+import { banner } from './banner.js'
+import { startDaemon, type Daemon } from '../daemon.js'
+import { EarlyLog } from './early-log.js'
+import { BufferedOutput } from './buffered-output.js'
+import { writePidFile } from './pid-file.js'
+import { ConfigRejectedError, readStartConfig, type StartConfig } from './read-config.js'
+import { Lifecycle } from './lifecycle.js'
+import { ServiceManager } from './service-manager.js'
+
+/** Where the agent writes before its log is open. */
+export interface DaemonIo {
+  out(text: string): void
+  err(text: string): void
+  readonly color: boolean
+}
+
+/**
+ * Runs an agent until it is stopped and resolves with the exit code: 0 after a graceful leave, 1 after a stop without
+ * leaving (as in Consul) or a failed start.
+ */
+export async function runAgent(flags: ParsedFlags, io: DaemonIo): Promise<number> {
+  ignoreOutputErrors()
+  const manager = new ServiceManager(process.env, systemClock)
+  try {
+    for (;;) {
+      const outcome = await runOnce(flags, io, manager)
+      if (outcome !== 'anew') return outcome
+    }
+  } finally {
+    manager.close()
+  }
+}
+
+/** Runs the agent once. Resolves with the exit code, or 'anew' if the agent must restart in another role. */
+async function runOnce(flags: ParsedFlags, io: DaemonIo, manager: ServiceManager): Promise<number | 'anew'> {
+  const early = new EarlyLog()
+  const lifecycle = new Lifecycle(early.child('agent'))
+  const config = tryConfig(flags, early, io)
+  if (config === undefined) {
+    lifecycle.close()
+    return 1
+  }
+  const { settings } = config
+  const output = new BufferedOutput(process.stdout)
+  const logs = tryLog(config, output, io)
+  if (logs === undefined) {
+    lifecycle.close()
+    return 1
+  }
+  early.handOver(logs.root)
+  let removePidFile: (() => void) | undefined
+  let started = false
+  try {
+    if (settings.pidFile !== '') removePidFile = writePidFile(settings.pidFile)
+    warnIfScriptChecksExposed(settings, logs)
+    const daemon = await startDaemon({
+      config,
+      logs,
+      clock: systemClock,
+      random: Math.random,
+      stop: () => {
+        lifecycle.end('left')
+      },
+      startAnew: () => {
+        lifecycle.end('anew')
+      },
+      giveUp: error => {
+        printError(error, io)
+        lifecycle.end('gave up')
+      },
+    })
+    started = true
+    lifecycle.running(daemon.agent)
+    if (!settings.log.json) io.out(bannerOf(daemon, config))
+    output.release()
+    logs.root.child('agent').info('muster agent running!')
+    manager.started(logs.root.child('agent'))
+    return await untilStopped(daemon, logs, lifecycle)
+  } catch (error) {
+    output.release()
+    printError(error, io)
+    return 1
+  } finally {
+    lifecycle.close()
+    removePidFile?.()
+    await (started ? config.persistence.close() : config.persistence.discard())
+    await logs.close()
+  }
+}
+
+/** Keeps the agent running when the process reading its output pipe exits. */
+function ignoreOutputErrors(): void {
+  for (const stream of [process.stdout, process.stderr]) {
+    stream.removeAllListeners('error')
+    stream.on('error', () => undefined)
+  }
+}
+
+function tryConfig(flags: ParsedFlags, early: EarlyLog, io: DaemonIo): StartConfig | undefined {
+  try {
+    return readStartConfig(flags, systemClock, early.child('config'))
+  } catch (error) {
+    if (!(error instanceof ConfigRejectedError)) {
+      if (error instanceof MusterError && error.code === 'USAGE') throw error
+      printError(error, io)
+      return undefined
+    }
+    const { diagnostics, files } = error.load
+    io.err(report('text', { diagnostics, files: files.map(file => file.path) }))
+    io.err(`==> ${error.message}: ${error.hint ?? ''}\n`)
+    return undefined
+  }
+}
+
+function tryLog(config: StartConfig, stream: BufferedOutput, io: DaemonIo): LogHub | undefined {
+  try {
+    return openLog(config.settings, stream, io)
+  } catch (error) {
+    void config.persistence.discard()
+    printError(error, io)
+    return undefined
+  }
+}
+
+/** Prints an error and its hint. */
+function printError(error: unknown, io: DaemonIo): void {
+  io.err(`==> ${errorMessage(error)}\n`)
+  if (error instanceof MusterError && error.hint !== undefined) io.err(`    ${error.hint}\n`)
+}
+
+function openLog(settings: Settings, stream: BufferedOutput, io: DaemonIo): LogHub {
+  const { level, json, file, rotateBytes, rotateDuration, rotateMaxFiles } = settings.log
+  return createLogHub({
+    level,
+    json,
+    stream,
+    colors: io.color && !json,
+    clock: systemClock,
+    ...(file !== '' && { file: { path: file, rotateBytes, rotateDuration, rotateMaxFiles } }),
+  })
+}
+
+function warnIfScriptChecksExposed(settings: Settings, logs: LogHub): void {
+  if (!settings.enableScriptChecks || settings.http.allowWriteHttpFrom.length > 0) return
+  logs.root
+    .child('agent')
+    .warn(
+      'anyone who can reach the HTTP port can run commands on this machine: enable_script_checks is on and allow_write_http_from is not set',
+      {
+        remedy: 'use enable_local_script_checks, which allows scripts in files only',
+      },
+    )
+}
+
+const bannerOf = ({ agent, nodeId, http, dns, cluster }: Daemon, { settings }: StartConfig): string =>
+  banner({
+    settings,
+    nodeId,
+    http: http.addresses,
+    dns: dns.addresses,
+    cluster,
+    configPaths: agent.configPaths,
+    files: agent.files,
+    declared: agent.declared,
+    answered: exampleService(agent),
+    took: performance.now(),
+  })
+
+/** Returns a declared service that has no critical check, or `consul`. */
+function exampleService(agent: Daemon['agent']): string {
+  const healthy = [...agent.declared.services.values()].find(({ definition }) =>
+    agent.checksOfService(definition.id).every(({ status }) => status !== 'critical'),
+  )
+  return healthy?.definition.name ?? 'consul'
+}
+
+async function untilStopped(daemon: Daemon, logs: LogHub, lifecycle: Lifecycle): Promise<number | 'anew'> {
+  const log = logs.root.child('agent')
+  const how = await lifecycle.ended
+  if (how === 'anew') {
+    await daemon.close()
+    return how
+  }
+  if (how === 'left') await drain(daemon.agent.settings.leaveDrainTime, log, lifecycle.forced.signal)
+  await daemon.close()
+  log.info('stopped')
+  return how === 'left' && !lifecycle.forced.signal.aborted ? 0 : 1
+}
+
+/** Keeps serving for a while after this node has left, so that clients that still query it get responses. */
+async function drain(ms: number, log: Logger, forced: AbortSignal): Promise<void> {
+  if (ms <= 0 || forced.aborted) return
+  log.info('left the cluster; draining requests', { seconds: ms / 1000 })
+  await pause(commandClock, ms, forced)
+}

@@ -1,0 +1,87 @@
+import type { Clock, Timer } from '../../lib/async/clock.js'
+import { End } from '../../lib/async/end-signal.js'
+import { runProcess, type ProcessEnd } from '../../lib/process/process.js'
+import type { Logger } from '../../lib/telemetry/index.js'
+
+/** Environment variables that a service manager such as systemd sets for sd_notify(3). */
+const variables = ['NOTIFY_SOCKET', 'WATCHDOG_USEC', 'WATCHDOG_PID'] as const
+
+/** Timeout for one notification, in milliseconds. */
+const messageTimeout = 10_000
+
+/**
+ * Notifies the service manager, if it asks for that: readiness once, then periodic watchdog pings. If the event loop
+ * stalls, the pings stop and the manager restarts the process. Node.js cannot write to Unix datagram sockets, so this
+ * runs `systemd-notify`.
+ */
+export class ServiceManager {
+  readonly #env: NodeJS.ProcessEnv
+  readonly #clock: Clock
+  readonly #closed = new End()
+  /** Milliseconds between watchdog pings; 0 disables them. */
+  readonly #interval: number
+  #timer: Timer | undefined
+  #log: Logger | undefined
+
+  /**
+   * Removes the sd_notify variables from `env`, so that child processes do not notify on the agent's behalf. Otherwise
+   * etcd would, and the agent would count as started as soon as etcd had.
+   */
+  constructor(env: NodeJS.ProcessEnv, clock: Clock) {
+    this.#env = { PATH: env.PATH, NOTIFY_SOCKET: env.NOTIFY_SOCKET }
+    this.#clock = clock
+    const isForUs = env.WATCHDOG_PID === undefined || env.WATCHDOG_PID === String(process.pid)
+    // A third of the timeout, so that one late ping does not kill the agent.
+    this.#interval = isForUs ? Math.floor(Number(env.WATCHDOG_USEC ?? 0) / 1000 / 3) : 0
+    for (const name of variables) Reflect.deleteProperty(env, name)
+  }
+
+  /**
+   * Reports that the agent has started, whether or not other servers are up. Call it again with the new logger after an
+   * in-process restart.
+   */
+  started(log: Logger): void {
+    if (this.#env.NOTIFY_SOCKET === undefined) return
+    const isFirst = this.#log === undefined
+    this.#log = log
+    if (!isFirst) return
+    void this.#notify('READY=1')
+    if (this.#interval > 0) this.#scheduleWatchdog()
+  }
+
+  close(): void {
+    this.#timer?.cancel()
+    this.#closed.abort()
+  }
+
+  #scheduleWatchdog(): void {
+    this.#timer = this.#clock.after(this.#interval, () => {
+      void this.#notify('WATCHDOG=1')
+      this.#scheduleWatchdog()
+    })
+  }
+
+  async #notify(message: string): Promise<void> {
+    const limits = { signal: this.#closed, timeout: messageTimeout, outputMaxSize: 1000, env: this.#env }
+    const { how, output } = await runProcess(['systemd-notify', message], limits)
+    if (this.#closed.aborted || (how.type === 'exit' && how.code === 0)) return
+    this.#log?.warn('failed to notify the service manager', {
+      message,
+      reason: output.text().trim() || reasonOf(how),
+      remedy: 'systemd-notify has to be installed where Type=notify is used; it comes with systemd',
+    })
+  }
+}
+
+function reasonOf(how: ProcessEnd['how']): string {
+  switch (how.type) {
+    case 'no-start':
+      return how.error.message
+    case 'exit':
+      return `exit code ${how.code}`
+    case 'signal':
+      return how.signal
+    default:
+      return how.type
+  }
+}

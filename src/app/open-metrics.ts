@@ -1,0 +1,59 @@
+import os from 'node:os'
+import type { Clock } from '../lib/async/clock.js'
+import { parseHostPort } from '../lib/net/host-port.js'
+import { registerReaderMetric } from '../compat/reader-metric.js'
+import { statsdPort, type Settings } from '../config/index.js'
+import {
+  createMetrics,
+  DeduplicatingLog,
+  StatsdSink,
+  type Logger,
+  type Metrics,
+  type StatsdTarget,
+} from '../lib/telemetry/index.js'
+import type { Closers } from './lifecycle/closers.js'
+
+/** Creates the agent's metrics and sends them to the configured statsd and DogStatsD servers. */
+export function openMetrics(
+  settings: Settings,
+  { clock, log, opened }: { readonly clock: Clock; readonly log: Logger; readonly opened: Closers },
+): Metrics {
+  const { telemetry } = settings
+  const hostname = telemetry.disableHostname ? '' : os.hostname()
+  const faults = new DeduplicatingLog(log, clock)
+  const sinks = targets(telemetry, hostname).map(
+    target =>
+      new StatsdSink(target, ({ message }) => {
+        faults.tell('warn', 'failed to send metrics', message, {
+          to: target.host,
+          port: target.port,
+          error: message,
+        })
+      }),
+  )
+  const metrics = createMetrics({
+    prefix: telemetry.metricsPrefix,
+    clock,
+    ...(hostname !== '' && { hostname }),
+    onInterval: figures => {
+      for (const sink of sinks) sink.send(figures)
+    },
+  })
+  opened.add('metrics', () => {
+    metrics.close()
+    for (const sink of sinks) sink.close()
+  })
+  registerReaderMetric(metrics, settings)
+  return metrics
+}
+
+function targets(
+  { statsdAddress, dogstatsdAddr, dogstatsdTags: tags }: Settings['telemetry'],
+  hostname: string,
+): readonly StatsdTarget[] {
+  const [statsd, dogstatsd] = [statsdAddress, dogstatsdAddr].map(address => parseHostPort(address, statsdPort))
+  return [
+    ...(statsd === undefined ? [] : [{ ...statsd, dialect: 'statsd' as const, tags: [], hostname }]),
+    ...(dogstatsd === undefined ? [] : [{ ...dogstatsd, dialect: 'dogstatsd' as const, tags, hostname }]),
+  ]
+}

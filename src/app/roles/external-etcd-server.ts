@@ -1,0 +1,55 @@
+import type { Catalog } from '../../catalog/index.js'
+import { MusterError, errorMessage } from '../../lib/errors.js'
+import type { TlsFiles } from '../../lib/net/certificates/tls-settings.js'
+import { readTlsFiles, type KeyMaterial } from '../../lib/tls/index.js'
+import { openSharedCatalog, openQuorum, statusSourceFrom } from './shared-catalog.js'
+import { openSharedStore, sharedPeers } from './shared-store.js'
+import type { RoleDeps } from './role.js'
+import type { ServerKind } from './server-role.js'
+
+/** A server backed by an external etcd, through which it also discovers the other servers. */
+export function externalKind(parts: RoleDeps): ServerKind {
+  const { settings } = parts
+  const { endpoints, caFile, certFile, keyFile, user, password } = settings.etcd
+  const { ca, pair } = readEtcdTls({ caFile, caPath: '', certFile, keyFile })
+  const tls = { ...(ca !== undefined && { ca: ca.join('') }), ...pair }
+  const full = { is: false }
+  const connection = {
+    endpoints,
+    ...(Object.keys(tls).length > 0 && { tls }),
+    ...(user !== '' && { auth: { user, password } }),
+  }
+  const store = openSharedStore(
+    parts,
+    full,
+    connection,
+    sharedPeers(parts, () => catalog),
+  )
+  parts.opened.add('store', () => store.close())
+  const catalog: Catalog = openSharedCatalog(parts, Promise.resolve(store))
+  const quorum = openQuorum(parts, catalog)
+  const standing = statusSourceFrom(() => ({
+    // The external etcd elects its own Raft leader, so a server knows only whether etcd responds.
+    state: undefined,
+    led: true,
+    silence: quorum.silence,
+    loaded: catalog.loaded,
+    full: full.is,
+    now: parts.clock.now(),
+    heard: [parts.nodeId],
+  }))
+  return { store: 'shared', catalog, standing, begin: () => Promise.resolve() }
+}
+
+function readEtcdTls(files: TlsFiles): KeyMaterial {
+  try {
+    return readTlsFiles(files)
+  } catch (cause) {
+    throw new MusterError('ETCD_TLS', `cannot load the TLS files for the connection to etcd: ${errorMessage(cause)}`, {
+      cause,
+      hint:
+        (cause instanceof MusterError ? cause.hint : undefined)
+        ?? 'store.etcd.ca_file, cert_file and key_file must be PEM files that the agent can read',
+    })
+  }
+}

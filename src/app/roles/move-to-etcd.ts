@@ -1,0 +1,78 @@
+import fs from 'node:fs'
+import path from 'node:path'
+import { registerSecondServerHandler, decideToBootstrap, type ServerInfo } from '../../cluster/index.js'
+import { replaceFileSync } from '../../lib/fs/durable-files.js'
+import { MusterError, errorMessage } from '../../lib/errors.js'
+import { hostPort } from '../../lib/net/host-port.js'
+import type { Settings } from '../../config/index.js'
+import { etcdVersion, isListenable } from '../../store/etcd/supervisor/index.js'
+import { DeduplicatingLog } from '../../lib/telemetry/index.js'
+import { storeFolder } from '../lifecycle/data-dir.js'
+import { moveMarker } from '../lifecycle/role-file.js'
+import type { StartConfig } from '../lifecycle/read-config.js'
+import type { RoleDeps } from './role.js'
+import { selfServer } from '../cluster/self-info.js'
+
+/** Time for the response to be sent before the agent restarts. */
+const responseMs = 100
+
+/**
+ * Lets a second server join a single server: the agent restarts in place as the first member of a cluster and
+ * imports its LMDB store into etcd. The decision is persisted first, so a killed agent completes the move at its next
+ * start. Servers that cannot do this reject the caller with the reason.
+ */
+export function acceptSecondServer(parts: RoleDeps, config: StartConfig, restart: () => void): void {
+  const { settings, nodeId, calls, clock } = parts
+  const log = parts.log.child('cluster')
+  const rejections = new DeduplicatingLog(log, clock)
+  const move = async (joiner: ServerInfo): Promise<void> => {
+    await checkCanMove(settings, config)
+    decideToBootstrap(settings.dataDir, nodeId)
+    replaceFileSync(moveMarker(settings.dataDir), '')
+    log.info('a second server is joining; restarting to move the catalog to etcd', { server: joiner.name })
+    clock.after(responseMs, restart)
+  }
+  let moving: Promise<void> | undefined
+  registerSecondServerHandler(
+    calls.server,
+    () => selfServer(settings, nodeId, calls.server),
+    joiner =>
+      (moving ??= move(joiner).catch((cause: unknown) => {
+        moving = undefined
+        const reason = errorMessage(cause)
+        const hint = cause instanceof MusterError ? (cause.hint ?? '') : ''
+        rejections.tell('warn', 'another server cannot join', reason, { server: joiner.name, reason, remedy: hint })
+        const message = `server ${settings.nodeName} cannot accept another server: ${reason}`
+        throw new MusterError('CLUSTER_JOIN_FAILED', message, { hint, cause })
+      })),
+  )
+}
+
+/** Rejects with anything that would stop the agent from serving again after the restart. */
+async function checkCanMove(settings: Settings, config: StartConfig): Promise<void> {
+  if (settings.engine === 'external') throw cannot('it uses an external etcd', 'give all servers the same store.etcd')
+  if (settings.dev) throw cannot('it runs with -dev', 'start it with -server -bootstrap and a -data-dir')
+  if (settings.lone) throw cannot('it is not configured as a server', 'restart it with -server -bootstrap')
+  const { settings: next, diagnostics } = config.preview({ etcd: true, role: 'server' })
+  if (next === undefined) {
+    const { message = '', hint = '' } = diagnostics.find(({ severity }) => severity === 'error') ?? {}
+    throw cannot(`its configuration is not valid for a cluster: ${message}`, hint)
+  }
+  await etcdVersion(next.etcd.program)
+  const raft = hostPort(next.bindAddr, next.ports.server)
+  if (!(await isListenable(raft))) throw cannot(`its Raft address ${raft} is in use`, 'set another ports.server')
+  const { size } = fs.statSync(path.join(settings.dataDir, storeFolder, 'data.mdb'))
+  if (size > next.etcd.quotaBytes)
+    throw cannot(`its store of ${size} bytes exceeds store.etcd.quota`, 'raise store.etcd.quota')
+}
+
+const cannot = (reason: string, hint: string): MusterError => new MusterError('CLUSTER_JOIN_FAILED', reason, { hint })
+
+/** Logs that a configured single server could not accept a second one because the etcd program is missing. */
+export function noteMissingEtcd({ settings, log }: Pick<RoleDeps, 'settings' | 'log'>): void {
+  const { engine, lone, etcd } = settings
+  if (engine !== 'lmdb' || lone) return
+  const folders = etcd.program.includes('/') ? ['.'] : (process.env.PATH ?? '').split(path.delimiter)
+  if (folders.some(folder => fs.existsSync(path.resolve(folder, etcd.program)))) return
+  log.child('cluster').info('etcd is not installed; other servers cannot join until it is', { program: etcd.program })
+}

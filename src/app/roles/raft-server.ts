@@ -1,0 +1,159 @@
+import fs from 'node:fs'
+import path from 'node:path'
+import { deferred } from '../../lib/async/deferred.js'
+import type { Catalog } from '../../catalog/index.js'
+import {
+  catalogConfiguration,
+  EtcdFailover,
+  openFormation,
+  type OpenedFormation,
+  type ReadinessSource,
+} from '../../cluster/index.js'
+import { openEtcdProcess, type EtcdProcess, isDiskLow } from '../../store/etcd/supervisor/index.js'
+import type { Store } from '../../store/index.js'
+import { storeFolder } from '../lifecycle/data-dir.js'
+import { openSharedCatalog, openQuorum, statusSourceFrom } from './shared-catalog.js'
+import { moveAside, readSingleServerSnapshot } from './single-server-import.js'
+import type { RoleDeps } from './role.js'
+import { selfServer } from '../cluster/self-info.js'
+import type { ServerKind } from './server-role.js'
+import { openSharedStore, sharedPeers } from './shared-store.js'
+
+/** A server in a cluster where each server runs its own etcd. */
+export function raftKind(parts: RoleDeps): ServerKind {
+  const { clock, opened } = parts
+  const full = { is: false }
+  const store = deferred<Store>()
+  const process = openProcess(parts)
+  const catalog = openSharedCatalog(parts, store.promise)
+  const formation = openRaftMembership(parts, process, catalog, full)
+  opened.add('place among the servers', () => formation.close())
+  opened.add('store', async () => {
+    if (formation.state.phase === 'member') await (await formation.store).close()
+  })
+  store.resolve(formation.store)
+  registerRaftMetrics(parts, formation)
+  startFailover(parts, formation, process)
+  let heard = clock.monotonic()
+  return {
+    store: 'raft',
+    catalog,
+    formation,
+    standing: raftStatusSource(parts, formation, catalog, full),
+    begin: () => formation.started,
+    lastContact: () => {
+      const now = clock.monotonic()
+      if (formation.leader.address !== '') heard = now
+      return now - heard
+    },
+  }
+}
+
+function startFailover(parts: RoleDeps, formation: OpenedFormation, process: EtcdProcess): void {
+  const { nodeId, calls, clock, log, opened } = parts
+  const failover = new EtcdFailover({
+    self: nodeId,
+    formation,
+    process,
+    rpc: calls.client,
+    clock,
+    log: log.child('cluster'),
+  })
+  calls.server.divertBy(failover)
+  opened.add('failover', () => {
+    failover.close()
+  })
+}
+
+function registerRaftMetrics({ metrics, settings }: RoleDeps, formation: OpenedFormation): void {
+  metrics.gauge('raft.is_leader', '1 if this server is the Raft leader, 0 otherwise', () =>
+    Number(formation.leader.self),
+  )
+  metrics.gauge('etcd.size_bytes', 'Bytes of its quota that the local etcd uses', () => formation.size ?? Number.NaN)
+  const { quotaBytes } = settings.etcd
+  metrics.gauge('etcd.quota_bytes', 'Quota of the local etcd in bytes (store.etcd.quota)', () => quotaBytes)
+}
+
+function openProcess({ settings, nodeId, identities, clock, log, metrics }: RoleDeps): EtcdProcess {
+  const { cluster, etcd, nodeName: node, datacenter } = settings
+  return openEtcdProcess({
+    program: etcd.program,
+    directory: path.resolve(settings.dataDir, 'etcd'),
+    name: nodeId,
+    bindAddress: settings.bindAddr,
+    advertiseAddress: settings.advertiseAddr,
+    port: settings.ports.server,
+    quotaBytes: etcd.quotaBytes,
+    raftMultiplier: cluster.raftMultiplier,
+    ...(identities.raft !== undefined && { identity: { keyring: identities.raft, node, datacenter } }),
+    clock,
+    log: log.child('etcd'),
+    metrics,
+  })
+}
+
+/** `full.is` is whether etcd last reported that it rejects writes for lack of space. */
+function openRaftMembership(
+  parts: RoleDeps,
+  process: EtcdProcess,
+  catalog: Catalog,
+  full: { is: boolean },
+): OpenedFormation {
+  const { settings, nodeId, calls, clock, log, giveUp } = parts
+  const { cluster } = settings
+  const peers = sharedPeers(parts, () => catalog)
+  const former = path.join(settings.dataDir, storeFolder)
+  const formation: OpenedFormation = openFormation({
+    self: selfServer(settings, nodeId, calls.server),
+    dataDir: settings.dataDir,
+    expect: settings.bootstrapExpect,
+    process,
+    openStore: connection => openSharedStore(parts, full, connection, peers, () => formation.isLeaving),
+    startJoin: cluster.startJoin,
+    retryJoin: { addresses: cluster.retryJoin, interval: cluster.retryInterval, maxAttempts: cluster.retryMax },
+    onJoinExhausted: giveUp,
+    rejoinAfterLeave: cluster.rejoinAfterLeave,
+    token: () => settings.acl.tokens.initialManagement || parts.tokens.agent,
+    server: calls.server,
+    client: calls.client,
+    anyone: calls.anyone,
+    clock,
+    log: log.child('cluster'),
+    configuration: catalogConfiguration(catalog, cluster.autopilot),
+    holdTimeout: cluster.rpcHoldTimeout,
+    memberStatus: id => statusOf(catalog, id),
+    ...(fs.existsSync(former) && {
+      importFrom: () => readSingleServerSnapshot(former),
+      importDone: () => moveAside(former),
+    }),
+  })
+  return formation
+}
+
+function raftStatusSource(
+  parts: RoleDeps,
+  formation: OpenedFormation,
+  catalog: Catalog,
+  full: { readonly is: boolean },
+): ReadinessSource {
+  const quorum = openQuorum(parts, catalog)
+  return statusSourceFrom(() => ({
+    state: formation.state,
+    led: formation.leader.address !== '',
+    silence: quorum.silence,
+    loaded: catalog.loaded,
+    full: full.is,
+    isDiskFull: () => isDiskLow(parts.settings.dataDir),
+    now: parts.clock.now(),
+    heard: formation
+      .servers()
+      .map(({ id }) => id)
+      .filter(id => formation.isReachable(id)),
+  }))
+}
+
+/** Ignores the `left` state: a server that left removed itself from Raft, so if it is back in Raft it is rejoining. */
+function statusOf(catalog: Catalog, id: string) {
+  const state = catalog.members.get(id)?.state
+  return state === 'left' ? undefined : state
+}

@@ -1,0 +1,78 @@
+import type { DenialTracker } from '../../acl/policy/index.js'
+import type { Catalog, RemoteDatacenters, SyncTarget } from '../../catalog/index.js'
+import type { TokenPermissions } from '../../acl/store/index.js'
+import type {
+  EventFeed,
+  KeyringOperator,
+  Membership,
+  RpcTokenResolver,
+  ServerCoordinates,
+  ReadinessSource,
+} from '../../cluster/index.js'
+import type { MusterError } from '../../lib/errors.js'
+import type { Clock } from '../../lib/async/clock.js'
+import type { Settings } from '../../config/index.js'
+import type { DnsServerDeps } from '../../dns/index.js'
+import type { Forwarding } from '../../http/index.js'
+import type { Logger, Metrics } from '../../lib/telemetry/index.js'
+import type { AgentTokens } from '../acl/agent-tokens.js'
+import type { AgentRpc } from '../cluster/agent-rpc.js'
+import type { Closers } from '../lifecycle/closers.js'
+import type { Identities } from '../cluster/identity.js'
+import type { DeclaredAccessFiles } from '../acl/declared-access.js'
+import type { RateLimitedViews } from '../cluster/rate-limited-views.js'
+
+export interface RoleDeps {
+  readonly settings: Settings
+  readonly nodeId: string
+  readonly calls: AgentRpc
+  readonly identities: Identities
+  readonly clock: Clock
+  /** In [0, 1). */
+  readonly random: () => number
+  readonly tokens: AgentTokens
+  readonly views: RateLimitedViews
+  /** The ACL objects declared in config files. */
+  readonly declaredAccess: DeclaredAccessFiles
+  /** ACL denials from all interfaces. */
+  readonly refusals: DenialTracker
+  readonly log: Logger
+  readonly metrics: Metrics
+  readonly opened: Closers
+  /** Called when servers appear or recover, so that this node's entries are synced again. */
+  readonly serversChanged: () => void
+  /** Exits the agent with a fatal error. */
+  readonly giveUp: (error: MusterError) => void
+}
+
+/** The agent's role in the cluster, as the rest of the daemon sees it: some kind of server, or a client agent. */
+export interface Role {
+  readonly catalog: Catalog
+  readonly membership: Membership
+  readonly target: SyncTarget
+  /** Whether every catalog read reflects all acknowledged writes without contacting another agent. */
+  readonly alwaysCurrent: boolean
+  readonly forward: Forwarding
+  readonly places?: ServerCoordinates
+  readonly others?: RemoteDatacenters
+  /** Operates on the keyrings of all agents. Absent if traffic is plaintext or the request is forwarded. */
+  readonly keyrings?: KeyringOperator
+  /** Source of user events; defaults to the catalog. */
+  readonly eventFeed?: EventFeed
+  /** DNS dependencies other than the catalog. */
+  readonly dns: Pick<DnsServerDeps, 'queries' | 'remote' | 'views' | 'freshness' | 'access'>
+  /** Token permissions. Absent if ACLs are disabled or other agents resolve them. */
+  readonly rights?: TokenPermissions
+  /** Resolves the caller of a request. Absent if ACLs are disabled. */
+  readonly callers?: RpcTokenResolver
+  readonly lastContact?: () => number
+  /** Reports whether writes would succeed and whether member statuses are reliable. */
+  readonly standing: ReadinessSource
+  /** Whether the catalog is available as soon as the agent starts. If so, startup waits until the agent is ready. */
+  readonly alone: boolean
+  /**
+   * Joins the cluster.
+   * @throws MusterError if that fails and the agent must exit
+   */
+  begin(): Promise<void>
+}

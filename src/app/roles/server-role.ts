@@ -1,0 +1,399 @@
+import { catalogTarget } from '../../agent/index.js'
+import { managementPolicyId, preparedQueries, type Catalog, type SyncTarget } from '../../catalog/index.js'
+import { TokenPermissions } from '../../acl/store/index.js'
+import {
+  registerDenialHandlers,
+  asAgent,
+  ClusterMembership,
+  type RpcTokenResolver,
+  catalogDirectory,
+  createCoordinateBatch,
+  createWan,
+  decorated,
+  registerDatacenters,
+  registerQueryHandler,
+  registerSyncHandlers,
+  registerTokenHandler,
+  serveEvents,
+  ViewHub,
+  wanStats,
+  Keyrings,
+  memberMethods,
+  openRpc,
+  type LeaderTask,
+  type Formation,
+  type Membership,
+  type ServerInfo,
+  type ReadinessSource,
+  type Wan,
+  type WanDirectory,
+} from '../../cluster/index.js'
+import { registerServerTimes } from '../../compat/server-times.js'
+import type { Caller } from '../../acl/model/access.js'
+import { MusterError, errorMessage } from '../../lib/errors.js'
+import { DnsPermissions, queryResultFilter } from '../../dns/index.js'
+import { registerCertificateHandler } from '../../cluster/rpc/index.js'
+import { startAclReplication } from '../acl/acl-replication.js'
+import { initializeServerAcls, startAclLeaderTask } from '../acl/acl-leader-task.js'
+import { startMirroring } from '../mirror-consul.js'
+import { openCoordinates } from '../cluster/local-coordinates.js'
+import { nodeAgentUpstream } from '../cluster/node-agent-upstream.js'
+import { recordDnsDenial, recordSyncDenial } from '../acl/acl-denials.js'
+import { serverRemoteViews } from '../cluster/remote-views.js'
+import type { Role, RoleDeps } from './role.js'
+import { selfServer } from '../cluster/self-info.js'
+import { ServerPermissions } from '../acl/server-permissions.js'
+import { warnOfUnappliedAcls } from '../acl/unapplied-acl-warning.js'
+
+/** The parts of a server that depend on its store: the catalog, and how it joins other servers. */
+export interface ServerKind {
+  readonly store: 'own' | 'raft' | 'shared'
+  readonly catalog: Catalog
+  readonly formation?: Formation
+  /** Joins the other servers. Rejects if the agent must exit. */
+  readonly begin: () => Promise<void>
+  readonly duties?: readonly LeaderTask[]
+  readonly lastContact?: () => number
+  readonly standing: ReadinessSource
+}
+
+/** Opens the role of a server, which stores the catalog and serves it to client agents and other datacenters. */
+export function serverRole(parts: RoleDeps, kind: ServerKind): Role {
+  const { settings } = parts
+  const { catalog } = kind
+  const wan: Wan = openWan(parts, kind, () => membership)
+  const membership = openClusterMembership(parts, kind, wan)
+  const batch = openCoordinateBatch(parts, catalog)
+  const coordinates = openCoordinates(parts, membership, update => {
+    batch.add(update)
+    return Promise.resolve()
+  })
+  const rights = tokenPermissionsOf(parts, catalog)
+  const callers =
+    rights
+    && new ServerPermissions({
+      settings,
+      catalog,
+      own: rights,
+      callers: callersOf(kind, rights),
+      wan,
+      clock: parts.clock,
+    })
+  parts.calls.key.follow(() => catalog.clusterKey.get())
+  if (callers !== undefined) parts.calls.access.decideBy(callers)
+  const queriesOf = queriesFor(parts, catalog, wan, callers)
+  const views = serverRemoteViews(parts, wan, callers && (token => callers.of(token)))
+  registerHandlers(parts, kind, { membership, wan, views, queriesOf, rights: callers })
+  if (kind.store !== 'own') monitorDeclaredAcls(parts, catalog)
+  return {
+    catalog,
+    membership: withWan(membership, wan),
+    standing: kind.standing,
+    target: targetOf(parts, kind, callers),
+    alwaysCurrent: kind.store === 'own',
+    alone: kind.store === 'own',
+    forward: {
+      datacenter: name => wan.route(name),
+      owner: node => nodeAgentUpstream(membership, parts.calls.anyone, node),
+    },
+    places: {
+      get own() {
+        return coordinates.own
+      },
+      ofDatacenters: () => wan.coordinates(),
+    },
+    others: wan.remote,
+    ...keyringsOf(parts, membership, wan),
+    ...(rights && { rights }),
+    ...(callers && { callers }),
+    dns: {
+      ...(callers && { access: dnsPermissionsOf(parts, callers) }),
+      queries: queriesOf(settings.nodeName, () => parts.tokens.dns),
+      remote: datacenter => views.of(datacenter),
+      views,
+      ...(kind.store !== 'own' && {
+        freshness: { barrier: () => catalog.barrier(), age: kind.lastContact ?? (() => 0) },
+      }),
+    },
+    ...(kind.lastContact !== undefined && { lastContact: kind.lastContact }),
+    begin: async () => {
+      await kind.begin()
+      if (kind.store === 'own') await membership.start()
+      else startOnceLoaded(catalog, membership, parts)
+      wan.start()
+      coordinates.start()
+    },
+  }
+}
+
+const dnsPermissionsOf = ({ refusals, tokens }: RoleDeps, rights: ServerPermissions): DnsPermissions =>
+  new DnsPermissions({
+    rights: { of: secret => rights.now(secret) },
+    onRefused: recordDnsDenial(refusals),
+    token: () => tokens.dns,
+  })
+
+/**
+ * Returns the sync target for this server's own entries: its catalog, which authorizes them like requests. In a new
+ * cluster the ACLs are initialized first, so that the configured token is valid as soon as the server is ready.
+ */
+function targetOf(
+  { settings, clock, log, refusals }: RoleDeps,
+  { catalog, store }: ServerKind,
+  rights: ServerPermissions | undefined,
+): SyncTarget {
+  const target = catalogTarget(
+    catalog,
+    rights && {
+      callerOf: token => rights.of(token),
+      onRefused: recordSyncDenial(refusals),
+    },
+  )
+  if (store === 'own' || !settings.acl.enabled) return target
+  return {
+    ...target,
+    read: async (node, token) => {
+      await catalog.barrier()
+      if (catalog.policies.get(managementPolicyId) === undefined)
+        await initializeServerAcls({ settings, catalog, clock, log })
+      return target.read(node, token)
+    },
+  }
+}
+
+/** Returns a factory for prepared query runners, each for one source node and filtered by one token. */
+const queriesFor =
+  ({ settings, random }: RoleDeps, catalog: Catalog, wan: Wan, rights: ServerPermissions | undefined) =>
+  (nodeName: string, token: () => string) =>
+    preparedQueries({
+      catalog,
+      random,
+      datacenter: settings.datacenter,
+      nodeName,
+      others: wan.remote,
+      token,
+      ...(rights && { sees: queryResultFilter({ of: secret => rights.now(secret) }, token) }),
+    })
+
+/**
+ * Resolves tokens once the catalog is loaded. An unknown token is retried after a barrier, because another server may
+ * have just created it.
+ */
+const callersOf = ({ catalog, store }: ServerKind, rights: TokenPermissions): RpcTokenResolver => {
+  const later = (secret: string): Promise<Caller> => catalog.barrier().then(() => rights.of(secret))
+  return {
+    of: secret => {
+      if (!catalog.loaded) return later(secret)
+      try {
+        return rights.of(secret)
+      } catch (error) {
+        if (store === 'own' || !(error instanceof MusterError) || error.code !== 'ACL_NOT_FOUND') throw error
+        return later(secret)
+      }
+    },
+  }
+}
+
+function openClusterMembership(parts: RoleDeps, kind: ServerKind, wan: Wan): ClusterMembership {
+  const { settings, nodeId, calls, tokens, clock, random, log, opened } = parts
+  const membership = new ClusterMembership({
+    self: () => listedServer(selfServer(settings, nodeId, calls.server), settings),
+    expect: settings.bootstrapExpect,
+    store: kind.store,
+    catalog: kind.catalog,
+    calls,
+    ...(calls.server.ports.wan > 0 && { wan }),
+    encrypted: parts.identities.agent.keyring !== undefined,
+    reconnectTimeout: settings.cluster.reconnectTimeout,
+    holdTimeout: settings.cluster.rpcHoldTimeout,
+    autopilot: settings.cluster.autopilot,
+    clock,
+    random,
+    log: log.child('cluster'),
+    ...(kind.formation !== undefined && { formation: kind.formation }),
+    duties: [
+      () =>
+        startAclLeaderTask({
+          settings,
+          catalog: kind.catalog,
+          declared: parts.declaredAccess,
+          nodeId,
+          clock,
+          log: log.child('acl'),
+        }),
+      () => startAclReplication({ settings, catalog: kind.catalog, wan, tokens, clock, log: log.child('acl') }),
+      () => startMirroring({ settings, catalog: kind.catalog, clock, log: log.child('mirror') }),
+      ...(kind.duties ?? []),
+    ],
+  })
+  opened.add('membership', () => membership.close())
+  return membership
+}
+
+/** Returns the cluster-wide keyring operator, if this agent has a keyring. */
+function keyringsOf(
+  { settings, nodeId, calls, identities, clock }: RoleDeps,
+  membership: ClusterMembership,
+  wan: Wan,
+): Pick<Role, 'keyrings'> {
+  const { keyring, verifyOutgoing } = identities.agent
+  if (keyring === undefined) return {}
+  const keyrings = new Keyrings({
+    ...calls,
+    keyring,
+    verifyOutgoing,
+    clock,
+    self: () => selfServer(settings, nodeId, calls.server),
+    members: () => membership.members(),
+    servers: () => membership.servers(),
+    wan,
+  })
+  return { keyrings }
+}
+
+/** Returns the token resolver; undefined if ACLs are disabled. */
+const tokenPermissionsOf = (
+  { settings: { acl, datacenter }, clock }: RoleDeps,
+  catalog: Catalog,
+): TokenPermissions | undefined =>
+  acl.enabled
+    ? new TokenPermissions({ state: catalog, datacenter, defaultPolicy: acl.defaultPolicy, now: () => clock.now() })
+    : undefined
+
+/** Only the leader writes declared ACL objects, from its own files, which may differ from this server's. */
+function monitorDeclaredAcls({ settings, declaredAccess, clock, log, opened }: RoleDeps, catalog: Catalog): void {
+  if (!settings.acl.enabled) return
+  const telling = warnOfUnappliedAcls({ catalog, declared: declaredAccess, clock, log: log.child('acl') })
+  opened.add('look at declared access', () => {
+    telling.close()
+  })
+}
+
+/** Registers the RPC handlers for client agents and other servers. */
+function registerHandlers(
+  { settings: { autoEncrypt, datacenter }, calls: { server }, identities: { raft }, clock, refusals }: RoleDeps,
+  { catalog, standing }: ServerKind,
+  {
+    membership,
+    wan,
+    views,
+    queriesOf,
+    rights,
+  }: {
+    readonly membership: ClusterMembership
+    readonly rights: ServerPermissions | undefined
+    readonly wan: Wan
+    readonly views: ReturnType<typeof serverRemoteViews>
+    readonly queriesOf: ReturnType<typeof queriesFor>
+  },
+): void {
+  registerSyncHandlers(server, catalog, recordSyncDenial(refusals))
+  if (rights !== undefined) {
+    registerTokenHandler(server, secret => rights.describe(secret))
+    registerDenialHandlers(server, refusals, clock)
+  }
+  serveEvents(server, catalog, clock, node => {
+    membership.connectionLost(node)
+  })
+  server.handle(memberMethods.standing, { ...openRpc, anyServer: true }, () => standing.standing())
+  registerServerTimes(server, catalog, clock)
+  registerQueryHandler(server, (node, { secret }) => queriesOf(node, () => secret))
+  new ViewHub({ catalog, clock, ...(rights && { callerOf: token => rights.of(token) }) }).register(server, datacenter =>
+    views.hub(datacenter),
+  )
+  registerDatacenters(server, () => wan.datacenters().slice(1))
+  if (autoEncrypt.allowTls && raft !== undefined)
+    registerCertificateHandler(server, {
+      needs: asAgent.needs,
+      key: () => raft.keys[0],
+      datacenter,
+      now: () => clock.now(),
+    })
+}
+
+/**
+ * Returns the server as member lists show it. If another process holds its cluster ports, the lists show the configured
+ * ports instead of 0, although the server is not reachable there.
+ */
+const listedServer = (self: ServerInfo, { ports }: RoleDeps['settings']): ServerInfo => ({
+  ...self,
+  ports: {
+    ...self.ports,
+    lan: self.ports.lan || Math.max(0, ports.serfLan),
+    wan: self.ports.wan || Math.max(0, ports.serfWan),
+  },
+})
+
+/** Starts membership once the catalog is loaded. Does not block startup, since the other servers may be down. */
+function startOnceLoaded(catalog: Catalog, membership: Membership, { log, serversChanged }: RoleDeps): void {
+  catalog.whenLoaded
+    .then(() => membership.start())
+    .then(serversChanged, (error: unknown) => {
+      if (
+        error instanceof MusterError
+        && (error.code === 'CATALOG_CLOSED' || error.code === 'CLUSTER_CLOSED' || error.code === 'STORE_CLOSED')
+      )
+        return
+      log.error('this server failed to join the cluster', { error: errorMessage(error) })
+    })
+}
+
+function openWan(
+  { settings, nodeId, calls, tokens, clock, random, log, opened }: RoleDeps,
+  { catalog }: ServerKind,
+  membership: () => ClusterMembership,
+): Wan {
+  const { cluster } = settings
+  const directory: WanDirectory = catalogDirectory(catalog, cluster.reconnectTimeoutWan)
+  const wan = createWan({
+    self: () => selfServer(settings, nodeId, calls.server),
+    directory,
+    catalog,
+    lanServers: () =>
+      membership()
+        .servers()
+        .map(server => ({ ...server, status: membership().statusOf(server.id) })),
+    server: calls.server,
+    client: calls.remote,
+    token: () => tokens.replication || tokens.agent,
+    startJoin: cluster.startJoinWan,
+    retryJoin: cluster.retryJoinWan,
+    retryInterval: cluster.retryIntervalWan,
+    retryMax: cluster.retryMaxWan,
+    reconnectTimeout: cluster.reconnectTimeoutWan,
+    clock,
+    random,
+    log: log.child('wan'),
+  })
+  opened.add('WAN', () => {
+    wan.close()
+  })
+  return wan
+}
+
+/** Batches coordinate updates from client agents and this server into catalog writes. */
+function openCoordinateBatch({ calls, clock, log, opened }: RoleDeps, catalog: Catalog) {
+  const batch = createCoordinateBatch({ catalog, server: calls.server, clock, log: log.child('coordinates') })
+  opened.add('coordinates on their way', () => {
+    batch.close()
+  })
+  return batch
+}
+
+/** Extends leave and force-leave to the WAN. */
+function withWan(membership: ClusterMembership, wan: Wan): Membership {
+  return decorated(membership, {
+    stats: async () => {
+      const stats = await membership.stats()
+      return { ...stats, serf_wan: { ...stats.serf_wan, ...wanStats(wan.members()) } }
+    },
+    forceLeave: async (name, prune) => {
+      if (await wan.forceLeave(name, prune)) return
+      await membership.forceLeave(name, prune)
+    },
+    leave: async () => {
+      await wan.leave()
+      await membership.leave()
+    },
+  })
+}

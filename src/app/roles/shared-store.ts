@@ -1,0 +1,73 @@
+import type { Catalog } from '../../catalog/index.js'
+import { lanAddress, readPeers } from '../../cluster/index.js'
+import { milliseconds } from '../../lib/time/duration.js'
+import { allRespectReadLease } from '../../compat/read-lease.js'
+import {
+  openEtcdStore,
+  type EtcdConnection,
+  type EtcdStoreEvent,
+  type ReadPeers,
+  type Store,
+} from '../../store/index.js'
+import type { RoleDeps } from './role.js'
+import { selfServer } from '../cluster/self-info.js'
+
+/**
+ * Opens the store on etcd. `full.is` is whether etcd last reported that it rejects writes for lack of space.
+ * `isLeaving` is whether this server is leaving the cluster, in which case losing the store is expected.
+ */
+export function openSharedStore(
+  { settings, nodeId, clock, log, metrics, giveUp }: RoleDeps,
+  full: { is: boolean },
+  connection: EtcdConnection,
+  peers: ReadPeers,
+  isLeaving: () => boolean = () => false,
+): Store {
+  const storeLog = log.child('store')
+  const gauge = metrics.gauge('store.full', '1 while etcd rejects writes because its space quota is exhausted')
+  return openEtcdStore({
+    connection,
+    prefix: settings.etcd.prefix,
+    instance: nodeId,
+    peers,
+    clock,
+    holdTimeout: milliseconds(settings.cluster.rpcHoldTimeout),
+    onIncompatible: giveUp,
+    report: event => {
+      if (event.kind === 'full' || event.kind === 'writable') full.is = event.kind === 'full'
+      if (event.kind === 'lost' && isLeaving()) storeLog.debug(event.message)
+      else logStoreEvent(event, storeLog, gauge)
+    },
+  })
+}
+
+/**
+ * Returns the other servers of a shared store. This server advertises its address, and so may acquire the read lease,
+ * if `performance.read_lease` allows it, its cluster port is bound and all servers respect the lease.
+ */
+export const sharedPeers = ({ settings, nodeId, calls }: RoleDeps, catalog: () => Catalog): ReadPeers =>
+  readPeers(calls, () =>
+    settings.cluster.readLease && calls.server.ports.lan > 0 && allRespectReadLease(catalog().members.servers())
+      ? lanAddress(selfServer(settings, nodeId, calls.server))
+      : '',
+  )
+
+const levels: Readonly<Record<EtcdStoreEvent['kind'], 'debug' | 'info' | 'warn' | 'error'>> = {
+  'lost': 'warn',
+  'resumed': 'info',
+  'compacted': 'info',
+  'full': 'error',
+  'writable': 'info',
+  'limit': 'info',
+  'lease': 'debug',
+  'lease-broken': 'info',
+}
+
+function logStoreEvent(
+  { kind, message, hint }: EtcdStoreEvent,
+  log: RoleDeps['log'],
+  full: { set(value: number): void },
+): void {
+  if (kind === 'full' || kind === 'writable') full.set(kind === 'full' ? 1 : 0)
+  log[levels[kind]](message, hint === undefined ? {} : { remedy: hint })
+}

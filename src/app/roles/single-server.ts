@@ -1,0 +1,78 @@
+import fs from 'node:fs'
+import path from 'node:path'
+import { Catalog } from '../../catalog/index.js'
+import type { ReadinessSource } from '../../cluster/index.js'
+import { errorMessage } from '../../lib/errors.js'
+import { openLmdbStore, openMemoryStore, type Store } from '../../store/index.js'
+import { isKnownNode, storeFolder } from '../lifecycle/data-dir.js'
+import { initializeServerAcls } from '../acl/acl-leader-task.js'
+import { logUnreadableEntry } from './shared-catalog.js'
+import type { RoleDeps } from './role.js'
+import type { ServerKind } from './server-role.js'
+
+/** A single server on an already open store. */
+export async function singleServerKind(
+  { settings, clock, log, opened }: Pick<RoleDeps, 'settings' | 'clock' | 'log' | 'opened'>,
+  store: Store,
+): Promise<ServerKind> {
+  const catalog = await Catalog.open({ store, clock, onUnreadable: logUnreadableEntry(log) })
+  opened.add('catalog', () => {
+    catalog.close()
+  })
+  return {
+    store: 'own',
+    catalog,
+    standing: singleServerStatus(store),
+    begin: () => initializeServerAcls({ settings, catalog, clock, log }),
+  }
+}
+
+/** Opens a single server's store. Logs if the store is missing, and whenever it stops or resumes accepting writes. */
+export function openSingleServerStore(
+  { dev, dataDir }: { readonly dev: boolean; readonly dataDir: string },
+  log: RoleDeps['log'],
+): Promise<Store> {
+  if (dev) return Promise.resolve(openMemoryStore())
+  const directory = path.join(dataDir, storeFolder)
+  if (isKnownNode(dataDir) && !fs.existsSync(directory)) {
+    log.warn('the data directory was used before but has no store: the catalog starts empty', {
+      directory,
+      remedy:
+        'if there was a store, stop the agent and put it back, or restore a snapshot with "muster snapshot restore FILE"',
+    })
+  }
+  return openLmdbStore({
+    directory,
+    dropped: keys => {
+      log.warn('dropped the damaged records of the store, as requested by drop-damaged', {
+        records: keys.length,
+        keys: keys.slice(0, 20).join(', '),
+      })
+    },
+    report: fault => {
+      if (fault === undefined) log.info('the store accepts writes again')
+      else log.error(fault.message, fault.hint === undefined ? {} : { remedy: fault.hint })
+    },
+  })
+}
+
+/** An in-process store is writable as long as its files are. */
+const singleServerStatus = (store: Store): ReadinessSource => ({
+  unheard: () => undefined,
+  standing: async () => {
+    const refused = (reason: string) =>
+      ({
+        writable: false,
+        serving: true,
+        reason: `the store is not writable: ${reason}`,
+        hint: 'free up space on its disk, or restore the data directory; see the log for details',
+        heard: [],
+      }) as const
+    try {
+      const { writable, reason = '' } = await store.status()
+      return writable ? { writable } : refused(reason)
+    } catch (error) {
+      return refused(errorMessage(error))
+    }
+  },
+})

@@ -1,0 +1,143 @@
+import type { Catalog } from '../../catalog/index.js'
+import {
+  asServer,
+  clientTags,
+  decorated,
+  heartbeat,
+  isPermanentRejection,
+  joinAddresses,
+  memberMethods,
+  readHelloResponse,
+  serverMethods,
+  ServerPool,
+  type AgentInfo,
+  type Membership,
+  type ServerInfo,
+} from '../../cluster/index.js'
+import type { Timer } from '../../lib/async/clock.js'
+import { hostPort } from '../../lib/net/host-port.js'
+import { MusterError, errorMessage } from '../../lib/errors.js'
+import { becomeClient } from '../lifecycle/role-file.js'
+import type { RoleDeps } from './role.js'
+import { selfServer } from '../cluster/self-info.js'
+
+interface UnassignedRoleDeps extends RoleDeps {
+  readonly catalog: Catalog
+  readonly startAnew: () => void
+}
+
+/** Time for the `join` response to be sent before the agent restarts. */
+const responseDelayMs = 100
+
+const leaveTimeoutMs = 5000
+
+/** A join that waits for the restart as a client agent. */
+interface Joined {
+  readonly count: number
+  readonly pool: ServerPool
+  readonly restart: Timer
+}
+
+/**
+ * Membership of an agent with no configured role. It is a single server until asked to join a cluster; it then becomes
+ * a client agent, unless data in its catalog would be lost.
+ */
+export function unassignedRoleMembership(inner: Membership, parts: UnassignedRoleDeps): Membership {
+  let joined: Joined | undefined
+  return decorated(inner, {
+    join: async (addresses, wan) => {
+      const others = wan ? [] : addresses.filter(address => !isOwn(address, parts))
+      if (others.length === 0) return inner.join(addresses, wan)
+      joined = await becomeMember(addresses, parts)
+      return joined.count
+    },
+    leave: async () => {
+      // Between a join and the restart, the servers already count this agent as a member.
+      joined?.restart.cancel()
+      await joined?.pool
+        .call(memberMethods.leave, { id: parts.nodeId }, { timeout: leaveTimeoutMs, mayRepeat: true })
+        .catch((error: unknown) => {
+          parts.log.warn('no server was notified of the leave; this agent will count as failed', {
+            error: errorMessage(error),
+          })
+        })
+      await inner.leave()
+    },
+  })
+}
+
+function isOwn(address: string, { settings, calls }: UnassignedRoleDeps): boolean {
+  const { advertiseAddr, bindAddr } = settings
+  return [advertiseAddr, bindAddr].some(own => address === own || address === hostPort(own, calls.server.ports.lan))
+}
+
+async function becomeMember(addresses: readonly string[], parts: UnassignedRoleDeps): Promise<Joined> {
+  const { settings, nodeId, calls, clock, log, catalog, startAnew } = parts
+  assertNoDataLoss(catalog, settings.nodeName)
+  if (calls.server.ports.lan === 0) {
+    throw new MusterError('CLUSTER_JOIN_FAILED', 'this agent has no cluster port: another process is using it', {
+      hint: 'start it with another -bind address, or another ports.serf_lan',
+    })
+  }
+  const server = selfServer(settings, nodeId, calls.server)
+  const self: AgentInfo = { ...server, server: false, ports: { ...server.ports, raft: 0, wan: 0 } }
+  const greeted: string[] = []
+  const servers: ServerInfo[] = []
+  const joined = await joinAddresses(addresses, {
+    port: settings.ports.serfLan,
+    greet: async address => {
+      const {
+        datacenter,
+        self: other,
+        servers: known,
+      } = readHelloResponse(await calls.anyone.call(address, serverMethods.hello, { from: self, known: [] }))
+      if (datacenter !== settings.datacenter)
+        throw new MusterError(
+          'CLUSTER_WRONG_DATACENTER',
+          `Member '${other.name}' part of wrong datacenter '${datacenter}'`,
+        )
+      greeted.push(address)
+      servers.push(...known, ...asServer(other))
+    },
+  })
+  const others = servers.filter(({ id, datacenter }) => id !== self.id && datacenter === self.datacenter)
+  const pool = new ServerPool({ agentId: self.id, initial: others, rpc: calls.client, clock })
+  await announce(self, pool, parts)
+  becomeClient(settings.dataDir, greeted)
+  log.info('join requested; restarting as a client agent', { addresses: greeted })
+  return { count: joined, pool, restart: clock.after(responseDelayMs, startAnew) }
+}
+
+/**
+ * Registers this agent as a member before `join` returns, because the caller typically lists the members next. A
+ * cluster without a leader admits the agent after its restart instead. If a server rejects the agent, the promise
+ * rejects and the agent keeps its role.
+ */
+async function announce(self: AgentInfo, pool: ServerPool, { log }: UnassignedRoleDeps): Promise<void> {
+  try {
+    await heartbeat(pool, self, clientTags(self))
+  } catch (error) {
+    if (error instanceof MusterError && isPermanentRejection(error)) throw error
+    log.warn('no server has accepted this agent as a member yet', { error: errorMessage(error) })
+  }
+}
+
+/** @throws MusterError if the catalog holds data other than this agent's own registrations */
+function assertNoDataLoss(catalog: Catalog, node: string): void {
+  const keys = [...catalog.kv.keysBelow('')].length
+  const nodes = [...catalog.nodes.all()].filter(one => one.node.toLowerCase() !== node.toLowerCase()).length
+  const queries = catalog.queries.all().length
+  const kept = [
+    keys > 0 && `${keys} keys`,
+    nodes > 0 && `${nodes} other nodes`,
+    queries > 0 && `${queries} prepared queries`,
+  ].filter(one => one !== false)
+  if (kept.length === 0) return
+  throw new MusterError(
+    'CLUSTER_JOIN_FAILED',
+    `this agent has been running as a single server and holds ${kept.join(' and ')} that would be lost`,
+    {
+      hint: 'save them with "muster snapshot save", then start the agent with -server=false and another -data-dir, or make it one of several servers with -server -bootstrap-expect',
+    },
+  )
+}

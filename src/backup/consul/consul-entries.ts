@@ -1,0 +1,164 @@
+import { readStoredRules } from '../../acl/policy/index.js'
+import { Catalog, type Command, type SavedEntry } from '../../catalog/index.js'
+import { closeBootstrap, initializeAcls } from '../../acl/store/index.js'
+import { anonymousAccessor } from '../../acl/model/access.js'
+import type { Clock } from '../../lib/async/clock.js'
+import { MusterError, errorMessage } from '../../lib/errors.js'
+import { text } from '../../lib/data/field-values.js'
+import { grouped } from '../../lib/data/grouped.js'
+import { serfHealthCheckId } from '../../catalog/model/health.js'
+import { nextTurn } from '../../lib/async/next-turn.js'
+import type { Fields } from '../../lib/data/plain-data.js'
+import { consulType, readConsulRecord, type ConsulRecord } from '../snapshot/index.js'
+import { openMemoryStore } from '../../store/index.js'
+import { recordImporters, skippedTypes, type RecordImporter, type ImportContext } from './consul-importers.js'
+import { SkippedRecordList, formatSkipped, shortList, type SkippedRecords } from './skipped-records.js'
+import { unknownFields } from './unknown-fields.js'
+
+/** A Consul snapshot converted to catalog entries. */
+export interface ConsulEntries {
+  readonly entries: readonly SavedEntry[]
+  readonly leftOut: readonly SkippedRecords[]
+  /** Whether the snapshot has ACL records. It has none if ACLs were disabled. */
+  readonly hasAccess: boolean
+  /** Nodes that a Consul agent managed. They are removed unless a muster agent takes them over. */
+  readonly agentNodes: readonly string[]
+}
+
+/**
+ * Converts the records of a Consul snapshot to catalog entries. Runs each object through its regular write command
+ * against an in-memory catalog, so the result is what muster itself would store. Objects that a command rejects are
+ * skipped, with the reason.
+ * @param datacenter the target datacenter; '' for any
+ * @throws MusterError SNAPSHOT_INVALID for an unreadable record
+ */
+export async function consulEntries(
+  records: readonly ConsulRecord[],
+  { clock, datacenter }: { readonly clock: Clock; readonly datacenter: string },
+): Promise<ConsulEntries> {
+  const store = openMemoryStore({ clock })
+  const catalog = await Catalog.open({ store, clock })
+  try {
+    const byType = grouped(records, ({ type }) => consulType(type))
+    const leftOut = new SkippedRecordList()
+    for (const [type, { length }] of byType)
+      if (!recordImporters.has(type))
+        leftOut.add('record', skippedTypes.get(type) ?? unknownToThisVersion, type, length)
+    const terms = { now: clock.now(), datacenter, source: sourceOf(byType.get('Register') ?? []) }
+    for (const [type, carrier] of recordImporters)
+      await importRecords({ type, carrier, records: byType.get(type) ?? [], terms, catalog, leftOut })
+    const hasAccess = accessTypes.some(type => byType.has(type))
+    if (hasAccess) await completeAccess(catalog, byType, terms.now)
+    const agentNodes = [...catalog.nodes.all()]
+      .map(({ node }) => node)
+      .filter(node => catalog.checks.get(node, serfHealthCheckId) !== undefined)
+    return { entries: (await catalog.save()).entries, leftOut: leftOut.all, hasAccess, agentNodes }
+  } finally {
+    catalog.close()
+    await store.close()
+  }
+}
+
+/** Returns notes for the operator who restores the snapshot, one per line. */
+export const restoreNotes = ({ leftOut, agentNodes, hasAccess }: ConsulEntries): readonly string[] => [
+  ...(hasAccess ? ['the tokens of this datacenter were replaced with those in the Consul snapshot'] : []),
+  ...(agentNodes.length === 0
+    ? []
+    : [
+        `${agentNodes.length} ${agentNodes.length === 1 ? 'node' : 'nodes'} of Consul agents (${shortList(agentNodes)}): each is removed within about a minute unless a muster agent has the same name`,
+      ]),
+  ...leftOut.map(one => `left out: ${formatSkipped(one)}`),
+]
+
+const unknownToThisVersion = 'unknown to this version of muster'
+const accessTypes = ['ACL', 'ACLToken', 'ACLPolicy', 'ACLRole', 'ACLAuthMethod', 'ACLBindingRule', 'ACLBootstrap']
+
+/** Returns the datacenter of the snapshot's nodes. */
+const sourceOf = ([first]: readonly ConsulRecord[]): string =>
+  first === undefined ? '' : text(readRecord(first).Datacenter)
+
+function readRecord(record: ConsulRecord): Fields {
+  try {
+    return readConsulRecord(record)
+  } catch (cause) {
+    throw new MusterError(
+      'SNAPSHOT_INVALID',
+      `failed to read snapshot state: a record of type ${consulType(record.type)} cannot be read: ${errorMessage(cause)}`,
+      { cause, hint: 'save the snapshot again, or migrate from the running Consul with "muster import"' },
+    )
+  }
+}
+
+interface ImportJob {
+  readonly type: string
+  readonly carrier: RecordImporter
+  readonly records: readonly ConsulRecord[]
+  readonly terms: ImportContext
+  readonly catalog: Catalog
+  readonly leftOut: SkippedRecordList
+}
+
+/** Objects to import per event loop turn, so the agent stays responsive. */
+const recordsPerTurn = 64
+
+async function importRecords({ type, carrier, records, terms, catalog, leftOut }: ImportJob): Promise<void> {
+  for (const [i, record] of records.entries()) {
+    if (i % recordsPerTurn === recordsPerTurn - 1) await nextTurn()
+    const fields = readRecord(record)
+    const why = tenancySkipReason(fields) ?? (await tryExecute(catalog, carrier.carry(fields, terms)))
+    if (why !== undefined) {
+      leftOut.add(carrier.what, why, carrier.nameOf(fields))
+      continue
+    }
+    const error = carrier.rules && rulesError(text(fields.Rules), carrier.rules)
+    if (error !== undefined) leftOut.add(`${carrier.what} rule set`, error, carrier.nameOf(fields))
+    for (const field of unknownFields(type, fields)) leftOut.add(`${carrier.what} field`, unknownToThisVersion, field)
+  }
+}
+
+/** Such an object is still restored: without its deny rules, its tokens could gain permissions. */
+function rulesError(rules: string, language: 'current' | 'legacy'): string | undefined {
+  try {
+    readStoredRules(rules, language)
+    return undefined
+  } catch (error) {
+    return `${errorMessage(error)}; tokens that use these rules are rejected until you update them`
+  }
+}
+
+/** Returns a skip reason if the object belongs to a peer, namespace or partition. */
+function tenancySkipReason({ Namespace, Partition, PeerName }: Fields): string | undefined {
+  if (text(PeerName) !== '') return 'imported by cluster peering, which muster does not support'
+  const isOther = [Namespace, Partition].some(name => !['', 'default'].includes(text(name)))
+  return isOther ? 'of a namespace or partition, which muster does not have' : undefined
+}
+
+/** Executes a command. Returns the reason if it was skipped or rejected. */
+async function tryExecute(catalog: Catalog, command: Command<unknown> | string): Promise<string | undefined> {
+  if (typeof command === 'string') return command
+  try {
+    await catalog.execute(command)
+    return undefined
+  } catch (error) {
+    if (!(error instanceof MusterError)) throw error
+    return error.code === 'CATALOG_MISSING_SERVICE' ? 'its service was left out' : error.message
+  }
+}
+
+/**
+ * Creates muster's built-in ACL objects, and disables ACL bootstrap if the datacenter had tokens. Otherwise anyone
+ * could bootstrap and take control from the token holders.
+ */
+async function completeAccess(
+  catalog: Catalog,
+  byType: ReadonlyMap<string, readonly ConsulRecord[]>,
+  now: number,
+): Promise<void> {
+  await catalog.execute(initializeAcls({ now }))
+  const hadTokens =
+    byType.has('ACLBootstrap')
+    || byType.has('ACL')
+    || (byType.get('ACLToken') ?? []).some(record => text(readRecord(record).AccessorID) !== anonymousAccessor)
+    || (byType.get('Index') ?? []).some(record => String(readRecord(record).Key) === 'acl-token-bootstrap')
+  if (hadTokens) await catalog.execute(closeBootstrap)
+}

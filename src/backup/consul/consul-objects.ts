@@ -1,0 +1,202 @@
+import type { RegisterCheck, RegisterRequest, RegisterService, SessionRequest } from '../../catalog/index.js'
+import type { AuthMethodRequest, BindingRuleRequest } from '../../acl/store/index.js'
+import type { Policy, QueryData, Role, Token } from '../../catalog/index.js'
+import type { AutopilotConfiguration } from '../../catalog/model/autopilot.js'
+import { milliseconds, type Duration } from '../../lib/time/duration.js'
+import { list, number, text, stringMap } from '../../lib/data/field-values.js'
+import { fieldsOf, isObject, type Fields } from '../../lib/data/plain-data.js'
+import { revision } from '../../store/index.js'
+import { consulTime } from './consul-times.js'
+
+/*
+ * Converts Consul objects to catalog types. Snapshots and the HTTP API use the same field names, but the API encodes
+ * times and most durations as strings.
+ */
+
+const nanoseconds = (value: unknown): Duration => milliseconds(number(value, 0) / 1e6)
+const objects = (value: unknown): readonly Fields[] => (Array.isArray(value) ? value.filter(isObject) : [])
+const ids = (value: unknown): readonly string[] => objects(value).map(({ ID }) => text(ID))
+
+/** Converts a registration: a node with an optional service and check. */
+export function registrationOf(fields: Fields): RegisterRequest {
+  const { Service: service, Check: check } = fields
+  return {
+    node: text(fields.Node),
+    id: text(fields.ID),
+    address: text(fields.Address),
+    taggedAddresses: stringMap(fields.TaggedAddresses),
+    meta: stringMap(fields.NodeMeta),
+    ...(isObject(service) && { service: serviceOf(service) }),
+    ...(isObject(check) && { checks: [checkOf(check)] }),
+  }
+}
+
+export function serviceOf(fields: Fields): RegisterService {
+  const weights = fieldsOf(fields.Weights)
+  return {
+    id: text(fields.ID),
+    name: text(fields.Service),
+    tags: list(fields.Tags),
+    address: text(fields.Address),
+    taggedAddresses: isObject(fields.TaggedAddresses)
+      ? Object.fromEntries(
+          Object.entries(fields.TaggedAddresses).map(([network, at]) => {
+            const { Address, Port } = fieldsOf(at)
+            return [network, { address: text(Address), port: number(Port, 0) }]
+          }),
+        )
+      : null,
+    meta: stringMap(fields.Meta),
+    port: number(fields.Port, 0),
+    socketPath: text(fields.SocketPath),
+    weights: { passing: number(weights.Passing, 1), warning: number(weights.Warning, 1) },
+    enableTagOverride: fields.EnableTagOverride === true,
+  }
+}
+
+export const checkOf = (fields: Fields): RegisterCheck => ({
+  id: text(fields.CheckID),
+  name: text(fields.Name),
+  status: text(fields.Status),
+  notes: text(fields.Notes),
+  output: text(fields.Output),
+  serviceId: text(fields.ServiceID),
+  type: text(fields.Type),
+  definition: fieldsOf(fields.Definition),
+  interval: text(fields.Interval),
+  timeout: text(fields.Timeout),
+})
+
+/** Service checks are objects with an `ID`. */
+export const sessionOf = (fields: Fields): SessionRequest => ({
+  id: text(fields.ID),
+  name: text(fields.Name),
+  node: text(fields.Node),
+  lockDelay: nanoseconds(fields.LockDelay),
+  behavior: text(fields.Behavior),
+  ttl: text(fields.TTL),
+  nodeChecks: list(fields.NodeChecks),
+  serviceChecks: ids(fields.ServiceChecks),
+  checks: list(fields.Checks),
+})
+
+/** Failover datacenters come from either `Targets` or `Datacenters`. */
+export function queryOf(fields: Fields): QueryData {
+  const [template, service] = [fieldsOf(fields.Template), fieldsOf(fields.Service)]
+  const failover = fieldsOf(service.Failover)
+  const targets = objects(failover.Targets).map(({ Datacenter }) => text(Datacenter))
+  return {
+    id: text(fields.ID),
+    name: text(fields.Name),
+    session: text(fields.Session),
+    token: text(fields.Token),
+    template: {
+      type: text(template.Type),
+      regexp: text(template.Regexp),
+      removeEmptyTags: template.RemoveEmptyTags === true,
+    },
+    service: {
+      service: text(service.Service),
+      failover: {
+        nearestN: number(failover.NearestN, 0),
+        datacenters: targets.length > 0 ? targets : listOrNull(failover.Datacenters),
+      },
+      onlyPassing: service.OnlyPassing === true,
+      ignoreCheckIds: listOrNull(service.IgnoreCheckIDs),
+      near: text(service.Near),
+      tags: listOrNull(service.Tags),
+      nodeMeta: stringMap(service.NodeMeta),
+      serviceMeta: stringMap(service.ServiceMeta),
+      connect: service.Connect === true,
+    },
+    ttl: text(fieldsOf(fields.DNS).TTL),
+  }
+}
+
+const listOrNull = (value: unknown): readonly string[] | null => (Array.isArray(value) ? list(value) : null)
+
+/** Placeholder revisions for an object that has not been written yet. */
+const unwritten = { created: revision(1), modified: revision(1) }
+
+export const policyOf = (fields: Fields): Policy => ({
+  id: text(fields.ID),
+  name: text(fields.Name),
+  description: text(fields.Description),
+  rules: text(fields.Rules),
+  datacenters: list(fields.Datacenters),
+  ...unwritten,
+})
+
+export const roleOf = (fields: Fields): Role => ({
+  id: text(fields.ID),
+  name: text(fields.Name),
+  description: text(fields.Description),
+  ...grantsOf(fields),
+  ...unwritten,
+})
+
+const grantsOf = (fields: Fields) => ({
+  policies: ids(fields.Policies),
+  serviceIdentities: objects(fields.ServiceIdentities).map(one => ({
+    service: text(one.ServiceName),
+    datacenters: list(one.Datacenters),
+  })),
+  nodeIdentities: objects(fields.NodeIdentities).map(one => ({
+    node: text(one.NodeName),
+    datacenter: text(one.Datacenter),
+  })),
+  templatedPolicies: objects(fields.TemplatedPolicies).map(one => ({
+    template: text(one.TemplateName),
+    name: text(fieldsOf(one.TemplateVariables).Name),
+    datacenters: list(one.Datacenters),
+  })),
+})
+
+/** Converts a token, including its secret. */
+export function tokenOf(fields: Fields): Token {
+  const type = text(fields.Type)
+  const expirationTime = consulTime(fields.ExpirationTime)
+  return {
+    accessor: text(fields.AccessorID),
+    secret: text(fields.SecretID),
+    description: text(fields.Description),
+    ...grantsOf(fields),
+    roles: ids(fields.Roles),
+    local: fields.Local === true,
+    createTime: consulTime(fields.CreateTime) ?? 0,
+    ...(expirationTime !== undefined && { expirationTime }),
+    type: type === 'client' || type === 'management' ? type : '',
+    rules: text(fields.Rules),
+    ...unwritten,
+  }
+}
+
+export const authMethodOf = (fields: Fields): AuthMethodRequest => ({
+  name: text(fields.Name),
+  type: text(fields.Type),
+  displayName: text(fields.DisplayName),
+  description: text(fields.Description),
+  maxTokenTtl: nanoseconds(fields.MaxTokenTTL),
+  tokenLocality: text(fields.TokenLocality),
+  config: fieldsOf(fields.Config),
+})
+
+export const bindingRuleOf = (fields: Fields): BindingRuleRequest => ({
+  id: text(fields.ID),
+  authMethod: text(fields.AuthMethod),
+  selector: text(fields.Selector),
+  bindType: text(fields.BindType),
+  bindName: text(fields.BindName),
+  description: text(fields.Description),
+})
+
+export const autopilotOf = (fields: Fields): AutopilotConfiguration => ({
+  cleanupDeadServers: fields.CleanupDeadServers === true,
+  lastContactThreshold: nanoseconds(fields.LastContactThreshold),
+  maxTrailingLogs: number(fields.MaxTrailingLogs, 0),
+  minQuorum: number(fields.MinQuorum, 0),
+  serverStabilizationTime: nanoseconds(fields.ServerStabilizationTime),
+  redundancyZoneTag: text(fields.RedundancyZoneTag),
+  disableUpgradeMigration: fields.DisableUpgradeMigration === true,
+  upgradeVersionTag: text(fields.UpgradeVersionTag),
+})

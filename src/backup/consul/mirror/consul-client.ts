@@ -1,0 +1,119 @@
+import { MusterError, errorMessage } from '../../../lib/errors.js'
+import { number, text } from '../../../lib/data/field-values.js'
+import { limitedSignal } from '../../../lib/async/limited-signal.js'
+import type { Fields } from '../../../lib/data/plain-data.js'
+import { tokenForHeader, tokenHeader } from '../../../acl/model/token-header.js'
+
+/** Connection settings for a Consul HTTP API. */
+export interface ConsulApi {
+  /** `http(s)://host:port` */
+  readonly address: string
+  /** '' for none. */
+  readonly token: string
+  /** Trusted CA certificates in PEM; '' uses the system trust store. */
+  readonly caCert: string
+}
+
+/** The result of a blocking query. */
+export interface ConsulResponse {
+  /** `X-Consul-Index` for the next query; 0 if absent. */
+  readonly index: number
+  /** Undefined on 404. */
+  readonly body: string | undefined
+}
+
+/** The blocking wait in seconds, and the extra time allowed for the response in milliseconds. */
+const longestWait = 60
+const responseTimeoutMs = 60_000
+/** Maximum response size; below the maximum string length. */
+const maxBytes = 400 * 1024 * 1024
+
+interface ConsulRequest {
+  readonly method: 'GET' | 'PUT'
+  readonly path: string
+  readonly body?: string
+  readonly timeoutMs: number
+}
+
+/**
+ * Runs a blocking query that returns once there is data newer than `index`.
+ * @throws MusterError MIRROR_REFUSED, MIRROR_UNREACHABLE
+ */
+export async function queryConsul(
+  api: ConsulApi,
+  path: string,
+  index: number,
+  closing: AbortSignal,
+): Promise<ConsulResponse> {
+  const waiting = index > 0 ? `${path.includes('?') ? '&' : '?'}index=${index}&wait=${longestWait}s` : ''
+  const question = { method: 'GET', path: path + waiting, timeoutMs: longestWait * 1000 + responseTimeoutMs } as const
+  const { status, index: newest, body } = await send(api, question, closing)
+  if (status !== 200 && status !== 404) throw statusError(api.address, path, status, body)
+  return { index: newest, body: status === 200 ? body : undefined }
+}
+
+/**
+ * Runs the reads in one transaction and returns the indexes of those whose objects do not exist.
+ * @throws MusterError MIRROR_REFUSED, MIRROR_UNREACHABLE
+ */
+export async function findMissingObjects(
+  api: ConsulApi,
+  operations: readonly Fields[],
+  closing: AbortSignal,
+): Promise<ReadonlySet<number>> {
+  const path = '/v1/txn'
+  const question = { method: 'PUT', path, body: JSON.stringify(operations), timeoutMs: responseTimeoutMs } as const
+  const { status, body } = await send(api, question, closing)
+  if (status === 200) return new Set()
+  if (status !== 409) throw statusError(api.address, path, status, body)
+  const { Errors: errors } = JSON.parse(body) as { readonly Errors: readonly Fields[] }
+  return new Set(
+    errors.filter(({ What }) => text(What).endsWith("doesn't exist")).map(({ OpIndex }) => number(OpIndex, -1)),
+  )
+}
+
+async function send(
+  { address, token, caCert }: ConsulApi,
+  { method, path, body: sent, timeoutMs }: ConsulRequest,
+  closing: AbortSignal,
+): Promise<{ readonly status: number; readonly index: number; readonly body: string }> {
+  const { Agent, request } = await import('../../../lib/http/http-client.js')
+  const agent = new Agent({ connect: caCert === '' ? {} : { ca: caCert } })
+  const limit = limitedSignal(closing, timeoutMs)
+  try {
+    const { statusCode, headers, body } = await request(address.replace(/\/$/, '') + path, {
+      method,
+      body: sent ?? null,
+      headers: token === '' ? {} : { [tokenHeader]: tokenForHeader(token) },
+      headersTimeout: 0,
+      bodyTimeout: 0,
+      dispatcher: agent,
+      signal: limit.signal,
+    })
+    return { status: statusCode, index: Number(headers['x-consul-index'] ?? 0), body: await readText(body) }
+  } catch (cause) {
+    throw new MusterError('MIRROR_UNREACHABLE', `${address} does not answer: ${errorMessage(cause)}`, {
+      cause,
+      hint: 'mirrored data stays unchanged until the source is reachable again',
+    })
+  } finally {
+    limit.release()
+    await agent.destroy()
+  }
+}
+
+const statusError = (address: string, path: string, status: number, body: string): MusterError =>
+  new MusterError('MIRROR_REFUSED', `${address} returned ${status} for ${path}: ${body.trim().slice(0, 200)}`, {
+    hint: 'set mirror.token to a token from that Consul cluster that can read nodes, services and keys',
+  })
+
+async function readText(body: AsyncIterable<Buffer>): Promise<string> {
+  const chunks: Buffer[] = []
+  let size = 0
+  for await (const chunk of body) {
+    size += chunk.length
+    if (size > maxBytes) throw new Error(`the response is larger than ${maxBytes} bytes`)
+    chunks.push(chunk)
+  }
+  return Buffer.concat(chunks).toString('utf8')
+}

@@ -1,0 +1,219 @@
+import {
+  beginMirror,
+  endMirror,
+  isOwnNode,
+  mirrorKeys,
+  mirrorNode,
+  ownKeys,
+  releaseNode,
+  type Catalog,
+  type KvData,
+  type KvEntry,
+  type SyncRequest,
+} from '../../../catalog/index.js'
+import { parseExactly, readUint64 } from '../../../lib/data/big-numbers.js'
+import type { Clock } from '../../../lib/async/clock.js'
+import { MusterError } from '../../../lib/errors.js'
+import { text } from '../../../lib/data/field-values.js'
+import { nextTurn } from '../../../lib/async/next-turn.js'
+import { pause } from '../../../lib/async/pause.js'
+import type { Fields } from '../../../lib/data/plain-data.js'
+import { retryDelay } from '../../../lib/async/retry-delay.js'
+import { queryConsul, type ConsulApi } from './consul-client.js'
+import { filterExisting, unlistedKey, unlistedNode, unlistedService, type Unlisted } from './unlisted-objects.js'
+import { keepServices, mirrorRequest } from './mirrored-nodes.js'
+
+export interface MirrorDeps {
+  readonly catalog: Catalog
+  readonly source: ConsulApi
+  /** Key prefixes to mirror; '' for all keys. */
+  readonly prefixes: readonly string[]
+  readonly clock: Clock
+  /**
+   * Called after a part is first copied, and again after recovery from an error. `left` counts objects skipped because
+   * they are managed locally.
+   */
+  readonly onCopied: (part: string, counts: { readonly objects: number; readonly left: number }) => void
+  /** Called when copying a part fails. The copy is retried. */
+  readonly onFault: (part: string, error: unknown) => void
+  /**
+   * Called after each round with the objects that exist in the source but that the token cannot read. Their copies stay
+   * unchanged. The list is usually empty.
+   */
+  readonly onHidden: (part: string, names: readonly string[]) => void
+  /** Called with newly mirrored keys that are locked locally. The source may have a second holder for those locks. */
+  readonly onLocked: (keys: readonly string[]) => void
+}
+
+/**
+ * Minimum pause between rounds, in milliseconds and as a multiple of the round's duration. Without it, a large catalog
+ * that changes constantly would be read constantly.
+ */
+const minPause = 250
+const pauseFactor = 4
+/** Retry delay after a failed round, in milliseconds. */
+const retries = { min: 1000, max: 30_000 }
+/** Batch limits that every store accepts: the number of keys, and the value bytes at which a batch is closed. */
+const [maxKeys, enoughBytes] = [40, 512 * 1024]
+
+/** Maintains a read-only copy of a running Consul's catalog and keys until `closed` is aborted. */
+export async function mirrorConsul(parts: MirrorDeps, closed: AbortSignal): Promise<void> {
+  const { catalog, source, prefixes, onLocked } = parts
+  // Take ownership of keys left by a previous mirror, so they are not deleted just because this source lacks them.
+  if (catalog.mirror.get() === undefined)
+    for (const copies of inBatches(copiesBelow(catalog, '')))
+      await catalog.execute(ownKeys(copies.map(({ key }) => key)))
+  await catalog.execute(beginMirror({ address: source.address, prefixes }))
+  const locked = prefixes.flatMap(prefix =>
+    [...catalog.kv.keysBelow(prefix)].filter(key => (catalog.locks.get(key)?.session ?? '') !== ''),
+  )
+  if (locked.length > 0) onLocked(locked)
+  await Promise.all([
+    replicate(parts, 'nodes', '/v1/internal/ui/nodes', body => copyNodes(parts, closed, body), closed),
+    ...prefixes.map(prefix =>
+      replicate(
+        parts,
+        `keys below ${JSON.stringify(prefix)}`,
+        `/v1/kv/${prefix.split('/').map(encodeURIComponent).join('/')}?recurse`,
+        body => copyKeys(parts, prefix, closed, body),
+        closed,
+      ),
+    ),
+  ])
+}
+
+/** Stops mirroring. Removes the copies of agent nodes and retains everything else as local data. */
+export async function endMirroring(catalog: Catalog): Promise<void> {
+  for (const { node, origin } of [...catalog.nodes.all()])
+    if (origin !== undefined) await catalog.execute(releaseNode(node))
+  if (catalog.mirror.get() !== undefined) await catalog.execute(endMirror)
+}
+
+type Counts = Parameters<MirrorDeps['onCopied']>[1]
+
+interface RoundResult {
+  readonly counts: Counts
+  readonly hidden: readonly Unlisted[]
+}
+
+async function replicate(
+  { source, clock, onCopied, onFault, onHidden }: MirrorDeps,
+  part: string,
+  path: string,
+  copy: (body: string | undefined) => Promise<RoundResult>,
+  closed: AbortSignal,
+): Promise<void> {
+  let index = 0
+  let failures = 0
+  let isTold = false
+  let looksAgain = false
+  while (!closed.aborted) {
+    let rest: number
+    try {
+      const answer = await queryConsul(source, path, index, closed)
+      const begun = clock.monotonic()
+      const { counts, hidden } = await copy(answer.body)
+      rest = Math.max(minPause, pauseFactor * (clock.monotonic() - begun))
+      // A listing reflects the permissions at the time of the request, so confirm hidden objects with a second one.
+      looksAgain = hidden.length > 0 && !looksAgain
+      // An index that went backward means that Consul was reset; start over.
+      index = answer.index >= index && !looksAgain ? answer.index : 0
+      failures = 0
+      if (!isTold) onCopied(part, counts)
+      isTold = true
+      if (!looksAgain)
+        onHidden(
+          part,
+          hidden.map(({ name }) => name),
+        )
+    } catch (error) {
+      if (closed.aborted) return
+      index = 0
+      isTold = false
+      onFault(part, error)
+      rest = retryDelay(retries, ++failures)
+    }
+    await pause(clock, rest, closed)
+  }
+}
+
+async function copyNodes({ catalog, source }: MirrorDeps, closed: AbortSignal, body = '[]'): Promise<RoundResult> {
+  const shown = JSON.parse(body) as readonly Fields[]
+  // Every Consul cluster has at least its server nodes.
+  if (shown.length === 0)
+    throw new MusterError('MIRROR_REFUSED', `${source.address} shows no nodes`, {
+      hint: 'set mirror.token to a token from that Consul cluster that can read nodes and services',
+    })
+  const hidden: Unlisted[] = []
+  let left = 0
+  for (const node of shown) {
+    if (isOwnNode(catalog, text(node.Node))) left++
+    else {
+      const request = mirrorRequest(node, source.address, catalog)
+      const gone = request.remove.services.map(id => ({ id, ...unlistedService(request.node.node, id) }))
+      const kept = await filterExisting(source, gone, closed)
+      hidden.push(...kept)
+      await push(catalog, keepServices(request, new Set(kept.map(({ id }) => id)), catalog))
+    }
+    await nextTurn()
+  }
+  const there = new Set(shown.map(({ Node }) => text(Node).toLowerCase()))
+  const gone = [...catalog.nodes.all()]
+    .filter(({ node, origin }) => origin !== undefined && !there.has(node.toLowerCase()))
+    .map(({ node }) => unlistedNode(node))
+  const kept = new Set(await filterExisting(source, gone, closed))
+  for (const node of gone) if (!kept.has(node)) await catalog.execute(releaseNode(node.name, true))
+  return { counts: { objects: shown.length - left, left }, hidden: [...hidden, ...kept] }
+}
+
+async function push(catalog: Catalog, request: SyncRequest): Promise<void> {
+  while (!(await catalog.execute(mirrorNode(request))).result.complete) await nextTurn()
+}
+
+async function copyKeys(
+  { catalog, source }: MirrorDeps,
+  prefix: string,
+  closed: AbortSignal,
+  body = '[]',
+): Promise<RoundResult> {
+  const pairs = (parseExactly(body) as readonly Fields[]).map((shown): KvData => ({
+    key: text(shown.Key),
+    flags: readUint64(shown.Flags) ?? 0n,
+    value: Buffer.from(text(shown.Value), 'base64'),
+  }))
+  const differs = ({ key, flags, value }: KvData): boolean => {
+    const standing = catalog.kv.get(key)
+    return standing?.flags !== flags || !standing.value.equals(value) || !catalog.kv.isMirrored(key)
+  }
+  for (const put of inBatches(pairs.filter(differs))) await catalog.execute(mirrorKeys({ put, remove: [] }))
+  const there = new Set(pairs.map(({ key }) => key))
+  const missing = copiesBelow(catalog, prefix).filter(({ key }) => !there.has(key))
+  const hidden = await filterExisting(
+    source,
+    missing.map(({ key }) => unlistedKey(key)),
+    closed,
+  )
+  const kept = new Set(hidden.map(({ name }) => name))
+  for (const copies of inBatches(missing.filter(({ key }) => !kept.has(key))))
+    await catalog.execute(mirrorKeys({ put: [], remove: copies.map(({ key }) => key) }))
+  return { counts: { objects: pairs.length, left: 0 }, hidden }
+}
+
+/** Returns the mirrored entries under a prefix. */
+const copiesBelow = ({ kv }: Catalog, prefix: string): readonly KvEntry[] =>
+  [...kv.keysBelow(prefix)].filter(key => kv.isMirrored(key)).flatMap(key => kv.get(key) ?? [])
+
+/** Splits entries into write batches. */
+function* inBatches<Row extends KvData>(rows: readonly Row[]): Iterable<readonly Row[]> {
+  let portion: Row[] = []
+  let bytes = 0
+  for (const row of rows) {
+    portion.push(row)
+    bytes += row.value.length
+    if (portion.length < maxKeys && bytes < enoughBytes) continue
+    yield portion
+    portion = []
+    bytes = 0
+  }
+  if (portion.length > 0) yield portion
+}

@@ -1,0 +1,165 @@
+import { createHash } from 'node:crypto'
+import { pipeline } from 'node:stream/promises'
+import { promisify } from 'node:util'
+import { createGunzip, gzip } from 'node:zlib'
+import { MusterError, errorCode, errorMessage } from '../../lib/errors.js'
+import { ByteReader } from './byte-reader.js'
+import { packRecords, readRecords, type RecordReader } from './records.js'
+import { block, packTar, padding, readHeader, readTarEnd } from './tar.js'
+import type { ConsulRecord, SavedState, SnapshotMeta, SnapshotRecord } from './types.js'
+
+const compress = promisify(gzip)
+
+const names = { meta: 'meta.json', state: 'state.bin', sums: 'SHA256SUMS' } as const
+const formatVersion = 1
+
+/** A snapshot without the derived metadata. */
+export interface SnapshotContents {
+  readonly records: readonly SnapshotRecord[]
+  readonly meta: Omit<SnapshotMeta, 'Size' | 'Version'>
+}
+
+/**
+ * Writes a snapshot in Consul's archive layout: a gzipped tar with `meta.json`, `state.bin` and their checksums.
+ * @param at wall-clock milliseconds for the file timestamps
+ */
+export async function writeArchive({ meta, records }: SnapshotContents, at: number): Promise<Buffer> {
+  const state = packRecords(records)
+  const about = Buffer.from(
+    JSON.stringify({ Version: formatVersion, ...meta, Size: state.length } satisfies SnapshotMeta),
+  )
+  const sums = Buffer.from(`${sumLine(names.meta, about)}\n${sumLine(names.state, state)}\n`)
+  return compress(
+    packTar(
+      [
+        { name: names.meta, data: about },
+        { name: names.state, data: state },
+        { name: names.sums, data: sums },
+      ],
+      at / 1000,
+    ),
+  )
+}
+
+export type ArchiveSource = AsyncIterable<Uint8Array> | Uint8Array
+
+export interface ReadOptions {
+  /** Maximum decompressed state size in bytes. */
+  readonly limit: number
+  /** Called after each chunk with the total bytes decompressed. */
+  readonly onInflated?: (bytes: number) => void
+}
+
+/**
+ * Reads and verifies a whole muster or Consul archive. Returns nothing from a truncated or modified one.
+ * @throws MusterError SNAPSHOT_INVALID
+ */
+export async function readArchive(source: ArchiveSource, options: ReadOptions): Promise<SavedState> {
+  const own: SnapshotRecord[] = []
+  const foreign: ConsulRecord[] = []
+  const meta = await scanArchive(source, options, {
+    muster: record => {
+      own.push(record)
+    },
+    consul: record => {
+      foreign.push(record)
+    },
+  })
+  // A Consul state without records has already been rejected.
+  return foreign.length > 0 ? { writer: 'consul', meta, records: foreign } : { writer: 'muster', meta, records: own }
+}
+
+/**
+ * Verifies an archive as it streams in, retaining nothing. Stops reading at the first invalid byte.
+ * @throws MusterError SNAPSHOT_INVALID
+ */
+export const checkArchive = (source: ArchiveSource, options: ReadOptions): Promise<SnapshotMeta> =>
+  scanArchive(source, options, { muster: () => undefined, consul: () => undefined })
+
+async function scanArchive(
+  source: ArchiveSource,
+  { limit, onInflated }: ReadOptions,
+  on: RecordReader,
+): Promise<SnapshotMeta> {
+  let meta: SnapshotMeta | undefined
+  const pieces = source instanceof Uint8Array ? [source] : source
+  try {
+    await pipeline(pieces, createGunzip(), async (inflated: AsyncIterable<Buffer>) => {
+      meta = await readFiles(new ByteReader(inflated, onInflated), limit, on)
+    })
+  } catch (error) {
+    const code = errorCode(error)
+    if (code?.startsWith('Z_') !== true) throw error
+    throw invalid(`failed to decompress snapshot: ${code === 'Z_BUF_ERROR' ? 'unexpected EOF' : errorMessage(error)}`)
+  }
+  if (meta === undefined) throw invalid('failed to decompress snapshot: unexpected EOF')
+  return meta
+}
+
+/** Reads the three files in their fixed order, and fails at the first unexpected one. */
+async function readFiles(bytes: ByteReader, limit: number, on: RecordReader): Promise<SnapshotMeta | undefined> {
+  if (await bytes.atEnd()) return undefined
+  const about = await stage('failed to read snapshot file', () => smallFile(bytes, names.meta))
+  const meta = await stage('failed to read snapshot metadata', () => Promise.resolve(checkedMeta(about)))
+  const size = await stage('failed to read snapshot file', () => fileSize(bytes, names.state, limit))
+  bytes.hash = createHash('sha256')
+  await stage('failed to read snapshot state', () => readRecords(bytes, size, on))
+  const hash = bytes.hash.digest('hex')
+  bytes.hash = undefined
+  const sums = await stage('failed to read snapshot file', async () => {
+    await bytes.take(padding(size))
+    const data = await smallFile(bytes, names.sums)
+    await readTarEnd(bytes)
+    return data
+  })
+  const lines = new Set(sums.toString('latin1').split('\n'))
+  for (const [name, line] of [
+    [names.meta, sumLine(names.meta, about)],
+    [names.state, `${hash}  ${names.state}`],
+  ] as const) {
+    if (!lines.has(line)) throw invalid(`failed checking integrity of snapshot: hash check failed for "${name}"`)
+  }
+  return meta
+}
+
+async function fileSize(bytes: ByteReader, name: string, maxSize: number): Promise<number> {
+  const header = readHeader(await bytes.take(block))
+  if (header?.name !== name) throw new Error(`${name} is missing`)
+  if (header.size > maxSize) throw new Error(`${name} is larger than ${maxSize} bytes`)
+  return header.size
+}
+
+/** Far more than the two small files need. */
+const smallLimit = 64 * 1024
+
+async function smallFile(bytes: ByteReader, name: string): Promise<Buffer> {
+  const size = await fileSize(bytes, name, smallLimit)
+  const data = await bytes.take(size)
+  await bytes.take(padding(size))
+  return data
+}
+
+function checkedMeta(bytes: Buffer): SnapshotMeta {
+  const meta = JSON.parse(bytes.toString()) as Partial<SnapshotMeta>
+  if (meta.Version !== formatVersion)
+    throw new Error(`unsupported format version ${String(meta.Version)}; expected ${formatVersion}`)
+  const { ID = '', Index = 0, Term = 0, Size = 0, Build = '', Datacenter = '' } = meta
+  return { Version: formatVersion, ID, Index, Term, Size, Build, Datacenter }
+}
+
+async function stage<Result>(what: string, run: () => Promise<Result>): Promise<Result> {
+  try {
+    return await run()
+  } catch (error) {
+    if (error instanceof MusterError || errorCode(error)?.startsWith('Z_') === true) throw error
+    throw invalid(`${what}: ${errorMessage(error)}`)
+  }
+}
+
+/** Returns a SHA256SUMS line in sha256sum(1) format. */
+const sumLine = (name: string, data: Buffer): string => `${createHash('sha256').update(data).digest('hex')}  ${name}`
+
+const invalid = (message: string): MusterError =>
+  new MusterError('SNAPSHOT_INVALID', message, {
+    hint: 'use an archive written by "muster snapshot save" or "consul snapshot save"',
+  })

@@ -1,0 +1,89 @@
+import { fieldsOf, isObject, type Fields } from '../../lib/data/plain-data.js'
+import type { ByteReader } from './byte-reader.js'
+import { readValue, valueEnd } from './msgpack.js'
+import type { ConsulRecord } from './types.js'
+
+/** Flag in the type byte that lets older versions skip the record. */
+const mayBeSkipped = 0x80
+const readChunkBytes = 64 * 1024
+/** Maximum record size; above any single Raft write, such as a KV value or the coordinates of all nodes. */
+const maxRecordBytes = 32 * 1024 * 1024
+
+/**
+ * Reads a Consul state one record at a time, after `start` has been consumed.
+ * @param left bytes remaining
+ * @throws Error if the state is malformed
+ */
+export async function readConsulState(
+  start: Buffer,
+  bytes: ByteReader,
+  left: number,
+  on: (record: ConsulRecord) => void,
+): Promise<void> {
+  let held = start
+  let missing = left
+  const more = async (): Promise<void> => {
+    if (missing === 0) throw new Error('unexpected EOF')
+    if (held.length > maxRecordBytes) throw new Error('a record is too large')
+    const count = Math.min(missing, Math.max(readChunkBytes, held.length))
+    held = Buffer.concat([held, await bytes.take(count)])
+    missing -= count
+  }
+  let at = 0
+  /** Returns the value at `at`, reading until it is complete. */
+  const value = async (): Promise<Buffer> => {
+    for (;;) {
+      const end = valueEnd(held, at)
+      if (end !== undefined) {
+        const found = held.subarray(at, end)
+        at = end
+        return found
+      }
+      held = held.subarray(at)
+      at = 0
+      await more()
+    }
+  }
+  if (!beginsMap(start) || !('LastIndex' in fieldsOf(readValue(await value(), binary))))
+    throw new Error('its state was written by neither muster nor Consul')
+  // A Consul state always has at least its index records.
+  do {
+    if (at === held.length) {
+      held = Buffer.alloc(0)
+      at = 0
+      await more()
+    }
+    const type = (held[at++] ?? 0) & ~mayBeSkipped
+    on({ type, value: await value() })
+  } while (at < held.length || missing > 0)
+}
+
+/** Whether the first value is a map. Anything else is rejected without further reading. */
+const beginsMap = ([code = 0]: Buffer): boolean => (code & 0xf0) === 0x80 || code === 0xde || code === 0xdf
+
+/** Fields that hold bytes: KV keys and values, which need not be text, hashes and times. */
+const binary: ReadonlySet<string> = new Set(['Key', 'Value', 'Hash', 'CreateTime', 'ExpirationTime'])
+
+/**
+ * Decodes a record into fields with the HTTP API's names. `Key`, `Value`, `Hash` and times are Buffers.
+ * @throws Error if the record is not a map
+ */
+export function readConsulRecord({ value }: ConsulRecord): Fields {
+  const fields = readValue(value, binary)
+  if (!isObject(fields)) throw new Error('a record is not a map')
+  return fields
+}
+
+/** Record type names as in `consul snapshot inspect`, indexed by type number. */
+const types: readonly string[] = [
+  ...['Register', 'Deregister', 'KVS', 'Session', 'ACL', 'Tombstone', 'CoordinateBatchUpdate', 'PreparedQuery', 'Txn'],
+  ...['Autopilot', 'Area', 'ACLBootstrap', 'Intention', 'ConnectCA', 'ConnectCAProviderState', 'ConnectCAConfig'],
+  ...['Index', 'ACLToken', 'ACLTokenDelete', 'ACLPolicy', 'ACLPolicyDelete', 'ConnectCALeaf', 'ConfigEntry', 'ACLRole'],
+  ...['ACLRoleDelete', 'ACLBindingRule', 'ACLBindingRuleDelete', 'ACLAuthMethod', 'ACLAuthMethodDelete'],
+  ...['ChunkingState', 'FederationState', 'SystemMetadata', 'ServiceVirtualIP', 'FreeVirtualIP', 'KindServiceNames'],
+  ...['PeeringWrite', 'PeeringDelete', 'PeeringTerminateByID', 'PeeringTrustBundleWrite', 'PeeringTrustBundleDelete'],
+  ...['PeeringSecretsWrite', 'RaftLogVerifierCheckpoint', 'ResourceOperation', 'UpdateVirtualIP'],
+]
+
+/** Returns a type's name, or `Unknown(57)` for one added by a newer Consul. */
+export const consulType = (type: number): string => types[type] ?? `Unknown(${type})`

@@ -1,0 +1,35 @@
+import { sameData } from '../../../lib/data/plain-data.js'
+import type { Command } from '../../api.js'
+import { autopilotKey } from '../../keys.js'
+import { encodeAutopilot } from '../../members/member-codec.js'
+import type { AutopilotConfiguration } from '../../model/autopilot.js'
+import { drafted } from '../draft.js'
+
+/**
+ * Sets the autopilot configuration, writing only if it differs. With `cas`, it must have been last modified at that
+ * revision (0 if there is none). Returns false if that check fails.
+ */
+export const setAutopilot =
+  (configuration: AutopilotConfiguration, cas?: number): Command<boolean> =>
+  state =>
+    drafted(draft => {
+      const standing = state.autopilot.get()
+      if (cas !== undefined) {
+        if ((standing?.modified ?? 0) !== cas) return false
+        draft.relyOnKey(autopilotKey, standing?.modified)
+      }
+      if (standing === undefined || !sameData(standing.configuration, configuration))
+        draft.put(autopilotKey, encodeAutopilot(configuration))
+      return true
+    })(state)
+
+/** Sets the initial autopilot configuration unless there is one. Returns whether it was written. */
+export const initializeAutopilot =
+  (configuration: AutopilotConfiguration): Command<boolean> =>
+  state =>
+    drafted(draft => {
+      if (state.autopilot.get() !== undefined) return false
+      draft.relyOnKey(autopilotKey, undefined)
+      draft.put(autopilotKey, encodeAutopilot(configuration))
+      return true
+    })(state)

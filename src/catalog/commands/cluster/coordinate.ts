@@ -1,0 +1,32 @@
+import { coordinateError, sameCoordinate, type Coordinate } from '../../model/coordinate.js'
+import { MusterError } from '../../../lib/errors.js'
+import type { Command } from '../../api.js'
+import { coordinateKey } from '../../keys.js'
+import { encodeCoordinate } from '../../tables/coordinates.js'
+import { drafted } from '../draft.js'
+
+export interface CoordinateUpdate {
+  readonly node: string
+  readonly coordinate: Coordinate
+}
+
+/**
+ * Writes the coordinates that changed and returns how many. Skips unknown nodes, and the last update for a node wins.
+ * Rejects with COORDINATE_INVALID if any coordinate is invalid.
+ */
+export const updateCoordinates =
+  (updates: readonly CoordinateUpdate[]): Command<number> =>
+  state =>
+    drafted(draft => {
+      for (const { node, coordinate } of new Map(updates.map(update => [update.node.toLowerCase(), update])).values()) {
+        const fault = coordinateError(coordinate)
+        if (fault !== undefined) throw new MusterError('COORDINATE_INVALID', fault)
+        const found = draft.nodeNamed(node)
+        if (found === undefined) continue
+        const standing = state.coordinates.get(found.node)
+        if (standing !== undefined && sameCoordinate(standing.coordinate, coordinate)) continue
+        draft.requireNode(found.node)
+        draft.put(coordinateKey(found.node), encodeCoordinate(found.node, coordinate))
+      }
+      return draft.size
+    })(state)

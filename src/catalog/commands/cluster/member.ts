@@ -1,0 +1,244 @@
+import type { Duration } from '../../../lib/time/duration.js'
+import { MusterError } from '../../../lib/errors.js'
+import { serfHealthCheckId } from '../../model/health.js'
+import { sameData } from '../../../lib/data/plain-data.js'
+import { sameName } from '../../../lib/text/same-name.js'
+import type { Revision } from '../../../store/index.js'
+import type { CatalogReads, Command } from '../../api.js'
+import { noValue } from '../../fields.js'
+import { aliveKey, assertId, memberKey, reapKey, leaderKey } from '../../keys.js'
+import { encodeLeaseMark, encodeMember } from '../../members/member-codec.js'
+import type { AgentInfo, LeaseMarkData, MemberData, MemberRecord } from '../../members/types.js'
+import type { Node, ServiceData } from '../../types.js'
+import { drafted } from '../draft.js'
+import type { Draft } from '../draft.js'
+import { upsertNode } from '../upsert-node.js'
+
+/** A member to mark as alive. */
+export interface MemberArrival {
+  readonly info: AgentInfo
+  readonly tags: Readonly<Record<string, string>>
+  /** The lease that keeps the member alive. If omitted, the current lease is unchanged. */
+  readonly mark?: LeaseMarkData
+  /** The `consul` service of a server. */
+  readonly service?: Omit<ServiceData, 'node'>
+  /** Whether a member without a lease counts as alive, such as a server with its own embedded store. */
+  readonly countsAsAlive?: (id: string) => boolean
+  /** Unix milliseconds. Recorded as the status change time if the liveness check was not passing. */
+  readonly now?: number
+}
+
+const serfHealth = {
+  id: serfHealthCheckId,
+  name: 'Serf Health Status',
+  notes: '',
+  serviceId: '',
+  type: '',
+  definition: {},
+} as const
+
+/** The states of a member's liveness check. */
+const liveness = {
+  passing: { ...serfHealth, status: 'passing', output: 'Agent alive and reachable' },
+  critical: { ...serfHealth, status: 'critical', output: 'Agent not live or unreachable' },
+} as const
+
+/**
+ * Marks a member as alive in one transaction that covers its record, node, liveness check and lease. A new name renames
+ * the node. A member may take the name of one that left or whose lease has lapsed, whose entries are then removed.
+ * Writes only what differs and returns whether anything did. Rejects with CLUSTER_NAME_TAKEN if a live member has the
+ * name, with CLUSTER_ID_TAKEN, and like {@link upsertNode}.
+ */
+export const memberAlive =
+  (arrival: MemberArrival): Command<boolean> =>
+  state =>
+    drafted(draft => {
+      const { info, tags, mark, service, now, countsAsAlive = () => false } = arrival
+      const lives = (id: string): boolean => state.aliveMarks.get(id) !== undefined || countsAsAlive(id)
+      assertId('node id', info.id)
+      const standing = state.members.get(info.id)
+      if (standing?.info.server === true && !info.server && lives(info.id)) throw idTaken(info, standing)
+      const superseded = state.members
+        .named(info.name)
+        .filter(other => other.info.id.toLowerCase() !== info.id.toLowerCase())
+      for (const other of superseded) {
+        if (other.state !== 'left' && lives(other.info.id))
+          throw nameTaken(info, other, state.aliveMarks.get(other.info.id)?.ttl)
+        draft.relyOnKey(aliveKey(other.info.id), undefined)
+        forget(draft, state, other)
+      }
+      draft.relyOnKey(memberKey(info.id), standing?.modified)
+      const node = upsertMemberNode(
+        draft,
+        info,
+        superseded.some(other => nodeOf(draft, other.info) !== undefined),
+      )
+      if (service !== undefined && mayPlace(service, state.services.get(node, service.id)))
+        draft.putService({ ...service, node })
+      draft.putCheck({ ...liveness.passing, node, ...(now !== undefined && { since: now }) })
+      putMember(draft, standing, { info, tags, state: 'alive' })
+      if (mark !== undefined) draft.put(aliveKey(info.id), encodeLeaseMark(mark), { lease: mark.lease })
+      if (state.reapMarks.get(info.id) !== undefined) draft.delete(reapKey(info.id))
+      return draft.size > 0
+    })(state)
+
+/** A meta key that marks the "consul" service of a server. Declared services never have it. */
+const serverMark = 'raft_version'
+
+/** Whether this is the `consul` service that the cluster registered for a server. */
+export const isServerService = ({ meta }: Pick<ServiceData, 'meta'>): boolean => meta !== null && serverMark in meta
+
+/** A service that a server declares under this id takes precedence over the generated one. */
+const mayPlace = (service: Omit<ServiceData, 'node'>, there: ServiceData | undefined): boolean =>
+  there === undefined || !isServerService(service) || isServerService(there)
+
+/**
+ * Marks members whose leases have lapsed as failed, which turns their liveness checks critical and invalidates
+ * dependent sessions. Skips members that are alive again or have left, and only corrects the check of those already
+ * failed. Returns the names of the newly failed members.
+ * @param reapAfter how long they stay listed
+ * @param now Unix milliseconds, recorded as the time of the status change
+ */
+export const membersFailed =
+  (ids: readonly string[], reapAfter: Duration, now?: number): Command<readonly string[]> =>
+  state =>
+    drafted(draft => {
+      const failed: string[] = []
+      for (const id of ids) {
+        const record = state.members.get(id)
+        if (record === undefined || record.state === 'left' || state.aliveMarks.get(id) !== undefined) continue
+        draft.relyOnKey(aliveKey(id), undefined)
+        draft.relyOnKey(memberKey(id), record.modified)
+        if (record.state !== 'failed') {
+          putMember(draft, record, { ...record, state: 'failed' })
+          draft.put(reapKey(id), noValue, { ttl: reapAfter })
+          failed.push(record.info.name)
+        }
+        const node = nodeOf(draft, record.info)
+        if (node === undefined) continue
+        draft.requireNode(node.node)
+        if (state.checks.get(node.node, serfHealthCheckId)?.status !== 'critical')
+          draft.putCheck({ ...liveness.critical, node: node.node, ...(now !== undefined && { since: now }) })
+      }
+      return failed
+    })(state)
+
+/**
+ * Deletes the alive markers of members that have been silent too long, unless a marker has been rewritten since.
+ * @param marks the last seen revision of each member's marker
+ */
+export const expireAliveMarks =
+  (marks: ReadonlyMap<string, Revision>): Command<void> =>
+  state =>
+    drafted(draft => {
+      for (const [id, modified] of marks) {
+        if (state.aliveMarks.get(id)?.modified !== modified) continue
+        draft.relyOnKey(aliveKey(id), modified)
+        draft.delete(aliveKey(id))
+      }
+    })(state)
+
+/**
+ * Removes a member in one transaction: deletes its node with all services, checks and sessions, and its alive marker,
+ * and lists it as left. Returns whether anything changed.
+ * @param forgetAfter how long it stays listed; undefined removes it immediately
+ */
+export const memberLeft =
+  (id: string, forgetAfter: Duration | undefined): Command<boolean> =>
+  state =>
+    drafted(draft => {
+      const record = state.members.get(id)
+      if (record === undefined) return false
+      draft.relyOnKey(memberKey(id), record.modified)
+      const node = nodeOf(draft, record.info)
+      if (node !== undefined) draft.deleteNode(node)
+      if (state.aliveMarks.get(id) !== undefined) draft.delete(aliveKey(id))
+      if (forgetAfter === undefined) {
+        draft.delete(memberKey(id))
+        if (state.reapMarks.get(id) !== undefined) draft.delete(reapKey(id))
+      } else if (record.state !== 'left') {
+        putMember(draft, record, { ...record, state: 'left' })
+        draft.put(reapKey(id), noValue, { ttl: forgetAfter })
+      }
+      return draft.size > 0
+    })(state)
+
+/** Removes a failed or left member whose reap time has passed, along with its node. Returns whether it did. */
+export const reapMember =
+  (id: string): Command<boolean> =>
+  state =>
+    drafted(draft => {
+      const record = state.members.get(id)
+      if (
+        record === undefined
+        || record.state === 'alive'
+        || record.state === 'leaving'
+        || state.reapMarks.get(id) !== undefined
+      )
+        return false
+      draft.relyOnKey(reapKey(id), undefined)
+      draft.relyOnKey(aliveKey(id), undefined)
+      forget(draft, state, record)
+      return true
+    })(state)
+
+/** Makes this server the leader if there is none. Returns whether it did. */
+export const becomeLeader =
+  (mark: LeaseMarkData): Command<boolean> =>
+  state =>
+    drafted(draft => {
+      if (state.steward.get() !== undefined) return false
+      draft.relyOnKey(leaderKey, undefined)
+      draft.put(leaderKey, encodeLeaseMark(mark), { lease: mark.lease })
+      return true
+    })(state)
+
+function putMember(draft: Draft, standing: MemberRecord | undefined, data: MemberData): void {
+  const { info, tags, state } = data
+  if (standing?.state === state && sameData(standing.info, info) && sameData(standing.tags, tags)) return
+  draft.put(memberKey(info.id), encodeMember(data))
+}
+
+/** Returns a member's node, ignoring a node with the same name but another ID. */
+function nodeOf(draft: Draft, info: AgentInfo): Node | undefined {
+  const node = draft.nodeNamed(info.name)
+  return node !== undefined && sameName(node.id, info.id) ? node : undefined
+}
+
+function forget(draft: Draft, state: CatalogReads, record: MemberRecord): void {
+  draft.relyOnKey(memberKey(record.info.id), record.modified)
+  draft.delete(memberKey(record.info.id))
+  if (state.reapMarks.get(record.info.id) !== undefined) draft.delete(reapKey(record.info.id))
+  const node = nodeOf(draft, record.info)
+  if (node !== undefined) draft.deleteNode(node)
+}
+
+/**
+ * Writes the member's node if its ID, name or address changed. Keeps its meta, and its tagged addresses unless the
+ * address changed.
+ */
+function upsertMemberNode(draft: Draft, { id, name, address }: AgentInfo, takenOver: boolean): string {
+  const own = draft.nodeWithId(id)
+  const taggedAddresses = own?.address === address ? own.taggedAddresses : null
+  const wanted = { node: name, id, address, taggedAddresses, meta: own?.meta ?? null }
+  if (!takenOver) return upsertNode(draft, wanted)
+  if (own !== undefined) draft.deleteNode(own)
+  draft.putNode(wanted)
+  return name
+}
+
+const nameTaken = (wanted: AgentInfo, { info }: MemberRecord, ttl: Duration | undefined): MusterError =>
+  new MusterError(
+    'CLUSTER_NAME_TAKEN',
+    `Node name ${wanted.name} is reserved by node ${info.id} with name ${info.name} (${info.address})`
+      + (ttl === undefined
+        ? ''
+        : `: it is alive, and if it is gone the name is free within ${Math.ceil(ttl / 1000)} s`),
+    { status: 409, hint: 'choose another node_name, or stop the other agent' },
+  )
+
+const idTaken = (wanted: AgentInfo, { info }: MemberRecord): MusterError =>
+  new MusterError('CLUSTER_ID_TAKEN', `Node id ${wanted.id} is that of server ${info.name} (${info.address})`, {
+    status: 409,
+    hint: 'each agent needs a unique node ID; if the data directory was copied, delete its node-id file',
+  })

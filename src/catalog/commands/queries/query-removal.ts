@@ -1,0 +1,21 @@
+import { queryKey, queryNameKey } from '../../keys.js'
+import { isTemplate } from '../../queries/types.js'
+import type { PreparedQuery, QueryData } from '../../queries/types.js'
+import type { KeyDraft } from '../kv/key-draft.js'
+
+/** Returns the key that reserves a query's name, or undefined if it has none. */
+export const heldName = (query: Pick<QueryData, 'name' | 'template'>): string | undefined =>
+  query.name !== '' || isTemplate(query) ? queryNameKey(query.name) : undefined
+
+/** Deletes a prepared query, provided it is unmodified, and releases its name. */
+export function removeQuery(draft: KeyDraft, query: PreparedQuery): void {
+  draft.relyOnKey(queryKey(query.id), query.modified)
+  draft.delete(queryKey(query.id))
+  const held = heldName(query)
+  if (held !== undefined) draft.delete(held)
+}
+
+/** Deletes the prepared queries bound to a session. The session's guard detects a query that is bound concurrently. */
+export function endQueries(draft: KeyDraft, session: { readonly id: string }): void {
+  for (const query of draft.state.queries.ofSession(session.id)) removeQuery(draft, query)
+}

@@ -1,0 +1,103 @@
+import { sameData } from '../../../lib/data/plain-data.js'
+import type { CatalogReads, Command } from '../../api.js'
+import { noValue } from '../../fields.js'
+import { queryKey, sessionGuardKey, sessionKey } from '../../keys.js'
+import { encodeQuery } from '../../queries/query-codec.js'
+import { isUuid } from '../../../lib/text/uuid.js'
+import { isTemplate } from '../../queries/types.js'
+import type { PreparedQuery, QueryData } from '../../queries/types.js'
+import { drafted } from '../draft.js'
+import type { Draft } from '../draft.js'
+import { assertQuery, invalidQuery } from './query-data.js'
+import { heldName, removeQuery } from './query-removal.js'
+
+/** Creates a prepared query and returns its ID. Rejects with QUERY_INVALID or QUERY_TEMPLATE and Consul's message. */
+export const createQuery =
+  (data: QueryData): Command<string> =>
+  state =>
+    drafted(draft => {
+      assertQuery(data)
+      draft.relyOnKey(queryKey(data.id), undefined)
+      putQuery(draft, state, data, undefined)
+      return data.id
+    })(state)
+
+/**
+ * Replaces a prepared query. Writes only if it differs. Rejects like {@link createQuery}, and also if the query does
+ * not exist.
+ */
+export const updateQuery =
+  (data: QueryData): Command<true> =>
+  state =>
+    drafted(draft => {
+      const standing = existing(state, data.id)
+      assertQuery(data)
+      draft.relyOnKey(queryKey(standing.id), standing.modified)
+      putQuery(draft, state, { ...data, id: standing.id }, standing)
+      return true as const
+    })(state)
+
+/** Deletes a prepared query. Rejects if it does not exist. */
+export const deleteQuery =
+  (id: string): Command<true> =>
+  state =>
+    drafted(draft => {
+      removeQuery(draft, existing(state, id))
+      return true as const
+    })(state)
+
+function existing(state: CatalogReads, id: string): PreparedQuery {
+  const found = state.queries.get(id)
+  if (found === undefined) throw invalidQuery(`Cannot modify non-existent prepared query: '${id}'`)
+  return found
+}
+
+function putQuery(draft: Draft, state: CatalogReads, data: QueryData, standing: PreparedQuery | undefined): void {
+  if (standing !== undefined && sameQuery(standing, data)) return
+  claimName(draft, state, data, standing)
+  if (data.session !== '') bind(draft, data)
+  draft.put(queryKey(data.id), encodeQuery(data))
+}
+
+/** Names must be unique and must not equal another query's ID, since lookups accept both. */
+function claimName(draft: Draft, state: CatalogReads, data: QueryData, standing: PreparedQuery | undefined): void {
+  const wanted = heldName(data)
+  const held = standing === undefined ? undefined : heldName(standing)
+  const holder =
+    data.name !== '' ? state.queries.named(data.name) : isTemplate(data) ? state.queries.templateFor('') : undefined
+  if (holder !== undefined && holder.id !== standing?.id) {
+    throw invalidQuery(
+      data.name === ''
+        ? 'raft apply failed: a query template with an empty name already exists'
+        : `raft apply failed: name '${data.name}' aliases an existing query name`,
+    )
+  }
+  if (isUuid(data.name)) {
+    if (state.queries.get(data.name) !== undefined)
+      throw invalidQuery(`raft apply failed: name '${data.name}' aliases an existing query ID`)
+    draft.relyOnKey(queryKey(data.name), undefined)
+  }
+  if (wanted === held) return
+  if (wanted !== undefined) {
+    draft.relyOnKey(wanted, undefined)
+    draft.put(wanted, Buffer.from(data.id))
+  }
+  if (held !== undefined) draft.delete(held)
+}
+
+/** Requires that the session exists at commit, and writes its guard so that a concurrent invalidation conflicts. */
+function bind(draft: Draft, { id: queryId, session: id }: QueryData): void {
+  const session = draft.state.sessions.get(id)
+  if (session === undefined) throw invalidQuery(`raft apply failed: invalid session ${JSON.stringify(id)}`)
+  draft.relyOnKey(sessionKey(session.id), session.modified)
+  draft.put(sessionGuardKey(session.id, queryId), noValue)
+}
+
+const sameQuery = (a: QueryData, b: QueryData): boolean =>
+  a.id === b.id
+  && a.name === b.name
+  && a.session === b.session
+  && a.token === b.token
+  && a.ttl === b.ttl
+  && sameData(a.template, b.template)
+  && sameData(a.service, b.service)

@@ -1,0 +1,111 @@
+import { AccessDenied, disclosableName } from '../../acl/policy/index.js'
+import type { Caller } from '../../acl/model/access.js'
+import { MusterError } from '../../lib/errors.js'
+import { authorizeDeregister, authorizeRegister } from '../acl/authorize-registration.js'
+import type { CheckData, NodeData, ServiceData } from '../types.js'
+import type { DraftReads } from './kv/key-draft.js'
+import type { RegisterRequest } from './register.js'
+
+/** An entry whose sync was denied by ACLs. */
+export interface SyncRefusal {
+  readonly kind: 'node' | 'service' | 'check'
+  readonly id: string
+  /** Describes the token, the missing permission and a rule that would grant it. Never contains a secret. */
+  readonly reason: string
+  /** The accessor of the token; '' for the anonymous token. Servers before 0.2.0 send none. */
+  readonly accessor?: string
+  /** The missing permission, such as `service:write on "web"`. Servers before 0.2.0 send none. */
+  readonly permission?: string
+  /** The error itself. It stays on the server. */
+  readonly denied?: AccessDenied
+}
+
+/**
+ * Authorizes each entry of a sync like an HTTP registration or deregistration. A denied entry does not block the
+ * others.
+ */
+export class SyncAuthorizer {
+  readonly refused: SyncRefusal[] = []
+  readonly #state: DraftReads
+  readonly #caller: Caller
+
+  constructor(state: DraftReads, caller: Caller) {
+    this.#state = state
+    this.#caller = caller
+  }
+
+  node({ node, id, address, taggedAddresses, meta }: NodeData): boolean {
+    return this.#registers('node', node, () => ({ node, id, address, taggedAddresses, meta }))
+  }
+
+  service(node: string, service: ServiceData): boolean {
+    return this.#registers('service', service.id, () => ({ node, skipNodeUpdate: true, service }))
+  }
+
+  /** @param service the service being synced with the check, if any */
+  check(node: string, check: CheckData, service: ServiceData | undefined): boolean {
+    if (this.#reportsHealth(node, check, service)) return true
+    return this.#registers('check', check.id, () => ({
+      node,
+      skipNodeUpdate: true,
+      checks: [{ ...check, node }],
+      ...(service && { service }),
+    }))
+  }
+
+  removal(node: string, kind: 'service' | 'check', id: string): boolean {
+    return this.#permits(kind, id, () => {
+      authorizeDeregister(this.#caller, this.#state, {
+        node,
+        ...(kind === 'service' ? { serviceId: id } : { checkId: id }),
+      })
+    })
+  }
+
+  /**
+   * Whether `node:write` suffices for a check of a registered service, so that its health stays current after the
+   * service's token is gone. That permission can already deregister the service and its checks. A passing status is
+   * accepted only for an existing check, and not together with a service definition, which may be denied.
+   */
+  #reportsHealth(node: string, { id, serviceId, status }: CheckData, service: ServiceData | undefined): boolean {
+    if (this.#caller.unrestricted || !this.#caller.authorizer.allows('node', 'write', node)) return false
+    if (this.#state.services.get(node, serviceId) === undefined) return false
+    const existing = this.#state.checks.get(node, id)
+    if (existing !== undefined && existing.serviceId !== serviceId) return false
+    return status !== 'passing' || (existing !== undefined && service === undefined)
+  }
+
+  #details(denied: AccessDenied, id: string): Pick<SyncRefusal, 'accessor' | 'permission' | 'denied'> {
+    const { resource, access, name = '' } = denied.lacked
+    const shown = resource === 'node' ? name : disclosableName(this.#caller, resource, { found: name, by: id })
+    return {
+      accessor: this.#caller.secret === '' ? '' : denied.accessor,
+      ...(shown !== undefined && { permission: `${resource}:${access} on ${JSON.stringify(shown)}` }),
+      denied,
+    }
+  }
+
+  /** @param request called only if the caller is subject to ACLs */
+  #registers(kind: SyncRefusal['kind'], id: string, request: () => RegisterRequest): boolean {
+    return this.#permits(kind, id, () => {
+      authorizeRegister(this.#caller, this.#state, request())
+    })
+  }
+
+  #permits(kind: SyncRefusal['kind'], id: string, check: () => void): boolean {
+    if (this.#caller.unrestricted) return true
+    try {
+      check()
+      return true
+    } catch (error) {
+      if (!(error instanceof MusterError)) throw error
+      this.refused.push({
+        kind,
+        id,
+        reason: error.hint ?? error.message,
+        ...(error instanceof AccessDenied && this.#details(error, id)),
+      })
+      return false
+    }
+  }
+}

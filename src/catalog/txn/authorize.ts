@@ -1,0 +1,61 @@
+import type { ResultFilter } from '../../acl/policy/index.js'
+import type { Caller } from '../../acl/model/access.js'
+import type { CatalogReads } from '../api.js'
+import { nodesWritten } from '../acl/authorize-registration.js'
+import { entryId } from '../entry-id.js'
+import { nodeNamed } from '../named-node.js'
+import { isWriteOp } from './transaction.js'
+import type { TxnOp, TxnResult } from './types.js'
+
+/** Whether a caller may run a transaction operation. Read results are filtered afterward. */
+export function permits({ authorizer, unrestricted }: Caller, op: TxnOp, state: CatalogReads): boolean {
+  if (unrestricted) return true
+  const writesService = (name: string): boolean =>
+    authorizer.allows('service', 'write', name)
+    && state.services.spellings(name).every(one => authorizer.allows('service', 'write', one))
+  switch (op.kind) {
+    case 'kv': {
+      const { key } = op.data
+      if (op.verb === 'delete-tree') return authorizer.allowsAll('key', 'write', key)
+      if (op.verb === 'get' || op.verb === 'get-tree') return true
+      const reads = op.verb === 'check-index' || op.verb === 'check-session'
+      return authorizer.allows('key', reads ? 'read' : 'write', key)
+    }
+    case 'node':
+      return !isWriteOp(op) || nodesWritten(state, op.node).every(name => authorizer.allows('node', 'write', name))
+    case 'service': {
+      if (!isWriteOp(op)) return true
+      const { name = '' } = op.service
+      const standing = state.services.get(op.node, entryId(op.service))
+      const named = name === '' ? standing?.name : name
+      return writesService(named ?? '') && (standing === undefined || writesService(standing.name))
+    }
+    case 'check': {
+      if (!isWriteOp(op)) return true
+      const { node = '', serviceId = '' } = op.check
+      const onNode = authorizer.allows('node', 'write', nodeNamed(state, node)?.node ?? node)
+      const standing = state.checks.get(node, entryId(op.check))
+      const may = (service: string): boolean => (service === '' ? onNode : writesService(service))
+      return (
+        may(serviceId === '' ? '' : (state.services.get(node, serviceId)?.name ?? serviceId))
+        && (standing === undefined || may(standing.serviceName))
+      )
+    }
+  }
+}
+
+/** Whether the caller may read an operation's result. */
+export function isResultVisible(result: TxnResult, sight: ResultFilter): boolean {
+  switch (result.kind) {
+    case 'kv':
+      return sight.sees('key', result.entry.key)
+    case 'node':
+      return sight.sees('node', result.entry.node)
+    case 'service':
+      return sight.sees('service', result.entry.name)
+    case 'check':
+      return result.entry.serviceName === ''
+        ? sight.sees('node', result.entry.node)
+        : sight.sees('service', result.entry.serviceName)
+  }
+}

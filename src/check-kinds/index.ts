@@ -1,8 +1,0 @@
-export { checkKinds, isKindOptions, kindNamed, startsProgram } from './all.js'
-export type { CheckKindOptions, KindName, PolledName, PolledOptions } from './all.js'
-export { impliedType, kindsOf } from './asked.js'
-export { validateDuration } from './judge.js'
-export type { KeyValue } from './key.js'
-export { minInterval } from './options.js'
-export { entryKeys, runKeys } from './common-keys.js'
-export { apiKeys, apiNames } from './spelling.js'

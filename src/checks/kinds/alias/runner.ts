@@ -1,0 +1,116 @@
+import type { Clock, Timer } from '../../../lib/async/clock.js'
+import type { CheckDefinition } from '../../../config/index.js'
+import { firstBytes } from '../../../lib/http/first-bytes.js'
+import type { AliasedCheck, AliasSource, CheckResult } from '../../types.js'
+import { redefine } from '../../redefine.js'
+
+/** Aliases are evaluated at this interval even without a reported change. */
+const sweepEvery = 60_000
+
+interface Target {
+  readonly service: string
+  readonly node: string
+}
+interface Alias {
+  definition: CheckDefinition
+  readonly target: Target
+  last: CheckResult | undefined
+}
+
+/**
+ * Evaluates alias checks after any change to their possible targets (once per tick) and every minute. Reports only
+ * changed results, since an alias would otherwise react to its own report.
+ */
+export class AliasChecks {
+  readonly #clock: Clock
+  readonly #source: AliasSource
+  readonly #report: (definition: CheckDefinition, result: CheckResult) => void
+  readonly #checks = new Map<string, Alias>()
+  #subscription: { close(): void } | undefined
+  #soon: Timer | undefined
+  #sweep: Timer | undefined
+
+  constructor(clock: Clock, source: AliasSource, report: (definition: CheckDefinition, result: CheckResult) => void) {
+    this.#clock = clock
+    this.#source = source
+    this.#report = report
+  }
+
+  start(definition: CheckDefinition, target: Target): void {
+    this.#checks.set(definition.id, { definition, target, last: undefined })
+    this.#subscription ??= this.#source.onChange(() => {
+      this.#scheduleRound()
+    })
+    this.#scheduleRound()
+    this.#scheduleSweep()
+  }
+
+  redefine(definition: CheckDefinition): void {
+    redefine(this.#checks, definition)
+  }
+
+  stop(id: string): void {
+    if (this.#checks.delete(id) && this.#checks.size === 0) this.close()
+  }
+
+  close(): void {
+    this.#checks.clear()
+    this.#subscription?.close()
+    this.#soon?.cancel()
+    this.#sweep?.cancel()
+    this.#subscription = this.#soon = this.#sweep = undefined
+  }
+
+  #scheduleRound(): void {
+    this.#soon ??= this.#clock.after(0, () => {
+      this.#soon = undefined
+      this.#evaluate()
+    })
+  }
+
+  #scheduleSweep(): void {
+    this.#sweep ??= this.#clock.after(sweepEvery, () => {
+      this.#sweep = undefined
+      this.#evaluate()
+      if (this.#checks.size > 0) this.#scheduleSweep()
+    })
+  }
+
+  #evaluate(): void {
+    for (const [id, check] of [...this.#checks]) {
+      // An earlier report in this round may have stopped the check.
+      if (this.#checks.get(id) !== check) continue
+      const result = aliasResult(id, check.target, this.#source.statusOf(check.target), check.definition.outputMaxSize)
+      if (check.last?.status === result.status && check.last.output === result.output) continue
+      check.last = result
+      this.#report(check.definition, result)
+    }
+  }
+}
+
+/** Returns the worst status among the target's checks. */
+function aliasResult(
+  id: string,
+  target: Target,
+  found: readonly AliasedCheck[] | 'absent',
+  outputMaxSize: number,
+): CheckResult {
+  if (found === 'absent') {
+    const { service, node } = target
+    if (service === '') return { status: 'critical', output: `Node ${node} could not be found` }
+    return {
+      status: 'critical',
+      output: `Service ${service} could not be found on ${node === '' ? 'this node' : `node ${node}`}`,
+    }
+  }
+  // Exclude the alias itself, or it would keep its own status forever.
+  const others = found.filter(check => check.id !== id)
+  if (others.length === 0) return { status: 'passing', output: 'No checks found.' }
+  const worst = others.find(check => check.status === 'critical') ?? others.find(check => check.status === 'warning')
+  if (worst === undefined) return { status: 'passing', output: 'All checks passing.' }
+  // Limit the output, since circular aliases would quote each other endlessly.
+  return {
+    status: worst.status,
+    output: firstBytes(`Aliased check "${worst.name}" failing: ${worst.output}`, outputMaxSize),
+  }
+}

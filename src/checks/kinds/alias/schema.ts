@@ -1,0 +1,37 @@
+import { isString } from '../../../lib/data/type-checks.js'
+import { durationOf } from '../../../lib/time/read-duration.js'
+import type { KindOf } from '../../schema/kind.js'
+
+export interface AliasOptions {
+  readonly type: 'alias'
+  /** '' for the whole node. */
+  readonly service: string
+  /** '' for this node. */
+  readonly node: string
+}
+
+/** Mirrors the health of a local service, a node, or a service on another node. */
+export const alias: KindOf<AliasOptions> = {
+  name: 'alias',
+  targets: ['alias_service', 'alias_node'],
+  example: { alias_service: 'shop' },
+  keys: {
+    alias_service: { value: 'text', description: 'Mirror the health of this service.', api: ['AliasService'] },
+    alias_node: {
+      value: 'text',
+      description: 'Mirror the health of the given node, or of `alias_service` on it.',
+      api: ['AliasNode'],
+    },
+  },
+  polled: false,
+  judge(written, findings) {
+    if (durationOf(written.interval) === undefined) return
+    findings.warning(
+      ['interval'],
+      'no-effect',
+      'interval has no effect: an alias check updates as soon as its target changes',
+    )
+  },
+  options: written => ({ type: 'alias', service: written.alias_service ?? '', node: written.alias_node ?? '' }),
+  kept: { service: isString, node: isString },
+}

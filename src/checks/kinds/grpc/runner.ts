@@ -1,0 +1,91 @@
+import net from 'node:net'
+import { connect as connectTls } from 'node:tls'
+import { Call } from '../../../lib/grpc/call.js'
+import { GrpcConnection } from '../../../lib/grpc/connection.js'
+import { GrpcFault, grpcCode, grpcCodeName } from '../../../lib/grpc/fault.js'
+import { bracketed, type HostPort } from '../../../lib/net/host-port.js'
+import { lookUp } from '../../../lib/net/host-resolver.js'
+import { MalformedMessage } from '../../../lib/data/protobuf.js'
+import { readAddress } from '../../../lib/net/service-ports.js'
+import { withDeadline } from '../../../lib/async/with-deadline.js'
+import { decodeServingStatus, encodeHealthRequest, servingStatusName } from './health-protocol.js'
+import type { CheckTls, PolledKind } from '../../types.js'
+
+type Options = Parameters<PolledKind<'grpc'>['run']>[0]
+
+/** The default of gRPC clients. */
+const maxMessageBytes = 4 * 1024 * 1024
+
+/** Calls grpc.health.v1.Health/Check: SERVING is passing, anything else critical. */
+export const grpc: PolledKind<'grpc'> = {
+  type: 'grpc',
+  async run(options, { signal, tls }) {
+    const at = await readAddress(options.address, 'tcp')
+    if (typeof at === 'string') return { status: 'critical', output: at }
+    const target = options.service === '' ? options.address : `${options.address}/${options.service}`
+    const ended = await withDeadline<number | GrpcFault>(signal, options.timeout, done =>
+      checkHealth(options, at, tls, done),
+    )
+    if (ended === 1) return { status: 'passing', output: `gRPC check ${target}: success` }
+    const result = typeof ended === 'string' ? new GrpcFault(grpcCode.deadline, 'timed out') : ended
+    const reason =
+      typeof result === 'number'
+        ? servingStatusName(result)
+        : `rpc error: code = ${grpcCodeName(result.code)} desc = ${result.details}`
+    return { status: 'critical', output: `gRPC check ${target}: ${reason}` }
+  },
+}
+
+/** Requests the serving status over a new connection. Returns a function that closes the connection. */
+function checkHealth(
+  options: Options,
+  at: HostPort,
+  tls: CheckTls,
+  done: (result: number | GrpcFault) => void,
+): () => void {
+  const name = options.useTls ? options.tlsServerName || tls.serverName() : options.tlsServerName
+  const servername = name || (net.isIP(at.host) === 0 ? at.host : '')
+  const address = { host: at.host, port: at.port, lookup: lookUp }
+  const socket = options.useTls
+    ? connectTls({
+        ...address,
+        ...(servername !== '' && { servername }),
+        secureContext: tls.context(),
+        rejectUnauthorized: !options.tlsSkipVerify,
+        ALPNProtocols: ['h2'],
+      })
+    : net.connect(address)
+  // The check's own deadline comes first, so that every timeout has the same output.
+  const timeout = Math.min(options.timeout + 1000, 2 ** 31 - 1)
+  const origin = `${options.useTls ? 'https' : 'http'}://localhost`
+  const connection = new GrpcConnection(socket, { name: options.address, origin, timeoutMs: timeout })
+  const metadata = {
+    ':authority': name || `${bracketed(at.host.replace(/%.*/, ''))}:${at.port}`,
+    // The header allows eight digits.
+    'grpc-timeout': `${Math.min(Math.ceil(options.timeout), 99_999_999)}m`,
+  }
+  let status: number | undefined
+  new Call(
+    connection,
+    { path: '/grpc.health.v1.Health/Check', metadata, timeout, maxMessageBytes },
+    {
+      begun: call => {
+        call.write(encodeHealthRequest(options.service), true)
+      },
+      message: bytes => {
+        if (status !== undefined) throw new GrpcFault(grpcCode.unimplemented, 'Too many responses received')
+        try {
+          status = decodeServingStatus(bytes)
+        } catch (error) {
+          throw error instanceof MalformedMessage ? new GrpcFault(grpcCode.internal, error.message) : error
+        }
+      },
+      end: fault => {
+        done(fault ?? status ?? new GrpcFault(grpcCode.unimplemented, 'No message received'))
+      },
+    },
+  )
+  return () => {
+    connection.close()
+  }
+}

@@ -1,0 +1,192 @@
+import { Agent, request as requestPlain, type ClientRequest, type IncomingMessage } from 'node:http'
+import { Agent as SecureAgent, request as requestSecure } from 'node:https'
+import { urlToHttpOptions } from 'node:url'
+import { formatDuration, milliseconds } from '../../../lib/time/duration.js'
+import { errorMessage } from '../../../lib/errors.js'
+import { lookUp } from '../../../lib/net/host-resolver.js'
+import { portOf } from '../../../lib/http/http-url.js'
+import { afterRedirect, maxRedirects, redactUrl, type Hop } from '../../../lib/http/redirect.js'
+import { TailBuffer } from '../../../lib/process/tail-buffer.js'
+import { withDeadline } from '../../../lib/async/with-deadline.js'
+import { dialError, networkReason } from '../../dial-error.js'
+import { expectedName } from '../../dial-target.js'
+import { firstHop } from './hop.js'
+import type { CheckResult, CheckTls, PolledKind } from '../../types.js'
+
+type Options = Parameters<PolledKind<'http'>['run']>[0]
+
+/** Maximum size of response headers in bytes, as in Go's client. */
+const maxHeaderSize = 10 << 20
+
+// No keep-alive, which would hide a server that no longer accepts connections. No TLS session cache either, so each run
+// verifies the certificate.
+const agent = new Agent({ keepAlive: false })
+const secureAgent = new SecureAgent({ keepAlive: false, maxCachedSessions: 0 })
+
+interface StatusLine {
+  readonly code: number
+  readonly phrase: string
+}
+
+/**
+ * Requests a URL: 2xx is passing, 429 warning, any other status critical. The timeout covers redirects, headers and
+ * body. The status code alone decides the result; a truncated, malformed or slow body is reported as far as it was
+ * read.
+ */
+export const http: PolledKind<'http'> = {
+  type: 'http',
+  async run(options, { signal, outputMaxSize, tls }) {
+    const what = `HTTP ${options.method} ${redactUrl(options.url)}:`
+    const exchange = new Exchange(options, tls, new TailBuffer(outputMaxSize))
+    const ended = await withDeadline<Ended>(signal, options.timeout, done => exchange.start(done))
+    const { answer } = exchange
+    if (answer !== undefined)
+      return {
+        status: statusOf(answer.code),
+        output: `${what} ${answer.code} ${answer.phrase} Output: ${exchange.body()}`,
+      }
+    if (ended === 'timeout' || ended === 'aborted') {
+      return {
+        status: 'critical',
+        output: `${what} timed out after ${formatDuration(milliseconds(options.timeout))} waiting for the response`,
+      }
+    }
+    return { status: 'critical', output: `${what} ${ended.message ?? 'no answer'}` }
+  },
+}
+
+/** The end of an exchange. `message` gives the reason if there was no response. */
+interface Ended {
+  readonly message?: string
+}
+
+function statusOf(code: number): CheckResult['status'] {
+  if (code >= 200 && code <= 299) return 'passing'
+  return code === 429 ? 'warning' : 'critical'
+}
+
+/** One run: sends the request, follows redirects and collects the body of the final response. */
+class Exchange {
+  readonly #options: Options
+  readonly #tls: CheckTls
+  readonly #tail: TailBuffer
+  answer: StatusLine | undefined
+  #current: ClientRequest | undefined
+
+  constructor(options: Options, tls: CheckTls, tail: TailBuffer) {
+    this.#options = options
+    this.#tls = tls
+    this.#tail = tail
+  }
+
+  /** Returns the last bytes read from the response body. */
+  body(): string {
+    return this.#tail.text()
+  }
+
+  /** Calls `done` when the body ends or the request fails. Returns a function that cancels the run. */
+  start(done: (ended: Ended) => void): () => void {
+    // Node throws on invalid URLs, header names and header values.
+    const attempt = (run: () => void): void => {
+      try {
+        run()
+      } catch (error) {
+        done({ message: errorMessage(error) })
+      }
+    }
+    const send = (hop: Hop, redirectsLeft: number): void => {
+      const request = (this.#current = open(hop, this.#options, this.#tls))
+      // A request that was replaced by a redirect may still emit an error.
+      request.on('error', error => {
+        if (request === this.#current) done(this.#broken(hop, error))
+      })
+      request.on('response', response => {
+        attempt(() => {
+          const next = this.#options.disableRedirects
+            ? undefined
+            : afterRedirect(hop, response.statusCode ?? 0, response.headers.location)
+          if (next === undefined) {
+            this.#collect(response, done)
+            return
+          }
+          this.#current = undefined
+          request.destroy()
+          if (redirectsLeft === 0) done({ message: `stopped after ${maxRedirects} redirects` })
+          else send(next, redirectsLeft - 1)
+        })
+      })
+      request.end(hop.body === '' ? undefined : hop.body)
+    }
+    attempt(() => {
+      send(firstHop(this.#options), maxRedirects)
+    })
+    return () => {
+      this.#current?.destroy()
+    }
+  }
+
+  #collect(response: IncomingMessage, done: (ended: Ended) => void): void {
+    this.answer = { code: response.statusCode ?? 0, phrase: response.statusMessage ?? '' }
+    response.on('data', (chunk: Buffer) => {
+      this.#tail.push(chunk)
+    })
+    response.on('end', () => {
+      done({})
+    })
+    response.on('error', () => {
+      done({})
+    })
+  }
+
+  /**
+   * Handles a broken connection or a response that even the lenient parser rejects. In that case only the status line
+   * is used.
+   */
+  #broken(hop: Hop, error: Error): Ended {
+    this.answer ??= statusLine(error)
+    return { message: requestError(hop, error) }
+  }
+}
+
+/** Extracts the status line from the raw packet that Node attaches to a parse error. */
+function statusLine(error: Error): StatusLine | undefined {
+  if (!('rawPacket' in error) || !Buffer.isBuffer(error.rawPacket)) return undefined
+  const [, code, phrase = ''] =
+    /^HTTP\/1\.[01] ([1-5]\d\d)(?: ([^\r\n]*))?\r?\n/.exec(error.rawPacket.toString('latin1', 0, 1024)) ?? []
+  return code === undefined ? undefined : { code: Number(code), phrase }
+}
+
+function open(hop: Hop, options: Options, { context, serverName }: CheckTls): ClientRequest {
+  const { url, host } = hop.url
+  const { path = '/', auth } = urlToHttpOptions(url)
+  const common = {
+    lookup: lookUp,
+    host,
+    port: portOf(hop.url),
+    path,
+    method: hop.method,
+    headers: { host: url.host, ...hop.headers },
+    ...(auth !== undefined && auth !== null ? { auth } : {}),
+    // Be as lenient as Go's client: accept bare line feeds, Content-Length with chunked encoding, and control
+    // characters.
+    insecureHTTPParser: true,
+    maxHeaderSize,
+  }
+  if (url.protocol === 'http:') return requestPlain({ ...common, agent })
+  // A separate variable, because Node's request types lack `secureContext`.
+  const secure = {
+    ...common,
+    agent: secureAgent,
+    secureContext: context(),
+    servername: expectedName(options.tlsServerName || serverName(), host),
+    rejectUnauthorized: !options.tlsSkipVerify,
+  }
+  return requestSecure(secure)
+}
+
+function requestError(hop: Hop, error: Error): string {
+  const { syscall } =
+    error instanceof AggregateError ? (error.errors.at(-1) as NodeJS.ErrnoException) : (error as NodeJS.ErrnoException)
+  if (syscall !== 'connect' && syscall !== 'getaddrinfo') return networkReason(error)
+  return dialError('tcp', `${hop.url.url.hostname}:${portOf(hop.url)}`, error)
+}

@@ -1,0 +1,64 @@
+import { isBoolean, isMapOf, isString, isStringArray } from '../../../lib/data/type-checks.js'
+import { isNonEmpty } from '../../../lib/data/non-empty.js'
+import { readHttpUrl } from '../../../lib/http/http-url.js'
+import type { KindOf, Timed, Tls } from '../../schema/kind.js'
+import { timed, timedValidators, tlsValidators, tlsOptions } from '../../schema/options.js'
+
+export interface HttpOptions extends Timed, Tls {
+  readonly type: 'http'
+  readonly url: string
+  readonly method: string
+  readonly header: Readonly<Record<string, readonly string[]>>
+  readonly body: string
+  readonly disableRedirects: boolean
+}
+
+const noHeader: Readonly<Record<string, never>> = Object.freeze({})
+
+/** Requests a URL. */
+export const http: KindOf<HttpOptions> = {
+  name: 'http',
+  targets: ['http'],
+  example: { http: 'https://shop.example.com/health', interval: '10s', timeout: '2s', failures_before_critical: 3 },
+  keys: {
+    http: {
+      value: 'text',
+      description: 'HTTP check: the URL. 2xx passes, 429 warns, others are critical.',
+      api: ['HTTP'],
+    },
+    header: { value: 'textsMap', description: 'Headers of the HTTP check.', default: {}, api: ['Header'] },
+    method: { value: 'text', description: 'Method of the HTTP check.', default: 'GET', api: ['Method'] },
+    body: { value: 'text', description: 'Body of the HTTP check.', default: '', api: ['Body'] },
+    disable_redirects: {
+      value: 'flag',
+      description: 'Use a redirect response as the result instead of following it.',
+      default: false,
+      api: ['DisableRedirects'],
+    },
+  },
+  polled: true,
+  judge({ http: url = '' }, findings) {
+    if (readHttpUrl(url) !== undefined) return
+    const hint = url.includes('://') ? undefined : `write http: "http://${url}"`
+    findings.error(['http'], 'bad-url', `"${url}" is not an http or https URL`, hint)
+  },
+  options: written => ({
+    type: 'http',
+    url: written.http ?? '',
+    method: isNonEmpty(written.method) ? written.method : 'GET',
+    header: written.header ?? noHeader,
+    body: written.body ?? '',
+    disableRedirects: written.disable_redirects ?? false,
+    ...timed(written),
+    ...tlsOptions(written),
+  }),
+  kept: {
+    url: isString,
+    method: isString,
+    header: isMapOf(isStringArray),
+    body: isString,
+    disableRedirects: isBoolean,
+    ...timedValidators,
+    ...tlsValidators,
+  },
+}

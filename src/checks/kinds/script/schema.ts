@@ -1,0 +1,40 @@
+import { isStringArray } from '../../../lib/data/type-checks.js'
+import type { KindOf, Timed } from '../../schema/kind.js'
+import { timed, timedValidators } from '../../schema/options.js'
+
+export interface ScriptOptions extends Timed {
+  readonly type: 'script'
+  readonly args: readonly string[]
+}
+
+/** Longer than for other checks, since scripts often call other services. */
+const scriptTimeout = 30_000
+
+const noArgs: readonly never[] = Object.freeze([])
+
+/** Runs a command on this machine. */
+export const script: KindOf<ScriptOptions> = {
+  name: 'script',
+  targets: ['args'],
+  example: { args: ['sh', '-c', "df / | awk 'NR==2 {exit ($5+0 > 90)}'"], interval: '1m' },
+  keys: {
+    args: {
+      value: 'texts',
+      description:
+        'Script check: program and arguments, run without a shell. Exit 0 passes, 1 warns, others are critical. Needs `enable_local_script_checks`.',
+      api: ['ScriptArgs', 'script_args', 'Args'],
+    },
+    scriptargs: { value: 'texts', description: 'Alias of `args`.', aliasOf: 'args' },
+    script: {
+      value: 'text',
+      description: 'Deprecated form of `args`.',
+      aliasOf: 'args',
+      schema: { 'deprecated': true, 'x-deprecated': 'use args', 'x-alias-prefix': ['/bin/sh', '-c'] },
+    },
+  },
+  polled: true,
+  startsProgram: true,
+  isAsked: says => says('args') && !says('docker_container_id'),
+  options: written => ({ type: 'script', args: written.args ?? noArgs, ...timed(written, scriptTimeout) }),
+  kept: { args: isStringArray, ...timedValidators },
+}

@@ -1,0 +1,33 @@
+import { isBoolean, isString } from '../../../lib/data/type-checks.js'
+import { validateAddress } from '../../schema/validate.js'
+import type { KindOf, Timed, Tls } from '../../schema/kind.js'
+import { timed, timedValidators, tlsValidators, tlsOptions } from '../../schema/options.js'
+
+export interface TcpOptions extends Timed, Tls {
+  readonly type: 'tcp'
+  readonly address: string
+  readonly useTls: boolean
+}
+
+/** Opens a TCP connection. */
+export const tcp: KindOf<TcpOptions> = {
+  name: 'tcp',
+  targets: ['tcp'],
+  example: { tcp: '127.0.0.1:5432', interval: '5s' },
+  keys: {
+    tcp: { value: 'text', description: 'TCP check: `host:port` must accept a connection.', api: ['TCP'] },
+    tcp_use_tls: { value: 'flag', description: 'TCP check with TLS.', default: false, api: ['TCPUseTLS'] },
+  },
+  polled: true,
+  judge(written, findings) {
+    validateAddress('tcp', written.tcp ?? '', findings)
+  },
+  options: written => ({
+    type: 'tcp',
+    address: written.tcp ?? '',
+    useTls: written.tcp_use_tls ?? false,
+    ...timed(written),
+    ...tlsOptions(written),
+  }),
+  kept: { address: isString, useTls: isBoolean, ...timedValidators, ...tlsValidators },
+}

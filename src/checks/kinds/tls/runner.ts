@@ -1,0 +1,87 @@
+import { connect, type PeerCertificate } from 'node:tls'
+import { formatDuration, milliseconds } from '../../../lib/time/duration.js'
+import { printable } from '../../../lib/text/printable.js'
+import { readAddress } from '../../../lib/net/service-ports.js'
+import { withDeadline } from '../../../lib/async/with-deadline.js'
+import { certificateError } from '../../../lib/net/certificates/certificate-errors.js'
+import { dialError } from '../../dial-error.js'
+import { dialTarget, expectedName } from '../../dial-target.js'
+import type { CheckResult, PolledKind } from '../../types.js'
+
+type Options = Parameters<PolledKind<'tls'>['run']>[0]
+
+const day = 86_400_000
+
+/** Maximum length of a certificate name in the output, since an untrusted peer chooses it. */
+const maxNameLength = 200
+
+interface HandshakeResult {
+  readonly certificate: PeerCertificate
+  /** The OpenSSL or Node error code if the certificate is not trusted. */
+  readonly trustError: string | undefined
+}
+
+/**
+ * Checks a server's certificate: passing while its remaining days exceed the thresholds, and critical if it is expired,
+ * untrusted or unavailable.
+ */
+export const tls: PolledKind<'tls'> = {
+  type: 'tls',
+  async run(options, { signal, tls: { context, serverName } }) {
+    const at = await readAddress(options.address, 'tcp')
+    if (typeof at === 'string') return critical(at)
+    const ended = await withDeadline<HandshakeResult | { readonly error: unknown }>(signal, options.timeout, done => {
+      const socket = connect({
+        ...dialTarget(at, options.timeout),
+        secureContext: context(),
+        servername: expectedName(options.tlsServerName || serverName(), at.host),
+        // Accept an untrusted certificate here, so that the output can name it.
+        rejectUnauthorized: false,
+      })
+      socket.once('secureConnect', () => {
+        // Node types this as an Error, but sets a string code.
+        const trustError: unknown = socket.authorizationError
+        done({
+          certificate: socket.getPeerCertificate(),
+          trustError: socket.authorized ? undefined : String(trustError),
+        })
+      })
+      socket.on('error', error => {
+        done({ error })
+      })
+      return () => {
+        socket.destroy()
+      }
+    })
+    if (ended === 'timeout' || ended === 'aborted')
+      return critical(`dial tcp ${options.address}: timed out after ${formatDuration(milliseconds(options.timeout))}`)
+    if ('error' in ended) return critical(dialError('tcp', options.address, ended.error))
+    return evaluateCertificate(ended, options, Date.now())
+  },
+}
+
+const critical = (output: string): CheckResult => ({ status: 'critical', output })
+
+/** `now` is in Unix milliseconds. */
+function evaluateCertificate({ certificate, trustError }: HandshakeResult, options: Options, now: number): CheckResult {
+  const end = Date.parse(certificate.valid_to)
+  const what = `The certificate "${nameOf(certificate)}" of ${options.address}`
+  if (Number.isNaN(end)) return critical(`${what} does not say when it expires`)
+  const until = new Date(end).toISOString().slice(0, 10)
+  if (end <= now) return critical(`${what} expired on ${until}`)
+  if (trustError !== undefined && !options.tlsSkipVerify)
+    return critical(`${what}, which expires on ${until}, is not trusted: ${certificateError(trustError) ?? trustError}`)
+  const left = end - now
+  const status =
+    left < options.criticalDays * day ? 'critical' : left < options.warningDays * day ? 'warning' : 'passing'
+  return { status, output: `${what} expires on ${until}, ${inDays(Math.floor(left / day))}` }
+}
+
+const inDays = (days: number): string =>
+  days === 0 ? 'in less than a day' : days === 1 ? 'in 1 day' : `in ${days} days`
+
+/** Returns the common name, or else the first subject alternative name. */
+function nameOf({ subject, subjectaltname: names = '' }: PeerCertificate): string {
+  const common = [subject.CN as string | readonly string[] | undefined].flat()[0]
+  return printable(common ?? names.split(', ')[0] ?? '').slice(0, maxNameLength)
+}

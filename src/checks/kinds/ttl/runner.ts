@@ -1,0 +1,89 @@
+import { MusterError } from '../../../lib/errors.js'
+import type { Clock } from '../../../lib/async/clock.js'
+import type { CheckStatus } from '../../../catalog/model/health.js'
+import type { CheckDefinition } from '../../../config/index.js'
+import { Schedule, type Scheduled } from '../../schedule.js'
+import type { CheckResult, ResumedState } from '../../types.js'
+import { redefine } from '../../redefine.js'
+import { firstBytes } from '../../../lib/http/first-bytes.js'
+
+class Ttl implements Scheduled {
+  due = 0
+  place = -1
+  definition: CheckDefinition
+  readonly ttl: number
+  lastOutput: string
+  constructor(definition: CheckDefinition, ttl: number, lastOutput: string) {
+    this.definition = definition
+    this.ttl = ttl
+    this.lastOutput = lastOutput
+  }
+}
+
+/** TTL checks: the application reports the status, and the check turns critical when an update is overdue. */
+export class TtlChecks {
+  readonly #clock: Clock
+  readonly #report: (definition: CheckDefinition, result: CheckResult) => void
+  readonly #checks = new Map<string, Ttl>()
+  readonly #schedule: Schedule<Ttl>
+
+  constructor(clock: Clock, report: (definition: CheckDefinition, result: CheckResult) => void) {
+    this.#clock = clock
+    this.#report = report
+    this.#schedule = new Schedule<Ttl>(clock, check => {
+      report(check.definition, { status: 'critical', output: expiredOutput(check.lastOutput) })
+    })
+  }
+
+  /** The check expires after `ttl`, or at the restored deadline if that is earlier. */
+  start(definition: CheckDefinition, ttl: number, resume: ResumedState | undefined): void {
+    const check = new Ttl(definition, ttl, resume?.output ?? '')
+    this.#checks.set(definition.id, check)
+    const left = resume?.ttlExpires === undefined ? ttl : Math.min(ttl, resume.ttlExpires - this.#clock.now())
+    this.#schedule.set(check, this.#clock.monotonic() + left)
+  }
+
+  redefine(definition: CheckDefinition): void {
+    redefine(this.#checks, definition)
+  }
+
+  stop(id: string): void {
+    const check = this.#checks.get(id)
+    if (check === undefined) return
+    this.#checks.delete(id)
+    this.#schedule.remove(check)
+  }
+
+  /** @throws MusterError CHECK_NOT_TTL */
+  heartbeat(id: string, status: CheckStatus, output: string): void {
+    const check = this.#checks.get(id)
+    if (check === undefined) {
+      throw new MusterError('CHECK_NOT_TTL', `CheckID "${id}" does not have associated TTL`, {
+        hint: 'only a check declared with "ttl" accepts status updates',
+      })
+    }
+    check.lastOutput = firstBytes(output, check.definition.outputMaxSize)
+    this.#schedule.set(check, this.#clock.monotonic() + check.ttl)
+    this.#report(check.definition, { status, output: check.lastOutput })
+  }
+
+  /** Returns the deadline in Unix milliseconds, or undefined if the check has expired or does not exist. */
+  deadline(id: string): number | undefined {
+    const check = this.#checks.get(id)
+    if (check === undefined || check.place < 0) return undefined
+    return Math.round(this.#clock.now() + check.due - this.#clock.monotonic())
+  }
+
+  close(): void {
+    this.#checks.clear()
+    this.#schedule.close()
+  }
+}
+
+/** A check that expired before a restart already has this output. */
+function expiredOutput(last: string): string {
+  if (last.startsWith(expired)) return last
+  return last === '' ? expired : `${expired} (last output before timeout follows): ${last}`
+}
+
+const expired = 'TTL expired'

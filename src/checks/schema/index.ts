@@ -1,0 +1,8 @@
+export { checkKinds, isKindOptions, kindNamed, startsProgram } from './all.js'
+export type { CheckKindOptions, KindName, PolledName, PolledOptions } from './all.js'
+export { impliedType, kindsOf } from './detect-kind.js'
+export { validateDuration } from './validate.js'
+export type { KeyValue } from './key.js'
+export { minInterval } from './options.js'
+export { entryKeys, runKeys } from './common-keys.js'
+export { apiKeys, apiNames } from './api-keys.js'

@@ -1,0 +1,63 @@
+import type { TypeCheck } from '../../lib/data/type-checks.js'
+import type { WrittenCheck } from '../../generated/types.js'
+import type { CheckKeys } from './key.js'
+
+/** Collects diagnostics for a check in a file. `path` is relative to the check. */
+export interface CheckDiagnostics {
+  error(path: readonly (string | number)[], code: string, message: string, hint?: string): void
+  warning(path: readonly (string | number)[], code: string, message: string, hint?: string): void
+}
+
+/** Whether a check sets a key. An empty string or list counts as unset. */
+export type IsKeySet = (key: keyof WrittenCheck) => boolean
+
+/** Timing of a polled check, in milliseconds. */
+export interface Timed {
+  /** At least 1000. */
+  readonly interval: number
+  /** Above 0. */
+  readonly timeout: number
+}
+
+/** Certificate verification options of a TLS check. */
+export interface Tls {
+  /** '' uses the host name from the address. */
+  readonly tlsServerName: string
+  readonly tlsSkipVerify: boolean
+}
+
+/** Describes a check kind, apart from how it runs. All kinds are listed in `all.ts`. */
+export interface CheckKind {
+  /** The `Type` field in API responses. */
+  readonly name: string
+  /** Setting any of these keys selects this kind. Messages refer to the kind by them. */
+  readonly targets: readonly (keyof WrittenCheck)[]
+  /** An example for the reference documentation, in file syntax and without a name. */
+  readonly example: WrittenCheck
+  /** The keys specific to this kind. Shared keys are in `common-keys.ts`. */
+  readonly keys: CheckKeys
+  /** Whether it runs at an interval instead of receiving updates. */
+  readonly polled: boolean
+  /** Whether it runs a user-specified executable, which the agent must allow. */
+  readonly startsProgram?: boolean
+  /** Another kind whose targets it also requires. Error messages name that kind instead. */
+  readonly variantOf?: string
+  /** An additional test for this kind, where a target key alone is ambiguous. */
+  readonly isAsked?: (says: IsKeySet) => boolean
+  /** Validates the kind-specific keys of a check in a file that specifies only this kind. */
+  readonly judge?: (written: WrittenCheck, findings: CheckDiagnostics) => void
+  /** Reports a check that has no kind but sets a key of this one. Returns false if it sets none. */
+  readonly judgeIncomplete?: (written: WrittenCheck, findings: CheckDiagnostics) => boolean
+  /** Builds the options of a validated check, with defaults. */
+  readonly options: (written: WrittenCheck) => { readonly type: string }
+  /** Validators for persisted options. Options that fail them come from another version. */
+  readonly kept: Readonly<Record<string, TypeCheck>>
+}
+
+/** A check kind, typed by its options. */
+export interface KindOf<Options extends { readonly type: string }> extends CheckKind {
+  readonly name: Options['type']
+  readonly polled: Options extends Timed ? true : false
+  readonly options: (written: WrittenCheck) => Options
+  readonly kept: Readonly<Record<Exclude<keyof Options, 'type'>, TypeCheck>>
+}

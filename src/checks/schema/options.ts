@@ -1,0 +1,29 @@
+import { isBoolean, isNumber, isString } from '../../lib/data/type-checks.js'
+import { durationOf } from '../../lib/time/read-duration.js'
+import type { WrittenCheck } from '../../generated/types.js'
+import type { Timed, Tls } from './kind.js'
+
+/** Minimum `interval`, in milliseconds. */
+export const minInterval = 1000
+
+const defaultTimeout = 10_000
+
+/** Returns a check's interval and timeout. `fallback` is the default timeout in milliseconds. */
+export function timed(written: WrittenCheck, fallback = defaultTimeout): Timed {
+  const timeout = durationOf(written.timeout) ?? 0
+  return {
+    interval: Math.max(durationOf(written.interval) ?? 0, minInterval),
+    timeout: timeout > 0 ? timeout : fallback,
+  }
+}
+
+/** Validators for a persisted {@link Timed}. */
+export const timedValidators = { interval: isNumber, timeout: isNumber }
+
+export const tlsOptions = (written: WrittenCheck): Tls => ({
+  tlsServerName: written.tls_server_name ?? '',
+  tlsSkipVerify: written.tls_skip_verify ?? false,
+})
+
+/** Validators for a persisted {@link Tls}. */
+export const tlsValidators = { tlsServerName: isString, tlsSkipVerify: isBoolean }

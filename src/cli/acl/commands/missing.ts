@@ -1,0 +1,88 @@
+import { anonymousAccessor } from '../../../acl/model/access.js'
+import { flagValue } from '../../../lib/process/flags.js'
+import { printable } from '../../../lib/text/printable.js'
+import { fullId } from '../api.js'
+import { runWithErrorPrefix } from '../command-errors.js'
+import { agentFlags, stringFlag } from '../flags.js'
+import { formatGoTime } from '../format-fields.js'
+import { Client } from '../../api/client.js'
+import type { Command } from '../../command.js'
+import { formatFlag, printJson, wantsJson } from '../../output/format.js'
+
+interface Permission {
+  readonly Resource: string
+  readonly Segment?: string
+  readonly Access: string
+}
+
+/** The denials recorded for one token. */
+interface TokenDenials {
+  readonly AccessorID: string
+  readonly Description: string
+  readonly Refused: readonly (Permission & { readonly Count: number; readonly LastTime: string })[]
+  readonly Rules: string
+  readonly Denied: readonly (Permission & { readonly Policy: string; readonly Rule: string })[]
+}
+
+/** Denials across the datacenter. `Unanswered` lists the servers that did not respond. */
+interface DenialReport {
+  readonly Tokens: readonly TokenDenials[]
+  readonly Unanswered: readonly string[]
+}
+
+export const command: Command = {
+  usage: 'acl missing [options]',
+  description:
+    'Lists the permissions that were denied in the last hour and are still missing, by token, as rules that you can paste into a policy. All other output is comments. Covers all agents in the datacenter.',
+  examples: [
+    ['muster acl missing', 'all tokens'],
+    [
+      'muster acl missing -accessor 9b01 | muster acl policy create -name web -rules -',
+      'create a policy from the missing permissions of one token',
+    ],
+  ],
+  flags: [stringFlag('accessor', 'ID', 'only the token with this accessor ID or ID prefix'), formatFlag, ...agentFlags],
+  refusesArguments: true,
+  run: async (flags, io) =>
+    runWithErrorPrefix(io, 'Error listing denials', async () => {
+      const isJson = wantsJson(flags)
+      const client = await Client.connect(flags, io)
+      const beginning = flagValue(flags, 'accessor')
+      const accessor = beginning === undefined ? undefined : await fullId(client, 'token', beginning)
+      const found = await client.get<DenialReport>('/v1/acl/missing', { accessor })
+      if (isJson) printJson(io, found)
+      else io.out(`${textOf(found)}\n`)
+    }),
+}
+
+function textOf({ Tokens: tokens, Unanswered: unanswered }: DenialReport): string {
+  const sections =
+    tokens.length === 0 ? ['# No permission that was denied in the last hour is still missing.'] : tokens.map(section)
+  return [
+    ...(unanswered.length === 0 ? [] : [`# Denials from ${unanswered.join(', ')} are not included: no response.`]),
+    ...sections,
+  ].join('\n\n')
+}
+
+function section({ AccessorID: accessor, Description, Refused, Rules, Denied }: TokenDenials): string {
+  const times = Refused.reduce((sum, { Count }) => sum + Count, 0)
+  const last =
+    Refused.map(({ LastTime }) => LastTime)
+      .sort()
+      .at(-1) ?? ''
+  const whose =
+    accessor === anonymousAccessor
+      ? `requests without a token (${accessor})`
+      : `token ${accessor} (${printable(Description)})`
+  return [
+    `# ${whose}: denied ${times === 1 ? 'once' : `${times} times`}, last at ${formatGoTime(last)}`,
+    ...(accessor === anonymousAccessor && Rules !== ''
+      ? ['# These rules would apply to all anonymous requests. Prefer giving the client or agent its own token.']
+      : []),
+    ...Denied.map(
+      ({ Resource, Segment = '', Access, Policy, Rule }) =>
+        `# ${Resource}:${Access} on ${JSON.stringify(Segment)} is denied by policy ${JSON.stringify(Policy)}, which no rule can override: ${Rule}`,
+    ),
+    ...(Rules === '' ? [] : [Rules]),
+  ].join('\n')
+}

@@ -1,0 +1,42 @@
+import { MusterError } from '../../../lib/errors.js'
+import { flagValue } from '../../../lib/process/flags.js'
+import { translateLegacyRules } from '../../../acl/policy/index.js'
+import { accessorOf, fullId } from '../api.js'
+import { runWithErrorPrefix } from '../command-errors.js'
+import { agentFlags, stringFlag } from '../flags.js'
+import { Client, unexpected } from '../../api/client.js'
+import type { Command } from '../../command.js'
+import { readDataText } from '../../input/data-argument.js'
+
+export const command: Command = {
+  usage: 'acl translate-rules [options] RULES',
+  description:
+    'Translates legacy ACL rules to the current syntax. RULES is @FILE, - for stdin, or the rules themselves. Contacts an agent only if you specify a token.',
+  examples: [
+    ['muster acl translate-rules @rules.hcl', 'from a file'],
+    ['muster acl translate-rules -token-accessor 4be3', 'from a legacy token'],
+  ],
+  flags: [
+    stringFlag('token-accessor', 'ID', 'translate the rules of the token with this accessor ID'),
+    stringFlag('token-secret', 'ID', 'translate the rules of the token with this secret ID'),
+    ...agentFlags,
+  ],
+  run: async (flags, io) => {
+    const [accessor, secret] = [flagValue(flags, 'token-accessor'), flagValue(flags, 'token-secret')]
+    return runWithErrorPrefix(io, 'Error translating rules', async () => {
+      if (accessor === undefined && secret === undefined) {
+        const [rules, ...more] = flags.positional
+        if (rules === undefined || more.length > 0)
+          throw new MusterError('USAGE', 'exactly one RULES argument is required')
+        io.out(`${translateLegacyRules(await readDataText(rules, io))}\n`)
+        return
+      }
+      const client = await Client.connect(flags, io)
+      const id =
+        accessor === undefined ? await accessorOf(client, secret ?? '') : await fullId(client, 'token', accessor)
+      const answer = await client.request('GET', `/v1/acl/rules/translate/${id}`)
+      if (answer.status !== 200) throw unexpected(answer)
+      io.out(`${answer.body}\n`)
+    })
+  },
+}

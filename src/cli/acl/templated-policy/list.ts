@@ -1,0 +1,27 @@
+import { runWithErrorPrefix } from '../command-errors.js'
+import { agentFlags } from '../flags.js'
+import type { PolicyTemplate } from '../objects.js'
+import { Client } from '../../api/client.js'
+import type { Command } from '../../command.js'
+import { formatFlag, printJson, wantsJson } from '../../output/format.js'
+
+export const command: Command = {
+  usage: 'acl templated-policy list [options]',
+  description: 'Lists the built-in policy templates.',
+  examples: [['muster acl templated-policy list', 'list their names']],
+  flags: [formatFlag, ...agentFlags],
+  run: async (flags, io) =>
+    runWithErrorPrefix(io, 'Failed to retrieve the templated policies list', async () => {
+      const isJson = wantsJson(flags)
+      const client = await Client.connect(flags, io)
+      const all = await client.get<Readonly<Record<string, PolicyTemplate>>>('/v1/acl/templated-policies')
+      if (isJson) printJson(io, all)
+      else
+        io.out(
+          Object.keys(all)
+            .sort()
+            .map(name => `${name}\n`)
+            .join(''),
+        )
+    }),
+}

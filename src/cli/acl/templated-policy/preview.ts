@@ -1,0 +1,47 @@
+import { flagValue } from '../../../lib/process/flags.js'
+import { runWithErrorPrefix, aclCommandError } from '../command-errors.js'
+import { objectFlags, stringFlag } from '../flags.js'
+import { linksFromFlags } from '../link-flags.js'
+import type { Policy } from '../objects.js'
+import { printPolicy } from '../format-objects.js'
+import { Client, unexpected } from '../../api/client.js'
+import type { Command } from '../../command.js'
+import { wantsJson } from '../../output/format.js'
+
+export const command: Command = {
+  usage: 'acl templated-policy preview [options]',
+  description: 'Shows the policy that a policy template generates.',
+  examples: [['muster acl templated-policy preview -name builtin/service -var name:web', 'for the service web']],
+  flags: [
+    {
+      name: 'templated-policy',
+      aliases: ['name'],
+      type: 'string',
+      placeholder: 'NAME',
+      help: 'name of the template',
+    },
+    { ...stringFlag('var', 'NAME:VALUE', 'template variable, e.g. name:web'), repeatable: true },
+    {
+      name: 'templated-policy-file',
+      aliases: ['file'],
+      type: 'string',
+      placeholder: 'FILE',
+      help: 'file with a templated policy, e.g. TemplatedPolicy "builtin/service" { Name = "web" }',
+    },
+    ...objectFlags,
+  ],
+  run: async (flags, io) => {
+    const name = flagValue(flags, 'templated-policy') ?? ''
+    return runWithErrorPrefix(io, `Failed to generate the templated policy preview ${name}`.trimEnd(), async () => {
+      wantsJson(flags)
+      const client = await Client.connect(flags, io)
+      const [use, another] = (await linksFromFlags(client, flags, io)).TemplatedPolicies
+      if (use === undefined) throw aclCommandError('Must specify the -name or -file parameter')
+      if (another !== undefined) throw aclCommandError('Can only preview a single templated policy at a time.')
+      const path = `/v1/acl/templated-policy/preview/${encodeURIComponent(use.TemplateName)}`
+      const answer = await client.request('POST', path, {}, JSON.stringify(use.TemplateVariables ?? {}))
+      if (answer.status !== 200) throw unexpected(answer)
+      printPolicy(io, flags, JSON.parse(answer.body) as Policy)
+    })
+  },
+}

@@ -1,0 +1,31 @@
+import { flagValue } from '../../../lib/process/flags.js'
+import { fullId, putObject } from '../api.js'
+import { runWithErrorPrefix, aclCommandError } from '../command-errors.js'
+import { idFlag, objectFlags, stringFlag } from '../flags.js'
+import { printObjects } from '../format-fields.js'
+import type { Token } from '../objects.js'
+import { tokenLines } from '../format-objects.js'
+import { Client } from '../../api/client.js'
+import type { Command } from '../../command.js'
+import { wantsJson } from '../../output/format.js'
+
+export const command: Command = {
+  usage: 'acl token clone [options]',
+  description: 'Creates a token with the same permissions as an existing one, and shows it with its secret.',
+  examples: [['muster acl token clone -id 4be3 -description "second build server"', 'by ID prefix']],
+  flags: [
+    idFlag('token'),
+    stringFlag('description', 'TEXT', 'description of the new token (default: that of the original)'),
+    ...objectFlags,
+  ],
+  run: async (flags, io) =>
+    runWithErrorPrefix(io, 'Error cloning token', async () => {
+      wantsJson(flags)
+      const beginning = flagValue(flags, 'id') ?? ''
+      if (beginning === '') throw aclCommandError('Cannot clone a token without specifying the -id parameter')
+      const client = await Client.connect(flags, io)
+      const id = await fullId(client, 'token', beginning)
+      const body = { Description: flagValue(flags, 'description') ?? '' }
+      printObjects(io, flags, await putObject<Token>(client, `/v1/acl/token/${id}/clone`, body), tokenLines)
+    }),
+}

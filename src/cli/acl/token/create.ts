@@ -1,0 +1,50 @@
+import { flagIsSet, flagValue } from '../../../lib/process/flags.js'
+import { putObject } from '../api.js'
+import { runWithErrorPrefix, aclCommandError } from '../command-errors.js'
+import { objectFlags, stringFlag, boolFlag } from '../flags.js'
+import { printObjects } from '../format-fields.js'
+import { linksFromFlags, grantFlags, roleFlags, hasNoLinks } from '../link-flags.js'
+import type { Token } from '../objects.js'
+import { tokenLines } from '../format-objects.js'
+import { Client } from '../../api/client.js'
+import type { Command } from '../../command.js'
+import { wantsJson } from '../../output/format.js'
+
+export const command: Command = {
+  usage: 'acl token create [options]',
+  description: 'Creates a token with the specified policies, roles and identities, and shows it with its secret.',
+  examples: [
+    ['muster acl token create -service-identity web', 'a token for the service web'],
+    ['muster acl token create -policy-name kv-read -expires-ttl 1h', 'expires after an hour'],
+  ],
+  flags: [
+    stringFlag('description', 'TEXT', 'description of the token'),
+    stringFlag('accessor', 'UUID', 'accessor ID of the token (default: random)'),
+    stringFlag('secret', 'UUID', 'secret ID of the token (default: random)'),
+    boolFlag('local', 'valid in this datacenter only'),
+    stringFlag('expires-ttl', 'DURATION', 'lifetime of the token, 1m to 24h (default: no expiration)'),
+    ...grantFlags,
+    ...roleFlags,
+    ...objectFlags,
+  ],
+  run: async (flags, io) =>
+    runWithErrorPrefix(io, 'Failed to create new token', async () => {
+      wantsJson(flags)
+      const client = await Client.connect(flags, io)
+      const links = await linksFromFlags(client, flags, io)
+      if (hasNoLinks(links))
+        throw aclCommandError(
+          'Cannot create a token without specifying -policy-name, -policy-id, -role-name, -role-id, -service-identity, or -node-identity at least once',
+        )
+      const ttl = flagValue(flags, 'expires-ttl')
+      const token = await putObject<Token>(client, '/v1/acl/token', {
+        AccessorID: flagValue(flags, 'accessor') ?? '',
+        SecretID: flagValue(flags, 'secret') ?? '',
+        Description: flagValue(flags, 'description') ?? '',
+        Local: flagIsSet(flags, 'local'),
+        ...(ttl !== undefined && { ExpirationTTL: ttl }),
+        ...links,
+      })
+      printObjects(io, flags, token, tokenLines)
+    }),
+}

@@ -1,0 +1,40 @@
+import { flagIsSet, flagValue } from '../../../lib/process/flags.js'
+import { fullId, readObject } from '../api.js'
+import { expandedLines, type ExpandedToken } from '../expanded.js'
+import { runWithErrorPrefix, aclCommandError } from '../command-errors.js'
+import { objectFlags, tokenIdFlag, boolFlag } from '../flags.js'
+import { printObjects } from '../format-fields.js'
+import { tokenLines } from '../format-objects.js'
+import { Client } from '../../api/client.js'
+import type { Command } from '../../command.js'
+import { wantsJson } from '../../output/format.js'
+
+export const command: Command = {
+  usage: 'acl token read [options]',
+  description: 'Shows a token, either by accessor ID or the one used for this request.',
+  examples: [
+    ['muster acl token read -id 4be3', 'by accessor ID prefix'],
+    ['muster acl token read -self', 'the current token'],
+    ['muster acl token read -id 4be3 -expanded', 'with the rules of all its policies'],
+  ],
+  flags: [
+    tokenIdFlag,
+    boolFlag('self', 'show the token used for this request'),
+    boolFlag('expanded', 'show the full policies and roles, and the ACL defaults of the agent'),
+    ...objectFlags,
+  ],
+  run: async (flags, io) => {
+    const [id = '', isSelf] = [flagValue(flags, 'id'), flagIsSet(flags, 'self')]
+    const tried = isSelf ? 'Error reading token' : `Error reading token ${JSON.stringify(id)}`
+    return runWithErrorPrefix(io, tried, async () => {
+      wantsJson(flags)
+      if (!isSelf && id === '') throw aclCommandError('Must specify the -id parameter')
+      const client = await Client.connect(flags, io)
+      const path = `/v1/acl/token/${isSelf ? 'self' : await fullId(client, 'token', id)}`
+      const isExpanded = flagIsSet(flags, 'expanded')
+      const missing = `Token not found with ID ${JSON.stringify(id)}`
+      const token = await readObject<ExpandedToken>(client, path, missing, isExpanded ? { expanded: 'true' } : {})
+      printObjects(io, flags, token, isExpanded ? expandedLines : tokenLines)
+    })
+  },
+}

@@ -1,0 +1,99 @@
+import { flagIsSet, flagValue, type ParsedFlags } from '../../../lib/process/flags.js'
+import { errorMessage } from '../../../lib/errors.js'
+import { fullId, putObject } from '../api.js'
+import { warnOfDropped } from '../dropped.js'
+import { runWithErrorPrefix, aclCommandError } from '../command-errors.js'
+import { objectFlags, stringFlag, tokenIdFlag, boolFlag } from '../flags.js'
+import { printObjects } from '../format-fields.js'
+import { linksFromFlags, grantFlags, linkLists, roleFlags, hasNoLinks, type FlagLinks } from '../link-flags.js'
+import { mergedLinks, type LinkList } from '../merge.js'
+import type { Token } from '../objects.js'
+import { tokenLines } from '../format-objects.js'
+import { Client } from '../../api/client.js'
+import type { Command } from '../../command.js'
+import { wantsJson } from '../../output/format.js'
+import type { Io } from '../../output/io.js'
+
+/** The flag that retains the existing entries of each link list. */
+const mergeFlags: Readonly<Record<LinkList, string>> = {
+  Policies: 'merge-policies',
+  Roles: 'merge-roles',
+  ServiceIdentities: 'merge-service-identities',
+  NodeIdentities: 'merge-node-identities',
+  TemplatedPolicies: 'merge-templated-policies',
+}
+
+const appendable = ['policy-id', 'policy-name', 'role-id', 'role-name', 'service-identity', 'node-identity']
+
+export const command: Command = {
+  usage: 'acl token update [options]',
+  description:
+    'Changes a token. -append-... adds policies, roles or identities and keeps all others. Without -append-..., the given links replace all existing ones, except the kinds that -merge-... keeps; a warning lists what was removed. If no links are given, they stay.',
+  examples: [
+    ['muster acl token update -id 4be3 -policy-name kv-read', 'replace everything with this policy'],
+    ['muster acl token update -id 4be3 -append-policy-name kv-read', 'add a policy'],
+  ],
+  flags: [
+    tokenIdFlag,
+    stringFlag('description', 'TEXT', 'description of the token'),
+    ...Object.values(mergeFlags).map(name => boolFlag(name, `keep the existing ${name.slice(6).replaceAll('-', ' ')}`)),
+    boolFlag('no-merge', 'remove all policies, roles and identities that are not given'),
+    boolFlag('upgrade-legacy', 'convert a legacy token to a current one, dropping its embedded rules'),
+    ...grantFlags,
+    ...roleFlags,
+    ...[...grantFlags, ...roleFlags]
+      .filter(({ name }) => appendable.includes(name))
+      .map(flag => ({ ...flag, name: `append-${flag.name}`, help: `${flag.help}; added to the existing ones` })),
+    ...objectFlags,
+  ],
+  run: async (flags, io) => {
+    const beginning = flagValue(flags, 'id') ?? ''
+    return runWithErrorPrefix(io, `Failed to update token ${beginning}`, async () => {
+      wantsJson(flags)
+      if (beginning === '') throw aclCommandError('Cannot update a token without specifying the -id parameter')
+      const client = await Client.connect(flags, io)
+      const id = await fullId(client, 'token', beginning)
+      const before = await current(client, id)
+      if (flagIsSet(flags, 'upgrade-legacy') && (before.Rules ?? '') === '')
+        throw aclCommandError("Can't use -upgrade-legacy on a non-legacy token")
+      const { Rules: rules = '', Legacy: _legacy, ...kept } = before
+      const token = await putObject<Token>(client, `/v1/acl/token/${id}`, {
+        ...kept,
+        ...(rules !== '' && !flagIsSet(flags, 'upgrade-legacy') && { Rules: rules }),
+        Description: flagValue(flags, 'description') ?? before.Description,
+        ...(await linksAfter(client, before, flags, io)),
+      })
+      printObjects(io, flags, token, tokenLines)
+      warnOfDropped(io, before, token, '-append-policy-name and the other -append-... flags add without removing')
+    })
+  },
+}
+
+async function current(client: Client, id: string): Promise<Token> {
+  try {
+    return await client.get<Token>(`/v1/acl/token/${id}`)
+  } catch (error) {
+    throw aclCommandError(`Error when retrieving current token: ${errorMessage(error)}`)
+  }
+}
+
+async function linksAfter(client: Client, before: Token, flags: ParsedFlags, io: Io): Promise<object> {
+  const [given, appended] = [
+    await linksFromFlags(client, flags, io),
+    await linksFromFlags(client, flags, io, 'append-'),
+  ]
+  const isMerged = (list: LinkList): boolean => flagIsSet(flags, mergeFlags[list]) || appended[list].length > 0
+  const isReplaced = (list: LinkList): boolean => given[list].length > 0 && !isMerged(list)
+  // As in Consul 1.10, replacing one kind of link drops the other kinds too.
+  const replacesAll = flagIsSet(flags, 'no-merge') || (hasNoLinks(appended) && linkLists.some(isReplaced))
+  const isKept = (list: LinkList): boolean => isMerged(list) || !(replacesAll || isReplaced(list))
+  return mergedLinks(before, joined(given, appended), isKept)
+}
+
+const joined = (given: FlagLinks, appended: FlagLinks): FlagLinks => ({
+  Policies: [...given.Policies, ...appended.Policies],
+  Roles: [...given.Roles, ...appended.Roles],
+  ServiceIdentities: [...given.ServiceIdentities, ...appended.ServiceIdentities],
+  NodeIdentities: [...given.NodeIdentities, ...appended.NodeIdentities],
+  TemplatedPolicies: given.TemplatedPolicies,
+})

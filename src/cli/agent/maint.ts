@@ -1,0 +1,82 @@
+import { MusterError } from '../../lib/errors.js'
+import { flagIsSet, flagValue } from '../../lib/process/flags.js'
+import { Client } from '../api/client.js'
+import { clientFlags } from '../api/client-settings.js'
+import type { Command } from '../command.js'
+import { formatFlag, printJson, wantsJson } from '../output/format.js'
+import { nodeMaintenanceCheckId, serviceMaintenancePrefix } from '../../catalog/model/health.js'
+import { printable } from '../../lib/text/printable.js'
+
+interface Check {
+  readonly CheckID: string
+  readonly Node: string
+  readonly ServiceID: string
+  readonly Notes: string
+}
+
+export const command: Command = {
+  usage: 'maint [options]',
+  description:
+    'Puts the node or one of its services into maintenance mode: it stays registered but is excluded from service discovery. Without -enable or -disable, lists what is in maintenance.',
+  examples: [
+    ['muster maint -enable -reason="kernel update"', 'put the whole node into maintenance'],
+    ['muster maint -disable', 'end the maintenance'],
+    ['muster maint -enable -service=web1', 'one service only'],
+  ],
+  flags: [
+    { name: 'enable', type: 'bool', help: 'put into maintenance' },
+    { name: 'disable', type: 'bool', help: 'end the maintenance' },
+    { name: 'reason', type: 'string', placeholder: 'TEXT', help: 'reason for the maintenance; with -enable' },
+    { name: 'service', type: 'string', placeholder: 'ID', help: 'a service of the agent instead of the whole node' },
+    formatFlag,
+    ...clientFlags,
+  ],
+  async run(flags, io) {
+    const enable = flagIsSet(flags, 'enable')
+    const disable = flagIsSet(flags, 'disable')
+    const reason = flagValue(flags, 'reason')
+    const service = flagValue(flags, 'service') ?? ''
+    if (enable && disable) throw new MusterError('USAGE', 'Only one of -enable or -disable may be provided')
+    if (reason !== undefined && !enable) throw new MusterError('USAGE', 'Reason may only be provided with -enable')
+    if (service !== '' && !enable && !disable)
+      throw new MusterError('USAGE', 'Service requires either -enable or -disable')
+    const json = wantsJson(flags)
+    if (json && (enable || disable))
+      throw new MusterError('USAGE', '-format=json is for the list: leave out -enable and -disable')
+    const client = await Client.connect(flags, io)
+    // As in Consul's CLI, fail if the token cannot read the agent.
+    await client.get('/v1/agent/self')
+    if (!enable && !disable) {
+      const found = inMaintenance(Object.values(await client.get<Record<string, Check>>('/v1/agent/checks')))
+      if (json) printJson(io, found)
+      else io.out(found.map(shown).join(''))
+      return 0
+    }
+    const path =
+      service === '' ? '/v1/agent/maintenance' : `/v1/agent/service/maintenance/${encodeURIComponent(service)}`
+    await client.put(path, { enable: String(enable), reason })
+    const state = enable ? 'enabled' : 'disabled'
+    io.out(
+      service === '' ? `Node maintenance is now ${state}\n` : `Service maintenance is now ${state} for "${service}"\n`,
+    )
+    return 0
+  },
+}
+
+/** A node or service in maintenance. */
+interface Maintained {
+  readonly Node: string
+  /** '' for node maintenance. */
+  readonly ServiceID: string
+  readonly Reason: string
+}
+
+const inMaintenance = (checks: readonly Check[]): readonly Maintained[] =>
+  checks
+    .filter(({ CheckID: id }) => id === nodeMaintenanceCheckId || id.startsWith(serviceMaintenancePrefix))
+    .map(({ Node, ServiceID, Notes: Reason }) => ({ Node, ServiceID, Reason }))
+
+const shown = ({ Node, ServiceID, Reason }: Maintained): string =>
+  ServiceID === ''
+    ? `Node:\n  Name:   ${printable(Node)}\n  Reason: ${printable(Reason)}\n\n`
+    : `Service:\n  ID:     ${printable(ServiceID)}\n  Reason: ${printable(Reason)}\n\n`

@@ -1,0 +1,43 @@
+import { flagIsSet, flagValue } from '../../lib/process/flags.js'
+import { Client } from '../api/client.js'
+import { clientFlags } from '../api/client-settings.js'
+import type { Command } from '../command.js'
+
+export const command: Command = {
+  usage: 'monitor [options]',
+  description:
+    'Streams the logs of the agent at any level, regardless of the level that the agent is configured with. Exits with 0 on Ctrl-C and with 1 if the connection to the agent closes.',
+  examples: [
+    ['muster monitor', 'INFO and above'],
+    ['muster monitor -log-level=debug', 'include each API request'],
+    ['muster monitor -log-level=trace -log-json', 'everything, as JSON'],
+  ],
+  flags: [
+    { name: 'log-level', type: 'string', placeholder: 'LEVEL', help: 'trace, debug, info, warn or err (default info)' },
+    { name: 'log-json', type: 'bool', help: 'print one JSON object per line' },
+    ...clientFlags,
+  ],
+  async run(flags, io) {
+    const client = await Client.connect(flags, io)
+    const query = {
+      loglevel: flagValue(flags, 'log-level') ?? 'info',
+      logjson: flagIsSet(flags, 'log-json') ? 'true' : undefined,
+    }
+    try {
+      await client.stream(
+        '/v1/agent/monitor',
+        query,
+        text => {
+          io.out(text)
+        },
+        io.interrupted,
+      )
+    } catch (error) {
+      if (io.interrupted.aborted) return 0
+      throw error
+    }
+    if (io.interrupted.aborted) return 0
+    io.err('\nThe agent ended the log stream.\n')
+    return 1
+  },
+}

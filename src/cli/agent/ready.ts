@@ -1,0 +1,106 @@
+import { commandClock } from '../../lib/async/clock.js'
+import { MusterError, errorMessage } from '../../lib/errors.js'
+import { flagValue } from '../../lib/process/flags.js'
+import { parseDuration } from '../../lib/time/duration.js'
+import { pause } from '../../lib/async/pause.js'
+import { fieldsOf } from '../../lib/data/plain-data.js'
+import { Client } from '../api/client.js'
+import { clientFlags } from '../api/client-settings.js'
+import type { Command } from '../command.js'
+import { consulVersion } from '../api/consul-agent.js'
+import { formatFlag, printJson, wantsJson } from '../output/format.js'
+import { denialWarnings, readDenials } from '../services/sync-denials.js'
+
+// Poll interval in milliseconds: precise enough for a startup of a few hundred milliseconds, at negligible cost.
+const pauseBetweenTries = 25
+
+/** The messages for an agent that has reached a level, and for one that has not. */
+const levels: ReadonlyMap<string, { readonly yes: string; readonly no: string }> = new Map([
+  ['started', { yes: 'has started', no: 'has not started' }],
+  ['serving', { yes: 'is serving', no: 'is not serving' }],
+  ['writable', { yes: 'is ready', no: 'is not ready' }],
+])
+
+export const command: Command = {
+  usage: 'ready [options]',
+  description:
+    'Checks whether the agent is ready, meaning that a registration made now would be served. If it is not, prints the reason and what to do.',
+  exits: [
+    [0, 'the agent is ready'],
+    [1, 'the agent was not ready within the wait time'],
+  ],
+  examples: [
+    ['muster ready', 'is it ready now?'],
+    ['muster agent -dev & muster ready -wait=10s', 'start an agent and wait until it is ready'],
+    ['muster ready -level=started', 'is it running, with or without the other servers? For service managers'],
+    ['muster ready -level=serving', 'does it serve DNS and stale reads?'],
+  ],
+  flags: [
+    { name: 'wait', type: 'string', placeholder: 'DURATION', help: 'how long to wait (default 0s: check once)' },
+    {
+      name: 'level',
+      type: 'string',
+      placeholder: 'started|serving|writable',
+      help: 'required readiness level (default writable)',
+    },
+    { name: 'quiet', type: 'bool', help: 'print nothing; only set the exit code' },
+    formatFlag,
+    ...clientFlags,
+  ],
+  async run(flags, io) {
+    const text = flagValue(flags, 'wait') ?? '0s'
+    const wait = parseDuration(text)
+    if (wait === undefined || wait < 0)
+      throw new MusterError('USAGE', `-wait: "${text}" is not a duration`, { hint: 'write 10s, 1m30s or 500ms' })
+    const level = flagValue(flags, 'level') ?? 'writable'
+    const words = levels.get(level)
+    if (words === undefined)
+      throw new MusterError('USAGE', `-level: "${level}" is not a valid readiness level`, {
+        hint: `use one of: ${[...levels.keys()].join(', ')}`,
+      })
+    const json = wantsJson(flags)
+    const client = await Client.connect(flags, io)
+    const quiet = flagValue(flags, 'quiet') === 'true'
+    const until = performance.now() + wait
+    let answer = await checkReady(client, level)
+    while (answer !== 'ready' && performance.now() < until && !io.interrupted.aborted) {
+      await pause(commandClock, pauseBetweenTries, io.interrupted)
+      answer = await checkReady(client, level)
+    }
+    const isReady = answer === 'ready'
+    if (json) printJson(io, { Ready: isReady, Reason: isReady ? '' : answer })
+    else if (!quiet && isReady) io.out(`The agent ${words.yes}.\n`)
+    else if (!quiet) io.err(`The agent ${words.no}: ${answer}\n`)
+    // A denial concerns single entries and does not change readiness.
+    const denials = isReady && !quiet && level === 'writable' ? await readDenials(client).catch(() => []) : []
+    if (denials.length > 0) io.err(denialWarnings(denials))
+    return isReady ? 0 : 1
+  },
+}
+
+/** Returns `ready`, or the reason why the agent is not. */
+async function checkReady(client: Client, level: string): Promise<string> {
+  try {
+    const { status, body } = await client.request('GET', '/v1/agent/ready', { level })
+    if (status === 200) return 'ready'
+    if (status === 404 && (await consulVersion(client)) !== undefined) return await checkConsulReady(client, level)
+    return reasonIn(body) ?? (body.trim() === '' ? `it responded with status ${status}` : body.trim())
+  } catch (error) {
+    return errorMessage(error)
+  }
+}
+
+/** Consul agents have no readiness endpoint. One that responds has started, and one that has a leader is writable. */
+async function checkConsulReady(client: Client, level: string): Promise<string> {
+  if (level !== 'writable' || (await client.get<string>('/v1/status/leader')) !== '') return 'ready'
+  return 'it is a Consul agent without a known leader'
+}
+
+function reasonIn(body: string): string | undefined {
+  try {
+    const { Reason } = fieldsOf(JSON.parse(body))
+    return typeof Reason === 'string' ? Reason : undefined
+  } catch {
+    return undefined
+  }
+}

@@ -1,0 +1,19 @@
+import { agentFlags } from '../../config/index.js'
+import type { Command } from '../command.js'
+
+export const command: Command = {
+  usage: 'agent [options]',
+  description:
+    'Runs an agent. The agent reads its configuration directories, runs the checks, registers the services in the catalog and serves them over DNS and HTTP. File changes take effect immediately. SIGHUP reloads; SIGINT and SIGTERM stop it.',
+  examples: [
+    ['muster agent -dev', 'try it: in memory, on this machine only'],
+    ['muster agent -config-dir=./conf', 'one machine: drop files into ./conf'],
+    ['muster agent -config-dir=./conf -data-dir=/var/lib/muster -client=0.0.0.0', 'also serve other machines'],
+  ],
+  flags: agentFlags,
+  refusesArguments: 'specify directories with -config-dir',
+  async run(flags, io) {
+    const { runAgent } = await import('../../app/index.js')
+    return runAgent(flags, io)
+  },
+}

@@ -1,0 +1,18 @@
+import { MusterError } from '../../lib/errors.js'
+import type { Client } from './client.js'
+
+/** The part of `/v1/agent/self` that tells where an agent listens. */
+export interface AgentListeners {
+  readonly Member?: { readonly Addr: string; readonly Port: number } | null
+  readonly DebugConfig?: { readonly DNSAddrs?: readonly string[]; readonly DNSDomain?: string }
+}
+
+/** Where the agent listens; empty if it cannot be reached or the token lacks `agent:read`. */
+export async function agentListeners(client: Client): Promise<AgentListeners> {
+  try {
+    return await client.get<AgentListeners>('/v1/agent/self')
+  } catch (error) {
+    if (error instanceof MusterError || error instanceof SyntaxError) return {}
+    throw error
+  }
+}

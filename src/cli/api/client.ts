@@ -1,0 +1,247 @@
+import http from 'node:http'
+import { tokenForHeader, tokenHeader } from '../../acl/model/token-header.js'
+import { MusterError, errorCode, errorMessage } from '../../lib/errors.js'
+import type { ParsedFlags } from '../../lib/process/flags.js'
+import { clientSettings, type ClientSettings } from './client-settings.js'
+import type { Io } from '../output/io.js'
+import { explainTls } from '../tls/explain.js'
+
+/** An HTTP response from the agent, with any status. */
+export interface AgentResponse {
+  readonly status: number
+  readonly headers: http.IncomingHttpHeaders
+  readonly body: string
+}
+
+/** Query parameters. Undefined values are omitted. */
+export type Query = Readonly<Record<string, string | readonly string[] | undefined>>
+
+/** HTTP client for one agent. */
+export class Client {
+  readonly #settings: ClientSettings
+  /** Reports a hint that explains why a result is empty. */
+  readonly #reportHint: (hint: string) => void
+  readonly #reportedHints = new Set<string>()
+
+  constructor(settings: ClientSettings, tell: (hint: string) => void) {
+    this.#settings = settings
+    this.#reportHint = tell
+  }
+
+  /** Creates a client from the flags, the environment and the settings file. */
+  static async connect(flags: ParsedFlags, io: Io): Promise<Client> {
+    return new Client(await clientSettings(flags, io), hint => {
+      io.err(`Nothing is shown: ${hint}\n`)
+    })
+  }
+
+  /** Returns a copy that uses another token. */
+  holding(token: string): Client {
+    return new Client({ ...this.#settings, token }, this.#reportHint)
+  }
+
+  /** The datacenter to query. '' means the agent's. */
+  get datacenter(): string {
+    return this.#settings.datacenter
+  }
+
+  /** The agent's host; `localhost` for a Unix socket. */
+  get host(): string {
+    const { target } = this.#settings
+    return target.kind === 'tcp' ? target.host : 'localhost'
+  }
+
+  /**
+   * GETs JSON.
+   * @throws MusterError CLI_ANSWER for any status but 200, CLI_UNREACHABLE if there is no response
+   */
+  async get<Body>(path: string, query: Query = {}, signal?: AbortSignal): Promise<Body> {
+    return JSON.parse((await this.#expect('GET', path, query, undefined, signal)).body) as Body
+  }
+
+  /** PUTs a body (JSON unless it is undefined). @throws as {@link Client.get}. */
+  async put(path: string, query: Query = {}, body?: unknown): Promise<AgentResponse> {
+    return this.#expect('PUT', path, query, body === undefined ? undefined : JSON.stringify(body))
+  }
+
+  /**
+   * Sends a request and returns the response regardless of its status.
+   * @throws MusterError CLI_UNREACHABLE
+   */
+  async request(
+    method: string,
+    path: string,
+    query: Query = {},
+    body?: string | Buffer,
+    signal?: AbortSignal,
+  ): Promise<AgentResponse> {
+    const response = await this.#send(method, path, query, body, signal)
+    let bytes: Buffer
+    try {
+      bytes = await readResponseBody(response)
+    } catch (error) {
+      // The connection was lost while reading the response.
+      throw this.#unreachable(error instanceof Error ? error : new Error(String(error)))
+    }
+    return { status: response.statusCode ?? 0, headers: response.headers, body: bytes.toString('utf8') }
+  }
+
+  /**
+   * GETs a binary body and its headers.
+   * @throws as {@link Client.get}.
+   */
+  async download(
+    path: string,
+    query: Query = {},
+  ): Promise<{ readonly headers: http.IncomingHttpHeaders; readonly bytes: Buffer }> {
+    const response = await this.#send('GET', path, query)
+    const bytes = await readResponseBody(response)
+    if (response.statusCode !== 200)
+      throw unexpected({ status: response.statusCode ?? 0, headers: response.headers, body: bytes.toString('utf8') })
+    return { headers: response.headers, bytes }
+  }
+
+  /** Streams a GET's body as text to `on` until it ends or `signal` aborts. @throws as {@link Client.get}. */
+  async stream(path: string, query: Query, on: (text: string) => void, signal: AbortSignal): Promise<void> {
+    const response = await this.#send('GET', path, query, undefined, signal)
+    response.setEncoding('utf8')
+    if (response.statusCode !== 200) {
+      let text = ''
+      for await (const chunk of response) text += chunk as string
+      throw unexpected({ status: response.statusCode ?? 0, headers: response.headers, body: text })
+    }
+    try {
+      for await (const chunk of response) on(chunk as string)
+    } catch (error) {
+      if (!signal.aborted)
+        throw new MusterError('CLI_UNREACHABLE', `lost the connection to the agent: ${errorMessage(error)}`, {
+          cause: error,
+        })
+    }
+  }
+
+  async #expect(
+    method: string,
+    path: string,
+    query: Query,
+    body?: string,
+    signal?: AbortSignal,
+  ): Promise<AgentResponse> {
+    const answer = await this.request(method, path, query, body, signal)
+    if (answer.status !== 200) throw unexpected(answer)
+    // An empty response has a hint if the token lacks permission to see any result.
+    const hint = answer.headers['x-muster-hint']
+    if (typeof hint === 'string' && !this.#reportedHints.has(hint)) {
+      this.#reportedHints.add(hint)
+      this.#reportHint(hint)
+    }
+    return answer
+  }
+
+  async #send(
+    method: string,
+    path: string,
+    query: Query,
+    body?: string | Buffer,
+    signal?: AbortSignal,
+  ): Promise<http.IncomingMessage> {
+    const { target, tls, auth, token } = this.#settings
+    const options: http.RequestOptions = {
+      method,
+      path: path + this.#search(query),
+      ...(auth !== '' && { auth }),
+      ...(signal !== undefined && { signal }),
+      ...(target.kind === 'unix'
+        ? { socketPath: target.path, host: 'localhost' }
+        : { host: target.host, port: target.port }),
+      headers: {
+        ...(token !== '' && { [tokenHeader]: tokenForHeader(token) }),
+        ...(body !== undefined && { 'Content-Type': 'application/json', 'Content-Length': Buffer.byteLength(body) }),
+      },
+    }
+    const secure = target.kind === 'tcp' && target.tls
+    const request = secure ? await openSecure(options, tls) : http.request(options)
+    return new Promise((resolve, reject) => {
+      request.once('response', resolve)
+      request.once('error', error => {
+        reject(this.#unreachable(error))
+      })
+      request.end(body)
+    })
+  }
+
+  #search(query: Query): string {
+    const { datacenter, stale, namespace, partition } = this.#settings
+    const parameters = new URLSearchParams()
+    // `consistent` takes precedence over -stale.
+    const mayBeStale = stale && query.consistent === undefined
+    const common = {
+      ...(datacenter !== '' && { dc: datacenter }),
+      ...(mayBeStale && { stale: '' }),
+      ...(namespace !== '' && { ns: namespace }),
+      ...(partition !== '' && { partition }),
+    }
+    for (const [name, value] of Object.entries({ ...common, ...query })) {
+      for (const one of value === undefined ? [] : [value].flat()) parameters.append(name, one)
+    }
+    const text = parameters.toString()
+    return text === '' ? '' : `?${text}`
+  }
+
+  #unreachable(error: Error): MusterError {
+    const { target, tls } = this.#settings
+    const where = target.kind === 'unix' ? target.path : `${target.host}:${target.port}`
+    const explained =
+      target.kind === 'tcp' && target.tls
+        ? explainTls(error, where, { authority: tls.ca !== undefined, certificate: tls.pair !== undefined })
+        : undefined
+    if (explained !== undefined) {
+      const { message, hint } = explained
+      return new MusterError('CLI_UNREACHABLE', message, { cause: error, hint })
+    }
+    const refused = ['ECONNREFUSED', 'ENOENT'].includes(errorCode(error) ?? '')
+    const hasUsualPort = target.kind === 'tcp' && [80, 443].includes(target.port)
+    return new MusterError(
+      'CLI_UNREACHABLE',
+      refused ? `no agent answers at ${where}` : `the agent at ${where} cannot be reached: ${error.message}`,
+      {
+        cause: error,
+        hint: hasUsualPort
+          ? 'the default port is 80, or 443 with https://; agents listen on 8500 by default'
+          : 'start one with "muster agent -dev", or set the address with -http-addr or MUSTER_HTTP_ADDR',
+      },
+    )
+  }
+}
+
+/** Starts an HTTPS request. The TLS modules are imported lazily because most commands use plaintext HTTP. */
+async function openSecure(options: http.RequestOptions, tls: ClientSettings['tls']): Promise<http.ClientRequest> {
+  const [https, { systemCas }] = await Promise.all([import('node:https'), import('../../lib/tls/index.js')])
+  return https.request({
+    ...options,
+    ca: [...(tls.ca ?? systemCas())],
+    ...tls.pair,
+    ...(tls.serverName !== undefined && { servername: tls.serverName }),
+    rejectUnauthorized: tls.verify,
+  })
+}
+
+async function readResponseBody(response: http.IncomingMessage): Promise<Buffer> {
+  const chunks: Buffer[] = []
+  for await (const chunk of response) chunks.push(chunk as Buffer)
+  return Buffer.concat(chunks)
+}
+
+/** The body that an HTTPS port returns for a plaintext request. */
+const plaintextErrorBody = 'Client sent an HTTP request to an HTTPS server.'
+
+/** Returns the error for an unexpected response, including the agent's hint. */
+export function unexpected({ status, headers, body }: AgentResponse): MusterError {
+  const hint = body.startsWith(plaintextErrorBody)
+    ? 'the port requires TLS: prefix the address with https://, or set CONSUL_HTTP_SSL=true'
+    : headers['x-muster-hint']
+  return new MusterError('CLI_ANSWER', `Unexpected response code: ${status} (${body.trim()})`, {
+    status,
+    ...(typeof hint === 'string' && { hint }),
+  })
+}

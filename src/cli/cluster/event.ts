@@ -1,0 +1,58 @@
+import { MusterError } from '../../lib/errors.js'
+import { flagValue } from '../../lib/process/flags.js'
+import { Client, unexpected } from '../api/client.js'
+import { clientFlags, serverFlags } from '../api/client-settings.js'
+import type { Command } from '../command.js'
+import { formatFlag, printJson, wantsJson } from '../output/format.js'
+
+export const command: Command = {
+  usage: 'event [options] [PAYLOAD]',
+  description:
+    'Fires an event to all agents in the datacenter, or to those that match the filters. "muster watch -type=event" and configured watches receive it.',
+  examples: [
+    ['muster event -name=deploy 1.4.2', 'with a payload, to all agents'],
+    ['muster event -name=restart -service=web -tag=blue', 'to agents that run the service with that tag'],
+  ],
+  flags: [
+    { name: 'name', type: 'string', placeholder: 'NAME', help: 'name of the event (required)' },
+    { name: 'node', type: 'string', placeholder: 'REGEXP', help: 'only for agents whose node name matches' },
+    {
+      name: 'service',
+      type: 'string',
+      placeholder: 'REGEXP',
+      help: 'only for agents that run a service whose id matches',
+    },
+    { name: 'tag', type: 'string', placeholder: 'REGEXP', help: 'with -service: only where one of its tags matches' },
+    formatFlag,
+    ...clientFlags,
+    ...serverFlags,
+  ],
+  async run(flags, io) {
+    const name = flagValue(flags, 'name') ?? ''
+    const [payload = '', ...more] = flags.positional
+    if (name === '') throw new MusterError('USAGE', 'the event needs a name: -name=NAME')
+    if (more.length > 0)
+      throw new MusterError('USAGE', `too many arguments: ${more.join(' ')}`, {
+        hint: 'quote a payload that contains spaces',
+      })
+    const filters = {
+      node: flagValue(flags, 'node'),
+      service: flagValue(flags, 'service'),
+      tag: flagValue(flags, 'tag'),
+    }
+    if (filters.tag !== undefined && filters.service === undefined)
+      throw new MusterError('USAGE', 'Cannot provide tag filter without service filter', {
+        hint: 'add -service=REGEXP',
+      })
+    const json = wantsJson(flags)
+    const client = await Client.connect(flags, io)
+    // As in Consul's CLI, fail before firing the event if the token cannot read the agent.
+    await client.get('/v1/agent/self')
+    const answer = await client.request('PUT', `/v1/event/fire/${encodeURIComponent(name)}`, filters, payload)
+    if (answer.status !== 200) throw unexpected(answer)
+    const event = JSON.parse(answer.body) as { readonly ID: string }
+    if (json) printJson(io, event)
+    else io.out(`Event ID: ${event.ID}\n`)
+    return 0
+  },
+}

@@ -1,0 +1,26 @@
+import { MusterError } from '../../lib/errors.js'
+import { flagIsSet } from '../../lib/process/flags.js'
+import { Client } from '../api/client.js'
+import { clientFlags } from '../api/client-settings.js'
+import type { Command } from '../command.js'
+
+export const command: Command = {
+  usage: 'force-leave [options] NODE',
+  description:
+    'Removes a failed member from the cluster. Its node and services are removed from the catalog immediately. A member that is still alive rejoins automatically.',
+  examples: [
+    ['muster force-leave n3', 'mark the member as left'],
+    ['muster force-leave -prune n3', 'also remove it from the member list'],
+  ],
+  flags: [{ name: 'prune', type: 'bool', help: 'remove the member from the member list' }, ...clientFlags],
+  async run(flags, io) {
+    const [node, ...others] = flags.positional
+    if (node === undefined || others.length > 0)
+      throw new MusterError('USAGE', 'A single node name must be specified to force leave.')
+    const client = await Client.connect(flags, io)
+    await client.put(`/v1/agent/force-leave/${encodeURIComponent(node)}`, {
+      prune: flagIsSet(flags, 'prune') ? '1' : undefined,
+    })
+    return 0
+  },
+}

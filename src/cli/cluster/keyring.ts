@@ -1,0 +1,92 @@
+import { MusterError } from '../../lib/errors.js'
+import { flagIsSet, flagValue, type ParsedFlags } from '../../lib/process/flags.js'
+import { Client, unexpected, type Query } from '../api/client.js'
+import { clientFlags } from '../api/client-settings.js'
+import type { Command } from '../command.js'
+import { formatFlag, printJson, wantsJson } from '../output/format.js'
+
+interface Pool {
+  readonly WAN: boolean
+  readonly Datacenter: string
+  readonly Keys: Readonly<Record<string, number>>
+  readonly PrimaryKeys: Readonly<Record<string, number>> | null
+  readonly NumNodes: number
+}
+
+/** Keyring operations: flag, HTTP method and progress message. */
+const changes = [
+  ['install', 'POST', 'Installing new gossip encryption key...'],
+  ['use', 'PUT', 'Changing primary gossip encryption key...'],
+  ['remove', 'DELETE', 'Removing gossip encryption key...'],
+] as const
+
+export const command: Command = {
+  usage: 'keyring [options]',
+  description:
+    'Shows and changes the keys that agents use to authenticate to each other and encrypt traffic. To rotate a key, install a new one, use it, and remove the old one. Do not replace a stolen key this way: anyone who has it would receive the new key.',
+  examples: [
+    ['muster keyring -list', 'all keys, and how many agents have each'],
+    ['muster keyring -install="$KEY"', 'install a key from "muster keygen" on all agents'],
+    ['muster keyring -use="$KEY"', 'make it the primary key'],
+  ],
+  flags: [
+    { name: 'list', type: 'bool', help: 'list all keys' },
+    { name: 'list-primary', type: 'bool', help: 'list the primary keys' },
+    { name: 'install', type: 'string', placeholder: 'KEY', help: 'add a key' },
+    { name: 'use', type: 'string', placeholder: 'KEY', help: 'encrypt with this key from now on' },
+    { name: 'remove', type: 'string', placeholder: 'KEY', help: 'remove a key that is not in use' },
+    {
+      name: 'relay-factor',
+      type: 'int',
+      help: 'for Consul API compatibility: number of nodes that relay each response, 0 to 5',
+    },
+    { name: 'local-only', type: 'bool', help: 'with -list: query only this datacenter' },
+    formatFlag,
+    ...clientFlags,
+  ],
+  async run(flags, io) {
+    const listing = flagIsSet(flags, 'list') || flagIsSet(flags, 'list-primary')
+    const chosen = changes.filter(([name]) => flagValue(flags, name) !== undefined)
+    if (chosen.length + Number(flagIsSet(flags, 'list')) + Number(flagIsSet(flags, 'list-primary')) > 1)
+      throw new MusterError('USAGE', 'Only a single action is allowed')
+    const [change] = chosen
+    if (!listing && change === undefined)
+      throw new MusterError('USAGE', 'One of -list, -list-primary, -install, -use and -remove must be given')
+    const query = parameters(flags, listing)
+    const json = wantsJson(flags)
+    if (json && !listing) throw new MusterError('USAGE', '-format=json is for -list and -list-primary only')
+    const client = await Client.connect(flags, io)
+    if (change === undefined) {
+      if (!json) io.out('==> Gathering installed encryption keys...\n\n')
+      const pools = (await client.get<Pool[]>('/v1/operator/keyring', query)).map(pool =>
+        flagIsSet(flags, 'list-primary') ? { ...pool, Keys: pool.PrimaryKeys ?? {} } : pool,
+      )
+      if (json) printJson(io, pools)
+      else io.out(pools.map(poolText).join('\n'))
+      return 0
+    }
+    const [name, method, text] = change
+    io.out(`==> ${text}\n`)
+    const answer = await client.request(
+      method,
+      '/v1/operator/keyring',
+      query,
+      JSON.stringify({ Key: flagValue(flags, name) }),
+    )
+    if (answer.status !== 200) throw unexpected(answer)
+    return 0
+  },
+}
+
+function parameters(flags: ParsedFlags, listing: boolean): Query {
+  const relay = Number(flagValue(flags, 'relay-factor') ?? '0')
+  if (relay < 0 || relay > 5) throw new MusterError('USAGE', `-relay-factor must be 0 to 5, found ${relay}`)
+  const local = flagIsSet(flags, 'local-only')
+  if (local && !listing) throw new MusterError('USAGE', '-local-only is for -list and -list-primary only')
+  return { 'relay-factor': relay === 0 ? undefined : String(relay), 'local-only': local ? 'true' : undefined }
+}
+
+const poolText = ({ WAN, Datacenter, NumNodes, Keys }: Pool): string =>
+  `${WAN ? 'WAN' : `${Datacenter} (LAN)`}:\n${Object.entries(Keys)
+    .map(([key, count]) => `  ${key} [${count}/${NumNodes}]\n`)
+    .join('')}`

@@ -1,0 +1,111 @@
+import { roundTrip, type Coordinate } from '../../catalog/model/coordinate.js'
+import { MusterError } from '../../lib/errors.js'
+import { flagIsSet } from '../../lib/process/flags.js'
+import { sameName } from '../../lib/text/same-name.js'
+import { Client } from '../api/client.js'
+import { clientFlags, serverFlags } from '../api/client-settings.js'
+import type { Command } from '../command.js'
+import { formatFlag, printJson, wantsJson } from '../output/format.js'
+
+interface Entry {
+  readonly Node: string
+  readonly Coord: {
+    readonly Vec: readonly number[]
+    readonly Error: number
+    readonly Adjustment: number
+    readonly Height: number
+  }
+}
+
+interface Self {
+  readonly Config: { readonly NodeName: string; readonly Datacenter: string }
+}
+
+export const command: Command = {
+  usage: 'rtt [options] NODE1 [NODE2]',
+  description:
+    'Estimates the round-trip time between two nodes from their network coordinates. NODE2 defaults to the node of the agent. With -wan, specify servers as NODE.DATACENTER.',
+  examples: [
+    ['muster rtt n2', 'from n2 to the agent'],
+    ['muster rtt n2 n3', 'from n2 to n3'],
+    ['muster rtt -wan s1.dc1 s1.dc2', 'between servers of two datacenters'],
+  ],
+  flags: [
+    { name: 'wan', type: 'bool', help: 'use WAN coordinates; specify servers as NODE.DATACENTER' },
+    formatFlag,
+    ...clientFlags,
+    ...serverFlags,
+  ],
+  interspersed: true,
+  async run(flags, io) {
+    const [first, second, ...more] = flags.positional
+    if (first === undefined || more.length > 0) {
+      throw new MusterError(
+        'USAGE',
+        first === undefined ? 'one or two node names are needed' : `too many arguments: ${more.join(' ')}`,
+      )
+    }
+    const wan = flagIsSet(flags, 'wan')
+    const json = wantsJson(flags)
+    const client = await Client.connect(flags, io)
+    const other = second ?? (await ownName(client, wan))
+    const find = await (wan ? serverCoordinates(client, [first, other]) : nodeCoordinates(client))
+    const [from, to] = [requireCoordinate(find, first), requireCoordinate(find, other)]
+    const milliseconds = (roundTrip(from, to) * 1000).toFixed(3)
+    const coordinates = wan ? 'WAN' : 'LAN'
+    if (json) printJson(io, { From: first, To: other, Milliseconds: Number(milliseconds), Coordinates: coordinates })
+    else io.out(`Estimated ${first} <-> ${other} rtt: ${milliseconds} ms (using ${coordinates} coordinates)\n`)
+    return 0
+  },
+}
+
+type Find = (name: string) => Coordinate | undefined
+
+async function ownName(client: Client, wan: boolean): Promise<string> {
+  const {
+    Config: { NodeName: name, Datacenter: datacenter },
+  } = await client.get<Self>('/v1/agent/self')
+  return wan ? `${name}.${datacenter}` : name
+}
+
+async function nodeCoordinates(client: Client): Promise<Find> {
+  const entries = await client.get<readonly Entry[]>('/v1/coordinate/nodes')
+  return name => coordinateOf(entries.find(({ Node }) => sameName(Node, name)))
+}
+
+async function serverCoordinates(client: Client, names: readonly string[]): Promise<Find> {
+  for (const name of names) {
+    if (!/^.+\..+$/.test(name))
+      throw new MusterError('USAGE', `-wan: "${name}" is not a valid server name`, {
+        hint: 'write NODE.DATACENTER, as "muster members -wan" shows it',
+      })
+  }
+  const datacenters =
+    await client.get<readonly { readonly Datacenter: string; readonly Coordinates: readonly Entry[] }[]>(
+      '/v1/coordinate/datacenters',
+    )
+  return name =>
+    coordinateOf(
+      datacenters.flatMap(({ Datacenter, Coordinates }) =>
+        Coordinates.filter(({ Node }) => sameName(`${Node}.${Datacenter}`, name)),
+      )[0],
+    )
+}
+
+function requireCoordinate(find: Find, name: string): Coordinate {
+  const coordinate = find(name)
+  if (coordinate === undefined) {
+    throw new MusterError('CLI_NO_COORDINATE', `Could not find a coordinate for node "${name}"`, {
+      hint: 'a newly started agent gets a coordinate within 30 seconds, unless disable_coordinates is set',
+    })
+  }
+  return coordinate
+}
+
+const coordinateOf = (entry: Entry | undefined): Coordinate | undefined =>
+  entry && {
+    vec: entry.Coord.Vec,
+    error: entry.Coord.Error,
+    adjustment: entry.Coord.Adjustment,
+    height: entry.Coord.Height,
+  }

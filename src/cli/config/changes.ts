@@ -1,0 +1,61 @@
+import { printable } from '../../lib/text/printable.js'
+import { styled } from '../output/style.js'
+
+/** A difference between the config files and the running state, as reported by `plan` and `reload`. */
+export interface ChangeRow {
+  readonly Op: 'add' | 'change' | 'remove'
+  /** For example `service`, `check`, `policy` or `auth-method`. */
+  readonly Kind: string
+  readonly ID: string
+  /** `conf/web3.json:4` */
+  readonly Origin: string
+}
+
+/** A changed setting that requires a restart. */
+export interface RestartRow {
+  readonly Key: string
+  readonly Running: unknown
+  readonly Written: unknown
+  readonly Origin: string
+}
+
+export interface DiagnosticRow {
+  readonly Severity: 'error' | 'warning'
+  readonly Text: string
+}
+
+/** The response of `GET /v1/agent/plan` and `PUT /v1/agent/reload?format=json`. */
+export interface ChangeReport {
+  readonly Outcome: 'applied' | 'partly' | 'refused' | 'planned'
+  readonly Changes: readonly ChangeRow[]
+  readonly Settings: readonly string[]
+  readonly NeedsRestart: readonly RestartRow[]
+  readonly Diagnostics: readonly DiagnosticRow[]
+  /** Duration in milliseconds. Only set for reloads. */
+  readonly Took?: number
+}
+
+const marks = { add: '+', change: '~', remove: '-' } as const
+const styles = { add: 'green', change: 'yellow', remove: 'red' } as const
+
+/** One line per change, setting and pending restart: `+ service web3  conf/web3.json:4`. */
+export function changeLines(report: ChangeReport, color: boolean): string {
+  const width = Math.max(0, ...report.Changes.map(({ Kind, ID }) => Kind.length + ID.length + 1))
+  const lines = report.Changes.map(({ Op, Kind, ID, Origin }) => {
+    const line = printable(`${marks[Op]} ${`${Kind} ${ID}`.padEnd(width)}  ${Origin}`)
+    return color ? styled(styles[Op], line) : line
+  })
+  for (const key of report.Settings) lines.push(`~ setting ${key}`)
+  for (const { Key, Running, Written, Origin } of report.NeedsRestart) {
+    lines.push(printable(`${Origin} ${Key} needs a restart: running ${shown(Running)}, file ${shown(Written)}`))
+  }
+  return lines.map(line => `${line}\n`).join('')
+}
+
+/** `2 added, 1 changed, 0 removed` */
+export function changeSummary({ Changes }: ChangeReport): string {
+  const count = (op: ChangeRow['Op']): number => Changes.filter(change => change.Op === op).length
+  return `${count('add')} added, ${count('change')} changed, ${count('remove')} removed`
+}
+
+const shown = (value: unknown): string => (typeof value === 'string' ? value : JSON.stringify(value))

@@ -1,0 +1,39 @@
+import { fromAnyRelease } from '../../compat/lower-case-reports.js'
+import { changeLines, changeSummary, type ChangeReport } from './changes.js'
+import { Client } from '../api/client.js'
+import { clientFlags } from '../api/client-settings.js'
+import type { Command } from '../command.js'
+import { getMusterOnly } from '../api/consul-agent.js'
+import { formatFlag, printJson, wantsJson } from '../output/format.js'
+
+export const command: Command = {
+  usage: 'plan [options]',
+  description:
+    'Shows what a reload would change, without applying it: + added, ~ changed, - removed, each with the file and line that declares it.',
+  exits: [
+    [0, 'no changes'],
+    [1, 'the files have errors, or the request to the agent failed'],
+    [2, 'a reload would change something'],
+  ],
+  examples: [
+    ['muster plan', 'preview a reload on an agent that runs with -auto-reload-config=false'],
+    ['muster plan -format=json', 'for scripts'],
+  ],
+  flags: [formatFlag, ...clientFlags],
+  async run(flags, io) {
+    const json = wantsJson(flags)
+    const client = await Client.connect(flags, io)
+    const report = fromAnyRelease(await getMusterOnly<ChangeReport>(client, '/v1/agent/plan', 'reload plan'))
+    if (json) printJson(io, report)
+    else {
+      for (const { Text } of report.Diagnostics) io.err(`${Text}\n`)
+      io.out(changeLines(report, io.color))
+      io.out(isEmpty(report) ? 'No changes.\n' : `Plan: ${changeSummary(report)}\n`)
+    }
+    if (report.Diagnostics.some(({ Severity }) => Severity === 'error')) return 1
+    return isEmpty(report) ? 0 : 2
+  },
+}
+
+const isEmpty = ({ Changes, Settings, NeedsRestart }: ChangeReport): boolean =>
+  Changes.length === 0 && Settings.length === 0 && NeedsRestart.length === 0

@@ -1,0 +1,73 @@
+import { fromAnyRelease } from '../../compat/lower-case-reports.js'
+import { MusterError } from '../../lib/errors.js'
+import { changeLines, changeSummary, type ChangeReport } from './changes.js'
+import { Client, unexpected } from '../api/client.js'
+import { clientFlags } from '../api/client-settings.js'
+import type { Command } from '../command.js'
+import { formatFlag, printJson, wantsJson } from '../output/format.js'
+import { denialWarnings, readDenials } from '../services/sync-denials.js'
+
+export const command: Command = {
+  usage: 'reload [options]',
+  description:
+    'Reloads the configuration files of the agent, waits for the result and shows the changes, or the errors with their positions. A file with errors never removes anything from the running configuration.',
+  exits: [
+    [0, 'all changes were applied'],
+    [1, 'a file was rejected, the sync of a declared service or check was denied, or the request failed'],
+  ],
+  examples: [
+    ['muster reload', 'needed only with -auto-reload-config=false; otherwise file changes take effect immediately'],
+  ],
+  flags: [formatFlag, ...clientFlags],
+  async run(flags, io) {
+    const json = wantsJson(flags)
+    const client = await Client.connect(flags, io)
+    const answer = await client.request('PUT', '/v1/agent/reload', { format: 'json' })
+    const { status, body } = answer
+    // Consul agents return an empty body.
+    if (status === 200 && body.trim() === '') {
+      if (json) printJson(io, {})
+      else io.out('Configuration reload triggered\n')
+      return 0
+    }
+    const report = parse(body)
+    if (report === undefined) {
+      const { code, message, hint } = unexpected(answer)
+      throw new MusterError(code, `Error reloading: ${message}`, hint === undefined ? {} : { hint })
+    }
+    const isApplied = status === 200 && report.Outcome === 'applied'
+    const denials = await readDenials(client)
+    const isSynced = denials.every(({ Origin }) => Origin === '' || Origin === 'api')
+    if (json) {
+      printJson(io, { ...report, ...(denials.length > 0 && { Denied: denials }) })
+      return isApplied && isSynced ? 0 : 1
+    }
+    for (const { Text } of report.Diagnostics) io.err(`${Text}\n`)
+    io.out(changeLines(report, io.color))
+    if (denials.length > 0) io.err(denialWarnings(denials))
+    if (!isApplied) {
+      io.err(
+        report.Outcome === 'partly'
+          ? `Reloaded in part (${changeSummary(report)}): files with errors keep their last good content.\n`
+          : 'Nothing was reloaded: the running configuration is unchanged.\n',
+      )
+      return 1
+    }
+    if (!isSynced) {
+      io.err(`Reloaded (${changeSummary(report)}), but the servers deny entries of the files.\n`)
+      return 1
+    }
+    io.out(
+      `Configuration reload triggered: ${changeSummary(report)} in ${Math.max(1, Math.round(report.Took ?? 0))} ms\n`,
+    )
+    return 0
+  },
+}
+
+function parse(body: string): ChangeReport | undefined {
+  try {
+    return fromAnyRelease(JSON.parse(body) as ChangeReport)
+  } catch {
+    return undefined
+  }
+}

@@ -1,0 +1,85 @@
+import fs from 'node:fs'
+import path from 'node:path'
+import { Client } from '../api/client.js'
+import { clientFlags } from '../api/client-settings.js'
+import type { Command } from '../command.js'
+import { probeAgent, examineAgent } from './agent.js'
+import { examineCertificates } from './certificates.js'
+import { examineConfiguration } from './configuration.js'
+import { examineEtcd } from './etcd.js'
+import { examineClock, examineDisk, examineFileLimits } from './machine.js'
+import { examineNames } from './dns.js'
+import { examinePorts } from './ports.js'
+import { examineSync } from './sync.js'
+import type { Examination, DoctorResult } from './types.js'
+import { formatFlag, printJson, wantsJson } from '../output/format.js'
+import type { Io } from '../output/io.js'
+import { styled, type Style } from '../output/style.js'
+
+/** The configuration directory that the packages use. */
+const defaultConfigDir = '/etc/muster'
+
+const examinations: readonly Examination[] = [
+  examineAgent,
+  examineSync,
+  examinePorts,
+  examineNames,
+  examineEtcd,
+  examineCertificates,
+  examineDisk,
+  examineFileLimits,
+  examineClock,
+]
+
+export const command: Command = {
+  usage: 'doctor [options] [PATH...]',
+  description:
+    'Checks for common problems with the configuration files, the agent, its ports, DNS forwarding, etcd, certificates, disk, limits and the clock. Suggests a fix for each and changes nothing. Reads the files in /etc/muster unless you specify other paths.',
+  exits: [
+    [0, 'no problems found, except possibly warnings'],
+    [1, 'a problem was found'],
+  ],
+  examples: [
+    ['muster doctor', 'on the affected machine'],
+    ['muster doctor ./conf', 'for an agent that was started manually'],
+  ],
+  interspersed: true,
+  flags: [formatFlag, ...clientFlags],
+  async run(flags, io) {
+    const asJson = wantsJson(flags)
+    const client = await Client.connect(flags, io)
+    const paths =
+      flags.positional.length > 0 ? flags.positional : fs.existsSync(defaultConfigDir) ? [defaultConfigDir] : []
+    const { settings, finding } = examineConfiguration(paths.map(one => path.resolve(io.cwd, one)))
+    const agent = await probeAgent(client)
+    const findings = [finding, ...(agent.finding === undefined ? [] : [agent.finding])]
+    if (settings !== undefined)
+      for (const examine of examinations)
+        findings.push(...(await examine({ settings, client, answers: agent.answers })))
+    if (asJson)
+      printJson(
+        io,
+        findings.map(({ topic, state, found, remedy = '' }) => ({
+          Topic: topic,
+          State: state,
+          Found: found,
+          Remedy: remedy,
+        })),
+      )
+    else for (const one of findings) io.out(lines(one, io))
+    return findings.some(({ state }) => state === 'bad') ? 1 : 0
+  },
+}
+
+const marks: Readonly<Record<DoctorResult['state'], readonly [word: string, style: Style]>> = {
+  good: ['ok', 'green'],
+  warning: ['warning', 'yellow'],
+  bad: ['bad', 'red'],
+}
+
+function lines({ topic, state, found, remedy }: DoctorResult, { color }: Io): string {
+  const [word, style] = marks[state]
+  const mark = word.padEnd('warning'.length)
+  const first = `${color ? styled(style, mark) : mark}  ${topic}: ${found}\n`
+  return remedy === undefined ? first : `${first}${' '.repeat(mark.length + 2)}${remedy}\n`
+}

@@ -1,0 +1,71 @@
+import { lookup, Resolver } from 'node:dns/promises'
+import { errorCode } from '../../lib/errors.js'
+import { hostPort, parseHostPort, type HostPort } from '../../lib/net/host-port.js'
+import { machineInterfaces } from '../../config/index.js'
+import { agentListeners } from '../api/agent-listeners.js'
+import type { DoctorResult, DoctorContext } from './types.js'
+
+/** Timeout for one DNS query, in milliseconds. */
+const timeout = 3000
+
+/** Checks that the agent answers DNS queries and that the system resolver forwards to it. */
+export async function examineNames(patient: DoctorContext): Promise<readonly DoctorResult[]> {
+  const listener = patient.answers ? await dnsListener(patient) : undefined
+  if (listener === undefined) return []
+  const { host, port, domain } = listener
+  const name = `consul.service.${domain}`
+  const at = hostPort(host, port)
+  const agent = new Resolver({ timeout, tries: 1 })
+  agent.setServers([at])
+  const direct = await tryResolve(agent, name)
+  if (direct !== 'answered')
+    return [
+      {
+        topic: 'names',
+        state: 'bad',
+        found: `the agent does not answer for ${name} at ${at}: ${direct}`,
+        remedy: `ask it yourself: dig @${host} -p ${port} ${name}; the agent's log says what is wrong`,
+      },
+    ]
+  const forwarded = await tryResolve(new Resolver({ timeout, tries: 1 }), name)
+  return [
+    forwarded === 'answered'
+      ? { topic: 'names', state: 'good', found: `programs on this machine can resolve names in .${domain}` }
+      : {
+          topic: 'names',
+          state: 'warning',
+          found: `programs on this machine cannot resolve ${name}: ${forwarded}`,
+          remedy: `configure the name server in /etc/resolv.conf to forward .${domain} to ${at}; see docs/finding-services.md`,
+        },
+  ]
+}
+
+/** Where this machine reaches the agent's DNS; undefined if that is off, or on the loopback of another machine. */
+async function dnsListener({ client, settings }: DoctorContext): Promise<(HostPort & { domain: string }) | undefined> {
+  const { DNSAddrs: reported, DNSDomain: domain = settings.domain } = (await agentListeners(client)).DebugConfig ?? {}
+  // Without agent:read, use the files; where they name no other host, the one that the command was pointed at.
+  const written = settings.addresses.dns.find(one => one !== '127.0.0.1') ?? client.host
+  const [first = ''] = reported ?? [hostPort(written, settings.ports.dns)]
+  const listener = parseHostPort(first.replace(/^\w+:\/\//, ''), 0)
+  if (listener === undefined) return undefined
+  const { address } = await lookup(client.host)
+  const isLocal = isLoopback(address) || machineInterfaces().some(one => one.address === address)
+  if (isLoopback(listener.host) && !isLocal) return undefined
+  const isAtClient = ['0.0.0.0', '::', client.host].includes(listener.host)
+  const host = isAtClient ? (client.host === 'localhost' ? '127.0.0.1' : address) : listener.host
+  return { host, port: listener.port, domain: domain.replace(/\.$/, '') }
+}
+
+const isLoopback = (address: string): boolean => address === '::1' || address.startsWith('127.')
+
+/** Returns `answered` or the error code. */
+async function tryResolve(resolver: Resolver, name: string): Promise<string> {
+  try {
+    await resolver.resolve4(name)
+    return 'answered'
+  } catch (error) {
+    const code = errorCode(error) ?? 'no answer'
+    // The name exists but has no IPv4 address.
+    return code === 'ENODATA' ? 'answered' : code
+  }
+}

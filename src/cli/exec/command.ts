@@ -1,0 +1,181 @@
+import { MusterError, errorMessage } from '../../lib/errors.js'
+import { parseDuration } from '../../lib/time/duration.js'
+import { limitedSignal } from '../../lib/async/limited-signal.js'
+import { flagIsSet, flagValue, type ParsedFlags } from '../../lib/process/flags.js'
+import { Client } from '../api/client.js'
+import { clientFlags, serverFlags } from '../api/client-settings.js'
+import type { Command } from '../command.js'
+import { readDataText } from '../input/data-argument.js'
+import { announceJob, Reports, writeJob, type Job, type Receivers, type Report } from './job.js'
+import type { Io } from '../output/io.js'
+import { kvPath } from '../kv/keys.js'
+import { createSession } from '../lock/session.js'
+import { commandClock } from '../../lib/async/clock.js'
+import { pause } from '../../lib/async/pause.js'
+import { printable } from '../../lib/text/printable.js'
+
+export const command: Command = {
+  usage: 'exec [options] COMMAND... | -',
+  description:
+    'Runs a command on the nodes whose agents set "disable_remote_exec": false, and prints its output. With -, runs the script from stdin.',
+  exits: [
+    [0, 'the command succeeded on every node that acknowledged it'],
+    [1, 'the command was not sent'],
+    [2, 'the command failed on at least one node'],
+  ],
+  examples: [
+    ['muster exec uptime', 'everywhere'],
+    ['muster exec -service=web -tag=v1 "systemctl restart web"', 'on nodes that run a service with this tag'],
+    ['muster exec -node="^db" - < backup.sh', 'run a script on nodes with matching names'],
+    ['muster exec -datacenter=dc2 uptime', 'in another datacenter'],
+  ],
+  flags: [
+    { name: 'node', type: 'string', placeholder: 'REGEXP', help: 'only nodes whose name matches' },
+    { name: 'service', type: 'string', placeholder: 'REGEXP', help: 'only nodes with a service whose name matches' },
+    { name: 'tag', type: 'string', placeholder: 'REGEXP', help: 'only those with a matching tag; needs -service' },
+    {
+      name: 'prefix',
+      type: 'string',
+      placeholder: 'PREFIX',
+      help: 'KV prefix that stores the job while it runs (default _rexec)',
+    },
+    { name: 'shell', type: 'bool', help: 'run the command in a shell (default true)' },
+    {
+      name: 'wait',
+      type: 'string',
+      placeholder: 'DURATION',
+      help: 'stop after this long without a response (default 2s)',
+    },
+    {
+      name: 'wait-repl',
+      type: 'string',
+      placeholder: 'DURATION',
+      help: 'time to let the job replicate to all servers before firing the event (default 200ms)',
+    },
+    { name: 'verbose', type: 'bool', help: 'print progress messages' },
+    ...clientFlags,
+    ...serverFlags,
+  ],
+  runsProgram: true,
+  async run(flags, io) {
+    const prefix = (flagValue(flags, 'prefix') ?? '_rexec').replace(/^\/+|\/+$/g, '')
+    const to = receivers(flags)
+    const wait = duration(flags, 'wait', '2s')
+    const replication = duration(flags, 'wait-repl', '200ms')
+    const job = await jobOf(flags, io, wait)
+    const client = await Client.connect(flags, io)
+    const session = await createSession(client, 'Remote Exec via muster exec', 'delete', io.interrupted)
+    const say = (line: string): void => {
+      if (flagIsSet(flags, 'verbose')) io.out(`${line}\n`)
+    }
+    const begun = performance.now()
+    try {
+      say(`Created remote execution session: ${session.id}`)
+      const place = { prefix, session: session.id }
+      await writeJob(client, place, job)
+      say('Uploaded remote execution spec')
+      await pause(commandClock, replication, io.interrupted)
+      // The event has not been sent yet, so nothing runs.
+      if (io.interrupted.aborted) return 1
+      say(`Fired remote execution event: ${await announceJob(client, place, to)}`)
+      const code = await printReports(new Reports(client, place), wait, { io, say })
+      say(`Completed in ${((performance.now() - begun) / 1000).toFixed(2)} seconds`)
+      return code
+    } finally {
+      await session.close().catch((error: unknown) => {
+        io.err(`Failed to destroy session: ${errorMessage(error)}\n`)
+      })
+      await client.request('DELETE', kvPath(`${prefix}/${session.id}/`), { recurse: '' }).catch((error: unknown) => {
+        io.err(`Failed to clean up: ${errorMessage(error)}\n`)
+      })
+    }
+  },
+}
+
+function receivers(flags: ParsedFlags): Receivers {
+  const to = {
+    node: flagValue(flags, 'node') ?? '',
+    service: flagValue(flags, 'service') ?? '',
+    tag: flagValue(flags, 'tag') ?? '',
+  }
+  if (to.tag !== '' && to.service === '')
+    throw new MusterError('USAGE', 'Cannot provide tag filter without service filter.')
+  for (const [name, pattern] of Object.entries(to)) {
+    try {
+      new RegExp(pattern)
+    } catch {
+      throw new MusterError('USAGE', `-${name}: "${pattern}" is not a regular expression`)
+    }
+  }
+  return to
+}
+
+function duration(flags: ParsedFlags, name: string, otherwise: string): number {
+  const given = flagValue(flags, name) ?? otherwise
+  const read = parseDuration(given)
+  if (read === undefined || read <= 0) throw new MusterError('USAGE', `-${name}: "${given}" is not a duration above 0`)
+  return read
+}
+
+const nanoseconds = 1e6
+
+async function jobOf(flags: ParsedFlags, io: Io, wait: number): Promise<Job> {
+  const words = flags.positional
+  if (words.length === 0) throw new MusterError('USAGE', 'Must specify a command to execute')
+  const shell = flagValue(flags, 'shell') === undefined || flagIsSet(flags, 'shell')
+  const script = words.length === 1 && words[0] === '-' ? await readDataText('-', io) : undefined
+  if (script?.trim() === '') throw new MusterError('USAGE', 'The script on standard input is empty')
+  return {
+    Command: shell && script === undefined ? words.join(' ') : '',
+    Args: shell || script !== undefined ? [] : words,
+    Script: script === undefined ? null : Buffer.from(script).toString('base64'),
+    Wait: wait * nanoseconds,
+  }
+}
+
+interface ExecOutput {
+  readonly io: Io
+  readonly say: (line: string) => void
+}
+
+/** Prints reports until none arrives for `wait`, or for twice as long while an acknowledged job is still running. */
+async function printReports(reports: Reports, wait: number, { io, say }: ExecOutput): Promise<number> {
+  const acknowledged = new Set<string>()
+  const exits = new Map<string, number>()
+  const tell = (report: Report): void => {
+    const node = printable(report.node)
+    if (report.kind === 'ack') {
+      acknowledged.add(report.node)
+      say(`==> ${node}: acknowledged`)
+    } else if (report.kind === 'exit') {
+      exits.set(report.node, report.code)
+      io.out(`==> ${node}: finished with exit code ${report.code}\n`)
+    } else if (report.text === '') say(`==> ${node}: heartbeat received`)
+    else
+      io.out(
+        report.text
+          .split('\n')
+          .map(line => `    ${node}: ${line}\n`)
+          .join(''),
+      )
+  }
+  let heard = performance.now()
+  for (;;) {
+    const waitMs = acknowledged.size > exits.size ? 2 * wait : wait
+    const { signal: silence, release } = limitedSignal(io.interrupted, Math.max(0, heard + waitMs - performance.now()))
+    try {
+      const fresh = await reports.next(silence)
+      // A blocking query that times out does not count as a sign of life.
+      if (fresh.length > 0) heard = performance.now()
+      fresh.forEach(tell)
+    } catch (error) {
+      if (silence.aborted) break
+      throw error
+    } finally {
+      release()
+    }
+  }
+  io.out(`${exits.size} / ${acknowledged.size} node(s) completed / acknowledged\n`)
+  if (io.interrupted.aborted) return 1
+  return exits.size === acknowledged.size && [...exits.values()].every(code => code === 0) ? 0 : 2
+}

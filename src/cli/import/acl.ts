@@ -1,0 +1,181 @@
+import { readRules, readStoredRules, ruleText } from '../../acl/policy/index.js'
+import { anonymousAccessor } from '../../acl/model/access.js'
+import { text } from '../../lib/data/field-values.js'
+import { MusterError } from '../../lib/errors.js'
+import { fieldsOf, isObject, sameData, type Fields } from '../../lib/data/plain-data.js'
+import type { Client } from '../api/client.js'
+import { contentOf, without } from './content.js'
+import type { ImportItem, ImportKind, ImportReadContext } from './types.js'
+
+/*
+ * Imports ACL objects. Links are by name because each cluster assigns its own IDs. Tokens keep their accessor and
+ * secret.
+ */
+
+const rows = async (client: Client, path: string): Promise<readonly Fields[]> =>
+  (await client.get<readonly Fields[] | null>(path)) ?? []
+
+/** Whether a policy is built into every cluster. */
+const isBuiltin = ({ ID, Name }: Fields): boolean =>
+  text(ID).startsWith('00000000-0000-0000-0000-0000000000') || text(Name).startsWith('builtin/')
+
+const names = (links: unknown): readonly Fields[] =>
+  Array.isArray(links) ? links.filter(isObject).map(({ Name }) => ({ Name })) : []
+
+/** Returns an object with its links by name. */
+const linked = (fields: Fields): Fields =>
+  contentOf({ ...fields, Policies: names(fields.Policies), Roles: names(fields.Roles) })
+
+const withId = (id: string, { content }: ImportItem): Fields => ({ ...content, ID: id })
+
+function parsed(parse: typeof readRules, rules: string): ReturnType<typeof readRules> | undefined {
+  try {
+    return parse(rules)
+  } catch {
+    return undefined
+  }
+}
+
+/** Equivalent rules for stored ones that muster rejects as new input. Undefined if none are needed or possible. */
+const rewrittenRules = (rules: string): string | undefined =>
+  parsed(readRules, rules) === undefined
+    ? parsed(readStoredRules, rules)
+        ?.map(rule => `${ruleText(rule)}\n`)
+        .join('')
+    : undefined
+
+const policies: ImportKind = {
+  title: 'policies',
+  read: async ({ client, leftOut }) => {
+    const listed = (await rows(client, '/v1/acl/policies')).filter(policy => !isBuiltin(policy))
+    const held: ImportItem[] = []
+    for (const { ID } of listed) {
+      const policy = await client.get<Fields>(`/v1/acl/policy/${text(ID)}`)
+      const Rules = rewrittenRules(text(policy.Rules))
+      if (Rules !== undefined)
+        leftOut.add('policy text', 'its effective rules are copied, without repeats and comments', text(policy.Name))
+      const content = contentOf({ ...without(policy, 'ID'), ...(Rules !== undefined && { Rules }) })
+      held.push({ name: text(policy.Name), id: text(ID), content })
+    }
+    return held
+  },
+  write: async (client, wanted, standing) => {
+    if (standing === undefined) await client.put('/v1/acl/policy', {}, wanted.content)
+    else await client.put(`/v1/acl/policy/${standing.id}`, {}, withId(standing.id, wanted))
+  },
+}
+
+const roles: ImportKind = {
+  title: 'roles',
+  read: async ({ client }) =>
+    (await rows(client, '/v1/acl/roles')).map(role => ({
+      name: text(role.Name),
+      id: text(role.ID),
+      content: linked(without(role, 'ID')),
+    })),
+  write: async (client, wanted, standing) => {
+    if (standing === undefined) await client.put('/v1/acl/role', {}, wanted.content)
+    else await client.put(`/v1/acl/role/${standing.id}`, {}, withId(standing.id, wanted))
+  },
+}
+
+const authMethods: ImportKind = {
+  title: 'auth methods',
+  read: async ({ client }) => {
+    const held: ImportItem[] = []
+    for (const { Name } of await rows(client, '/v1/acl/auth-methods')) {
+      const name = text(Name)
+      const method = await client.get<Fields>(`/v1/acl/auth-method/${encodeURIComponent(name)}`)
+      held.push({ name, id: name, content: contentOf(method) })
+    }
+    return held
+  },
+  write: async (client, { name, content }, standing) => {
+    const path = standing === undefined ? '' : `/${encodeURIComponent(name)}`
+    await client.put(`/v1/acl/auth-method${path}`, {}, content)
+  },
+}
+
+const bindingRules: ImportKind = {
+  title: 'binding rules',
+  read: async ({ client }) =>
+    (await rows(client, '/v1/acl/binding-rules')).map(rule => ({
+      // Binding rules have no names, so they are matched by content.
+      name: [rule.AuthMethod, rule.BindType, rule.BindName, rule.Selector].map(text).filter(Boolean).join(' '),
+      id: text(rule.ID),
+      content: contentOf(without(rule, 'ID')),
+    })),
+  write: async (client, wanted, standing) => {
+    if (standing === undefined) await client.put('/v1/acl/binding-rule', {}, wanted.content)
+    else await client.put(`/v1/acl/binding-rule/${standing.id}`, {}, withId(standing.id, wanted))
+  },
+}
+
+/** Returns why a token cannot be imported, or undefined if it can. */
+function skipReason({ AuthMethod, ExpirationTime, Rules, Legacy }: Fields, now: number): string | undefined {
+  if (text(AuthMethod) !== '') return 'created by login: its holder logs in again'
+  if (text(ExpirationTime) !== '' && Date.parse(text(ExpirationTime)) <= now) return 'expired'
+  if (Legacy === true || text(Rules) !== '')
+    return 'legacy token with embedded rules: use "snapshot restore", or give it a policy'
+  return undefined
+}
+
+async function readTokens({ client, leftOut, now }: ImportReadContext): Promise<readonly ImportItem[]> {
+  const held: ImportItem[] = []
+  for (const { AccessorID } of await rows(client, '/v1/acl/tokens')) {
+    const accessor = text(AccessorID)
+    const token = await client.get<Fields>(`/v1/acl/token/${accessor}`)
+    const why = skipReason(token, now)
+    if (why !== undefined) {
+      leftOut.add('token', why, accessor)
+      continue
+    }
+    if (text(token.SecretID) === '' || token.SecretID === '<hidden>') throw hiddenSecrets()
+    const known = accessor === anonymousAccessor ? ['SecretID'] : []
+    // Normalize the time because clusters store it with different precision.
+    const expires = text(token.ExpirationTime)
+    const ExpirationTime = expires === '' ? undefined : new Date(expires).toISOString()
+    held.push({
+      name: accessor,
+      id: accessor,
+      content: linked({ ...without(token, 'CreateTime', 'ExpirationTTL', ...known), ExpirationTime }),
+    })
+  }
+  return held
+}
+
+const hiddenSecrets = (): MusterError =>
+  new MusterError('CLI_ANSWER', 'the secrets of tokens are hidden', {
+    status: 403,
+    hint: 'use a token with acl = "write"',
+  })
+
+const isManagement = ({ Policies }: Fields): boolean => names(Policies).some(({ Name }) => Name === 'global-management')
+
+const tokens: ImportKind = {
+  title: 'tokens',
+  read: readTokens,
+  // Two clusters with the same initial management secret each chose an accessor for it.
+  isEquivalent: ({ content: wanted }, { content: present }) =>
+    wanted.SecretID !== undefined
+    && wanted.SecretID === present.SecretID
+    && ((isManagement(wanted) && isManagement(present))
+      || sameData(without(wanted, 'AccessorID', 'Description'), without(present, 'AccessorID', 'Description'))),
+  write: async (client, { name, content }, standing) => {
+    // The expiration time is immutable, even in digits that the other cluster drops. Omitting it leaves it unchanged.
+    const isKept = standing?.content.ExpirationTime === content.ExpirationTime
+    const wanted = isKept ? without(content, 'ExpirationTime') : content
+    await client.put(standing === undefined ? '/v1/acl/token' : `/v1/acl/token/${name}`, {}, wanted)
+  },
+}
+
+/** In dependency order. */
+export const accessKinds: readonly ImportKind[] = [policies, roles, authMethods, bindingRules, tokens]
+
+/** Whether the client's token can read everything. */
+export async function canReadAll(client: Client): Promise<boolean> {
+  const answer = await client.request('GET', '/v1/acl/token/self')
+  // 401 means that ACLs are disabled.
+  if (answer.status !== 200) return answer.status === 401
+  return isManagement(fieldsOf(JSON.parse(answer.body)))
+}

@@ -1,0 +1,95 @@
+import { MusterError } from '../../lib/errors.js'
+import { flagIsSet, flagValue, type ParsedFlags } from '../../lib/process/flags.js'
+import { formatSkipped } from '../../backup/consul/index.js'
+import { Client } from '../api/client.js'
+import { clientFlags } from '../api/client-settings.js'
+import type { Command } from '../command.js'
+import { formatFlag, printJson, wantsJson } from '../output/format.js'
+import { importAll, type Outcome, type Report } from './import.js'
+import type { Io } from '../output/io.js'
+
+export const command: Command = {
+  usage: 'import -from=ADDRESS [options]',
+  description:
+    'Copies data from a Consul or muster cluster to this one: keys with their flags, external nodes with their services and checks, prepared '
+    + 'queries, policies, roles, tokens, auth methods and binding rules. Adds missing entries, replaces those that differ and deletes nothing, so you can repeat it until the last '
+    + 'client has migrated. It also works from muster to Consul.',
+  examples: [
+    ['muster import -from=http://consul:8500 -plan', 'preview the changes'],
+    ['muster import -from=http://consul:8500 -from-token=TOKEN', 'from a Consul cluster with ACLs'],
+    ['muster import -from=http://muster:8500 -http-addr=http://consul:8500', 'copy back to Consul'],
+  ],
+  flags: [
+    { name: 'from', type: 'string', placeholder: 'ADDRESS', help: 'address of any agent in the source cluster' },
+    {
+      name: 'from-token',
+      type: 'string',
+      placeholder: 'TOKEN',
+      help: 'ACL token for the source cluster (default: the value of -token)',
+    },
+    { name: 'plan', type: 'bool', help: 'show what would be written without writing it' },
+    formatFlag,
+    ...clientFlags,
+  ],
+  refusesArguments: true,
+  async run(flags, io) {
+    const isTrial = flagIsSet(flags, 'plan')
+    const json = wantsJson(flags)
+    const report = await importAll(
+      { from: await Client.connect(flagsOfSource(flags), io), to: await Client.connect(flags, io) },
+      isTrial,
+    )
+    if (json) printJson(io, reportJson(report))
+    else for (const outcome of report.outcomes) io.out(summary(outcome, isTrial))
+    printProblems(report, io)
+    return report.faults.length === 0 ? 0 : 1
+  },
+}
+
+/**
+ * Returns the flags for connecting to the source cluster.
+ * @throws MusterError USAGE
+ */
+function flagsOfSource(flags: ParsedFlags): ParsedFlags {
+  const [from, token] = [flagValue(flags, 'from'), flagValue(flags, 'from-token')]
+  if (from === undefined || from === '')
+    throw new MusterError('USAGE', 'Missing -from', { hint: 'write -from=http://consul:8500' })
+  const values = new Map(flags.values).set('http-addr', [from])
+  if (token !== undefined) {
+    values.set('token', [token])
+    values.delete('token-file')
+  }
+  return { ...flags, values }
+}
+
+/** Maximum number of names listed for each kind. */
+const maxNames = 20
+
+const reportJson = ({ outcomes, leftOut, faults, mayMiss }: Report): object => ({
+  Kinds: outcomes.map(({ title, added, changed, same }) => ({
+    Kind: title,
+    Added: added,
+    Replaced: changed,
+    Same: same,
+  })),
+  LeftOut: leftOut.all.map(({ what, why, count, names }) => ({ What: what, Why: why, Count: count, Names: names })),
+  Errors: faults.map(({ title, name, message }) => ({ Kind: title, Name: name, Error: message })),
+  MayMiss: mayMiss,
+})
+
+function printProblems({ leftOut, faults, mayMiss }: Report, io: Io): void {
+  if (mayMiss)
+    io.err(
+      '  note: the token for -from lacks the global-management policy; entries that it cannot read are not copied\n',
+    )
+  for (const one of leftOut.all) io.err(`  left out: ${formatSkipped(one)}\n`)
+  for (const { title, name, message } of faults) io.err(`Error: ${title}: ${name}: ${message}\n`)
+}
+
+function summary({ title, added, changed, same }: Outcome, isTrial: boolean): string {
+  const line = `${title}: ${added.length} ${isTrial ? 'to add' : 'added'}, ${changed.length} ${isTrial ? 'to replace' : 'replaced'}, ${same} the same\n`
+  if (!isTrial) return line
+  const names = [...added.map(name => `  + ${name}\n`), ...changed.map(name => `  ~ ${name}\n`)]
+  const more = names.length > maxNames ? `  and ${names.length - maxNames} more\n` : ''
+  return line + names.slice(0, maxNames).join('') + more
+}

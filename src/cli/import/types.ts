@@ -1,0 +1,35 @@
+import type { Client } from '../api/client.js'
+import type { SkippedRecordList } from '../../backup/consul/index.js'
+
+/** An object in a form that can be written to another cluster. */
+export interface ImportItem {
+  /** Identifies the object in both clusters. */
+  readonly name: string
+  /** The object without indexes and IDs. Equal content means that nothing needs to be written. */
+  readonly content: Readonly<Record<string, unknown>>
+  /** The object's ID in the cluster it was read from, or its name if it has no ID. */
+  readonly id: string
+}
+
+export interface ImportReadContext {
+  readonly client: Client
+  /** Collects the objects that cannot be imported. */
+  readonly leftOut: SkippedRecordList
+  /** Wall-clock milliseconds. */
+  readonly now: number
+}
+
+/** A type of object. Objects are read all at once, compared, and written one by one. */
+export interface ImportKind {
+  /** Plural name, used as a heading. */
+  readonly title: string
+  /** @throws MusterError CLI_ANSWER with the HTTP status */
+  readonly read: (reading: ImportReadContext) => Promise<readonly ImportItem[]>
+  /** Whether an object with another name already serves as the wanted one. */
+  readonly isEquivalent?: (wanted: ImportItem, present: ImportItem) => boolean
+  /**
+   * Creates the object, or replaces `standing` if given.
+   * @throws MusterError CLI_ANSWER
+   */
+  readonly write: (client: Client, wanted: ImportItem, standing: ImportItem | undefined) => Promise<void>
+}

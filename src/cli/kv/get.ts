@@ -1,0 +1,110 @@
+import { flagIsSet, flagValue } from '../../lib/process/flags.js'
+import { printable } from '../../lib/text/printable.js'
+import { Client, unexpected } from '../api/client.js'
+import { clientFlags, serverFlags, tenancyFlags } from '../api/client-settings.js'
+import type { Command } from '../command.js'
+import { formatFlag, printJson, wantsJson } from '../output/format.js'
+import { keyArgument, kvPairs, kvPath, type KvPair } from './keys.js'
+
+export const command: Command = {
+  usage: 'kv get [options] KEY_OR_PREFIX',
+  description: 'Prints the raw value of a key followed by a newline, or all keys with a prefix.',
+  examples: [
+    ['muster kv get app/color', 'the value'],
+    ['muster kv get -detailed app/color', 'with indexes, flags and the lock session'],
+    ['muster kv get -recurse app/', 'all keys with a prefix, as key:value'],
+    ['muster kv get -keys app/', 'names only, up to the next slash'],
+  ],
+  flags: [
+    { name: 'base64', type: 'bool', help: 'show values in base64' },
+    { name: 'detailed', type: 'bool', help: 'show the metadata of each key' },
+    { name: 'keys', type: 'bool', help: 'show names only' },
+    { name: 'recurse', type: 'bool', help: 'show all keys that begin with the prefix' },
+    {
+      name: 'separator',
+      type: 'string',
+      placeholder: 'TEXT',
+      help: 'with -keys: list names only up to this separator (default "/")',
+    },
+    formatFlag,
+    ...clientFlags,
+    ...serverFlags,
+    ...tenancyFlags,
+  ],
+  async run(flags, io) {
+    const key = keyArgument(flags.positional[0])
+    const fault =
+      flags.positional.length > 1
+        ? `Too many arguments (expected 1, got ${flags.positional.length})`
+        : key === '' && !flagIsSet(flags, 'keys') && !flagIsSet(flags, 'recurse')
+          ? 'Missing KEY argument'
+          : undefined
+    if (fault !== undefined) {
+      io.err(`Error! ${fault}\n`)
+      return 1
+    }
+    const json = wantsJson(flags)
+    const client = await Client.connect(flags, io)
+    if (flagIsSet(flags, 'keys')) {
+      const names = await namesBelow(client, key, flagValue(flags, 'separator') ?? '/')
+      if (json) printJson(io, names)
+      else io.out(names.map(name => `${printable(name)}\n`).join(''))
+      return 0
+    }
+    const recurse = flagIsSet(flags, 'recurse')
+    const pairs = await kvPairs(client, key, recurse ? { recurse: '' } : {})
+    if (pairs.length === 0 && !recurse) {
+      io.err(`Error! No key exists at: ${key}\n`)
+      return 1
+    }
+    if (json) {
+      printJson(io, recurse ? pairs.map(pairJson) : pairs.map(pairJson)[0])
+      return 0
+    }
+    const value = (pair: KvPair): Buffer =>
+      flagIsSet(flags, 'base64') ? Buffer.from(pair.value.toString('base64')) : pair.value
+    // Piped output is not escaped.
+    const label = ({ key }: KvPair): string => `${io.width === undefined ? key : printable(key)}:`
+    pairs.forEach((pair, i) => {
+      if (flagIsSet(flags, 'detailed'))
+        io.out(Buffer.concat([Buffer.from(`${i === 0 ? '' : '\n'}${details(pair)}`), value(pair), newline]))
+      else io.out(Buffer.concat([Buffer.from(recurse ? label(pair) : ''), value(pair), newline]))
+    })
+    return 0
+  },
+}
+
+const newline = Buffer.from('\n')
+
+/** Returns a key in the API's format, with the value in base64. */
+const pairJson = (pair: KvPair): object => ({
+  Key: pair.key,
+  Value: pair.value.toString('base64'),
+  Flags: pair.flags,
+  LockIndex: pair.lockIndex,
+  Session: pair.session,
+  CreateIndex: pair.createIndex,
+  ModifyIndex: pair.modifyIndex,
+})
+
+async function namesBelow(client: Client, prefix: string, separator: string): Promise<readonly string[]> {
+  const answer = await client.request('GET', kvPath(prefix), { keys: '', separator })
+  const { status, body } = answer
+  if (status !== 200 && status !== 404) throw unexpected(answer)
+  return status === 404 ? [] : (JSON.parse(body) as readonly string[])
+}
+
+/** Formats the metadata lines, ending with the `Value` label. */
+function details({ key, flags, lockIndex, session, createIndex, modifyIndex }: KvPair): string {
+  const lines = [
+    ['CreateIndex', createIndex],
+    ['Flags', flags],
+    ['Key', printable(key)],
+    ['LockIndex', lockIndex],
+    ['ModifyIndex', modifyIndex],
+    ['Session', session === '' ? '-' : session],
+  ] as const
+  return `${lines.map(([name, shown]) => `${name.padEnd(width)}${shown}\n`).join('')}${'Value'.padEnd(width)}`
+}
+
+const width = 17

@@ -1,0 +1,114 @@
+import { readUint64 } from '../../lib/data/big-numbers.js'
+import { MusterError, errorMessage } from '../../lib/errors.js'
+import { flagValue } from '../../lib/process/flags.js'
+import { fieldsOf, type Fields } from '../../lib/data/plain-data.js'
+import { printable } from '../../lib/text/printable.js'
+import { Client } from '../api/client.js'
+import { clientFlags, serverFlags, tenancyFlags } from '../api/client-settings.js'
+import type { Command } from '../command.js'
+import { unwrapBase64, readDataText } from '../input/data-argument.js'
+import type { Io } from '../output/io.js'
+import { keyArgument, kvWrite } from './keys.js'
+import { parseUserJson } from '../input/parse-json.js'
+
+interface Exported {
+  readonly key: string
+  readonly flags: bigint
+  readonly value: Buffer
+}
+
+export const command: Command = {
+  usage: 'kv import [options] DATA',
+  description:
+    'Imports the output of "muster kv export". DATA is @FILE, - for stdin, or the JSON itself. All input is parsed before the first key is written.',
+  examples: [
+    ['muster kv import @backup.json', 'from a file'],
+    ['muster kv export app/ | muster kv import -prefix=copy -', 'copy under another prefix'],
+  ],
+  flags: [
+    { name: 'prefix', type: 'string', placeholder: 'PREFIX', help: 'write the keys under this prefix' },
+    ...clientFlags,
+    ...serverFlags,
+    ...tenancyFlags,
+  ],
+  async run(flags, io) {
+    const [argument] = flags.positional
+    if (argument === undefined || flags.positional.length > 1) {
+      io.err(
+        argument === undefined
+          ? 'Error! Missing DATA argument\n'
+          : `Error! Too many arguments (expected 1, got ${flags.positional.length})\n`,
+      )
+      return 1
+    }
+    if (argument === '') {
+      io.err('Error! Empty DATA argument\n')
+      return 1
+    }
+    const entries = readEntries(await readDataText(argument, io), io)
+    const prefix = keyArgument(flagValue(flags, 'prefix')).replace(/\/$/, '')
+    const client = await Client.connect(flags, io)
+    for (const { key, flags: number, value } of entries) {
+      const target = prefix === '' ? key : `${prefix}/${keyArgument(key)}`
+      await write(client, target, number, value)
+      io.out(`Imported: ${printable(target)}\n`)
+    }
+    return 0
+  },
+}
+
+/** @throws MusterError CLI_ANSWER, CLI_UNREACHABLE; the preceding keys remain written */
+async function write(client: Client, key: string, flags: bigint, value: Buffer): Promise<void> {
+  try {
+    await kvWrite(client, 'PUT', key, { flags: String(flags) }, value)
+  } catch (cause) {
+    if (!(cause instanceof MusterError)) throw cause
+    throw new MusterError(cause.code, `Failed writing data for key ${key}: ${cause.message}`, {
+      cause,
+      ...(cause.hint !== undefined && { hint: cause.hint }),
+    })
+  }
+}
+
+/** @throws MusterError CLI_DATA naming the invalid entry */
+function readEntries(source: string, io: Io): readonly Exported[] {
+  let read: unknown
+  try {
+    read = parseUserJson(source)
+  } catch (cause) {
+    throw invalidData(errorMessage(cause), cause)
+  }
+  if (!Array.isArray(read)) throw invalidData('a list of entries was expected')
+  const ignored = new Set<string>()
+  const entries = read.map((entry: unknown, i) => {
+    const { key, flags, value, ...others } = fields(entry)
+    const number = readUint64(flags ?? 0)
+    if (typeof key !== 'string' || key === '') throw invalidData(`entry ${i} has no key`)
+    for (const name of Object.keys(others).filter(name => !apiFields.has(name))) {
+      // A misspelled "value" would overwrite the key with nothing.
+      if (value === undefined) throw invalidData(`"${key}" has the unknown field "${name}" and no "value"`)
+      ignored.add(name)
+    }
+    if (number === undefined) throw invalidData(`flags of "${key}" must be an unsigned 64-bit integer`)
+    const bytes =
+      typeof value === 'string'
+        ? unwrapBase64(value)
+        : value === undefined || value === null
+          ? Buffer.alloc(0)
+          : undefined
+    if (bytes === undefined) throw invalidData(`the value of "${key}" is not in base64`)
+    return { key, flags: number, value: bytes }
+  })
+  for (const name of ignored) io.err(`Warning: the unknown field "${printable(name)}" is ignored\n`)
+  return entries
+}
+
+/** Fields of the API's listings and of Consul's exports that an import does not restore. */
+const apiFields = new Set(['createindex', 'modifyindex', 'lockindex', 'session', 'namespace', 'partition'])
+
+/** Lowercases an entry's field names so that API output can be imported too. */
+const fields = (entry: unknown): Fields =>
+  Object.fromEntries(Object.entries(fieldsOf(entry)).map(([name, value]) => [name.toLowerCase(), value]))
+
+const invalidData = (reason: string, cause?: unknown): MusterError =>
+  new MusterError('CLI_DATA', `Cannot unmarshal data: ${reason}`, { cause })

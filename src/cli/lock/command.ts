@@ -1,0 +1,223 @@
+import { posix } from 'node:path'
+import { MusterError, errorMessage } from '../../lib/errors.js'
+import { parseDuration } from '../../lib/time/duration.js'
+import { flagIsSet, flagValue, type ParsedFlags } from '../../lib/process/flags.js'
+import { failureOf, startChild } from '../child.js'
+import { Client } from '../api/client.js'
+import { clientFlags, serverFlags } from '../api/client-settings.js'
+import type { Command } from '../command.js'
+import type { Io } from '../output/io.js'
+import { untilLost } from './monitor.js'
+import { Mutex } from './mutex.js'
+import { Semaphore } from './semaphore.js'
+import { createSession, type LockSession } from './session.js'
+import type { Lock } from './types.js'
+
+/**
+ * Signals that abort the wait for the lock. While the child runs they are forwarded to it, and it decides what SIGHUP
+ * means.
+ */
+const stopSignals = ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT'] as const
+
+/** The longest Node.js timer, about 24 days. A longer one would fire immediately. */
+const maxTimer = 2 ** 31 - 1
+
+/** Minimum timeout in milliseconds. A shorter timeout means "try once", which still takes several requests. */
+const minTimeout = 1000
+
+export const command: Command = {
+  usage: 'lock [options] PREFIX PROGRAM...',
+  description:
+    'Runs a program while holding a lock at PREFIX/.lock in the KV store, so that only one machine (or -n machines) runs it at a time. If the lock is lost, the program receives SIGTERM. Signals sent to the command are forwarded to the program. If it has not exited 5 s after SIGTERM, SIGINT or SIGQUIT, it and its child processes receive SIGKILL and the lock is released. The locks are compatible with those of the Consul tools.',
+  examples: [
+    ['muster lock jobs/nightly ./backup.sh', 'one backup at a time'],
+    ['muster lock -n=3 -timeout=10s jobs/report ./report.sh', 'up to three; give up after 10 s'],
+    ['muster lock -child-exit-code -shell=false app/leader /usr/bin/app -serve', 'exit with 2 when the program fails'],
+  ],
+  exits: [
+    [0, 'the program ran and exited'],
+    [1, 'the lock could not be acquired or was lost'],
+    [2, 'the program failed, with -child-exit-code'],
+  ],
+  flags: [
+    { name: 'n', type: 'int', help: 'maximum number of lock holders (default 1)' },
+    {
+      name: 'name',
+      type: 'string',
+      placeholder: 'NAME',
+      help: 'name of the session (default: derived from the command and prefix)',
+    },
+    {
+      name: 'timeout',
+      aliases: ['try'],
+      type: 'string',
+      placeholder: 'DURATION',
+      help: 'how long to wait for the lock, at least a second (default 0: no timeout)',
+    },
+    {
+      name: 'monitor-retry',
+      type: 'int',
+      help: 'number of retries when monitoring the lock fails (default 3)',
+    },
+    { name: 'pass-stdin', type: 'bool', help: 'let the program read standard input' },
+    { name: 'child-exit-code', type: 'bool', help: 'exit with 2 when the program fails' },
+    { name: 'shell', type: 'bool', help: 'run the program in a shell (default true)' },
+    { name: 'verbose', type: 'bool', help: 'print progress messages' },
+    ...clientFlags,
+    ...serverFlags,
+  ],
+  runsProgram: true,
+  async run(flags, io) {
+    const [path, ...words] = flags.positional
+    if (path === undefined || words.length === 0)
+      throw new MusterError('USAGE', 'Key prefix and child command must be specified')
+    const prefix = cleanPrefix(path)
+    const limit = Number(flagValue(flags, 'n') ?? '1')
+    if (limit < 1) throw new MusterError('USAGE', `Lock holder limit must be positive, found -n=${limit}`)
+    // A mutex may use the root of the KV store. A semaphore may not, since every key would look like one of its
+    // contender keys.
+    if (prefix === '' && limit > 1) throw new MusterError('USAGE', 'The key prefix must not be empty with -n')
+    const retries = Number(flagValue(flags, 'monitor-retry') ?? '3')
+    if (retries < 0) throw new MusterError('USAGE', `Number for 'monitor-retry' must be >= 0, found ${retries}`)
+    const client = await Client.connect(flags, io)
+    const given = flagValue(flags, 'name') ?? ''
+    const name = given === '' ? `Consul lock for '${words.join(' ')}' at '${prefix}'` : given
+    const waiting = waitSignal(flags)
+    let session: LockSession | undefined
+    try {
+      session = await createSession(client, name, limit === 1 ? 'release' : 'delete', waiting.signal)
+      const lock =
+        limit === 1 ? new Mutex(client, prefix, session.id) : new Semaphore(client, prefix, session.id, limit)
+      return await runHolding(lock, session, words, { flags, io, waiting, limit, prefix, retries })
+    } catch (error) {
+      if (session !== undefined || !waiting.signal.aborted) throw error
+      return notHeld(io)
+    } finally {
+      await session?.close().catch((error: unknown) => {
+        io.err(`failed to destroy the session, which will expire: ${errorMessage(error)}\n`)
+      })
+      waiting.release()
+    }
+  },
+}
+
+/** Normalizes the prefix as Consul's tools do, so that both use the same keys: `a//b/` and `a/x/../b` become `a/b`. */
+const cleanPrefix = (given: string): string => posix.normalize(`/${given}`).replace(/^\/+|\/+$/g, '')
+
+interface LockWait {
+  /** Aborted on timeout or on a termination signal. */
+  readonly signal: AbortSignal
+  /** Cancels the timeout once the lock is held. */
+  held(): void
+  /** Restores default signal handling when the command finishes. */
+  release(): void
+}
+
+/**
+ * Starts the timeout and traps termination signals until `release`, so that they cannot kill the process while it holds
+ * the lock.
+ */
+function waitSignal(flags: ParsedFlags): LockWait {
+  const text = flagValue(flags, 'timeout')
+  const timeout = text === undefined ? undefined : parseDuration(text)
+  if (text !== undefined && timeout === undefined)
+    throw new MusterError('USAGE', `-timeout: "${text}" is not a duration`, { hint: 'write e.g. 10s' })
+  if (timeout !== undefined && timeout < 0)
+    throw new MusterError('USAGE', `Timeout must be positive, found ${text}`, {
+      hint: 'write e.g. 10s, or 0 for no timeout',
+    })
+  const stopped = new AbortController()
+  const stop = (): void => {
+    stopped.abort()
+  }
+  for (const signal of stopSignals) process.on(signal, stop)
+  const timer =
+    timeout === undefined || timeout === 0
+      ? undefined
+      : setTimeout(stop, Math.min(Math.max(timeout, minTimeout), maxTimer))
+  const held = (): void => {
+    clearTimeout(timer)
+  }
+  const release = (): void => {
+    held()
+    for (const signal of stopSignals) process.off(signal, stop)
+  }
+  return { signal: stopped.signal, held, release }
+}
+
+function notHeld(io: Io): number {
+  io.err('Shutdown triggered or timeout during lock acquisition\n')
+  return 1
+}
+
+interface Run {
+  readonly flags: ParsedFlags
+  readonly io: Io
+  readonly waiting: LockWait
+  /** Maximum number of lock holders. */
+  readonly limit: number
+  readonly prefix: string
+  /** Number of retries when monitoring the lock fails. */
+  readonly retries: number
+}
+
+async function runHolding(
+  lock: Lock,
+  session: LockSession,
+  words: readonly string[],
+  { flags, io, waiting, limit, prefix, retries }: Run,
+): Promise<number> {
+  const say = (text: string): void => {
+    if (flagIsSet(flags, 'verbose')) io.out(`${text}\n`)
+  }
+  say(
+    limit === 1 ? `Setting up lock at path: ${lock.key}` : `Setting up semaphore (limit ${limit}) at prefix: ${prefix}`,
+  )
+  say('Attempting lock acquisition')
+  const enough = AbortSignal.any([waiting.signal, session.lost])
+  const taken = await acquired(lock, enough)
+  // The lock may be acquired just after a termination signal. Do not start the child, since it would miss that signal.
+  if (!taken || enough.aborted) {
+    if (taken) await lock.release()
+    await cleanUp(lock, say)
+    return notHeld(io)
+  }
+  waiting.held()
+  const finished = new AbortController()
+  const lost = untilLost(lock, retries, AbortSignal.any([finished.signal, session.lost])).then(
+    result => result || session.lost.aborted,
+  )
+  say('Starting handler')
+  const child = startChild(words, {
+    shell: flagValue(flags, 'shell') === undefined || flagIsSet(flags, 'shell'),
+    inheritInput: flagIsSet(flags, 'pass-stdin'),
+    env: { ...io.env, CONSUL_LOCK_HELD: 'true' },
+  })
+  const first = await Promise.race([child.ended, lost.then(() => 'lost' as const)])
+  if (first === 'lost') {
+    io.err('Lock lost, killing child\n')
+    await child.stop()
+    return 1
+  }
+  finished.abort()
+  const failure = failureOf(first)
+  if (failure !== undefined) io.err(`Error running handler: ${failure}\n`)
+  say('Child terminated, releasing lock')
+  await lock.release()
+  await cleanUp(lock, say)
+  // A child that was signaled to stop does not count as failed, whatever its exit status.
+  return failure !== undefined && !child.wasTold() && flagIsSet(flags, 'child-exit-code') ? 2 : 0
+}
+
+async function acquired(lock: Lock, signal: AbortSignal): Promise<boolean> {
+  try {
+    return await lock.acquire(signal)
+  } catch (error) {
+    if (signal.aborted) return false
+    throw error
+  }
+}
+
+async function cleanUp(lock: Lock, say: (text: string) => void): Promise<void> {
+  say((await lock.cleanup()) ? 'Cleanup succeeded' : 'Cleanup aborted, lock in use')
+}

@@ -1,0 +1,43 @@
+import { flagValue } from '../../../lib/process/flags.js'
+import { Client, unexpected } from '../../api/client.js'
+import { clientFlags, serverFlags } from '../../api/client-settings.js'
+import type { Command } from '../../command.js'
+import { errorLines } from '../../output/error-lines.js'
+
+export const command: Command = {
+  usage: 'operator raft remove-peer [options]',
+  description:
+    'Removes a permanently failed server from the Raft configuration. To remove a running server, use "muster leave" instead.',
+  examples: [
+    ['muster operator raft remove-peer -id=9e39f184-5cc1-4d2b-9a1e-0b7f7c2d7a11', 'by node ID'],
+    ['muster operator raft remove-peer -address=10.0.0.3:8300', 'by Raft address'],
+  ],
+  flags: [
+    { name: 'id', type: 'string', placeholder: 'ID', help: 'node ID of the server' },
+    { name: 'address', type: 'string', placeholder: 'IP:PORT', help: 'Raft address of the server' },
+    ...clientFlags,
+    ...serverFlags,
+  ],
+  async run(flags, io) {
+    const id = flagValue(flags, 'id') ?? ''
+    const address = flagValue(flags, 'address') ?? ''
+    const fault =
+      id === '' && address === ''
+        ? 'an address or id is required for the peer to remove'
+        : id !== '' && address !== ''
+          ? 'an address or an id is required, not both'
+          : undefined
+    if (fault !== undefined) {
+      io.err(`Error removing peer: ${fault}\n`)
+      return 1
+    }
+    const client = await Client.connect(flags, io)
+    const answer = await client.request('DELETE', '/v1/operator/raft/peer', id === '' ? { address } : { id })
+    if (answer.status !== 200) {
+      io.err(errorLines('Error removing peer', unexpected(answer)))
+      return 1
+    }
+    io.out(`Removed peer with ${id === '' ? `address "${address}"` : `id "${id}"`}\n`)
+    return 0
+  },
+}

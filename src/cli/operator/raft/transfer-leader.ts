@@ -1,0 +1,29 @@
+import { flagValue } from '../../../lib/process/flags.js'
+import { Client, unexpected } from '../../api/client.js'
+import { clientFlags, serverFlags } from '../../api/client-settings.js'
+import type { Command } from '../../command.js'
+import { errorLines } from '../../output/error-lines.js'
+
+export const command: Command = {
+  usage: 'operator raft transfer-leader [options]',
+  description: 'Transfers Raft leadership to another server, for example before maintenance on the leader.',
+  examples: [
+    ['muster operator raft transfer-leader', 'to the most suitable server'],
+    ['muster operator raft transfer-leader -id=9e39f184-5cc1-4d2b-9a1e-0b7f7c2d7a11', 'to a specific server'],
+  ],
+  flags: [
+    { name: 'id', type: 'string', placeholder: 'ID', help: 'node ID of the new leader' },
+    ...clientFlags,
+    ...serverFlags,
+  ],
+  async run(flags, io) {
+    const client = await Client.connect(flags, io)
+    const answer = await client.request('POST', '/v1/operator/raft/transfer-leader', { id: flagValue(flags, 'id') })
+    if (answer.status !== 200) {
+      io.err(errorLines('Error transferring leadership', unexpected(answer)))
+      return 1
+    }
+    io.out('Success\n')
+    return 0
+  },
+}

@@ -1,0 +1,37 @@
+import type { Command } from '../command.js'
+import { commands } from '../commands.js'
+import { flagUsage } from './flag-usage.js'
+import { table } from './table.js'
+
+/** Returns the list of all commands, for `muster help` and usage errors. */
+export function overview(): string {
+  return `Usage: muster COMMAND [options]
+
+Service discovery from files: drop a declaration into a directory, ask for it over DNS and HTTP.
+
+Commands:
+${indent(table(commands.map(({ name, summary }) => [name, summary])))}
+muster COMMAND -h shows the options of a command and examples.
+`
+}
+
+/** Lists the commands in a group such as `catalog`. */
+export function groupHelp(group: string): string {
+  const members = commands.filter(({ name }) => name.startsWith(`${group} `))
+  return `Usage: muster ${group} COMMAND [options]\n\nCommands:\n${indent(table(members.map(({ name, summary }) => [name, summary])))}`
+}
+
+/** Returns the `-h` output for a command. */
+export function commandHelp(command: Command): string {
+  const parts = [`Usage: muster ${command.usage}\n`, `${command.description}\n`]
+  if (command.examples.length > 0) {
+    parts.push(`Examples:\n${indent(table(command.examples.map(([line, meaning]) => [line, meaning])))}`)
+  }
+  if (command.flags.length > 0)
+    parts.push(`Options:\n${indent(table(command.flags.map(flag => [flagUsage(flag), flag.help])))}`)
+  if (command.exits !== undefined)
+    parts.push(`Exit codes:\n${indent(table(command.exits.map(([code, when]) => [String(code), when])))}`)
+  return parts.join('\n')
+}
+
+const indent = (text: string): string => text.replaceAll(/^(?=.)/gm, '  ')

@@ -1,0 +1,14 @@
+import { printableLines } from '../../lib/text/printable.js'
+
+const codes = { green: 32, yellow: 33, red: 31, dim: 90 } as const
+
+export type Style = keyof typeof codes
+
+/** Placeholder for ESC until the text is written. It is random so that user input cannot inject colors. */
+const ownEscape = `\u0000${Math.random()}`
+
+/** Marks a string with a style, which {@link renderText} converts to terminal colors. */
+export const styled = (style: Style, text: string): string => `${ownEscape}[${codes[style]}m${text}${ownEscape}[0m`
+
+/** Prepares text for output: escapes control characters, except those added by {@link styled}. */
+export const renderText = (text: string): string => text.split(ownEscape).map(printableLines).join('\u001b')

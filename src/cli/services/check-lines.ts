@@ -1,0 +1,47 @@
+import { nodeMaintenanceCheckId, serviceMaintenancePrefix } from '../../catalog/model/health.js'
+
+/** The check fields common to `/v1/health/state` and `/v1/agent/checks`. */
+export interface CheckRow {
+  readonly Node: string
+  readonly CheckID: string
+  readonly Name: string
+  readonly Status: string
+  readonly Notes: string
+  readonly Output: string
+  readonly ServiceID: string
+  readonly ServiceName: string
+  /** Time of the last status change. Omitted if unknown. */
+  readonly StatusSince?: string
+}
+
+/** Whether the check is a node or service maintenance marker. */
+export const isMaintenance = ({ CheckID }: Pick<CheckRow, 'CheckID'>): boolean =>
+  CheckID === nodeMaintenanceCheckId || CheckID.startsWith(serviceMaintenancePrefix)
+
+/** Returns the reason for a maintenance marker, or the output for any other check. */
+export const checkText = (check: Pick<CheckRow, 'CheckID' | 'Notes' | 'Output'>): string =>
+  isMaintenance(check) ? check.Notes : check.Output
+
+const units = [
+  ['d', 86_400],
+  ['h', 3600],
+  ['m', 60],
+  ['s', 1],
+] as const
+
+/** Formats the time since `time` in its two largest units, such as `3d4h` or `12m5s`. Returns '-' if unknown. */
+export function age(time: string | undefined, now: number): string {
+  const seconds = time === undefined ? NaN : Math.max(0, Math.floor((now - Date.parse(time)) / 1000))
+  if (Number.isNaN(seconds)) return '-'
+  const first = units.findIndex(([, size]) => seconds >= size)
+  if (first === -1) return '0s'
+  const counts = units.map(([unit, size], i) => ({
+    unit,
+    count: Math.floor((i === 0 ? seconds : seconds % (units[i - 1]?.[1] ?? 1)) / size),
+  }))
+  return counts
+    .slice(first, first + 2)
+    .filter(({ count }, i) => i === 0 || count > 0)
+    .map(({ unit, count }) => `${count}${unit}`)
+    .join('')
+}

@@ -1,0 +1,91 @@
+import { firstLine } from '../../lib/text/first-line.js'
+import { MusterError } from '../../lib/errors.js'
+import { isCheckStatus } from '../../catalog/model/health.js'
+import { flagIsSet, flagValue } from '../../lib/process/flags.js'
+import { age, checkText, type CheckRow } from './check-lines.js'
+import { Client } from '../api/client.js'
+import { clientFlags } from '../api/client-settings.js'
+import type { Command } from '../command.js'
+import { formatFlag, printJson, wantsJson } from '../output/format.js'
+import { statusLayout, table } from '../output/table.js'
+
+const severity: readonly string[] = ['critical', 'warning', 'passing']
+const statusColumn = 3
+
+export const command: Command = {
+  usage: 'checks [options]',
+  description:
+    'Lists the checks in the catalog, worst first: node, service, status, time since the last status change, and the first line of output.',
+  examples: [
+    ['muster checks', 'all checks'],
+    ['muster checks -state=critical', 'only critical checks'],
+    ['muster checks -detailed', 'with the full output'],
+    ['muster checks -format=json', 'for scripts, in the format of /v1/health/state'],
+  ],
+  flags: [
+    {
+      name: 'state',
+      type: 'string',
+      placeholder: 'any|passing|warning|critical',
+      help: 'only checks with this status (default any)',
+    },
+    { name: 'detailed', type: 'bool', help: 'show the full output of each check' },
+    { name: 'filter', type: 'string', placeholder: 'EXPRESSION', help: 'only checks that match the filter expression' },
+    formatFlag,
+    ...clientFlags,
+  ],
+  refusesArguments: true,
+  async run(flags, io) {
+    const json = wantsJson(flags)
+    const state = flagValue(flags, 'state') ?? 'any'
+    if (state !== 'any' && !isCheckStatus(state))
+      throw new MusterError('USAGE', `-state: "${state}" is not a valid check status`, {
+        hint: 'write any, passing, warning or critical',
+      })
+    const client = await Client.connect(flags, io)
+    const checks = (
+      await client.get<readonly CheckRow[]>(`/v1/health/state/${state}`, { filter: flagValue(flags, 'filter') })
+    ).toSorted(worstFirst)
+    const now = Date.now()
+    if (json) printJson(io, checks)
+    else if (checks.length === 0) io.err(state === 'any' ? 'There are no checks.\n' : `No check is ${state}.\n`)
+    else if (flagIsSet(flags, 'detailed')) io.out(checks.map(check => detailed(check, now)).join('\n'))
+    else {
+      io.out(
+        table(
+          [
+            ['Node', 'Service', 'Check', 'Status', 'Since', 'Output'],
+            ...checks.map(check => [
+              check.Node,
+              check.ServiceID || '-',
+              check.Name || check.CheckID,
+              check.Status,
+              age(check.StatusSince, now),
+              firstLine(checkText(check)) || '-',
+            ]),
+          ],
+          statusLayout(io, statusColumn),
+        ),
+      )
+    }
+    return 0
+  },
+}
+
+const rank = ({ Status }: CheckRow): number => severity.indexOf(Status)
+const sortKey = ({ Node, ServiceID, CheckID }: CheckRow): string => [Node, ServiceID, CheckID].join('\u0000')
+
+const worstFirst = (a: CheckRow, b: CheckRow): number => rank(a) - rank(b) || (sortKey(a) < sortKey(b) ? -1 : 1)
+
+function detailed(check: CheckRow, now: number): string {
+  const lines = checkText(check).trimEnd().split('\n')
+  const since = check.StatusSince === undefined ? '-' : `${check.StatusSince} (${age(check.StatusSince, now)} ago)`
+  return table([
+    ['Node:', check.Node],
+    ['Service:', check.ServiceID || '-'],
+    ['Check:', `${check.Name} (${check.CheckID})`],
+    ['Status:', check.Status],
+    ['Since:', since],
+    ...lines.map((line, i) => [i === 0 ? 'Output:' : '', line]),
+  ])
+}

@@ -1,0 +1,101 @@
+import { MusterError } from '../../lib/errors.js'
+import { flagValue } from '../../lib/process/flags.js'
+import { sameName } from '../../lib/text/same-name.js'
+import { Client } from '../api/client.js'
+import { clientFlags, serverFlags, tenancyFlags } from '../api/client-settings.js'
+import type { Command } from '../command.js'
+import type { Io } from '../output/io.js'
+import { servicesInFiles } from './service-files.js'
+import { serviceOwners, type ServiceOwner } from './service-owners.js'
+
+export const command: Command = {
+  usage: 'services deregister [options] [FILE...]',
+  description:
+    'Deregisters services by ID or from definition files. Looks on the agent first, then on the only other node that has the service. A service declared in a configuration file of its agent returns on the next reload; remove the file instead.',
+  examples: [
+    ['muster services deregister -id=web1', 'by ID'],
+    ['muster services deregister -id=web1 -node=n2', 'if several nodes have a service with that ID'],
+    ['muster services deregister web.json', 'all services that a file declares'],
+  ],
+  flags: [
+    { name: 'id', type: 'string', placeholder: 'ID', help: 'ID of the service' },
+    {
+      name: 'node',
+      type: 'string',
+      placeholder: 'NODE',
+      help: "node that has the service (default: the agent's, or else the only node that has it)",
+    },
+    ...clientFlags,
+    ...serverFlags,
+    ...tenancyFlags,
+  ],
+  async run(flags, io) {
+    const id = flagValue(flags, 'id') ?? ''
+    if (id === '' && flags.positional.length === 0)
+      throw new MusterError('USAGE', 'Service deregistration requires at least one argument or flags.')
+    if (id !== '' && flags.positional.length > 0) throw new MusterError('USAGE', 'Cannot specify both -id and files')
+    const ids = id !== '' ? [id] : (await servicesInFiles(flags.positional, io)).map(service => service.id)
+    const client = await Client.connect(flags, io)
+    const services = await client.get<Record<string, unknown>>('/v1/agent/services')
+    let code = 0
+    for (const one of ids) {
+      const done =
+        flagValue(flags, 'node') === undefined && Object.hasOwn(services, one)
+          ? await deregister(client, io, one, undefined)
+          : await deregisterOnOwner(client, io, one, flagValue(flags, 'node'))
+      if (!done) code = 1
+    }
+    return code
+  },
+}
+
+/** Deregisters through the agent on `node`, or through the target agent if `node` is undefined. */
+async function deregister(client: Client, io: Io, id: string, node: string | undefined): Promise<true> {
+  const { headers } = await client.put(`/v1/agent/service/deregister/${encodeURIComponent(id)}`, { node })
+  io.out(`Deregistered service: ${id}\n`)
+  if (node !== undefined) io.err(`  it belonged to node ${node}\n`)
+  const warning = headers['x-muster-warning']
+  if (warning !== undefined) io.err(`  warning: ${String(warning)}\n`)
+  return true
+}
+
+/**
+ * Finds the node that has the service and deregisters it there. Returns false if several nodes have it or the node's
+ * agent has failed.
+ */
+async function deregisterOnOwner(client: Client, io: Io, id: string, wanted: string | undefined): Promise<boolean> {
+  const all = await serviceOwners(client, id)
+  const owners = wanted === undefined ? all : all.filter(({ node }) => sameName(node, wanted))
+  const [owner] = owners
+  if (owner === undefined) {
+    // Deregistering twice succeeds, as in Consul.
+    await deregister(client, io, id, undefined)
+    io.err(`  note: ${wanted === undefined ? 'no node' : `node ${wanted}`} has a service "${id}"\n`)
+    return true
+  }
+  if (owners.length > 1) {
+    io.err(
+      `Error: ${owners.length} nodes have a service "${id}":\n${owners.map(line).join('')}  name one of them with -node\n`,
+    )
+    return false
+  }
+  if (owner.agent === 'live') return deregister(client, io, id, owner.node)
+  if (owner.agent === 'failed') {
+    io.err(
+      `Error: service "${id}" belongs to node ${owner.node}, whose agent does not answer\n  "muster force-leave ${owner.node}" removes the node with all its services; they come back with its agent\n`,
+    )
+    return false
+  }
+  await client.put('/v1/catalog/deregister', {}, { Node: owner.node, ServiceID: id })
+  io.out(`Deregistered service: ${id}\n`)
+  io.err(`  it belonged to node ${owner.node}, which has no agent: it was removed from the catalog\n`)
+  return true
+}
+
+const words: Readonly<Record<ServiceOwner['agent'], string>> = {
+  live: '',
+  failed: ' (its agent does not answer)',
+  none: ' (registered in the catalog, without an agent)',
+}
+
+const line = ({ node, service, agent }: ServiceOwner): string => `  ${node}: service ${service}${words[agent]}\n`

@@ -1,0 +1,110 @@
+import { flagValue } from '../../lib/process/flags.js'
+import { firstLine } from '../../lib/text/first-line.js'
+import { checkText, isMaintenance, type CheckRow } from './check-lines.js'
+import { Client } from '../api/client.js'
+import { clientFlags } from '../api/client-settings.js'
+import type { Command } from '../command.js'
+import { formatFlag, printJson, wantsJson } from '../output/format.js'
+import { denialWarnings, readDenials, type Denial } from './sync-denials.js'
+import { statusLayout, table } from '../output/table.js'
+
+interface Service {
+  readonly ID: string
+  readonly Service: string
+  readonly Address: string
+  readonly Port: number
+  readonly Tags: readonly string[]
+  /** Not set by Consul agents. */ readonly Origin?: string
+}
+
+const severity: readonly string[] = ['passing', 'warning', 'critical']
+const statusColumn = 3
+
+export const command: Command = {
+  usage: 'services list [options]',
+  description:
+    'Lists the services of the agent: what they are, how their checks stand, and who declared them (a file at a line, or the API). The status is "denied" when the agent may not write the service to the catalog.',
+  examples: [
+    ['muster services list', 'a table'],
+    ['muster services list -format=json', 'for scripts'],
+  ],
+  flags: [
+    formatFlag,
+    {
+      name: 'filter',
+      type: 'string',
+      placeholder: 'EXPRESSION',
+      help: 'only services that match the filter expression',
+    },
+    ...clientFlags,
+  ],
+  async run(flags, io) {
+    const json = wantsJson(flags)
+    const client = await Client.connect(flags, io)
+    const [services, checks, denials] = await Promise.all([
+      client.get<Record<string, Service>>('/v1/agent/services', { filter: flagValue(flags, 'filter') }),
+      client.get<Record<string, CheckRow>>('/v1/agent/checks'),
+      readDenials(client),
+    ])
+    const denied = new Map(denials.flatMap(denial => serviceIdOf(denial, checks).map(id => [id, denial] as const)))
+    const rows = Object.values(services)
+      .sort((a, b) => (a.ID < b.ID ? -1 : 1))
+      .map(service => ({
+        ...service,
+        ...(deniedStatus(denied.get(service.ID)) ?? serviceStatusOf(service.ID, Object.values(checks))),
+      }))
+    if (json) printJson(io, rows)
+    else if (rows.length === 0) io.err('No services are registered with this agent.\n')
+    else {
+      const reasons = rows.some(row => row.Reason !== '')
+      io.out(
+        table(
+          [
+            ['ID', 'Service', 'Address', 'Status', 'Tags', 'Origin', ...(reasons ? ['Reason'] : [])],
+            ...rows.map(row => [
+              row.ID,
+              row.Service,
+              `${row.Address}:${row.Port}`,
+              row.Status,
+              row.Tags.join(',') || '-',
+              row.Origin ?? '-',
+              ...(reasons ? [row.Reason || '-'] : []),
+            ]),
+          ],
+          statusLayout(io, statusColumn),
+        ),
+      )
+    }
+    if (denials.length > 0) io.err(denialWarnings(denials))
+    return 0
+  },
+}
+
+function serviceIdOf({ Kind, ID }: Denial, checks: Readonly<Record<string, CheckRow>>): readonly string[] {
+  if (Kind === 'node') return []
+  return [Kind === 'service' ? ID : (checks[ID]?.ServiceID ?? '')]
+}
+
+const deniedStatus = (denial: Denial | undefined): { readonly Status: string; readonly Reason: string } | undefined =>
+  denial && { Status: 'denied', Reason: `requires ${denial.Permission}; fix: ${denial.Fix}` }
+
+/**
+ * Returns the worst status among the service's and the node's checks, with the reason if it is not passing. Maintenance
+ * outranks critical checks because an operator requested it. A service without checks is passing.
+ */
+export function serviceStatusOf(
+  id: string,
+  checks: readonly CheckRow[],
+): { readonly Status: string; readonly Reason: string } {
+  const own = checks.filter(check => check.ServiceID === id || check.ServiceID === '')
+  const rank = (check: CheckRow): number => severity.indexOf(check.Status) + (isMaintenance(check) ? 0.5 : 0)
+  const [worst] = own.toSorted((a, b) => rank(b) - rank(a) || (a.CheckID < b.CheckID ? -1 : 1))
+  if (worst === undefined || rank(worst) <= 0) return { Status: 'passing', Reason: '' }
+  if (isMaintenance(worst))
+    return {
+      Status: worst.Status,
+      Reason: `${worst.ServiceID === '' ? 'node maintenance' : 'maintenance'}: ${firstLine(checkText(worst))}`,
+    }
+  const said = firstLine(checkText(worst))
+  return { Status: worst.Status, Reason: said === '' ? worst.Name : `${worst.Name}: ${said}` }
+}

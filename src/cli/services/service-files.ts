@@ -1,0 +1,56 @@
+import path from 'node:path'
+import { MusterError } from '../../lib/errors.js'
+import { ConfigSource, diagnosticLine, type ServiceDefinition } from '../../config/index.js'
+import type { Io } from '../output/io.js'
+
+/**
+ * Reads and validates the services in the given files as an agent would.
+ * @throws MusterError CLI_FILES listing all errors, one per line
+ */
+export function servicesInFiles(paths: readonly string[], io: Io): Promise<readonly ServiceDefinition[]> {
+  const source = new ConfigSource({
+    paths: paths.map(file => path.resolve(io.cwd, file)),
+    flags: { values: new Map(), positional: [] },
+    hostname: 'localhost',
+    lastGood: { all: () => [], set: () => undefined },
+  })
+  const { declared, diagnostics } = source.load()
+  // Allow scripts here: the agent decides whether they may run.
+  const errors = diagnostics.filter(({ severity, code }) => severity === 'error' && code !== 'scripts-disabled')
+  if (errors.length > 0) return Promise.reject(new MusterError('CLI_FILES', errors.map(diagnosticLine).join('\n')))
+  if (declared.services.size === 0) {
+    return Promise.reject(
+      new MusterError('CLI_FILES', `no service is declared in ${paths.join(', ')}`, {
+        hint: 'the file must contain { service: { name: ... } } or { services: [...] }',
+      }),
+    )
+  }
+  return Promise.resolve([...declared.services.values()].map(({ definition }) => definition))
+}
+
+/** Returns the HTTP request body that registers the service. */
+export function toApi(definition: ServiceDefinition): { readonly Name: string } & Readonly<Record<string, unknown>> {
+  const { taggedAddresses } = definition
+  return {
+    Name: definition.name,
+    ID: definition.id,
+    Tags: definition.tags,
+    Address: definition.address,
+    Port: definition.port,
+    SocketPath: definition.socketPath,
+    Meta: definition.meta,
+    EnableTagOverride: definition.enableTagOverride,
+    Token: definition.token,
+    Weights: { Passing: definition.weights.passing, Warning: definition.weights.warning },
+    ...(taggedAddresses !== null && {
+      TaggedAddresses: Object.fromEntries(
+        Object.entries(taggedAddresses).map(([name, { address, port }]) => [name, { Address: address, Port: port }]),
+      ),
+    }),
+    // Set the ID here because the agent would number the checks in a different order.
+    Checks: definition.checks.map(check => {
+      const { ID: _topLevelId, ...written } = check.written
+      return { ...written, CheckID: check.id, Name: check.name, Status: check.status }
+    }),
+  }
+}

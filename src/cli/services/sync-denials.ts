@@ -1,0 +1,43 @@
+import { fieldsOf } from '../../lib/data/plain-data.js'
+import type { Client } from '../api/client.js'
+
+/** An entry of `/v1/agent/sync`. */
+export interface Denial {
+  readonly Kind: 'node' | 'service' | 'check'
+  readonly ID: string
+  readonly Service: string
+  readonly Origin: string
+  readonly Permission: string
+  readonly Reason: string
+  readonly Fix: string
+}
+
+/** Most denials that are printed in full. */
+const maxPrinted = 20
+
+/** The agent's sync denials that the token may read. Empty for an agent without the endpoint. */
+export async function readDenials(client: Client): Promise<readonly Denial[]> {
+  const { status, body } = await client.request('GET', '/v1/agent/sync')
+  if (status !== 200 || !body.startsWith('{')) return []
+  const { Denied } = fieldsOf(JSON.parse(body))
+  return Array.isArray(Denied) ? (Denied as readonly Denial[]) : []
+}
+
+/** Omits checks that are denied for the same reason as their service. */
+export function distinctDenials(denials: readonly Denial[]): readonly Denial[] {
+  const causeOf = ({ Service, Reason }: Denial): string => `${Service}\n${Reason}`
+  const causes = new Set(denials.filter(({ Kind }) => Kind === 'service').map(causeOf))
+  return denials.filter(denial => denial.Kind !== 'check' || !causes.has(causeOf(denial)))
+}
+
+/** One line: the entry, the permission and the cause. */
+export const denialText = ({ Kind, ID, Origin, Permission, Reason }: Denial): string =>
+  `${Kind} ${JSON.stringify(ID)}${Origin === '' ? '' : ` (${Origin})`} is not synced to the catalog, which requires ${Permission}: ${Reason}`
+
+/** Warnings for standard error; '' without denials. */
+export function denialWarnings(denials: readonly Denial[]): string {
+  const all = distinctDenials(denials)
+  const lines = all.slice(0, maxPrinted).map(denial => `Warning: ${denialText(denial)}\n  fix: ${denial.Fix}\n`)
+  if (all.length > maxPrinted) lines.push(`and ${all.length - maxPrinted} more, which /v1/agent/sync lists\n`)
+  return lines.join('')
+}

@@ -1,0 +1,28 @@
+import { Client, unexpected } from '../api/client.js'
+import { clientFlags, serverFlags } from '../api/client-settings.js'
+import type { Command } from '../command.js'
+import { fileArgument, readFile, readSnapshot } from './snapshot-file.js'
+
+export const command: Command = {
+  usage: 'snapshot restore [options] FILE',
+  description:
+    'Replaces the catalog, keys, sessions and prepared queries with the contents of FILE. Writes made since the snapshot are lost. A damaged file is '
+    + 'rejected before anything changes. Agents re-register their services automatically. Consul snapshots can be '
+    + 'restored too: data that muster does not support is skipped and reported.',
+  examples: [
+    ['muster snapshot restore backup.snap', 'in this datacenter'],
+    ['muster snapshot inspect consul.snap', 'preview what would be skipped in a Consul snapshot'],
+  ],
+  flags: [...clientFlags, ...serverFlags],
+  async run(flags, io) {
+    const file = fileArgument(flags, io)
+    const bytes = await readFile(file)
+    await readSnapshot(bytes)
+    const answer = await (await Client.connect(flags, io)).request('PUT', '/v1/snapshot', {}, bytes)
+    if (answer.status !== 200) throw unexpected(answer)
+    io.out('Restored snapshot\n')
+    const notes = answer.headers['x-muster-warning']
+    if (typeof notes === 'string') for (const note of notes.split(' | ')) io.err(`  note: ${note}\n`)
+    return 0
+  },
+}

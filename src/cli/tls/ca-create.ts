@@ -1,0 +1,59 @@
+import { MusterError } from '../../lib/errors.js'
+import { flagIsSet, flagValue } from '../../lib/process/flags.js'
+import { createCertificate } from '../../lib/tls/index.js'
+import type { Command } from '../command.js'
+import { daysFlag, domainFlag, newFileKey, randomSerial, assertPairAbsent, savePair, validity } from './files.js'
+
+const defaultDays = 1825
+
+export const command: Command = {
+  usage: 'tls ca create [options]',
+  description:
+    'Creates a certificate authority (CA): a public certificate, and a private key that signs certificates for agents and users. Writes both to the current directory.',
+  examples: [
+    ['muster tls ca create', 'consul-agent-ca.pem and consul-agent-ca-key.pem'],
+    ['muster tls ca create -name-constraint', 'a CA that can sign only for names in the domain'],
+  ],
+  flags: [
+    daysFlag(defaultDays),
+    domainFlag,
+    {
+      name: 'common-name',
+      type: 'string',
+      placeholder: 'NAME',
+      help: 'common name of the CA (default: derived from its serial number)',
+    },
+    { name: 'cluster-id', type: 'string', placeholder: 'ID', help: 'add the name spiffe://ID.DOMAIN' },
+    { name: 'name-constraint', type: 'bool', help: 'restrict the CA to names in the domain and localhost' },
+    {
+      name: 'additional-name-constraint',
+      type: 'string',
+      placeholder: 'DOMAIN',
+      repeatable: true,
+      help: 'with -name-constraint: another permitted domain. Repeatable',
+    },
+  ],
+  run(flags, io) {
+    const domain = flagValue(flags, 'domain') ?? 'consul'
+    const constrained = flagIsSet(flags, 'name-constraint')
+    const further = flags.values.get('additional-name-constraint') ?? []
+    if (further.length > 0 && !constrained)
+      throw new MusterError('USAGE', '-additional-name-constraint needs -name-constraint')
+    const name = `${domain}-agent-ca`
+    assertPairAbsent(name, io)
+    const serial = randomSerial()
+    const key = newFileKey()
+    const cluster = flagValue(flags, 'cluster-id')
+    const certificate = createCertificate({
+      kind: 'authority',
+      key,
+      serial,
+      commonName: flagValue(flags, 'common-name') ?? `Consul Agent CA ${BigInt(`0x${serial.toString('hex')}`)}`,
+      ...validity(flags, defaultDays),
+      ...(cluster !== undefined && { names: { uri: [`spiffe://${cluster}.${domain}`] } }),
+      ...(constrained && { permittedDomains: [...further, domain, 'localhost'] }),
+    })
+    savePair({ name, certificate, key }, io)
+    return Promise.resolve(0)
+  },
+}

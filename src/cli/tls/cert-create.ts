@@ -1,0 +1,109 @@
+import { isIP } from 'node:net'
+import { MusterError, errorMessage } from '../../lib/errors.js'
+import { flagIsSet, flagValue, type ParsedFlags } from '../../lib/process/flags.js'
+import { createCertificate, readIssuer, type Issuer } from '../../lib/tls/index.js'
+import type { Command } from '../command.js'
+import type { Io } from '../output/io.js'
+import { daysFlag, domainFlag, freeName, newFileKey, randomSerial, readText, savePair, validity } from './files.js'
+
+const defaultDays = 365
+const kinds = ['server', 'client', 'cli'] as const
+type Kind = (typeof kinds)[number]
+
+export const command: Command = {
+  usage: 'tls cert create (-server | -client | -cli) [options]',
+  description:
+    'Creates a certificate and key for a server, a client agent or the CLI, signed by the CA from "muster tls ca create". Writes both to the current directory.',
+  examples: [
+    ['muster tls cert create -server', 'dc1-server-consul-0.pem and dc1-server-consul-0-key.pem'],
+    [
+      'muster tls cert create -client -additional-ipaddress 10.0.0.7',
+      'for a client agent that is reached by IP address',
+    ],
+    ['muster tls cert create -cli', 'for -client-cert and -client-key'],
+  ],
+  flags: [
+    { name: 'server', type: 'bool', help: 'for a server' },
+    { name: 'client', type: 'bool', help: 'for a client agent' },
+    { name: 'cli', type: 'bool', help: 'for the CLI and other API clients' },
+    { name: 'dc', type: 'string', placeholder: 'NAME', help: 'the datacenter (default dc1)' },
+    domainFlag,
+    { name: 'node', type: 'string', placeholder: 'NAME', help: 'with -server: include the name of this node' },
+    daysFlag(defaultDays),
+    { name: 'ca', type: 'string', placeholder: 'FILE', help: 'CA certificate (default DOMAIN-agent-ca.pem)' },
+    { name: 'key', type: 'string', placeholder: 'FILE', help: 'CA key (default DOMAIN-agent-ca-key.pem)' },
+    {
+      name: 'additional-dnsname',
+      type: 'string',
+      placeholder: 'NAME',
+      repeatable: true,
+      help: 'additional DNS name for the certificate. Repeatable',
+    },
+    {
+      name: 'additional-ipaddress',
+      type: 'string',
+      placeholder: 'ADDRESS',
+      repeatable: true,
+      help: 'additional IP address for the certificate. Repeatable',
+    },
+  ],
+  run(flags, io) {
+    const kind = kindOf(flags)
+    const dc = flagValue(flags, 'dc') ?? 'dc1'
+    const domain = flagValue(flags, 'domain') ?? 'consul'
+    const content = { ...namesFor(kind, `${dc}.${domain}`, flags), ...validity(flags, defaultDays) }
+    if (kind === 'server') io.err(serverWarning)
+    const issuer = loadCa(flags, domain, io)
+    const key = newFileKey()
+    const name = freeName(number => `${dc}-${kind}-${domain}-${number}`, io)
+    const certificate = createCertificate({ kind: 'end', key, serial: randomSerial(), issuer, ...content })
+    savePair({ name, certificate, key }, io)
+    return Promise.resolve(0)
+  },
+}
+
+const serverWarning = `==> WARNING: anyone with a server certificate can impersonate a server and receive all data,\n    including tokens and keys. Keep it on that server and protect it like the CA key.\n`
+
+function kindOf(flags: ParsedFlags): Kind {
+  const [kind, second] = kinds.filter(name => flagIsSet(flags, name))
+  if (kind === undefined || second !== undefined)
+    throw new MusterError('USAGE', 'Please provide either -server, -client, or -cli')
+  if (kind !== 'server' && flagValue(flags, 'node') !== undefined)
+    throw new MusterError('USAGE', '-node requires -server')
+  return kind
+}
+
+/**
+ * Returns a certificate's names and key usages, matching Consul's. Agents connect to each other, so theirs allow both
+ * server and client authentication.
+ */
+function namesFor(kind: Kind, zone: string, flags: ParsedFlags) {
+  const commonName = `${kind}.${zone}`
+  // Consul ignores additional names for CLI certificates and sets no extended key usage on them.
+  if (kind === 'cli') return { commonName, names: { dns: [commonName, 'localhost'] } }
+  const given = (name: string): readonly string[] => flags.values.get(name) ?? []
+  const addresses = given('additional-ipaddress')
+  const wrong = addresses.find(address => isIP(address) === 0 || address.includes('%'))
+  if (wrong !== undefined)
+    throw new MusterError('USAGE', `-additional-ipaddress must be an IP address, found "${wrong}"`)
+  const node = flagValue(flags, 'node')
+  const own = node === undefined ? [commonName] : [`${node}.${commonName}`, commonName]
+  return {
+    commonName,
+    names: { dns: [...given('additional-dnsname'), ...own, 'localhost'], ip: [...addresses, '127.0.0.1'] },
+    purposes: ['server', 'client'] as const,
+  }
+}
+
+function loadCa(flags: ParsedFlags, domain: string, io: Io): Issuer {
+  const certFile = flagValue(flags, 'ca') ?? `${domain}-agent-ca.pem`
+  const keyFile = flagValue(flags, 'key') ?? `${domain}-agent-ca-key.pem`
+  const certificate = readText(certFile, 'Error reading CA', io)
+  const key = readText(keyFile, 'Error reading CA key', io)
+  io.out(`==> Using ${certFile} and ${keyFile}\n`)
+  try {
+    return readIssuer(certificate, key)
+  } catch (cause) {
+    throw new MusterError('CLI_FILE', `${certFile} and ${keyFile} cannot sign: ${errorMessage(cause)}`, { cause })
+  }
+}

@@ -1,0 +1,148 @@
+import { MusterError, errorMessage } from '../../lib/errors.js'
+import { flagIsSet, flagValue, type ParsedFlags } from '../../lib/process/flags.js'
+import { jsonText } from '../../lib/json/write.js'
+import { parseBool } from '../../lib/text/parse-bool.js'
+import {
+  handlerInputs,
+  isResult,
+  liveQuery,
+  watchPlan,
+  type WatchQuery,
+  type WatchSource,
+} from '../../consumers/watch/index.js'
+import { failureOf, startChild } from '../child.js'
+import { Client, unexpected, type Query } from '../api/client.js'
+import { clientFlags, serverFlags } from '../api/client-settings.js'
+import type { Command } from '../command.js'
+import { printJson } from '../output/format.js'
+import type { Io } from '../output/io.js'
+import { commandClock } from '../../lib/async/clock.js'
+
+/** String flags that map directly to keys of a watch definition. */
+const stringFlags = ['type', 'key', 'prefix', 'service', 'state', 'name'] as const
+
+export const command: Command = {
+  usage: 'watch [options] [PROGRAM...]',
+  description:
+    'Prints the watched data as JSON and exits. With a program, runs it on every change, with the JSON as one line on stdin and CONSUL_INDEX in its environment.',
+  exits: [
+    [0, 'the data was printed'],
+    [1, 'the program or the request to the agent failed'],
+  ],
+  examples: [
+    ['muster watch -type=service -service=web', 'the instances of a service'],
+    ['muster watch -type=key -key=app/color ./reload.sh', 'run a program on each change of a key'],
+    ['muster watch -type=services -shell=false /usr/bin/logger', 'without a shell'],
+  ],
+  flags: [
+    {
+      name: 'type',
+      type: 'string',
+      placeholder: 'TYPE',
+      help: 'key, keyprefix, services, nodes, service, checks, event or agent_service',
+    },
+    { name: 'key', type: 'string', placeholder: 'KEY', help: 'with key: the key to watch' },
+    { name: 'prefix', type: 'string', placeholder: 'PREFIX', help: 'with keyprefix: the prefix to watch' },
+    {
+      name: 'service',
+      type: 'string',
+      placeholder: 'NAME',
+      help: 'with service and checks: the service name; with agent_service: the ID of a service on the agent',
+    },
+    {
+      name: 'tag',
+      type: 'string',
+      repeatable: true,
+      placeholder: 'TAG',
+      help: 'with service: only instances with this tag; repeatable',
+    },
+    { name: 'passingonly', type: 'string', placeholder: 'true|false', help: 'with service: only passing instances' },
+    { name: 'state', type: 'string', placeholder: 'STATE', help: 'with checks: any, passing, warning or critical' },
+    {
+      name: 'name',
+      type: 'string',
+      placeholder: 'NAME',
+      help: 'with event: the name; with agent_service: the same as -service',
+    },
+    { name: 'shell', type: 'bool', help: 'run the program in a shell (default true)' },
+    ...clientFlags,
+    ...serverFlags,
+  ],
+  runsProgram: true,
+  async run(flags, io) {
+    const query = queryOf(flags)
+    return watch(await Client.connect(flags, io), query, flags, io)
+  },
+}
+
+function queryOf(flags: ParsedFlags): WatchQuery {
+  const given = flagValue(flags, 'passingonly') ?? 'false'
+  const passing = parseBool(given)
+  if (passing === undefined) throw new MusterError('USAGE', `-passingonly: "${given}" is neither true nor false`)
+  const tags = flags.values.get('tag')
+  const { service, name, ...others } = Object.fromEntries(
+    stringFlags.flatMap(key => (flagValue(flags, key) === undefined ? [] : [[key, flagValue(flags, key)]])),
+  )
+  const named =
+    flagValue(flags, 'type') === 'agent_service'
+      ? { service_id: service ?? name }
+      : { ...(service !== undefined && { service }), ...(name !== undefined && { name }) }
+  const written = {
+    ...others,
+    ...named,
+    ...(tags !== undefined && { tag: tags }),
+    ...(passing && { passingonly: true }),
+    args: ['-'],
+  }
+  try {
+    return watchPlan({ written, origin: { file: 'watch', line: 1, column: 1 } }).query
+  } catch (error) {
+    throw new MusterError('USAGE', errorMessage(error).replace(/^watch:1: /, ''))
+  }
+}
+
+async function watch(client: Client, query: WatchQuery, flags: ParsedFlags, io: Io): Promise<number> {
+  const words = flags.positional
+  const shell = flagValue(flags, 'shell') === undefined || flagIsSet(flags, 'shell')
+  let hasResponded = false
+  const live = liveQuery(query, {
+    source: sourceOf(client, query),
+    clock: commandClock,
+    onResponse: () => (hasResponded = true),
+    onError: error => {
+      // Give up if the agent never responded, since the address is probably wrong. Otherwise it may come back.
+      if (!hasResponded) throw error
+      io.err(`watch: ${errorMessage(error)}\n`)
+    },
+  })
+  for await (const { data: shown, index } of handlerInputs(query, live.results(io.interrupted))) {
+    if (words.length === 0) {
+      printJson(io, shown, ' '.repeat(4))
+      return 0
+    }
+    const child = startChild(words, {
+      shell,
+      env: { ...io.env, CONSUL_INDEX: index },
+      input: `${jsonText(shown)}\n`,
+    })
+    const failure = failureOf(await child.ended)
+    if (io.interrupted.aborted || child.wasTold()) return 0
+    if (failure !== undefined) {
+      io.err(`Error executing handler: ${failure}\n`)
+      return 1
+    }
+  }
+  return 0
+}
+
+const sourceOf = (client: Client, query: WatchQuery): WatchSource => ({
+  get: async (target, signal) => {
+    const [path = '', search] = target.split('?')
+    const response = await client.request('GET', path, listsOf(new URLSearchParams(search)), undefined, signal)
+    if (!isResult(query, response.status)) throw unexpected(response)
+    return { ...response, index: String(response.headers['x-consul-index'] ?? '') }
+  },
+})
+
+const listsOf = (search: URLSearchParams): Query =>
+  Object.fromEntries([...new Set(search.keys())].map(name => [name, search.getAll(name)]))

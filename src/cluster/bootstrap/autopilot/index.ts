@@ -1,0 +1,4 @@
+export { Autopilot } from './autopilot.js'
+export { effectiveConfiguration } from './stored-configuration.js'
+export { quorum } from './health-rules.js'
+export type { ConfigurationStore, StoredConfiguration } from './types.js'

@@ -1,0 +1,38 @@
+import { MusterError, errorMessage } from '../../../lib/errors.js'
+import { importSnapshot } from './import-catalog.js'
+import { startOver, watchUntil, type MemberContext } from '../member-context.js'
+
+/**
+ * Bootstraps a single-member cluster for the other servers to join, and resolves with its ID. No server joins and no
+ * client reads until the record marks it complete, so an attempt interrupted by a crash is discarded and repeated.
+ */
+export async function bootstrapCluster(life: MemberContext): Promise<string> {
+  const { process, member, record, log, importFrom, importDone } = life
+  if (process.hasData) {
+    // The etcd of a killed agent may still be running. Adopt it first, since only then can it be stopped.
+    await process.start({ how: 'again' }).catch((error: unknown) => {
+      log.debug('etcd failed to start from the interrupted bootstrap', { reason: errorMessage(error) })
+    })
+    await startOver(life)
+  }
+  await process.start({ how: 'found' })
+  member.start()
+  if (!(await watchUntil(life, () => member.leader.self)))
+    throw new MusterError('CLUSTER_CLOSED', 'the server is stopping')
+  const cluster = member.status?.cluster ?? ''
+  const snapshot = await importFrom?.()
+  if (snapshot !== undefined) {
+    const store = await life.openStore()
+    try {
+      log.info('imported the single-server catalog into the cluster', {
+        entries: await importSnapshot(snapshot, store),
+      })
+    } finally {
+      await store.close()
+    }
+  }
+  record.set({ cluster, peerUrl: process.peerUrl, entering: undefined, removed: undefined })
+  log.info('bootstrapped the cluster', { cluster })
+  await importDone?.()
+  return cluster
+}

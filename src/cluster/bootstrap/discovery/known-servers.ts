@@ -1,0 +1,342 @@
+import type { Clock } from '../../../lib/async/clock.js'
+import { MusterError } from '../../../lib/errors.js'
+import type { Logger } from '../../../lib/telemetry/index.js'
+import type { CallOptions, RpcClient } from '../../rpc/index.js'
+import type { AgentInfo, ServerInfo } from '../../types.js'
+import { lanAddress } from '../../addresses.js'
+import type { Reachable } from './bootstrap-votes.js'
+import {
+  methods,
+  maxServers,
+  readHello,
+  readHelloResponse,
+  type Hello,
+  type HelloResponse,
+} from '../../server-messages.js'
+
+/** What a server reports about itself in a handshake. */
+export interface Introduction {
+  readonly cluster: string | undefined
+  readonly expect: number
+  readonly carries: boolean
+}
+
+export interface KnownLanServersOptions {
+  readonly self: ServerInfo
+  readonly rpc: Pick<RpcClient, 'call'>
+  /** An RPC client that can also reach client agents. */
+  readonly anyone: Pick<RpcClient, 'call'>
+  readonly clock: Clock
+  readonly log: Logger
+  readonly introduction: () => Introduction
+  /** Called when the set of known servers or one of their addresses changes. */
+  readonly onChange: () => void
+}
+
+/**
+ * A server counts as `reachable` for this long after the last contact, and is dropped after `forget` without contact.
+ */
+const timingMs = { hello: 2000, reachable: 5000, forget: 3_600_000, ignoreForgotten: 120_000 }
+/** Maximum number of alternative addresses to try if a server does not respond at its current one. */
+const maxAddresses = 4
+
+interface KnownServerEntry {
+  info: ServerInfo
+  /** Other reported addresses, tried in turn while the current one does not respond. */
+  otherAddresses: ServerInfo[]
+  expect: number
+  carries: boolean
+  cluster: string | undefined
+  /** Time of the last contact in monotonic milliseconds, or undefined if there was none since startup. */
+  heard: number | undefined
+  /** Whether it responded to the last handshake. */
+  answering: boolean
+  readonly since: number
+}
+
+/**
+ * Tracks the known servers in the datacenter through periodic handshakes. Servers are identified by node ID. A server's
+ * address is the one it last responded from or, until it responds, the one that others report.
+ */
+export class KnownLanServers {
+  readonly #options: KnownLanServersOptions
+  readonly #contacts = new Map<string, KnownServerEntry>()
+  /** When each server was forgotten. */
+  readonly #forgotten = new Map<string, number>()
+
+  constructor(options: KnownLanServersOptions, known: readonly ServerInfo[]) {
+    this.#options = options
+    for (const info of known) if (info.id !== options.self.id) this.#contacts.set(info.id, this.#newContact(info))
+  }
+
+  /** Returns all known servers, this one first. */
+  list(): readonly ServerInfo[] {
+    return [this.#options.self, ...this.others()]
+  }
+
+  others(): readonly ServerInfo[] {
+    return [...this.#contacts.values()].map(({ info }) => info)
+  }
+
+  get(id: string): ServerInfo | undefined {
+    return id === this.#options.self.id ? this.#options.self : this.#contacts.get(id)?.info
+  }
+
+  /** Whether there was recent contact with the server, in either direction. */
+  isReachable(id: string): boolean {
+    if (id === this.#options.self.id) return true
+    const heard = this.#contacts.get(id)?.heard
+    return heard !== undefined && this.#options.clock.monotonic() - heard < timingMs.reachable
+  }
+
+  /**
+   * Returns the milliseconds since the last contact, or since the server became known if there was none. Returns
+   * undefined for an unknown server.
+   */
+  silence(id: string): number | undefined {
+    if (id === this.#options.self.id) return 0
+    const contact = this.#contacts.get(id)
+    return contact === undefined ? undefined : this.#options.clock.monotonic() - (contact.heard ?? contact.since)
+  }
+
+  /** Returns the servers that responded to the last handshake. */
+  answering(): readonly (Reachable & { readonly info: ServerInfo })[] {
+    return [...this.#contacts.values()]
+      .filter(({ answering }) => answering)
+      .map(({ info, expect, carries, cluster }) => ({
+        id: info.id,
+        info,
+        expect,
+        carries,
+        ...(cluster !== undefined && { cluster }),
+      }))
+  }
+
+  /**
+   * Forgets a server until it makes contact itself. Reports about it are ignored for a while, because other servers
+   * forget it at different times.
+   */
+  forget(id: string): void {
+    const now = this.#options.clock.monotonic()
+    for (const [former, at] of this.#forgotten) if (now - at > timingMs.ignoreForgotten) this.#forgotten.delete(former)
+    if (this.#forgotten.size < maxServers) this.#forgotten.set(id, now)
+    if (this.#contacts.delete(id)) this.#options.onChange()
+  }
+
+  forgetAll(): void {
+    this.#contacts.clear()
+    this.#options.onChange()
+  }
+
+  /**
+   * Handles `join/hello`. Once a cluster exists, only information from its servers is trusted; other callers just
+   * receive the server list.
+   * @throws MusterError CLUSTER_WRONG_DATACENTER, CLUSTER_ID_CONFLICT, CLUSTER_DIFFERENT
+   */
+  readonly greeted = (body: unknown, isHeeded: boolean): HelloResponse => {
+    const { from, cluster, known } = readHello(body)
+    const { self, introduction } = this.#options
+    const own = introduction()
+    if (from !== undefined) {
+      this.#assertCompatible(from, cluster)
+      if (isHeeded) {
+        if (from.server && from.id !== self.id) this.#upsert({ ...from, server: true }, true)
+        for (const info of known) this.#learnFromOthers(info)
+      }
+    }
+    return {
+      self,
+      datacenter: self.datacenter,
+      ...(own.cluster !== undefined && { cluster: own.cluster }),
+      expect: own.expect,
+      carries: own.carries,
+      servers: this.list().slice(0, maxServers),
+    }
+  }
+
+  /** Adds a server that is allowed to join. */
+  welcome(server: ServerInfo): void {
+    if (server.id !== this.#options.self.id) this.#upsert(server, true)
+  }
+
+  /** Handshakes with the server at an address. Rejects if the RPC fails or the two are incompatible. */
+  async hello(address: string, signal?: AbortSignal): Promise<HelloResponse> {
+    const { self, rpc } = this.#options
+    const answer = await this.#sendHello(rpc, address, signal)
+    if (answer.self.server && answer.self.id !== self.id) this.#recordResponse({ ...answer.self, server: true }, answer)
+    return answer
+  }
+
+  /**
+   * Handshakes with any agent. If it claims to be a server, repeats the handshake so that it must authenticate as one.
+   */
+  async greet(address: string, signal: AbortSignal): Promise<void> {
+    const { self } = await this.#sendHello(this.#options.anyone, address, signal)
+    if (self.server) await this.hello(address, signal)
+  }
+
+  async #sendHello(
+    rpc: Pick<RpcClient, 'call'>,
+    address: string,
+    signal: AbortSignal | undefined,
+  ): Promise<HelloResponse> {
+    const { self, introduction } = this.#options
+    const { cluster } = introduction()
+    const hello: Hello = {
+      from: self,
+      ...(cluster !== undefined && { cluster }),
+      known: this.others().slice(0, maxServers),
+    }
+    const options: CallOptions = { timeout: timingMs.hello, ...(signal !== undefined && { signal }) }
+    const answer = readHelloResponse(await rpc.call(address, methods.hello, hello, options))
+    this.#assertCompatible(answer.self, answer.cluster)
+    for (const info of answer.servers) this.#learnFromOthers(info)
+    return answer
+  }
+
+  /** Handshakes with every known server once. */
+  async round(signal: AbortSignal): Promise<void> {
+    await Promise.all([...this.#contacts.values()].map(contact => this.#handshake(contact, signal)))
+    const now = this.#options.clock.monotonic()
+    for (const [id, contact] of this.#contacts) {
+      if (now - (contact.heard ?? contact.since) > timingMs.forget) this.forget(id)
+    }
+  }
+
+  async #handshake(contact: KnownServerEntry, signal: AbortSignal): Promise<void> {
+    const { id } = contact.info
+    const candidates = [contact.info, ...contact.otherAddresses]
+    for (const candidate of candidates) {
+      try {
+        const { self } = await this.hello(lanAddress(candidate), signal)
+        if (self.id === id) return
+        this.#options.log.debug('a different server responded at the address of a known server', {
+          known: contact.info.name,
+          answers: self.name,
+          address: lanAddress(candidate),
+        })
+        // The responding server has replaced the previous one at this address, so forget the previous one.
+        if (candidates.length === 1 && self.server) {
+          this.forget(id)
+          return
+        }
+      } catch (error) {
+        if (signal.aborted) return
+        if (error instanceof MusterError && error.code === 'CLUSTER_DIFFERENT') {
+          this.#differs(contact, error)
+          return
+        }
+      }
+    }
+    contact.answering = false
+  }
+
+  #differs(contact: KnownServerEntry, error: MusterError): void {
+    this.#options.log.warn('a known server belongs to another cluster; forgetting it', {
+      server: contact.info.name,
+      reason: error.message,
+    })
+    this.forget(contact.info.id)
+  }
+
+  /** @throws MusterError if the other agent's datacenter, node ID or cluster conflicts with this one's */
+  #assertCompatible(other: AgentInfo, cluster: string | undefined): void {
+    const { self, introduction } = this.#options
+    if (other.datacenter !== self.datacenter) {
+      throw new MusterError(
+        'CLUSTER_WRONG_DATACENTER',
+        `Member '${other.name}' part of wrong datacenter '${other.datacenter}'`,
+        {
+          hint: `this agent is in datacenter '${self.datacenter}'; use -wan to join servers in other datacenters`,
+        },
+      )
+    }
+    if (other.id === self.id && (other.name !== self.name || lanAddress(other) !== lanAddress(self))) {
+      throw new MusterError(
+        'CLUSTER_ID_CONFLICT',
+        `Member '${other.name}' has conflicting node ID '${other.id}' with this agent's ID`,
+        {
+          hint: 'each agent needs a unique node ID: delete the node-id file in the copied data directory',
+        },
+      )
+    }
+    const own = introduction().cluster
+    if (own !== undefined && cluster !== undefined && own !== cluster) {
+      throw new MusterError(
+        'CLUSTER_DIFFERENT',
+        `Member '${other.name}' is part of cluster ${cluster}, '${self.name}' of cluster ${own}: two clusters cannot become one`,
+        {
+          hint: 'one of them must leave its cluster first (`muster leave`), which discards its data',
+        },
+      )
+    }
+  }
+
+  /** Records a server's response, which overrides what others reported about it. */
+  #recordResponse(info: ServerInfo, { expect, carries, cluster }: HelloResponse): void {
+    const contact = this.#upsert(info)
+    if (contact === undefined) return
+    const moved = !same(contact.info, info)
+    if (expect !== 0 && contact.expect !== expect) this.#compareExpect(info, expect)
+    Object.assign(contact, {
+      info,
+      otherAddresses: [],
+      expect,
+      carries,
+      cluster,
+      heard: this.#options.clock.monotonic(),
+      answering: true,
+    })
+    if (moved) this.#options.onChange()
+  }
+
+  #compareExpect(info: ServerInfo, expect: number): void {
+    const own = this.#options.introduction().expect
+    if (own !== 0 && own !== expect)
+      this.#options.log.warn('servers disagree on bootstrap_expect', { server: info.name, its: expect, own })
+  }
+
+  /** Records a server reported by another one. */
+  #learnFromOthers(info: ServerInfo): void {
+    const { self, clock } = this.#options
+    if (info.id === self.id || info.datacenter !== self.datacenter) return
+    if (clock.monotonic() - (this.#forgotten.get(info.id) ?? -Infinity) > timingMs.ignoreForgotten) this.#upsert(info)
+  }
+
+  #newContact(info: ServerInfo): KnownServerEntry {
+    return {
+      info,
+      otherAddresses: [],
+      expect: 0,
+      carries: false,
+      cluster: undefined,
+      heard: undefined,
+      answering: false,
+      since: this.#options.clock.monotonic(),
+    }
+  }
+
+  /** `calling` means that the server contacted this one directly, so its address is current. */
+  #upsert(info: ServerInfo, calling = false): KnownServerEntry | undefined {
+    const known = this.#contacts.get(info.id)
+    if (known === undefined) {
+      if (this.#contacts.size >= maxServers - 1) return undefined
+      const contact = this.#newContact(info)
+      this.#contacts.set(info.id, contact)
+      this.#options.onChange()
+      return contact
+    }
+    if (calling) known.heard = this.#options.clock.monotonic()
+    const addresses = [known.info, ...known.otherAddresses]
+    if (!addresses.some(one => lanAddress(one) === lanAddress(info)) && (calling || !known.answering))
+      known.otherAddresses = [info, ...known.otherAddresses].slice(0, maxAddresses)
+    return known
+  }
+}
+
+const same = (one: ServerInfo, other: ServerInfo): boolean =>
+  one.name === other.name
+  && lanAddress(one) === lanAddress(other)
+  && one.ports.raft === other.ports.raft
+  && one.ports.wan === other.ports.wan
+  && one.build === other.build

@@ -1,0 +1,156 @@
+import { MusterError, errorMessage } from '../../../lib/errors.js'
+import { lanAddress } from '../../addresses.js'
+import {
+  initialBootstrapState,
+  planBootstrap,
+  recordVote,
+  withdrawVote,
+  type BootstrapState,
+  type BootstrapAction,
+  type PeerSnapshot,
+} from './bootstrap-votes.js'
+import type { MemberContext } from '../member-context.js'
+import { methods } from '../../server-messages.js'
+import { DeduplicatingLog } from '../../../lib/telemetry/index.js'
+import { MessageReader } from '../../rpc/index.js'
+
+/** Number of rounds between log messages about what the search is waiting for. */
+const explainEvery = 200
+/** In milliseconds. */
+const callTimeout = 2000
+
+/** The result of a search: bootstrap a cluster, or join through another server. */
+export type SearchResult = Extract<BootstrapAction, { readonly do: 'found' | 'enter' }>
+
+/** Searches for other servers until one of them belongs to a cluster or enough have voted for a bootstrap server. */
+export class Search {
+  readonly #context: MemberContext
+  readonly #expect: number
+  #bootstrap: BootstrapState
+  #rounds = 0
+  readonly #conflicts: DeduplicatingLog
+  #conflict: MusterError | undefined
+
+  constructor(life: MemberContext, expect: number) {
+    this.#context = life
+    this.#expect = expect
+    this.#conflicts = new DeduplicatingLog(life.log, life.clock)
+    this.#bootstrap = this.#load()
+  }
+
+  get founding(): BootstrapState {
+    return this.#bootstrap
+  }
+
+  /** The last conflict of etcd versions that prevented the bootstrap. */
+  get conflict(): MusterError | undefined {
+    return this.#conflict
+  }
+
+  reportConflict(error: MusterError): void {
+    this.#conflict = error
+    const { message, hint } = error
+    this.#conflicts.tell('error', 'cannot bootstrap the cluster', message, { error: message, hint })
+  }
+
+  /** Resets the state from the persisted record. */
+  begin(): void {
+    this.#bootstrap = this.#load()
+  }
+
+  /** Updates the state, persisting a changed record before it returns. */
+  keep(founding: BootstrapState): void {
+    if (founding.record !== this.#bootstrap.record) this.#context.record.set({ founding: founding.record })
+    this.#bootstrap = founding
+  }
+
+  /** Handshakes with all known servers and decides what to do next. */
+  async round(): Promise<SearchResult | undefined> {
+    const { contacts, signal, record, newToken } = this.#context
+    await contacts.round(signal)
+    if (++this.#rounds % explainEvery === 0) this.#explain()
+    if (record.facts.removed === true) {
+      const formed = contacts.answering().find(({ cluster }) => cluster !== undefined)
+      return formed?.cluster === undefined ? undefined : { do: 'enter', id: formed.id, cluster: formed.cluster }
+    }
+    const { founding, actions } = planBootstrap(this.#bootstrap, { ...this.#peers(), token: newToken() })
+    this.keep(founding)
+    for (const action of actions) {
+      if (action.do === 'found' || action.do === 'enter') return action
+      if (action.do === 'verify') await this.#verify(action.id, action.token)
+      else await Promise.all(action.ids.map(id => this.#requestVote(id, action.token)))
+    }
+    return undefined
+  }
+
+  #load(): BootstrapState {
+    const { self, importFrom, record } = this.#context
+    return initialBootstrapState(self.id, importFrom !== undefined, record.facts.founding)
+  }
+
+  #peers(): Omit<PeerSnapshot, 'token'> {
+    const { contacts } = this.#context
+    return { expect: this.#expect, reachable: contacts.answering(), known: contacts.list().length }
+  }
+
+  async #requestVote(id: string, token: string): Promise<void> {
+    const { self, newToken, importFrom, process, log } = this.#context
+    try {
+      const etcd = await process.programVersion()
+      const answer = new MessageReader(
+        await this.#call(id, methods.promise, { from: self.id, carries: importFrom !== undefined, token, etcd }),
+        'the response to a bootstrap vote request',
+      )
+      if (!answer.has('cluster') && answer.flag('promised'))
+        this.keep(recordVote(this.#bootstrap, id, token, { ...this.#peers(), token: newToken() }))
+    } catch (error) {
+      if (error instanceof MusterError && error.code === 'ETCD_VERSION') this.reportConflict(error)
+      else log.debug('bootstrap vote request failed', { id, reason: errorMessage(error) })
+    }
+  }
+
+  async #verify(id: string, token: string): Promise<void> {
+    try {
+      const answer = new MessageReader(
+        await this.#call(id, methods.meant, { token }),
+        'the response to a bootstrap vote query',
+      )
+      if (!answer.flag('meant')) this.keep(withdrawVote(this.#bootstrap, id, token))
+    } catch (error) {
+      this.#context.log.debug('the bootstrap server does not respond', { id, reason: errorMessage(error) })
+    }
+  }
+
+  #call(id: string, method: string, body: unknown): Promise<unknown> {
+    const { contacts, rpc, signal } = this.#context
+    const info = contacts.get(id)
+    if (info === undefined) return Promise.reject(new MusterError('CLUSTER_UNREACHABLE', `server ${id} is not known`))
+    return rpc.call(lanAddress(info), method, body, { timeout: callTimeout, signal })
+  }
+
+  #explain(): void {
+    const { contacts, log, record, self } = this.#context
+    const { promise } = this.#bootstrap.record
+    const fields = {
+      expect: this.#expect,
+      known: contacts
+        .list()
+        .map(({ name }) => name)
+        .join(', '),
+    }
+    if (promise !== undefined && promise.to !== self.id) {
+      log.warn('voted for a bootstrap server that is not making progress', {
+        ...fields,
+        founder: contacts.get(promise.to)?.name ?? promise.to,
+        hint: 'if it is permanently lost, stop this server, delete servers.json in its data directory and start it again',
+      })
+    } else if (record.facts.removed === true) {
+      log.warn('this server previously belonged to a cluster but cannot find any of its servers', {
+        ...fields,
+        hint: 'join one of its servers; if the cluster no longer exists, delete servers.json in the data directory',
+      })
+    } else {
+      log.info('waiting for other servers', fields)
+    }
+  }
+}

@@ -1,0 +1,42 @@
+import { randomUUID } from 'node:crypto'
+import { fieldsOf } from '../../../lib/data/plain-data.js'
+import type { RpcServer } from '../../rpc/index.js'
+import { methods, readServer, type RaftJoinResponse } from '../../server-messages.js'
+import type { ServerInfo } from '../../types.js'
+import { directoryFiles } from '../files.js'
+import { FormationRecord } from '../formation-record.js'
+import { checkDatacenter, checkMayJoin, joinRequirements } from '../member-rpcs.js'
+
+/**
+ * Handles join requests on a server that runs no etcd member. The caller is told to retry once `admit` resolves, and
+ * receives its error otherwise.
+ */
+export function registerSecondServerHandler(
+  rpc: Pick<RpcServer, 'handle'>,
+  self: () => ServerInfo,
+  admit: (server: ServerInfo) => Promise<void>,
+): void {
+  rpc.handle(methods.enter, joinRequirements, async (body, caller): Promise<RaftJoinResponse> => {
+    const server = readServer(fieldsOf(body).server)
+    checkDatacenter(server, self())
+    checkMayJoin(await caller.who(), server)
+    await admit(server)
+    return { wait: `server ${self().name} is moving its catalog to etcd` }
+  })
+}
+
+/**
+ * Records that this server bootstraps a cluster by itself at its next start with etcd, regardless of other servers.
+ * @throws the system error if the record cannot be written
+ */
+export function decideToBootstrap(dataDir: string, nodeId: string): void {
+  FormationRecord.open(directoryFiles(dataDir)).set({
+    founding: { promise: { to: nodeId, token: randomUUID() }, decided: true },
+    known: [],
+    cluster: undefined,
+    peerUrl: undefined,
+    entering: undefined,
+    removed: undefined,
+    left: undefined,
+  })
+}

@@ -1,0 +1,127 @@
+import { MusterError, errorMessage } from '../../../lib/errors.js'
+import { DeduplicatingLog } from '../../../lib/telemetry/index.js'
+import { lanAddress } from '../../addresses.js'
+import { KnownLanServers, type Introduction } from './known-servers.js'
+import { directoryFiles, type FormationFiles } from '../files.js'
+import { FormationRecord } from '../formation-record.js'
+import { joinAddresses, retryJoin } from '../../join.js'
+import { methods } from '../../server-messages.js'
+import type { FormationOptions } from '../options.js'
+import { MessageReader, type RpcRequirements, type RpcHandler } from '../../rpc/index.js'
+import { amongServers, openRpc } from '../../rpc-requirements.js'
+
+/**
+ * Manages the known servers of the datacenter independently of the storage engine: persistence, handshakes and joining.
+ */
+export class ServerGroup {
+  readonly contacts: KnownLanServers
+  readonly files: FormationFiles
+  readonly record: FormationRecord
+  readonly #options: FormationOptions
+  readonly #stopped = new AbortController()
+
+  /** @throws MusterError CLUSTER_RECORD */
+  constructor(options: FormationOptions, introduction: () => Introduction, onChange: () => void) {
+    this.#options = options
+    const { self, client, anyone = client, clock, log } = options
+    this.files = options.files ?? directoryFiles(options.dataDir)
+    this.record = FormationRecord.open(this.files)
+    const { left, known } = this.record.facts
+    this.contacts = new KnownLanServers(
+      {
+        self,
+        rpc: client,
+        anyone,
+        clock,
+        log,
+        introduction,
+        onChange: () => {
+          this.#persist()
+          onChange()
+        },
+      },
+      left === true && !options.rejoinAfterLeave ? [] : known,
+    )
+    this.record.set({ left: undefined, known: this.contacts.others() })
+    this.handle(methods.hello, openRpc, (body, { isClient, isServer }) =>
+      Promise.resolve(this.contacts.greeted(body, !isClient && (introduction().cluster === undefined || isServer()))),
+    )
+    this.handle(methods.gone, amongServers, body => {
+      this.contacts.forget(new MessageReader(body, 'a farewell').text('id'))
+      return Promise.resolve({})
+    })
+  }
+
+  /** Aborted when the server stops. */
+  get signal(): AbortSignal {
+    return this.#stopped.signal
+  }
+
+  /** Registers an RPC handler that rejects requests once the server is stopping. */
+  handle(method: string, terms: RpcRequirements, answer: RpcHandler): void {
+    this.#options.server.handle(method, terms, (body, caller) => {
+      if (this.signal.aborted)
+        throw new MusterError('CLUSTER_CLOSED', 'the server is stopping', { status: 503, hint: 'try another server' })
+      return answer(body, caller)
+    })
+  }
+
+  join(addresses: readonly string[]): Promise<number> {
+    const { self, resolve } = this.#options
+    return joinAddresses(addresses, {
+      port: self.ports.lan,
+      greet: address => this.contacts.greet(address, this.signal),
+      ...(resolve !== undefined && { resolve }),
+    })
+  }
+
+  /** Runs the configured joins: `startJoin` once and `retryJoin` in the background. Rejects if `startJoin` fails. */
+  async joinAtStart(): Promise<void> {
+    const { startJoin, retryJoin: retry, clock, log, onJoinExhausted } = this.#options
+    if (retry.addresses.length > 0) {
+      const failures = new DeduplicatingLog(log, clock)
+      retryJoin(retry, addresses => this.join(addresses), {
+        clock,
+        signal: this.signal,
+        failed: (error, attempt) => {
+          failures.tell('warn', 'join failed; retrying', errorMessage(error), {
+            error: errorMessage(error),
+            attempt,
+            interval: retry.interval / 1000,
+          })
+        },
+      }).then(
+        count => {
+          if (count > 0) log.info('joined', { addresses: retry.addresses.join(', '), answered: count })
+        },
+        (error: unknown) => {
+          if (error instanceof MusterError) onJoinExhausted(error)
+        },
+      )
+    }
+    if (startJoin.length > 0)
+      log.info('joined', { addresses: startJoin.join(', '), answered: await this.join(startJoin) })
+  }
+
+  /** Notifies the other servers that this one has left permanently. */
+  async farewell(): Promise<void> {
+    const { client, self } = this.#options
+    await Promise.allSettled(
+      this.contacts
+        .others()
+        .map(info => client.call(lanAddress(info), methods.gone, { id: self.id }, { timeout: 2000 })),
+    )
+  }
+
+  close(): void {
+    this.#stopped.abort()
+  }
+
+  #persist(): void {
+    try {
+      this.record.set({ known: this.contacts.others() })
+    } catch (error) {
+      this.#options.log.error('failed to persist the known servers', { error: errorMessage(error) })
+    }
+  }
+}

@@ -1,0 +1,152 @@
+import type { Store } from '../../store/index.js'
+import type { ClusterOperator, ServerInfo } from '../types.js'
+import { Admission } from './join/admission.js'
+import { deferred } from '../../lib/async/deferred.js'
+import type { PendingCalls } from './state-machine/effect-deps.js'
+import { formationEffects } from './state-machine/effects.js'
+import { createFormationDeps, type FormationDeps } from './formation-deps.js'
+import { registerServerHandlers } from './member-rpcs.js'
+import { MemberStore } from './raft/member-store.js'
+import type { FormationOptions } from './options.js'
+import { raftStats } from './raft/raft-stats.js'
+import { Runner } from './state-machine/runner.js'
+import { clusterOf, reportedPhase } from './state-machine/state.js'
+import type { Formation, FormationState } from './types.js'
+
+/** Phases in which a server is leaving or stopping. The loss of its store may be noticed some time later. */
+const leavingPhases: ReadonlySet<string> = new Set(['departing', 'leaving', 'left', 'closing', 'closed'])
+
+/** `started` resolves once etcd is running again (if this server was a member) and the initial joins are done. */
+export type OpenedFormation = Formation & { readonly started: Promise<void> }
+
+/** Cluster formation for servers that each run an etcd member. */
+export class EtcdFormation implements OpenedFormation {
+  readonly store: Promise<Store>
+  readonly started: Promise<void>
+  readonly #expect: number
+  readonly #deps: FormationDeps
+  readonly #waiting: PendingCalls = { start: deferred(), leave: undefined, close: undefined }
+  readonly #runner: Runner
+
+  constructor(options: FormationOptions) {
+    this.#expect = options.expect
+    const parts = (this.#deps = createFormationDeps(options, () => {
+      if (this.#cluster !== undefined) void parts.duties.tend(parts.life.member)
+    }))
+    const { life } = parts
+    this.#registerHandlers(options)
+    options.process.onState(state => {
+      if (state === 'removed' || state === 'running') life.member.soon()
+    })
+    const store = new MemberStore(life.openStore, life.log)
+    this.store = store.promise
+    this.#runner = new Runner(
+      formationEffects({
+        ...parts,
+        store,
+        waiting: this.#waiting,
+        tell: event => {
+          this.#runner.tell(event)
+        },
+      }),
+    )
+    this.started = this.#start()
+    this.started.catch(() => undefined)
+  }
+
+  get state(): FormationState {
+    const { state } = this.#runner
+    const phase = reportedPhase(state)
+    if (phase === 'member') return { phase, cluster: clusterOf(state) ?? '' }
+    const { conflict } = this.#deps.search
+    if (phase === 'waiting')
+      return { phase, expect: this.#expect, known: this.servers(), ...(conflict && { conflict }) }
+    return { phase }
+  }
+  get isLeaving(): boolean {
+    return leavingPhases.has(this.#runner.state.phase)
+  }
+  get operator(): ClusterOperator {
+    return this.#deps.raft
+  }
+  get leader(): { readonly address: string; readonly self: boolean } {
+    return this.#deps.life.member.leader
+  }
+  get size(): number | undefined {
+    return this.#deps.life.member.status?.size
+  }
+  servers(): readonly ServerInfo[] {
+    return this.#deps.life.contacts.list()
+  }
+  isReachable(id: string): boolean {
+    return this.#deps.life.contacts.isReachable(id)
+  }
+  peers(): readonly string[] {
+    return this.#deps.life.member.peers()
+  }
+  join(addresses: readonly string[]): Promise<number> {
+    return this.#deps.group.join(addresses)
+  }
+  remove(nodeId: string): Promise<boolean> {
+    return this.#deps.raft.remove(nodeId)
+  }
+  stats(): Promise<Readonly<Record<string, string>>> {
+    return Promise.resolve(raftStats(this.#deps.life.member))
+  }
+
+  async leave(): Promise<void> {
+    this.#waiting.leave ??= deferred()
+    const { promise } = this.#waiting.leave
+    this.#runner.tell({ type: 'leave' })
+    try {
+      await promise
+    } finally {
+      this.#waiting.leave = undefined
+    }
+  }
+
+  async close(): Promise<void> {
+    this.#waiting.close ??= deferred()
+    this.#runner.tell({ type: 'close' })
+    await this.#waiting.close.promise
+  }
+
+  get #cluster(): string | undefined {
+    return clusterOf(this.#runner.state)
+  }
+
+  async #start(): Promise<void> {
+    // Let the caller register its handlers first.
+    await Promise.resolve()
+    const joined = this.#deps.group.joinAtStart()
+    joined.catch(() => undefined)
+    await this.#waiting.start.promise
+    await joined
+  }
+
+  #registerHandlers({ process: { admin }, client: rpc, log }: FormationOptions): void {
+    const { group, life, search, raft } = this.#deps
+    registerServerHandlers(group, {
+      life,
+      admission: new Admission({ admin, contacts: life.contacts, rpc, log }),
+      operator: raft,
+      cluster: () => this.#cluster,
+      founding: () => search.founding,
+      keep: founding => {
+        search.keep(founding)
+      },
+      reportConflict: error => {
+        search.reportConflict(error)
+      },
+      entering: () => {
+        const { state } = this.#runner
+        return state.phase === 'entering' ? state.token : undefined
+      },
+      position: () => {
+        const { state } = this.#runner
+        return state.phase === 'recovering' ? state.position : undefined
+      },
+      mayPromise: () => this.#runner.state.phase === 'searching' && life.record.facts.removed !== true,
+    })
+  }
+}

@@ -1,0 +1,41 @@
+import { mkdirSync } from 'node:fs'
+import path from 'node:path'
+import { removeFileSync, replaceFileSync } from '../../lib/fs/durable-files.js'
+import { readSmallFile } from '../../lib/fs/small-files.js'
+
+/** File access for cluster formation. Names are relative to the data directory and use `/` as the separator. */
+export interface FormationFiles {
+  /** Returns a file's path, for messages. */
+  path(name: string): string
+  /**
+   * Returns undefined if the file does not exist.
+   * @throws if it cannot be read
+   */
+  read(name: string): string | undefined
+  /**
+   * Replaces a file atomically and durably.
+   * @throws the system error, leaving the file unchanged
+   */
+  replace(name: string, text: string): void
+  /**
+   * Removes a file durably. A missing file is not an error.
+   * @throws the system error
+   */
+  remove(name: string): void
+}
+
+/** Returns file access for a directory, which is created on the first write. */
+export function directoryFiles(directory: string): FormationFiles {
+  const where = (name: string): string => path.join(directory, name)
+  return {
+    path: where,
+    read: name => readSmallFile(where(name)),
+    replace: (name, text) => {
+      mkdirSync(path.dirname(where(name)), { recursive: true })
+      replaceFileSync(where(name), text)
+    },
+    remove: name => {
+      removeFileSync(where(name))
+    },
+  }
+}

@@ -1,0 +1,116 @@
+import type { EtcdAdmin, EtcdMember } from '../../../store/index.js'
+import { errorMessage } from '../../../lib/errors.js'
+import type { Logger } from '../../../lib/telemetry/index.js'
+import type { RpcClient } from '../../rpc/index.js'
+import type { ServerInfo } from '../../types.js'
+import { lanAddress } from '../../addresses.js'
+import type { KnownLanServers } from '../discovery/known-servers.js'
+import { methods, type RaftJoinResponse } from '../../server-messages.js'
+import { MessageReader } from '../../rpc/index.js'
+
+export interface AdmissionOptions {
+  readonly admin: EtcdAdmin
+  readonly contacts: KnownLanServers
+  readonly rpc: Pick<RpcClient, 'call'>
+  readonly log: Logger
+}
+
+/** A server that requests to join, with its etcd peer URL and the token of this attempt. */
+export interface JoiningServer {
+  readonly server: ServerInfo
+  readonly peerUrl: string
+  readonly token: string
+}
+
+/**
+ * Admits servers to the cluster one at a time, as etcd requires. They join as learners, which do not count toward the
+ * quorum until they catch up. Requests are idempotent: a repeated one returns the existing membership.
+ */
+export class Admission {
+  readonly #options: AdmissionOptions
+  #last: Promise<unknown> = Promise.resolve()
+
+  constructor(options: AdmissionOptions) {
+    this.#options = options
+  }
+
+  /**
+   * Whether a joining server is known to this cluster. Verifies the request by calling the server back at its known
+   * address, which prevents impersonation.
+   */
+  async isKnown(server: ServerInfo, token: string): Promise<boolean> {
+    const known = this.#options.contacts.get(server.id)
+    if (known === undefined || lanAddress(known) !== lanAddress(server)) return false
+    try {
+      return await this.#isJoining(known, token)
+    } catch (error) {
+      this.#options.log.debug('failed to call back a joining server', {
+        server: server.name,
+        error: errorMessage(error),
+      })
+      return false
+    }
+  }
+
+  /** Processes requests serially. */
+  enter(entrant: JoiningServer, cluster: string): Promise<RaftJoinResponse> {
+    const turn = this.#last.then(() => this.#admit(entrant, cluster))
+    this.#last = turn.catch(() => undefined)
+    return turn
+  }
+
+  async #admit(entrant: JoiningServer, cluster: string): Promise<RaftJoinResponse> {
+    const { admin, log } = this.#options
+    const { server, peerUrl } = entrant
+    const members = await admin.members(true)
+    const place = members.find(({ name, learner, peerUrls }) => name === '' && learner && peerUrls.includes(peerUrl))
+    if (place !== undefined) return { cluster, members: named(members, place, server.id) }
+    const former = members.find(({ name, peerUrls }) => name === server.id || peerUrls.includes(peerUrl))
+    if (former !== undefined) return { wait: await this.#removeStale(former, entrant) }
+    const other = members.find(({ learner }) => learner)
+    if (other !== undefined)
+      return { wait: `server ${this.#options.contacts.get(other.name)?.name ?? other.peerUrls.join(', ')} is entering` }
+    const added = await admin.addLearner([peerUrl])
+    log.info('a server is joining Raft', { server: server.name, id: server.id, raft: peerUrl })
+    return { cluster, members: named(added.members, added.member, server.id) }
+  }
+
+  /**
+   * Removes the stale member that this server, or another at its address, had before losing its data. Returns why the
+   * joining server must retry.
+   */
+  async #removeStale(former: EtcdMember, { server, token }: JoiningServer): Promise<string> {
+    const { admin, contacts, log } = this.#options
+    if (former.name !== server.id && contacts.isReachable(former.name))
+      return `its Raft address is still in use by server ${former.name}`
+    // The request may be outdated because the server has since joined, so check its current state.
+    if (!(await this.#isJoining(server, token))) return 'it is no longer trying to join'
+    await admin.remove(former.id)
+    log.warn('a server returned without its data; removed its previous Raft membership', {
+      server: server.name,
+      member: former.id,
+    })
+    return 'its previous Raft membership is being removed first'
+  }
+
+  async #isJoining(server: ServerInfo, token: string): Promise<boolean> {
+    const answer = await this.#options.rpc.call(lanAddress(server), methods.entering, { token }, { timeout: 2000 })
+    return new MessageReader(answer, 'the response').flag('entering')
+  }
+}
+
+/**
+ * Returns the member list for the joining server's etcd. Its own entry has no name yet, so it gets the server's node
+ * ID.
+ */
+const named = (
+  members: readonly EtcdMember[],
+  place: EtcdMember,
+  id: string,
+): readonly { readonly name: string; readonly peerUrl: string }[] =>
+  members.flatMap(member =>
+    member.peerUrls.map(peerUrl => ({
+      name: member.id === place.id ? id : member.name === '' ? member.id : member.name,
+      peerUrl,
+    })),
+  )

@@ -1,0 +1,52 @@
+import { errorMessage } from '../../../lib/errors.js'
+import { lanAddress } from '../../addresses.js'
+import { pause } from '../../../lib/async/pause.js'
+import type { MemberContext } from '../member-context.js'
+import { methods } from '../../server-messages.js'
+
+/** `announce` limits how long to try announcing a new address before etcd starts anyway. */
+const timingMs = { announce: 1500, call: 2000, retry: 200 }
+
+/**
+ * Announces this server's changed address before its etcd starts, so that the others reach it immediately. Requires the
+ * others to have a quorum. Returns true on success.
+ */
+export async function announceAddress({
+  self,
+  process,
+  contacts,
+  record,
+  rpc,
+  clock,
+  log,
+  signal,
+}: MemberContext): Promise<boolean> {
+  const end = clock.monotonic() + timingMs.announce
+  do {
+    await contacts.round(signal)
+    for (const { info, cluster } of contacts.answering()) {
+      if (cluster === undefined || cluster !== record.facts.cluster) continue
+      try {
+        await rpc.call(
+          lanAddress(info),
+          methods.readdress,
+          { id: self.id, peerUrl: process.peerUrl },
+          { timeout: timingMs.call, signal },
+        )
+        record.set({ peerUrl: process.peerUrl })
+        log.info('announced the new address to the cluster', { raft: process.peerUrl, through: info.name })
+        return true
+      } catch (error) {
+        log.debug('failed to announce the new address to a server', { server: info.name, reason: errorMessage(error) })
+      }
+    }
+    await pause(clock, timingMs.retry, signal)
+  } while (clock.monotonic() < end && !signal.aborted)
+  return false
+}
+
+/** Persists this server's peer URL once the Raft member list has it. The etcd supervisor updates that list. */
+export function recordPeerUrl({ process, member, record }: MemberContext): void {
+  const own = member.members.find(({ id }) => id === member.status?.member)
+  if (own?.peerUrls.includes(process.peerUrl) === true) record.set({ peerUrl: process.peerUrl })
+}

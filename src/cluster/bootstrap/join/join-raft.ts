@@ -1,0 +1,118 @@
+import { MusterError, errorMessage } from '../../../lib/errors.js'
+import type { ServerInfo } from '../../types.js'
+import { lanAddress } from '../../addresses.js'
+import { pause } from '../../../lib/async/pause.js'
+import { startOver, watchUntil, type MemberContext } from '../member-context.js'
+import { methods, maxServers, readRaftJoinResponse } from '../../server-messages.js'
+import { MessageReader } from '../../rpc/index.js'
+
+/**
+ * The delay between join requests, and how long to wait for membership and then for promotion before searching again.
+ */
+const timingMs = { retry: 300, place: 30_000, vote: 120_000 }
+
+/**
+ * Joins the cluster through one of its servers: requests Raft membership, starts etcd and waits to become a voter.
+ * Resolves with the cluster ID, or undefined if the attempt must be repeated. Progress is retained so that a retry
+ * continues from it.
+ */
+export async function joinRaft(life: MemberContext, through: ServerInfo, token: string): Promise<string | undefined> {
+  const { process, record, rpc, clock, log, signal, token: credentials } = life
+  if (process.hasData) await startOver(life)
+  const end = clock.monotonic() + timingMs.place
+  while (!signal.aborted && clock.monotonic() < end) {
+    const answer = readRaftJoinResponse(
+      await rpc.call(
+        lanAddress(through),
+        methods.enter,
+        { server: life.self, peerUrl: process.peerUrl, token, etcd: await process.programVersion() },
+        { timeout: 15_000, signal, token: credentials() },
+      ),
+    )
+    if ('wait' in answer) {
+      log.debug('waiting to be admitted to Raft', { reason: answer.wait })
+      await pause(clock, timingMs.retry, signal)
+      continue
+    }
+    log.info('joining Raft', { cluster: answer.cluster, through: through.name })
+    record.set({ entering: true, peerUrl: process.peerUrl })
+    try {
+      await process.start({ how: 'enter', members: answer.members })
+    } catch (error) {
+      await startOver(life)
+      throw error
+    }
+    return await becomeVoter(life)
+  }
+  return undefined
+}
+
+/**
+ * Waits until the local etcd member is promoted to voter. Returns the cluster ID, or undefined if that does not happen.
+ */
+export async function becomeVoter(life: MemberContext): Promise<string | undefined> {
+  const { process, member, record, log } = life
+  member.start()
+  const over = (): boolean => process.state === 'removed' || process.state === 'failed'
+  const voting = (): boolean => member.status?.learner === false && member.leader.address !== ''
+  await watchUntil(life, () => over() || voting(), timingMs.vote)
+  if (!voting() || over()) return undefined
+  const cluster = member.status?.cluster ?? ''
+  record.set({ cluster, entering: undefined, removed: undefined, founding: {} })
+  log.info('joined Raft as a voter', { cluster })
+  if (life.importFrom !== undefined)
+    log.warn('the single-server catalog is not imported: the cluster already has a catalog', {
+      hint: 'it stays in the data directory',
+    })
+  return cluster
+}
+
+/** Whether another server in the cluster knows a leader, meaning that the cluster works without this one. */
+export async function othersHaveLeader(
+  { contacts, rpc, log, signal }: MemberContext,
+  cluster: string | undefined,
+): Promise<boolean> {
+  for (const other of contacts.answering().filter(one => one.cluster !== undefined && one.cluster === cluster)) {
+    try {
+      await rpc.call(lanAddress(other.info), methods.members, {}, { timeout: 2000, signal })
+      return true
+    } catch (error) {
+      log.debug('failed to get the cluster members from a server', {
+        server: other.info.name,
+        reason: errorMessage(error),
+      })
+    }
+  }
+  return false
+}
+
+/**
+ * Asks the members whether this server's own member is one of theirs still. True only when a list that a quorum has
+ * confirmed lacks it. Earlier releases send a list that may be stale on etcd 3.4, so theirs does not count.
+ */
+export async function wasRemoved(
+  { contacts, rpc, log, signal }: MemberContext,
+  own: { readonly cluster: string; readonly member: string },
+): Promise<boolean> {
+  for (const { info, cluster } of contacts.answering()) {
+    if (cluster !== own.cluster) continue
+    try {
+      const answer = await rpc.call(lanAddress(info), methods.members, {}, { timeout: 2000, signal })
+      if (isListOfOthers(answer, own)) return true
+    } catch (error) {
+      if (!(error instanceof MusterError)) throw error
+      log.debug('failed to get the cluster members from a server', { server: info.name, reason: errorMessage(error) })
+    }
+  }
+  return false
+}
+
+function isListOfOthers(
+  answer: unknown,
+  { cluster, member }: { readonly cluster: string; readonly member: string },
+): boolean {
+  const list = new MessageReader(answer, 'the list of members')
+  const members = list.list('members', maxServers, String)
+  if (!list.has('linearizable') || !list.flag('linearizable')) return false
+  return list.text('cluster') === cluster && members.length > 0 && !members.includes(member)
+}

@@ -1,0 +1,66 @@
+import { MusterError, errorMessage } from '../../../lib/errors.js'
+import { lanAddress } from '../../addresses.js'
+import type { MemberContext } from '../member-context.js'
+import { methods } from '../../server-messages.js'
+import type { RaftOperator } from '../raft/raft-operator.js'
+
+/**
+ * Removes this server from Raft. A leader first transfers leadership and lets the new leader remove it. If it committed
+ * its own removal, it could stop before the others learn of the commit, and in a two-server cluster the other would
+ * wait forever. Rejects with STORE_NO_LEADER without a quorum; the membership then remains, and so must the data.
+ */
+export async function leaveCluster(
+  { self, member, contacts, rpc, log, admin }: MemberContext,
+  raft: RaftOperator,
+): Promise<void> {
+  await member.look()
+  const own = member.members.find(({ id }) => id === member.status?.member)
+  const voters = member.members.filter(({ learner }) => !learner)
+  if (own === undefined || (voters.length === 1 && voters[0]?.id === own.id)) {
+    log.info('the last server of the cluster is leaving')
+    return
+  }
+  if (member.leader.self) await raft.transferLeader(undefined)
+  await member.look()
+  const leader = contacts.get(member.leaderNode)
+  if (leader === undefined || leader.id === self.id)
+    throw new MusterError('STORE_NO_LEADER', 'No cluster leader', {
+      hint: 'leave once the cluster has a leader again, or stop this server',
+    })
+  try {
+    await rpc.call(lanAddress(leader), methods.remove, { id: self.id }, { timeout: 10_000 })
+  } catch (error) {
+    if (!(error instanceof MusterError)) throw error
+    log.debug('failed to ask the leader to remove this server', {
+      leader: leader.name,
+      reason: errorMessage(error),
+    })
+    // The leader's agent may be down while its etcd runs.
+    if (error.code !== 'CLUSTER_UNKNOWN_PEER') await admin.remove(own.id)
+  }
+}
+
+/**
+ * Releases the Raft membership of a server that leaves before it has finished joining. The others may already count it
+ * as a voter and would wait for it forever. Logs a warning if no server can be notified.
+ */
+export async function releaseMembership({
+  self,
+  contacts,
+  rpc,
+  log,
+}: Pick<MemberContext, 'self' | 'contacts' | 'rpc' | 'log'>): Promise<void> {
+  for (const info of contacts.others()) {
+    try {
+      await rpc.call(lanAddress(info), methods.remove, { id: self.id }, { timeout: 10_000 })
+      return
+    } catch (error) {
+      if (!(error instanceof MusterError)) throw error
+      if (error.code === 'CLUSTER_UNKNOWN_PEER') return
+      log.debug('failed to ask a server to remove this one', { server: info.name, reason: errorMessage(error) })
+    }
+  }
+  log.warn('failed to notify any server that this one has stopped joining', {
+    hint: 'remove it by running muster operator raft remove-peer on one of them',
+  })
+}

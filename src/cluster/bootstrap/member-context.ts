@@ -1,0 +1,55 @@
+import type { Clock } from '../../lib/async/clock.js'
+import type { EtcdAdmin, Snapshot, Store } from '../../store/index.js'
+import type { Logger } from '../../lib/telemetry/index.js'
+import type { EtcdProcess } from '../../store/etcd/supervisor/index.js'
+import type { RpcClient } from '../rpc/index.js'
+import type { ServerInfo } from '../types.js'
+import { pause } from '../../lib/async/pause.js'
+import type { KnownLanServers } from './discovery/known-servers.js'
+import type { FormationFiles } from './files.js'
+import type { FormationRecord } from './formation-record.js'
+import type { LocalEtcdMember } from './raft/local-member.js'
+
+/** Dependencies shared by bootstrapping, joining and recovery. */
+export interface MemberContext {
+  readonly self: ServerInfo
+  readonly files: FormationFiles
+  readonly process: EtcdProcess
+  readonly admin: EtcdAdmin
+  readonly member: LocalEtcdMember
+  readonly contacts: KnownLanServers
+  readonly record: FormationRecord
+  readonly rpc: Pick<RpcClient, 'call'>
+  readonly clock: Clock
+  readonly log: Logger
+  readonly signal: AbortSignal
+  /** The ACL token for joining a cluster that does not know this server, or ''. Never logged. */
+  readonly token: () => string
+  readonly newToken: () => string
+  readonly openStore: () => Promise<Store>
+  readonly importFrom: (() => Promise<Snapshot | undefined>) | undefined
+  readonly importDone: (() => Promise<void>) | undefined
+}
+
+/** Polls the local etcd until `holds` is true. Returns false on abort or after `ms`. */
+export async function watchUntil(
+  { member, clock, signal }: Pick<MemberContext, 'member' | 'clock' | 'signal'>,
+  holds: () => boolean,
+  ms = Infinity,
+): Promise<boolean> {
+  const end = clock.monotonic() + ms
+  while (!signal.aborted) {
+    await member.look()
+    if (holds()) return true
+    if (clock.monotonic() >= end) return false
+    await pause(clock, 50, signal)
+  }
+  return false
+}
+
+/** Stops the local etcd, if it is running, and moves its data aside. */
+export async function startOver({ process, member }: Pick<MemberContext, 'process' | 'member'>): Promise<void> {
+  member.stop()
+  await process.stop()
+  if (process.hasData) process.discard()
+}

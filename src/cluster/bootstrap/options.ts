@@ -1,0 +1,56 @@
+import type { Clock } from '../../lib/async/clock.js'
+import type { MusterError } from '../../lib/errors.js'
+import type { EtcdConnection, Snapshot, Store } from '../../store/index.js'
+import type { Logger } from '../../lib/telemetry/index.js'
+import type { ConfigurationStore } from './autopilot/index.js'
+import type { EtcdProcess } from '../../store/etcd/supervisor/index.js'
+import type { RpcClient, RpcServer } from '../rpc/index.js'
+import type { MemberStatus, ServerInfo } from '../types.js'
+import type { FormationFiles } from './files.js'
+import type { RetryJoin } from '../join.js'
+
+export interface FormationOptions {
+  readonly self: ServerInfo
+  readonly dataDir: string
+  /** Overrides file access to the data directory. */
+  readonly files?: FormationFiles
+  /** Number of servers that must know each other before they bootstrap a cluster. With 0, this server only joins. */
+  readonly expect: number
+  /** The etcd member of this server. */
+  readonly process: EtcdProcess
+  /** Opens the store over a connection to etcd. */
+  readonly openStore: (connection: EtcdConnection) => Store | Promise<Store>
+  /** Addresses to join once. `started` rejects if none responds. */
+  readonly startJoin: readonly string[]
+  readonly retryJoin: RetryJoin
+  /** Called when the `retryJoin` attempts are exhausted. The agent must exit with this error. */
+  readonly onJoinExhausted: (error: MusterError) => void
+  /** Whether a server that left contacts its previously known servers when it restarts. */
+  readonly rejoinAfterLeave: boolean
+  /** The ACL token for joining a cluster that does not know this server, or ''. */
+  readonly token?: () => string
+  readonly server: Pick<RpcServer, 'handle'>
+  readonly client: Pick<RpcClient, 'call'>
+  /** An RPC client that can also reach client agents, to join through them. Defaults to `client`. */
+  readonly anyone?: Pick<RpcClient, 'call'>
+  readonly clock: Clock
+  readonly log: Logger
+  readonly configuration: ConfigurationStore
+  /** Returns a server's membership status, or undefined if it is not known yet. */
+  readonly memberStatus?: (id: string) => MemberStatus | undefined
+  /** Set if this server has a single-server catalog. The bootstrap server imports it into the new cluster. */
+  readonly importFrom?: () => Promise<Snapshot | undefined>
+  /**
+   * Called after the import so that the source can be moved aside. Called again after a crash, when the source may
+   * already be gone.
+   */
+  readonly importDone?: () => Promise<void>
+  /** Whether the etcd at a Raft address (`ip:port`) responds. Defaults to a network probe. */
+  readonly etcdAnswers?: (address: string) => Promise<boolean>
+  /** How long a request waits for a leader, in milliseconds. */
+  readonly holdTimeout: number
+  /** Returns a unique string. */
+  readonly newToken?: () => string
+  /** Resolves a host name to IP addresses. Defaults to the system resolver. */
+  readonly resolve?: (host: string) => Promise<readonly string[]>
+}

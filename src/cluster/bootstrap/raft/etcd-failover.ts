@@ -1,0 +1,138 @@
+import type { Clock } from '../../../lib/async/clock.js'
+import { closingController } from '../../../lib/async/closing-controller.js'
+import { pause } from '../../../lib/async/pause.js'
+import type { EtcdProcess } from '../../../store/etcd/supervisor/index.js'
+import type { Failover, RpcClient } from '../../rpc/index.js'
+import type { Logger } from '../../../lib/telemetry/index.js'
+import { lanAddress } from '../../addresses.js'
+import { methods, readServerRaftStatus } from '../../server-messages.js'
+import type { Formation } from '../types.js'
+
+const timingMs = {
+  /** Between two probes in the background. */
+  interval: 500,
+  /** An etcd that takes longer to report its status counts as down. */
+  timeout: 700,
+  /** A write starts a probe when the last one is this old, and waits for it at twice the age. */
+  refresh: 20,
+}
+
+export interface EtcdFailoverOptions {
+  /** This server's node ID. */
+  readonly self: string
+  readonly formation: Pick<Formation, 'state' | 'servers'>
+  readonly process: Pick<EtcdProcess, 'state' | 'admin'>
+  readonly rpc: Pick<RpcClient, 'call'>
+  readonly clock: Clock
+  readonly log: Logger
+}
+
+type Health = 'healthy' | 'leaderless' | 'down'
+
+/**
+ * Probes this server's etcd. The failover is active only while another server is better off. When the whole cluster has
+ * no leader, requests stay here: stale reads are served, and the others wait for an election.
+ */
+export class EtcdFailover implements Failover {
+  readonly #options: EtcdFailoverOptions
+  readonly #closed = closingController()
+  readonly #listeners: (() => void)[] = []
+  #isActive = false
+  #health: Health = 'healthy'
+  #probedAt = -Infinity
+  #probing: Promise<boolean> | undefined
+
+  constructor(options: EtcdFailoverOptions) {
+    this.#options = options
+    void this.#run()
+  }
+
+  get isActive(): boolean {
+    return this.#isActive
+  }
+
+  /** A write that has reached a frozen etcd cannot be retried, so it waits for a recent probe. */
+  check(): boolean | Promise<boolean> {
+    const { clock, process } = this.#options
+    const age = process.state === 'running' ? clock.monotonic() - this.#probedAt : Infinity
+    if (this.#isActive || age < timingMs.refresh) return this.#isActive
+    const probe = this.#probe()
+    return age < 2 * timingMs.refresh && this.#health === 'healthy' ? false : probe
+  }
+
+  onActive(listener: () => void): void {
+    this.#listeners.push(listener)
+  }
+
+  close(): void {
+    this.#closed.abort()
+  }
+
+  async #run(): Promise<void> {
+    const { signal } = this.#closed
+    while (!signal.aborted) {
+      await this.#probe()
+      await pause(this.#options.clock, timingMs.interval, signal)
+    }
+  }
+
+  #probe(): Promise<boolean> {
+    return (this.#probing ??= this.#shouldDivert().then(isActive => {
+      this.#probing = undefined
+      this.#probedAt = this.#options.clock.monotonic()
+      if (isActive !== this.#isActive) this.#change(isActive)
+      return isActive
+    }))
+  }
+
+  async #shouldDivert(): Promise<boolean> {
+    const { formation, process, clock } = this.#options
+    const { state } = formation
+    if (state.phase !== 'member') return false
+    const own: { health: Health } = { health: 'down' }
+    await new Promise<void>(resolve => {
+      const timer = clock.after(timingMs.timeout, resolve)
+      void process.admin
+        .status()
+        .then(
+          ({ leader }) => {
+            own.health = leader === '' ? 'leaderless' : 'healthy'
+          },
+          () => undefined,
+        )
+        .finally(() => {
+          timer.cancel()
+          resolve()
+        })
+    })
+    const hasAlternative = own.health !== 'healthy' && (await this.#hasAlternative(state.cluster, own.health))
+    // On a busy machine the status may have arrived late, while the other servers were queried.
+    this.#health = own.health
+    return hasAlternative && own.health !== 'healthy'
+  }
+
+  /** A leaderless server defers only to the leader itself, so that servers never defer to each other in an election. */
+  #hasAlternative(cluster: string, own: Health): Promise<boolean> {
+    const { self, formation, rpc } = this.#options
+    const options = { timeout: timingMs.timeout, signal: this.#closed.signal }
+    const others = formation.servers().filter(({ id }) => id !== self)
+    return Promise.any(
+      others.map(async server => {
+        const other = readServerRaftStatus(await rpc.call(lanAddress(server), methods.status, {}, options))
+        const isUsable = own === 'down' || other.leader === other.member
+        if (!isUsable || other.learner || other.cluster !== cluster) throw new Error('not usable')
+        return true
+      }),
+    ).catch(() => false)
+  }
+
+  #change(isActive: boolean): void {
+    const { log } = this.#options
+    this.#isActive = isActive
+    if (!isActive) log.info('no longer sending client agents to other servers')
+    else {
+      log.info('sending client agents to other servers', { etcd: this.#health })
+      for (const listener of this.#listeners) listener()
+    }
+  }
+}

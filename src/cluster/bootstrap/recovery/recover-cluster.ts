@@ -1,0 +1,137 @@
+import { MusterError, errorCode, errorMessage } from '../../../lib/errors.js'
+import { hostPort, parseHostPort } from '../../../lib/net/host-port.js'
+import { lanAddress, raftAddress } from '../../addresses.js'
+import { wasRemoved } from '../join/join-raft.js'
+import { pause } from '../../../lib/async/pause.js'
+import { watchUntil, type MemberContext } from '../member-context.js'
+import { methods } from '../../server-messages.js'
+import { isFurther, type Position } from './position.js'
+import { readSurvivors, type SurvivingServer } from './recovery-file.js'
+import { MessageReader } from '../../rpc/index.js'
+
+/** Relative to the data directory. */
+const recoveryFile = 'raft/peers.json'
+
+/**
+ * Returns the surviving servers listed in `raft/peers.json`, or undefined if the file does not exist.
+ * @throws MusterError CLUSTER_RECOVERY_FILE
+ */
+export function survivors({
+  files,
+  self,
+}: Pick<MemberContext, 'files' | 'self'>): readonly SurvivingServer[] | undefined {
+  const file = files.path(recoveryFile)
+  let text: string | undefined
+  try {
+    text = files.read(recoveryFile)
+  } catch (error) {
+    if (errorCode(error) === 'ENOTDIR') return undefined
+    throw new MusterError('CLUSTER_RECOVERY_FILE', `cannot read ${file}: ${errorMessage(error)}`, {
+      hint: 'make it readable for the agent, or delete it',
+      cause: error,
+    })
+  }
+  if (text === undefined) return undefined
+  const listed = readSurvivors(file, text)
+  if (!listed.some(survivor => isSelf(survivor, self))) {
+    throw new MusterError(
+      'CLUSTER_RECOVERY_FILE',
+      `${file} does not list this server: ${raftAddress(self)}, id ${self.id}`,
+      { hint: 'list every surviving server, or delete the file' },
+    )
+  }
+  return listed
+}
+
+export const deleteRecoveryFile = ({ files }: Pick<MemberContext, 'files'>): void => {
+  files.remove(recoveryFile)
+}
+
+/**
+ * Recovers from the loss of a majority, as a last resort. The surviving servers agree on which has the most complete
+ * log. That one continues as a single-member cluster, and the others rejoin from scratch. Resolves with `alone` if this
+ * server continued, `superseded` if another did, or `quorum` if no recovery was needed.
+ */
+export async function recover(
+  life: MemberContext,
+  listed: readonly SurvivingServer[],
+  publish: (position: Position) => void,
+): Promise<'alone' | 'superseded' | 'quorum'> {
+  const { self, process, member, log } = life
+  const others = listed.filter(survivor => !isSelf(survivor, self))
+  if (others.length > 0) {
+    const outcome = await agree(life, others, publish)
+    if (outcome !== 'alone') return outcome
+    member.stop()
+    await process.stop()
+  }
+  await process.start({ how: 'alone' })
+  member.start()
+  if (!(await watchUntil(life, () => member.leader.self)))
+    throw new MusterError('CLUSTER_CLOSED', 'the server is stopping')
+  log.warn('recovered from raft/peers.json as the only server; the others will rejoin', {
+    cluster: member.status?.cluster,
+  })
+  return 'alone'
+}
+
+async function agree(
+  life: MemberContext,
+  others: readonly SurvivingServer[],
+  publish: (position: Position) => void,
+): Promise<'alone' | 'superseded' | 'quorum'> {
+  const { self, process, member, clock, log, signal } = life
+  await process.start({ how: 'again' })
+  member.start()
+  await watchUntil(life, () => member.status !== undefined)
+  // Read the position once, so that all servers compare the same values. As in a Raft election, compare the last entry
+  // rather than the last known commit: if enough servers survive, one of their logs holds every acknowledged entry.
+  const { term, index } = (await process.lastEntry()) ?? {
+    term: member.status?.term ?? 0,
+    index: member.status?.raftIndex ?? 0,
+  }
+  const own = { id: self.id, term, index }
+  publish(own)
+  for (let round = 0; !signal.aborted; round++) {
+    await member.look()
+    const { status } = member
+    if (status !== undefined && status.leader !== '') return 'quorum'
+    await life.contacts.round(signal)
+    if (process.state === 'removed') return 'superseded'
+    if (status !== undefined && (await wasRemoved(life, { cluster: status.cluster, member: status.member })))
+      return 'superseded'
+    const positions = await Promise.all(others.map(other => fetchPosition(life, other)))
+    if (positions.every(one => one !== undefined) && positions.every(one => isFurther(own, one))) return 'alone'
+    if (round % 50 === 25)
+      log.warn('waiting for the other servers listed in raft/peers.json', {
+        missing: others
+          .filter((_, i) => positions[i] === undefined)
+          .map(({ address }) => address)
+          .join(', '),
+      })
+    await pause(clock, 200, signal)
+  }
+  throw new MusterError('CLUSTER_CLOSED', 'the server is stopping')
+}
+
+async function fetchPosition(
+  { self, contacts, rpc, signal }: MemberContext,
+  other: SurvivingServer,
+): Promise<Position | undefined> {
+  const known = contacts.others().find(info => info.id === other.id || raftAddress(info) === other.address)
+  const address =
+    known === undefined ? hostPort(parseHostPort(other.address, 0)?.host ?? '', self.ports.lan) : lanAddress(known)
+  try {
+    const answer = new MessageReader(
+      await rpc.call(address, methods.recovery, {}, { timeout: 1000, signal }),
+      'a position',
+    )
+    return { id: answer.text('id'), term: answer.number('term'), index: answer.number('index') }
+  } catch {
+    // The server is not up yet, or not recovering. Retry later.
+    return undefined
+  }
+}
+
+const isSelf = ({ id, address }: SurvivingServer, self: MemberContext['self']): boolean =>
+  id === self.id || address === raftAddress(self)

@@ -1,0 +1,18 @@
+import type { Deferred } from '../../../lib/async/deferred.js'
+import type { Event } from './event.js'
+import type { FormationDeps } from '../formation-deps.js'
+import type { MemberStore } from '../raft/member-store.js'
+
+/** Pending start, leave and close calls. */
+export interface PendingCalls {
+  readonly start: Deferred<undefined>
+  leave: Deferred<undefined> | undefined
+  close: Deferred<undefined> | undefined
+}
+
+export interface EffectDeps extends FormationDeps {
+  readonly store: MemberStore
+  readonly waiting: PendingCalls
+  /** Reports an event from a job that is still running. */
+  readonly tell: (event: Event) => void
+}

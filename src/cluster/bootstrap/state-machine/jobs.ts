@@ -1,0 +1,90 @@
+import { announceAddress } from '../join/announce-address.js'
+import type { EffectDeps } from './effect-deps.js'
+import { joinRaft } from '../join/join-raft.js'
+import { bootstrapCluster } from '../discovery/bootstrap-cluster.js'
+import { pause } from '../../../lib/async/pause.js'
+import { releaseMembership, leaveCluster } from '../join/leave-cluster.js'
+import { startOver } from '../member-context.js'
+import { readDisk } from './read-disk.js'
+import { recover } from '../recovery/recover-cluster.js'
+import { awaitVote, resume } from '../join/resume.js'
+import type { Effects } from './runner.js'
+import { runUpkeep } from '../raft/member-upkeep.js'
+
+type Jobs = Effects['jobs']
+type StartJobs = Pick<Jobs, 'read-disk' | 'recover' | 'announce-address' | 'resume'>
+type MemberJobs = Pick<Jobs, 'search' | 'found' | 'enter' | 'await-vote' | 'tend' | 'pause' | 'clear'>
+type EndJobs = Pick<Jobs, 'depart' | 'give-back' | 'say-farewell' | 'stop-etcd'>
+
+/** Implements the jobs of the state machine. `stop.begun` is the pending stop of etcd. */
+export const jobEffects = (parts: EffectDeps, stop: { readonly begun: Promise<void> }): Jobs => ({
+  ...startJobs(parts),
+  ...memberJobs(parts),
+  ...endJobs(parts, stop),
+})
+
+const startJobs = ({ life, tell }: EffectDeps): StartJobs => ({
+  'read-disk': async () => ({ type: 'disk-read', disk: await readDisk(life) }),
+  'recover': async ({ listed }) => {
+    const outcome = await recover(life, listed, position => {
+      tell({ type: 'position-known', position })
+    })
+    return outcome === 'superseded'
+      ? { type: 'superseded' }
+      : { type: 'recovered', cluster: life.member.status?.cluster ?? '', at: life.clock.monotonic() }
+  },
+  'announce-address': async () => {
+    await announceAddress(life)
+    return { type: 'address-announced' }
+  },
+  'resume': () => resume(life),
+})
+
+function memberJobs({ life, search }: EffectDeps): MemberJobs {
+  const { clock, signal, contacts, newToken } = life
+  return {
+    'search': async () => {
+      const found = await search.round()
+      if (found === undefined) return { type: 'nothing-found' }
+      return found.do === 'found'
+        ? { type: 'may-found' }
+        : { type: 'cluster-found', through: found.id, token: newToken() }
+    },
+    'found': async () => ({ type: 'founded', cluster: await bootstrapCluster(life), at: clock.monotonic() }),
+    'enter': async ({ through, token }) => {
+      const server = contacts.get(through)
+      const cluster = server === undefined ? undefined : await joinRaft(life, server, token)
+      return cluster === undefined ? { type: 'not-entered' } : { type: 'entered', cluster, at: clock.monotonic() }
+    },
+    'await-vote': () => awaitVote(life),
+    'tend': ({ since }) => runUpkeep(life, since),
+    'pause': async ({ ms }) => {
+      await pause(clock, ms, signal)
+      return { type: 'paused' }
+    },
+    'clear': async () => {
+      await startOver(life)
+      return { type: 'cleared' }
+    },
+  }
+}
+
+const endJobs = ({ life, group, raft }: EffectDeps, stop: { readonly begun: Promise<void> }): EndJobs => ({
+  'depart': async () => {
+    await leaveCluster(life, raft)
+    return { type: 'departed' }
+  },
+  'give-back': async ({ when }) => {
+    if (when === 'always' || life.record.facts.entering === true) await releaseMembership(life)
+    return { type: 'place-given-back' }
+  },
+  'say-farewell': async () => {
+    await group.farewell()
+    return { type: 'farewell-said' }
+  },
+  'stop-etcd': async () => {
+    await stop.begun
+    await life.process.stop()
+    return { type: 'etcd-stopped' }
+  },
+})

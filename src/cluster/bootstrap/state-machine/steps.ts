@@ -1,0 +1,91 @@
+import { MusterError, errorMessage } from '../../../lib/errors.js'
+import { DeduplicatingLog } from '../../../lib/telemetry/index.js'
+import type { EffectDeps } from './effect-deps.js'
+import type { MemberContext } from '../member-context.js'
+import { deleteRecoveryFile } from '../recovery/recover-cluster.js'
+import type { Effects } from './runner.js'
+
+type Steps = Effects['steps']
+type LogSteps = Pick<Steps, 'log' | 'log-failure' | 'forget-failures'>
+type RecordSteps = Pick<
+  Steps,
+  'record' | 'record-membership' | 'reset-search' | 'delete-recovery-file' | 'tell-addresses' | 'finish-import'
+>
+type EndSteps = Pick<Steps, 'open-store' | 'refuse-store' | 'abort' | 'begin-stop' | 'answer'>
+
+/** Implements the steps of the state machine. Sets `stop.begun` when etcd starts stopping. */
+export const stepEffects = (parts: EffectDeps, stop: { begun: Promise<void> }): Steps => ({
+  ...logSteps(parts.life),
+  ...recordSteps(parts),
+  ...endSteps(parts, stop),
+})
+
+function logSteps({ log, clock }: MemberContext): LogSteps {
+  const failures = new DeduplicatingLog(log, clock)
+  return {
+    'log': ({ level, message, fields }) => {
+      log[level](message, fields)
+    },
+    'log-failure': ({ phase, error }) => {
+      failures.tell('warn', 'failed to join or maintain Raft membership; retrying', errorMessage(error), {
+        phase,
+        error: errorMessage(error),
+        hint: error instanceof MusterError ? error.hint : undefined,
+      })
+    },
+    'forget-failures': () => {
+      failures.over()
+    },
+  }
+}
+
+function recordSteps({ life, search, tellAddresses }: EffectDeps): RecordSteps {
+  const { record, process, log, importDone } = life
+  return {
+    'record': ({ change }) => {
+      record.set(change)
+    },
+    'record-membership': ({ cluster }) => {
+      record.set({ cluster, peerUrl: process.peerUrl, entering: undefined, removed: undefined })
+    },
+    'reset-search': () => {
+      search.begin()
+    },
+    'delete-recovery-file': () => {
+      deleteRecoveryFile(life)
+    },
+    'tell-addresses': tellAddresses,
+    'finish-import': () => {
+      if (record.facts.founding.decided !== true) return
+      void importDone?.().catch((error: unknown) => {
+        log.error('failed to move the single-server store aside', { error: errorMessage(error) })
+      })
+    },
+  }
+}
+
+function endSteps({ life, group, store, waiting }: EffectDeps, stop: { begun: Promise<void> }): EndSteps {
+  const { member, process } = life
+  return {
+    'open-store': () => {
+      store.open()
+    },
+    'refuse-store': () => {
+      store.refuse()
+    },
+    'abort': () => {
+      group.close()
+    },
+    'begin-stop': () => {
+      member.stop()
+      stop.begun = process.stop()
+      // Avoid an unhandled rejection: the `stop-etcd` job awaits this later.
+      stop.begun.catch(() => undefined)
+    },
+    'answer': ({ to, error }) => {
+      const waiter = waiting[to]
+      if (error === undefined) waiter?.resolve(undefined)
+      else waiter?.reject(error)
+    },
+  }
+}

@@ -1,0 +1,54 @@
+import type { MusterError } from '../../lib/errors.js'
+import type { Store } from '../../store/index.js'
+import type { ClusterOperator, ServerInfo } from '../types.js'
+
+/** A server's formation status: waiting for enough servers, bootstrapping or joining, a member, or left. */
+export type FormationState =
+  | {
+      readonly phase: 'waiting'
+      readonly expect: number
+      readonly known: readonly ServerInfo[]
+      /** Why the known servers cannot bootstrap. */
+      readonly conflict?: MusterError
+    }
+  | { readonly phase: 'forming' | 'entering' }
+  | { readonly phase: 'member'; readonly cluster: string }
+  | { readonly phase: 'left' }
+
+/** Cluster formation for a server in a datacenter where each server runs an etcd member. */
+export interface Formation {
+  readonly state: FormationState
+  /** Whether the server is leaving or stopping, or has done so. Its etcd and store stop with it. */
+  readonly isLeaving: boolean
+  /**
+   * Resolves once this server belongs to a cluster: immediately after a restart, even without a quorum, and otherwise
+   * when enough servers know each other.
+   */
+  readonly store: Promise<Store>
+  /** Returns all known servers, including this one, with their latest addresses. */
+  servers(): readonly ServerInfo[]
+  /** Whether a known server responded recently. Used for the member list before the catalog is loaded. */
+  isReachable(id: string): boolean
+  /**
+   * The leader's Raft address (`ip:port`, or '' if there is none) and whether it is this server. Cached, so it never
+   * blocks.
+   */
+  readonly leader: { readonly address: string; readonly self: boolean }
+  /** Raft addresses of the voters as last seen. */
+  peers(): readonly string[]
+  /**
+   * Resolves with the number of addresses that responded. Each is `host[:port]`, and a host may resolve to several.
+   * Rejects with CLUSTER_JOIN_FAILED, listing each failure.
+   */
+  join(addresses: readonly string[]): Promise<number>
+  /** Leaves the cluster permanently and moves the data aside. The other servers keep their quorum. */
+  leave(): Promise<void>
+  /** Removes another server from Raft. Returns false if it is not a member. */
+  remove(nodeId: string): Promise<boolean>
+  readonly operator: ClusterOperator
+  /** Returns the `raft` section of `info`. */
+  stats(): Promise<Readonly<Record<string, string>>>
+  /** Size of the local etcd database in bytes, or undefined while etcd does not respond. */
+  readonly size: number | undefined
+  close(): Promise<void>
+}

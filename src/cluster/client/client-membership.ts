@@ -1,0 +1,361 @@
+import { checkPermission } from '../../acl/policy/index.js'
+import type { Caller } from '../../acl/model/access.js'
+import type { Clock } from '../../lib/async/clock.js'
+import { closingController } from '../../lib/async/closing-controller.js'
+import { MusterError, errorMessage } from '../../lib/errors.js'
+import { DeduplicatingLog, type Logger } from '../../lib/telemetry/index.js'
+import type { RpcRequirements, RpcCaller, RpcClient, RpcServer } from '../rpc/index.js'
+import { clientTags } from '../member-tags.js'
+import { readServerReadiness } from '../membership/server-readiness.js'
+import { memberMethods } from '../membership/types.js'
+import { hostPort } from '../../lib/net/host-port.js'
+import { lanAddress } from '../addresses.js'
+import { joinAddresses, retryJoin } from '../join.js'
+import { methods, readHello, readHelloResponse, type HelloResponse } from '../server-messages.js'
+import type {
+  AgentInfo,
+  ClusterOperator,
+  ClusterReadiness,
+  Member,
+  Membership,
+  ServerInfo,
+  ReadinessSource,
+  LostContact,
+} from '../types.js'
+import { Heartbeats } from './heartbeats.js'
+import { MemberList } from './member-list.js'
+import type { ServerPool } from './server-pool.js'
+
+export interface ClientMembershipOptions {
+  /** This agent's advertised identity. A function because ports are known only after binding. */
+  readonly self: () => AgentInfo
+  readonly pool: ServerPool
+  /** RPC client for any agent, server or client. */
+  readonly anyone: Pick<RpcClient, 'call'>
+  /** Receives handshakes from agents that join through this one. The handler is registered in the constructor. */
+  readonly server: RpcServer
+  /** Default cluster port for addresses without one. */
+  readonly port: number
+  readonly startJoin: readonly string[]
+  readonly retryJoin: readonly string[]
+  /** In milliseconds. */
+  readonly retryInterval: number
+  /** 0 means unlimited. */
+  readonly retryMax: number
+  /** Called when a heartbeat succeeds for the first time or after failures. */
+  readonly onServers: () => void
+  /** Called when `retry_join` runs out of attempts. The agent exits with this error. */
+  readonly onGivenUp: (error: MusterError) => void
+  readonly clock: Clock
+  /** Returns a number in [0, 1). */
+  readonly random: () => number
+  readonly log: Logger
+}
+
+/** Consecutive missed heartbeats (about five seconds) before asking other agents for new server addresses. */
+const missesBeforeSearch = 4
+/** Timeout in ms for a server's status, which it reports from local state. */
+const statusTimeoutMs = 2000
+const handshakeAccess: RpcRequirements = {
+  from: 'agents',
+  needs: {
+    decidedInside:
+      'anyone who can reach the port may send a handshake; the servers it names are accepted only with permission',
+  },
+  shows: 'nothing secret',
+}
+/** Timeout in ms for a graceful leave. After it the agent exits anyway, and servers mark it as failed. */
+const leaveTimeoutMs = 5000
+
+/**
+ * Cluster membership of a client agent: tracks the known servers, sends heartbeats to one and fetches the member list
+ * from it.
+ */
+export class ClientMembership implements Membership, ReadinessSource {
+  readonly operator: ClusterOperator | undefined = undefined
+  readonly #options: ClientMembershipOptions
+  readonly #heartbeats: Heartbeats
+  readonly #list: MemberList
+  readonly #closing = closingController()
+  #leader = ''
+  #peers: readonly string[] = []
+  #datacenters: readonly string[] = []
+  #searching = false
+  readonly #ignored: DeduplicatingLog
+
+  constructor(options: ClientMembershipOptions) {
+    this.#options = options
+    const { pool, self, clock, random, log } = options
+    this.#ignored = new DeduplicatingLog(log, clock)
+    const tags = (): Readonly<Record<string, string>> => clientTags(self())
+    this.#list = new MemberList(pool, clock, () => ({ ...memberOf(self()), tags: tags() }))
+    this.#heartbeats = new Heartbeats({
+      pool,
+      self,
+      tags,
+      clock,
+      random,
+      log,
+      answered: (answer, appeared) => {
+        this.#leader = answer.leader
+        this.#peers = answer.peers
+        this.#datacenters = answer.datacenters
+        this.#list.changed(answer.membersRevision)
+        if (appeared) options.onServers()
+      },
+      missed: times => {
+        this.#leader = ''
+        if (times >= missesBeforeSearch) void this.#search()
+      },
+    })
+    pool.onFailure(() => {
+      this.#heartbeats.reassure()
+    })
+    options.server.handle(methods.hello, handshakeAccess, (body, { who }) =>
+      Promise.resolve(this.#handleHandshake(body, who)),
+    )
+  }
+
+  members(): readonly Member[] {
+    return this.#list.members
+  }
+  wanMembers(): readonly Member[] {
+    return []
+  }
+  leader(): string {
+    return this.#leader
+  }
+  peers(): readonly string[] {
+    return this.#peers
+  }
+  datacenters(): readonly string[] {
+    return this.#datacenters.length > 0 ? this.#datacenters : [this.#options.self().datacenter]
+  }
+  servers(): readonly ServerInfo[] {
+    return this.#options.pool.servers()
+  }
+
+  /** Returns the cluster status from the server that would receive this agent's writes. */
+  async standing(): Promise<ClusterReadiness> {
+    const { pool, self } = this.#options
+    const since = this.#heartbeats.lastAnswer
+    try {
+      return readServerReadiness(
+        await pool.call(memberMethods.standing, {}, { timeout: statusTimeoutMs, mayRepeat: true }),
+      )
+    } catch (error) {
+      // An older server lacks this RPC, but it accepted a heartbeat, so it can write.
+      if (error instanceof MusterError && error.code === 'CLUSTER_UNKNOWN_METHOD' && this.connected)
+        return { writable: true }
+      return {
+        writable: false,
+        serving: false,
+        heard: [self().id],
+        ...(since !== undefined && { since }),
+        reason: `no server is responding: ${errorMessage(error)}`,
+        hint: 'check that a server is running and reachable, or join one with "muster join ADDRESS"',
+      }
+    }
+  }
+
+  unheard(): LostContact | undefined {
+    if (this.connected) return undefined
+    const since = this.#heartbeats.lastAnswer
+    return { ...(since !== undefined && { since }), heard: [this.#options.self().id] }
+  }
+
+  /** Whether a server accepted the last heartbeat. */
+  get connected(): boolean {
+    return this.#heartbeats.connected
+  }
+
+  stats(): ReturnType<Membership['stats']> {
+    const members = this.members()
+    const count = (status: Member['status']): string => String(members.filter(one => one.status === status).length)
+    return Promise.resolve({
+      consul: { known_servers: String(this.servers().length) },
+      serf_lan: { members: String(members.length), failed: count('failed'), left: count('left') },
+    })
+  }
+
+  async join(addresses: readonly string[], wan: boolean): Promise<number> {
+    if (wan)
+      throw new MusterError('CLUSTER_JOIN_FAILED', 'a client agent cannot join the WAN', {
+        status: 500,
+        hint: 'join -wan on a server',
+      })
+    const joined = await this.#handshakeAll(addresses)
+    // Send a heartbeat now: operators check the list of members after a join.
+    await this.#heartbeats.now()
+    return joined
+  }
+
+  async forceLeave(name: string, prune: boolean, token: string): Promise<void> {
+    const options = { timeout: 10_000, mayRepeat: true, token }
+    await this.#options.pool.call(memberMethods.forceLeave, { name, prune }, options)
+    this.#list.stale()
+  }
+
+  /**
+   * Joins the cluster and starts heartbeats.
+   * @throws MusterError a server's rejection of this agent, or CLUSTER_JOIN_FAILED if no `startJoin` address responded
+   */
+  async start(): Promise<void> {
+    const { startJoin, log } = this.#options
+    if (startJoin.length > 0) log.info('joined', { agents: await this.#handshakeAll(startJoin) })
+    void this.#retryJoin()
+    await this.#heartbeats.start()
+  }
+
+  async leave(): Promise<void> {
+    await this.#heartbeats.stop()
+    const { pool, self, log } = this.#options
+    try {
+      await pool.call(memberMethods.leave, { id: self().id }, { timeout: leaveTimeoutMs, mayRepeat: true })
+    } catch (error) {
+      log.warn('failed to notify a server of the leave; this agent will be marked as failed', {
+        error: errorMessage(error),
+      })
+    }
+  }
+
+  async close(): Promise<void> {
+    this.#closing.abort()
+    this.#list.close()
+    await this.#heartbeats.stop()
+  }
+
+  #handshakeAll(addresses: readonly string[]): Promise<number> {
+    return joinAddresses(addresses, { port: this.#options.port, greet: address => this.#handshake(address) })
+  }
+
+  async #handshake(address: string): Promise<void> {
+    const { anyone, pool, self } = this.#options
+    const mine = self()
+    const answer = readHelloResponse(
+      await anyone.call(address, methods.hello, { from: mine, known: pool.servers() }, { timeout: 5000 }),
+    )
+    if (answer.datacenter !== mine.datacenter) throw wrongDatacenter(answer.self)
+    pool.add([...answer.servers, ...asServer(answer.self)].filter(({ datacenter }) => datacenter === mine.datacenter))
+  }
+
+  /** Handles the handshake of an agent that joins through this one. */
+  #handleHandshake(body: unknown, who: RpcCaller['who']): HelloResponse {
+    const { pool, self } = this.#options
+    const mine = self()
+    const { from, known } = readHello(body)
+    if (from !== undefined && from.datacenter !== mine.datacenter) throw wrongDatacenter(from)
+    const told = [...known, ...(from === undefined ? [] : asServer(from))].filter(
+      ({ datacenter }) => datacenter === mine.datacenter,
+    )
+    const before = new Set(pool.servers().map(server => `${server.id} ${lanAddress(server)}`))
+    const news = told.filter(server => !before.has(`${server.id} ${lanAddress(server)}`))
+    if (news.length > 0) this.#addServersIfTrusted(news, who)
+    this.#heartbeats.sendSoon()
+    return { self: mine, datacenter: mine.datacenter, expect: 0, carries: false, servers: pool.servers() }
+  }
+
+  /**
+   * Adds servers named by another agent, if that agent is trusted. Requests and tokens are sent to these servers, so
+   * this requires the same permission as a join. An agent with no known or configured servers cannot resolve a token
+   * and accepts them unchecked.
+   */
+  #addServersIfTrusted(servers: readonly ServerInfo[], who: RpcCaller['who']): void {
+    const { pool, self, startJoin, retryJoin: configured } = this.#options
+    const learn = (): void => {
+      pool.add(servers)
+      this.#heartbeats.sendSoon()
+    }
+    const ignore = (error: unknown): void => {
+      const [why, addresses] = [errorMessage(error), servers.slice(0, 3).map(lanAddress).join(', ')]
+      this.#ignored.tell('warn', 'ignoring servers named by another agent', why, {
+        servers: addresses,
+        error: why,
+        hint: 'if they belong to this cluster, run on this agent: muster join ADDRESS',
+      })
+    }
+    const judge = (caller: Caller): void => {
+      checkPermission(caller, 'agent', 'write', self().name)
+      learn()
+    }
+    if (pool.servers().length + startJoin.length + configured.length === 0) {
+      learn()
+      return
+    }
+    try {
+      const caller = who()
+      if (caller instanceof Promise) caller.then(judge).catch(ignore)
+      else judge(caller)
+    } catch (error) {
+      ignore(error)
+    }
+  }
+
+  async #retryJoin(): Promise<void> {
+    const { retryJoin: addresses, retryInterval, retryMax, clock, log, onGivenUp } = this.#options
+    if (addresses.length === 0) return
+    const failures = new DeduplicatingLog(log, clock)
+    try {
+      const joined = await retryJoin(
+        { addresses, interval: retryInterval, maxAttempts: retryMax },
+        some => this.join(some, false),
+        {
+          clock,
+          signal: this.#closing.signal,
+          failed: (error, attempt) => {
+            failures.tell('warn', 'retry_join failed; retrying', errorMessage(error), {
+              attempt,
+              error: errorMessage(error),
+            })
+          },
+        },
+      )
+      if (joined > 0) log.info('joined', { agents: joined })
+    } catch (error) {
+      onGivenUp(
+        error instanceof MusterError
+          ? error
+          : new MusterError('CLUSTER_JOIN_EXHAUSTED', errorMessage(error), { cause: error }),
+      )
+    }
+  }
+
+  /**
+   * Asks the last known members and the configured addresses for servers, which may have changed addresses while they
+   * were unreachable.
+   */
+  async #search(): Promise<void> {
+    if (this.#searching) return
+    this.#searching = true
+    const { startJoin, retryJoin: configured, self, log } = this.#options
+    const others = this.members()
+      .filter(({ id, status }) => id !== self().id && status === 'alive')
+      .slice(0, 16)
+      .map(({ address, port }) => hostPort(address, port))
+    try {
+      const addresses = [...new Set([...startJoin, ...configured, ...others])]
+      if (addresses.length > 0) await this.join(addresses, false)
+    } catch (error) {
+      log.debug('no agent knows of a server', { error: errorMessage(error) })
+    } finally {
+      this.#searching = false
+    }
+  }
+}
+
+/** Returns a list containing the agent if it is a server, otherwise an empty list. */
+export const asServer = (agent: AgentInfo): readonly ServerInfo[] => (agent.server ? [{ ...agent, server: true }] : [])
+
+const wrongDatacenter = (other: AgentInfo): MusterError =>
+  new MusterError('CLUSTER_WRONG_DATACENTER', `Member '${other.name}' part of wrong datacenter '${other.datacenter}'`, {
+    hint: 'a client agent belongs to the datacenter of its servers: set datacenter (-datacenter)',
+  })
+
+/** Converts an agent to a member with status `alive`. */
+const memberOf = ({ id, name, address, ports }: AgentInfo): Omit<Member, 'tags'> => ({
+  id,
+  name,
+  address,
+  port: ports.lan,
+  status: 'alive',
+})

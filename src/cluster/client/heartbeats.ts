@@ -1,0 +1,190 @@
+import type { Clock, Timer } from '../../lib/async/clock.js'
+import { MusterError, errorMessage } from '../../lib/errors.js'
+import { jittered } from '../../lib/async/jittered.js'
+import { retryDelay } from '../../lib/async/retry-delay.js'
+import { DeduplicatingLog, type Logger } from '../../lib/telemetry/index.js'
+import { heartbeatJitter } from '../membership/leases/lease-ttl.js'
+import { memberMethods, type HeartbeatResponse } from '../membership/types.js'
+import { readServer } from '../server-messages.js'
+import { MessageReader } from '../rpc/index.js'
+import type { AgentInfo } from '../types.js'
+import type { ServerPool } from './server-pool.js'
+
+export interface HeartbeatsOptions {
+  readonly pool: ServerPool
+  readonly self: () => AgentInfo
+  readonly tags: () => Readonly<Record<string, string>>
+  readonly clock: Clock
+  /** Returns a number in [0, 1). */
+  readonly random: () => number
+  readonly log: Logger
+  /** Called for each response. `appeared` is true for the first one and after a failure. */
+  readonly answered: (answer: HeartbeatResponse, appeared: boolean) => void
+  /** Called after each failure with the number of consecutive failures. */
+  readonly missed: (times: number) => void
+}
+
+/** Heartbeat timeout in ms. The interval is a third of the shortest lease, which leaves time for two more attempts. */
+const timeoutMs = 2500
+/** Backoff between attempts while no server responds. */
+const retryMs = { min: 250, max: 3000 }
+
+/**
+ * Sends periodic heartbeats to a server. The first one also makes this agent a member and registers its node in the
+ * catalog.
+ */
+export class Heartbeats {
+  readonly #options: HeartbeatsOptions
+  #timer: Timer | undefined
+  #misses = 0
+  #responses = 0
+  #lastResponseAt: number | undefined
+  readonly #failures: DeduplicatingLog
+  #membersRevision = 0
+  #stopped = false
+  #beating: Promise<void> = Promise.resolve()
+
+  constructor(options: HeartbeatsOptions) {
+    this.#options = options
+    this.#failures = new DeduplicatingLog(options.log, options.clock)
+  }
+
+  /** Wall-clock time of the last response in ms, or undefined if there was none since startup. */
+  get lastAnswer(): number | undefined {
+    return this.#lastResponseAt
+  }
+
+  /** Whether the last heartbeat succeeded. */
+  get connected(): boolean {
+    return this.#responses > 0 && this.#misses === 0
+  }
+
+  /**
+   * Sends the first heartbeat and schedules the next. Resolves when it has succeeded or failed.
+   * @throws MusterError a server's rejection of this agent (its name or address belongs to another)
+   */
+  async start(): Promise<void> {
+    const failed = await this.#beat()
+    if (failed instanceof MusterError && isPermanentRejection(failed)) throw failed
+  }
+
+  /** Skips the retry delay. Call it after learning of a server. */
+  sendSoon(): void {
+    if (this.connected || this.#stopped) return
+    this.#schedule(0)
+  }
+
+  /**
+   * Sends an early heartbeat after losing a server or the connection to it, which the server may have used to track
+   * this agent's liveness. Jittered over one second, because a server that exits affects thousands of agents.
+   */
+  reassure(): void {
+    if (this.#responses > 0) this.#schedule(this.#options.random() * 1000)
+  }
+
+  /**
+   * Sends a heartbeat immediately unless connected, for a caller that waits for this agent to become a member. Resolves
+   * when it has succeeded or failed.
+   */
+  async now(): Promise<void> {
+    if (this.connected || this.#stopped) return
+    this.#timer?.cancel()
+    await (this.#beating = this.#beating.then(async () => {
+      if (!this.connected && !this.#stopped) await this.#beat()
+    }))
+  }
+
+  /** Stops heartbeats and waits for the one in flight. */
+  async stop(): Promise<void> {
+    this.#stopped = true
+    this.#timer?.cancel()
+    await this.#beating
+  }
+
+  async #beat(): Promise<unknown> {
+    const { pool, self, tags, answered, random } = this.#options
+    let failure: unknown
+    try {
+      const answer = await heartbeat(pool, self(), tags(), this.#membersRevision)
+      const appeared = this.#misses > 0 || this.#responses === 0
+      this.#misses = 0
+      this.#responses++
+      this.#lastResponseAt = this.#options.clock.now()
+      this.#failures.over()
+      this.#membersRevision = answer.membersRevision
+      pool.replace(answer.servers)
+      if (!this.#stopped) answered(answer, appeared)
+      this.#schedule(Math.max(100, answer.dueIn ?? jittered(answer.every, heartbeatJitter, random())))
+    } catch (error) {
+      failure = error
+      this.#failed(error)
+    }
+    return failure
+  }
+
+  #failed(error: unknown): void {
+    const { missed, random } = this.#options
+    this.#misses++
+    const text = errorMessage(error)
+    // The hint of an ACL denial names the rule that the agent token lacks.
+    const hint = error instanceof MusterError ? error.hint : undefined
+    this.#failures.tell('warn', 'no server accepted the heartbeat of this agent', text, {
+      error: text,
+      ...(hint !== undefined && { hint }),
+    })
+    if (this.#stopped) return
+    missed(this.#misses)
+    this.#schedule(jittered(retryDelay(retryMs, this.#misses + 1), 0.25, random()))
+  }
+
+  #schedule(ms: number): void {
+    this.#timer?.cancel()
+    if (this.#stopped) return
+    this.#timer = this.#options.clock.after(ms, () => {
+      this.#beating = this.#beating.then(async () => {
+        if (!this.#stopped) await this.#beat()
+      })
+    })
+  }
+}
+
+/**
+ * Sends one heartbeat, which creates or renews the agent's membership. Rejects if a server rejects the agent or none is
+ * reachable.
+ */
+export async function heartbeat(
+  pool: ServerPool,
+  info: AgentInfo,
+  tags: Readonly<Record<string, string>>,
+  membersRevision = 0,
+): Promise<HeartbeatResponse> {
+  return readHeartbeatResponse(
+    await pool.call(
+      memberMethods.heartbeat,
+      { info, tags, members: membersRevision },
+      { timeout: timeoutMs, mayRepeat: true },
+    ),
+  )
+}
+
+/**
+ * Whether a server rejected the agent permanently. Other errors may be transient, including ACL errors: a running agent
+ * can be given a token.
+ */
+export const isPermanentRejection = ({ status, code }: MusterError): boolean =>
+  status >= 400 && status < 500 && code !== 'CLUSTER_UNKNOWN_METHOD' && !code.startsWith('ACL_')
+
+/** @throws MusterError CLUSTER_MESSAGE */
+function readHeartbeatResponse(body: unknown): HeartbeatResponse {
+  const answer = new MessageReader(body, 'a heartbeat response')
+  return {
+    ttl: answer.number('ttl'),
+    every: answer.number('every'),
+    ...(answer.has('dueIn') && { dueIn: answer.number('dueIn') }),
+    servers: answer.list('servers', 64, readServer),
+    datacenters: answer.list('datacenters', 1024, String),
+    membersRevision: answer.number('membersRevision'),
+    leader: answer.optionalText('leader') ?? '',
+    peers: answer.list('peers', 64, String),
+  }
+}

@@ -1,0 +1,149 @@
+import type { Clock } from '../../lib/async/clock.js'
+import { MusterError } from '../../lib/errors.js'
+import type { CallOptions, RpcClient } from '../rpc/index.js'
+import { isUnreachable, wasNotSent } from '../rpc/index.js'
+import { lanAddress } from '../addresses.js'
+import type { ServerInfo } from '../types.js'
+
+/**
+ * How long an unreachable server is tried last, in ms. Long enough for it to recover, short enough to rebalance load.
+ */
+const failedPenaltyMs = 30_000
+/** Far above any real cluster. Keeps an untrusted response from growing the pool. */
+const maxServers = 64
+
+export interface ServerPoolOptions {
+  /** This agent's node ID, which determines its preferred server. */
+  readonly agentId: string
+  /** Servers known at startup. */
+  readonly initial: readonly ServerInfo[]
+  readonly rpc: RpcClient
+  /** Returns the agent token, or '' if there is none. Used for RPCs that specify no token. */
+  readonly token?: () => string
+  readonly clock: Clock
+  /** Called when the servers change, so that they can be persisted. */
+  readonly changed?: (servers: readonly ServerInfo[]) => void
+}
+
+interface PoolEntry {
+  readonly info: ServerInfo
+  readonly address: string
+  readonly rank: number
+  failed: number
+}
+
+/**
+ * The datacenter's servers as known to a client agent. Each agent orders them by a hash of its ID and theirs
+ * (rendezvous hashing). Agents therefore spread evenly without coordination, a new server gets its share immediately,
+ * and losing a server moves only its own agents.
+ */
+export class ServerPool {
+  readonly #options: ServerPoolOptions
+  #known = new Map<string, PoolEntry>()
+  #onFailure: () => void = () => undefined
+
+  constructor(options: ServerPoolOptions) {
+    this.#options = options
+    this.#known = this.#rankAll(options.initial)
+  }
+
+  servers(): readonly ServerInfo[] {
+    return [...this.#known.values()].map(({ info }) => info)
+  }
+
+  /** Returns addresses in order of preference, with recently failed servers last. */
+  addresses(): readonly string[] {
+    const now = this.#options.clock.monotonic()
+    const late = ({ failed }: PoolEntry): number => (now - failed < failedPenaltyMs ? failed : -Infinity)
+    return [...this.#known.values()]
+      .sort((a, b) => compare(late(a), late(b)) || a.rank - b.rank)
+      .map(({ address }) => address)
+  }
+
+  /** Replaces the list of servers. An empty list is ignored. */
+  replace(servers: readonly ServerInfo[]): void {
+    if (servers.length > 0) this.#set(this.#rankAll(servers))
+  }
+
+  /** Adds servers learned from another agent. */
+  add(servers: readonly ServerInfo[]): void {
+    if (servers.length > 0) this.#set(new Map([...this.#known, ...this.#rankAll(servers)].slice(-maxServers)))
+  }
+
+  /** Marks a server as unreachable. */
+  failed(address: string): void {
+    for (const one of this.#known.values()) if (one.address === address) one.failed = this.#options.clock.monotonic()
+    this.#onFailure()
+  }
+
+  /** Sets the callback for when a server is unreachable or disconnects before responding. */
+  onFailure(on: () => void): void {
+    this.#onFailure = on
+  }
+
+  worked(address: string): void {
+    for (const one of this.#known.values()) if (one.address === address) one.failed = -Infinity
+  }
+
+  /**
+   * Calls the first reachable server. Fails over only if the request was definitely not sent, or if `mayRepeat` marks
+   * it as idempotent.
+   * @throws MusterError CLUSTER_NO_SERVERS, the last CLUSTER_UNREACHABLE, or the server's error
+   */
+  async call(
+    method: string,
+    body: unknown,
+    {
+      mayRepeat = false,
+      token = this.#options.token?.() ?? '',
+      ...options
+    }: CallOptions & { readonly mayRepeat?: boolean } = {},
+  ): Promise<unknown> {
+    let last: unknown = new MusterError('CLUSTER_NO_SERVERS', 'No known Consul servers', { status: 500 })
+    for (const address of this.addresses()) {
+      try {
+        const answer = await this.#options.rpc.call(address, method, body, { ...options, token })
+        this.worked(address)
+        return answer
+      } catch (error) {
+        if (!isUnreachable(error)) throw error
+        this.failed(address)
+        last = error
+        if (!mayRepeat && !wasNotSent(error)) break
+      }
+    }
+    throw last
+  }
+
+  #set(known: Map<string, PoolEntry>): void {
+    for (const [id, one] of known) {
+      const before = this.#known.get(id)
+      if (before?.address === one.address) one.failed = before.failed
+    }
+    const text = (from: Map<string, PoolEntry>): string => JSON.stringify([...from.values()].map(({ info }) => info))
+    const same = text(this.#known) === text(known)
+    this.#known = known
+    if (!same) this.#options.changed?.(this.servers())
+  }
+
+  #rankAll(servers: readonly ServerInfo[]): Map<string, PoolEntry> {
+    const sorted = [...servers].slice(0, maxServers).sort((a, b) => compare(a.id, b.id))
+    return new Map(
+      sorted.map(info => [
+        info.id,
+        { info, address: lanAddress(info), rank: hash(`${this.#options.agentId} ${info.id}`), failed: -Infinity },
+      ]),
+    )
+  }
+}
+
+const compare = <Value extends string | number>(a: Value, b: Value): number => (a < b ? -1 : a > b ? 1 : 0)
+
+/** FNV-1a with a finalizer, so that similar strings get very different hashes. */
+function hash(text: string): number {
+  let value = 0x811c9dc5
+  for (let i = 0; i < text.length; i++) value = Math.imul(value ^ text.charCodeAt(i), 0x01000193)
+  value = Math.imul(value ^ (value >>> 16), 0x85ebca6b)
+  value = Math.imul(value ^ (value >>> 13), 0xc2b2ae35)
+  return (value ^ (value >>> 16)) >>> 0
+}

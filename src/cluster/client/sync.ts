@@ -1,0 +1,147 @@
+import { grouped } from '../../lib/data/grouped.js'
+import {
+  nodeContents,
+  pushNode,
+  type CatalogReads,
+  type CatalogWrites,
+  type CheckData,
+  type ServiceData,
+  type SyncRefusal,
+  type SyncRequest,
+  type SyncTarget,
+} from '../../catalog/index.js'
+import { MessageReader } from '../rpc/index.js'
+import type { RpcRequirements, RpcServer } from '../rpc/index.js'
+import { readChanges, readSyncRejections, readRemoteNode, syncMethods } from './sync-messages.js'
+import type { ServerPool } from './server-pool.js'
+
+/** Entries per RPC: enough to amortize the round trip, few enough that the server can serve others in between. */
+const batchSize = 1000
+const writeLimit = 16 * 1024 * 1024
+/** In ms; longer than a server waits for a leader. */
+const timeoutMs = 15_000
+
+/** Syncs a client agent's entries to the datacenter's servers. Rejects with CLUSTER_NO_SERVERS if none is known. */
+export function remoteSyncTarget(pool: Pick<ServerPool, 'call'>): SyncTarget {
+  return {
+    read: async (node, token) =>
+      readRemoteNode(await pool.call(syncMethods.read, { node }, { timeout: timeoutMs, mayRepeat: true, token })),
+    write: async (changes, token) => {
+      // Write batches sequentially: each acknowledged batch is in the catalog even if a later one fails.
+      const refused: SyncRefusal[] = []
+      for (const batch of batches(changes, batchSize))
+        refused.push(
+          ...readSyncRejections(
+            await pool.call(syncMethods.write, batch, { timeout: timeoutMs, mayRepeat: true, token }),
+          ),
+        )
+      return refused
+    },
+  }
+}
+
+/** Check output can be long, so this many characters count as one extra entry. */
+const charactersPerEntry = 4096
+
+/** Services and checks sent in one RPC, and their weight in entries. */
+class SyncBatch {
+  readonly services: ServiceData[] = []
+  readonly checks: CheckData[] = []
+  weight = 0
+
+  add(service: ServiceData | undefined, checks: readonly CheckData[]): void {
+    if (service !== undefined) {
+      this.services.push(service)
+      this.weight++
+    }
+    for (const check of checks) {
+      this.checks.push(check)
+      this.weight += 1 + check.output.length / charactersPerEntry
+    }
+  }
+
+  get put(): SyncRequest['put'] {
+    return { services: this.services, checks: this.checks }
+  }
+}
+
+/**
+ * Splits changes into batches of about `size` entries. A service stays with its checks, node checks come first and
+ * removals last, so that no reader sees a service without its checks.
+ */
+function* batches({ put, remove, ...ofNode }: SyncRequest, size: number): Iterable<SyncRequest> {
+  const nothing = { services: [], checks: [] }
+  let portion = new SyncBatch()
+  for (const [service, checks] of groupByService(put)) {
+    if (portion.weight >= size) {
+      yield { ...ofNode, put: portion.put, remove: nothing }
+      portion = new SyncBatch()
+    }
+    portion.add(service, checks)
+  }
+  const gone = [...remove.services.map(id => ({ service: id })), ...remove.checks.map(id => ({ check: id }))]
+  for (let at = 0; at === 0 || at < gone.length; at += size) {
+    const some = gone.slice(at, at + size)
+    yield {
+      ...ofNode,
+      put: at === 0 ? portion.put : nothing,
+      remove: {
+        services: some.flatMap(one => ('service' in one ? [one.service] : [])),
+        checks: some.flatMap(one => ('check' in one ? [one.check] : [])),
+      },
+    }
+  }
+}
+
+/**
+ * Yields the node checks, then each service with its checks, then the checks of services that are not in the request.
+ */
+function* groupByService({
+  services,
+  checks,
+}: SyncRequest['put']): Iterable<readonly [ServiceData | undefined, readonly CheckData[]]> {
+  const given = grouped(checks, check => check.serviceId)
+  yield [undefined, given.get('') ?? []]
+  given.delete('')
+  for (const service of services) {
+    yield [service, given.get(service.id) ?? []]
+    given.delete(service.id)
+  }
+  for (const group of given.values()) yield [undefined, group]
+}
+
+const readAccess: RpcRequirements = {
+  from: 'agents',
+  needs: { decidedInside: 'results are filtered by the permissions of the caller' },
+  shows: ['node', 'service'],
+  anyServer: true,
+}
+
+/** Registers the anti-entropy RPCs with which client agents read and update their catalog entries. */
+export function registerSyncHandlers(
+  server: Pick<RpcServer, 'handle'>,
+  catalog: CatalogReads & CatalogWrites,
+  onRefused?: (denied: NonNullable<SyncRefusal['denied']>) => void,
+): void {
+  server.handle(syncMethods.read, readAccess, async (body, { who }) => {
+    const node = new MessageReader(body, 'a node request').text('node')
+    await catalog.barrier()
+    const { node: found = null, ...contents } = nodeContents(catalog, node, await who())
+    return { ...contents, node: found }
+  })
+  server.handle(
+    syncMethods.write,
+    {
+      from: 'agents',
+      needs: { decidedInside: 'the permission that registers each entry over HTTP; node:write also reports health' },
+      shows: 'nothing secret',
+      bodyLimit: writeLimit,
+      anyServer: true,
+    },
+    async (body, { who }) => {
+      const { writes, revision, refused } = await pushNode(catalog, readChanges(body), undefined, await who())
+      for (const { denied } of refused) if (denied !== undefined) onRefused?.(denied)
+      return { writes, revision, refused: refused.map(({ denied: _denied, ...refusal }) => refusal) }
+    },
+  )
+}

@@ -1,0 +1,96 @@
+import { ResultFilter } from '../../../acl/policy/index.js'
+import type { Decisions } from '../../../acl/model/access.js'
+import type { CatalogReads, Topic } from '../../../catalog/index.js'
+import { isExact, type ViewId } from './view-messages.js'
+import { changeLine, difference, rowsOf, topicOf, snapshotLine, type EncodedRows } from './view-rows.js'
+
+/** The ACL resources that views contain. */
+export const viewResources = ['node', 'service'] as const
+
+/** Maximum changes retained for readers that are more than one change behind. */
+const maxChanges = 16
+
+/** An encoded change that leads from `state` to the next state. */
+interface Change {
+  readonly state: number
+  readonly line: Buffer
+}
+
+/**
+ * The server side of a view, shared by all streams that watch it. The rows, the full snapshot line and the change line
+ * are each built once per state, regardless of the number of streams.
+ */
+export class LiveView {
+  readonly id: ViewId
+  readonly #authorizer: Decisions | undefined
+  #isFiltered = false
+  #rows: EncodedRows = new Map()
+  #index = 0
+  /** Number of states built so far. */
+  #state = 0
+  #whole: Buffer | undefined
+  #changes: Change[] = []
+
+  /** @param authorizer filters the view's entries; undefined if ACLs are disabled */
+  constructor(id: ViewId, authorizer: Decisions | undefined) {
+    this.id = id
+    this.#authorizer = authorizer
+  }
+
+  get index(): number {
+    return this.#index
+  }
+  get state(): number {
+    return this.#state
+  }
+
+  /** Rebuilds the view from the catalog and returns the topic of the state it was built from. */
+  build(catalog: CatalogReads): Topic {
+    const topic = topicOf(catalog, this.id)
+    const sight = new ResultFilter(this.#authorizer, viewResources)
+    const rows = rowsOf(catalog, this.id, sight)
+    const { put, remove } = difference(this.#rows, rows)
+    const moved = (isExact(this.id.kind) && topic.index !== this.#index) || sight.leftOut !== this.#isFiltered
+    this.#isFiltered = sight.leftOut
+    if (this.#state > 0 && put.length + remove.length === 0 && !moved) return topic
+    if (this.#state > 0) {
+      const line = changeLine(
+        this.id,
+        { from: this.#index, to: topic.index },
+        {
+          put,
+          remove,
+          isFiltered: this.#isFiltered,
+        },
+      )
+      this.#changes.push({ state: this.#state, line })
+      this.#trimChanges()
+    }
+    this.#rows = rows
+    this.#index = topic.index
+    this.#state++
+    this.#whole = undefined
+    return topic
+  }
+
+  /**
+   * Returns the lines that bring a reader from `state` (0: empty) up to date: the changes if they are retained,
+   * otherwise the full snapshot.
+   */
+  linesAfter(state: number): readonly Buffer[] {
+    if (state === this.#state) return []
+    const first = state === 0 ? -1 : this.#changes.findIndex(change => change.state === state)
+    if (first >= 0) return this.#changes.slice(first).map(({ line }) => line)
+    this.#whole ??= snapshotLine(this.id, this.#index, this.#rows, this.#isFiltered)
+    return [this.#whole]
+  }
+
+  /** Retains only the newest changes, up to about half the size of all rows. */
+  #trimChanges(): void {
+    let room = 1024
+    for (const text of this.#rows.values()) room += text.length / 2
+    const newestFirst = this.#changes.slice(-maxChanges).reverse()
+    const kept = newestFirst.findIndex(({ line }) => (room -= line.length) < 0)
+    this.#changes = (kept < 0 ? newestFirst : newestFirst.slice(0, kept)).reverse()
+  }
+}

@@ -1,0 +1,303 @@
+import { untilEnded, type EndSignal } from '../../../lib/async/end-signal.js'
+import { PermissionWatch } from '../../../acl/store/index.js'
+import type { CatalogReads, CatalogWrites, Topic, ViewKind } from '../../../catalog/index.js'
+import type { Caller } from '../../../acl/model/access.js'
+import { MusterError } from '../../../lib/errors.js'
+import type { Clock } from '../../../lib/async/clock.js'
+import { wholeViews } from '../../../compat/whole-views.js'
+import type { RpcRequirements, RpcServer, RpcSink } from '../../rpc/index.js'
+import { LiveView, viewResources } from './live-view.js'
+import { ViewStream, type SharedView } from './view-stream.js'
+import {
+  incrementalViews,
+  isExact,
+  maxViews,
+  noFingerprint,
+  readViewStreamRequest,
+  viewKey,
+  type ViewId,
+  type ViewProtocol,
+  type ViewRequest,
+  type ViewStreamRequest,
+} from './view-messages.js'
+
+export interface ViewHubOptions {
+  readonly catalog: CatalogReads & Pick<CatalogWrites, 'barrier'>
+  readonly clock: Clock
+  /** Resolves a token. Each view is filtered by the token it was requested with. If omitted, nothing is filtered. */
+  readonly callerOf?: (token: string) => Caller | Promise<Caller>
+  /**
+   * For a catalog that is itself backed by views: loads a view and keeps it cached. Resolves to whether the view is
+   * available. Such a catalog's indexes are local to this server and meaningless to an agent coming from another one.
+   */
+  readonly ready?: (kind: ViewKind, name: string) => true | Promise<boolean>
+}
+
+/**
+ * Maximum streams per server: enough for every client agent of a large datacenter, plus servers of other datacenters.
+ */
+const maxStreams = 20_000
+/** Minimum rebuild interval, in ms, for views whose topic changes with every write. */
+const minRebuildIntervalMs = 1000
+/** Views backed by a remote catalog are requested again regularly, so that they are not evicted. */
+const maxWait = { own: 600_000, elsewhere: 30_000 }
+const wantLimit = 8 * 1024 * 1024
+
+const viewAccess: RpcRequirements = {
+  from: 'agents',
+  needs: { decidedInside: 'each view is filtered by the token it was requested with' },
+  shows: viewResources,
+  wan: true,
+  bodyLimit: wantLimit,
+  anyServer: true,
+}
+
+/** What a token may see in a view. */
+interface Visibility {
+  /** ACL fingerprint, equal for tokens that get the same results; '' if ACLs are disabled. */
+  readonly sight: string
+  readonly caller: Caller | undefined
+}
+
+/**
+ * The server side of `Views`. Sends each stream a full snapshot of a view, then its changes. A slow stream gets several
+ * changes at once, or a new snapshot.
+ */
+export class ViewHub {
+  readonly #options: ViewHubOptions
+  readonly #live = new Map<string, SharedView>()
+  readonly #streams = new Map<string, ViewStream>()
+  readonly #permissions: PermissionWatch | undefined
+
+  constructor(options: ViewHubOptions) {
+    this.#options = options
+    const { callerOf, catalog, clock, ready } = options
+    // A catalog of views has no ACL tables.
+    this.#permissions =
+      callerOf && new PermissionWatch({ callerOf, clock, catalog: ready === undefined ? catalog : undefined })
+  }
+
+  /**
+   * Registers the RPC methods on both ports. `others` returns the hub for another datacenter, for agents that cannot
+   * reach it directly, or undefined if the datacenter is unknown.
+   */
+  register(server: RpcServer, others: (datacenter: string) => ViewHub | undefined = () => undefined): void {
+    const hubOf = (datacenter: string): ViewHub => {
+      const hub = datacenter === '' ? this : others(datacenter)
+      if (hub === undefined) throw new MusterError('CLUSTER_NO_DATACENTER', 'No path to datacenter', { status: 500 })
+      return hub
+    }
+    for (const protocol of [incrementalViews, wholeViews]) {
+      server.handleStream(protocol.stream, viewAccess, async (body, caller, sink) => {
+        const wants = readViewStreamRequest(body)
+        await hubOf(wants.datacenter).#serve(wants, protocol, sink, caller.aborted)
+      })
+      server.handle(protocol.want, viewAccess, async body => {
+        const wants = readViewStreamRequest(body)
+        await hubOf(wants.datacenter).#change(wants)
+        return {}
+      })
+    }
+  }
+
+  async #serve(
+    { stream: id, add, pace }: ViewStreamRequest,
+    protocol: ViewProtocol,
+    sink: RpcSink,
+    aborted: EndSignal,
+  ): Promise<void> {
+    this.#assertLoaded()
+    if (this.#streams.has(id))
+      throw new MusterError('CLUSTER_MESSAGE', 'a stream with this ID already exists', { status: 409 })
+    if (this.#streams.size >= maxStreams)
+      throw new MusterError('CLUSTER_BUSY', `${maxStreams} agents are already streaming views from this server`, {
+        status: 429,
+      })
+    const stream: ViewStream = new ViewStream(sink, this.#options.clock, {
+      pace,
+      protocol,
+      isStillSeen: async (live, token) => (await this.#reauthorize(live, stream, token)) !== undefined,
+    })
+    this.#streams.set(id, stream)
+    try {
+      sink.send({ hello: id })
+      await this.#add(stream, add)
+      await untilEnded(aborted)
+    } finally {
+      this.#streams.delete(id)
+      stream.close()
+      for (const live of stream.views.keys()) this.#unsubscribe(live, stream)
+    }
+  }
+
+  async #change({ stream: id, add, remove }: ViewStreamRequest): Promise<void> {
+    const stream = this.#streams.get(id)
+    if (stream === undefined) throw new MusterError('CLUSTER_UNKNOWN_STREAM', 'unknown view stream', { status: 404 })
+    for (const want of remove) {
+      const live = stream.wanted(want)
+      if (live !== undefined) this.#unsubscribe(live, stream)
+    }
+    await this.#add(stream, add)
+  }
+
+  /** Number of active views and streams, for metrics. */
+  get size(): { readonly views: number; readonly streams: number } {
+    return { views: this.#live.size, streams: this.#streams.size }
+  }
+
+  #assertLoaded(): void {
+    if (!this.#options.catalog.loaded) throw new MusterError('STORE_NO_LEADER', 'No cluster leader', { status: 500 })
+  }
+
+  async #add(stream: ViewStream, wants: readonly ViewRequest[]): Promise<void> {
+    const { catalog, ready } = this.#options
+    // The client has seen a higher index: this server lags, or the store was replaced and old indexes are meaningless.
+    if (wants.some(({ index }) => index > catalog.revision)) await catalog.barrier().catch(() => undefined)
+    for (const want of wants) {
+      const found = this.#authorize(want)
+      const seen = found instanceof Promise ? await found : found
+      if (seen === undefined) {
+        stream.refuse(want)
+        continue
+      }
+      const live = this.#view(want, seen)
+      if (!live.streams.has(stream) && stream.views.size >= maxViews)
+        throw new MusterError('CLUSTER_BUSY', `a stream may have ${maxViews} views`, { status: 429 })
+      live.streams.add(stream)
+      const { index, state } = live.view
+      // An agent's own views carry no fingerprint, so an equal index does not prove that the permissions are unchanged.
+      const isSame = index === want.index && (seen.caller === undefined || want.rights !== noFingerprint)
+      const has = ready === undefined && isSame ? state : 0
+      if (!stream.views.has(live)) {
+        stream.follow(live, has, want.token)
+        this.#watchToken(live, stream, seen.caller)
+      }
+      if (state > 0) stream.offer(live)
+    }
+  }
+
+  /** Authorizes a view again as soon as the permissions of its token change, even if its content does not. */
+  #watchToken(live: SharedView, stream: ViewStream, caller: Caller | undefined): void {
+    const followed = stream.views.get(live)
+    if (caller === undefined || followed === undefined) return
+    followed.unwatch?.()
+    followed.unwatch = this.#permissions?.once(caller, () => {
+      // After a failure the token is checked again before the next change is sent.
+      this.#reauthorize(live, stream, followed.token).then(
+        seen => {
+          this.#watchToken(live, stream, seen?.caller)
+        },
+        () => undefined,
+      )
+    })
+  }
+
+  #unsubscribe(live: SharedView, stream: ViewStream): void {
+    live.streams.delete(stream)
+    stream.drop(live)
+    if (live.streams.size > 0) return
+    this.#live.delete(live.key)
+    live.gone.abort()
+  }
+
+  /**
+   * Authorizes a view request. Returns undefined if the token is unknown or its fingerprint differs from the requested
+   * one.
+   */
+  #authorize(want: ViewRequest): Visibility | undefined | Promise<Visibility | undefined> {
+    const { callerOf } = this.#options
+    if (callerOf === undefined) return want.rights === noFingerprint ? unfiltered : undefined
+    const seenBy = (caller: Caller): Visibility | undefined => {
+      const sight = caller.authorizer.view(...viewResources)
+      return want.rights === sight || (want.rights === noFingerprint && !isExact(want.kind))
+        ? { sight, caller }
+        : undefined
+    }
+    try {
+      const caller = callerOf(want.token)
+      return caller instanceof Promise ? caller.then(seenBy, ignoreAclError) : seenBy(caller)
+    } catch (error) {
+      return ignoreAclError(error)
+    }
+  }
+
+  /** Undefined if the token no longer sees this view; the stream then gets another view or a denial. */
+  async #reauthorize(live: SharedView, stream: ViewStream, token: string): Promise<Visibility | undefined> {
+    if (this.#options.callerOf === undefined) return unfiltered
+    const want = { ...live.view.id, index: 0, token }
+    const found = this.#authorize(want)
+    const seen = found instanceof Promise ? await found : found
+    // The stream may have closed or dropped the view during the lookup.
+    if (!stream.views.has(live)) return undefined
+    if (seen?.sight === live.sight) return seen
+    this.#unsubscribe(live, stream)
+    await this.#add(stream, [want])
+    return undefined
+  }
+
+  #view({ kind, name, rights }: ViewId, { sight, caller }: Visibility): SharedView {
+    const { ready, catalog } = this.#options
+    const key = `${sight} ${viewKey({ kind, name, rights })}`
+    const known = this.#live.get(key)
+    if (known !== undefined) return known
+    const live: SharedView = {
+      key,
+      sight,
+      view: new LiveView({ kind, name, rights }, caller?.authorizer),
+      streams: new Set(),
+      gone: new AbortController(),
+    }
+    this.#live.set(key, live)
+    const there = ready?.(requireReducedKind(kind), name) ?? true
+    void this.#watch(live, there === true ? live.view.build(catalog) : undefined)
+    return live
+  }
+
+  async #watch(live: SharedView, first: Topic | undefined): Promise<void> {
+    const { catalog, clock, ready } = this.#options
+    const { signal } = live.gone
+    const { kind, name } = live.view.id
+    const pause = () =>
+      new Promise<void>(resolve => {
+        clock.after(minRebuildIntervalMs, resolve)
+      })
+    let topic = first
+    // Copy the index, since the topic's own index keeps advancing.
+    let after = first?.index
+    while (!signal.aborted) {
+      const asked = clock.monotonic()
+      const moved =
+        topic === undefined
+        || (await catalog.wait(
+          topic,
+          after ?? topic.index,
+          ready === undefined ? maxWait.own : maxWait.elsewhere,
+          signal,
+        ))
+      const there = signal.aborted || ready === undefined || (await ready(requireReducedKind(kind), name))
+      if (signal.aborted) return
+      if (topic !== undefined && kind === 'address') await pause()
+      if (there) {
+        const before = live.view.state
+        topic = live.view.build(catalog)
+        after = topic.index
+        if (live.view.state !== before) for (const stream of live.streams) stream.offer(live)
+      }
+      // Pause, since waits return immediately on a closed catalog, and a failed remote query may succeed later.
+      if (!there || (!moved && clock.monotonic() - asked < minRebuildIntervalMs)) await pause()
+    }
+  }
+}
+
+/** @throws MusterError for a kind of view that is not available for other datacenters */
+function requireReducedKind(kind: ViewId['kind']): ViewKind {
+  if (!isExact(kind)) return kind
+  throw new MusterError('CLUSTER_MESSAGE', `${kind} views are not available for other datacenters`, { status: 400 })
+}
+
+const unfiltered: Visibility = { sight: '', caller: undefined }
+
+/** Swallows ACL errors and rethrows all others. */
+function ignoreAclError(error: unknown): undefined {
+  if (!(error instanceof MusterError) || !error.code.startsWith('ACL_')) throw error
+}

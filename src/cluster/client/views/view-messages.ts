@@ -1,0 +1,162 @@
+import { exactKinds, viewKinds, type ExactKind, type ViewKind } from '../../../catalog/index.js'
+import { MusterError } from '../../../lib/errors.js'
+import { MessageReader } from '../../rpc/index.js'
+import type { ViewRateLimit } from './view-rate-limit.js'
+
+export const viewMethods = { stream: 'view/entries', want: 'view/wanted', datacenters: 'view/datacenters' } as const
+
+/** The RPC methods and message format that a server uses to serve views. */
+export interface ViewProtocol {
+  readonly stream: string
+  readonly want: string
+  /** The lines that bring an agent from `state` (0: nothing) to the view's current state. */
+  lines(view: { linesAfter(state: number): readonly Buffer[] }, state: number): readonly Buffer[]
+}
+
+/** Sends a view once, then its changes. */
+export const incrementalViews: ViewProtocol = { ...viewMethods, lines: (view, state) => view.linesAfter(state) }
+
+/** Maximum views per stream: enough for every service of a large cluster. Clients cache fewer. */
+export const maxViews = 32_768
+/** Maximum length of a view name, as in the catalog. */
+const maxNameLength = 1024
+const maxRows = 3_000_000
+
+export interface ViewId {
+  readonly kind: ViewKind | ExactKind
+  readonly name: string
+  /**
+   * ACL fingerprint that the view is filtered for; equal for callers who get the same results. It is
+   * {@link noFingerprint} if ACLs are disabled, and for an agent's own views, which are filtered by its token.
+   */
+  readonly rights: string
+}
+
+/** The fingerprint of every caller when ACLs are disabled. */
+export const noFingerprint = ''
+
+/** A request for one view, with the index that the client already has (0: none). */
+export interface ViewRequest extends ViewId {
+  readonly index: number
+  /** The token that the view is filtered by; '' for anonymous. Never logged. */
+  readonly token: string
+}
+
+/**
+ * A catalog entry: its store key and its stored JSON value. DNS views omit fields that DNS does not need, such as check
+ * output, which changes often and does not affect health. HTTP views have all fields and the entry's revisions.
+ */
+export type ViewRow =
+  readonly [key: string, value: string] | readonly [key: string, value: string, created: number, modified: number]
+
+/**
+ * One line of the stream. Without `from` it is a full snapshot at `index`. With `from` it holds the changes since that
+ * index: rows to insert or replace, and keys to remove.
+ *
+ * On the wire it is an object with `kind`, `name`, `rights` (omitted if {@link noFingerprint}), `from` and `remove`
+ * (omitted in a snapshot), `rows` and `index`. A denied view has `refused` instead of rows. Row values are nested JSON
+ * strings, so the server encodes each once per revision for all agents and views, and the client decodes it only when
+ * it changes.
+ *
+ * A different format needs a new {@link ViewProtocol}, because a missing field would be read as no change.
+ */
+export interface ViewUpdate extends Omit<ViewRequest, 'token'> {
+  /** Whether ACLs filtered out any entries. */
+  readonly isFiltered: boolean
+  readonly from: number | undefined
+  /** Whether the server denied the view. */
+  readonly isRefused: boolean
+  readonly rows: readonly ViewRow[]
+  readonly remove: readonly string[]
+}
+
+/** Returns the map key of a view. */
+export const viewKey = ({ kind, name, rights }: ViewId): string => `${kind} ${rights} ${name}`
+
+/** A request that opens a view stream or changes its subscriptions. */
+export interface ViewStreamRequest {
+  readonly stream: string
+  /** The datacenter of the views; '' for the server's own. */
+  readonly datacenter: string
+  /** Views to add to and remove from the stream. */
+  readonly add: readonly ViewRequest[]
+  readonly remove: readonly ViewRequest[]
+  /** Per-view rate limit for changes, set when the stream opens. If omitted, each change is sent immediately. */
+  readonly pace?: ViewRateLimit | undefined
+}
+
+/** Whether views of this kind contain whole entries with their revisions. */
+export const isExact = (kind: ViewKind | ExactKind): kind is ExactKind => exactKinds.some(one => one === kind)
+
+/** @throws MusterError CLUSTER_MESSAGE */
+export function readViewStreamRequest(body: unknown): ViewStreamRequest {
+  const wants = new MessageReader(body, 'a view request')
+  return {
+    stream: wants.text('stream'),
+    datacenter: wants.optionalText('datacenter') ?? '',
+    add: wants.list('add', maxViews, readViewRequest),
+    remove: wants.list('remove', maxViews, readViewRequest),
+    pace: wants.has('pace') ? readRateLimit(wants.object('pace')) : undefined,
+  }
+}
+
+function readRateLimit(pace: MessageReader): ViewRateLimit {
+  const [rate, burst] = [pace.number('rate'), pace.number('burst')]
+  if (rate <= 0 || burst < 1) throw malformed('the view rate limit must be greater than 0')
+  return { rate, burst }
+}
+
+/** @throws MusterError CLUSTER_MESSAGE */
+export function readUpdate(value: unknown): ViewUpdate {
+  const update = new MessageReader(value, 'a view')
+  const { token: _none, ...id } = readViewRequest(value)
+  const want = { ...id, isFiltered: update.has('filtered') }
+  if (update.has('refused'))
+    return { ...want, from: undefined, isRefused: update.flag('refused'), rows: [], remove: [] }
+  if (!update.has('rows')) throw malformed('a view has no rows')
+  const rows = update.list('rows', maxRows, row => readRow(row, isExact(want.kind)))
+  if (!update.has('from')) return { ...want, from: undefined, isRefused: false, rows, remove: [] }
+  return {
+    ...want,
+    from: update.number('from'),
+    isRefused: false,
+    rows,
+    remove: update.list('remove', maxRows, readKey),
+  }
+}
+
+function readRow(value: unknown, exact: boolean): ViewRow {
+  const [key, text, created, modified] = Array.isArray(value) ? (value as readonly unknown[]) : []
+  if (typeof key !== 'string' || typeof text !== 'string') throw malformed('a view row is missing its key or value')
+  if (!exact) return [key, text]
+  if (typeof created === 'number' && typeof modified === 'number') return [key, text, created, modified]
+  throw malformed('a view row is missing its revisions')
+}
+
+function readKey(value: unknown): string {
+  if (typeof value === 'string') return value
+  throw malformed('a row key is not a string')
+}
+
+function readViewRequest(value: unknown): ViewRequest {
+  const {
+    kind,
+    name,
+    index,
+    rights = noFingerprint,
+    token = '',
+  } = (value ?? {}) as Partial<Record<keyof ViewRequest, unknown>>
+  const known = [...viewKinds, ...exactKinds].find(one => one === kind)
+  if (known === undefined || typeof name !== 'string' || name.length > maxNameLength || typeof index !== 'number') {
+    throw malformed('a view has a missing or invalid kind, name or index')
+  }
+  if (typeof rights !== 'string' || typeof token !== 'string')
+    throw malformed('the fingerprint or token of a view is not a string')
+  return { kind: known, name, index, rights, token }
+}
+
+const malformed = (message: string): MusterError =>
+  new MusterError('CLUSTER_MESSAGE', message, {
+    status: 400,
+    hint: 'the other agent may be running a different version',
+  })

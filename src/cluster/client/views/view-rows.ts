@@ -1,0 +1,238 @@
+import { unfiltered, type ResultFilter } from '../../../acl/policy/index.js'
+import { sameName } from '../../../lib/text/same-name.js'
+import {
+  checkKey,
+  encodeCheck,
+  encodeNode,
+  encodeService,
+  nodeKey,
+  serviceKey,
+  type CatalogReads,
+  type Check,
+  type Instance,
+  type Node,
+  type Service,
+  type Topic,
+} from '../../../catalog/index.js'
+import { isExact, noFingerprint, type ViewId } from './view-messages.js'
+
+/** A view's rows by store key, each as the JSON of a {@link ViewRow}. */
+export type EncodedRows = ReadonlyMap<string, string>
+
+interface Entries {
+  readonly nodes: readonly Node[]
+  readonly services: readonly Service[]
+  readonly checks: readonly Check[]
+}
+
+/**
+ * Returns the current rows of a view that pass the result filter. An unchanged entry yields the same string instance.
+ */
+export function rowsOf(
+  catalog: CatalogReads,
+  { kind, name }: Pick<ViewId, 'kind' | 'name'>,
+  sight: ResultFilter = unfiltered,
+): EncodedRows {
+  if (kind === 'names')
+    return new Map(sight.of(catalog.services.names(), one => sight.sees('service', one.name)).map(namesRow))
+  const all = entriesOf(catalog, kind, name, node => sight.sees('node', node.node))
+  const nodes = sight.of(all.nodes, one => sight.sees('node', one.node))
+  const services = sight.of(all.services, one => sight.seesInstance(one.node, one.name))
+  const checks = sight.of(all.checks, one => sight.seesCheck(one))
+  const as = isExact(kind) ? exact : reduced
+  const rows = new Map<string, string>()
+  for (const node of nodes) rows.set(...as.node(node))
+  for (const service of services) rows.set(...as.service(service))
+  for (const check of checks) rows.set(...as.check(check))
+  return rows
+}
+
+function entriesOf(
+  catalog: CatalogReads,
+  kind: Exclude<ViewId['kind'], 'names'>,
+  name: string,
+  isVisible: (node: Node) => boolean,
+): Entries {
+  switch (kind) {
+    case 'service':
+    case 'instances':
+      return ofInstances(catalog.health.instances(name))
+    case 'checks':
+      return { ...nothing, checks: catalog.checks.ofService(name) }
+    case 'nodes':
+      return { ...nothing, nodes: catalog.nodes.all() }
+    case 'node': {
+      // One node below the name is enough for DNS to tell an empty non-terminal from a missing name.
+      const node = catalog.nodes.find(name) ?? catalog.nodes.below(name).find(isVisible)
+      return node === undefined ? nothing : { ...nothing, nodes: [node] }
+    }
+    case 'node-entries': {
+      const node = catalog.nodes.find(name)
+      if (node === undefined) return nothing
+      return {
+        nodes: [node],
+        services: catalog.services.ofNode(node.node),
+        checks: catalog.checks.ofNode(node.node),
+      }
+    }
+    case 'address': {
+      const services = catalog.services.at(name).slice(0, maxOfAddress)
+      const owners = services.flatMap(service => catalog.nodes.find(service.node) ?? [])
+      return { ...nothing, nodes: [...catalog.nodes.at(name).slice(0, maxOfAddress), ...owners], services }
+    }
+  }
+}
+
+/** The topic of a view. Addresses have no topics of their own, so those views use the whole tables. */
+export function topicOf(catalog: CatalogReads, { kind, name }: Pick<ViewId, 'kind' | 'name'>): Topic {
+  switch (kind) {
+    case 'service':
+    case 'instances':
+      return catalog.health.topics.instances(name)
+    case 'checks':
+      return catalog.checks.topics.ofService(name)
+    case 'nodes':
+      return catalog.nodes.topics.all()
+    case 'names':
+      return catalog.services.topics.names()
+    case 'node-entries':
+      return catalog.nodes.topics.one(name)
+    case 'node': {
+      const node = catalog.nodes.find(name)
+      return node !== undefined && sameName(node.node, name)
+        ? catalog.nodes.topics.one(node.node)
+        : catalog.nodes.topics.all()
+    }
+    case 'address':
+      return catalog.topics.all()
+  }
+}
+
+const nothing: Entries = { nodes: [], services: [], checks: [] }
+
+/** Maximum nodes and services per address. A reverse lookup returns only the first name. */
+const maxOfAddress = 4
+
+const ofInstances = (instances: readonly Instance[]): Entries => ({
+  nodes: instances.map(({ node }) => node),
+  services: instances.map(({ service }) => service),
+  checks: instances.flatMap(({ checks }) => checks),
+})
+
+/** Encodes a full snapshot of a view. */
+export const snapshotLine = (id: ViewId, index: number, rows: EncodedRows, isFiltered: boolean): Buffer =>
+  Buffer.from(`{${idText(id)}${filteredText(isFiltered)},"rows":[${[...rows.values()].join()}],"index":${index}}\n`)
+
+/** Encodes the changes in a view between two indexes. */
+export const changeLine = (
+  id: ViewId,
+  { from, to }: { readonly from: number; readonly to: number },
+  {
+    put,
+    remove,
+    isFiltered,
+  }: { readonly put: readonly string[]; readonly remove: readonly string[]; readonly isFiltered: boolean },
+): Buffer =>
+  Buffer.from(
+    `{${idText(id)}${filteredText(isFiltered)},"from":${from},"rows":[${put.join()}],"remove":${JSON.stringify(remove)},"index":${to}}\n`,
+  )
+
+const filteredText = (isFiltered: boolean): string => (isFiltered ? ',"filtered":true' : '')
+
+const idText = ({ kind, name, rights }: ViewId): string =>
+  `"kind":${JSON.stringify(kind)},"name":${JSON.stringify(name)}${rights === noFingerprint ? '' : `,"rights":${JSON.stringify(rights)}`}`
+
+/** Returns the rows that changed between two states of a view, and the keys that were removed. */
+export function difference(
+  before: EncodedRows,
+  after: EncodedRows,
+): { readonly put: readonly string[]; readonly remove: readonly string[] } {
+  const put: string[] = []
+  for (const [key, text] of after) if (before.get(key) !== text) put.push(text)
+  const remove = [...before.keys()].filter(key => !after.has(key))
+  return { put, remove }
+}
+
+type Encoded = readonly [key: string, text: string]
+
+/**
+ * Memoizes row encoding. Catalog rows are immutable and appear in several views.
+ * @returns a function that yields the row's key and the JSON of a {@link ViewRow}
+ */
+function encodedOnce<Row extends object>(
+  keyOf: (row: Row) => string,
+  encode: (row: Row) => Uint8Array,
+  revisionsOf: (row: Row) => readonly number[],
+): (row: Row) => Encoded {
+  const known = new WeakMap<Row, Encoded>()
+  return row => {
+    let encoded = known.get(row)
+    if (encoded === undefined) {
+      const key = keyOf(row)
+      encoded = [key, JSON.stringify([key, decoder.decode(encode(row)), ...revisionsOf(row)])]
+      known.set(row, encoded)
+    }
+    return encoded
+  }
+}
+
+const decoder = new TextDecoder()
+
+const keyOfService = ({ node, id }: Service): string => serviceKey(node, id)
+const keyOfCheck = ({ node, id }: Check): string => checkKey(node, id)
+const revisionsOf = ({ created, modified }: Node | Service | Check): readonly number[] => [created, modified]
+const noRevisions = (): readonly number[] => []
+
+const exact = {
+  node: encodedOnce<Node>(({ node }) => nodeKey(node), encodeNode, revisionsOf),
+  service: encodedOnce<Service>(keyOfService, encodeService, revisionsOf),
+  check: encodedOnce<Check>(keyOfCheck, encodeCheck, revisionsOf),
+}
+
+/** Encoders that omit the fields DNS does not need. */
+const reduced = {
+  node: encodedOnce<Node>(({ node }) => nodeKey(node), encodeNode, noRevisions),
+  service: encodedOnce<Service>(keyOfService, service => encodeService({ ...service, meta: null }), noRevisions),
+  check: encodedOnce<Check>(
+    keyOfCheck,
+    ({ node, id, name, status, serviceId, serviceName, serviceTags, type }) =>
+      encodeCheck({
+        node,
+        id,
+        name,
+        status,
+        notes: '',
+        output: '',
+        serviceId,
+        serviceName,
+        serviceTags,
+        type,
+        definition: {},
+      }),
+    noRevisions,
+  ),
+}
+
+/**
+ * Encodes a service name and its tags as one instance on the invalid node name '', which yields the same service list
+ * on the client.
+ */
+const namesRow = encodedOnce<ReturnType<CatalogReads['services']['names']>[number]>(
+  ({ name }) => serviceKey('', name),
+  ({ name, tags }) =>
+    encodeService({
+      node: '',
+      id: name,
+      name,
+      kind: '',
+      tags: [...tags],
+      address: '',
+      taggedAddresses: null,
+      meta: null,
+      port: 0,
+      socketPath: '',
+      weights: { passing: 1, warning: 1 },
+      enableTagOverride: false,
+    }),
+  () => [0, 0],
+)

@@ -1,0 +1,58 @@
+import type { ExactKind, ViewedCatalog, ViewKind } from '../../../catalog/index.js'
+import type { Clock } from '../../../lib/async/clock.js'
+import type { RpcClient } from '../../rpc/index.js'
+import type { Logger } from '../../../lib/telemetry/index.js'
+import type { Candidates } from '../upstreams.js'
+import type { ViewRateLimit } from './view-rate-limit.js'
+import type { ViewStore } from './view-store.js'
+
+export interface ViewsOptions {
+  readonly rpc: Pick<RpcClient, 'call' | 'stream'>
+  /** The servers to stream from: LAN addresses for this datacenter, WAN addresses for another. */
+  readonly servers: Candidates
+  /** The datacenter to request views of, if it is not the servers' own. */
+  readonly datacenter?: string
+  /** Returns the token for the views in {@link Views.store}; '' for anonymous. Called for each view request. */
+  readonly token?: () => string
+  readonly clock: Clock
+  readonly log: Logger
+  /** Returns the per-view rate limit for changes; none if omitted. Called when a stream opens. */
+  readonly pace?: () => ViewRateLimit | undefined
+  /** Maximum cached views. Defaults to 16,384. */
+  readonly maxViews?: number
+  /** Maximum cached views of whole entries, which use more memory. Defaults to 4,096. */
+  readonly maxExactViews?: number
+}
+
+/** A view of whole entries, with its own catalog. */
+export interface ExactView {
+  readonly catalog: ViewedCatalog
+  /** See {@link Views.ready}. */
+  readonly ready: true | Promise<boolean>
+}
+
+/**
+ * Live views of the services and nodes that clients have recently queried. They keep their last contents while no
+ * server is reachable.
+ */
+export interface Views {
+  /** The store to open a catalog on. */
+  readonly store: ViewStore
+  /**
+   * Returns true if the view is cached. Otherwise requests it and returns a promise that resolves to true when it
+   * arrives, or to false if it is not available in time.
+   */
+  ready(kind: ViewKind, name: string): true | Promise<boolean>
+  /**
+   * Returns a view of whole entries for an ACL fingerprint, requesting it if it is not cached. Each has its own
+   * catalog, because views reflect different points in time.
+   * @param token any token with that fingerprint
+   */
+  exact(kind: ExactKind, name: string, rights: string, token: string): ExactView
+  /** Milliseconds since the views were last known to be current; 0 while a stream is open or no view is needed. */
+  age(): number
+  readonly size: number
+  /** Reopens the stream to apply a new rate limit or token. */
+  renew(): void
+  close(): void
+}

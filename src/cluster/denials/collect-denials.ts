@@ -1,0 +1,60 @@
+import { mergeDenials, type DenialTracker, type DenialsByAccessor } from '../../acl/policy/index.js'
+import type { MemberRecord } from '../../catalog/index.js'
+import type { Clock } from '../../lib/async/clock.js'
+import type { RpcClient } from '../rpc/index.js'
+import { lanAddress } from '../addresses.js'
+import { readDenialsByToken, denialMethods } from './denial-messages.js'
+
+/** ACL denials on all agents of a datacenter in the last hour. */
+export interface CollectedDenials {
+  readonly refused: DenialsByAccessor
+  /** Names of the servers that did not respond. */
+  readonly unanswered: readonly string[]
+}
+
+export interface CollectDenialsDeps {
+  readonly own: Pick<DenialTracker, 'recent'>
+  /**
+   * All servers of the datacenter, including this one, from the records they wrote themselves: any agent can claim to
+   * be a server.
+   */
+  readonly servers: () => readonly Pick<MemberRecord, 'info' | 'state'>[]
+  /** This server's ID. */
+  readonly id: string
+  readonly rpc: Pick<RpcClient, 'call'>
+  readonly clock: Clock
+}
+
+/** Per-server timeout in ms. Short because a user is waiting. */
+const timeoutMs = 2000
+
+/**
+ * Merges the denials known to all servers, including those reported by their client agents.
+ * @param accessor the token to query, or undefined for all tokens
+ */
+export async function collectDenials(
+  { own, servers, id, rpc, clock }: CollectDenialsDeps,
+  accessor: string | undefined,
+): Promise<CollectedDenials> {
+  const unanswered: string[] = []
+  const ask = async ({ info, state }: Pick<MemberRecord, 'info' | 'state'>): Promise<DenialsByAccessor> => {
+    try {
+      if (state !== 'failed') {
+        const body = accessor === undefined ? {} : { accessor }
+        const answer = await rpc.call(lanAddress(info), denialMethods.list, body, { timeout: timeoutMs })
+        return readDenialsByToken(answer, clock.now())
+      }
+    } catch {
+      // The caller does not need the cause: it affects every request to that server.
+    }
+    unanswered.push(info.name)
+    return new Map()
+  }
+  const others = servers().filter(({ info, state }) => info.id !== id && state !== 'left')
+  const lists = await Promise.all(others.map(ask))
+  const refused = mergeDenials([own.recent(), ...lists], () => clock.now())
+  return {
+    refused: accessor === undefined ? refused : new Map([...refused].filter(([holder]) => holder === accessor)),
+    unanswered: unanswered.sort(),
+  }
+}

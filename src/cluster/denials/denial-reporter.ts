@@ -1,0 +1,90 @@
+import { DenialHistory, type DenialRecord } from '../../acl/policy/index.js'
+import type { Clock, Timer } from '../../lib/async/clock.js'
+import { retryDelay } from '../../lib/async/retry-delay.js'
+import { isUnreachable } from '../rpc/index.js'
+import type { ServerPool } from '../client/server-pool.js'
+import { denialMethods, encodeDenials } from './denial-messages.js'
+
+export interface DenialReporterDeps {
+  readonly pool: Pick<ServerPool, 'call'>
+  /** Returns the secret of a token used on this agent, or undefined if it is not cached. */
+  readonly secretOf: (accessor: string) => string | undefined
+  readonly clock: Clock
+}
+
+/**
+ * Delay between reports, in ms. The first is sent quickly, for an operator investigating a failure. With repeated
+ * denials, each of possibly thousands of agents backs off to two reports a minute.
+ */
+const pauseMs = { min: 100, max: 30_000 }
+/** The backoff resets after this many intervals without a denial. */
+const quietPauses = 10
+
+/**
+ * Reports this agent's ACL denials to a server, so that they can be queried centrally. Each report is sent with the
+ * denied token and contains the denials since the previous report.
+ */
+export class DenialReporter {
+  readonly #deps: DenialReporterDeps
+  #waiting: DenialHistory
+  #timer: Timer | undefined
+  /** Reports since the last backoff reset, and the monotonic time at which the latest was due. */
+  #reports = 0
+  #last = -Infinity
+  #closed = false
+
+  constructor(parts: DenialReporterDeps) {
+    this.#deps = parts
+    this.#waiting = this.#empty()
+  }
+
+  /** Queues a denial for the next report. */
+  readonly add = (accessor: string, refusal: DenialRecord): void => {
+    this.#waiting.add(accessor, refusal)
+    this.#schedule()
+  }
+
+  close(): void {
+    this.#closed = true
+    this.#timer?.cancel()
+  }
+
+  #empty(): DenialHistory {
+    return new DenialHistory(() => this.#deps.clock.now())
+  }
+
+  #schedule(): void {
+    if (this.#timer !== undefined || this.#closed) return
+    const { clock } = this.#deps
+    const quiet = clock.monotonic() - this.#last
+    this.#reports = quiet > quietPauses * retryDelay(pauseMs, this.#reports) ? 1 : this.#reports + 1
+    const pause = retryDelay(pauseMs, this.#reports)
+    this.#last = clock.monotonic() + pause
+    this.#timer = clock.after(pause, () => {
+      void this.#report().then(() => {
+        this.#timer = undefined
+        if (this.#waiting.recent().size > 0) this.#schedule()
+      })
+    })
+  }
+
+  /** Sends the queued denials. They stay queued if no server is reachable. */
+  async #report(): Promise<void> {
+    const { pool, secretOf, clock } = this.#deps
+    const waiting = this.#waiting.recent()
+    this.#waiting = this.#empty()
+    let isReached = true
+    for (const [accessor, refused] of waiting) {
+      const token = secretOf(accessor)
+      if (token === undefined) continue
+      try {
+        const body = { refused: encodeDenials(refused, clock.now()) }
+        if (isReached) await pool.call(denialMethods.report, body, { token })
+      } catch (error) {
+        // Do not retry a report that a server rejected.
+        if (isUnreachable(error)) isReached = false
+      }
+      if (!isReached) for (const refusal of refused) this.#waiting.add(accessor, refusal)
+    }
+  }
+}

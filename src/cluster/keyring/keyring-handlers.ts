@@ -1,0 +1,36 @@
+import type { RpcServer } from '../rpc/index.js'
+import type { Keyring } from '../../lib/tls/index.js'
+import { keyringMethods, keyringRequirements, readChange, type HeldKeys, type KeyChange } from './keyring-messages.js'
+
+/** Returns an agent's keys as they are reported to a server. */
+export const heldKeys = ({ keys }: Keyring): HeldKeys => keys.map(({ id, text }) => ({ id, text }))
+
+/**
+ * Applies a change to this agent's keyring.
+ * @throws MusterError with the reason if it cannot
+ */
+export function changeKeyring(keyring: Keyring, change: KeyChange): void {
+  if (change.change === 'install') keyring.install(change.key)
+  else keyring[change.change](change.id)
+}
+
+/** Registers the RPCs that let servers list and change this agent's keys. */
+export function registerKeyringHandlers(server: Pick<RpcServer, 'handle'>, keyring: Keyring): void {
+  server.handle(keyringMethods.list, keyringRequirements, () => Promise.resolve({ keys: heldKeys(keyring) }))
+  server.handle(keyringMethods.change, keyringRequirements, body => {
+    changeKeyring(keyring, readChange(body))
+    return Promise.resolve({ keys: heldKeys(keyring) })
+  })
+}
+
+/**
+ * Registers the keyring RPCs for an agent that has no keys and gets its certificates from servers.
+ * @param changed called when the other agents change their keys
+ */
+export function registerKeylessHandlers(server: Pick<RpcServer, 'handle'>, changed: () => void): void {
+  server.handle(keyringMethods.list, keyringRequirements, () => Promise.resolve({ keys: [] }))
+  server.handle(keyringMethods.change, keyringRequirements, () => {
+    changed()
+    return Promise.resolve({ keys: [] })
+  })
+}

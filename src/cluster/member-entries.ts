@@ -1,0 +1,29 @@
+import type { MemberRecord } from '../catalog/index.js'
+import { compareText } from '../lib/text/text-order.js'
+import type { AgentInfo, Member, MemberStatus } from './types.js'
+
+/** Returns a member's entry in the LAN pool, with its cluster port. */
+export const lanMember = (info: AgentInfo, tags: Readonly<Record<string, string>>, status: MemberStatus): Member => ({
+  name: info.name,
+  id: info.id,
+  address: info.address,
+  port: info.ports.lan,
+  status,
+  tags,
+})
+
+/** Returns a server's entry in the WAN pool. */
+export const wanMember = (info: AgentInfo, tags: Readonly<Record<string, string>>, status: MemberStatus): Member => ({
+  name: `${info.name}.${info.datacenter}`,
+  id: info.id,
+  address: info.wanAddress,
+  port: info.ports.wan,
+  status,
+  tags,
+})
+
+export const byName = (a: Member, b: Member): number => compareText(a.name, b.name) || compareText(a.id, b.id)
+
+/** Picks among records with the same name: a member that has not left, or else the newest record. */
+export const preferredRecord = (records: readonly MemberRecord[]): MemberRecord | undefined =>
+  [...records].sort((a, b) => Number(a.state === 'left') - Number(b.state === 'left') || b.modified - a.modified)[0]

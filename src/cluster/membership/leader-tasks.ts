@@ -1,0 +1,66 @@
+import type { Clock, Timer } from '../../lib/async/clock.js'
+import type { Logger } from '../../lib/telemetry/index.js'
+import type { Election } from './election.js'
+import type { LeaderTask } from './types.js'
+
+/** Leadership poll interval in milliseconds, which bounds the delay after a leader change. */
+const interval = 250
+
+/** Starts the leader tasks when this server becomes the leader, and stops them when it loses leadership. */
+export class LeaderTasks {
+  readonly #election: Election
+  readonly #tasks: readonly LeaderTask[]
+  readonly #ready: () => boolean
+  readonly #clock: Clock
+  readonly #log: Logger
+  #active: { close(): void }[] | undefined
+  #timer: Timer | undefined
+
+  /** @param parts `ready` returns whether the catalog is loaded */
+  constructor(parts: {
+    readonly election: Election
+    readonly duties: readonly LeaderTask[]
+    readonly ready: () => boolean
+    readonly clock: Clock
+    readonly log: Logger
+  }) {
+    this.#election = parts.election
+    this.#ready = parts.ready
+    this.#tasks = parts.duties
+    this.#clock = parts.clock
+    this.#log = parts.log
+  }
+
+  /** Whether this server is currently running the leader tasks. */
+  get active(): boolean {
+    return this.#active !== undefined && this.#election.self
+  }
+
+  start(): void {
+    this.#poll()
+  }
+
+  close(): void {
+    this.#timer?.cancel()
+    this.#stopTasks()
+  }
+
+  #poll(): void {
+    if (this.#election.self && this.#active === undefined && this.#ready()) {
+      this.#log.info('cluster leadership acquired')
+      this.#active = this.#tasks.map(begin => begin())
+    } else if (!this.#election.self && this.#active !== undefined) {
+      this.#log.info('cluster leadership lost')
+      this.#stopTasks()
+    }
+    if (this.#active !== undefined && this.#election.settled) return
+    this.#timer = this.#clock.after(interval, () => {
+      this.#poll()
+    })
+  }
+
+  #stopTasks(): void {
+    for (const duty of this.#active ?? []) duty.close()
+    this.#active = undefined
+  }
+}

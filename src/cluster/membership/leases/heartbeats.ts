@@ -1,0 +1,201 @@
+import {
+  memberAlive,
+  type AgentInfo,
+  type Catalog,
+  type LeaseMark,
+  type MemberArrival,
+  type MemberRecord,
+} from '../../../catalog/index.js'
+import type { Clock } from '../../../lib/async/clock.js'
+import type { Duration } from '../../../lib/time/duration.js'
+import { MusterError, errorMessage } from '../../../lib/errors.js'
+import { jittered } from '../../../lib/async/jittered.js'
+import { sameData } from '../../../lib/data/plain-data.js'
+import type { LeaseId, Revision } from '../../../store/index.js'
+import type { Logger } from '../../../lib/telemetry/index.js'
+import { delayToSlot } from '../../heartbeat-slots.js'
+import { consulService } from '../consul-service.js'
+import { LeaseGroups } from './lease-groups.js'
+import { heartbeatInterval, heartbeatJitter, leaseStays, leaseTtl } from './lease-ttl.js'
+import { LostConnections } from './lost-connections.js'
+import type { Heartbeat } from '../types.js'
+
+export interface HeartbeatDeps {
+  readonly catalog: Catalog
+  /** Whether a member counts as alive without a lease. */
+  readonly countsAsAlive: (id: string) => boolean
+  /** The ID of this server, recorded as the lease holder. */
+  readonly holder: string
+  /** Whether a client agent responds on its cluster port. */
+  readonly answers: (agent: AgentInfo) => Promise<boolean>
+  readonly log: Logger
+  readonly clock: Clock
+  /** Returns a value in [0, 1). */
+  readonly random: () => number
+}
+
+/** Maximum number of members in a datacenter. More indicates a mistake or an attack. */
+const maxMembers = 50_000
+
+/**
+ * Processes heartbeats. Each one renews the member's lease, whichever server receives it. Servers have their own
+ * leases, and client agents share the leases of the server they send heartbeats to. Only changes are written: a member
+ * joins, returns, moves to another server or changes its data.
+ */
+export class Heartbeats {
+  readonly #deps: HeartbeatDeps
+  readonly #inFlight = new Map<string, Promise<Duration>>()
+  /** For each member record, the revision at which a heartbeat last had nothing to write. */
+  readonly #inSyncAt = new WeakMap<MemberRecord, Revision>()
+  readonly #groups: LeaseGroups
+  readonly #lost: LostConnections
+
+  constructor(parts: HeartbeatDeps) {
+    this.#deps = parts
+    this.#groups = new LeaseGroups(parts)
+    this.#lost = new LostConnections({ ...parts, groups: this.#groups })
+  }
+
+  /**
+   * Processes a heartbeat and resolves with the member's TTL. Rejects with the errors of {@link memberAlive} and of the
+   * store.
+   */
+  beat(beat: Heartbeat): Promise<Duration> {
+    const { id } = beat.info
+    // A member retries if a heartbeat is slow, so give both the same result.
+    const before = this.#inFlight.get(id)
+    if (before !== undefined) return before
+    const done = this.#beat(beat).finally(() => {
+      this.#inFlight.delete(id)
+    })
+    this.#inFlight.set(id, done)
+    return done
+  }
+
+  /** Returns the milliseconds until the next heartbeat of a client agent with this TTL. */
+  dueIn(ttl: Duration): number {
+    const { catalog, clock, random } = this.#deps
+    const wanted = jittered(heartbeatInterval(ttl), heartbeatJitter, random())
+    return delayToSlot(wanted, clock.monotonic(), catalog.members.count)
+  }
+
+  /** Registers a member that is alive without a lease. */
+  async arrive(beat: Heartbeat): Promise<void> {
+    const { catalog } = this.#deps
+    const known = catalog.members.get(beat.info.id)
+    const { result } = await catalog.execute(memberAlive(this.#arrival(beat)))
+    if (result) this.#announce(beat, known?.state)
+  }
+
+  /** Reports that a node's agent dropped its event long poll to this server. */
+  connectionLost(node: string): void {
+    this.#lost.lost(node)
+  }
+
+  /** Stops tracking this server's members. They have the rest of their lease to reach another server. */
+  close(): void {
+    this.#lost.close()
+    this.#groups.close()
+  }
+
+  async #beat(beat: Heartbeat): Promise<Duration> {
+    const { catalog, random } = this.#deps
+    if (!catalog.loaded) await catalog.barrier()
+    const members = catalog.members.count
+    const due = leaseTtl(members)
+    const { id } = beat.info
+    const mark = catalog.aliveMarks.get(id)
+    const ttl = mark !== undefined && leaseStays(mark.ttl, due, random()) ? mark.ttl : due
+    const known = catalog.members.get(id)
+    if (known === undefined && members >= maxMembers) {
+      throw new MusterError(
+        'CLUSTER_FULL',
+        `the datacenter has ${members} members, at most ${maxMembers} are allowed`,
+        { status: 503 },
+      )
+    }
+    const kept = mark?.ttl === ttl && (await this.#renewLease(beat, mark, known))
+    if (kept && this.#isStillInSync(beat)) return ttl
+    const arrival = this.#arrival(beat)
+    const plan = memberAlive(arrival)(catalog)
+    if (kept && 'result' in plan && plan.then.length === 0) {
+      if (known !== undefined) this.#inSyncAt.set(known, catalog.revision)
+      return ttl
+    }
+    // Throw any rejection before a lease is granted.
+    if (kept || 'refusal' in plan) await catalog.execute(memberAlive(arrival))
+    if (!kept) {
+      if (beat.info.server) await this.#grantOwnLease(arrival, ttl, known?.info.server === true ? mark : undefined)
+      else await this.#grantSharedLease(arrival, ttl)
+    }
+    this.#announce(beat, known?.state)
+    return ttl
+  }
+
+  /** Whether the member, its record and its node are unchanged since a heartbeat that had nothing to write. */
+  #isStillInSync({ info, tags }: Heartbeat): boolean {
+    const { members, nodes } = this.#deps.catalog
+    const record = members.get(info.id)
+    return (
+      record !== undefined
+      && nodes.topics.one(info.name).index <= (this.#inSyncAt.get(record) ?? 0)
+      && sameData(record.info, info)
+      && sameData(record.tags, tags)
+    )
+  }
+
+  /** Renews the member's current lease. Resolves with false if this heartbeat cannot use it. */
+  #renewLease({ info }: Heartbeat, mark: LeaseMark, known: MemberRecord | undefined): Promise<boolean> {
+    if (!info.server) return this.#groups.heard(info.id, mark)
+    // A server that was previously a client agent still has a shared lease.
+    return known?.info.server === true ? this.#deps.catalog.keepAlive(mark.lease, mark.ttl) : Promise.resolve(false)
+  }
+
+  async #grantSharedLease(arrival: MemberArrival, ttl: Duration): Promise<void> {
+    const { catalog, holder } = this.#deps
+    const lease = await this.#groups.enter(arrival.info.id, ttl)
+    await catalog.execute(memberAlive({ ...arrival, mark: { lease, ttl, holder } }))
+  }
+
+  /** @param mark the marker of the lease being replaced */
+  async #grantOwnLease(arrival: MemberArrival, ttl: Duration, mark: LeaseMark | undefined): Promise<void> {
+    const { catalog, holder } = this.#deps
+    const lease = await catalog.lease(ttl)
+    try {
+      await catalog.execute(memberAlive({ ...arrival, mark: { lease, ttl, holder } }))
+    } catch (error) {
+      await this.#revoke(lease, ttl)
+      throw error
+    }
+    if (mark !== undefined) await this.#revoke(mark.lease, mark.ttl)
+  }
+
+  /** An unused lease expires on its own. */
+  async #revoke(lease: LeaseId, ttl: Duration): Promise<void> {
+    try {
+      await this.#deps.catalog.revoke(lease, ttl)
+    } catch (error) {
+      this.#deps.log.debug('failed to revoke an unused lease', { error: errorMessage(error) })
+    }
+  }
+
+  #arrival({ info, tags }: Heartbeat): MemberArrival {
+    const service = consulService(info)
+    return {
+      info,
+      tags,
+      countsAsAlive: this.#deps.countsAsAlive,
+      now: this.#deps.clock.now(),
+      ...(service !== undefined && { service }),
+    }
+  }
+
+  #announce({ info: { name, id, address } }: Heartbeat, before: string | undefined): void {
+    if (before === 'alive') return
+    this.#deps.log.debug(before === undefined ? 'a member has joined' : 'a member is back', {
+      node: name,
+      id,
+      address,
+    })
+  }
+}

@@ -1,0 +1,252 @@
+import { expireAliveMarks, type Catalog, type LeaseMark } from '../../../catalog/index.js'
+import type { Clock, Timer } from '../../../lib/async/clock.js'
+import { milliseconds, type Duration } from '../../../lib/time/duration.js'
+import { MusterError, errorMessage } from '../../../lib/errors.js'
+import type { LeaseId, Revision } from '../../../store/index.js'
+import type { Logger } from '../../../lib/telemetry/index.js'
+
+export interface LeaseGroupsDeps {
+  readonly catalog: Catalog
+  readonly clock: Clock
+  readonly log: Logger
+}
+
+/**
+ * Client agents that send heartbeats to this server share one lease per TTL. The server renews it for all of them, so a
+ * heartbeat costs no store operation, and deletes the liveness markers of agents that stay silent for the TTL. If the
+ * server stops, the lease expires, but by then its agents have moved to the leases of other servers.
+ */
+export class LeaseGroups {
+  readonly #deps: LeaseGroupsDeps
+  readonly #groups = new Map<Duration, Promise<LeaseGroup>>()
+  readonly #open = new Map<LeaseId, LeaseGroup>()
+  #closed = false
+
+  constructor(parts: LeaseGroupsDeps) {
+    this.#deps = parts
+  }
+
+  /**
+   * Records a heartbeat. Returns false if the member is not under one of this server's leases. Rejects if the lease's
+   * state cannot be determined.
+   */
+  async heard(id: string, { lease }: LeaseMark): Promise<boolean> {
+    return (await this.#open.get(lease)?.heard(id)) ?? false
+  }
+
+  /** Adds a member to the group for this TTL and returns the lease for its liveness marker. */
+  async enter(id: string, ttl: Duration): Promise<LeaseId> {
+    while (!this.#closed) {
+      const group = await (this.#groups.get(ttl) ?? this.#begin(ttl))
+      if (group.enter(id)) return group.lease
+    }
+    throw new MusterError('CLUSTER_CLOSED', 'the server is closing', { status: 503 })
+  }
+
+  /**
+   * Returns the time of the last heartbeat of a member under one of this server's leases. The milliseconds are
+   * comparable only with each other.
+   */
+  heardAt(id: string): number | undefined {
+    return this.#groupOf(id)?.heardAt(id)
+  }
+
+  /** Deletes a member's liveness marker early because it is known to be down. */
+  dismiss(id: string): void {
+    this.#groupOf(id)?.dismiss(id)
+  }
+
+  /** Stops renewing. Members have the rest of their lease to reach another server. */
+  close(): void {
+    this.#closed = true
+    for (const group of this.#open.values()) group.close()
+  }
+
+  #groupOf(id: string): LeaseGroup | undefined {
+    const mark = this.#deps.catalog.aliveMarks.get(id)
+    return mark && this.#open.get(mark.lease)
+  }
+
+  #begin(ttl: Duration): Promise<LeaseGroup> {
+    const forget = (): void => {
+      if (this.#groups.get(ttl) === begun) this.#groups.delete(ttl)
+    }
+    const begun = this.#deps.catalog.lease(lifeOf(ttl)).then(lease => {
+      const group = new LeaseGroup(this.#deps, lease, ttl, () => {
+        this.#open.delete(lease)
+        forget()
+      })
+      this.#open.set(lease, group)
+      if (this.#closed) group.close()
+      return group
+    })
+    this.#groups.set(ttl, begun)
+    begun.catch(forget)
+    return begun
+  }
+}
+
+/** The lease outlives its members' TTL so that they have time to find another server if this one stops. */
+const lifeOf = (ttl: Duration): Duration => milliseconds(ttl * 1.25)
+/** Number of lease renewals per TTL. */
+const renewals = 8
+/** Milliseconds to wait so that members that go silent together are handled in one batch. */
+const batchDelay = 100
+/**
+ * Heartbeats succeed without a renewal while the last one is younger than this fraction of the TTL. An agent that is
+ * rejected after that still has time to reach a server that is not partitioned.
+ */
+const certainShare = 1 / 4
+/** Number of liveness markers deleted per transaction. */
+const batch = 32
+
+/** The members that share one lease. */
+class LeaseGroup {
+  readonly lease: LeaseId
+  readonly #deps: LeaseGroupsDeps
+  readonly #ttl: Duration
+  readonly #ended: () => void
+  /** Each member's last heartbeat, in {@link #uptime} milliseconds, oldest first. */
+  readonly #heard = new Map<string, number>()
+  /** The liveness markers to delete: member ID to last modified revision. */
+  readonly #silent = new Map<string, Revision>()
+  /** When the last successful renewal was sent, in monotonic milliseconds. */
+  #renewed: number
+  #renewal: Promise<boolean> | undefined
+  /**
+   * Total milliseconds in which no heartbeat could be accepted because this server stalled or its store did not
+   * respond.
+   */
+  #downtime = 0
+  #timer: Timer | undefined
+  #isChecking = false
+  /** Whether markers are waiting to be deleted soon. */
+  #isHurried = false
+  #isOver = false
+
+  constructor(parts: LeaseGroupsDeps, lease: LeaseId, ttl: Duration, ended: () => void) {
+    this.#deps = parts
+    this.lease = lease
+    this.#ttl = ttl
+    this.#ended = ended
+    this.#renewed = parts.clock.monotonic()
+    this.#scheduleCheck(ttl / renewals)
+  }
+
+  /** Returns false if the group is closed. */
+  enter(id: string): boolean {
+    if (this.#isOver) return false
+    this.#silent.delete(id)
+    // Delete first to move the key to the end of the map's insertion order.
+    this.#heard.delete(id)
+    this.#heard.set(id, this.#uptime())
+    return true
+  }
+
+  /** Records a heartbeat. Returns false if the member is not in this group. */
+  async heard(id: string): Promise<boolean> {
+    if (!this.#heard.has(id)) return false
+    const certain = this.#deps.clock.monotonic() - this.#renewed < this.#ttl * certainShare
+    return (certain || (await this.#renew())) && this.#heard.has(id) && this.enter(id)
+  }
+
+  heardAt(id: string): number | undefined {
+    return this.#heard.get(id)
+  }
+
+  dismiss(id: string): void {
+    this.#fellSilent(id)
+    this.#isHurried = true
+    // A running check schedules the next one itself.
+    if (!this.#isChecking) this.#scheduleCheck(batchDelay)
+  }
+
+  close(): void {
+    this.#isOver = true
+    this.#timer?.cancel()
+  }
+
+  #uptime(): number {
+    return this.#deps.clock.monotonic() - this.#downtime
+  }
+
+  #scheduleCheck(ms: number): void {
+    this.#timer?.cancel()
+    this.#timer = this.#deps.clock.after(ms, () => {
+      void this.#check()
+    })
+  }
+
+  async #check(): Promise<void> {
+    this.#isChecking = true
+    this.#isHurried = false
+    let next = this.#ttl / renewals
+    try {
+      if (await this.#renew()) {
+        this.#findSilent()
+        await this.#deleteMarkers()
+        if (this.#heard.size === 0) await this.#end()
+        const [oldest = Number.POSITIVE_INFINITY] = this.#heard.values()
+        next = Math.max(batchDelay, Math.min(next, oldest + this.#ttl - this.#uptime()))
+      }
+    } catch (error) {
+      this.#deps.log.debug('failed to maintain the shared lease of client agents; retrying', {
+        error: errorMessage(error),
+      })
+    }
+    this.#isChecking = false
+    if (!this.#isOver) this.#scheduleCheck(this.#isHurried ? batchDelay : next)
+  }
+
+  /** Concurrent callers share one renewal. Returns false if the lease has expired, along with all its markers. */
+  #renew(): Promise<boolean> {
+    return (this.#renewal ??= this.#renewNow().finally(() => {
+      this.#renewal = undefined
+    }))
+  }
+
+  async #renewNow(): Promise<boolean> {
+    const { catalog, clock } = this.#deps
+    const begun = clock.monotonic()
+    if (!(await catalog.keepAlive(this.lease, lifeOf(this.#ttl)))) {
+      this.#over()
+      return false
+    }
+    this.#downtime += Math.max(0, begun - this.#renewed - this.#ttl * certainShare)
+    this.#renewed = begun
+    return true
+  }
+
+  #findSilent(): void {
+    for (const [id, at] of this.#heard) {
+      if (this.#uptime() - at < this.#ttl) return
+      this.#fellSilent(id)
+    }
+  }
+
+  #fellSilent(id: string): void {
+    this.#heard.delete(id)
+    const mark = this.#deps.catalog.aliveMarks.get(id)
+    // A member that moved to another server has a different lease.
+    if (mark?.lease === this.lease) this.#silent.set(id, mark.modified)
+  }
+
+  async #deleteMarkers(): Promise<void> {
+    for (const marks = [...this.#silent]; marks.length > 0;) {
+      const some = marks.splice(0, batch)
+      await this.#deps.catalog.execute(expireAliveMarks(new Map(some)))
+      for (const [id, modified] of some) if (this.#silent.get(id) === modified) this.#silent.delete(id)
+    }
+  }
+
+  /** Revokes the lease of an empty group. */
+  async #end(): Promise<void> {
+    this.#over()
+    await this.#deps.catalog.revoke(this.lease, lifeOf(this.#ttl))
+  }
+
+  #over(): void {
+    this.close()
+    this.#ended()
+  }
+}

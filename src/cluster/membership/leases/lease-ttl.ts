@@ -1,0 +1,33 @@
+import { milliseconds, type Duration } from '../../../lib/time/duration.js'
+
+/** The member TTL in a small cluster. */
+const minTtlMs = 8000
+/** Up to this many members, the cost of heartbeats is negligible. */
+const smallClusterSize = 128
+
+/**
+ * Returns how long a member's lease lasts without a heartbeat. It grows by one step each time the cluster doubles, to
+ * limit the heartbeat load on the servers.
+ */
+export const leaseTtl = (members: number): Duration =>
+  milliseconds(
+    members <= smallClusterSize ? minTtlMs : minTtlMs * (Math.ceil(Math.log2(members / smallClusterSize)) + 1),
+  )
+
+/** On average, one in this many heartbeats switches to a changed TTL. */
+const heartbeatsOfLease = 32
+
+/**
+ * Whether a member keeps its lease although the cluster size calls for another TTL. While the TTLs are within a factor
+ * of two, leases are replaced gradually. Replacing all at once would make each doubling of the cluster as expensive as
+ * joining all its members.
+ * @param random a value in [0, 1)
+ */
+export const leaseStays = (ttl: Duration, due: Duration, random: number): boolean =>
+  ttl === due || (ttl <= 2 * due && due <= 2 * ttl && random >= 1 / heartbeatsOfLease)
+
+/** Returns the heartbeat interval, which tolerates two lost heartbeats. */
+export const heartbeatInterval = (ttl: Duration): Duration => milliseconds(ttl / 3)
+
+/** Maximum jitter as a fraction of the heartbeat interval. */
+export const heartbeatJitter = 0.1

@@ -1,0 +1,56 @@
+import type { AgentInfo, Catalog } from '../../../catalog/index.js'
+import type { Clock, Timer } from '../../../lib/async/clock.js'
+import type { LeaseGroups } from './lease-groups.js'
+import { leaseTtl } from './lease-ttl.js'
+
+export interface LostConnectionsDeps {
+  readonly catalog: Catalog
+  readonly groups: LeaseGroups
+  /** Whether an agent responds on its cluster port. */
+  readonly answers: (agent: AgentInfo) => Promise<boolean>
+  readonly clock: Clock
+}
+
+/** How long an agent has to send a heartbeat after losing its connection: the TTL of a small cluster. */
+const gracePeriod = leaseTtl(0)
+
+/**
+ * Detects failed agents sooner than the long leases of a large cluster would. Each client agent holds an event long
+ * poll open to its server, which closes if the agent exits. A live agent then immediately sends a heartbeat to any
+ * server. One that sends none and does not respond to a probe has failed.
+ */
+export class LostConnections {
+  readonly #deps: LostConnectionsDeps
+  readonly #suspected = new Map<string, Timer>()
+
+  constructor(parts: LostConnectionsDeps) {
+    this.#deps = parts
+  }
+
+  /** Reports that the connection of a node's agent closed. */
+  lost(node: string): void {
+    const { catalog, groups, clock } = this.#deps
+    const agent = catalog.members.named(node).find(({ state }) => state === 'alive')?.info
+    if (agent === undefined || this.#suspected.has(agent.id)) return
+    const heard = groups.heardAt(agent.id)
+    const ttl = catalog.aliveMarks.get(agent.id)?.ttl ?? 0
+    // Agents under another server's lease are that server's responsibility.
+    if (heard === undefined || ttl <= gracePeriod) return
+    const timer = clock.after(gracePeriod, () => {
+      void this.#probe(agent, heard)
+    })
+    this.#suspected.set(agent.id, timer)
+  }
+
+  close(): void {
+    for (const timer of this.#suspected.values()) timer.cancel()
+    this.#suspected.clear()
+  }
+
+  async #probe(agent: AgentInfo, heard: number): Promise<void> {
+    const { groups, answers } = this.#deps
+    const isSilent = (): boolean => groups.heardAt(agent.id) === heard
+    if (isSilent() && !(await answers(agent)) && isSilent()) groups.dismiss(agent.id)
+    this.#suspected.delete(agent.id)
+  }
+}

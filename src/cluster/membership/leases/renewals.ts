@@ -1,0 +1,57 @@
+import type { Clock } from '../../../lib/async/clock.js'
+import type { Duration } from '../../../lib/time/duration.js'
+import { MusterError } from '../../../lib/errors.js'
+import type { RpcClient } from '../../rpc/index.js'
+import { pause } from '../../../lib/async/pause.js'
+import { memberMethods } from '../types.js'
+
+export interface RenewalDeps {
+  /** Whether this server is the leader. */
+  readonly here: () => boolean
+  /** Records the renewal of a session locally. */
+  readonly renewed: (id: string) => void
+  /** Returns the leader's cluster address, or '' if there is none. */
+  readonly steward: () => string
+  readonly client: RpcClient | undefined
+  readonly holdTimeout: Duration
+  readonly clock: Clock
+}
+
+/** The delay between attempts and the timeout of each, in milliseconds. */
+const pace = { between: 200, attempt: 2000 }
+
+/**
+ * Forwards a session renewal to the current leader, which expires sessions. Rejects with STORE_NO_LEADER if there is no
+ * leader within the hold timeout.
+ */
+export async function renewAtLeader(
+  id: string,
+  { here, renewed, steward, client, holdTimeout, clock }: RenewalDeps,
+): Promise<void> {
+  const end = clock.monotonic() + holdTimeout
+  for (;;) {
+    if (here()) {
+      renewed(id)
+      return
+    }
+    const address = steward()
+    let cause: unknown
+    try {
+      if (address !== '' && client !== undefined) {
+        await client.call(address, memberMethods.renewSession, { id }, { timeout: pace.attempt })
+        return
+      }
+    } catch (error) {
+      cause = error
+    }
+    if (clock.monotonic() >= end)
+      throw new MusterError('STORE_NO_LEADER', 'No cluster leader', {
+        cause,
+        hint: 'the session was not renewed: the leader cannot be reached',
+      })
+    await pause(clock, pace.between)
+  }
+}
+
+/** The error that a server returns if it is not the leader. */
+export const notLeaderError = (): MusterError => new MusterError('CLUSTER_NOT_STEWARD', 'this server is not the leader')

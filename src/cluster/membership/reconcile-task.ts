@@ -1,0 +1,142 @@
+import {
+  memberAlive,
+  memberLeft,
+  membersFailed,
+  removeNode,
+  type Catalog,
+  type Command,
+  type MemberRecord,
+} from '../../catalog/index.js'
+import type { Clock } from '../../lib/async/clock.js'
+import { hours, type Duration } from '../../lib/time/duration.js'
+import { errorMessage } from '../../lib/errors.js'
+import { serfHealthCheckId } from '../../catalog/model/health.js'
+import { nextTurn } from '../../lib/async/next-turn.js'
+import { DeduplicatingLog, type Logger } from '../../lib/telemetry/index.js'
+import { pause } from '../../lib/async/pause.js'
+import { untilClosed } from '../../lib/async/until-closed.js'
+import { consulService } from './consul-service.js'
+import { leaseTtl } from './leases/lease-ttl.js'
+import type { LeaderTask } from './types.js'
+
+export interface ReconcileDeps {
+  readonly catalog: Catalog
+  readonly countsAsAlive: (id: string) => boolean
+  readonly reconnectTimeout: Duration
+  readonly clock: Clock
+  readonly log: Logger
+}
+
+/** How long a member that left stays listed. */
+export const forgetAfter = hours(24)
+
+/** The same interval as in Consul. */
+const interval = 60_000
+
+/** Number of members reconciled per event loop turn, which takes a few milliseconds. */
+const membersPerTurn = 100
+
+/**
+ * The leader task that reconciles the catalog with the members once a minute. Each member gets its node and liveness
+ * check, and nodes that have such a check but are not members are removed.
+ */
+export const reconcileTask =
+  (parts: ReconcileDeps): LeaderTask =>
+  () =>
+    untilClosed(closed => run(parts, closed))
+
+async function run(parts: ReconcileDeps, signal: AbortSignal): Promise<void> {
+  const { catalog, clock, log } = parts
+  const failures = new DeduplicatingLog(log, clock)
+  await pause(clock, leaseTtl(catalog.members.count), signal)
+  while (!signal.aborted) {
+    try {
+      await reconcile(parts, signal)
+      failures.over()
+    } catch (error) {
+      if (!signal.aborted)
+        failures.tell(
+          'warn',
+          'failed to reconcile members with the catalog; retrying in a minute',
+          errorMessage(error),
+          { error: errorMessage(error) },
+        )
+    }
+    await pause(clock, interval, signal)
+  }
+}
+
+/** Runs one reconciliation pass. */
+export async function reconcile(parts: ReconcileDeps, signal: AbortSignal): Promise<void> {
+  const { catalog, log } = parts
+  for (const [at, { info }] of catalog.members.all().entries()) {
+    if ((at + 1) % membersPerTurn === 0) await nextTurn()
+    if (signal.aborted) return
+    // It may have changed since the list was made.
+    const member = catalog.members.get(info.id)
+    if (member === undefined) continue
+    try {
+      await reconcileMember(member, parts)
+    } catch (error) {
+      if (!signal.aborted)
+        log.warn('failed to reconcile a member with the catalog', {
+          node: member.info.name,
+          error: errorMessage(error),
+        })
+    }
+  }
+  const names = new Set(
+    catalog.members
+      .all()
+      .filter(({ state }) => state !== 'left')
+      .map(({ info }) => info.name.toLowerCase()),
+  )
+  const strangers = [...catalog.nodes.all()].filter(
+    ({ node, origin }) =>
+      !names.has(node.toLowerCase())
+      // The agents of a mirrored Consul cluster are members of that cluster.
+      && (origin === undefined || catalog.mirror.get() === undefined)
+      && catalog.checks.get(node, serfHealthCheckId) !== undefined,
+  )
+  for (const { node, id } of strangers) {
+    if (signal.aborted) return
+    if (catalog.members.named(node).some(({ state }) => state !== 'left')) continue
+    log.warn('removing a node that has a liveness check but is not a member', { node })
+    await catalog.execute(removeNode(node, id))
+  }
+}
+
+async function reconcileMember(
+  { info, tags, state }: MemberRecord,
+  { catalog, countsAsAlive, reconnectTimeout, clock }: ReconcileDeps,
+): Promise<void> {
+  switch (state) {
+    case 'alive': {
+      if (catalog.aliveMarks.get(info.id) === undefined && !countsAsAlive(info.id)) return
+      const service = consulService(info)
+      const alive = memberAlive({
+        info,
+        tags,
+        countsAsAlive,
+        now: clock.now(),
+        ...(service !== undefined && { service }),
+      })
+      // The member may be leaving concurrently.
+      const command: Command<boolean> = now =>
+        now.members.get(info.id)?.state === 'alive' ? alive(now) : { when: [], then: [], result: false }
+      const plan = command(catalog)
+      if (!('result' in plan) || plan.then.length > 0) await catalog.execute(command)
+      return
+    }
+    case 'failed': {
+      const node = catalog.nodes.find(info.name)
+      if (node?.id === info.id && catalog.checks.get(node.node, serfHealthCheckId)?.status !== 'critical')
+        await catalog.execute(membersFailed([info.id], reconnectTimeout, clock.now()))
+      return
+    }
+    case 'left':
+      if (catalog.nodes.find(info.name)?.id === info.id) await catalog.execute(memberLeft(info.id, forgetAfter))
+      return
+    case 'leaving':
+  }
+}

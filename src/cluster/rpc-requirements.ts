@@ -1,0 +1,27 @@
+import { fieldsOf } from '../lib/data/plain-data.js'
+import type { RpcRequirements } from './rpc/index.js'
+
+/** For RPCs open to anyone who can reach the port. They change nothing and reveal no more than `/v1/status`. */
+export const openRpc = { from: 'agents', needs: 'nothing', shows: 'nothing secret' } as const satisfies RpcRequirements
+
+/** For RPCs between servers, some of which cannot yet prove that they belong to the cluster. */
+export const openToServers = { ...openRpc, from: 'servers' } as const satisfies RpcRequirements
+
+/** For RPCs between servers that would harm the cluster if anyone else could make them. */
+export const amongServers = {
+  from: 'servers',
+  needs: 'server',
+  shows: 'nothing secret',
+} as const satisfies RpcRequirements
+
+/**
+ * For RPCs that an agent needs to participate and to serve its clients. Requires write permission on the node named by
+ * the message's `node` field.
+ */
+export const asAgent = {
+  from: 'agents',
+  needs: { resource: 'node', access: 'write', name: body => textOf(fieldsOf(body).node) },
+  shows: 'nothing secret',
+} as const satisfies RpcRequirements
+
+const textOf = (value: unknown): string => (typeof value === 'string' ? value : '')

@@ -1,0 +1,277 @@
+import type { IncomingMessage, ServerResponse } from 'node:http'
+import { tokenForHeader, tokenHeader } from '../../acl/model/token-header.js'
+import type { Clock } from '../../lib/async/clock.js'
+import { MusterError } from '../../lib/errors.js'
+import { ReadBatcher } from './read-batcher.js'
+import { laneOf, Pools, type Exchange, type RequestKind, type PoolsDeps, type InFlightRequest } from './pools.js'
+import { checkProtocol, decodeError, headers, methodPath, protocolRange } from './protocol.js'
+import { hasBody, proxy } from './proxy.js'
+import { readLines } from './read-lines.js'
+import type { InternalResponse, CallOptions, InternalRequest, ProxyOptions, RpcClient } from './types.js'
+import { unreachable } from './unreachable.js'
+
+export interface RpcClientOptions extends PoolsDeps {
+  /**
+   * Returns the proof that an RPC comes from a server of this cluster, or '' for none. Absent unless this agent is a
+   * server.
+   */
+  readonly prove?: (method: string, body: unknown) => string
+}
+
+const defaultTimeout = 5000
+/** RPCs with a longer timeout use separate connections. */
+const longTimeoutThresholdMs = 10_000
+/** Maximum RPC response size; enough for a node with tens of thousands of entries. */
+const maxResponseBytes = 64 * 1024 * 1024
+
+/** Creates an RPC client that connects to other agents on demand. */
+export const createRpcClient = (options: RpcClientOptions): RpcClient => new PooledRpcClient(options)
+
+interface OutgoingRequest {
+  readonly address: string
+  readonly method: 'GET' | 'POST' | 'PUT'
+  readonly path: string
+  readonly body?: string | Buffer | undefined
+  readonly headers?: readonly string[]
+  readonly errand: RequestKind
+  readonly reserve?: InternalRequest['reserve']
+  /** Milliseconds; 0 means no timeout. */
+  readonly timeout: number
+  readonly signal: AbortSignal | undefined
+}
+
+interface BufferedResponse {
+  readonly status: number
+  readonly header: (name: string) => string | undefined
+  readonly body: string
+}
+
+class PooledRpcClient implements RpcClient {
+  readonly #pools: Pools
+  readonly #batcher: ReadBatcher
+  /** Number of batchable reads in flight. */
+  #batchableReads = 0
+  readonly #clock: Clock
+  readonly #prove: RpcClientOptions['prove']
+
+  constructor({ prove, ...parts }: RpcClientOptions) {
+    this.#clock = parts.clock
+    this.#prove = prove
+    this.#pools = new Pools(parts)
+    this.#batcher = new ReadBatcher(this.#pools, parts.clock)
+  }
+
+  async call(
+    address: string,
+    method: string,
+    body: unknown,
+    { signal, timeout = defaultTimeout, token = '', isStanding = false }: CallOptions = {},
+  ): Promise<unknown> {
+    const answer = await this.#request({
+      address,
+      method: 'POST',
+      path: methodPath + method,
+      body: body === undefined ? '' : JSON.stringify(body),
+      headers: ['content-type', 'application/json', ...this.#credentials(method, body, token)],
+      errand: isStanding ? 'standing' : timeout === 0 || timeout > longTimeoutThresholdMs ? 'long' : 'short',
+      timeout,
+      signal,
+    })
+    checkProtocol(answer.header(headers.protocol), `the agent at ${address}`)
+    if (answer.status >= 300) throw decodeError(answer.status, answer.body)
+    return answer.body === '' ? undefined : (JSON.parse(answer.body) as unknown)
+  }
+
+  async proxy(
+    address: string,
+    request: IncomingMessage,
+    response: ServerResponse,
+    options: ProxyOptions = {},
+  ): Promise<boolean> {
+    if (options.isQuick !== true || hasBody(request)) return proxy(this.#pools, address, request, response, options)
+    // With no other read in flight there is nothing to batch with, and direct forwarding is cheaper.
+    const hasCompany = this.#batchableReads > 0
+    this.#batchableReads++
+    try {
+      const outcome = hasCompany ? await this.#batcher.send(address, request, response, options) : 'alone'
+      if (outcome !== 'alone') return outcome === 'answered'
+      return await proxy(this.#pools, address, request, response, options)
+    } finally {
+      this.#batchableReads--
+    }
+  }
+
+  async ask(
+    address: string,
+    { method, target, body, headers: given = [], reserve }: InternalRequest,
+    signal: AbortSignal,
+  ): Promise<InternalResponse> {
+    const answer = await this.#request({
+      address,
+      method,
+      path: target,
+      body,
+      headers: [headers.hops, '1', ...given],
+      errand: laneOf(target),
+      reserve,
+      timeout: 0,
+      signal,
+    })
+    checkProtocol(answer.header(headers.protocol), `the agent at ${address}`)
+    if (answer.header(headers.elsewhere) !== undefined)
+      throw unreachable(address, false, new Error('it is stopping or has lost its etcd'))
+    const hint = answer.header('x-muster-hint')
+    return {
+      status: answer.status,
+      index: answer.header('x-consul-index') ?? '',
+      body: answer.body,
+      ...(hint !== undefined && { hint }),
+    }
+  }
+
+  stream(
+    address: string,
+    method: string,
+    body: unknown,
+    on: (value: unknown) => void,
+    signal: AbortSignal,
+    token = '',
+  ): Promise<void> {
+    return readLines(
+      this.#pools,
+      address,
+      {
+        method: 'POST',
+        path: methodPath + method,
+        headers: [headers.protocol, protocolRange, ...this.#credentials(method, body, token)],
+        body: JSON.stringify(body),
+      },
+      on,
+      signal,
+    )
+  }
+
+  close(): void {
+    this.#pools.close()
+  }
+
+  /** Returns the headers that identify the caller. */
+  #credentials(method: string, body: unknown, token: string): readonly string[] {
+    const proof = this.#prove?.(method, body) ?? ''
+    return [
+      ...(token === '' ? [] : [tokenHeader, tokenForHeader(token)]),
+      ...(proof === '' ? [] : [headers.proof, proof]),
+    ]
+  }
+
+  #request(asked: OutgoingRequest): Promise<BufferedResponse> {
+    const { address, method, path, body, headers: more = [], errand, timeout, signal } = asked
+    return new Promise((resolve, reject) => {
+      let underWay: InFlightRequest | undefined
+      let over = false
+      const finish = (settle: () => void): void => {
+        if (over) return
+        over = true
+        timer?.cancel()
+        signal?.removeEventListener('abort', leave)
+        settle()
+      }
+      const stop = (error: Error): void => {
+        finish(() => {
+          reject(error)
+        })
+        underWay?.cut()
+      }
+      const leave = (): void => {
+        stop(new MusterError('CLUSTER_ABORTED', 'the RPC was canceled'))
+      }
+      const timer =
+        timeout === 0
+          ? undefined
+          : this.#clock.after(timeout, () => {
+              this.#pools.doubt(address)
+              stop(unreachable(address, underWay?.started === true, new Error(`no answer within ${timeout} ms`)))
+            })
+      if (signal?.aborted === true) {
+        leave()
+        return
+      }
+      signal?.addEventListener('abort', leave)
+      const exchange = new ResponseCollector(
+        answer => {
+          finish(() => {
+            resolve(answer)
+          })
+        },
+        (error, wasSent) => {
+          stop(isTooLarge(error) ? error : unreachable(address, wasSent, error))
+        },
+        asked.reserve,
+      )
+      void this.#pools
+        .send(
+          address,
+          errand,
+          { method, path, headers: [headers.protocol, protocolRange, ...more], body: body ?? null },
+          exchange,
+        )
+        .then(started => {
+          underWay = started
+          if (over) started.cut()
+        })
+    })
+  }
+}
+
+const isTooLarge = (error: Error): boolean => error instanceof MusterError && error.code.endsWith('_TOO_LARGE')
+
+/** Buffers a complete response. */
+class ResponseCollector implements Exchange {
+  readonly #done: (answer: BufferedResponse) => void
+  readonly #failed: (error: Error, sent: boolean) => void
+  readonly #reserve: InternalRequest['reserve']
+  readonly #chunks: Buffer[] = []
+  #size = 0
+  #status = 0
+  #headers: readonly string[] = []
+
+  constructor(
+    done: (answer: BufferedResponse) => void,
+    failed: (error: Error, sent: boolean) => void,
+    reserve: InternalRequest['reserve'],
+  ) {
+    this.#reserve = reserve
+    this.#done = done
+    this.#failed = failed
+  }
+
+  head(status: number, rawHeaders: readonly string[]): void {
+    this.#status = status
+    this.#headers = rawHeaders
+    try {
+      this.#reserve?.(Number(this.#header('content-length') ?? 0))
+    } catch (error) {
+      this.#failed(error as Error, true)
+    }
+  }
+
+  data(chunk: Buffer): void {
+    this.#size += chunk.length
+    if (this.#size <= maxResponseBytes) this.#chunks.push(chunk)
+    else
+      this.#failed(new MusterError('CLUSTER_TOO_LARGE', `the response is larger than ${maxResponseBytes} bytes`), true)
+  }
+
+  end(): void {
+    this.#done({ status: this.#status, header: this.#header, body: Buffer.concat(this.#chunks).toString() })
+  }
+
+  readonly #header = (name: string): string | undefined => {
+    const at = this.#headers.findIndex((one, i) => i % 2 === 0 && one.toLowerCase() === name)
+    return at < 0 ? undefined : this.#headers[at + 1]
+  }
+
+  failed(error: Error, sent: boolean): void {
+    this.#failed(error, sent)
+  }
+}

@@ -1,0 +1,94 @@
+import type { IncomingMessage } from 'node:http'
+import { tokenHeader } from '../../acl/model/token-header.js'
+import { headers, protocolRange } from './protocol.js'
+
+/** Hop-by-hop headers, which are never forwarded. */
+const hopByHopHeaders = new Set([
+  'connection',
+  'keep-alive',
+  'proxy-authenticate',
+  'proxy-authorization',
+  'proxy-connection',
+  'te',
+  'trailer',
+  'transfer-encoding',
+  'upgrade',
+  'expect',
+  'host',
+])
+const protocolHeaders = new Set<string>([headers.protocol, headers.hops, headers.error, headers.proof])
+
+/** Headers that identify the caller. They are forwarded even if the Connection header lists them. */
+const credentialHeaders = new Set([tokenHeader, 'authorization'])
+
+/** Returns the additional hop-by-hop names that the Connection header lists. */
+function connectionOptions(raw: readonly string[]): Set<string> {
+  const names = new Set<string>()
+  for (let i = 0; i < raw.length; i += 2) {
+    if (raw[i]?.toLowerCase() === 'connection')
+      for (const part of (raw[i + 1] ?? '').split(',')) {
+        const name = part.trim().toLowerCase()
+        if (!credentialHeaders.has(name)) names.add(name)
+      }
+  }
+  return names
+}
+
+/**
+ * Removes hop-by-hop and muster protocol headers from a flat list of names and values.
+ * @param replaced a flat list of headers that will be added; headers with these names are removed too, since the
+ * receiver would merge them
+ */
+export function endToEnd(raw: readonly string[], replaced: readonly string[] = []): string[] {
+  const gone = connectionOptions(raw)
+  for (let i = 0; i < replaced.length; i += 2) gone.add((replaced[i] ?? '').toLowerCase())
+  const kept: string[] = []
+  for (let i = 0; i < raw.length; i += 2) {
+    const name = raw[i] ?? ''
+    const lower = name.toLowerCase()
+    if (!hopByHopHeaders.has(lower) && !protocolHeaders.has(lower) && !gone.has(lower))
+      kept.push(name, raw[i + 1] ?? '')
+  }
+  return kept
+}
+
+/**
+ * Like {@link forwardedHeaders}, for a batched read: names are unique and lowercase, and per-request transport headers
+ * are omitted.
+ */
+export function batchedReadHeaders(request: IncomingMessage, own: readonly string[]): string[] {
+  const flat: string[] = []
+  for (const [name, value = ''] of Object.entries(request.headers))
+    if (name !== forwardedFor) flat.push(name, typeof value === 'string' ? value : value.join(', '))
+  return [...endToEnd(flat, own), forwardedFor, forwardedForChain(request), ...own]
+}
+
+const forwardedFor = 'x-forwarded-for'
+
+/** Number of agents that the request passed through before this one. */
+const hopsOf = (request: IncomingMessage): number => Number(request.headers[headers.hops] ?? 0) || 0
+
+/**
+ * Returns the headers to forward. Adds the client's address to X-Forwarded-For and increments the hop count.
+ * @param own a flat list of headers that this agent adds, replacing the client's
+ */
+export function forwardedHeaders(request: IncomingMessage, own: readonly string[]): string[] {
+  const kept = endToEnd(request.rawHeaders, own)
+  const chain = forwardedForChain(request)
+  const plain: string[] = []
+  for (let i = 0; i < kept.length; i += 2)
+    if (kept[i]?.toLowerCase() !== forwardedFor) plain.push(kept[i] ?? '', kept[i + 1] ?? '')
+  if (chain !== '') plain.push('X-Forwarded-For', chain)
+  plain.push(headers.protocol, protocolRange, headers.hops, String(hopsOf(request) + 1), ...own)
+  return plain
+}
+
+/** Returns the X-Forwarded-For value, client first; '' if no address is known. */
+function forwardedForChain(request: IncomingMessage): string {
+  const before = request.headers[forwardedFor]
+  const client = request.socket.remoteAddress
+  return [
+    ...(before === undefined ? [] : [Array.isArray(before) ? before.join(', ') : before]),
+    ...(client === undefined || hopsOf(request) > 0 ? [] : [client]),
+  ].join(', ')
+}

@@ -1,0 +1,27 @@
+export type {
+  InternalResponse,
+  ApiListener,
+  ApiReader,
+  RpcAuthorizer,
+  CallOptions,
+  RpcRequirements,
+  Failover,
+  BatchSource,
+  BatchedRead,
+  IncomingCall,
+  InternalRequest,
+  ProxyOptions,
+  RequestRoute,
+  RpcCaller,
+  RpcClient,
+  RpcHandler,
+  RpcPort,
+  RpcServer,
+  RpcSink,
+  CompleteResponse,
+} from './types.js'
+export { createRpcServer, streamsPerConnection, type RpcServerOptions } from './server.js'
+export { createRpcClient } from './client.js'
+export { isUnreachable, wasNotSent } from './unreachable.js'
+export { MessageReader } from './message-reader.js'
+export { fetchCertificate, registerCertificateHandler } from './agent-certificates.js'

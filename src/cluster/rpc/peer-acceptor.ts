@@ -1,0 +1,133 @@
+import type { Server } from 'node:http'
+import type { Socket } from 'node:net'
+import type { TLSSocket } from 'node:tls'
+import type { Clock } from '../../lib/async/clock.js'
+import { MusterError } from '../../lib/errors.js'
+import { TlsAcceptor, type AgentIdentity, type Peer, type Trusted } from '../../lib/tls/index.js'
+
+export interface PeerAcceptorDeps {
+  readonly identity: AgentIdentity
+  /** Which peers may connect. */
+  readonly trusted: Trusted
+  /** Timeout for the first byte, and again for the handshake, in milliseconds. */
+  readonly handshakeMs: number
+  /** Runs first for each connection and resets it if it exceeds the limit. */
+  readonly admit: (socket: Socket) => void
+  /** Called for each connection that fails authentication. */
+  readonly refused: (reason: MusterError, caller: string) => void
+  readonly clock: Clock
+}
+
+/**
+ * Grace period for connections whose key was removed, in milliseconds. It lets in-flight requests finish, and callers,
+ * whose keys change at the same time, open new connections.
+ */
+export const removedKeyGraceMs = 10_000
+
+/**
+ * Passes a connection to the server only after the peer authenticates as a member of this cluster. Also accepts
+ * plaintext while a cluster migrates to encryption.
+ */
+export class PeerAcceptor {
+  readonly #deps: PeerAcceptorDeps
+  /** The peer of each connection, and the local key that the connection uses. */
+  readonly #peers = new Map<Socket, { readonly peer: Peer; readonly own: string | undefined }>()
+  readonly #tlsAcceptor: TlsAcceptor
+  /** All connections, including those still in the handshake. */
+  readonly #open = new Set<Socket>()
+  readonly #serve: (socket: Socket) => void
+
+  /** Takes over connection handling for a server that is not listening yet. */
+  constructor(server: Server, parts: PeerAcceptorDeps) {
+    this.#deps = parts
+    const { identity, trusted, handshakeMs, admit, refused, clock } = parts
+    // Give the server's own listener, which parses requests, the accepted sockets instead of the raw ones.
+    const listeners = server.listeners('connection')
+    server.removeAllListeners('connection')
+    this.#serve = socket => {
+      for (const listener of listeners) listener.call(server, socket)
+    }
+    this.#tlsAcceptor = new TlsAcceptor({
+      certificates: {
+        get options() {
+          return identity.options(trusted)
+        },
+      },
+      handshakeMs,
+      enter: socket => {
+        this.#acceptTls(socket)
+      },
+      clearText: socket => {
+        this.#acceptPlaintext(socket)
+      },
+      failed: (reason, caller) => {
+        refused(new MusterError('PEER_HANDSHAKE', `the handshake failed: ${reason}`), caller)
+      },
+    })
+    identity.keyring?.onChange(change => {
+      if (change === 'remove')
+        clock.after(removedKeyGraceMs, () => {
+          this.#closeUntrusted()
+        })
+    })
+    server.on('connection', (socket: Socket) => {
+      admit(socket)
+      if (socket.destroyed) return
+      this.#open.add(socket)
+      socket.once('close', () => this.#open.delete(socket))
+      this.#tlsAcceptor.take(socket)
+    })
+  }
+
+  /** Returns the connection's peer; undefined if it presented no credentials or uses plaintext. */
+  peerOf(socket: Socket): Peer | undefined {
+    return this.#peers.get(socket)?.peer
+  }
+
+  /** Closes the connections that have not sent anything yet. */
+  close(): void {
+    this.#tlsAcceptor.close()
+  }
+
+  /** Destroys all connections. */
+  cut(): void {
+    for (const socket of this.#open) socket.destroy()
+  }
+
+  /** Closes connections that use a removed key, so their peers must authenticate again. */
+  #closeUntrusted(): void {
+    const taken = this.#deps.identity.keyring?.keys.map(({ id }) => id) ?? []
+    const isGone = (key = ''): boolean => key !== '' && !taken.includes(key)
+    // A peer with a file-based certificate has no key.
+    for (const [socket, { peer, own }] of this.#peers)
+      if (peer.key !== '' && (isGone(peer.key) || isGone(own))) socket.destroy()
+  }
+
+  #acceptTls(socket: TLSSocket): void {
+    const { identity, trusted, refused } = this.#deps
+    try {
+      const peer = identity.peerOf(socket, trusted, 'caller')
+      if (peer !== undefined) {
+        this.#peers.set(socket, { peer, own: identity.keyring?.keys[0].id })
+        socket.once('close', () => this.#peers.delete(socket))
+      }
+    } catch (error) {
+      if (error instanceof MusterError) refused(error, socket.remoteAddress ?? '')
+      socket.destroy()
+      return
+    }
+    this.#serve(socket)
+  }
+
+  #acceptPlaintext(socket: Socket): void {
+    const { identity, refused } = this.#deps
+    if (!identity.verifyIncoming) {
+      this.#serve(socket)
+      return
+    }
+    const hint =
+      'if it is an agent of this cluster, configure it with the same "encrypt" key, or with certificates and "verify_outgoing"'
+    refused(new MusterError('PEER_CLEAR_TEXT', 'it does not encrypt', { hint }), socket.remoteAddress ?? '')
+    socket.destroy()
+  }
+}

@@ -1,0 +1,30 @@
+import { MusterError } from '../../lib/errors.js'
+import type { Peer } from '../../lib/tls/index.js'
+import type { RpcRequirements } from './types.js'
+
+/**
+ * Whether this peer may call the method.
+ * @param peer undefined if the caller presented no credentials
+ */
+export function peerMayCall(peer: Peer | undefined, { from }: RpcRequirements): boolean {
+  if (from === 'proven servers') return peer?.kind === 'server' && peer.proven
+  return from !== 'servers' || peer === undefined || peer.kind === 'server'
+}
+
+/** The error for a server-only RPC from another caller. */
+export const serversOnlyError = (method: string): MusterError =>
+  new MusterError(
+    'CLUSTER_SERVERS_ONLY',
+    `only servers may call ${method}, and the caller did not authenticate as one`,
+    {
+      status: 403,
+      hint: 'a server needs the full key as "encrypt", not a join key; key changes require an encrypted connection',
+    },
+  )
+
+/** The error for an agent without a certificate that requests anything other than a certificate. */
+export const noCertificateError = (): MusterError =>
+  new MusterError('PEER_NO_CERTIFICATE', 'it presented no certificate', {
+    status: 403,
+    hint: 'configure it with "cert_file" and "key_file", or with "auto_encrypt"',
+  })

@@ -1,0 +1,392 @@
+import type * as HttpClient from '../../lib/http/http-client.js'
+import type { Dispatcher, Pool } from 'undici'
+import type { Clock, Timer } from '../../lib/async/clock.js'
+import { MusterError } from '../../lib/errors.js'
+import { removedKeyGraceMs } from './peer-acceptor.js'
+import { headers, pingPath, protocolRange } from './protocol.js'
+import { secureConnector, type Secured } from './secure-connector.js'
+
+/**
+ * Short, long and blocking requests use separate connections, so a thousand blocking queries delay neither heartbeats
+ * nor writes.
+ */
+export type Lane = 'short' | 'long' | 'waiting'
+
+/** Selects the lane for an API request. */
+export const laneOf = (target: string): Lane => (/[?&]index=/.test(target) ? 'waiting' : 'long')
+
+/**
+ * The expected duration of a request. `standing` is a long request that the caller always has in flight, so a new one
+ * does not trigger an early liveness ping.
+ */
+export type RequestKind = Lane | 'standing'
+
+/** `guests` is the number of short-lane connections that long requests may borrow. */
+const max = { addresses: 4096, connections: { short: 16, long: 512, waiting: 1024 }, guests: 8, underWay: 4096 }
+/** Milliseconds. An address is dropped if it does not respond to a ping within `ping`. */
+const timingMs = { connect: 3000, idle: 30_000, ping: 4000, forget: 120_000 }
+/** Bounds on how long an address may be silent before it is pinged, in milliseconds. */
+const quietMs = { min: 3000, max: 15_000 }
+
+/**
+ * Returns the allowed silence in milliseconds, given how long the newest long request has waited. Old requests are
+ * probably long polls, such as for events; thousands of agents hold them at every server and must not all ping it every
+ * few seconds.
+ */
+const quietAfter = (waited: number): number => Math.min(quietMs.max, Math.max(quietMs.min, waited / 2))
+
+/** The connections of one lane. */
+interface Connections {
+  readonly pool: Pool
+  open: number
+  underWay: number
+}
+
+interface Peer {
+  readonly lanes: Map<Lane, Connections>
+  /** Pools created with previous keys. They get no new requests. */
+  readonly retired: Set<Pool>
+  /** Long requests that borrowed a short-lane connection. */
+  guests: number
+  underWay: number
+  heard: number
+  used: number
+  /** Long requests in flight, excluding `standing` ones, and when the newest was sent. */
+  waiting: number
+  waitingSince: number
+  pinging: boolean
+}
+
+type Connect = NonNullable<Pool.Options['connect']>
+
+export interface PoolsDeps {
+  readonly clock: Clock
+  /** Absent for plaintext. */
+  readonly secured?: Secured | undefined
+}
+
+/** The body is not read until there is a connection. */
+export interface OutgoingRequest {
+  readonly method: string
+  readonly path: string
+  readonly headers: readonly string[]
+  readonly body: string | Buffer | AsyncIterable<Buffer> | null
+}
+
+/**
+ * Progress callbacks for a request. In `failed`, `sent` means that the request may have been sent, so its outcome is
+ * unknown.
+ */
+export interface Exchange {
+  head?(status: number, rawHeaders: readonly string[], control: Dispatcher.DispatchController): void
+  data(chunk: Buffer, control: Dispatcher.DispatchController): void
+  end(): void
+  failed(error: Error, sent: boolean): void
+}
+
+/** A pending request; `cut` aborts it without calling its exchange. */
+export interface InFlightRequest {
+  cut(): void
+  /** Whether the request has been assigned a connection. */
+  readonly started: boolean
+}
+
+/**
+ * Connection pools to other agents, opened on demand and closed when idle. Pings an address that stays silent while
+ * requests are pending; otherwise a host that vanished would block them for about 15 minutes.
+ */
+export class Pools {
+  readonly #clock: Clock
+  readonly #connect: Connect
+  readonly #peers = new Map<string, Peer>()
+  #undici: Promise<typeof HttpClient> | undefined
+  #timer: Timer | undefined
+  #closed = false
+
+  constructor({ clock, secured }: PoolsDeps) {
+    this.#clock = clock
+    this.#connect =
+      secured === undefined
+        ? { timeout: timingMs.connect, noDelay: true }
+        : secureConnector({ ...secured, clock, timeout: timingMs.connect })
+    secured?.identity.keyring?.onChange(change => {
+      if (change !== 'install') this.#retire()
+      if (change === 'remove')
+        clock.after(removedKeyGraceMs, () => {
+          this.#destroyRetired()
+        })
+    })
+  }
+
+  /** Sends one request. If the pool is full or closed, the request fails as not sent. */
+  async send(
+    address: string,
+    errand: RequestKind,
+    request: OutgoingRequest,
+    exchange: Exchange,
+  ): Promise<InFlightRequest> {
+    const lane = errand === 'standing' ? 'long' : errand
+    const handler = new Handler(exchange, () => {
+      this.#heard(address)
+    })
+    try {
+      const { Pool } = await this.#library()
+      const peer = this.#peer(address)
+      if (this.#closed) throw new MusterError('CLUSTER_CLOSED', 'the agent is closing')
+      if (peer.underWay >= max.underWay)
+        throw new MusterError('CLUSTER_BUSY', `${peer.underWay} requests to ${address} are already in flight`)
+      peer.used = this.#clock.monotonic()
+      const waits = errand === 'long' || errand === 'waiting'
+      if (waits) peer.waitingSince = peer.used
+      if (peer.underWay === 0) peer.heard = peer.used
+      const given = laneFor(peer, lane)
+      const connections = this.#connections(Pool, peer, address, given)
+      handler.settled = count(peer, connections, given === lane ? 0 : 1, waits ? 1 : 0)
+      // undici accepts async iterables as bodies, but its types do not say so.
+      connections.pool.dispatch(request as Dispatcher.DispatchOptions, handler)
+      this.#watch()
+    } catch (error) {
+      handler.fail(error instanceof Error ? error : new Error(String(error)))
+    }
+    return handler
+  }
+
+  /** Reports a request timeout, so the address is pinged soon if other requests are pending. */
+  doubt(address: string): void {
+    const peer = this.#peers.get(address)
+    if (peer !== undefined) peer.heard = Number.NEGATIVE_INFINITY
+  }
+
+  /** Destroys all connections to an address, failing in-flight requests. */
+  drop(address: string): void {
+    const peer = this.#peers.get(address)
+    if (peer === undefined) return
+    this.#peers.delete(address)
+    destroy(poolsOf(peer), new MusterError('CLUSTER_GONE', `${address} stopped responding`))
+  }
+
+  close(): void {
+    this.#closed = true
+    this.#timer?.cancel()
+    const why = new MusterError('CLUSTER_CLOSED', 'the agent is closing')
+    for (const peer of this.#peers.values()) destroy(poolsOf(peer), why)
+    this.#peers.clear()
+  }
+
+  /** Lets in-flight requests finish and sends later ones over new connections. */
+  #retire(): void {
+    for (const { lanes, retired } of this.#peers.values()) {
+      for (const { pool } of lanes.values()) {
+        retired.add(pool)
+        void pool.close().then(() => retired.delete(pool))
+      }
+      lanes.clear()
+    }
+  }
+
+  #destroyRetired(): void {
+    const why = new MusterError('CLUSTER_KEY_GONE', 'the key of the connection was removed')
+    for (const { retired } of this.#peers.values()) destroy(retired, why)
+  }
+
+  #connections(pools: typeof HttpClient.Pool, peer: Peer, address: string, lane: Lane): Connections {
+    const known = peer.lanes.get(lane)
+    if (known !== undefined) return known
+    const opened = openPool(pools, address, lane, this.#connect)
+    peer.lanes.set(lane, opened)
+    return opened
+  }
+
+  /**
+   * Loads undici on first use, since a single server never needs it. Retries after a failed load, such as when file
+   * descriptors run out.
+   */
+  #library(): Promise<typeof HttpClient> {
+    return (this.#undici ??= import('../../lib/http/http-client.js').catch((error: unknown) => {
+      this.#undici = undefined
+      throw error
+    }))
+  }
+
+  #peer(address: string): Peer {
+    const known = this.#peers.get(address)
+    if (known !== undefined) return known
+    if (this.#peers.size >= max.addresses)
+      throw new MusterError('CLUSTER_BUSY', `connections to ${max.addresses} addresses are open`)
+    const peer: Peer = {
+      lanes: new Map(),
+      retired: new Set(),
+      guests: 0,
+      underWay: 0,
+      heard: 0,
+      used: 0,
+      waiting: 0,
+      waitingSince: 0,
+      pinging: false,
+    }
+    this.#peers.set(address, peer)
+    return peer
+  }
+
+  #heard(address: string): void {
+    const peer = this.#peers.get(address)
+    if (peer !== undefined) peer.heard = this.#clock.monotonic()
+  }
+
+  #watch(): void {
+    if (this.#timer !== undefined || this.#closed) return
+    this.#timer = this.#clock.after(1000, () => {
+      this.#timer = undefined
+      this.#checkPeers()
+      if (this.#peers.size > 0) this.#watch()
+    })
+  }
+
+  #checkPeers(): void {
+    const now = this.#clock.monotonic()
+    for (const [address, peer] of this.#peers) {
+      const quiet = peer.waiting > 0 ? quietAfter(now - peer.waitingSince) : quietMs.max
+      if (peer.underWay > 0 && !peer.pinging && now - peer.heard >= quiet) void this.#ping(address, peer)
+      if (peer.underWay === 0 && now - peer.used >= timingMs.forget) this.drop(address)
+    }
+  }
+
+  async #ping(address: string, peer: Peer): Promise<void> {
+    peer.pinging = true
+    let timer: Timer | undefined
+    try {
+      const { pool } = this.#connections((await this.#library()).Pool, peer, address, 'short')
+      await new Promise<void>((end, failed) => {
+        timer = this.#clock.after(timingMs.ping, failed)
+        const ping = { method: 'GET', path: pingPath, headers: [headers.protocol, protocolRange] }
+        pool.dispatch(ping, new Handler({ data: ignore, end, failed }, ignore))
+      })
+      peer.heard = this.#clock.monotonic()
+    } catch {
+      if (this.#peers.get(address) === peer) this.drop(address)
+    } finally {
+      timer?.cancel()
+      peer.pinging = false
+    }
+  }
+}
+
+const ignore = (): void => undefined
+
+function openPool(Pool: typeof HttpClient.Pool, address: string, lane: Lane, connect: Connect): Connections {
+  const pool = new Pool(`http://${address}`, {
+    connections: max.connections[lane],
+    pipelining: 1,
+    keepAliveTimeout: timingMs.idle,
+    keepAliveMaxTimeout: timingMs.idle,
+    headersTimeout: 0,
+    bodyTimeout: 0,
+    connect,
+  })
+  const connections: Connections = { pool, open: 0, underWay: 0 }
+  pool.on('connect', () => connections.open++)
+  pool.on('disconnect', () => connections.open--)
+  return connections
+}
+
+/**
+ * Selects the lane to use. If the long lane has no idle connection, a long request borrows a short-lane one, which
+ * heartbeats hold open, rather than wait for a new one.
+ */
+function laneFor({ lanes, guests }: Peer, lane: Lane): Lane {
+  const isReady = (one: Lane): boolean => {
+    const { open, underWay } = lanes.get(one) ?? { open: 0, underWay: 0 }
+    return open > underWay
+  }
+  return lane === 'long' && guests < max.guests && !isReady('long') && isReady('short') ? 'short' : lane
+}
+
+/** Counts a request as in flight until the returned function is called. */
+function count(peer: Peer, connections: Connections, guests: 0 | 1, waiting: 0 | 1): () => void {
+  peer.underWay++
+  peer.guests += guests
+  peer.waiting += waiting
+  connections.underWay++
+  return () => {
+    peer.underWay--
+    peer.guests -= guests
+    peer.waiting -= waiting
+    connections.underWay--
+  }
+}
+
+const poolsOf = ({ lanes, retired }: Peer): readonly Pool[] => [
+  ...[...lanes.values()].map(({ pool }) => pool),
+  ...retired,
+]
+
+function destroy(pools: Iterable<Pool>, why: MusterError): void {
+  // Ignore the result of `destroy`: each pending request is rejected on its own.
+  for (const pool of pools) pool.destroy(why).catch(ignore)
+}
+
+/** Adapts an {@link Exchange} to undici's handler interface. */
+class Handler implements Dispatcher.DispatchHandler, InFlightRequest {
+  readonly #exchange: Exchange
+  readonly #heard: () => void
+  /** Called when the request finishes. */
+  settled: () => void = ignore
+  #control: Dispatcher.DispatchController | undefined
+  #over = false
+  #cut = false
+
+  get started(): boolean {
+    return this.#control !== undefined
+  }
+
+  constructor(exchange: Exchange, heard: () => void) {
+    this.#exchange = exchange
+    this.#heard = heard
+  }
+
+  cut(): void {
+    if (this.#over) return
+    this.#cut = true
+    this.#control?.abort(new MusterError('CLUSTER_ABORTED', 'the caller went away'))
+  }
+
+  fail(error: Error): void {
+    if (this.#over) return
+    this.#finish()
+    if (!this.#cut) this.#exchange.failed(error, this.#control !== undefined)
+  }
+
+  onRequestStart(control: Dispatcher.DispatchController): void {
+    this.#control = control
+    if (this.#cut) control.abort(new MusterError('CLUSTER_ABORTED', 'the caller went away'))
+  }
+
+  onResponseStart(control: Dispatcher.DispatchController, status: number): void {
+    if (status < 200) return
+    this.#heard()
+    if (!this.#cut) this.#exchange.head?.(status, rawOf(control.rawHeaders), control)
+  }
+
+  onResponseData(control: Dispatcher.DispatchController, chunk: Buffer): void {
+    this.#heard()
+    if (!this.#cut) this.#exchange.data(chunk, control)
+  }
+
+  onResponseEnd(): void {
+    if (this.#over) return
+    this.#finish()
+    if (!this.#cut) this.#exchange.end()
+  }
+
+  onResponseError(_control: Dispatcher.DispatchController, error: Error): void {
+    this.fail(error)
+  }
+
+  #finish(): void {
+    this.#over = true
+    this.settled()
+  }
+}
+
+const rawOf = (raw: Dispatcher.DispatchController['rawHeaders']): readonly string[] =>
+  Array.isArray(raw) ? raw.map(part => (typeof part === 'string' ? part : part.toString('latin1'))) : []

@@ -1,0 +1,101 @@
+import { MusterError } from '../../lib/errors.js'
+import { fieldsOf } from '../../lib/data/plain-data.js'
+import { version } from '../../version.js'
+
+/**
+ * Supported protocol versions. New RPCs and optional fields need no new version. An incompatible change raises
+ * `highest` only, and src/compat serves the previous RPCs.
+ */
+const supported = { lowest: 1, highest: 1 } as const
+
+/** Request and response headers, in lowercase as Node reports them. */
+export const headers = {
+  /** `lowest-highest`; sent on every request and response. */
+  protocol: 'muster-protocol',
+  /** Marks a response that carries an encoded error. */
+  error: 'muster-error',
+  /** Number of agents that an HTTP API request has passed through. */
+  hops: 'muster-hops',
+  /** Proves that an RPC comes from a server of the same cluster. */
+  proof: 'muster-proof',
+  /** The agent is stopping or has lost its etcd. It has done nothing, so the request can go to another one. */
+  elsewhere: 'muster-elsewhere',
+} as const
+
+/** This agent's value for {@link headers.protocol}. */
+export const protocolRange = `${supported.lowest}-${supported.highest}`
+
+/** Paths for RPCs (`POST /rpc/<area>/<verb>`), the liveness ping (204) and batched API reads. */
+export const methodPath = '/rpc/'
+export const pingPath = '/rpc/ping'
+export const readBatchPath = '/rpc/reads'
+
+/**
+ * A request may pass through a client agent, a server, a server of another datacenter and the agent that owns the node.
+ */
+export const maxHops = 4
+
+/**
+ * Checks that the peer's version range overlaps ours.
+ * @throws MusterError CLUSTER_PROTOCOL with both ranges
+ */
+export function checkProtocol(range: string | undefined, who: string): void {
+  const [, lowest, highest] = /^(\d{1,6})-(\d{1,6})$/.exec(range ?? '') ?? []
+  if (lowest === undefined || highest === undefined) {
+    throw new MusterError('CLUSTER_PROTOCOL', `${who} does not speak muster's protocol`, {
+      status: 400,
+      hint: 'the cluster port (8301, WAN 8302) is for muster agents only; the HTTP API is on port 8500',
+    })
+  }
+  if (Number(lowest) <= supported.highest && Number(highest) >= supported.lowest) return
+  throw new MusterError(
+    'CLUSTER_PROTOCOL',
+    `${who} speaks versions ${lowest} to ${highest} of the protocol between agents, this one ${supported.lowest} to ${supported.highest} (muster ${version})`,
+    {
+      status: 400,
+      hint: 'upgrade the older agent so that both support a common protocol version',
+    },
+  )
+}
+
+interface WireError {
+  readonly code: string
+  readonly status: number
+  readonly message: string
+  readonly hint?: string
+}
+
+/** Encodes an error for the peer. Anything but a MusterError becomes CLUSTER_INTERNAL with its message. */
+export function encodeError(thrown: unknown): { readonly status: number; readonly json: string } {
+  const error =
+    thrown instanceof MusterError
+      ? thrown
+      : new MusterError('CLUSTER_INTERNAL', thrown instanceof Error ? thrown.message : String(thrown))
+  const status = error.status >= 400 && error.status <= 599 ? error.status : 500
+  const wire: WireError = {
+    code: error.code,
+    status,
+    message: error.message,
+    ...(error.hint === undefined ? {} : { hint: error.hint }),
+  }
+  return { status, json: JSON.stringify(wire) }
+}
+
+/** Decodes an error thrown by the peer. Anything else becomes CLUSTER_INTERNAL with its text. */
+export function decodeError(status: number, text: string): MusterError {
+  let value: unknown
+  try {
+    value = JSON.parse(text)
+  } catch {
+    value = undefined
+  }
+  const { code, message, hint } = fieldsOf(value)
+  return new MusterError(
+    typeof code === 'string' ? code : 'CLUSTER_INTERNAL',
+    typeof message === 'string' ? message : text.slice(0, 500),
+    {
+      status,
+      ...(typeof hint === 'string' ? { hint } : {}),
+    },
+  )
+}

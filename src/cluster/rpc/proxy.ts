@@ -1,0 +1,183 @@
+import type { IncomingMessage, ServerResponse } from 'node:http'
+import type { Dispatcher } from 'undici'
+import { endInOneWrite, maxSingleWriteBytes } from '../../lib/http/end-in-one-write.js'
+import { endToEnd, forwardedHeaders } from './forwarded-headers.js'
+import { laneOf, type Exchange, type Pools, type InFlightRequest } from './pools.js'
+import { headers as names } from './protocol.js'
+import type { ProxyOptions } from './types.js'
+import { endAfterUpload, isUploading } from '../../lib/http/end-after-upload.js'
+
+/**
+ * Forwards a request and streams the response back. Resolves to false if it is safe to try another agent: nothing was
+ * written, and the request was not sent, has no effect (a GET without a body), or was rejected by an agent that is
+ * shutting down. Resolves to true if a response was written or the client connection was closed mid-response.
+ */
+export function proxy(
+  pools: Pools,
+  address: string,
+  request: IncomingMessage,
+  response: ServerResponse,
+  options: ProxyOptions,
+): Promise<boolean> {
+  return new Promise(resolve => {
+    const body = options.body === undefined && hasBody(request) ? bodyOf(request) : undefined
+    let underWay: InFlightRequest | undefined
+    let gone = false
+    const leave = (): void => {
+      gone = true
+      underWay?.cut()
+      resolve(true)
+    }
+    const settle = (value: boolean): void => {
+      response.off('close', leave)
+      resolve(value)
+    }
+    if (response.destroyed) {
+      resolve(true)
+      return
+    }
+    response.once('close', leave)
+    const exchange = new Relay(response, options, (outcome, error) => {
+      if (outcome === 'ended' || (outcome === 'refused' && body?.isLost !== true)) {
+        settle(outcome === 'ended')
+        return
+      }
+      const untouched = body === undefined ? request.method === 'GET' || error?.sent === false : !body.touched
+      if (!response.headersSent && untouched) {
+        settle(false)
+        return
+      }
+      if (response.headersSent) response.destroy()
+      else respondConnectionLost(response, address)
+      settle(true)
+    })
+    const path = options.target ?? request.url ?? '/'
+    void pools
+      .send(
+        address,
+        laneOf(path),
+        {
+          path,
+          method: request.method ?? 'GET',
+          headers: forwardedHeaders(request, options.requestHeaders ?? []),
+          body: body?.read() ?? options.body ?? null,
+        },
+        exchange,
+      )
+      .then(sent => {
+        underWay = sent
+        if (gone) sent.cut()
+      })
+  })
+}
+
+/** Whether the request headers declare a body. */
+export const hasBody = (request: IncomingMessage): boolean =>
+  request.headers['transfer-encoding'] !== undefined || Number(request.headers['content-length'] ?? 0) > 0
+
+/** Maximum body bytes buffered for a retry at another agent. */
+const maxReplayBytes = 1024 * 1024
+
+/** Request bodies that have been partly sent. */
+const startedBodies = new WeakMap<IncomingMessage, Body>()
+
+const bodyOf = (request: IncomingMessage): Body => startedBodies.get(request) ?? new Body(request)
+
+/** A replayable request body that is not read until there is a connection. */
+class Body {
+  readonly #request: IncomingMessage
+  readonly #buffered: Buffer[] = []
+  #size = 0
+  touched = false
+
+  constructor(request: IncomingMessage) {
+    this.#request = request
+  }
+
+  /** Whether the body is too large to replay. */
+  get isLost(): boolean {
+    return this.#size > maxReplayBytes
+  }
+
+  async *read(): AsyncIterable<Buffer> {
+    this.touched = true
+    startedBodies.set(this.#request, this)
+    yield* this.#buffered
+    if (this.#request.readableEnded) return
+    for await (const chunk of this.#request.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>) {
+      this.#size += chunk.length
+      if (this.isLost) this.#buffered.length = 0
+      else this.#buffered.push(chunk)
+      yield chunk
+    }
+  }
+}
+
+/** `refused` means that the agent is shutting down and did not process the request. */
+type Done = (outcome: 'ended' | 'failed' | 'refused', failure?: { readonly sent: boolean }) => void
+
+/** Relays the response to the client, with backpressure. */
+class Relay implements Exchange {
+  readonly #response: ServerResponse
+  readonly #options: ProxyOptions
+  readonly #done: Done
+  #isRefused = false
+  /** Body length; undefined if it is unknown or some of the body was already written. */
+  #size: number | undefined
+  #whole: Buffer | undefined
+
+  constructor(response: ServerResponse, options: ProxyOptions, done: Done) {
+    this.#response = response
+    this.#options = options
+    this.#done = done
+  }
+
+  head(status: number, rawHeaders: readonly string[]): void {
+    if (status === 503 && rawHeaders.some((name, i) => i % 2 === 0 && name.toLowerCase() === names.elsewhere)) {
+      this.#isRefused = true
+      return
+    }
+    const headers = [...(this.#options.answerHeaders ?? []), ...endToEnd(rawHeaders)]
+    this.#response.writeHead(status, headers)
+    const length = headers.findIndex((name, i) => i % 2 === 0 && name.toLowerCase() === 'content-length')
+    // A response without a length is a stream, whose first bytes may be delayed.
+    if (length < 0) this.#response.flushHeaders()
+    else this.#size = Number(headers[length + 1])
+  }
+
+  data(chunk: Buffer, control: Dispatcher.DispatchController): void {
+    if (chunk.length === this.#size && chunk.length <= maxSingleWriteBytes) {
+      this.#whole = chunk
+      return
+    }
+    this.#size = undefined
+    if (this.#response.write(chunk)) return
+    control.pause()
+    this.#response.once('drain', () => {
+      control.resume()
+    })
+  }
+
+  end(): void {
+    if (this.#isRefused) {
+      this.#done('refused')
+      return
+    }
+    if (isUploading(this.#response)) {
+      if (this.#whole !== undefined) this.#response.write(this.#whole)
+      endAfterUpload(this.#response)
+    } else if (this.#whole === undefined) this.#response.end()
+    else endInOneWrite(this.#response, this.#whole)
+    this.#done('ended')
+  }
+
+  failed(_error: Error, sent: boolean): void {
+    this.#done('failed', { sent })
+  }
+}
+
+function respondConnectionLost(response: ServerResponse, address: string): void {
+  const text = `lost the connection to server ${address} before it responded\nthe request may or may not have been applied; check before retrying`
+  response.writeHead(500, { 'Content-Type': 'text/plain; charset=utf-8', 'Content-Length': Buffer.byteLength(text) })
+  response.end(text)
+}

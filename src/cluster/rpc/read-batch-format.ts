@@ -1,0 +1,125 @@
+import { MusterError } from '../../lib/errors.js'
+import { fieldsOf } from '../../lib/data/plain-data.js'
+import type { BatchedRead, CompleteResponse } from './types.js'
+
+/*
+ * Wire format for batched reads. The request is JSON: `[[target, headers], ...]`. Responses arrive in parts as they
+ * become ready. A part is one line of JSON, `[{"at", "status", "headers", "length"}, ...]`, followed by the bodies.
+ * `at` is the index of the read in the request; an entry with only `at` means that the read must be resent separately.
+ */
+
+/** Receives one response; undefined means that the read must be resent separately. */
+export type BatchResponseHandler = (at: number, answer: CompleteResponse | undefined) => void
+
+/**
+ * Maximum reads per batch. Larger batches gain nothing and lose more on failure. All reads of a batch start in one
+ * event loop turn, so thousands would block other clients.
+ */
+export const maxReads = 64
+
+const lineBreak = 0x0a
+/** Maximum bytes for a part's header line and for one response; far above legitimate sizes. */
+const max = { line: 1024 * 1024, answer: 1024 * 1024 }
+
+const malformed = (what: string): MusterError =>
+  new MusterError('CLUSTER_MESSAGE', `${what} cannot be read`, {
+    status: 400,
+    hint: 'the other agent may be running a different version',
+  })
+
+const isStringArray = (value: unknown): value is readonly string[] =>
+  Array.isArray(value) && value.every(one => typeof one === 'string')
+
+/** Encodes the body of a batch request. */
+export const encodeReads = (reads: readonly BatchedRead[]): string =>
+  JSON.stringify(reads.map(({ target, headers }) => [target, headers]))
+
+/**
+ * Decodes a batch request.
+ * @throws MusterError CLUSTER_MESSAGE (400)
+ */
+export function decodeReads(body: unknown): readonly BatchedRead[] {
+  if (!Array.isArray(body) || body.length > maxReads) throw malformed('the list of reads')
+  return body.map((one: unknown) => {
+    const [target, headers] = Array.isArray(one) ? (one as readonly unknown[]) : []
+    if (typeof target !== 'string' || !isStringArray(headers)) throw malformed('one of the reads')
+    return { target, headers }
+  })
+}
+
+export function encodePart(answers: ReadonlyMap<number, CompleteResponse | undefined>): Buffer {
+  const heads = Array.from(answers, ([at, answer]) =>
+    answer === undefined ? { at } : { at, status: answer.status, headers: answer.headers, length: answer.bytes.length },
+  )
+  const bodies = Array.from(answers.values(), answer => answer?.bytes ?? nothing)
+  return Buffer.concat([Buffer.from(`${JSON.stringify(heads)}\n`), ...bodies])
+}
+
+const nothing = Buffer.alloc(0)
+
+interface Head {
+  readonly at: number
+  /** Undefined if the read must be resent separately. */
+  readonly given: Pick<CompleteResponse, 'status' | 'headers'> | undefined
+  readonly length: number
+}
+
+/** Parses response parts incrementally. */
+export class PartReader {
+  readonly #onResponse: BatchResponseHandler
+  #chunks: Buffer[] = []
+  #size = 0
+  /** Bytes needed before parsing can continue. */
+  #needed = 1
+
+  constructor(take: BatchResponseHandler) {
+    this.#onResponse = take
+  }
+
+  /** @throws MusterError CLUSTER_MESSAGE, or whatever the response handler throws */
+  read(chunk: Buffer): void {
+    this.#chunks.push(chunk)
+    this.#size += chunk.length
+    if (this.#size < this.#needed) return
+    let bytes = this.#chunks.length === 1 ? chunk : Buffer.concat(this.#chunks)
+    for (let length = this.#part(bytes); length > 0; length = this.#part(bytes)) bytes = bytes.subarray(length)
+    this.#chunks = bytes.length === 0 ? [] : [bytes]
+    this.#size = bytes.length
+  }
+
+  /** Emits the responses of the first part in `bytes` and returns its length; 0 if it is incomplete. */
+  #part(bytes: Buffer): number {
+    const end = bytes.indexOf(lineBreak)
+    if (end < 0) {
+      if (bytes.length > max.line) throw malformed('the batch response')
+      this.#needed = bytes.length + 1
+      return 0
+    }
+    const heads = parseHeads(bytes.toString('utf8', 0, end))
+    const length = heads.reduce((sum, head) => sum + head.length, end + 1)
+    this.#needed = bytes.length < length ? length : 1
+    if (bytes.length < length) return 0
+    let from = end + 1
+    for (const { at, given, length: size } of heads) {
+      this.#onResponse(at, given && { ...given, bytes: bytes.subarray(from, from + size) })
+      from += size
+    }
+    return length
+  }
+}
+
+const isLength = (value: unknown): value is number =>
+  typeof value === 'number' && Number.isInteger(value) && value >= 0 && value <= max.answer
+
+function parseHeads(line: string): readonly Head[] {
+  const heads = JSON.parse(line) as unknown
+  if (!Array.isArray(heads)) throw malformed('the batch response')
+  return heads.map((head: unknown) => {
+    const { at, status, headers, length } = fieldsOf(head)
+    if (typeof at !== 'number') throw malformed('an entry in the batch response')
+    if (status === undefined) return { at, given: undefined, length: 0 }
+    if (typeof status !== 'number' || !isStringArray(headers) || !isLength(length))
+      throw malformed('an entry in the batch response')
+    return { at, given: { status, headers }, length }
+  })
+}

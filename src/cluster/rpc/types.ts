@@ -1,0 +1,244 @@
+import type { IncomingMessage, ServerResponse } from 'node:http'
+import type { Caller, Needs, Shows } from '../../acl/model/access.js'
+import type { EndSignal } from '../../lib/async/end-signal.js'
+
+/** The source address and identity of an RPC's caller. */
+export interface RpcCaller {
+  readonly address: string
+  readonly aborted: EndSignal
+  /**
+   * Resolves and authorizes the caller. Call it again after a blocking wait, since the token may have been revoked or
+   * restricted.
+   * @throws MusterError ACL_NOT_FOUND, ACL_DENIED (403)
+   */
+  readonly who: () => Caller | Promise<Caller>
+  /** True if the caller is a server of this cluster, or if servers cannot prove their identity yet. */
+  readonly isServer: () => boolean
+  /** Whether the caller authenticated as a client agent, which overrides any claim to be a server. */
+  readonly isClient: boolean
+}
+
+/**
+ * Access requirements of an RPC method. Every method must declare them, so none is left open by accident.
+ *
+ * - `from`: the allowed peers. `servers` rejects peers that authenticated as anything else, `proven servers` also
+ * rejects plaintext, and `anyone` requires no authentication.
+ * - `needs`: `server` requires a server of this cluster or operator:write; with `decidedInside` the handler authorizes
+ * the caller.
+ * - `shows`: what the response reveals.
+ * - `wan`: also available on the WAN port.
+ * - `bodyLimit`: in bytes.
+ */
+export interface RpcRequirements {
+  readonly from: 'proven servers' | 'servers' | 'agents' | 'anyone'
+  readonly needs: Needs<unknown> | 'server'
+  readonly shows: Shows
+  readonly wan?: boolean
+  readonly bodyLimit?: number
+  /** The call needs the store, and its callers try the next server: it is rejected during a {@link Failover}. */
+  readonly anyServer?: boolean
+}
+
+/** Whether callers should use another server, because that one can reach the store and this one cannot. */
+export interface Failover {
+  /** The last known state. */
+  readonly isActive: boolean
+  /** The current state. Never rejects. */
+  check(): boolean | Promise<boolean>
+  onActive(listener: () => void): void
+}
+
+/** An RPC to authorize. `token` and `proof` are '' if absent. */
+export interface IncomingCall {
+  readonly method: string
+  readonly body: unknown
+  readonly token: string
+  /** Proves that the caller is a server of this cluster. */
+  readonly proof: string
+}
+
+/** Identifies callers. All RPC authorization goes through it. */
+export interface RpcAuthorizer {
+  /** @throws MusterError ACL_NOT_FOUND for an unknown token, ACL_DENIED for insufficient permissions */
+  admit(call: IncomingCall, terms: Pick<RpcRequirements, 'needs' | 'shows'>): Caller | Promise<Caller>
+  /** See {@link RpcCaller.isServer}. */
+  isServer(call: IncomingCall): boolean
+}
+
+/** The port for agents of this datacenter, or the one for other datacenters. */
+export type RpcPort = 'lan' | 'wan'
+
+/**
+ * Handles an API request on a cluster port. The sender may be an agent or any other process that speaks the protocol.
+ */
+export type ApiListener = (request: IncomingMessage, response: ServerResponse, port: RpcPort) => void
+
+/** One read of a forwarded batch. `headers` is a flat list of lowercase names and values. */
+export interface BatchedRead {
+  readonly target: string
+  readonly headers: readonly string[]
+}
+
+/** The sender of a batch: the port it called, its address and the response shared by all its reads. */
+export interface BatchSource {
+  readonly port: RpcPort
+  readonly address: string | undefined
+  readonly response: ServerResponse
+}
+
+/** A fully buffered API response, ready for the client. */
+export interface CompleteResponse {
+  readonly status: number
+  readonly headers: readonly string[]
+  readonly bytes: Buffer
+}
+
+/**
+ * Handles a batched read as {@link ApiListener} would. Returns undefined if the read must be resent separately because
+ * it streams or needs further forwarding.
+ */
+export type ApiReader = (
+  read: BatchedRead,
+  from: BatchSource,
+) => CompleteResponse | undefined | Promise<CompleteResponse | undefined>
+
+/** Handles one method. A thrown MusterError reaches the caller with its code, status, message and hint. */
+export type RpcHandler = (body: unknown, caller: RpcCaller) => Promise<unknown>
+
+/** The destination of a streamed response. */
+export interface RpcSink {
+  send(value: unknown): boolean
+  /** Sends a pre-encoded line of JSON that ends with its only newline. The bytes are not copied. */
+  sendLine(line: Uint8Array): boolean
+  drained(): Promise<void>
+}
+
+/** Streams the response of one method until its promise settles or `caller.aborted` fires. */
+export type RpcStreamHandler = (body: unknown, caller: RpcCaller, sink: RpcSink) => Promise<void>
+
+/**
+ * Serves RPCs between agents: JSON over HTTP on the cluster (LAN) and WAN ports. Methods are named `area/verb`, and
+ * each cluster component registers its own. A caller with no common protocol version gets CLUSTER_PROTOCOL, which names
+ * both versions.
+ */
+export interface RpcServer {
+  handle(method: string, terms: RpcRequirements, handler: RpcHandler): void
+  /**
+   * Registers a streaming method. `send` writes one JSON value and returns false on backpressure; `drained` resolves
+   * once the caller has caught up. The stream ends when the handler's promise settles.
+   */
+  handleStream(method: string, terms: RpcRequirements, handler: RpcStreamHandler): void
+  /**
+   * Passes requests under /v1/ on either port to `listener`, unread; the listener decides what is allowed. `reader`
+   * handles batched reads; without it they are resent one by one.
+   */
+  serveApi(listener: ApiListener, reader?: ApiReader): void
+  /** Rejects forwarded requests and `anyServer` calls while the failover is active. */
+  divertBy(failover: Failover): void
+  /**
+   * Stops accepting API requests before shutdown, so that senders try another agent. Resolves when in-flight writes
+   * finish or time out.
+   */
+  retire(): Promise<void>
+  /** Updates the connection limit per address and port; 0 means unlimited. Existing connections stay open. */
+  update(connectionsPerClient: number): void
+  /**
+   * Starts listening.
+   * @throws MusterError CLUSTER_LISTEN with the port, the address and a hint
+   */
+  start(): Promise<void>
+  /** The bound ports; 0 if not listening. */
+  readonly ports: { readonly lan: number; readonly wan: number }
+  close(): Promise<void>
+}
+
+/**
+ * `timeout` is in milliseconds and defaults to 5000. `token` identifies the caller and is never logged. `isStanding`
+ * marks a long poll that is repeated for the life of the agent.
+ */
+export interface CallOptions {
+  readonly token?: string
+  readonly signal?: AbortSignal
+  readonly timeout?: number
+  readonly isStanding?: boolean
+}
+
+/**
+ * Options for forwarding an API request. `target` replaces the original target, and `body` is a body that was already
+ * read. Headers are flat lists of names and values, added to the request and prepended to the response. `isQuick` marks
+ * a non-blocking read that may be batched.
+ */
+export interface ProxyOptions {
+  readonly isQuick?: boolean
+  readonly target?: string
+  readonly body?: Buffer
+  readonly requestHeaders?: readonly string[]
+  readonly answerHeaders?: readonly string[]
+}
+
+/**
+ * An API request that the agent itself makes. It may be retried at a second agent if the first fails, so a PUT must be
+ * idempotent.
+ */
+export interface InternalRequest {
+  readonly method: 'GET' | 'PUT'
+  readonly target: string
+  readonly body?: Buffer
+  /** A flat list of names and values. */
+  readonly headers?: readonly string[]
+  /** Called with the size of the response body before it is copied. Throws HTTP_TOO_LARGE to reject it. */
+  readonly reserve?: ((bytes: number) => void) | undefined
+}
+
+/** The response to an {@link InternalRequest}. `index` is X-Consul-Index or ''; `hint` accompanies an error. */
+export interface InternalResponse {
+  readonly status: number
+  readonly index: string
+  readonly body: string
+  readonly hint?: string
+}
+
+/**
+ * Forwards API requests to a set of interchangeable agents, trying them in turn: the servers of a datacenter, or just
+ * the owner of a node.
+ */
+export interface RequestRoute {
+  /**
+   * Resolves to false if no agent is reachable. Nothing was written and the body is intact, so the request may go
+   * elsewhere.
+   */
+  proxy(request: IncomingMessage, response: ServerResponse, options?: ProxyOptions): Promise<boolean>
+  /**
+   * Sends this agent's own request. Resolves to undefined if no agent is reachable; rejects when `signal` is aborted.
+   */
+  ask(request: InternalRequest, signal: AbortSignal): Promise<InternalResponse | undefined>
+}
+
+/** Pooled connections to other agents' cluster ports. Addresses are `ip:port`, IPv6 in brackets. */
+export interface RpcClient {
+  /**
+   * Rejects with the peer's error, or with CLUSTER_UNREACHABLE if there is no response. That error's `cause` indicates
+   * whether the RPC may have run.
+   */
+  call(address: string, method: string, body: unknown, options?: CallOptions): Promise<unknown>
+  /**
+   * Forwards an HTTP API request and streams the response back, unbuffered in both directions. A client disconnect
+   * cancels it. Resolves to false, with nothing written and the body untouched, if the agent is unreachable.
+   */
+  proxy(address: string, request: IncomingMessage, response: ServerResponse, options?: ProxyOptions): Promise<boolean>
+  /** Sends an API request to another agent. */
+  ask(address: string, request: InternalRequest, signal: AbortSignal): Promise<InternalResponse>
+  /**
+   * Calls a streaming method and passes each JSON value to `on`. Resolves when the peer ends the stream. Rejects as
+   * {@link call} does, with CLUSTER_UNREACHABLE if the stream breaks, or with CLUSTER_ABORTED when `signal` is aborted.
+   */
+  stream(
+    address: string,
+    method: string,
+    body: unknown,
+    on: (value: unknown) => void,
+    signal: AbortSignal,
+    token?: string,
+  ): Promise<void>
+  close(): void
+}

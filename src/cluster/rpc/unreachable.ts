@@ -1,0 +1,34 @@
+import { MusterError, errorCode, errorMessage } from '../../lib/errors.js'
+
+/**
+ * The error for an RPC without a response. Its cause is CLUSTER_NOT_SENT if the RPC had no effect, or CLUSTER_NO_ANSWER
+ * if the outcome is unknown.
+ */
+export function unreachable(address: string, sent: boolean, reason: unknown): MusterError {
+  const known = reason instanceof MusterError ? reason : undefined
+  const hungUp = sent && errorCode(reason) === 'UND_ERR_SOCKET'
+  const why = hungUp ? 'it closed the connection' : (known?.message ?? errorCode(reason) ?? errorMessage(reason))
+  return new MusterError(
+    'CLUSTER_UNREACHABLE',
+    sent ? `${address} did not answer: ${why}` : `cannot reach ${address}: ${why}`,
+    {
+      hint:
+        known?.hint
+        ?? (hungUp
+          ? 'the outcome is unknown; if this recurs, that agent is rejecting this one: check its log, and note that both need the same "encrypt"'
+          : sent
+            ? 'the outcome is unknown'
+            : 'check that an agent is running there and that its cluster port is reachable'),
+      cause: new MusterError(sent ? 'CLUSTER_NO_ANSWER' : 'CLUSTER_NOT_SENT', errorMessage(reason), { cause: reason }),
+    },
+  )
+}
+
+/** Whether a failed RPC definitely had no effect, so it can be retried at another server. */
+export function wasNotSent(thrown: unknown): boolean {
+  return isUnreachable(thrown) && thrown.cause instanceof MusterError && thrown.cause.code === 'CLUSTER_NOT_SENT'
+}
+
+/** Whether the RPC got no response. */
+export const isUnreachable = (thrown: unknown): thrown is MusterError =>
+  thrown instanceof MusterError && thrown.code === 'CLUSTER_UNREACHABLE'

@@ -1,0 +1,102 @@
+import type { Clock, Timer } from '../../lib/async/clock.js'
+import { MusterError, errorMessage } from '../../lib/errors.js'
+import { DeduplicatingLog, type Logger } from '../../lib/telemetry/index.js'
+import { joinAddresses } from '../join.js'
+import type { WanOptions } from './types.js'
+
+interface WanJoinerDeps {
+  readonly options: Pick<
+    WanOptions,
+    'self' | 'resolve' | 'startJoin' | 'retryJoin' | 'retryInterval' | 'retryMax' | 'gaveUp'
+  >
+  /** Performs a handshake with one address. Rejects if no joinable server responds there. */
+  readonly greet: (address: string) => Promise<void>
+  readonly clock: Clock
+  readonly log: Logger
+}
+
+/** Joins other datacenters through the addresses of some of their servers. */
+export class WanJoiner {
+  readonly #deps: WanJoinerDeps
+  readonly #failures: DeduplicatingLog
+  #timer: Timer | undefined
+  #closed = false
+
+  constructor(parts: WanJoinerDeps) {
+    this.#deps = parts
+    this.#failures = new DeduplicatingLog(parts.log, parts.clock)
+  }
+
+  /** Joins the configured addresses. Failures are logged, and `retry_join_wan` is retried. */
+  start(): void {
+    const {
+      options: { startJoin, retryJoin },
+      log,
+    } = this.#deps
+    if (startJoin.length > 0) {
+      void this.join(startJoin).then(
+        joined => {
+          log.info('joined other datacenters', { joined })
+        },
+        (error: unknown) => {
+          log.error('start_join_wan failed', { error: errorMessage(error) })
+        },
+      )
+    }
+    if (retryJoin.length > 0) void this.#retry(1)
+  }
+
+  close(): void {
+    this.#closed = true
+    this.#timer?.cancel()
+  }
+
+  /** See {@link Wan.join}. */
+  join(addresses: readonly string[]): Promise<number> {
+    const {
+      greet,
+      options: { self, resolve },
+    } = this.#deps
+    // As on the LAN, the default port is this server's own.
+    return joinAddresses(addresses, { port: self().ports.wan, greet, ...(resolve !== undefined && { resolve }) })
+  }
+
+  async #retry(attempt: number): Promise<void> {
+    const {
+      clock,
+      log,
+      options: { retryInterval, retryJoin, retryMax },
+    } = this.#deps
+    try {
+      log.info('joined other datacenters', { joined: await this.join(retryJoin), attempt })
+    } catch (error) {
+      if (this.#closed) return
+      if (retryMax > 0 && attempt >= retryMax) {
+        this.#giveUp(error, attempt)
+        return
+      }
+      this.#failures.tell('warn', 'failed to join other datacenters', errorMessage(error), {
+        attempt,
+        again: retryInterval / 1000,
+        error: errorMessage(error),
+      })
+      this.#timer = clock.after(retryInterval, () => {
+        void this.#retry(attempt + 1)
+      })
+    }
+  }
+
+  #giveUp(cause: unknown, attempts: number): void {
+    const {
+      log,
+      options: { gaveUp, retryJoin },
+    } = this.#deps
+    log.error('giving up on retry_join_wan: no address responded', { attempts, error: errorMessage(cause) })
+    gaveUp?.(
+      new MusterError('CLUSTER_JOIN_EXHAUSTED', 'agent: max join WAN retry exhausted, exiting', {
+        hint: `none of ${retryJoin.join(', ')} answered in ${attempts} attempts; the last failure: ${errorMessage(cause)}`,
+        cause,
+      }),
+    )
+  }
+}

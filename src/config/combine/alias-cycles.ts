@@ -1,0 +1,33 @@
+import { aliasCycles, formatCycle } from '../../catalog/model/alias-cycles.js'
+import { addTo } from '../../lib/data/grouped.js'
+import type { CheckDefinition, DeclaredEntries, Diagnostic, Origin } from '../types.js'
+
+/** Returns the local service that an alias check mirrors, or undefined for any other check. */
+export const aliasTarget = ({ kind }: CheckDefinition): string | undefined =>
+  kind.type === 'alias' && kind.node === '' && kind.service !== '' ? kind.service : undefined
+
+/** Returns a warning for each cycle of alias checks in the config files, positioned at its first service. */
+export function aliasCycleWarnings({ services, checks }: DeclaredEntries): readonly Diagnostic[] {
+  const targets = new Map<string, string[]>()
+  const note = (check: CheckDefinition): void => {
+    const target = aliasTarget(check)
+    if (target === undefined || check.serviceId === '') return
+    addTo(targets, check.serviceId, target)
+  }
+  for (const { definition } of services.values()) for (const check of definition.checks) note(check)
+  for (const { definition } of checks.values()) note(definition)
+  if (targets.size === 0) return []
+  return aliasCycles(targets).map(circle => cycleWarning(circle, services.get(circle[0] ?? '')?.origin))
+}
+
+const cycleWarning = (circle: readonly string[], at: Origin | undefined): Diagnostic => ({
+  severity: 'warning',
+  code: 'alias-circle',
+  ...(at === undefined ? {} : { at }),
+  message: cycleMessage(circle),
+  hint: 'give one of them a check that tests something',
+})
+
+/** The message for a cycle, shared by config files and the API. */
+export const cycleMessage = (circle: readonly string[]): string =>
+  `the alias checks form a cycle: ${formatCycle(circle)}`

@@ -1,0 +1,298 @@
+import { checkKinds } from '../../checks/schema/index.js'
+import { nearest } from '../../lib/text/nearest.js'
+import { checkKeys, serviceKeys } from '../../generated/keys.js'
+import type { KeyNode } from '../../generated/keys.js'
+import { validateConfig } from '../../generated/validators.js'
+import type { SchemaError } from '../../generated/validators.js'
+import { maxShown } from './diagnostic-limit.js'
+import { alternatives, describe, quote } from './key-diagnostic.js'
+import type { KeyDiagnostic } from './key-diagnostic.js'
+import { unsupportedKey } from './unsupported-keys.js'
+import { findKey, nodeAt, partOf } from './keys.js'
+import type { Path } from './keys.js'
+
+/** The schema errors of a file. */
+export interface SchemaDiagnostics {
+  /** The errors up to the display limit. */
+  readonly findings: readonly KeyDiagnostic[]
+  /** Number of omitted errors. */
+  readonly hidden: number
+  /** The declarations and settings that have errors, as named by {@link partOf}. */
+  readonly faulty: ReadonlySet<string>
+}
+
+const noDiagnostics: SchemaDiagnostics = Object.freeze({ findings: [], hidden: 0, faulty: new Set<string>() })
+
+/**
+ * Validates a normalized file against the schemas in one pass, using canonical key names. Only the errors up to the
+ * display limit are formatted, since that costs more than finding them.
+ */
+export function schemaDiagnostics(value: Readonly<Record<string, unknown>>): SchemaDiagnostics {
+  if (validateConfig(value)) return noDiagnostics
+  const errors = withoutConsequences(validateConfig.errors ?? [])
+  const faulty = new Set(
+    errors.map(({ keyword, instancePath, params }) => {
+      const path = stepsOf(instancePath)
+      return partOf(keyword === 'additionalProperties' ? [...path, String(params.additionalProperty)] : path)
+    }),
+  )
+  const bare = bareDeclaration(value, errors)
+  if (bare !== undefined) return { findings: bare, hidden: 0, faulty }
+  return {
+    findings: errors.slice(0, maxShown).map(error => toDiagnostic(value, error)),
+    hidden: Math.max(errors.length - maxShown, 0),
+    faulty,
+  }
+}
+
+/** Drops the "missing key" error that follows from misspelling that key. */
+function withoutConsequences(errors: readonly SchemaError[]): readonly SchemaError[] {
+  const required = errors.filter(({ keyword }) => keyword === 'required')
+  if (required.length === 0) return errors
+  const missing = new Map<string, Set<string>>()
+  for (const { instancePath, params } of required) {
+    const names = missing.get(instancePath) ?? new Set()
+    missing.set(instancePath, names.add(String(params.missingProperty)))
+  }
+  for (const { keyword, instancePath, params } of errors) {
+    const names = missing.get(instancePath)
+    if (keyword !== 'additionalProperties' || names === undefined || names.size === 0) continue
+    const meant = nearest(String(params.additionalProperty), [...names])
+    if (meant !== undefined) names.delete(meant)
+  }
+  return errors.filter(
+    ({ keyword, instancePath, params }) =>
+      keyword !== 'required' || missing.get(instancePath)?.has(String(params.missingProperty)) === true,
+  )
+}
+
+/** Keys that only a check has: its target and its interval. */
+const checkOnlyKeys: ReadonlySet<string> = new Set([...checkKinds.flatMap(kind => kind.targets), 'interval'])
+
+function isKindKey(key: string): boolean {
+  const found = findKey(checkKeys, key)
+  return found !== undefined && checkOnlyKeys.has(found.node.aliasOf ?? found.name.toLowerCase())
+}
+
+/** Detects a file that contains the body of a service or check without the enclosing key. */
+function bareDeclaration(
+  value: Readonly<Record<string, unknown>>,
+  errors: readonly SchemaError[],
+): readonly KeyDiagnostic[] | undefined {
+  const unknown = errors
+    .filter(error => error.keyword === 'additionalProperties' && error.instancePath === '')
+    .map(error => String(error.params.additionalProperty))
+  const known = Object.keys(value)
+  const all = (node: KeyNode): boolean =>
+    unknown.length > 0 && known.every(key => key === '$schema' || findKey(node, key) !== undefined)
+  const isCheck = all(checkKeys) && known.some(isKindKey)
+  const isService = all(serviceKeys) && known.some(key => key.toLowerCase() === 'name')
+  if (!isCheck && !isService) return undefined
+  const noun = isCheck ? 'check' : 'service'
+  return [
+    {
+      path: [unknown[0] ?? ''],
+      what: 'key',
+      severity: 'error',
+      code: `bare-${noun}`,
+      message: `${quote(unknown[0] ?? '')} is not a setting of the agent; the file looks like the inside of a ${noun}`,
+      hint: `wrap it: { ${noun}: { ... } }`,
+    },
+  ]
+}
+
+function toDiagnostic(root: unknown, error: SchemaError): KeyDiagnostic {
+  const { path, value } = resolvePointer(root, error.instancePath)
+  const node = nodeAt(path)
+  const name = nameOf(path)
+  const base = { path, what: 'value', severity: 'error' } as const
+  switch (error.keyword) {
+    case 'additionalProperties':
+      return unknownKey(path, node, String(error.params.additionalProperty))
+    case 'required':
+      return {
+        ...base,
+        code: 'missing-key',
+        message: `${node?.noun ?? 'it'} needs ${quote(String(error.params.missingProperty))}`,
+      }
+    case 'type':
+      return wrongType(base, name, node, value)
+    case 'pattern':
+      return {
+        ...base,
+        ...durationAdvice(value),
+        code: 'bad-duration',
+        message: `${name} must be ${durations}, found ${describe(value)}`,
+      }
+    case 'enum':
+      return {
+        ...base,
+        ...suggestion(value, node?.values ?? []),
+        code: 'not-allowed',
+        message: `${name} must be ${alternatives((node?.values ?? []).filter(text => text !== ''))}, found ${describe(value)}`,
+      }
+    case 'minimum':
+    case 'maximum':
+      return { ...base, code: 'out-of-range', message: `${name} must be ${range(node)}, found ${describe(value)}` }
+    default:
+      return { ...base, code: 'bad-value', message: `${name} is not allowed to be ${describe(value)}` }
+  }
+}
+
+const durations = 'a duration such as "10s" or "1m30s"'
+
+function unknownKey(path: Path, node: KeyNode | undefined, key: string): KeyDiagnostic {
+  const gone =
+    path.length === 0 ? unsupportedKey('file', key) : node === serviceKeys ? unsupportedKey('service', key) : undefined
+  if (gone !== undefined) {
+    return {
+      path: [...path, key],
+      what: 'key',
+      severity: 'error',
+      code: 'gone-key',
+      message: `${quote(key)} is not accepted: ${gone.why}`,
+      hint: gone.hint,
+    }
+  }
+  const known = Object.entries(node?.keys ?? {})
+  const near =
+    nearest(
+      key,
+      known.filter(([, child]) => child.aliasOf === undefined).map(([name]) => name),
+    )
+    ?? nearest(
+      key,
+      known.map(([name]) => name),
+    )
+  const noun = node?.noun ?? 'this object'
+  return {
+    path: [...path, key],
+    what: 'key',
+    severity: 'error',
+    code: 'unknown-key',
+    message: `${quote(key)} is not a key of ${noun}`,
+    hint:
+      near === undefined
+        ? (elsewhere(key, path) ?? 'see the schemas folder for all keys')
+        : `did you mean ${quote(near)}?`,
+  }
+}
+
+/** Returns a hint if an unknown key would be valid in another block. */
+function elsewhere(key: string, path: Path): string | undefined {
+  const lower = key.toLowerCase()
+  const places = [
+    ...(path.length === 0
+      ? [['dns_config'], ['http_config'], ['ports'], ['telemetry'], ['limits'], ['ui_config'], ['addresses']]
+      : [[]]),
+  ]
+  const place = places.find(candidate => Object.hasOwn(nodeAt(candidate)?.keys ?? {}, lower))
+  if (place === undefined) return undefined
+  return place.length === 0
+    ? `${quote(lower)} is a setting of the agent: move it to the top`
+    : `write it inside ${quote(place.join('.'))}`
+}
+
+const typeNames: Readonly<Record<string, string>> = {
+  string: 'a text',
+  integer: 'a whole number',
+  number: 'a number',
+  boolean: 'true or false',
+  array: 'a list',
+  object: 'an object',
+}
+
+function wrongType(
+  base: Pick<KeyDiagnostic, 'path' | 'what' | 'severity'>,
+  name: string,
+  node: KeyNode | undefined,
+  value: unknown,
+): KeyDiagnostic {
+  const found = describe(value, name)
+  if (node?.format === 'duration')
+    return {
+      ...base,
+      ...durationAdvice(value),
+      code: 'bad-duration',
+      message: `${name} must be ${durations}, found ${found}`,
+    }
+  const types = node?.types ?? []
+  const wanted = types.map(type => typeNames[type] ?? type).join(' or ')
+  return {
+    ...base,
+    ...typeAdvice(types, value),
+    code: 'wrong-type',
+    message: `${name} must be ${wanted}, found ${found}`,
+  }
+}
+
+/**
+ * Whether a string is short enough to be a mistyped number, duration or keyword. Longer ones are not matched, because a
+ * repeating pattern can overflow the stack on megabytes of input.
+ */
+const isShort = (text: string): boolean => text.length <= 100
+
+function durationAdvice(value: unknown): { hint?: string } {
+  if (typeof value === 'number') return { hint: `write "${value}s" for ${value} seconds` }
+  if (typeof value !== 'string') return {}
+  const short = isShort(value) ? value : ''
+  const days = /^(\d+)\s*d(ays?)?$/.exec(short)
+  if (days !== null) return { hint: `there are no days: write "${Number(days[1]) * 24}h"` }
+  return /^\d+$/.test(short) ? { hint: `name the unit: "${short}s"` } : { hint: 'units are ns, us, ms, s, m and h' }
+}
+
+function typeAdvice(types: readonly string[], value: unknown): { hint?: string } {
+  if (typeof value === 'string') {
+    const short = isShort(value) ? value : ''
+    if ((types.includes('integer') || types.includes('number')) && /^-?\d+$/.test(short))
+      return { hint: `write ${short} without quotes` }
+    if (types.includes('boolean') && /^(true|false)$/i.test(short))
+      return { hint: `write ${short.toLowerCase()} without quotes` }
+    if (types.includes('array')) return { hint: `write [${quote(value)}]` }
+  }
+  if (types.includes('string') && (typeof value === 'number' || typeof value === 'boolean'))
+    return { hint: `write "${value}" with quotes` }
+  if (types.includes('array') && typeof value === 'object' && value !== null)
+    return { hint: 'put it in brackets: [ ... ]' }
+  return {}
+}
+
+function suggestion(value: unknown, values: readonly string[]): { hint?: string } {
+  const near =
+    typeof value === 'string'
+      ? nearest(
+          value,
+          values.filter(text => text !== ''),
+        )
+      : undefined
+  return near === undefined ? {} : { hint: `did you mean ${quote(near)}?` }
+}
+
+function range(node: KeyNode | undefined): string {
+  const { minimum, maximum } = node?.limits ?? {}
+  if (minimum === undefined) return `at most ${maximum ?? ''}`
+  return maximum === undefined ? `at least ${minimum}` : `from ${minimum} to ${maximum}`
+}
+
+/** Returns the quoted key for a message; for a list element, the list's key and the index. */
+function nameOf(path: Path): string {
+  const last = path.at(-1)
+  return typeof last === 'number' ? `${quote(String(path.at(-2) ?? ''))}[${last}]` : quote(last ?? 'the file')
+}
+
+/** Resolves a JSON pointer. List indexes become numbers. */
+function resolvePointer(root: unknown, pointer: string): { path: Path; value: unknown } {
+  const path: (string | number)[] = []
+  let value = root
+  for (const step of stepsOf(pointer)) {
+    path.push(Array.isArray(value) ? Number(step) : step)
+    value = (value as Readonly<Record<string, unknown>>)[step]
+  }
+  return { path, value }
+}
+
+const stepsOf = (pointer: string): readonly string[] =>
+  pointer
+    .split('/')
+    .slice(1)
+    .map(step => step.replaceAll('~1', '/').replaceAll('~0', '~'))

@@ -1,0 +1,28 @@
+import { createHash } from 'node:crypto'
+import fs from 'node:fs/promises'
+import { withoutSecretValues } from '../lib/syntax/secret-spans.js'
+
+/** Maximum bytes returned: far more than a typical config file, but still cheap to display. */
+const maxShown = 256 * 1024
+
+/**
+ * Reads a config file with its secrets masked. `cut` is true if it was truncated, and `hash` is the SHA-256 of the
+ * bytes read. Returns undefined if it cannot be read.
+ */
+export async function readRedactedFile(
+  path: string,
+): Promise<{ readonly text: string; readonly cut: boolean; readonly hash: string } | undefined> {
+  let file: fs.FileHandle | undefined
+  try {
+    file = await fs.open(path)
+    if (!(await file.stat()).isFile()) return undefined
+    const { buffer, bytesRead } = await file.read(Buffer.alloc(maxShown + 1), 0, maxShown + 1, 0)
+    const hash = createHash('sha256').update(buffer.subarray(0, bytesRead)).digest('hex')
+    const cut = bytesRead > maxShown
+    return { text: withoutSecretValues(buffer.toString('utf8', 0, Math.min(bytesRead, maxShown))), cut, hash }
+  } catch {
+    return undefined
+  } finally {
+    await file?.close()
+  }
+}

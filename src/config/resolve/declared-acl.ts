@@ -1,0 +1,304 @@
+import {
+  authMethodTypes,
+  bindName,
+  isAclName,
+  maxTokenLifetime,
+  minTokenLifetime,
+  nodeIdentityError,
+  readAuthConfig,
+  readNodeIdentity,
+  readRules,
+  readServiceIdentity,
+  readTemplatedPolicy,
+  serviceIdentityError,
+  templatedPolicyError,
+  unknownRuleWords,
+  variablesOf,
+  type DeclaredAccess,
+  type DeclaredAuthMethod,
+  type DeclaredRole,
+  type DeclaredToken,
+  type NamedObject,
+} from '../../acl/policy/index.js'
+import { MusterError } from '../../lib/errors.js'
+import { formatDuration } from '../../lib/time/duration.js'
+import { nearest } from '../../lib/text/nearest.js'
+import { isUuid } from '../../lib/text/uuid.js'
+import type { WrittenConfig } from '../../generated/types.js'
+import { quote } from '../read/key-diagnostic.js'
+import { isSecondary, type Settings } from '../settings.js'
+import type { Declared, DeclaredAccessEntry } from '../types.js'
+import type { SettingsReader } from './settings-reader.js'
+
+type Written = NonNullable<NonNullable<WrittenConfig['acl']>['declared']>
+type Element<List extends keyof Written> = NonNullable<Written[List]>[number]
+type Grants = Pick<DeclaredRole, 'policies' | 'serviceIdentities' | 'nodeIdentities' | 'templatedPolicies'>
+
+const base = 'acl.declared'
+/** Exists without being declared. */
+const builtinPolicy = 'global-management'
+
+/**
+ * Resolves the ACL objects declared in config files and validates them as the API would. Problems are reported to the
+ * reader.
+ */
+export function resolveDeclaredAcl(
+  reader: SettingsReader,
+  settings: Pick<Settings, 'datacenter' | 'primaryDatacenter' | 'server' | 'acl'>,
+): Declared['access'] {
+  const { server, acl } = settings
+  const found = reader.written(base)
+  if (found === undefined) return nothing
+  const why = acl.enabled ? (server ? undefined : 'only servers store ACL objects') : 'ACLs are disabled'
+  if (why !== undefined && !reader.isPartial)
+    reader.report(base, {
+      severity: 'warning',
+      code: 'no-effect',
+      message: `${quote(base)} has no effect: ${why}`,
+      ...(!acl.enabled && { hint: 'write "acl": {"enabled": true}' }),
+    })
+  // Each file was validated against the schema, and invalid ones contribute no settings.
+  const written = found as Written
+  const resolver = new AclResolver(reader, written, settings)
+  written.policies?.forEach((one, i) => {
+    resolver.policy(one, `${base}.policies[${i}]`)
+  })
+  written.roles?.forEach((one, i) => {
+    resolver.role(one, `${base}.roles[${i}]`)
+  })
+  written.auth_methods?.forEach((one, i) => {
+    resolver.authMethod(one, `${base}.auth_methods[${i}]`)
+  })
+  written.binding_rules?.forEach((one, i) => {
+    resolver.bindingRule(one, `${base}.binding_rules[${i}]`)
+  })
+  written.tokens?.forEach((one, i) => {
+    resolver.token(one, `${base}.tokens[${i}]`)
+  })
+  return resolver.entries
+}
+
+const nothing: Declared['access'] = new Map()
+
+class AclResolver {
+  readonly entries = new Map<string, DeclaredAccessEntry>()
+  readonly #reader: SettingsReader
+  readonly #datacenter: string
+  /** The datacenter that policies, roles and global tokens are replicated from; undefined if this is the primary. */
+  readonly #primary: string | undefined
+  readonly #policies: readonly string[]
+  readonly #roles: readonly string[]
+  readonly #methods: readonly string[]
+
+  constructor(reader: SettingsReader, written: Written, settings: Pick<Settings, 'datacenter' | 'primaryDatacenter'>) {
+    this.#reader = reader
+    this.#datacenter = settings.datacenter
+    this.#primary = isSecondary(settings) ? settings.primaryDatacenter : undefined
+    this.#policies = [builtinPolicy, ...(written.policies ?? []).map(({ name }) => name)]
+    this.#roles = (written.roles ?? []).map(({ name }) => name)
+    this.#methods = (written.auth_methods ?? []).map(({ name }) => name)
+  }
+
+  policy({ name, description = '', rules, datacenters = [] }: Element<'policies'>, key: string): void {
+    this.#validateName('Policy', name, key)
+    if (name.toLowerCase() === builtinPolicy)
+      this.#error(
+        `${key}.name`,
+        'bad-value',
+        `${quote(name)} is builtin, and cannot be declared`,
+        'give it another name',
+      )
+    const where = 'in these rules: '
+    const judge = (): void => {
+      readRules(rules)
+      for (const message of unknownRuleWords(rules))
+        this.#reader.report(`${key}.rules`, { severity: 'warning', code: 'unknown-rule', message: where + message })
+    }
+    this.#attempt(`${key}.rules`, 'bad-rules', judge, where)
+    this.#add({ kind: 'policy', name, description, rules, datacenters }, key)
+  }
+
+  role(role: Element<'roles'>, key: string): void {
+    const { name, description = '' } = role
+    this.#validateName('Role', name, key)
+    this.#add({ kind: 'role', name, description, ...this.#grants(role, 'role', false, key) }, key)
+  }
+
+  authMethod(method: Element<'auth_methods'>, key: string): void {
+    const { name, description = '', display_name: displayName = '', config } = method
+    this.#validateName('Auth Method', name, key)
+    const type = authMethodTypes.find(known => known === method.type) ?? 'jwt'
+    this.#attempt(`${key}.config`, 'bad-value', () => readAuthConfig(type, config))
+    this.#add(
+      {
+        kind: 'auth-method',
+        name,
+        description,
+        displayName,
+        type,
+        config,
+        maxTokenTtl: this.#maxTokenTtl(method.max_token_ttl ?? '0s', `${key}.max_token_ttl`),
+        tokenLocality: method.token_locality ?? '',
+      },
+      key,
+    )
+  }
+
+  bindingRule(rule: Element<'binding_rules'>, key: string): void {
+    const { name, description = '', auth_method: authMethod, selector = '' } = rule
+    const pattern = { bindType: rule.bind_type, bindName: rule.bind_name }
+    this.#validateReference(`${key}.auth_method`, 'auth method', authMethod, this.#methods)
+    const method = this.#declaredMethod(authMethod)
+    if (method !== undefined)
+      this.#attempt(`${key}.bind_name`, 'bad-value', () => {
+        const variables = variablesOf(readAuthConfig(method.type, method.config))
+        const bound = bindName(pattern, new Map(variables.map(variable => [variable, 'x'])))
+        if (bound.ok && bound.isValid) return
+        const fault = bound.ok ? `no ${pattern.bindType} can have the name ${quote(bound.name)}` : bound.problem
+        throw new MusterError('ACL_INVALID', fault, {
+          hint: `the variables of ${quote(authMethod)} are: ${variables.join(', ') || 'none'}`,
+        })
+      })
+    this.#add({ kind: 'binding-rule', name, description, authMethod, selector, ...pattern }, key)
+  }
+
+  token(token: Element<'tokens'>, key: string): void {
+    const { name, description = '', accessor_id: accessor = '', secret_file: secretFile, local = false } = token
+    const { roles = [] } = token
+    if (accessor !== '' && !isUuid(accessor))
+      this.#error(`${key}.accessor_id`, 'bad-value', `"accessor_id" must be a UUID, found ${quote(accessor)}`)
+    roles.forEach((role, i) => {
+      this.#validateReference(`${key}.roles[${i}]`, 'role', role, this.#roles)
+    })
+    const grants = this.#grants(token, 'token', local, key)
+    const rest = { description: description === '' ? name : description, accessor, secretFile, roles, local }
+    this.#add({ kind: 'token', name, ...rest, ...grants } satisfies DeclaredToken, key)
+  }
+
+  #declaredMethod(name: string): DeclaredAuthMethod | undefined {
+    const definition = this.entries.get(keyOf('auth-method', name))?.definition
+    return definition?.kind === 'auth-method' ? definition : undefined
+  }
+
+  #add(definition: DeclaredAccess, key: string): void {
+    if (this.#primary !== undefined && isGlobal(definition)) {
+      this.#reader.report(key, {
+        severity: 'warning',
+        code: 'no-effect',
+        message: `the ${definition.kind} ${quote(definition.name)} has no effect here: such objects come from the primary datacenter, ${quote(this.#primary)}`,
+        hint: 'declare it in the config files of the servers in the primary datacenter',
+      })
+      return
+    }
+    const entryKey = keyOf(definition.kind, definition.name)
+    const before = this.entries.get(entryKey)
+    const origin = this.#reader.placeOf(key) ?? { file: 'the command line', line: 1, column: 1 }
+    if (before === undefined) {
+      this.entries.set(entryKey, { definition, origin })
+      return
+    }
+    const other = before.origin
+    this.#reader.report(`${key}.name`, {
+      code: 'duplicate-id',
+      message: `the ${definition.kind.replace('-', ' ')} ${quote(definition.name)} is declared twice: at ${other.file}:${other.line}:${other.column} and at ${origin.file}:${origin.line}:${origin.column}`,
+      hint: 'keep one of them, or give one another name',
+      other,
+    })
+  }
+
+  #validateName(what: NamedObject, name: string, key: string): void {
+    if (!isAclName(what, name))
+      this.#error(
+        `${key}.name`,
+        'bad-value',
+        `${quote(name)} cannot be the name of ${what === 'Auth Method' ? 'an auth method' : `a ${what.toLowerCase()}`}`,
+        'use letters, digits, "-" and "_"',
+      )
+  }
+
+  /** Resolves the policies and identities of a role or token, which use the same keys. */
+  #grants(written: Element<'roles'>, holder: 'role' | 'token', isLocal: boolean, key: string): Grants {
+    const { policies = [], service_identities: services = [], node_identities: nodes = [] } = written
+    policies.forEach((policy, i) => {
+      this.#validateReference(`${key}.policies[${i}]`, 'policy', policy, this.#policies)
+    })
+    return {
+      policies,
+      serviceIdentities: this.#identities(services, `${key}.service_identities`, 'web or web:dc1,dc2', text => {
+        const identity = readServiceIdentity(text)
+        return identity && { identity, fault: serviceIdentityError(identity, holder, isLocal) }
+      }),
+      nodeIdentities: this.#identities(nodes, `${key}.node_identities`, 'n1 or n1:dc1', text => {
+        const identity = readNodeIdentity(text, this.#datacenter)
+        return identity && { identity, fault: nodeIdentityError(identity, holder) }
+      }),
+      templatedPolicies: this.#identities(
+        written.templated_policies ?? [],
+        `${key}.templated_policies`,
+        'builtin/dns or builtin/service:web',
+        text => {
+          const identity = readTemplatedPolicy(text)
+          return { identity, fault: templatedPolicyError(identity, holder, isLocal) }
+        },
+      ),
+    }
+  }
+
+  #identities<Identity>(
+    texts: readonly string[],
+    key: string,
+    form: string,
+    read: (text: string) => { readonly identity: Identity; readonly fault: string | undefined } | undefined,
+  ): readonly Identity[] {
+    return texts.flatMap((text, i) => {
+      const found = read(text)
+      const fault = found === undefined ? `${quote(text)} is not written as ${form}` : found.fault
+      if (fault !== undefined) this.#error(`${key}[${i}]`, 'bad-value', fault)
+      return found === undefined ? [] : [found.identity]
+    })
+  }
+
+  #validateReference(key: string, what: string, name: string, known: readonly string[]): void {
+    if (this.#primary !== undefined && (what === 'policy' || what === 'role')) return
+    if (known.some(one => one.toLowerCase() === name.toLowerCase())) return
+    const near = nearest(name, known)
+    this.#reader.misses(key, {
+      code: `unknown-${what.replace(' ', '-')}`,
+      message: `no ${what} ${quote(name)} is declared`,
+      hint:
+        near === undefined
+          ? `declared objects can only refer to other declared objects: add it to "${base}"`
+          : `did you mean ${quote(near)}?`,
+    })
+  }
+
+  #maxTokenTtl(text: string, key: string): DeclaredAuthMethod['maxTokenTtl'] {
+    const ttl = this.#reader.parsed(key, text)
+    if (ttl !== 0 && (ttl < minTokenLifetime || ttl > maxTokenLifetime))
+      this.#error(
+        key,
+        'out-of-range',
+        `"max_token_ttl" must be from ${formatDuration(minTokenLifetime)} to ${formatDuration(maxTokenLifetime)}, found ${quote(text)}`,
+      )
+    return ttl
+  }
+
+  #attempt(key: string, code: string, judge: () => unknown, where = ''): void {
+    try {
+      judge()
+    } catch (error) {
+      if (!(error instanceof MusterError)) throw error
+      this.#error(key, code, where + error.message, error.hint)
+    }
+  }
+
+  #error(key: string, code: string, message: string, hint?: string): void {
+    this.#reader.report(key, { code, message, ...(hint !== undefined && { hint }) })
+  }
+}
+
+const isGlobal = (definition: DeclaredAccess): boolean =>
+  definition.kind === 'policy' || definition.kind === 'role' || (definition.kind === 'token' && !definition.local)
+
+/** Names are case-insensitive. */
+const keyOf = (kind: DeclaredAccess['kind'], name: string): string => `${kind}/${name.toLowerCase()}`

@@ -1,0 +1,97 @@
+import type { Clock } from '../../lib/async/clock.js'
+
+/** Limits in bytes: one chunk, the buffered output at which the process is paused, and the total output sent. */
+const maxBytes = { piece: 16 * 1024, waiting: 64 * 1024, shown: 4 * 1024 * 1024 }
+/** Output within this many milliseconds of the first byte is sent in the same chunk. */
+const batchMs = 100
+
+/**
+ * A job's output, read in chunks that end at a line break if possible, otherwise at a character boundary. Output beyond
+ * 4 MiB is counted and dropped, so that the process keeps running.
+ */
+export class JobOutput {
+  readonly #clock: Clock
+  #waiting = Buffer.alloc(0)
+  #total = 0
+  #retained = 0
+  #ended = false
+  #wake: () => void = () => undefined
+
+  constructor(clock: Clock) {
+    this.#clock = clock
+  }
+
+  /** Whether the process should be paused until output is read. */
+  get full(): boolean {
+    return this.#waiting.length >= maxBytes.waiting
+  }
+
+  push(chunk: Buffer): void {
+    const fitting = chunk.subarray(0, Math.max(0, maxBytes.shown - this.#retained))
+    this.#total += chunk.length
+    this.#retained += fitting.length
+    this.#waiting = Buffer.concat([this.#waiting, fitting])
+    this.#wake()
+  }
+
+  /** Marks the end of the output. */
+  end(): void {
+    if (this.#ended) return
+    this.#ended = true
+    if (this.#total > this.#retained)
+      this.#waiting = Buffer.concat([
+        this.#waiting,
+        Buffer.from(`\n[${this.#retained} of ${this.#total} bytes are shown]`),
+      ])
+    this.#wake()
+  }
+
+  /** Returns the next chunk: an empty one after `ms` without output, and undefined after the last. */
+  async next(ms: number): Promise<Buffer | undefined> {
+    if (!this.#is('begun')) await this.#until('begun', ms)
+    if (this.#waiting.length > 0) await this.#until('plenty', batchMs)
+    if (this.#waiting.length === 0) return this.#ended ? undefined : this.#waiting
+    const size =
+      this.#ended && this.#waiting.length <= maxBytes.piece
+        ? this.#waiting.length
+        : cutBefore(this.#waiting.subarray(0, maxBytes.piece), this.#waiting.length > maxBytes.piece)
+    const piece = this.#waiting.subarray(0, size)
+    this.#waiting = this.#waiting.subarray(size)
+    return piece
+  }
+
+  #is(what: 'begun' | 'plenty'): boolean {
+    return this.#ended || this.#waiting.length > (what === 'begun' ? 0 : maxBytes.piece)
+  }
+
+  async #until(what: 'begun' | 'plenty', ms: number): Promise<void> {
+    await new Promise<void>(resolve => {
+      const done = (): void => {
+        timer.cancel()
+        this.#wake = () => undefined
+        resolve()
+      }
+      const timer = this.#clock.after(ms, done)
+      this.#wake = () => {
+        if (this.#is(what)) done()
+      }
+      this.#wake()
+    })
+  }
+}
+
+/**
+ * Returns where to end a chunk: after its last line if more output follows, otherwise before an incomplete character.
+ */
+function cutBefore(piece: Buffer, full: boolean): number {
+  const line = full ? piece.lastIndexOf(0x0a) + 1 : 0
+  if (line > 0) return line
+  // A UTF-8 character has at most four bytes, and its first byte encodes the length.
+  for (let back = 1; back <= Math.min(4, piece.length); back++) {
+    const byte = piece[piece.length - back] ?? 0
+    if ((byte & 0xc0) === 0x80) continue
+    const length = byte >= 0xf0 ? 4 : byte >= 0xe0 ? 3 : byte >= 0xc0 ? 2 : 1
+    return length > back && piece.length > back ? piece.length - back : piece.length
+  }
+  return piece.length
+}

@@ -1,0 +1,111 @@
+import fs from 'node:fs/promises'
+import os from 'node:os'
+import path from 'node:path'
+import type { Clock } from '../../lib/async/clock.js'
+import { errorMessage } from '../../lib/errors.js'
+import { spawn, type ChildProcess } from '../../lib/process/spawn.js'
+import { JobOutput } from './job-output.js'
+import type { Work } from './job.js'
+
+/** Consul's exit code for a process that could not be started. */
+const notStarted = 255
+/** Shells report death by signal as this plus the signal number. */
+const signalExitBase = 128
+
+/** The process of a remote exec job. */
+export interface JobProcess {
+  /** Returns the next output chunk; see {@link JobOutput.next}. The process is paused if output is read too slowly. */
+  next(ms: number): Promise<Buffer | undefined>
+  /** Resolves with the exit code once all output has arrived. */
+  readonly ended: Promise<number>
+  /** Kills the process group immediately. Resolves when the process has exited. */
+  kill(): Promise<void>
+}
+
+/**
+ * Starts a job in its own process group, with this process's environment. Never rejects: a failure to start is reported
+ * in the output.
+ */
+export async function startJob(work: Work, clock: Clock): Promise<JobProcess> {
+  const output = new JobOutput(clock)
+  let folder: string | undefined
+  try {
+    if (work.type === 'script') folder = await fs.mkdtemp(path.join(os.tmpdir(), 'muster-exec-'))
+    const [program = '', ...args] = await commandLineOf(work, folder ?? '')
+    return running(spawn(program, args, { detached: true, stdio: ['ignore', 'pipe', 'pipe'] }), output, folder)
+  } catch (error) {
+    await removeFolder(folder)
+    output.push(Buffer.from(`cannot be started: ${errorMessage(error)}\n`))
+    output.end()
+    return { next: ms => output.next(ms), ended: Promise.resolve(notStarted), kill: () => Promise.resolve() }
+  }
+}
+
+function running(child: ChildProcess, output: JobOutput, folder: string | undefined): JobProcess {
+  const streams = [child.stdout, child.stderr]
+  const take = (chunk: Buffer): void => {
+    output.push(chunk)
+    if (output.full) for (const stream of streams) stream?.pause()
+  }
+  for (const stream of streams) stream?.on('data', take)
+  const gone = new Promise<void>(resolve => {
+    child.once('exit', () => {
+      resolve()
+    })
+    child.once('error', () => {
+      resolve()
+    })
+  })
+  const ended = new Promise<number>(resolve => {
+    child.once('error', error => {
+      if (child.pid !== undefined) return
+      output.push(Buffer.from(`cannot be started: ${error.message}\n`))
+      resolve(notStarted)
+    })
+    // Wait for "close" instead of "exit": background processes may still write to the output.
+    child.once('close', (code, signal) => {
+      resolve(code ?? signalExitBase + (signal === null ? 0 : os.constants.signals[signal]))
+    })
+  }).finally(async () => {
+    output.end()
+    await removeFolder(folder)
+  })
+  return {
+    ended,
+    next: async ms => {
+      const piece = await output.next(ms)
+      if (!output.full) for (const stream of streams) stream?.resume()
+      return piece
+    },
+    kill: async () => {
+      killGroup(child)
+      await gone
+      // A process that left the group could keep the pipes open forever.
+      for (const stream of streams) stream?.destroy()
+      await ended
+    },
+  }
+}
+
+/** Returns the command line. A script is written to a private directory; without a `#!` line, the shell runs it. */
+async function commandLineOf(work: Work, folder: string): Promise<readonly string[]> {
+  if (work.type === 'program') return work.args
+  const { SHELL = '' } = process.env
+  if (work.type === 'command') return [SHELL === '' ? '/bin/sh' : SHELL, '-c', work.line]
+  const file = path.join(folder, 'script')
+  await fs.writeFile(file, work.text, { mode: 0o700 })
+  return [file]
+}
+
+const removeFolder = async (folder: string | undefined): Promise<void> => {
+  if (folder !== undefined) await fs.rm(folder, { recursive: true, force: true }).catch(() => undefined)
+}
+
+function killGroup(child: ChildProcess): void {
+  if (child.pid === undefined) return
+  try {
+    process.kill(-child.pid, 'SIGKILL')
+  } catch {
+    // The process group has already exited.
+  }
+}

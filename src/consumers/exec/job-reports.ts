@@ -1,0 +1,119 @@
+import type { Clock } from '../../lib/async/clock.js'
+import { MusterError, errorMessage } from '../../lib/errors.js'
+import type { JobLocation } from '../model/exec-job.js'
+import { sameName } from '../../lib/text/same-name.js'
+
+/** In-process access to this agent's HTTP API. Rejects when `signal` is aborted. */
+export interface InProcessApi {
+  get(path: string, signal: AbortSignal): Promise<InProcessResponse>
+  put(path: string, body: Buffer, signal: AbortSignal): Promise<InProcessResponse>
+}
+
+interface InProcessResponse {
+  readonly status: number
+  readonly body: string
+}
+
+/** How long servers may be unavailable during a job, and the retry delay. */
+const timingMs = { away: 15_000, retry: 500 }
+/** Maximum output chunks, limited by the five digits in their keys. */
+const maxChunks = 100_000
+
+/**
+ * Writes a job's progress to the keys that Consul agents use: `ack`, `out/00000` and `exit` under
+ * `<prefix>/<session>/<node>/`. Each key is acquired by the job's session, so it is deleted when the session ends.
+ * Methods reject with EXEC_OVER if the session has ended or the servers were unavailable for too long, and with any
+ * error if `signal` is aborted.
+ */
+export class JobReports {
+  readonly #api: InProcessApi
+  readonly #clock: Clock
+  readonly #location: JobLocation
+  readonly #node: string
+  readonly #signal: AbortSignal
+  #chunks = 0
+
+  constructor({
+    api,
+    clock,
+    place,
+    node,
+    signal,
+  }: {
+    readonly api: InProcessApi
+    readonly clock: Clock
+    readonly place: JobLocation
+    readonly node: string
+    readonly signal: AbortSignal
+  }) {
+    this.#api = api
+    this.#clock = clock
+    this.#location = place
+    this.#node = node
+    this.#signal = signal
+  }
+
+  /** Returns the value of the job key; undefined if it is missing or not held by the session. */
+  async job(): Promise<Buffer | undefined> {
+    const { status, body } = await this.#withRetries(() => this.#api.get(this.#path('job'), this.#signal))
+    if (status !== 200) return undefined
+    const [entry] = JSON.parse(body) as readonly { readonly Session?: string; readonly Value: string | null }[]
+    return entry?.Session !== undefined && sameName(entry.Session, this.#location.session)
+      ? Buffer.from(entry.Value ?? '', 'base64')
+      : undefined
+  }
+
+  acknowledge(): Promise<void> {
+    return this.#write('ack', Buffer.alloc(0))
+  }
+
+  /** Writes an output chunk. An empty chunk is a heartbeat. */
+  output(piece: Buffer): Promise<void> {
+    const number = this.#chunks++
+    if (number >= maxChunks) return Promise.reject(jobOverError('it produced too much output or ran for too long'))
+    return this.#write(`out/${String(number).padStart(5, '0')}`, piece)
+  }
+
+  exit(code: number): Promise<void> {
+    return this.#write('exit', Buffer.from(String(code)))
+  }
+
+  async #write(what: string, value: Buffer): Promise<void> {
+    const path = `${this.#path(`${encodeURIComponent(this.#node)}/${what}`)}?acquire=${this.#location.session}`
+    const { status, body } = await this.#withRetries(() => this.#api.put(path, value, this.#signal))
+    if (status !== 200 || body.trim() !== 'true')
+      throw jobOverError(status === 200 ? 'its keys were acquired by another session' : body.trim())
+  }
+
+  #path(key: string): string {
+    const prefix = this.#location.prefix.split('/').map(encodeURIComponent).join('/')
+    return `/v1/kv/${prefix}/${this.#location.session}/${key}`
+  }
+
+  /** Retries while the servers are unavailable. */
+  async #withRetries(ask: () => Promise<InProcessResponse>): Promise<InProcessResponse> {
+    const until = this.#clock.monotonic() + timingMs.away
+    for (;;) {
+      let trouble: string
+      try {
+        const answer = await ask()
+        if (!isRetryable(answer)) return answer
+        trouble = answer.body.trim()
+      } catch (error) {
+        this.#signal.throwIfAborted()
+        trouble = errorMessage(error)
+      }
+      if (this.#clock.monotonic() >= until) throw jobOverError(`the servers are unavailable: ${trouble}`)
+      await new Promise<void>(resolve => {
+        this.#clock.after(timingMs.retry, resolve)
+      })
+      this.#signal.throwIfAborted()
+    }
+  }
+}
+
+/** Whether a retry may succeed. An invalid session is permanent. */
+const isRetryable = ({ status, body }: InProcessResponse): boolean =>
+  (status >= 500 && !body.includes('invalid session')) || status === 429
+
+const jobOverError = (why: string): MusterError => new MusterError('EXEC_OVER', `the job is over: ${why}`)

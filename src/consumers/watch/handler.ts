@@ -1,0 +1,142 @@
+import { formatDuration, milliseconds } from '../../lib/time/duration.js'
+import { MusterError, errorMessage } from '../../lib/errors.js'
+import { readHttpUrl } from '../../lib/http/http-url.js'
+import { jsonText } from '../../lib/json/write.js'
+import { limitedSignal } from '../../lib/async/limited-signal.js'
+import { runProcess } from '../../lib/process/process.js'
+import { afterRedirect, maxRedirects, target, type Hop } from '../../lib/http/redirect.js'
+import type { WatchHandler } from './types.js'
+
+/** Bytes of handler output retained for the log. */
+const maxOutputBytes = 4096
+/** After this many milliseconds, the handler's whole process group is killed. */
+const scriptTimeoutMs = 3_600_000
+
+/**
+ * Runs a watch handler with the data as JSON and resolves to the last 4 KiB of its output.
+ * @throws MusterError WATCH_HANDLER if it cannot run, exits with a non-zero code or returns a non-2xx status
+ */
+export async function runHandler(
+  handler: WatchHandler,
+  data: unknown,
+  index: string,
+  signal: AbortSignal,
+): Promise<string> {
+  const body = jsonText(data)
+  return handler.type === 'script'
+    ? runScript(handler.args, body, index, signal)
+    : callUrl(handler, body, index, signal)
+}
+
+async function runScript(args: readonly string[], body: string, index: string, signal: AbortSignal): Promise<string> {
+  const { how, output } = await runProcess(args, {
+    signal,
+    timeout: scriptTimeoutMs,
+    outputMaxSize: maxOutputBytes,
+    input: `${body}\n`,
+    env: { ...process.env, CONSUL_INDEX: index },
+  })
+  if (how.type === 'exit' && how.code === 0) return output.text()
+  const why =
+    how.type === 'exit'
+      ? `exited with ${how.code}`
+      : how.type === 'signal'
+        ? `ended by ${how.signal}`
+        : how.type === 'no-start'
+          ? `cannot be started: ${how.error.message}`
+          : how.type === 'timeout'
+            ? 'ran for an hour and was killed'
+            : 'was stopped'
+  throw new MusterError('WATCH_HANDLER', `the handler ${args[0] ?? ''} ${why}`, { hint: output.text() })
+}
+
+async function callUrl(
+  handler: Extract<WatchHandler, { type: 'http' }>,
+  body: string,
+  index: string,
+  signal: AbortSignal,
+): Promise<string> {
+  // Log only the host: logs get shared for troubleshooting, and a webhook's path often contains its secret.
+  const where = originOf(handler.url)
+  const limited = limitedSignal(signal, handler.timeout)
+  try {
+    const first = { url: target(handler.url), method: handler.method, headers: headersOf(handler, index), body }
+    const { status, text } = await requestWithRedirects(first, handler.tlsSkipVerify, limited.signal)
+    if (status >= 200 && status < 300) return text
+    throw new MusterError('WATCH_HANDLER', `${where} responded with status ${status}`, { hint: text })
+  } catch (error) {
+    if (error instanceof MusterError) throw error
+    if (limited.signal.aborted && !signal.aborted) {
+      throw new MusterError(
+        'WATCH_HANDLER',
+        `${where} did not answer within ${formatDuration(milliseconds(handler.timeout))}`,
+        { cause: error },
+      )
+    }
+    throw new MusterError('WATCH_HANDLER', `${where} cannot be called: ${errorMessage(error)}`, { cause: error })
+  } finally {
+    limited.release()
+  }
+}
+
+/** Sends the request and follows permitted redirects. */
+async function requestWithRedirects(
+  first: Hop,
+  tlsSkipVerify: boolean,
+  signal: AbortSignal,
+): Promise<{ readonly status: number; readonly text: string }> {
+  // Loaded lazily, because it takes several megabytes and most agents have no watches.
+  const { Agent, request } = await import('../../lib/http/http-client.js')
+  const agent = new Agent({ connect: { rejectUnauthorized: !tlsSkipVerify }, pipelining: 0, maxHeaderSize: 1 << 20 })
+  try {
+    let hop = first
+    for (let left = maxRedirects; ; left--) {
+      const { url, method, headers } = hop
+      const {
+        statusCode,
+        headers: answered,
+        body,
+      } = await request(url.url, {
+        method,
+        headers: { ...headers },
+        body: hop.body === '' ? null : hop.body,
+        dispatcher: agent,
+        signal,
+      })
+      const text = (await body.text()).slice(-maxOutputBytes)
+      const { location } = answered
+      const next =
+        left === 0 ? undefined : afterRedirect(hop, statusCode, typeof location === 'string' ? location : undefined)
+      if (next === undefined) return { status: statusCode, text }
+      hop = next
+    }
+  } finally {
+    await agent.destroy()
+  }
+}
+
+/**
+ * Merges the watch's headers over the defaults, case-insensitively. A single value stays a string, since some headers,
+ * such as Host, cannot be a list.
+ */
+function headersOf(
+  { header, url }: Extract<WatchHandler, { type: 'http' }>,
+  index: string,
+): Readonly<Record<string, string | string[]>> {
+  const headers = new Map<string, string | string[]>([
+    ['content-type', 'application/json'],
+    ['x-consul-index', index],
+  ])
+  const { username, password } = target(url).url
+  // Consul's client turns URL credentials into basic auth; undici does not.
+  if (username !== '')
+    headers.set(
+      'authorization',
+      `Basic ${Buffer.from(`${decodeURIComponent(username)}:${decodeURIComponent(password)}`).toString('base64')}`,
+    )
+  for (const [name, [first = '', ...more]] of Object.entries(header))
+    headers.set(name.toLowerCase(), more.length === 0 ? first : [first, ...more])
+  return Object.fromEntries(headers)
+}
+
+const originOf = (url: string): string => readHttpUrl(url)?.url.origin ?? url

@@ -1,0 +1,102 @@
+import type { Clock } from '../../lib/async/clock.js'
+import { MusterError } from '../../lib/errors.js'
+import { jsonText } from '../../lib/json/write.js'
+import { pause } from '../../lib/async/pause.js'
+import { fieldsOf } from '../../lib/data/plain-data.js'
+import { PollPacer } from '../../lib/async/poll-pacer.js'
+import type { WatchQuery, WatchSource } from './types.js'
+
+/** A catalog query that follows changes, on a server or through the views of a client agent. */
+export interface LiveQuery<Result> {
+  /**
+   * Yields the first complete result, then each different one, until `signal` is aborted. The next query starts when
+   * the consumer asks for it, so a slow consumer skips intermediate results.
+   */
+  results(signal: AbortSignal): AsyncIterable<Result>
+}
+
+export interface QueryResult {
+  readonly data: unknown
+  /** The `X-Consul-Index` of the response; '0' for queries that block on a hash, as in Consul. */
+  readonly index: string
+}
+
+interface LiveQueryDeps {
+  readonly source: WatchSource
+  readonly clock: Clock
+  /** Called before a failed query is retried, with the number of consecutive failures. Throw to end the results. */
+  readonly onError: (error: unknown, failures: number) => void
+  readonly onResponse?: () => void
+}
+
+/** What a query blocks on: the index or the content hash of the last response. */
+type Position = readonly [parameter: 'index' | 'hash', value: string]
+
+/** The delay after a failure is `base` times the square of the failure count, in milliseconds. */
+const retry = { base: 5000, max: 180_000 }
+
+/** Follows a query with blocking requests to the HTTP API. */
+export const liveQuery = (query: WatchQuery, deps: LiveQueryDeps): LiveQuery<QueryResult> => ({
+  async *results(signal) {
+    const pacer = new PollPacer(deps.clock)
+    const isAborted = (): boolean => signal.aborted
+    let position: Position | undefined
+    let previous: string | undefined
+    for (let failures = 0; !isAborted();) {
+      let data: unknown
+      try {
+        await pacer.next(position?.[1] ?? '', signal)
+        ;({ data, position } = await request(query, position, deps.source, signal))
+      } catch (error) {
+        if (isAborted()) return
+        deps.onError(error, ++failures)
+        position = undefined
+        await pause(deps.clock, Math.min(retry.base * failures ** 2, retry.max), signal)
+        continue
+      }
+      failures = 0
+      deps.onResponse?.()
+      const text = jsonText(data)
+      if (text === previous) continue
+      previous = text
+      yield { data, index: position?.[0] === 'hash' ? '0' : (position?.[1] ?? '') }
+    }
+  },
+})
+
+/** Whether a status is a result of the query. A 404 means "no such key", except for queries that block on a hash. */
+export const isResult = (query: WatchQuery, status: number): boolean =>
+  status === 200 || (status === 404 && query.byHash !== true)
+
+async function request(
+  query: WatchQuery,
+  after: Position | undefined,
+  source: WatchSource,
+  signal: AbortSignal,
+): Promise<{ readonly data: unknown; readonly position: Position | undefined }> {
+  const wait = after && new URLSearchParams({ [after[0]]: after[1], wait: '5m' }).toString()
+  const path = wait === undefined ? query.path : `${query.path}${query.path.includes('?') ? '&' : '?'}${wait}`
+  const { status, index, body } = await source.get(path, signal)
+  if (!isResult(query, status)) throw new MusterError('WATCH_QUERY', `unexpected status ${status}: ${body}`)
+  const parsed: unknown = status === 404 || body === '' ? null : (query.read ?? JSON.parse)(body)
+  const value = query.byHash === true ? fieldsOf(parsed).ContentHash : index
+  const parameter = query.byHash === true ? 'hash' : 'index'
+  return {
+    data: query.pick(parsed, status === 200),
+    position: typeof value === 'string' && value !== '' ? [parameter, value] : undefined,
+  }
+}
+
+/** The inputs of a watch handler: every result, or for an event watch only what is new since the previous one. */
+export async function* handlerInputs(
+  query: WatchQuery,
+  results: AsyncIterable<QueryResult>,
+): AsyncIterable<QueryResult> {
+  let previous: QueryResult | undefined
+  for await (const result of results) {
+    const data =
+      previous === undefined || query.news === undefined ? result.data : query.news(previous.data, result.data)
+    previous = result
+    if (data !== undefined) yield { ...result, data }
+  }
+}

@@ -1,1 +1,0 @@
-export { runAgent } from './run-agent.js'

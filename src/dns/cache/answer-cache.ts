@@ -1,0 +1,86 @@
+import type { CachedAnswer } from './cached-answer.js'
+
+/** Limits for each of the cache's two generations. */
+export interface CacheLimits {
+  readonly entries: number
+  readonly bytes: number
+}
+
+/** Clients choose the names, so the cache must be bounded. These limits exceed what a busy agent needs. */
+const defaultLimits: CacheLimits = { entries: 4096, bytes: 32 * 1024 * 1024 }
+
+/**
+ * Size of the hash filter that records seen questions, and how many slots may be set before it is cleared. The ratio
+ * keeps false positives to at most 1 in 16.
+ */
+const seenFilter = { places: 65_536, used: 4096 }
+
+/**
+ * Caches answers by question in two generations. When the young generation is full, it replaces the old one. A hit in
+ * the old generation promotes the entry. A flood of one-off names therefore does not evict entries in use, and lookup
+ * and eviction are O(1).
+ */
+export class AnswerCache {
+  readonly #limits: CacheLimits
+  #young = new Map<string, CachedAnswer>()
+  #old = new Map<string, CachedAnswer>()
+  #youngBytes = 0
+  readonly #seen = new Uint8Array(seenFilter.places)
+  #seenCount = 0
+
+  constructor(limits: CacheLimits = defaultLimits) {
+    this.#limits = limits
+  }
+
+  get(key: string): CachedAnswer | undefined {
+    const kept = this.#young.get(key)
+    if (kept !== undefined) return kept
+    const older = this.#old.get(key)
+    if (older !== undefined) {
+      this.#old.delete(key)
+      this.put(key, older)
+    }
+    return older
+  }
+
+  /**
+   * Whether the question was seen recently, so that its answer is worth caching. Caching an answer costs four times as
+   * much as encoding it, and made-up or randomly cased names are queried only once.
+   */
+  isWorthKeeping(key: string): boolean {
+    if (this.#young.has(key) || this.#old.has(key)) return true
+    let number = 0
+    for (let at = 0; at < key.length; at++) number = (Math.imul(number, 31) + key.charCodeAt(at)) | 0
+    const place = (number ^ (number >>> 16)) & (seenFilter.places - 1)
+    if (this.#seen[place] === 1) return true
+    if (++this.#seenCount > seenFilter.used) {
+      this.#seen.fill(0)
+      this.#seenCount = 1
+    }
+    this.#seen[place] = 1
+    return false
+  }
+
+  put(key: string, answer: CachedAnswer): void {
+    const bytes = answer.bytes + key.length
+    if (bytes > this.#limits.bytes) return
+    if (this.#young.size >= this.#limits.entries || this.#youngBytes + bytes > this.#limits.bytes) {
+      this.#old = this.#young
+      this.#young = new Map()
+      this.#youngBytes = 0
+    }
+    this.#young.set(key, answer)
+    this.#youngBytes += bytes
+  }
+
+  /** Drops all entries, as required after a settings change. */
+  clear(): void {
+    this.#young.clear()
+    this.#old.clear()
+    this.#youngBytes = 0
+  }
+
+  get size(): number {
+    return this.#young.size + this.#old.size
+  }
+}

@@ -1,0 +1,88 @@
+import type { Clock } from '../lib/async/clock.js'
+import type { Counter, Distribution, Metrics } from '../lib/telemetry/index.js'
+
+const helps = {
+  queries: 'DNS queries received over UDP and TCP',
+  cacheHits: 'Queries answered from the cache',
+  refused: 'Queries refused: outside the zone, or of an unknown class',
+  malformed: 'Packets with a query header and a malformed body',
+  truncated: 'Truncated responses',
+  failed: 'Queries answered SERVFAIL',
+  recursed: 'Queries forwarded to recursors',
+} as const
+
+type Name = keyof typeof helps
+
+const names = Object.keys(helps) as Name[]
+
+const metricName = (name: Name): string => `dns.${name.replace(/[A-Z]/g, letter => `_${letter.toLowerCase()}`)}`
+
+/** The metrics that DNS uses. Without `distribution`, answers are counted but not timed. */
+export type DnsMetrics = Pick<Metrics, 'counter'> & Partial<Pick<Metrics, 'distribution'>>
+
+/** Flush interval in milliseconds. */
+const flushIntervalMs = 1000
+
+/**
+ * DNS counters. They are plain numbers on the query path and are flushed to the metrics once a second, because updating
+ * a metric would be a significant share of the cost of an answer.
+ */
+export class DnsCounters {
+  readonly #clock: Clock
+  queries = 0
+  cacheHits = 0
+  refused = 0
+  malformed = 0
+  truncated = 0
+  failed = 0
+  recursed = 0
+  readonly #counters: Readonly<Record<Name, Counter>>
+  readonly #took: Distribution | undefined
+  #cacheHitsBefore = 0
+  #timer: { cancel(): void } | undefined
+
+  constructor(metrics: DnsMetrics, clock: Clock) {
+    this.#clock = clock
+    this.#took = metrics.distribution?.(
+      'dns.answer_seconds',
+      'Seconds that this process took to answer a DNS query',
+      () => this.#cacheHitsBefore + this.cacheHits,
+    )
+    this.#counters = Object.fromEntries(
+      names.map(name => [name, metrics.counter(metricName(name), helps[name])]),
+    ) as Record<Name, Counter>
+  }
+
+  start(): void {
+    this.#timer = this.#clock.after(flushIntervalMs, () => {
+      this.flush()
+      this.start()
+    })
+  }
+
+  /** Times an answer that was not cached. */
+  timed(answer: () => Buffer | Promise<Buffer>): Buffer | Promise<Buffer> {
+    const took = this.#took
+    if (took === undefined) return answer()
+    const began = this.#clock.monotonic()
+    const end = (packet: Buffer): Buffer => {
+      took.observe((this.#clock.monotonic() - began) / 1000)
+      return packet
+    }
+    const given = answer()
+    return given instanceof Promise ? given.then(end) : end(given)
+  }
+
+  flush(): void {
+    this.#cacheHitsBefore += this.cacheHits
+    for (const name of names) {
+      if (this[name] > 0) this.#counters[name].add(this[name])
+      this[name] = 0
+    }
+  }
+
+  stop(): void {
+    this.#timer?.cancel()
+    this.flush()
+  }
+}

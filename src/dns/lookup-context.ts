@@ -1,0 +1,269 @@
+import type { CatalogReads, Instance, Node, QueryClient, ResolvedQuery, Topic, ViewKind } from '../catalog/index.js'
+import type { Profile } from './profile.js'
+import type { AnswerSet, DnsRecord } from './records/records.js'
+import { serialOf } from './records/serial.js'
+
+/**
+ * Resolves a prepared query by name (exact, then templates) or ID; undefined if none matches. Returns a promise if
+ * another datacenter must be queried.
+ */
+export interface PreparedQueries {
+  resolve(nameOrId: string, client: QueryClient): ResolvedQuery | undefined | Promise<ResolvedQuery | undefined>
+}
+
+/**
+ * Permissions of the DNS token; unreadable entries are treated as absent. `epoch` changes whenever a previous decision
+ * may have changed.
+ */
+export interface DnsAccess {
+  readonly epoch: number
+  /** Whether the token is known to be deleted or expired. */
+  readonly isTokenInvalid?: boolean
+  node(name: string): boolean
+  service(name: string): boolean
+}
+
+/** Partial catalogs, whose entries must be fetched before they can be used in answers. */
+export interface DnsViews {
+  /** Whether a datacenter's catalog ('' for the local one) holds only the entries that were queried. */
+  partial(datacenter: string): boolean
+  /**
+   * Returns true if the datacenter's catalog ('' for the local one) has the entry. Otherwise fetches it and resolves
+   * with whether it arrived in time.
+   */
+  ready(datacenter: string, kind: ViewKind, name: string): true | Promise<boolean>
+}
+
+/** The data sources for answers. */
+export interface Sources {
+  readonly catalog: CatalogReads
+  /** Returns the view of another datacenter by lowercase name; undefined if it is unknown. */
+  readonly remote?: (datacenter: string) => CatalogReads | undefined
+  readonly access?: DnsAccess
+  readonly queries?: PreparedQueries
+  /** Absent if the catalogs are complete. */
+  readonly views?: DnsViews
+}
+
+/** Data fetched for a question, keyed by {@link externalKey} or query name. Empty on the first attempt. */
+export interface FetchedData {
+  readonly names: ReadonlyMap<string, readonly DnsRecord[]>
+  readonly queries: ReadonlyMap<string, ResolvedQuery | undefined>
+  /** Whether each requested view could be fetched. */
+  readonly views: ReadonlyMap<string, boolean>
+  /** A prepared query failed. */
+  readonly failed: boolean
+}
+
+/** A name outside the zone that a recursor must resolve. */
+export interface ExternalName {
+  readonly name: string
+  readonly type: 'A' | 'AAAA'
+}
+
+export const externalKey = ({ name, type }: ExternalName): string => `${type} ${name.toLowerCase()}`
+
+/** Maximum cache lifetime in ms of an answer built from views, so that views in use are accessed and not evicted. */
+const viewAnswerMaxAgeMs = 30_000
+
+/**
+ * Maximum recursor queries per question; a name needs two if both families are wanted. Any further host names are
+ * returned as bare targets.
+ */
+const maxExternalQuestions = 32
+
+/**
+ * Reads the catalog for one question and records the answer's dependencies: its topics, its cache lifetime, and data
+ * that must first be fetched from other agents. Reads only from memory; the caller fetches the missing data and
+ * retries.
+ */
+export class LookupContext {
+  readonly #sources: Sources
+  readonly profile: Profile
+  readonly now: number
+  readonly random: () => number
+  /** The most records that the response can hold. */
+  readonly maxAnswers: number
+  readonly #client: QueryClient
+  readonly #fetched: FetchedData
+  readonly inside: (gathering: LookupContext, name: string, type: number, depth: number) => AnswerSet | undefined
+  readonly topics = new Set<Topic>()
+  /** How long the answer may be cached, in milliseconds. */
+  maxAge = Number.POSITIVE_INFINITY
+  isDated = false
+  perClient = false
+  /** Set if a datacenter's state is unavailable. */
+  unavailable = false
+  readonly wantedNames = new Map<string, ExternalName>()
+  readonly wantedQueries = new Map<string, Promise<ResolvedQuery | undefined>>()
+  readonly wantedViews = new Map<string, Promise<boolean>>()
+  readonly #records = new Map<string, DnsRecord>()
+
+  constructor(
+    sources: Sources,
+    profile: Profile,
+    now: number,
+    random: () => number,
+    { maxAnswers, ...client }: QueryClient & { readonly maxAnswers: number },
+    learned: FetchedData,
+    /** Resolves a host name inside the zone; returns undefined for a name outside it. */
+    inside: (gathering: LookupContext, name: string, type: number, depth: number) => AnswerSet | undefined,
+  ) {
+    this.#sources = sources
+    this.profile = profile
+    this.now = now
+    this.random = random
+    this.maxAnswers = maxAnswers
+    this.#client = client
+    this.#fetched = learned
+    this.inside = inside
+  }
+
+  /** Whether ACLs may hide entries. */
+  get isFiltered(): boolean {
+    return this.#sources.access !== undefined
+  }
+
+  /** Whether a datacenter is the local one, which '' also denotes. */
+  isLocal(datacenter: string): boolean {
+    return datacenter === '' || datacenter === this.profile.datacenter.toLowerCase()
+  }
+
+  /** Whether a datacenter other than the local one is known. */
+  isKnown(datacenter: string): boolean {
+    return this.#catalog(datacenter) !== undefined
+  }
+
+  /** Whether a datacenter, '' for the local one, is known, also to an agent that has no view of it yet. */
+  hasDatacenter(datacenter: string): boolean {
+    return this.isLocal(datacenter) || (this.#isAvailable(datacenter, 'service', 'consul') && this.isKnown(datacenter))
+  }
+
+  /** Whether the name of a visible node ends in this domain, as `web1.example.com` does in `com`. */
+  hasNodeBelow(datacenter: string, domain: string): boolean {
+    if (!this.#isAvailable(datacenter, 'node', domain)) return false
+    const { access } = this.#sources
+    const nodes = this.#catalog(datacenter)?.nodes.below(domain) ?? []
+    return nodes.some(({ node }) => access?.node(node) !== false)
+  }
+
+  /** The instances of a service, healthy or not; undefined when the datacenter is not known. */
+  instances(datacenter: string, service: string): readonly Instance[] | undefined {
+    // The list of datacenters may have to be fetched first.
+    if (!this.#isAvailable(datacenter, 'service', service)) return []
+    const catalog = this.#catalog(datacenter)
+    if (catalog === undefined) return undefined
+    const { access } = this.#sources
+    const found = catalog.health.instances(service)
+    // For an unknown name, depend on the table's topic: a topic for each made-up name would cost memory.
+    this.topics.add(found.length === 0 ? catalog.services.topics.names() : catalog.health.topics.instances(service))
+    if (access === undefined) return found
+    // Instances share their service name, apart from letter case.
+    const services = new Map<string, boolean>()
+    return found.filter(({ node, service: { name } }) => {
+      if (!services.has(name)) services.set(name, access.service(name))
+      return access.node(node.node) && services.get(name) === true
+    })
+  }
+
+  node(datacenter: string, nameOrId: string): Node | undefined {
+    if (!this.#isAvailable(datacenter, 'node', nameOrId)) return undefined
+    const catalog = this.#catalog(datacenter)
+    if (catalog === undefined) return undefined
+    const node = catalog.nodes.find(nameOrId)
+    // Whether an ID prefix is unique depends on the whole table.
+    this.topics.add(
+      node?.node.toLowerCase() === nameOrId ? catalog.nodes.topics.one(node.node) : catalog.nodes.topics.all(),
+    )
+    return node === undefined || this.#sources.access?.node(node.node) === false ? undefined : node
+  }
+
+  /** Returns the first name for an address in the local datacenter, preferring nodes to services. */
+  nameOf(address: string): { readonly node: string } | { readonly service: string } | undefined {
+    const { access } = this.#sources
+    const catalog = this.#catalog('')
+    if (catalog === undefined || !this.#isAvailable('', 'address', address)) return undefined
+    const node = catalog.nodes.at(address).find(({ node: name }) => access?.node(name) !== false)
+    this.topics.add(node === undefined ? catalog.topics.all() : catalog.nodes.topics.all())
+    if (node !== undefined) return { node: node.node }
+    const service = catalog.services
+      .at(address)
+      .find(one => access === undefined || canReadInstance(access, one.node, one.name))
+    return service === undefined ? undefined : { service: service.name }
+  }
+
+  /** Returns a prepared query's result; undefined if there is no such query or it is still running. */
+  query(name: string): ResolvedQuery | undefined {
+    this.perClient = true
+    this.maxAge = 0
+    if (this.#sources.queries === undefined) return undefined
+    if (this.#fetched.failed) this.unavailable = true
+    if (this.#fetched.queries.has(name)) return this.#fetched.queries.get(name)
+    const outcome = this.#sources.queries.resolve(name, this.#client)
+    if (!(outcome instanceof Promise)) return outcome
+    this.wantedQueries.set(name, outcome)
+    return undefined
+  }
+
+  /** Returns the records fetched so far for a name outside the zone; none if no recursors are configured. */
+  external(wanted: ExternalName): readonly DnsRecord[] {
+    if (!this.profile.recursionAvailable) return []
+    this.maxAge = 0
+    const known = this.#fetched.names.get(externalKey(wanted))
+    if (known === undefined && this.wantedNames.size < maxExternalQuestions)
+      this.wantedNames.set(externalKey(wanted), wanted)
+    return known ?? []
+  }
+
+  /** Memoizes a record, so that the same key returns the same object. */
+  once(key: string, make: () => DnsRecord): DnsRecord {
+    const known = this.#records.get(key)
+    if (known !== undefined) return known
+    const record = make()
+    this.#records.set(key, record)
+    return record
+  }
+
+  /** Returns the zone's serial number and marks the answer as time-dependent. */
+  serial(): number {
+    this.isDated = true
+    return serialOf(this.now)
+  }
+
+  keepFor(milliseconds: number): void {
+    this.maxAge = Math.min(this.maxAge, milliseconds)
+  }
+
+  /** Whether the catalog has the entry. If not, records that it must be fetched. */
+  #isAvailable(datacenter: string, kind: ViewKind, name: string): boolean {
+    const { views } = this.#sources
+    const local = this.isLocal(datacenter) ? '' : datacenter
+    if (views?.partial(local) !== true) return true
+    this.keepFor(viewAnswerMaxAgeMs)
+    const key = `${local} ${kind} ${name}`
+    if (this.#fetched.views.get(key) === false) {
+      this.unavailable = true
+      return false
+    }
+    const ready = views.ready(local, kind, name)
+    if (ready === true) return true
+    this.wantedViews.set(key, ready)
+    return false
+  }
+
+  #catalog(datacenter: string): CatalogReads | undefined {
+    const catalog = this.isLocal(datacenter) ? this.#sources.catalog : this.#sources.remote?.(datacenter)
+    if (!this.isLocal(datacenter)) this.keepFor(1000)
+    if (catalog !== undefined && !catalog.loaded) this.unavailable = true
+    return catalog?.loaded === true ? catalog : undefined
+  }
+}
+
+/**
+ * Whether an instance is readable, which requires both permissions. Both are always checked, so that both denials are
+ * reported at once.
+ */
+function canReadInstance(access: DnsAccess, node: string, service: string): boolean {
+  const [seesService, seesNode] = [access.service(service), access.node(node)]
+  return seesService && seesNode
+}

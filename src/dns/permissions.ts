@@ -1,0 +1,94 @@
+import { aclNotFound, type Instance, type PreparedQuery } from '../catalog/index.js'
+import type { Caller } from '../acl/model/access.js'
+import { MusterError } from '../lib/errors.js'
+import type { DnsAccess } from './lookup-context.js'
+
+type Holder = Pick<Caller, 'authorizer' | 'token'>
+
+/** Called for each entry hidden by ACLs. `accessor` identifies the token, or is '' if there is none. */
+export type DnsDenialListener = (accessor: string, resource: 'node' | 'service', name: string) => void
+
+interface DnsPermissionsDeps {
+  /** @throws MusterError if the token does not exist */
+  readonly rights: { of(secret: string): Pick<Caller, 'authorizer' | 'token'> }
+  readonly onRefused?: DnsDenialListener
+  /** Returns the token that filters DNS answers; '' for none. */
+  readonly token: () => string
+}
+
+/**
+ * Filters DNS answers by the DNS token. The token is resolved for every query, so expiry, deletion and permission
+ * changes take effect immediately. If the token does not exist, queries fail.
+ */
+export class DnsPermissions implements DnsAccess {
+  readonly #deps: DnsPermissionsDeps
+  #last: Holder['authorizer'] | undefined
+  #epoch = 0
+  #isInvalid = false
+
+  constructor(parts: DnsPermissionsDeps) {
+    this.#deps = parts
+  }
+
+  get epoch(): number {
+    this.#current()
+    return this.#epoch
+  }
+
+  get isTokenInvalid(): boolean {
+    this.#current()
+    return this.#isInvalid
+  }
+
+  node(name: string): boolean {
+    return this.#canRead(this.#required(), 'node', name)
+  }
+
+  service(name: string): boolean {
+    return this.#canRead(this.#required(), 'service', name)
+  }
+
+  #canRead({ authorizer, token }: Holder, resource: Parameters<DnsDenialListener>[1], name: string): boolean {
+    const may = authorizer.allows(resource, 'read', name)
+    if (!may) this.#deps.onRefused?.(token?.accessor ?? '', resource, name)
+    return may
+  }
+
+  #required(): Holder {
+    const found = this.#current()
+    if (found === undefined) throw aclNotFound()
+    return found
+  }
+
+  #current(): Holder | undefined {
+    const result = this.#lookUp()
+    const found = result instanceof MusterError ? undefined : result
+    const isInvalid = result instanceof MusterError && result.code.startsWith('ACL_')
+    if (found?.authorizer !== this.#last || isInvalid !== this.#isInvalid) {
+      this.#last = found?.authorizer
+      this.#isInvalid = isInvalid
+      this.#epoch++
+    }
+    return found
+  }
+
+  #lookUp(): Holder | MusterError {
+    try {
+      return this.#deps.rights.of(this.#deps.token())
+    } catch (error) {
+      if (error instanceof MusterError) return error
+      throw error
+    }
+  }
+}
+
+/**
+ * Returns a filter for prepared query results that uses the query's token, or the caller's if the query has none.
+ * Throws ACL_NOT_FOUND if that token does not exist.
+ */
+export const queryResultFilter =
+  (rights: DnsPermissionsDeps['rights'], asker: () => string) =>
+  ({ token }: Pick<PreparedQuery, 'token'>, { node, service }: Instance): boolean => {
+    const { authorizer } = rights.of(token || asker())
+    return authorizer.allows('node', 'read', node.node) && authorizer.allows('service', 'read', service.name)
+  }

@@ -1,0 +1,19 @@
+import type { Check, Instance } from '../../catalog/index.js'
+
+/**
+ * Whether an instance is returned: none of its own or its node's checks is critical. With `onlyPassing`, all must pass.
+ */
+export const isHealthy = ({ checks }: Instance, onlyPassing: boolean): boolean =>
+  checks.every(check => (onlyPassing ? check.status === 'passing' : check.status !== 'critical'))
+
+/** Returns an instance's SRV weight: the warning weight if any check is warning, otherwise the passing weight. */
+export function weightOf({ service, checks }: Instance): number {
+  const weight = checks.some(isWarning) ? service.weights.warning : service.weights.passing
+  return Math.min(0xffff, Math.max(0, Math.trunc(weight)))
+}
+
+const isWarning = (check: Check): boolean => check.status === 'warning'
+
+/** Whether an instance has the lowercase `tag`, ignoring case. '' matches every instance. */
+export const hasTag = ({ service }: Instance, tag: string): boolean =>
+  tag === '' || service.tags.some(own => own.toLowerCase() === tag)

@@ -1,0 +1,36 @@
+import type { Instance } from '../../catalog/index.js'
+import { shuffled } from '../../lib/data/shuffled.js'
+import type { LookupContext } from '../lookup-context.js'
+import type { Unit } from './records.js'
+
+/** Services with up to this many instances are never sampled. */
+const minSample = 256
+/** How long an answer built from a sample is cached, in ms. A new sample is drawn after that. */
+const sampleLifetime = 250
+
+/**
+ * Builds the records of a service's instances. A packet holds only a fraction of a large service, so this stops once it
+ * has more distinct units than fit, which truncates the response exactly as the full set would.
+ * @param shuffle pick instances at random; otherwise take the first ones
+ */
+export function sampleUnits(
+  gathering: LookupContext,
+  instances: readonly Instance[],
+  shuffle: boolean,
+  unitOf: (instance: Instance) => Unit | undefined,
+): readonly Unit[] {
+  const enough = Math.max(minSample, gathering.maxAnswers + 1)
+  const units: Unit[] = []
+  const keys = new Set<string>()
+  for (const instance of shuffle && instances.length > enough ? shuffled(instances, gathering.random) : instances) {
+    if (keys.size === enough) {
+      if (shuffle) gathering.keepFor(sampleLifetime)
+      break
+    }
+    const unit = unitOf(instance)
+    if (unit === undefined) continue
+    units.push(unit)
+    keys.add(unit.key)
+  }
+  return units
+}

@@ -1,8 +1,0 @@
-export { isListenable } from './can-listen.js'
-export { hasEtcdData } from './data.js'
-export type { EtcdProcessOptions } from './options.js'
-export type { PeerSecurity } from './peer-security.js'
-export { openEtcdProcess } from './process.js'
-export type { EtcdProcess, EtcdStart, EtcdState } from './types.js'
-export { etcdVersion, isOlderMinor } from './version.js'
-export { isDiskLow } from './disk-room.js'

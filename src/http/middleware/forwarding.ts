@@ -1,0 +1,178 @@
+import {
+  wanTranslation,
+  noTranslation,
+  type ExactKind,
+  type AddressTranslation,
+  type ViewedCatalog,
+} from '../../catalog/index.js'
+import { MusterError } from '../../lib/errors.js'
+import { sameName } from '../../lib/text/same-name.js'
+import type { Settings } from '../../config/index.js'
+import type { ProxyOptions, RequestRoute, RpcPort } from '../../cluster/rpc/index.js'
+import type { Query } from '../request/query.js'
+import type { ApiRequest, Endpoint } from '../route.js'
+
+/** Forwarding options with all defaults applied. */
+export type ResolvedProxyOptions = ProxyOptions & Required<Omit<ProxyOptions, 'body'>>
+
+/** A client agent's live views of the server catalog. */
+export interface LocalViews {
+  /**
+   * Returns the view for a kind and name, filtered by the permissions fingerprint `rights`. `token` is any token with
+   * those permissions. `ready` is true, or resolves to true, once the view has data, and resolves to false if it could
+   * not be loaded.
+   */
+  exact(
+    kind: ExactKind,
+    name: string,
+    rights: string,
+    token: string,
+  ): { readonly catalog: ViewedCatalog; readonly ready: true | Promise<boolean> }
+  /** Milliseconds since the views were last known to be in sync with a server; 0 while in sync. */
+  age(): number
+}
+
+/** Destinations for requests that this agent does not serve itself. */
+export interface Forwarding {
+  /**
+   * On a client agent, the servers of this datacenter, which handle all but agent-local requests. Absent on a server.
+   */
+  readonly servers?: RequestRoute
+  /** Lets a client agent serve some reads locally. */
+  readonly views?: LocalViews
+  /** Returns the servers of another datacenter, or undefined if it is unknown. */
+  readonly datacenter?: (name: string) => RequestRoute | undefined
+  /** Returns the agent that owns a node, or undefined if no live member has that name. */
+  readonly owner?: (node: string) => RequestRoute | undefined
+}
+
+/** Names the agent that the client is connected to. Accepted only from other agents. */
+export const agentHeader = 'muster-agent'
+
+/**
+ * The destination of a request, and the error when none of its agents can be reached. The error is created lazily,
+ * since capturing a stack takes 10% of a request's time.
+ */
+export interface Destination {
+  readonly upstreams: RequestRoute
+  readonly unreachable: () => MusterError
+  /** The datacenter that must handle the request, overriding `?dc=`. */
+  readonly home?: string
+}
+
+/** Inputs to the forwarding decision. `served` is true if another agent forwarded the request here. */
+export interface ForwardingInput {
+  readonly endpoint: Endpoint
+  readonly query: Query
+  readonly served: boolean
+  /** The datacenter named in the body, or ''. */
+  readonly bodyDatacenter: string
+}
+
+const noServers = (): MusterError => new MusterError('CLUSTER_NO_SERVERS', 'No known Consul servers', { status: 500 })
+
+/**
+ * Returns where to forward a request, or undefined to serve it locally.
+ * @throws MusterError 500 for an unknown datacenter, or if a request meant for a server reached a client agent
+ */
+export function destination(
+  { endpoint, query, served, bodyDatacenter }: ForwardingInput,
+  forwarding: Forwarding,
+  settings: Settings,
+): Destination | undefined {
+  if (endpoint.reach === 'by-owner') return served ? undefined : ownerOf(query.first('node'), forwarding, settings)
+  if (endpoint.reach === 'local') return undefined
+  if (forwarding.servers !== undefined) {
+    // A client agent has no catalog. Reject an already forwarded request, since forwarding it again could loop.
+    if (served) throw noServers()
+    return { upstreams: forwarding.servers, unreachable: noServers }
+  }
+  return inDatacenter(query.first('dc') === '' ? bodyDatacenter : query.first('dc'), forwarding, settings)
+}
+
+/** Returns the servers of the request's home datacenter regardless of `?dc=`, or undefined if that is the local one. */
+export function homeDestination(home: string, forwarding: Forwarding, settings: Settings): Destination | undefined {
+  const found = inDatacenter(home, forwarding, settings)
+  return found && { ...found, home }
+}
+
+function inDatacenter(datacenter: string, forwarding: Forwarding, settings: Settings): Destination | undefined {
+  if (isLocalDatacenter(datacenter, settings)) return undefined
+  const upstreams = forwarding.datacenter?.(datacenter.toLowerCase())
+  if (upstreams === undefined) throw noPath()
+  return {
+    upstreams,
+    unreachable: () =>
+      new MusterError('HTTP_DATACENTER', 'Remote DC has no server currently reachable', { status: 500 }),
+  }
+}
+
+function ownerOf(node: string, forwarding: Forwarding, settings: Settings): Destination | undefined {
+  if (node === '' || sameName(node, settings.nodeName)) return undefined
+  const upstreams = forwarding.owner?.(node)
+  if (upstreams === undefined) {
+    throw new MusterError('CLUSTER_UNKNOWN_MEMBER', `no live agent found for node "${node}"`, {
+      status: 404,
+      hint: 'run muster members to list the known nodes',
+    })
+  }
+  return {
+    upstreams,
+    unreachable: () => new MusterError('CLUSTER_UNREACHABLE', `the agent of node "${node}" cannot be reached`),
+  }
+}
+
+/** The empty string means the local datacenter. */
+const isLocalDatacenter = (datacenter: string, settings: Settings): boolean =>
+  datacenter === '' || sameName(datacenter, settings.datacenter)
+
+const noPath = (): MusterError => new MusterError('HTTP_DATACENTER', 'No path to datacenter', { status: 500 })
+
+/** Names the source datacenter when it uses `translate_wan_addrs`. Set by the first agent. */
+export const fromParameter = 'muster-from'
+
+/**
+ * Returns the request target to forward. Adds what the next agent cannot know: the node that `near=_agent` refers to
+ * and, on the first hop, whether WAN addresses are preferred.
+ * @param home the datacenter that must handle the request, overriding `?dc=`
+ */
+export function forwardedTarget(
+  target: string,
+  { nodeName, datacenter, translateWanAddrs }: Settings,
+  served: boolean,
+  home?: string,
+): string {
+  const homeward =
+    home === undefined ? target : target.replace(/([?&]dc=)[^&]*/g, (_whole, before: string) => before + home)
+  const named = homeward.includes('near=_agent')
+    ? homeward.replace(/([?&]near=)_agent(?=&|$)/g, (_whole, before: string) => before + encodeURIComponent(nodeName))
+    : homeward
+  return translateWanAddrs && !served
+    ? `${named}${named.includes('?') ? '&' : '?'}${fromParameter}=${encodeURIComponent(datacenter)}`
+    : named
+}
+
+/** The error for a request that is not allowed on the cluster port where it arrived. */
+export const notForwardableError = (port: RpcPort): MusterError =>
+  new MusterError('HTTP_NOT_HANDED_ON', 'this request cannot be forwarded between agents', {
+    status: 403,
+    hint: `the ${port === 'lan' ? 'cluster' : 'WAN'} port only accepts requests forwarded by agents; use the HTTP port`,
+  })
+
+/** Path prefixes whose non-blocking reads are simple lookups on a server. */
+const quickPaths = ['/v1/kv/', '/v1/health/', '/v1/catalog/', '/v1/session/', '/v1/coordinate/']
+
+/** Whether a read may be forwarded as part of a batch. */
+export const isBatchableRead = ({ path, query }: Pick<ApiRequest, 'path' | 'query'>): boolean =>
+  !query.has('index') && quickPaths.some(beginning => path.startsWith(beginning))
+
+/** Returns the address translation that applies when this client reads from `datacenter`. */
+export function addressTranslationFor(
+  { query, header }: Pick<ApiRequest, 'query' | 'header'>,
+  datacenter: string,
+  settings: Settings,
+): AddressTranslation {
+  const preferred = header(agentHeader) === undefined && settings.translateWanAddrs
+  const from = query.first(fromParameter) || (preferred ? settings.datacenter : '')
+  return from === '' || sameName(from, datacenter) ? noTranslation : wanTranslation
+}

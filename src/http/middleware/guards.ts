@@ -1,0 +1,38 @@
+import { MusterError } from '../../lib/errors.js'
+import { networks, type Networks } from '../../lib/net/networks.js'
+import type { Settings } from '../../config/index.js'
+import { BrowserRules } from './browsers.js'
+
+/**
+ * Configured checks that run before every endpoint; rebuilt when the settings change. For a forwarded request they use
+ * the address of the forwarding agent, which has already applied its own rules to the client. A client therefore gains
+ * nothing by posing as an agent.
+ */
+export class Guards {
+  readonly #blocked: readonly string[]
+  readonly #writers: Networks | undefined
+  /** Checks for browser requests; not applied to forwarded requests. */
+  readonly browsers: BrowserRules
+
+  constructor(settings: Settings) {
+    this.#blocked = settings.http.blockEndpoints
+    this.browsers = new BrowserRules(settings)
+    this.#writers = networks(settings.http.allowWriteHttpFrom)
+  }
+
+  /** @throws MusterError 403 if the path starts with a prefix in `http_config.block_endpoints` */
+  checkPath(path: string): void {
+    if (this.#blocked.some(prefix => path.startsWith(prefix))) {
+      throw new MusterError('HTTP_BLOCKED', 'Endpoint is blocked by agent configuration', { status: 403 })
+    }
+  }
+
+  /**
+   * Unix socket peers have no address; the socket's file mode controls their access.
+   * @throws MusterError 403 for a writer outside `allow_write_http_from`
+   */
+  checkWriter(address: string | undefined): void {
+    if (address !== undefined && this.#writers?.has(address) === false)
+      throw new MusterError('HTTP_WRITE_REFUSED', 'Access is restricted', { status: 403 })
+  }
+}

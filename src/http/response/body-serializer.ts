@@ -1,0 +1,112 @@
+import { setTimeout } from 'node:timers/promises'
+import { layoutJson, layoutLength } from './json-layout.js'
+import type { Built } from './prepared-body.js'
+import { nextTurn } from '../../lib/async/next-turn.js'
+
+/** A JSON array that is serialized item by item, so that it can be abandoned at the size limit. */
+export interface JsonList {
+  /** JSON text of each item. May be iterated more than once. */
+  readonly items: Iterable<string>
+  /** The JSON text around the array, where it is a member of an object. */
+  readonly before?: string
+  readonly after?: string
+}
+
+/** The content of a response, serialized or not. */
+export type Content = Built | JsonList
+
+export const jsonType = 'application/json'
+
+/** Returns a list that is serialized lazily; `items` must not change until then. */
+export const jsonList = <Item>(items: readonly Item[], json: (item: Item) => string): JsonList => ({
+  items: {
+    *[Symbol.iterator]() {
+      for (const item of items) yield json(item)
+    },
+  },
+})
+
+/** Like {@link jsonList}, with a function that maps each item to its JSON value. */
+export const mappedJsonList = <Item>(items: readonly Item[], view: (item: Item) => unknown): JsonList =>
+  jsonList(items, item => JSON.stringify(view(item)))
+
+/** Characters collected before they move from the JavaScript heap to a buffer. */
+const chunkLength = 256 * 1024
+/** After this many bytes of large bodies, the next one waits `pauseMs` so that other requests can run. */
+const bytesPerTurn = 8 * 1024 * 1024
+const pauseMs = 10
+
+export interface Format {
+  readonly pretty: boolean
+  /** A longer body is replaced by a 413 response. */
+  readonly maxBytes: number
+}
+
+/**
+ * Serializes response bodies. Large ones are throttled, so that each is sent or rejected before the next allocates
+ * memory: pipelined requests, batched reads and the watches of a stream all arrive in one event loop turn.
+ */
+export class BodySerializer {
+  #bytes = 0
+  #pause: Promise<void> | undefined
+
+  serialize(content: Content, format: Format): Built | Promise<Built> {
+    const rest = this.#bytes >= bytesPerTurn ? this.#pause : undefined
+    // During a pause only small bodies are built, so that they never queue behind large ones.
+    const built = serialize(
+      content,
+      rest === undefined ? format : { ...format, maxBytes: Math.min(format.maxBytes, chunkLength) },
+    )
+    if (built === undefined && rest !== undefined) return rest.then(() => this.serialize(content, format))
+    const bytes = built?.bytes.length ?? format.maxBytes
+    if (bytes > chunkLength) this.#count(bytes)
+    return built ?? tooLarge(format.maxBytes)
+  }
+
+  #count(bytes: number): void {
+    this.#bytes += bytes
+    // Start the timer in the next event loop turn, since Node.js measures a delay from the start of the current one.
+    this.#pause ??= nextTurn().then(async () => {
+      await setTimeout(pauseMs)
+      this.#bytes = 0
+      this.#pause = undefined
+    })
+  }
+}
+
+/** Undefined when the body exceeds the limit. */
+function serialize(content: Content, { pretty, maxBytes }: Format): Built | undefined {
+  const built = 'items' in content ? serializeList(content, maxBytes) : content
+  if (built?.type !== jsonType) return built
+  const length = pretty && built.bytes.length <= maxBytes ? layoutLength(built.bytes) : built.bytes.length
+  if (length > maxBytes) return undefined
+  return pretty ? { ...built, bytes: layoutJson(built.bytes, length) } : built
+}
+
+function serializeList({ items, before = '', after = '' }: JsonList, maxBytes: number): Built | undefined {
+  const chunks: Buffer[] = []
+  let length = 0
+  let text = `${before}[`
+  let separator = ''
+  for (const item of items) {
+    text += separator + item
+    separator = ','
+    if (text.length < chunkLength) continue
+    const chunk = Buffer.from(text)
+    text = ''
+    length += chunk.length
+    if (length > maxBytes) return undefined
+    chunks.push(chunk)
+  }
+  const last = Buffer.from(`${text}]${after}`)
+  const bytes = chunks.length === 0 ? last : Buffer.concat([...chunks, last])
+  return { status: 200, type: jsonType, bytes }
+}
+
+const tooLarge = (maxBytes: number): Built => ({
+  status: 413,
+  type: 'text/plain; charset=utf-8',
+  bytes: Buffer.from(
+    `Response too large, max size: ${maxBytes} bytes (limits.http_max_response_bytes). Use a longer prefix or a filter, or raise the limit.`,
+  ),
+})

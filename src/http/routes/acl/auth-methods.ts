@@ -1,0 +1,204 @@
+import { randomUUID } from 'node:crypto'
+import {
+  createBindingRule,
+  deleteAuthMethod,
+  deleteBindingRule,
+  readAuthMethod,
+  setAuthMethod,
+  updateBindingRule,
+  type AuthMethodRequest,
+} from '../../../acl/store/index.js'
+import { invalidAcl } from '../../../catalog/index.js'
+import { isSecondary } from '../../../config/index.js'
+import { MusterError } from '../../../lib/errors.js'
+import { compareText } from '../../../lib/text/text-order.js'
+import { assertSelector } from '../../../acl/auth/index.js'
+import { json, type ApiResponse } from '../../response/api-response.js'
+import type { Deps } from '../../deps.js'
+import { waiting } from '../../parameters.js'
+import { absent, builtJson } from '../../reads/reads.js'
+import { required } from '../../reads/selection.js'
+import { readAuthMethodBody, readBindingRule } from '../../request/acl-bodies.js'
+import type { ApiRequest, Route } from '../../route.js'
+import { authMethodStubJson, authMethodJson, bindingRuleJson } from '../../serializers/acl-json.js'
+import { aclEndpoint, type AclCall } from './endpoint.js'
+import { mappedJsonList } from '../../response/body-serializer.js'
+
+/** Large enough for an auth method's keys and certificates. */
+const bodyLimit = (): number => 512 * 1024
+
+/** `/v1/acl/auth-methods` and `/v1/acl/auth-method`, `/v1/acl/binding-rules` and `/v1/acl/binding-rule`. */
+export const aclAuthMethodRoutes = (deps: Deps): readonly Route[] => [...methodRoutes(deps), ...bindingRuleRoutes(deps)]
+
+const methodRoutes = (deps: Deps): readonly Route[] => [
+  {
+    path: '/v1/acl/auth-methods',
+    reach: 'handed-on',
+    GET: {
+      summary: 'List auth methods',
+      parameters: waiting,
+      ...aclEndpoint(deps, 'acl:read', ({ request }) => listMethods(deps, request), 'logins'),
+    },
+  },
+  {
+    path: '/v1/acl/auth-method',
+    reach: 'handed-on',
+    bodyLimit,
+    PUT: {
+      summary: 'Create an auth method',
+      body: '`Name`, `Type` (`jwt` or `kubernetes`) and `Config`, with `Description`, `MaxTokenTTL` and `TokenLocality`.',
+      ...aclEndpoint(deps, 'acl:write', call => setMethod(deps, call, readAuthMethodBody(call.request.body)), 'logins'),
+    },
+  },
+  {
+    path: '/v1/acl/auth-method/*',
+    reach: 'handed-on',
+    bodyLimit,
+    GET: {
+      summary: 'Show an auth method',
+      parameters: waiting,
+      ...aclEndpoint(deps, 'acl:read', ({ request }) => showMethod(deps, request), 'logins'),
+    },
+    PUT: {
+      summary: 'Update an auth method',
+      body: 'The complete auth method, as returned by a read.',
+      ...aclEndpoint(deps, 'acl:write', call => setMethod(deps, call, namedInPath(call.request)), 'logins'),
+    },
+    DELETE: {
+      summary: 'Delete an auth method with its rules and tokens',
+      ...aclEndpoint(deps, 'acl:write', ({ request }) => removeMethod(deps, request), 'logins'),
+    },
+  },
+]
+
+const bindingRuleRoutes = (deps: Deps): readonly Route[] => [
+  {
+    path: '/v1/acl/binding-rules',
+    reach: 'handed-on',
+    GET: {
+      summary: 'List binding rules',
+      parameters: { ...waiting, authmethod: 'Only the rules of this auth method.' },
+      ...aclEndpoint(deps, 'acl:read', ({ request }) => listRules(deps, request), 'logins'),
+    },
+  },
+  {
+    path: '/v1/acl/binding-rule',
+    reach: 'handed-on',
+    PUT: {
+      summary: 'Create a binding rule',
+      body: '`AuthMethod`, `BindType` and `BindName`, with `Selector` and `Description`.',
+      ...aclEndpoint(deps, 'acl:write', ({ request }) => createRule(deps, request), 'logins'),
+    },
+  },
+  {
+    path: '/v1/acl/binding-rule/*',
+    reach: 'handed-on',
+    GET: {
+      summary: 'Show a binding rule',
+      parameters: waiting,
+      ...aclEndpoint(deps, 'acl:read', ({ request }) => showRule(deps, request), 'logins'),
+    },
+    PUT: {
+      summary: 'Update a binding rule',
+      body: 'The complete rule, as returned by a read.',
+      ...aclEndpoint(deps, 'acl:write', ({ request }) => updateRule(deps, request), 'logins'),
+    },
+    DELETE: {
+      summary: 'Delete a binding rule',
+      ...aclEndpoint(deps, 'acl:write', ({ request }) => removeRule(deps, request), 'logins'),
+    },
+  },
+]
+
+const noName = 'Bad request: Missing auth method name'
+const noId = 'Bad request: Missing binding rule ID'
+
+function listMethods({ catalog, reads }: Deps, request: ApiRequest): Promise<ApiResponse> {
+  return reads.unshared(request, catalog.authMethods.topics.all(), () => {
+    const byName = catalog.authMethods.all().toSorted((a, b) => compareText(a.name, b.name))
+    return mappedJsonList(byName, method => authMethodStubJson(method, catalog))
+  })
+}
+
+function showMethod({ catalog, reads }: Deps, request: ApiRequest): Promise<ApiResponse> {
+  const name = required(request.rest, noName)
+  return reads.unshared(request, catalog.authMethods.topics.one(name), () => {
+    const method = catalog.authMethods.get(name)
+    return method === undefined ? absent : builtJson(JSON.stringify(authMethodJson(method, catalog)))
+  })
+}
+
+function namedInPath({ body, rest }: ApiRequest): AuthMethodRequest {
+  const name = required(rest, noName)
+  const given = readAuthMethodBody(body)
+  if (given.name !== '' && given.name !== name)
+    throw new MusterError('ACL_ID', 'Bad request: AuthMethod Name in URL and payload do not match', { status: 400 })
+  return { ...given, name }
+}
+
+async function setMethod(
+  { catalog, settings }: Deps,
+  { logins }: AclCall,
+  request: AuthMethodRequest,
+): Promise<ApiResponse> {
+  if (request.tokenLocality === 'global' && isSecondary(settings()))
+    throw invalidAcl("Invalid Auth Method: TokenLocality 'global' can only be used in the primary datacenter")
+  await logins.assertAnswers(readAuthMethod(catalog, request))
+  const { result } = await catalog.execute(setAuthMethod(request, randomUUID()))
+  const method = catalog.authMethods.get(result)
+  if (method === undefined) throw deletedAfterWrite('auth method')
+  return json(authMethodJson(method, catalog))
+}
+
+async function removeMethod({ catalog }: Deps, { rest }: ApiRequest): Promise<ApiResponse> {
+  return json((await catalog.execute(deleteAuthMethod(required(rest, noName)))).result)
+}
+
+function listRules({ catalog, reads }: Deps, request: ApiRequest): Promise<ApiResponse> {
+  const method = request.query.first('authmethod')
+  return reads.unshared(request, catalog.bindingRules.topics.all(), () => {
+    const found = catalog.bindingRules.all().filter(({ authMethod }) => method === '' || authMethod === method)
+    return mappedJsonList(found, rule => bindingRuleJson(rule, catalog))
+  })
+}
+
+function showRule({ catalog, reads }: Deps, request: ApiRequest): Promise<ApiResponse> {
+  const id = required(request.rest, noId)
+  return reads.unshared(request, catalog.bindingRules.topics.one(id), () => {
+    const rule = catalog.bindingRules.get(id)
+    return rule === undefined ? absent : builtJson(JSON.stringify(bindingRuleJson(rule, catalog)))
+  })
+}
+
+async function createRule({ catalog }: Deps, { body }: ApiRequest): Promise<ApiResponse> {
+  const given = readBindingRule(body)
+  assertSameId(given.id, '')
+  const { result } = await catalog.execute(createBindingRule({ ...given, id: randomUUID() }, assertSelector))
+  return ruleResponse(catalog, result)
+}
+
+async function updateRule({ catalog }: Deps, { body, rest }: ApiRequest): Promise<ApiResponse> {
+  const id = required(rest, noId)
+  const given = readBindingRule(body)
+  assertSameId(given.id, id)
+  const { result } = await catalog.execute(updateBindingRule({ ...given, id }, assertSelector))
+  return ruleResponse(catalog, result)
+}
+
+function assertSameId(given: string, id: string): void {
+  if (given !== '' && given !== id)
+    throw new MusterError('ACL_ID', 'Bad request: BindingRule ID in URL and payload do not match', { status: 400 })
+}
+
+async function removeRule({ catalog }: Deps, { rest }: ApiRequest): Promise<ApiResponse> {
+  return json((await catalog.execute(deleteBindingRule(required(rest, noId)))).result)
+}
+
+function ruleResponse(catalog: Deps['catalog'], id: string): ApiResponse {
+  const rule = catalog.bindingRules.get(id)
+  if (rule === undefined) throw deletedAfterWrite('binding rule')
+  return json(bindingRuleJson(rule, catalog))
+}
+
+const deletedAfterWrite = (what: string): MusterError =>
+  new MusterError('ACL_GONE', `the ${what} was deleted immediately after it was written`)

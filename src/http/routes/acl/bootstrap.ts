@@ -1,0 +1,45 @@
+import { randomUUID } from 'node:crypto'
+import { rm } from 'node:fs/promises'
+import path from 'node:path'
+import { bootstrapAcl } from '../../../acl/store/index.js'
+import { readSmallFile } from '../../../lib/fs/small-files.js'
+import { MusterError } from '../../../lib/errors.js'
+import { json, type ApiResponse } from '../../response/api-response.js'
+import type { Deps } from '../../deps.js'
+import { readBootstrapSecret } from '../../request/acl-bodies.js'
+import type { Route } from '../../route.js'
+import { tokenJson } from '../../serializers/acl-json.js'
+import { aclEndpoint, type AclCall } from './endpoint.js'
+
+/** The file in the data directory that allows bootstrapping again. */
+const resetFileName = 'acl-bootstrap-reset'
+
+/** `/v1/acl/bootstrap`. */
+export const aclBootstrapRoutes = (deps: Deps): readonly Route[] => [
+  {
+    path: '/v1/acl/bootstrap',
+    reach: 'handed-on',
+    PUT: {
+      summary: 'Create the bootstrap token',
+      body: '`BootstrapSecret`, to choose the secret yourself.',
+      ...aclEndpoint(deps, 'nothing', call => bootstrap(deps, call), 'primary'),
+    },
+  },
+]
+
+async function bootstrap({ catalog, clock, settings }: Deps, { request }: AclCall): Promise<ApiResponse> {
+  const secret = readBootstrapSecret(request.body)
+  const { dataDir } = settings()
+  const resetFile = dataDir === '' ? undefined : path.join(dataDir, resetFileName)
+  const written = resetFile === undefined ? undefined : readSmallFile(resetFile)
+  const ids = { accessor: randomUUID(), secret: secret === '' ? randomUUID() : secret }
+  const { result } = await catalog.execute(bootstrapAcl(ids, clock.now(), resetIndexIn(written)))
+  if (resetFile !== undefined && written !== undefined) await rm(resetFile, { force: true })
+  const token = catalog.tokens.get(result)
+  if (token === undefined) throw new MusterError('ACL_GONE', 'the token was deleted immediately after it was written')
+  return json({ ID: token.secret, ...tokenJson(token, catalog, true) })
+}
+
+/** Parses the reset file. Content that is not a number counts as a wrong index. */
+const resetIndexIn = (written: string | undefined): number | undefined =>
+  written === undefined ? undefined : /^\d{1,15}$/.test(written.trim()) ? Number(written) : 0

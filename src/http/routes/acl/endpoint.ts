@@ -1,0 +1,57 @@
+import { aclNotFound } from '../../../catalog/index.js'
+import { anonymousAccessor, type Caller } from '../../../acl/model/access.js'
+import { aclDisabled } from '../../access/acl-disabled.js'
+import type { ApiResponse } from '../../response/api-response.js'
+import type { AclEndpointDeps, Deps } from '../../deps.js'
+import type { RequestNeeds } from '../../access/requirements.js'
+import type { OperationDocs, ApiRequest, Operation } from '../../route.js'
+import { aclHomes, type AclHomes } from './datacenter-routing.js'
+
+/** A request to an ACL endpoint, with its caller. */
+export interface AclCall extends AclEndpointDeps {
+  readonly request: ApiRequest
+  readonly caller: Caller
+  /** The caller's token; '' for none. */
+  readonly secret: string
+}
+
+/**
+ * The access requirement of an ACL endpoint: an ACL permission, any valid token, or none. `anybody` still resolves the
+ * caller's token; `nothing` ignores it.
+ */
+export type AclNeeds = 'acl:read' | 'acl:write' | 'token' | 'anybody' | 'nothing'
+
+/**
+ * Defines an ACL operation, which fails if ACLs are disabled and otherwise enforces `needs`.
+ * @param home selects the datacenter that handles it; defaults to this one
+ */
+export const aclEndpoint = (
+  deps: Deps,
+  needs: AclNeeds,
+  answer: (call: AclCall) => ApiResponse | Promise<ApiResponse>,
+  home?: keyof AclHomes,
+): Omit<Operation, keyof OperationDocs> => ({
+  ...(home !== undefined && { home: aclHomes(deps)[home] }),
+  needs: routeRequirements[needs],
+  shows: 'nothing secret',
+  answer: request => {
+    const { acl } = deps
+    if (acl === undefined) throw aclDisabled()
+    const { caller } = request
+    if (needs === 'token' && (caller.token === undefined || caller.token.accessor === anonymousAccessor))
+      throw aclNotFound()
+    return answer({ ...acl, request, caller, secret: caller.secret })
+  },
+})
+
+const routeRequirements: Readonly<Record<AclNeeds, RequestNeeds>> = {
+  'acl:read': { resource: 'acl', access: 'read' },
+  'acl:write': { resource: 'acl', access: 'write' },
+  'token': { decidedInside: 'any valid token' },
+  'anybody': { decidedInside: 'none for your own token, `acl:read` for other tokens' },
+  'nothing': 'nothing',
+}
+
+/** Whether the caller may see token secrets unredacted. */
+export const canReadSecrets = ({ caller }: { readonly caller: Pick<Caller, 'authorizer'> }): boolean =>
+  caller.authorizer.allows('acl', 'write')

@@ -1,0 +1,51 @@
+import { explainPermissionQuery } from '../../../acl/policy/index.js'
+import { liveToken } from '../../../acl/store/index.js'
+import { permissionDenied } from '../../../catalog/index.js'
+import { json, type ApiResponse } from '../../response/api-response.js'
+import type { Deps } from '../../deps.js'
+import type { Route } from '../../route.js'
+import { aclEndpoint, type AclCall } from './endpoint.js'
+
+/** `/v1/acl/explain`: reports whether a token has a permission, and which policy decides that. */
+export const aclExplainRoutes = (deps: Deps): readonly Route[] => [
+  {
+    path: '/v1/acl/explain',
+    reach: 'handed-on',
+    GET: {
+      summary: 'Check whether a token has a permission',
+      parameters: {
+        resource: 'The resource type, such as `service`, `key` or `node`.',
+        segment: 'The resource name.',
+        access: '`read`, `list` or `write`.',
+        accessor: 'Check the token with this accessor ID instead of your own.',
+      },
+      ...aclEndpoint(deps, 'anybody', call => explain(deps, call)),
+    },
+  },
+]
+
+/** Any caller may check its own token; checking another requires acl:read. */
+function explain({ catalog, clock }: Deps, { request, caller, rights, defaultPolicy }: AclCall): ApiResponse {
+  const { query } = request
+  const accessor = query.first('accessor')
+  if (accessor !== '' && !caller.authorizer.allows('acl', 'read')) throw permissionDenied()
+  const of = accessor === '' ? caller : rights.of(liveToken(catalog, accessor, clock.now()).secret)
+  const question = {
+    resource: query.first('resource'),
+    segment: query.first('segment'),
+    access: query.first('access'),
+  }
+  const { allowed, decidedBy, grantedBy } = explainPermissionQuery(of.authorizer, question)
+  return json({
+    Resource: question.resource,
+    Segment: question.segment,
+    Access: question.access,
+    Allow: allowed,
+    AccessorID: of.token?.accessor ?? '',
+    Description: catalog.tokens.get(of.token?.accessor ?? '')?.description ?? '',
+    ...(decidedBy === undefined
+      ? { DefaultPolicy: defaultPolicy }
+      : { Policy: decidedBy.policy, Rule: decidedBy.rule }),
+    GrantedBy: grantedBy,
+  })
+}

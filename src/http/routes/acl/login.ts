@@ -1,0 +1,48 @@
+import { randomUUID } from 'node:crypto'
+import { createLoginToken, logout } from '../../../acl/store/index.js'
+import { MusterError } from '../../../lib/errors.js'
+import { json, type ApiResponse } from '../../response/api-response.js'
+import type { Deps } from '../../deps.js'
+import { readLogin } from '../../request/acl-bodies.js'
+import type { Route } from '../../route.js'
+import { tokenJson } from '../../serializers/acl-json.js'
+import { aclEndpoint, type AclCall } from './endpoint.js'
+
+/** Large enough for a bearer token and the login's metadata. */
+const loginLimit = (): number => 128 * 1024
+
+/** `/v1/acl/login` and `/v1/acl/logout`. */
+export const aclLoginRoutes = (deps: Deps): readonly Route[] => [
+  {
+    path: '/v1/acl/login',
+    reach: 'handed-on',
+    bodyLimit: loginLimit,
+    POST: {
+      summary: 'Exchange an identity for a token',
+      body: '`AuthMethod` and `BearerToken`, with `Meta` for the description.',
+      ...aclEndpoint(deps, 'nothing', call => login(deps, call), 'logins'),
+    },
+  },
+  {
+    path: '/v1/acl/logout',
+    reach: 'handed-on',
+    POST: {
+      summary: 'Delete the token of a login',
+      ...aclEndpoint(
+        deps,
+        'token',
+        async ({ secret }) => json((await deps.catalog.execute(logout(secret, deps.clock.now()))).result),
+        'ownToken',
+      ),
+    },
+  },
+]
+
+async function login({ catalog, clock }: Deps, { request, logins }: AclCall): Promise<ApiResponse> {
+  const bound = await logins.login(readLogin(request.body))
+  const ids = { accessor: randomUUID(), secret: randomUUID() }
+  const { result } = await catalog.execute(createLoginToken(bound, ids, clock.now()))
+  const token = catalog.tokens.get(result)
+  if (token === undefined) throw new MusterError('ACL_GONE', 'the token was deleted immediately after it was written')
+  return json(tokenJson(token, catalog, true))
+}

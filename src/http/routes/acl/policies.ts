@@ -1,0 +1,111 @@
+import { randomUUID } from 'node:crypto'
+import { unknownRuleWords } from '../../../acl/policy/index.js'
+import { aclNotFound, type Policy } from '../../../catalog/index.js'
+import { createPolicy, deletePolicy, updatePolicy } from '../../../acl/store/index.js'
+import { MusterError } from '../../../lib/errors.js'
+import { json, type ApiResponse } from '../../response/api-response.js'
+import type { Deps } from '../../deps.js'
+import { waiting } from '../../parameters.js'
+import { builtJson } from '../../reads/reads.js'
+import { required } from '../../reads/selection.js'
+import { readPolicy } from '../../request/acl-bodies.js'
+import { warningHeader } from '../../middleware/registration-warnings.js'
+import type { ApiRequest, Route } from '../../route.js'
+import { policyStubJson, policyJson } from '../../serializers/acl-json.js'
+import { aclEndpoint } from './endpoint.js'
+import { mappedJsonList } from '../../response/body-serializer.js'
+
+/** `/v1/acl/policies` and `/v1/acl/policy`. */
+export const aclPolicyRoutes = (deps: Deps): readonly Route[] => [
+  {
+    path: '/v1/acl/policies',
+    reach: 'handed-on',
+    GET: {
+      summary: 'List policies',
+      parameters: waiting,
+      ...aclEndpoint(deps, 'acl:read', ({ request }) => list(deps, request)),
+    },
+  },
+  {
+    path: '/v1/acl/policy',
+    reach: 'handed-on',
+    PUT: {
+      summary: 'Create a policy',
+      body: '`Name` and `Rules`, with `Description` and `Datacenters`.',
+      ...aclEndpoint(deps, 'acl:write', ({ request }) => create(deps, request), 'primary'),
+    },
+  },
+  {
+    path: '/v1/acl/policy/*',
+    reach: 'handed-on',
+    GET: {
+      summary: 'Show a policy',
+      parameters: waiting,
+      ...aclEndpoint(deps, 'acl:read', ({ request }) => show(deps, request, id => deps.catalog.policies.get(id))),
+    },
+    PUT: {
+      summary: 'Update a policy',
+      body: 'The complete policy, as returned by a read.',
+      ...aclEndpoint(deps, 'acl:write', ({ request }) => update(deps, request), 'primary'),
+    },
+    DELETE: {
+      summary: 'Delete a policy',
+      ...aclEndpoint(deps, 'acl:write', ({ request }) => remove(deps, request), 'primary'),
+    },
+  },
+  {
+    path: '/v1/acl/policy/name/*',
+    reach: 'handed-on',
+    GET: {
+      summary: 'Show a policy by its name',
+      parameters: waiting,
+      ...aclEndpoint(deps, 'acl:read', ({ request }) => show(deps, request, name => deps.catalog.policies.named(name))),
+    },
+  },
+]
+
+function list({ catalog, reads }: Deps, request: ApiRequest): Promise<ApiResponse> {
+  return reads.unshared(request, catalog.policies.topics.all(), () =>
+    mappedJsonList(catalog.policies.all(), policy => policyStubJson(policy, catalog)),
+  )
+}
+
+function show(
+  { catalog, reads }: Deps,
+  request: ApiRequest,
+  find: (text: string) => Policy | undefined,
+): Promise<ApiResponse> {
+  const text = required(request.rest, 'Bad request: Missing policy ID')
+  return reads.unshared(request, catalog.policies.topics.all(), () => {
+    const policy = find(text)
+    if (policy === undefined) throw aclNotFound()
+    return builtJson(JSON.stringify(policyJson(policy, catalog)))
+  })
+}
+
+async function create({ catalog }: Deps, { body }: ApiRequest): Promise<ApiResponse> {
+  const given = readPolicy(body)
+  if (given.id !== '')
+    throw new MusterError('ACL_ID', 'Bad request: Cannot specify the ID when creating a new policy', { status: 400 })
+  return policyResponse(catalog, (await catalog.execute(createPolicy({ ...given, id: randomUUID() }))).result)
+}
+
+async function update({ catalog }: Deps, { body, rest }: ApiRequest): Promise<ApiResponse> {
+  const id = required(rest, 'Bad request: Missing policy ID')
+  const given = readPolicy(body)
+  if (given.id !== '' && given.id !== id)
+    throw new MusterError('ACL_ID', 'Bad request: Policy ID in URL and payload do not match', { status: 400 })
+  return policyResponse(catalog, (await catalog.execute(updatePolicy({ ...given, id }))).result)
+}
+
+async function remove({ catalog }: Deps, { rest }: ApiRequest): Promise<ApiResponse> {
+  const id = required(rest, 'Bad request: Missing policy ID')
+  return json((await catalog.execute(deletePolicy(id))).result)
+}
+
+/** Returns the written policy, with a warning header for unknown keywords in its rules. */
+function policyResponse(catalog: Deps['catalog'], id: string): ApiResponse {
+  const policy = catalog.policies.get(id)
+  if (policy === undefined) throw new MusterError('ACL_GONE', 'the policy was deleted immediately after it was written')
+  return json(policyJson(policy, catalog), 200, warningHeader(unknownRuleWords(policy.rules)))
+}

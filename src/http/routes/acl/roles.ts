@@ -1,0 +1,112 @@
+import { randomUUID } from 'node:crypto'
+import { createRole, deleteRole, updateRole } from '../../../acl/store/index.js'
+import type { Role } from '../../../catalog/index.js'
+import { MusterError } from '../../../lib/errors.js'
+import { json, type ApiResponse } from '../../response/api-response.js'
+import type { Deps } from '../../deps.js'
+import { waiting } from '../../parameters.js'
+import { absent, builtJson } from '../../reads/reads.js'
+import { required } from '../../reads/selection.js'
+import { readRole } from '../../request/acl-bodies.js'
+import type { ApiRequest, Route } from '../../route.js'
+import { roleJson } from '../../serializers/acl-json.js'
+import { aclEndpoint } from './endpoint.js'
+import { mappedJsonList } from '../../response/body-serializer.js'
+
+/** `/v1/acl/roles` and `/v1/acl/role`. */
+export const aclRoleRoutes = (deps: Deps): readonly Route[] => [
+  {
+    path: '/v1/acl/roles',
+    reach: 'handed-on',
+    GET: {
+      summary: 'List roles',
+      parameters: { ...waiting, policy: 'Only roles linked to the policy with this ID.' },
+      ...aclEndpoint(deps, 'acl:read', ({ request }) => list(deps, request)),
+    },
+  },
+  {
+    path: '/v1/acl/role',
+    reach: 'handed-on',
+    PUT: {
+      summary: 'Create a role',
+      body: '`Name`, with `Description`, `Policies`, `ServiceIdentities`, `NodeIdentities` and `TemplatedPolicies`.',
+      ...aclEndpoint(deps, 'acl:write', ({ request }) => create(deps, request), 'primary'),
+    },
+  },
+  {
+    path: '/v1/acl/role/*',
+    reach: 'handed-on',
+    GET: {
+      summary: 'Show a role',
+      parameters: waiting,
+      ...aclEndpoint(deps, 'acl:read', ({ request }) => show(deps, request, id => deps.catalog.roles.get(id))),
+    },
+    PUT: {
+      summary: 'Update a role',
+      body: 'The complete role, as returned by a read.',
+      ...aclEndpoint(deps, 'acl:write', ({ request }) => update(deps, request), 'primary'),
+    },
+    DELETE: {
+      summary: 'Delete a role',
+      ...aclEndpoint(deps, 'acl:write', ({ request }) => remove(deps, request), 'primary'),
+    },
+  },
+  {
+    path: '/v1/acl/role/name/*',
+    reach: 'handed-on',
+    GET: {
+      summary: 'Show a role by its name',
+      parameters: waiting,
+      ...aclEndpoint(deps, 'acl:read', ({ request }) => show(deps, request, name => deps.catalog.roles.named(name))),
+    },
+  },
+]
+
+function list({ catalog, reads }: Deps, request: ApiRequest): Promise<ApiResponse> {
+  const policy = request.query.first('policy').toLowerCase()
+  return reads.unshared(request, catalog.roles.topics.all(), () => {
+    const found = catalog.roles.all().filter(({ policies }) => policy === '' || policies.includes(policy))
+    return mappedJsonList(found, role => roleJson(role, catalog))
+  })
+}
+
+function show(
+  { catalog, reads }: Deps,
+  request: ApiRequest,
+  find: (text: string) => Role | undefined,
+): Promise<ApiResponse> {
+  const text = required(request.rest, 'Bad request: Missing role ID')
+  return reads.unshared(request, catalog.roles.topics.all(), () => {
+    const role = find(text)
+    return role === undefined ? absent : builtJson(JSON.stringify(roleJson(role, catalog)))
+  })
+}
+
+async function create({ catalog }: Deps, { body }: ApiRequest): Promise<ApiResponse> {
+  const given = readRole(body)
+  assertSameId(given.id, '')
+  return roleResponse(catalog, (await catalog.execute(createRole({ ...given, id: randomUUID() }))).result)
+}
+
+async function update({ catalog }: Deps, { body, rest }: ApiRequest): Promise<ApiResponse> {
+  const id = required(rest, 'Bad request: Missing role ID')
+  const given = readRole(body)
+  assertSameId(given.id, id)
+  return roleResponse(catalog, (await catalog.execute(updateRole({ ...given, id }))).result)
+}
+
+function assertSameId(given: string, id: string): void {
+  if (given !== '' && given !== id)
+    throw new MusterError('ACL_ID', 'Bad request: Role ID in URL and payload do not match', { status: 400 })
+}
+
+async function remove({ catalog }: Deps, { rest }: ApiRequest): Promise<ApiResponse> {
+  const id = required(rest, 'Bad request: Missing role ID')
+  return json((await catalog.execute(deleteRole(id))).result)
+}
+
+function roleResponse(catalog: Deps['catalog'], id: string): ApiResponse {
+  const role = catalog.roles.get(id)
+  if (role === undefined) throw new MusterError('ACL_GONE', 'the role was deleted immediately after it was written')
+  return json(roleJson(role, catalog))
+}

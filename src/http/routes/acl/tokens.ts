@@ -1,0 +1,165 @@
+import { randomUUID } from 'node:crypto'
+import { cloneToken, createToken, deleteToken, liveToken, updateToken } from '../../../acl/store/index.js'
+import { isLive, type Token } from '../../../catalog/index.js'
+import { MusterError } from '../../../lib/errors.js'
+import { json, type ApiResponse } from '../../response/api-response.js'
+import type { Deps } from '../../deps.js'
+import { waiting } from '../../parameters.js'
+import { builtJson } from '../../reads/reads.js'
+import { required } from '../../reads/selection.js'
+import { readCloneDescription, readToken } from '../../request/acl-bodies.js'
+import type { Route } from '../../route.js'
+import { policyJson, roleJson, tokenStubJson, tokenJson } from '../../serializers/acl-json.js'
+import { aclEndpoint, canReadSecrets, type AclCall } from './endpoint.js'
+import { mappedJsonList } from '../../response/body-serializer.js'
+
+/** `/v1/acl/tokens` and `/v1/acl/token`. */
+export const aclTokenRoutes = (deps: Deps): readonly Route[] => [
+  {
+    path: '/v1/acl/tokens',
+    reach: 'handed-on',
+    GET: {
+      summary: 'List tokens',
+      parameters: {
+        ...waiting,
+        policy: 'Only tokens linked to the policy with this ID.',
+        role: 'Only tokens linked to the role with this ID.',
+        authmethod: 'Only tokens created by a login with this auth method.',
+      },
+      ...aclEndpoint(deps, 'acl:read', call => list(deps, call), 'tokenReads'),
+    },
+  },
+  {
+    path: '/v1/acl/token',
+    reach: 'handed-on',
+    PUT: {
+      summary: 'Create a token',
+      body: '`Description`, `Policies`, `Roles`, `ServiceIdentities`, `NodeIdentities`, `TemplatedPolicies`, `ExpirationTTL`, `Local`.',
+      ...aclEndpoint(deps, 'acl:write', call => create(deps, call), 'newToken'),
+    },
+  },
+  {
+    path: '/v1/acl/token/self',
+    reach: 'handed-on',
+    GET: {
+      summary: 'Show the token of the request',
+      parameters: { ...waiting, expanded: 'Include the contents of its policies and roles.' },
+      ...aclEndpoint(deps, 'token', call => self(deps, call), 'tokenReads'),
+    },
+  },
+  {
+    path: '/v1/acl/token/*',
+    reach: 'handed-on',
+    secretRest: true,
+    GET: {
+      summary: 'Show a token',
+      parameters: { ...waiting, expanded: 'Include the contents of its policies and roles.' },
+      ...aclEndpoint(deps, 'acl:read', call => show(deps, call), 'tokenReads'),
+    },
+    PUT: {
+      summary: 'Update a token',
+      body: 'The complete token, as returned by a read.',
+      ...aclEndpoint(deps, 'acl:write', call => update(deps, call), 'token'),
+    },
+    DELETE: { summary: 'Delete a token', ...aclEndpoint(deps, 'acl:write', call => remove(deps, call), 'token') },
+    endings: {
+      '/clone': {
+        reach: 'handed-on',
+        PUT: {
+          summary: 'Clone a token',
+          body: '`Description`.',
+          ...aclEndpoint(deps, 'acl:write', call => clone(deps, call), 'token'),
+        },
+      },
+    },
+  },
+]
+
+const newTokenIds = () => ({ accessor: randomUUID(), secret: randomUUID() })
+
+function list({ catalog, clock, reads }: Deps, call: AclCall): Promise<ApiResponse> {
+  const { request } = call
+  const isWanted = wantedTokens(request)
+  return reads.unshared(request, catalog.tokens.topics.all(), caller => {
+    const showsSecrets = canReadSecrets({ caller })
+    const found = catalog.tokens.all().filter(token => isLive(catalog, token, clock.now()) && isWanted(token))
+    return mappedJsonList(found, token => tokenStubJson(token, catalog, showsSecrets))
+  })
+}
+
+/** Returns the predicate for a token list's `policy`, `role` or `authmethod` filter. */
+function wantedTokens({ query }: AclCall['request']): (token: Token) => boolean {
+  const [policy, role, method] = [query.first('policy'), query.first('role'), query.first('authmethod')]
+  if ([policy, role, method].filter(given => given !== '').length > 1)
+    throw new MusterError('ACL_FILTER', 'can only filter by one of policy, role, or methodName at a time')
+  return ({ policies, roles, login }) =>
+    (policy === '' || policies.includes(policy.toLowerCase()))
+    && (role === '' || roles.includes(role.toLowerCase()))
+    && (method === '' || login?.method === method)
+}
+
+async function create({ catalog, clock }: Deps, { request }: AclCall): Promise<ApiResponse> {
+  const { result } = await catalog.execute(createToken(readToken(request.body), newTokenIds(), clock.now()))
+  return tokenResponse(catalog, result)
+}
+
+async function update({ catalog, clock }: Deps, { request }: AclCall): Promise<ApiResponse> {
+  const accessor = required(request.rest, 'Bad request: Missing token ID')
+  const given = readToken(request.body)
+  if (given.accessor !== '' && given.accessor !== accessor)
+    throw new MusterError('ACL_ID', 'Bad request: Token Accessor ID in URL and payload do not match', { status: 400 })
+  const { result } = await catalog.execute(updateToken({ ...given, accessor }, clock.now()))
+  return tokenResponse(catalog, result)
+}
+
+async function clone({ catalog, clock }: Deps, { request }: AclCall): Promise<ApiResponse> {
+  const description = readCloneDescription(request.body)
+  const { result } = await catalog.execute(cloneToken(request.rest, description, newTokenIds(), clock.now()))
+  return tokenResponse(catalog, result)
+}
+
+async function remove({ catalog }: Deps, { request, secret }: AclCall): Promise<ApiResponse> {
+  const accessor = required(request.rest, 'Bad request: Missing token ID')
+  return json((await catalog.execute(deleteToken(accessor, secret))).result)
+}
+
+/** Returns a token that was just written, including its secret. */
+function tokenResponse(catalog: Deps['catalog'], accessor: string): ApiResponse {
+  const token = catalog.tokens.get(accessor)
+  if (token === undefined) throw new MusterError('ACL_GONE', 'the token was deleted immediately after it was written')
+  return json(tokenJson(token, catalog, true))
+}
+
+function show(deps: Deps, call: AclCall): Promise<ApiResponse> {
+  const { catalog, clock, reads } = deps
+  const accessor = required(call.request.rest, 'Bad request: Missing token ID')
+  return reads.unshared(call.request, catalog.tokens.topics.one(accessor), caller => {
+    const token = liveToken(catalog, accessor, clock.now())
+    return builtJson(JSON.stringify(tokenReadJson(deps, call, token, canReadSecrets({ caller }))))
+  })
+}
+
+function self(deps: Deps, call: AclCall): Promise<ApiResponse> {
+  const { catalog, clock, reads } = deps
+  const accessor = call.caller.token?.accessor ?? ''
+  return reads.unshared(call.request, catalog.tokens.topics.one(accessor), () =>
+    builtJson(JSON.stringify(tokenReadJson(deps, call, liveToken(catalog, accessor, clock.now()), true))),
+  )
+}
+
+/** Returns a token's JSON. `?expanded` adds its policies and roles, and the default and down policies. */
+function tokenReadJson({ catalog, settings }: Deps, call: AclCall, token: Token, showsSecret: boolean): object {
+  const plain = tokenJson(token, catalog, showsSecret)
+  if (!call.request.query.has('expanded')) return plain
+  const roles = token.roles.flatMap(id => catalog.roles.get(id) ?? [])
+  const ids = new Set([token, ...roles].flatMap(({ policies }) => policies))
+  const policies = [...ids].flatMap(id => catalog.policies.get(id) ?? [])
+  return {
+    ...plain,
+    ExpandedPolicies: policies.map(policy => policyJson(policy, catalog)),
+    ExpandedRoles: roles.map(role => roleJson(role, catalog)),
+    AgentACLDefaultPolicy: call.defaultPolicy,
+    AgentACLDownPolicy: call.downPolicy,
+    ResolvedByAgent: settings().nodeName,
+  }
+}

@@ -1,0 +1,44 @@
+import { checkPermission } from '../../../acl/policy/index.js'
+import { MusterError } from '../../../lib/errors.js'
+import type { RequestNeeds } from '../../access/requirements.js'
+import { json, type ApiResponse } from '../../response/api-response.js'
+import type { Deps } from '../../deps.js'
+import type { ApiRequest, Route } from '../../route.js'
+
+const checkReadRequirement: RequestNeeds = {
+  decidedInside: '`service:read` on the service of the check, or `node:read`',
+}
+
+/** `/v1/agent/check/history/:id`: a check's recent status changes, newest first. */
+export const agentCheckHistoryRoutes = (deps: Deps): readonly Route[] => [
+  {
+    path: '/v1/agent/check/history/*',
+    reach: 'by-owner',
+    GET: {
+      summary: 'Show the status history of a check',
+      details: 'The last 20 changes, newest first.',
+      needs: checkReadRequirement,
+      shows: 'nothing secret',
+      answer: request => history(deps, request),
+    },
+  },
+]
+
+function history({ agent, settings }: Deps, { rest: id, caller }: ApiRequest): ApiResponse {
+  const check = agent.checks().get(id)
+  if (check === undefined)
+    throw new MusterError('HTTP_NO_CHECK', `unknown check ID: ${id}`, {
+      status: 404,
+      hint: 'use ?node= for checks of other nodes',
+    })
+  const service = agent.services().get(check.serviceId)?.definition.name
+  if (service === undefined) checkPermission(caller, 'node', 'read', settings().nodeName)
+  else checkPermission(caller, 'service', 'read', { found: service, by: id })
+  return json(
+    agent.checkHistory(id).map(({ status, at, output }) => ({
+      Status: status,
+      Since: new Date(at).toISOString(),
+      Output: output,
+    })),
+  )
+}

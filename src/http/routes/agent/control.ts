@@ -1,0 +1,149 @@
+import { withLegacyFields } from '../../../compat/lower-case-reports.js'
+import { decodeBody, object, string } from '../../request/decode.js'
+import { decodedAs } from '../../request/json-body.js'
+import { empty, json, text, type ApiResponse } from '../../response/api-response.js'
+import type { Deps } from '../../deps.js'
+import { aclDisabled } from '../../access/acl-disabled.js'
+import type { AgentToken } from '../../../config/index.js'
+import type { ApiRequest, Route } from '../../route.js'
+import { diagnosticText, planJson, reloadJson } from '../../serializers/reload-json.js'
+import { agentRead, agentWrite } from '../../access/agent-requirements.js'
+import { ConfigFilter } from '../../access/config-filter.js'
+import { required } from '../../reads/selection.js'
+
+/** Agent token names, including those of older Consul versions. */
+const agentTokens: Readonly<Record<string, AgentToken>> = {
+  default: 'default',
+  acl_token: 'default',
+  agent: 'agent',
+  acl_agent_token: 'agent',
+  agent_recovery: 'agentRecovery',
+  agent_master: 'agentRecovery',
+  acl_agent_master_token: 'agentRecovery',
+  replication: 'replication',
+  acl_replication_token: 'replication',
+  config_file_service_registration: 'configFileServiceRegistration',
+  dns: 'dns',
+}
+
+const tokenBody = object({ Token: string })
+
+/** Commands to the agent (join, leave, reload), and the state of its configuration files. */
+export const agentControlRoutes = (deps: Deps): readonly Route[] => [...membershipRoutes(deps), ...settingsRoutes(deps)]
+
+const membershipRoutes = (deps: Deps): readonly Route[] => [
+  {
+    path: '/v1/agent/join/*',
+    reach: 'local',
+    PUT: {
+      summary: 'Join other agents',
+      parameters: { wan: '`1` joins servers of another datacenter.' },
+      needs: agentWrite(deps),
+      shows: 'nothing secret',
+      answer: request => join(deps, request),
+    },
+  },
+  {
+    path: '/v1/agent/leave',
+    reach: 'local',
+    whileNotReady: true,
+    PUT: {
+      summary: 'Leave the cluster and stop',
+      needs: agentWrite(deps),
+      shows: 'nothing secret',
+      answer: async () => {
+        await deps.agent.leave()
+        return empty()
+      },
+    },
+  },
+  {
+    path: '/v1/agent/force-leave/*',
+    reach: 'local',
+    PUT: {
+      summary: 'Force a failed member to leave',
+      parameters: { prune: 'Also remove the member from the list, instead of showing it as `left`.' },
+      needs: { resource: 'operator', access: 'write' },
+      shows: 'nothing secret',
+      answer: request => forceLeave(deps, request),
+    },
+  },
+]
+
+const settingsRoutes = (deps: Deps): readonly Route[] => [
+  {
+    path: '/v1/agent/reload',
+    reach: 'local',
+    PUT: {
+      summary: 'Reload the configuration',
+      details:
+        'Waits for the result. An invalid file keeps its last good content and the rest is applied; a 500 response lists the errors and their positions.',
+      parameters: {
+        format: '`json` returns the changes and diagnostics as JSON. Its lower-case fields are deprecated.',
+      },
+      needs: agentWrite(deps),
+      shows: 'nothing secret',
+      answer: request => reload(deps, request),
+    },
+  },
+  {
+    path: '/v1/agent/plan',
+    reach: 'local',
+    GET: {
+      summary: 'Show what a reload would change',
+      details: 'The lower-case fields are deprecated duplicates of the capitalized ones.',
+      needs: agentRead(deps),
+      shows: 'nothing secret',
+      answer: async ({ caller }) =>
+        json(withLegacyFields(planJson(new ConfigFilter(caller, deps.agent).plan(await deps.agent.plan())))),
+    },
+  },
+  {
+    path: '/v1/agent/token/*',
+    reach: 'local',
+    whileNotReady: true,
+    PUT: {
+      summary: 'Set an agent token',
+      parameters: { keep: 'Persist the token across restarts.' },
+      body: '`Token`: its secret.',
+      needs: agentWrite(deps),
+      shows: 'nothing secret',
+      answer: request => token(deps, request),
+    },
+  },
+]
+
+async function join({ membership }: Deps, { rest, query }: ApiRequest): Promise<ApiResponse> {
+  await membership.join([required(rest, 'Missing address to join')], query.first('wan') === '1')
+  return empty()
+}
+
+async function forceLeave({ membership }: Deps, { rest, query, caller }: ApiRequest): Promise<ApiResponse> {
+  await membership.forceLeave(required(rest, 'Missing node name'), query.has('prune'), caller.secret)
+  return empty()
+}
+
+/**
+ * Responds with 200 if everything was applied. Otherwise responds with 500 and one diagnostic per line; the rest may
+ * still have been applied.
+ */
+async function reload({ agent }: Deps, { query, caller }: ApiRequest): Promise<ApiResponse> {
+  const report = new ConfigFilter(caller, agent).reload(await agent.reload('api'))
+  const status = report.outcome === 'applied' ? 200 : 500
+  if (query.first('format') === 'json') return json(withLegacyFields(reloadJson(report)), status)
+  return status === 200 ? empty() : text(report.diagnostics.map(one => `${diagnosticText(one)}\n`).join(''), 500)
+}
+
+/** `?keep`, a muster extension, persists the token unless the settings forbid it. */
+async function token({ callers }: Deps, { rest: which, query, body }: ApiRequest): Promise<ApiResponse> {
+  const kind = Object.hasOwn(agentTokens, which) ? agentTokens[which] : undefined
+  if (kind === undefined) return text(`Token "${which}" is unknown`, 404)
+  if (!callers.enforced) throw aclDisabled()
+  const { Token = '' } = decodedAs('Request decode failed: ', () => decodeBody(body, tokenBody))
+  const keep = query.has('keep')
+  const kept = await callers.setAgentToken(kind, Token, keep)
+  return keep && !kept ? empty(200, ['X-Muster-Warning', notPersistedWarning]) : empty()
+}
+
+const notPersistedWarning =
+  'the token will not survive a restart: this agent has no data_dir, or "acl": {"enable_token_persistence": false}'

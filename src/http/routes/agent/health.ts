@@ -1,0 +1,101 @@
+import { checkPermission } from '../../../acl/policy/index.js'
+import type { LocalCheck, LocalService } from '../../../agent/index.js'
+import { MusterError } from '../../../lib/errors.js'
+import { headerText, json, text, type ApiResponse } from '../../response/api-response.js'
+import type { Deps } from '../../deps.js'
+import type { ApiRequest, Route } from '../../route.js'
+import { agentCheckJson, agentServiceJson } from '../../serializers/agent-json.js'
+
+/** `/v1/agent/health/service/*`: the health of this agent's services as an HTTP status code, for load balancers. */
+export const agentHealthRoutes = (deps: Deps): readonly Route[] => [
+  {
+    path: '/v1/agent/health/service/id/*',
+    reach: 'local',
+    GET: {
+      summary: 'Show the health of an instance as a status code',
+      parameters: { format: '`text` returns only the status.' },
+      needs: { decidedInside: '`service:read` on the name of the service' },
+      shows: 'nothing secret',
+      answer: request => byId(deps, request),
+    },
+  },
+  {
+    path: '/v1/agent/health/service/name/*',
+    reach: 'local',
+    GET: {
+      summary: 'Show the health of a service as a status code',
+      parameters: { format: '`text` returns only the status.' },
+      needs: { resource: 'service', access: 'read', name: ({ rest }) => rest },
+      shows: 'nothing secret',
+      answer: request => byName(deps, request),
+    },
+  },
+]
+
+type Aggregated = 'passing' | 'warning' | 'critical' | 'maintenance'
+
+const order: readonly Aggregated[] = ['passing', 'warning', 'critical', 'maintenance']
+const codes: Readonly<Record<Aggregated, number>> = { passing: 200, warning: 429, critical: 503, maintenance: 503 }
+
+const worst = (statuses: readonly Aggregated[]): Aggregated =>
+  order[Math.max(0, ...statuses.map(status => order.indexOf(status)))] ?? 'passing'
+
+const statusOf = (checks: readonly LocalCheck[]): Aggregated =>
+  worst(checks.map(({ type, status }) => (type === 'maintenance' ? 'maintenance' : status)))
+
+/** Returns the header that explains the response status. */
+const reason = (why: string): readonly string[] => ['X-Consul-Reason', headerText(why)]
+
+function byId(deps: Deps, request: ApiRequest): ApiResponse {
+  const id = request.rest
+  if (id === '') throw new MusterError('HTTP_MISSING', 'Bad request: Missing serviceID', { status: 500 })
+  const service = deps.agent.services().get(id)
+  if (service === undefined) {
+    const why = `ServiceId ${id} not found`
+    return wantsText(request)
+      ? json(why, 404, reason(why))
+      : json({ AggregatedStatus: 'critical', Service: null, Checks: null }, 404, reason(why))
+  }
+  checkPermission(request.caller, 'service', 'read', { found: service.definition.name, by: id })
+  const { status, view } = health(deps, service)
+  return wantsText(request) ? text(status, codes[status], reason(status)) : json(view, codes[status], reason(status))
+}
+
+function byName(deps: Deps, request: ApiRequest): ApiResponse {
+  const name = request.rest
+  if (name === '') throw new MusterError('HTTP_MISSING', 'Bad request: Missing service Name', { status: 500 })
+  const found = [...deps.agent.services().values()]
+    .filter(({ definition }) => definition.name === name)
+    .map(service => health(deps, service))
+  if (found.length === 0) {
+    const why = `ServiceName ${name} Not Found`
+    return wantsText(request) ? text(why, 404, reason(why)) : json([], 404, reason(why))
+  }
+  const status = worst(found.map(one => one.status))
+  const headers = reason(status)
+  return wantsText(request)
+    ? text(status, codes[status], headers)
+    : json(
+        found.map(({ view }) => view),
+        codes[status],
+        headers,
+      )
+}
+
+/** Returns a service's aggregated health, from its own checks and the node checks, which apply to every service. */
+function health({ agent, settings }: Deps, service: LocalService) {
+  const { datacenter, nodeName } = settings()
+  const checks = [...agent.checksOfService(service.definition.id), ...agent.checksOfService('')]
+  const status = statusOf(checks)
+  return {
+    status,
+    view: {
+      AggregatedStatus: status,
+      Service: agentServiceJson(service, datacenter),
+      Checks: checks.map(check => agentCheckJson(check, nodeName)),
+    },
+  }
+}
+
+const wantsText = (request: ApiRequest): boolean =>
+  request.query.first('format') === 'text' || (request.header('accept') ?? '').startsWith('text/plain')

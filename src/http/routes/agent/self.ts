@@ -1,0 +1,167 @@
+import { ResultFilter } from '../../../acl/policy/index.js'
+import { agentRead } from '../../access/agent-requirements.js'
+import { json, type ApiResponse } from '../../response/api-response.js'
+import type { Deps } from '../../deps.js'
+import { ChangeCount } from '../../reads/change-count.js'
+import { builtJson } from '../../reads/reads.js'
+import type { ApiRequest, Handler, Route } from '../../route.js'
+import { agentStats } from '../../serializers/agent-stats.js'
+import { hostReport } from '../../serializers/host-report.js'
+import { isReadinessLevel, readinessLevels, readyAt } from '../../../agent/index.js'
+import { isSingleServer } from '../../../config/index.js'
+import { MusterError } from '../../../lib/errors.js'
+import { apiVersion, version } from '../../../version.js'
+import { aclFilterHeaders } from '../../reads/acl-filter-headers.js'
+import { memberJson, unheardJson } from '../../serializers/agent-json.js'
+import { coordinateJson } from '../../serializers/coordinate-json.js'
+import { debugConfigJson } from '../../serializers/debug-config-json.js'
+import { restartsJson } from '../../serializers/reload-json.js'
+
+/** `/v1/agent/self`, `members`, `host` and `ready`. */
+export const agentSelfRoutes = (deps: Deps): readonly Route[] => [
+  {
+    path: '/v1/agent/self',
+    reach: 'local',
+    whileNotReady: true,
+    GET: {
+      summary: 'Show the agent and its settings',
+      needs: agentRead(deps),
+      shows: 'nothing secret',
+      answer: cachedSelf(deps),
+    },
+  },
+  {
+    path: '/v1/agent/members',
+    reach: 'local',
+    whileNotReady: true,
+    GET: {
+      summary: 'List the members of the cluster',
+      parameters: {
+        wan: 'Any non-empty value lists the servers of all datacenters.',
+        segment: 'Consul Enterprise only: any value other than `_all` is rejected.',
+      },
+      needs: 'nothing',
+      shows: ['node'],
+      answer: request => members(deps, request),
+    },
+  },
+  {
+    path: '/v1/agent/host',
+    reach: 'local',
+    whileNotReady: true,
+    GET: {
+      summary: 'Show host information',
+      needs: { resource: 'operator', access: 'read' },
+      shows: 'nothing secret',
+      answer: async () => json(await hostReport(deps.settings().dataDir, deps.clock.now())),
+    },
+  },
+  {
+    path: '/v1/agent/ready',
+    reach: 'local',
+    whileNotReady: true,
+    GET: {
+      summary: 'Check whether the agent is ready',
+      details: 'A 503 response gives the reason and what to do.',
+      parameters: {
+        level:
+          '`writable` (default): registrations succeed. `serving`: DNS queries and stale reads succeed. `started`: the agent is running.',
+      },
+      needs: 'nothing',
+      shows: 'nothing secret',
+      answer: request => ready(deps, request),
+    },
+  },
+]
+
+/** Nanoseconds per millisecond. */
+const nanoseconds = 1e6
+
+/** Maximum age in milliseconds of the constantly changing parts of `/v1/agent/self`. */
+const maxAge = 1000
+
+/**
+ * Caches the response, since clients poll it. Settings, registrations and members are always current; volatile values
+ * (uptime, memory, revisions, the coordinate) are at most a second old.
+ */
+function cachedSelf(deps: Deps): Handler {
+  const { settings, agent, membership, clock, reads } = deps
+  const changes = new ChangeCount(() => [
+    settings(),
+    agent.lastReload,
+    agent.services().changes,
+    agent.checks().changes,
+    membership.members(),
+    membership.leader(),
+    Math.floor(clock.monotonic() / maxAge),
+  ])
+  return request => reads.own(request, changes, [], async () => builtJson(JSON.stringify(await self(deps))))
+}
+
+/** Consul's client and Prometheus decode this as a map of objects, so every top-level value must be an object. */
+async function self({ settings, agent, membership, places, clock }: Deps) {
+  const now = settings()
+  const member = membership.members().find(({ name }) => name === now.nodeName)
+  return {
+    Config: {
+      Datacenter: now.datacenter,
+      PrimaryDatacenter: now.primaryDatacenter,
+      NodeName: now.nodeName,
+      NodeID: agent.nodeId,
+      Revision: '',
+      Server: now.server,
+      Version: apiVersion,
+      MusterVersion: version,
+      // In nanoseconds. Patroni reads this for the shortest TTL that it may request.
+      SessionTTLMin: Math.round(now.sessionTtlMin * nanoseconds),
+      NeedsRestart: restartsJson(agent.lastReload.needsRestart),
+    },
+    DebugConfig: debugConfigJson(now, agent.nodeId),
+    Coord: places?.own === undefined ? null : coordinateJson(places.own),
+    Member: member === undefined ? null : memberJson(member),
+    Stats: await agentStats({ settings: now, agent, membership, uptime: clock.monotonic() }),
+    Meta: now.nodeMeta,
+    // Service mesh tools read this for the supported proxies, of which there are none.
+    xDS: { SupportedProxies: {} },
+  }
+}
+
+function members({ membership, standing }: Deps, { query, caller, shows }: ApiRequest): ApiResponse {
+  const sight = ResultFilter.of(caller, shows)
+  const wan = query.first('wan') !== ''
+  const segment = query.first('segment')
+  if (wan && segment !== '' && segment !== '_all')
+    throw new MusterError('HTTP_PARAMETER', 'Cannot provide a segment with wan=true', { status: 400 })
+  if (segment !== '' && segment !== '_all')
+    throw new MusterError('HTTP_PARAMETER', `segment "${segment}" not found: there are no network segments`, {
+      status: 400,
+    })
+  const unheard = standing.unheard()
+  const shown = wan
+    ? sight.of(membership.wanMembers(), one => sight.sees('node', nodeOfWanMember(one.name))).map(memberJson)
+    : sight
+        .of(membership.members(), ({ name }) => sight.sees('node', name))
+        .map(member => ({ ...memberJson(member), ...(unheard !== undefined && unheardJson(member, unheard)) }))
+  return json(shown, 200, aclFilterHeaders({ leftOut: sight.leftOut, isEmpty: shown.length === 0 }, caller, shows))
+}
+
+/** WAN members are named `node.datacenter`. */
+const nodeOfWanMember = (name: string): string => name.slice(0, name.lastIndexOf('.'))
+
+async function ready({ agent, catalog, settings, standing }: Deps, { query }: ApiRequest): Promise<ApiResponse> {
+  const given = query.first('level')
+  const level = given === '' ? 'writable' : given
+  if (!isReadinessLevel(level)) {
+    throw new MusterError('HTTP_PARAMETER', `level=${level} is not a readiness level`, {
+      status: 400,
+      hint: `levels are ${readinessLevels.join(', ')}`,
+    })
+  }
+  const facts = { agent: agent.readiness(), alone: isSingleServer(settings()), loaded: catalog.loaded }
+  // Level "started" needs no leader, so skip the status check, which is an RPC on a client agent.
+  const answer = readyAt(level, {
+    ...facts,
+    standing: level === 'started' ? { writable: true } : await standing.standing(),
+  })
+  return answer.ready ? json({ Ready: true }) : json({ Ready: false, Reason: `${answer.reason}; ${answer.hint}` }, 503)
+}

@@ -1,0 +1,339 @@
+import { checkPermission, type ResultFilter } from '../../../acl/policy/index.js'
+import { originText, type LocalService } from '../../../agent/index.js'
+import type { Caller } from '../../../acl/model/access.js'
+import { checkFromApi, serviceFromApi } from '../../../config/index.js'
+import type { CountedReads } from '../../../lib/data/counted-map.js'
+import { MusterError } from '../../../lib/errors.js'
+import { parseBool } from '../../../lib/text/parse-bool.js'
+import {
+  requireAliasTargetRead,
+  requireCheckWrite,
+  requireCheckOwnerWrite,
+  requireServiceWrite,
+  requireServiceWriteById,
+} from '../../access/agent-entries.js'
+import { secretOf } from '../../access/caller.js'
+import type { RequestNeeds } from '../../access/requirements.js'
+import { empty, headerText, json, text, type ApiResponse } from '../../response/api-response.js'
+import type { Deps } from '../../deps.js'
+import { filter } from '../../parameters.js'
+import { itemFilter, buildFiltered, type ItemFilter } from '../../reads/item-filter.js'
+import { parseJson } from '../../request/json-body.js'
+import type { Source } from '../../response/prepared-body.js'
+import { readWait } from '../../reads/read-options.js'
+import { checkWarnings, serviceWarnings, warningHeader } from '../../middleware/registration-warnings.js'
+import { builtJson, type Reads } from '../../reads/reads.js'
+import type { ApiRequest, Route } from '../../route.js'
+import { agentCheckJson, agentServiceJson } from '../../serializers/agent-json.js'
+
+const serviceWriteRequirement: RequestNeeds = { decidedInside: '`service:write` on the name of the service' }
+const serviceRegisterRequirement: RequestNeeds = {
+  decidedInside:
+    '`service:write` on the service and on any service with the same ID that it replaces; `service:read` or `node:read` on the targets of its alias checks',
+}
+const checkWriteRequirement: RequestNeeds = {
+  decidedInside: '`service:write` on the service of the check, or `node:write`',
+}
+const checkRegisterRequirement: RequestNeeds = {
+  decidedInside:
+    '`service:write` on the service of the check, or `node:write`; `service:read` or `node:read` on the target of an alias check',
+}
+
+/** The agent's own services and checks: lists, registration, maintenance. */
+export const agentServicesRoutes = (deps: Deps): readonly Route[] => [
+  ...serviceReadRoutes(deps),
+  ...serviceWriteRoutes(deps),
+  ...checkRoutes(deps),
+]
+
+const serviceReadRoutes = (deps: Deps): readonly Route[] => [
+  {
+    path: '/v1/agent/services',
+    reach: 'local',
+    GET: {
+      summary: 'List the services of this agent',
+      parameters: filter,
+      needs: 'nothing',
+      shows: ['service'],
+      answer: request => services(deps, request),
+    },
+  },
+  {
+    path: '/v1/agent/service/*',
+    reach: 'by-owner',
+    GET: {
+      summary: 'Show a service of this agent',
+      parameters: {
+        hash: 'Block until the `X-Consul-ContentHash` of the service differs from this.',
+        wait: 'Maximum time to block.',
+      },
+      needs: { decidedInside: '`service:read` on the name of the service' },
+      shows: 'nothing secret',
+      answer: request => service(deps, request),
+    },
+  },
+]
+
+const serviceWriteRoutes = (deps: Deps): readonly Route[] => [
+  {
+    path: '/v1/agent/service/register',
+    reach: 'local',
+    PUT: {
+      summary: 'Register a service',
+      parameters: { 'replace-existing-checks': 'Remove existing checks of the service that are not in the body.' },
+      body: 'The service definition, with the same keys as in configuration files but in CamelCase.',
+      needs: serviceRegisterRequirement,
+      shows: 'nothing secret',
+      answer: request => register(deps, request),
+    },
+  },
+  {
+    path: '/v1/agent/service/deregister/*',
+    reach: 'by-owner',
+    PUT: {
+      summary: 'Deregister a service',
+      needs: serviceWriteRequirement,
+      shows: 'nothing secret',
+      answer: request => deregister(deps, request),
+    },
+  },
+  {
+    path: '/v1/agent/service/maintenance/*',
+    reach: 'by-owner',
+    PUT: {
+      summary: 'Set maintenance mode for a service',
+      parameters: {
+        enable: '`true` enables maintenance mode, `false` disables it. Required.',
+        reason: 'Shown as the output of the maintenance check.',
+      },
+      needs: serviceWriteRequirement,
+      shows: 'nothing secret',
+      answer: request => setMaintenance(deps, request, serviceId(request)),
+    },
+  },
+]
+
+const checkRoutes = (deps: Deps): readonly Route[] => [
+  {
+    path: '/v1/agent/checks',
+    reach: 'local',
+    GET: {
+      summary: 'List the checks of this agent',
+      parameters: filter,
+      needs: 'nothing',
+      shows: ['node', 'service'],
+      answer: request => checks(deps, request),
+    },
+  },
+  {
+    path: '/v1/agent/check/register',
+    reach: 'local',
+    PUT: {
+      summary: 'Register a check',
+      body: 'The check definition, with the same keys as in configuration files but in CamelCase.',
+      needs: checkRegisterRequirement,
+      shows: 'nothing secret',
+      answer: request => registerCheck(deps, request),
+    },
+  },
+  {
+    path: '/v1/agent/check/deregister/*',
+    reach: 'by-owner',
+    PUT: {
+      summary: 'Deregister a check',
+      needs: checkWriteRequirement,
+      shows: 'nothing secret',
+      answer: request => deregisterCheck(deps, request),
+    },
+  },
+  {
+    path: '/v1/agent/maintenance',
+    reach: 'local',
+    PUT: {
+      summary: 'Set maintenance mode for the node',
+      parameters: {
+        enable: '`true` enables maintenance mode, `false` disables it. Required.',
+        reason: 'Shown as the output of the maintenance check.',
+      },
+      needs: { resource: 'node', access: 'write', name: () => deps.settings().nodeName },
+      shows: 'nothing secret',
+      answer: request => setMaintenance(deps, request, undefined),
+    },
+  },
+]
+
+function services({ agent, reads, settings, filterWork }: Deps, request: ApiRequest): Promise<ApiResponse> {
+  const { datacenter } = settings()
+  return listEntries(reads, request, {
+    entries: agent.services(),
+    filter: itemFilter(request.query, 'agentService', filterWork),
+    view: one => agentServiceJson(one, datacenter),
+    isSeen: (one, sight) => sight.sees('service', one.definition.name),
+  })
+}
+
+function checks({ agent, reads, settings, filterWork }: Deps, request: ApiRequest): Promise<ApiResponse> {
+  const { nodeName } = settings()
+  const ofService = (id: string): string => agent.services().get(id)?.definition.name ?? ''
+  return listEntries(reads, request, {
+    entries: agent.checks(),
+    filter: itemFilter(request.query, 'check', filterWork),
+    view: one => agentCheckJson(one, nodeName),
+    isSeen: ({ serviceId: id }, sight) =>
+      id === '' ? sight.sees('node', nodeName) : sight.sees('service', ofService(id)),
+  })
+}
+
+/** Responds with the visible entries as an object keyed by ID. */
+function listEntries<Entry>(
+  reads: Reads,
+  request: ApiRequest,
+  {
+    entries,
+    filter,
+    view,
+    isSeen,
+  }: {
+    readonly entries: CountedReads<string, Entry>
+    readonly filter: ItemFilter | undefined
+    readonly view: (entry: Entry) => object
+    readonly isSeen: (entry: Entry, sight: ResultFilter) => boolean
+  },
+): Promise<ApiResponse> {
+  const source: Source = {
+    get index() {
+      return entries.changes
+    },
+  }
+  return reads.own(request, source, ['filter'], (isWanted, sight) =>
+    buildFiltered(
+      filter,
+      sight.of([...entries], ([, one]) => isSeen(one, sight)).map(([id, one]) => ({ id, shown: view(one) })),
+      ({ shown }) => shown,
+      isWanted,
+      chosen => builtJson(JSON.stringify(Object.fromEntries(chosen.map(({ id, shown }) => [id, shown])))),
+    ),
+  )
+}
+
+const requireServiceRead = (caller: Caller, { definition }: LocalService, id: string): void => {
+  checkPermission(caller, 'service', 'read', { found: definition.name, by: id })
+}
+
+async function service({ agent, settings, callers, revocations }: Deps, request: ApiRequest): Promise<ApiResponse> {
+  const { rest: id, query } = request
+  const hash = query.first('hash')
+  const wait = readWait(query.first('wait'), settings())
+  const asked = agent.services().get(id)
+  if (asked !== undefined) requireServiceRead(request.caller, asked, id)
+  let { caller } = request
+  if (hash !== '' && asked?.contentHash === hash) {
+    await revocations.during(
+      request,
+      ended => agent.waitForService(id, hash, wait, ended),
+      now => {
+        requireServiceRead(now, asked, id)
+      },
+    )
+    caller = await request.callerNow()
+  }
+  const found = agent.services().get(id)
+  if (found === undefined) return text(`unknown service ID: ${id}`, 404)
+  requireServiceRead(caller, found, id)
+  const shown = {
+    ...agentServiceJson(found, settings().datacenter),
+    ...(!found.origin.source.isDeclarative && (await registrant(callers, found))),
+    ContentHash: found.contentHash,
+  }
+  return json(shown, 200, ['X-Consul-Contenthash', headerText(found.contentHash)])
+}
+
+/** Returns the accessor of the token that registered a service; empty if there was none or it was deleted. */
+async function registrant(
+  callers: Deps['callers'],
+  { definition: { token: secret } }: LocalService,
+): Promise<{ readonly OriginAccessor?: string }> {
+  if (secret === '' || !callers.enforced) return {}
+  try {
+    const { token } = await callers.holderOf(secret)
+    return token === undefined ? {} : { OriginAccessor: token.accessor }
+  } catch (error) {
+    if (error instanceof MusterError) return {}
+    throw error
+  }
+}
+
+async function register({ agent, catalog, settings }: Deps, request: ApiRequest): Promise<ApiResponse> {
+  const { body, query, caller } = request
+  const definition = serviceFromApi(parseJson(body), settings(), secretOf(query, request.header))
+  requireServiceWrite(caller, definition.name)
+  const standing = agent.services().get(definition.id)
+  if (standing !== undefined) requireServiceWriteById(caller, agent, definition.id)
+  // Each of the service's checks replaces any check with the same ID, which may belong to another service.
+  const { nodeName } = settings()
+  for (const check of definition.checks) {
+    if (agent.checks().has(check.id)) requireCheckWrite(caller, agent, nodeName, check.id)
+    requireAliasTargetRead(caller, check, { agent, catalog, nodeName }, definition.id)
+  }
+  const replaceExistingChecks =
+    query.has('replace-existing-checks')
+    && query.flag('replace-existing-checks', 'Invalid value for replace-existing-checks')
+  await agent.registerService({ definition, replaceExistingChecks })
+  return empty(200, warningHeader(serviceWarnings(definition, agent.checks())))
+}
+
+async function deregister({ agent }: Deps, { rest: id, caller }: ApiRequest): Promise<ApiResponse> {
+  if (id === '') throw new MusterError('HTTP_MISSING', 'ServiceID missing', { status: 500 })
+  const found = agent.services().get(id)
+  requireServiceWriteById(caller, agent, id)
+  await agent.deregisterService(id)
+  return empty(
+    200,
+    found?.origin.source.isDeclarative === true
+      ? [
+          'X-Muster-Warning',
+          headerText(
+            `service "${id}" is declared by ${originText(found.origin)} and comes back with the next reload unless you remove the declaration`,
+          ),
+        ]
+      : [],
+  )
+}
+
+async function registerCheck({ agent, catalog, settings }: Deps, request: ApiRequest): Promise<ApiResponse> {
+  const { body, query, caller, header } = request
+  const definition = checkFromApi(parseJson(body), settings(), secretOf(query, header))
+  const { nodeName } = settings()
+  requireCheckOwnerWrite(caller, agent, nodeName, definition.serviceId)
+  if (agent.checks().has(definition.id)) requireCheckWrite(caller, agent, nodeName, definition.id)
+  requireAliasTargetRead(caller, definition, { agent, catalog, nodeName })
+  await agent.registerCheck(definition)
+  return empty(200, warningHeader(checkWarnings(definition, agent.checks())))
+}
+
+async function deregisterCheck({ agent, settings }: Deps, { rest: id, caller }: ApiRequest): Promise<ApiResponse> {
+  if (id === '') throw new MusterError('HTTP_MISSING', 'CheckID missing', { status: 500 })
+  requireCheckWrite(caller, agent, settings().nodeName, id)
+  await agent.deregisterCheck(id)
+  return empty()
+}
+
+function serviceId({ rest }: ApiRequest): string {
+  if (rest === '') throw new MusterError('HTTP_MISSING', 'Missing service ID', { status: 400 })
+  return rest
+}
+
+async function setMaintenance(
+  { agent }: Deps,
+  { query, caller }: ApiRequest,
+  id: string | undefined,
+): Promise<ApiResponse> {
+  if (id !== undefined) requireServiceWriteById(caller, agent, id)
+  const word = query.first('enable')
+  if (!query.has('enable')) throw new MusterError('HTTP_MISSING', 'Missing value for enable', { status: 400 })
+  const enable = parseBool(word)
+  if (enable === undefined)
+    throw new MusterError('HTTP_PARAMETER', `Invalid value for enable: "${word}"`, { status: 400 })
+  if (await agent.setMaintenance(id, enable, query.first('reason'))) return empty()
+  return text(`No service registered with ID "${id ?? ''}"`, 404)
+}

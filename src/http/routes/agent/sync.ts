@@ -1,0 +1,33 @@
+import { originText } from '../../../agent/index.js'
+import { visibleDenials } from '../../access/sync-denials.js'
+import { json } from '../../response/api-response.js'
+import type { Deps } from '../../deps.js'
+import type { Route } from '../../route.js'
+
+/** `/v1/agent/sync`: the entries of this agent that the servers deny. */
+export const agentSyncRoutes = ({ agent }: Deps): readonly Route[] => [
+  {
+    path: '/v1/agent/sync',
+    reach: 'local',
+    whileNotReady: true,
+    GET: {
+      summary: 'List entries whose sync is denied',
+      details:
+        '`Denied` lists the node, services and checks that this agent may not write to the catalog, each with `Kind`, `ID`, `Service`, `Origin`, the required `Permission`, the `Reason`, and a command as `Fix`.',
+      needs: 'nothing',
+      shows: ['node', 'service'],
+      answer: ({ caller }) =>
+        json({
+          Denied: visibleDenials(agent, caller).map(({ kind, id, service, origin, permission, reason, fix }) => ({
+            Kind: kind,
+            ID: id,
+            Service: service,
+            Origin: origin === undefined ? '' : originText(origin),
+            Permission: permission,
+            Reason: reason,
+            Fix: fix,
+          })),
+        }),
+    },
+  },
+]

@@ -1,0 +1,209 @@
+import { defaultAutopilot } from '../../../catalog/model/autopilot.js'
+import type { ServerHealth } from '../../../cluster/index.js'
+import { formatDuration, milliseconds, parseDuration, type Duration } from '../../../lib/time/duration.js'
+import { MusterError } from '../../../lib/errors.js'
+import type { RequestNeed } from '../../access/requirements.js'
+import { json, type ApiResponse } from '../../response/api-response.js'
+import { boolean, decodeBody, integer, object, string, type Reader } from '../../request/decode.js'
+import type { Deps } from '../../deps.js'
+import { decodedAs, decodeFailed, invalidDuration } from '../../request/json-body.js'
+import type { Query } from '../../request/query.js'
+import type { ApiRequest, Route } from '../../route.js'
+import { operatorOf } from './raft.js'
+
+const autopilotRead: RequestNeed = {
+  resource: 'operator',
+  access: 'read',
+  refusal: { message: 'Permission denied: Missing operator:read permissions' },
+}
+const autopilotWrite: RequestNeed = {
+  resource: 'operator',
+  access: 'write',
+  refusal: { message: 'Permission denied: Missing operator:write permissions' },
+}
+
+/** `/v1/operator/autopilot/*`: autopilot configuration and server health. */
+export const operatorAutopilotRoutes = (deps: Deps): readonly Route[] => [
+  {
+    path: '/v1/operator/autopilot/configuration',
+    reach: 'handed-on',
+    GET: {
+      summary: 'Show the autopilot configuration',
+      needs: autopilotRead,
+      shows: 'nothing secret',
+      answer: () => configuration(deps),
+    },
+    PUT: {
+      summary: 'Update the autopilot configuration',
+      parameters: { cas: 'Update only if the `ModifyIndex` matches.' },
+      body: 'The complete configuration, as returned by a read.',
+      needs: autopilotWrite,
+      shows: 'nothing secret',
+      answer: request => configure(deps, request),
+    },
+  },
+  {
+    path: '/v1/operator/autopilot/health',
+    reach: 'handed-on',
+    GET: {
+      summary: 'Show the health of the servers',
+      needs: autopilotRead,
+      shows: 'nothing secret',
+      answer: () => health(deps),
+    },
+  },
+  {
+    path: '/v1/operator/autopilot/state',
+    reach: 'handed-on',
+    GET: {
+      summary: 'Show the autopilot state',
+      needs: autopilotRead,
+      shows: 'nothing secret',
+      answer: () => state(deps),
+    },
+  },
+]
+
+async function configuration({ membership }: Deps): Promise<ApiResponse> {
+  const { configuration: now, created, modified } = await operatorOf(membership).autopilot()
+  return json({
+    CleanupDeadServers: now.cleanupDeadServers,
+    LastContactThreshold: formatDuration(now.lastContactThreshold),
+    MaxTrailingLogs: now.maxTrailingLogs,
+    MinQuorum: now.minQuorum,
+    ServerStabilizationTime: formatDuration(now.serverStabilizationTime),
+    RedundancyZoneTag: now.redundancyZoneTag,
+    DisableUpgradeMigration: now.disableUpgradeMigration,
+    UpgradeVersionTag: now.upgradeVersionTag,
+    CreateIndex: created,
+    ModifyIndex: modified,
+  })
+}
+
+const duration: Reader<Duration> = (value, where) => {
+  const text = string(value, where)
+  const read = parseDuration(text)
+  if (read === undefined || read < 0) throw invalidDuration(text)
+  return read
+}
+
+const natural: Reader<number> = (value, where) => {
+  const number = integer(value, where)
+  if (number < 0) throw decodeFailed(`${where} must be at least 0, found ${number}`)
+  return number
+}
+
+const configurationBody = object({
+  CleanupDeadServers: boolean,
+  LastContactThreshold: duration,
+  MaxTrailingLogs: natural,
+  MinQuorum: natural,
+  ServerStabilizationTime: duration,
+  RedundancyZoneTag: string,
+  DisableUpgradeMigration: boolean,
+  UpgradeVersionTag: string,
+  // Clients send back what they read.
+  CreateIndex: natural,
+  ModifyIndex: natural,
+})
+
+async function configure({ membership }: Deps, { body, query }: ApiRequest): Promise<ApiResponse> {
+  const given = readConfiguration(body)
+  const operator = operatorOf(membership)
+  return json(
+    await operator.setAutopilot(
+      // Omitted fields are reset to their defaults rather than keeping their previous values.
+      {
+        cleanupDeadServers: given.CleanupDeadServers ?? defaultAutopilot.cleanupDeadServers,
+        lastContactThreshold: given.LastContactThreshold ?? defaultAutopilot.lastContactThreshold,
+        maxTrailingLogs: given.MaxTrailingLogs ?? defaultAutopilot.maxTrailingLogs,
+        minQuorum: given.MinQuorum ?? defaultAutopilot.minQuorum,
+        serverStabilizationTime: given.ServerStabilizationTime ?? defaultAutopilot.serverStabilizationTime,
+        redundancyZoneTag: given.RedundancyZoneTag ?? defaultAutopilot.redundancyZoneTag,
+        disableUpgradeMigration: given.DisableUpgradeMigration ?? defaultAutopilot.disableUpgradeMigration,
+        upgradeVersionTag: given.UpgradeVersionTag ?? defaultAutopilot.upgradeVersionTag,
+      },
+      casOf(query),
+    ),
+  )
+}
+
+const readConfiguration = (body: Buffer) =>
+  decodedAs('Bad request: Error parsing autopilot config: ', () => decodeBody(body, configurationBody))
+
+function casOf(query: Query): number | undefined {
+  if (!query.has('cas')) return undefined
+  const text = query.first('cas')
+  if (!/^\d{1,15}$/.test(text)) {
+    throw new MusterError(
+      'HTTP_PARAMETER',
+      `Bad request: Error parsing cas value: ${JSON.stringify(text)} is not a whole number`,
+      { status: 400 },
+    )
+  }
+  return Number(text)
+}
+
+/** A server with no contact yet must not show 0, since tools compare this value with the threshold. */
+const lastContact = ({ lastContact: age }: ServerHealth): string =>
+  age === undefined ? 'never' : formatDuration(milliseconds(age))
+
+/** RFC 3339, which Go clients expect. */
+const time = (at: number): string => new Date(at).toISOString()
+
+async function health({ membership }: Deps): Promise<ApiResponse> {
+  const { healthy, failureTolerance, servers } = await operatorOf(membership).health()
+  return json(
+    {
+      Healthy: healthy,
+      FailureTolerance: failureTolerance,
+      Servers: servers.map(server => ({
+        ID: server.id,
+        Name: server.name,
+        Address: server.address,
+        SerfStatus: server.status,
+        Version: server.version,
+        Leader: server.leader,
+        LastContact: lastContact(server),
+        LastTerm: server.lastTerm,
+        LastIndex: server.lastIndex,
+        Healthy: server.healthy,
+        Voter: server.voter,
+        StableSince: time(server.stableSince),
+      })),
+    },
+    healthy ? 200 : 429,
+  )
+}
+
+async function state({ membership }: Deps): Promise<ApiResponse> {
+  const { healthy, failureTolerance, servers } = await operatorOf(membership).health()
+  return json({
+    Healthy: healthy,
+    FailureTolerance: failureTolerance,
+    OptimisticFailureTolerance: failureTolerance,
+    Servers: Object.fromEntries(
+      servers.map(server => [
+        server.id,
+        {
+          ID: server.id,
+          Name: server.name,
+          Address: server.address,
+          NodeStatus: server.status,
+          Version: server.version,
+          LastContact: lastContact(server),
+          LastTerm: server.lastTerm,
+          LastIndex: server.lastIndex,
+          Healthy: server.healthy,
+          StableSince: time(server.stableSince),
+          ReadReplica: false,
+          Status: server.leader ? 'leader' : server.voter ? 'voter' : 'non-voter',
+          Meta: {},
+          NodeType: server.voter ? 'voter' : 'non-voter',
+        },
+      ]),
+    ),
+    Leader: servers.find(({ leader }) => leader)?.id ?? '',
+    Voters: servers.filter(({ voter }) => voter).map(({ id }) => id),
+  })
+}

@@ -1,0 +1,105 @@
+import { MusterError } from '../../../lib/errors.js'
+import { parseBool } from '../../../lib/text/parse-bool.js'
+import { decodeBody, object, string } from '../../request/decode.js'
+import type { KeyringOperator } from '../../../cluster/index.js'
+import { empty, json, type ApiResponse } from '../../response/api-response.js'
+import type { Deps } from '../../deps.js'
+import type { Parameters } from '../../parameters.js'
+import type { Query } from '../../request/query.js'
+import type { RequestNeed } from '../../access/requirements.js'
+import type { Operation, Route } from '../../route.js'
+
+const keyringRead: RequestNeed = {
+  resource: 'keyring',
+  access: 'read',
+  refusal: { message: 'Reading keyring denied by ACLs', status: 500 },
+}
+const keyringWrite: RequestNeed = {
+  resource: 'keyring',
+  access: 'write',
+  refusal: { message: 'Modifying keyring denied due to ACLs', status: 500 },
+}
+
+const relayFactor: Parameters = {
+  'relay-factor': 'Accepts 0 to 5 but has no effect, since responses are never relayed.',
+}
+
+/** `/v1/operator/keyring`: the keys that agents use to authenticate and encrypt their traffic. */
+export const operatorKeyringRoutes = (deps: Deps): readonly Route[] => {
+  const changing = (change: 'install' | 'use' | 'remove', summary: string): Operation => ({
+    summary,
+    parameters: relayFactor,
+    body: '`Key`: the key.',
+    needs: keyringWrite,
+    shows: 'nothing secret',
+    answer: async ({ query, body: bytes }) => {
+      checkRelayFactor(query)
+      if (isLocalOnly(query))
+        throw badRequest('Invalid use of local-only: local-only can only be set for list requests')
+      const { Key: key = '' } = decodeBody(bytes, body)
+      await keyringsOf(deps).change(change, key)
+      return empty()
+    },
+  })
+  return [
+    {
+      path: '/v1/operator/keyring',
+      reach: 'handed-on',
+      GET: {
+        summary: 'List encryption keys',
+        parameters: { 'local-only': 'Query only the local datacenter.', ...relayFactor },
+        needs: keyringRead,
+        shows: 'nothing secret',
+        answer: ({ query }) => list(deps, query),
+      },
+      POST: changing('install', 'Install a key on all agents'),
+      PUT: changing('use', 'Change the primary key'),
+      DELETE: changing('remove', 'Remove a key from all agents'),
+    },
+  ]
+}
+
+async function list(deps: Deps, query: Query): Promise<ApiResponse> {
+  checkRelayFactor(query)
+  const localOnly = isLocalOnly(query)
+  const pools = await keyringsOf(deps).list(localOnly)
+  return json(
+    pools.map(({ wan, datacenter, keys, primaryKeys, agents }) => ({
+      WAN: wan,
+      Datacenter: datacenter,
+      Segment: '',
+      Keys: keys,
+      PrimaryKeys: primaryKeys,
+      NumNodes: agents,
+    })),
+  )
+}
+
+const body = object({ Key: string })
+
+function keyringsOf({ keyrings }: Deps): KeyringOperator {
+  if (keyrings !== undefined) return keyrings
+  throw new MusterError('KEYRING_EMPTY', 'Keyring is empty (encryption not enabled)', {
+    hint: 'first set the same "encrypt" key on all agents; "muster keygen" generates one',
+  })
+}
+
+function isLocalOnly(query: Query): boolean {
+  const text = query.first('local-only')
+  const localOnly = text === '' ? false : parseBool(text)
+  if (localOnly === undefined)
+    throw badRequest(`Error parsing local-only: strconv.ParseBool: parsing ${JSON.stringify(text)}: invalid syntax`)
+  return localOnly
+}
+
+function checkRelayFactor(query: Query): void {
+  const text = query.first('relay-factor')
+  if (text === '') return
+  if (!/^[+-]?\d+$/.test(text))
+    throw badRequest(`Error parsing relay factor: strconv.Atoi: parsing ${JSON.stringify(text)}: invalid syntax`)
+  if (Number(text) < 0 || Number(text) > 5)
+    throw badRequest('Invalid relay-factor: Relay factor must be in range: [0, 5]')
+}
+
+const badRequest = (message: string): MusterError =>
+  new MusterError('HTTP_PARAMETER', `Bad request: ${message}`, { status: 400 })

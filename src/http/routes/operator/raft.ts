@@ -1,0 +1,98 @@
+import type { ClusterOperator, Membership } from '../../../cluster/index.js'
+import { MusterError } from '../../../lib/errors.js'
+import { empty, json, type ApiResponse } from '../../response/api-response.js'
+import type { Deps } from '../../deps.js'
+import { freshness } from '../../parameters.js'
+import { readOptions } from '../../reads/read-options.js'
+import type { ApiRequest, Route } from '../../route.js'
+
+/** `/v1/operator/raft/*`: reads and changes the Raft configuration. */
+export const operatorRaftRoutes = (deps: Deps): readonly Route[] => [
+  {
+    path: '/v1/operator/raft/configuration',
+    reach: 'handed-on',
+    GET: {
+      summary: 'Show the Raft configuration',
+      parameters: freshness,
+      needs: { resource: 'operator', access: 'read' },
+      shows: 'nothing secret',
+      answer: request => configuration(deps, request),
+    },
+  },
+  {
+    path: '/v1/operator/raft/peer',
+    reach: 'handed-on',
+    DELETE: {
+      summary: 'Remove a Raft peer',
+      parameters: { id: 'The ID of the server.', address: 'The address of the server, instead of its ID.' },
+      needs: { resource: 'operator', access: 'write' },
+      shows: 'nothing secret',
+      answer: request => removePeer(deps, request),
+    },
+  },
+  {
+    path: '/v1/operator/raft/transfer-leader',
+    reach: 'handed-on',
+    POST: {
+      summary: 'Transfer Raft leadership',
+      parameters: { id: 'The ID of the new leader; any server if omitted.' },
+      needs: { resource: 'operator', access: 'write' },
+      shows: 'nothing secret',
+      answer: request => transferLeader(deps, request),
+    },
+    PUT: {
+      summary: 'Transfer Raft leadership',
+      parameters: { id: 'The ID of the new leader; any server if omitted.' },
+      needs: { resource: 'operator', access: 'write' },
+      shows: 'nothing secret',
+      answer: request => transferLeader(deps, request),
+    },
+  },
+]
+
+/** @throws MusterError 500 on a client agent, if the request was not forwarded to a server */
+export function operatorOf({ operator }: Membership): ClusterOperator {
+  if (operator === undefined) throw new MusterError('CLUSTER_NO_SERVERS', 'No known Consul servers')
+  return operator
+}
+
+async function configuration({ membership, settings }: Deps, { query, header }: ApiRequest): Promise<ApiResponse> {
+  const { consistency } = readOptions(query, header('cache-control'), settings())
+  const { index, servers } = await operatorOf(membership).raft({ stale: consistency === 'stale' })
+  return json({
+    Servers: servers.map(({ id, node, address, leader, voter }) => ({
+      ID: id,
+      Node: node,
+      Address: address,
+      Leader: leader,
+      ProtocolVersion: raftProtocol,
+      Voter: voter,
+    })),
+    Index: index,
+  })
+}
+
+/** The Raft protocol version of Consul servers since 1.0, which Consul clients print. */
+const raftProtocol = '3'
+
+async function removePeer({ membership }: Deps, { query }: ApiRequest): Promise<ApiResponse> {
+  const id = query.first('id')
+  const address = query.first('address')
+  if (id === '' && address === '') {
+    throw new MusterError(
+      'HTTP_PARAMETER',
+      "Bad request: Must specify either ?id with the server's ID or ?address with IP:port of peer to remove",
+      { status: 400 },
+    )
+  }
+  if (id !== '' && address !== '')
+    throw new MusterError('HTTP_PARAMETER', 'Bad request: Must specify only one of ?id or ?address', { status: 400 })
+  await operatorOf(membership).removePeer(id !== '' ? { id } : { address })
+  return empty()
+}
+
+async function transferLeader({ membership }: Deps, { query }: ApiRequest): Promise<ApiResponse> {
+  const id = query.first('id')
+  await operatorOf(membership).transferLeader(id === '' ? undefined : id)
+  return json({ Success: true })
+}

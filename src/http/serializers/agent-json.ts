@@ -1,0 +1,60 @@
+import { checkTimes, originText, type LocalCheck, type LocalService } from '../../agent/index.js'
+import type { MemberStatus } from '../../catalog/index.js'
+import type { Member, LostContact } from '../../cluster/index.js'
+import { checkJson, proxyJson, taggedAddresses } from './catalog-json.js'
+
+export const agentServiceJson = ({ definition, origin }: LocalService, datacenter: string) => ({
+  ...(definition.kind !== '' && { Kind: definition.kind }),
+  ID: definition.id,
+  Service: definition.name,
+  Tags: definition.tags,
+  Meta: definition.meta,
+  Port: definition.port,
+  Address: definition.address,
+  SocketPath: definition.socketPath,
+  ...taggedAddresses('TaggedAddresses', definition.taggedAddresses),
+  Weights: { Passing: definition.weights.passing, Warning: definition.weights.warning },
+  EnableTagOverride: definition.enableTagOverride,
+  ...(definition.mesh?.proxy !== undefined && { Proxy: proxyJson(definition.mesh.proxy) }),
+  ...(definition.mesh?.connect !== undefined && { Connect: definition.mesh.connect }),
+  Datacenter: datacenter,
+  Origin: originText(origin),
+})
+
+/**
+ * A local check. Its indexes are 0 because they belong to the catalog. Its definition is omitted because other agents
+ * have no use for it.
+ */
+export const agentCheckJson = (check: LocalCheck, node: string) => ({
+  ...checkJson({ ...check, ...checkTimes(check), node, definition: {}, created: 0, modified: 0 }),
+  Origin: originText(check.origin),
+})
+
+const statusNumbers: Readonly<Record<MemberStatus, number>> = { alive: 1, leaving: 2, left: 3, failed: 4 }
+
+/**
+ * Adds `UnheardSince` to a member whose status is unknown because there is no leader: the time of last contact, or ''
+ * if there was none since this agent started.
+ */
+export const unheardJson = (
+  { id, status }: Member,
+  { since, heard }: LostContact,
+): { readonly UnheardSince?: string } =>
+  status !== 'alive' || heard.includes(id)
+    ? {}
+    : { UnheardSince: since === undefined ? '' : new Date(since).toISOString() }
+
+/** The protocol versions are those of a Consul 1.10 agent, which clients expect. */
+export const memberJson = (member: Member) => ({
+  Name: member.name,
+  Addr: member.address,
+  Port: member.port,
+  Tags: member.tags,
+  Status: statusNumbers[member.status],
+  ProtocolMin: 1,
+  ProtocolMax: 5,
+  ProtocolCur: 2,
+  DelegateMin: 2,
+  DelegateMax: 5,
+  DelegateCur: 4,
+})

@@ -1,0 +1,15 @@
+import type { NodeCoordinate } from '../../catalog/index.js'
+import type { Coordinate } from '../../catalog/model/coordinate.js'
+
+export const coordinateJson = ({ vec, error, adjustment, height }: Coordinate) => ({
+  Vec: vec,
+  Error: error,
+  Adjustment: adjustment,
+  Height: height,
+})
+
+export const nodeCoordinateJson = ({ node, coordinate }: NodeCoordinate) => ({
+  Node: node,
+  Segment: '',
+  Coord: coordinateJson(coordinate),
+})

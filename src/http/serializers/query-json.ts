@@ -1,0 +1,60 @@
+import type { Check, Instance, AddressTranslation, PreparedQuery } from '../../catalog/index.js'
+import { checkJson, nodeServiceJson, nodeJson } from './catalog-json.js'
+
+/** Replaces a token that the caller may not see. */
+export const hiddenToken = '<hidden>'
+
+/** A prepared query in `/v1/query`. */
+export const preparedQueryJson = (
+  { id, name, session, token, template, service, ttl, created, modified }: PreparedQuery,
+  showsToken: boolean,
+) => ({
+  ID: id,
+  Name: name,
+  Session: session,
+  Token: token === '' || showsToken ? token : hiddenToken,
+  Template: { Type: template.type, Regexp: template.regexp, RemoveEmptyTags: template.removeEmptyTags },
+  Service: {
+    Service: service.service,
+    Failover: { NearestN: service.failover.nearestN, Datacenters: service.failover.datacenters },
+    OnlyPassing: service.onlyPassing,
+    IgnoreCheckIDs: service.ignoreCheckIds,
+    Near: service.near,
+    Tags: service.tags,
+    NodeMeta: service.nodeMeta,
+    ServiceMeta: service.serviceMeta,
+    Connect: service.connect,
+  },
+  DNS: { TTL: ttl },
+  CreateIndex: created,
+  ModifyIndex: modified,
+})
+
+/**
+ * Caches the JSON of query result instances for their lifetime, since each execution returns the same ones in a
+ * different order.
+ */
+export class QueryNodes {
+  readonly #cache = new WeakMap<
+    Instance,
+    { readonly datacenter: string; readonly seen: AddressTranslation; readonly json: string }
+  >()
+
+  /** Same format as `/v1/health/service/:name`, except that an empty tag list is null, as in Consul. */
+  json(instance: Instance, datacenter: string, seen: AddressTranslation): string {
+    const kept = this.#cache.get(instance)
+    if (kept?.datacenter === datacenter && kept.seen === seen) return kept.json
+    const { node, service, checks } = instance
+    const json = JSON.stringify({
+      Node: nodeJson(seen.node(node), datacenter),
+      Service: { ...nodeServiceJson(seen.service(service)), Tags: nullIfEmpty(service.tags) },
+      Checks: checks.map(queryCheckJson),
+    })
+    this.#cache.set(instance, { datacenter, seen, json })
+    return json
+  }
+}
+
+const queryCheckJson = (check: Check) => ({ ...checkJson(check), ServiceTags: nullIfEmpty(check.serviceTags) })
+
+const nullIfEmpty = (list: readonly string[]): readonly string[] | null => (list.length === 0 ? null : list)

@@ -1,0 +1,402 @@
+import type { Caller } from '../../acl/model/access.js'
+import { tokenForHeader, tokenHeader } from '../../acl/model/token-header.js'
+import { unrestrictedCaller, checkAccessRequirements } from '../../acl/policy/index.js'
+import type { IncomingMessage, ServerResponse } from 'node:http'
+import { MusterError, errorMessage } from '../../lib/errors.js'
+import type {
+  InternalResponse,
+  BatchSource,
+  BatchedRead,
+  InternalRequest,
+  RpcPort,
+  CompleteResponse,
+} from '../../cluster/rpc/index.js'
+import { eitherSignal } from './either-signal.js'
+import type { Distribution } from '../../lib/telemetry/index.js'
+import { isAborted } from '../request/aborted.js'
+import { type Callers, secretOf } from '../access/caller.js'
+import { empty, headerText, hintHeaders, text, type ApiResponse } from '../response/api-response.js'
+import { acceptsGzip } from '../response/prepared-body.js'
+import { headerValue, type HeaderList } from '../header-list.js'
+import { DisconnectSignals } from './disconnect-signals.js'
+import type { Deps } from '../deps.js'
+import {
+  agentHeader,
+  homeDestination,
+  destination,
+  isBatchableRead,
+  notForwardableError,
+  forwardedTarget,
+  type Destination,
+  type ForwardingInput,
+} from '../middleware/forwarding.js'
+import type { Prepared } from './prepared.js'
+import { exchangeOf, batchedExchange, inProcessExchange, noBody, type Exchange } from './exchange.js'
+import { Query } from '../request/query.js'
+import { Readiness } from '../middleware/readiness.js'
+import { RequestFailureLog } from './failure-log.js'
+import type { ViewReads } from './view-reads.js'
+import { logRequest, redactPathSecret } from './request-log.js'
+import {
+  defaultBodyLimit,
+  endpointAt,
+  isAcceptedOn,
+  methods,
+  type ApiRequest,
+  type Endpoint,
+  type Operation,
+  type Route,
+} from '../route.js'
+import type { Router } from './router.js'
+import { finalizeResponse, flatten, send, type FlatResponse, type SendOptions } from './send.js'
+import { rejectTenancy } from '../middleware/tenancy.js'
+
+/** A larger body would not fit in a batch even when compressed, so it is not worth compressing. */
+const maxBatchedBytes = 1024 * 1024
+
+export interface EndpointDeps extends Pick<Deps, 'clock' | 'log' | 'closing' | 'forwarding' | 'unread'> {
+  readonly agent: Pick<Deps['agent'], 'readiness'>
+  readonly catalog: Pick<Deps['catalog'], 'loaded'>
+  /**
+   * Set in a process that serves only successful reads. Returns any other request to the main process before a response
+   * is written.
+   */
+  readonly giveBack?: (request: IncomingMessage) => void
+  /** Records response times in seconds, excluding blocking queries and streams. */
+  readonly took?: Distribution
+}
+
+/** Applies the common rules to a request, runs its endpoint and sends the response. Never rejects. */
+export class Endpoints {
+  readonly #deps: EndpointDeps
+  readonly #router: Router
+  readonly #prepared: () => Prepared
+  readonly #readiness: Readiness
+  readonly #disconnects: DisconnectSignals
+  readonly #failureLog: RequestFailureLog
+  readonly #callers: Callers
+  readonly #local: ViewReads | undefined
+
+  /** @param local serves reads from views on a client agent */
+  constructor(
+    deps: EndpointDeps,
+    router: Router,
+    callers: Callers,
+    prepared: () => Prepared,
+    local: ViewReads | undefined,
+  ) {
+    this.#local = local
+    this.#deps = deps
+    this.#callers = callers
+    this.#router = router
+    this.#prepared = prepared
+    this.#readiness = new Readiness(deps)
+    this.#disconnects = new DisconnectSignals(deps.closing)
+    this.#failureLog = new RequestFailureLog(deps.log, deps.clock)
+  }
+
+  /** Handles one request. `served` is the cluster port where it arrived, if another agent forwarded it. */
+  async run(request: IncomingMessage, response: ServerResponse, served: RpcPort | undefined): Promise<void> {
+    const began = this.#deps.clock.monotonic()
+    const asked = this.#parseTarget(request.url ?? '/', this.#disconnects.of(response))
+    if (this.#deps.log.takesDebug) logRequest(request, response, this.#deps, asked.route)
+    let answer: ApiResponse | undefined
+    try {
+      answer = asked.atOnce ?? (await this.#dispatch(exchangeOf(request, response, served, this.#deps), asked))
+    } catch (error) {
+      if (isAborted(error)) response.destroy()
+      else if (this.#deps.giveBack === undefined) answer = this.#errorResponse(request.method ?? 'GET', error, asked)
+      else this.#deps.giveBack(request)
+    }
+    if (answer === undefined) return
+    if (answer.kind !== 'prepared' && this.#deps.giveBack !== undefined) {
+      this.#deps.giveBack(request)
+      return
+    }
+    try {
+      const packing = send(request, response, answer, this.#sendOptions(asked, served))
+      if (packing !== undefined) await packing
+      if (answer.kind !== 'stream' && !asked.query.has('index')) this.#observeDuration(began)
+    } catch (error) {
+      this.#deps.log.error('failed to send response', { path: asked.path, error: errorMessage(error) })
+      response.destroy()
+    }
+  }
+
+  /** Handles one read of a forwarded batch. Returns undefined if it must be resent as a separate request. */
+  async read(read: BatchedRead, from: BatchSource): Promise<CompleteResponse | undefined> {
+    // Request logging needs the request's own connection.
+    if (this.#deps.log.takesDebug) return undefined
+    const began = this.#deps.clock.monotonic()
+    const asked = this.#parseTarget(read.target, this.#disconnects.of(from.response))
+    if (asked.atOnce !== undefined) return undefined
+    const exchange = batchedExchange(read, from)
+    let answer: ApiResponse | undefined
+    try {
+      answer = await this.#dispatch(exchange, asked)
+    } catch (error) {
+      if (isAborted(error)) return undefined
+      answer = this.#errorResponse('GET', error, asked)
+    }
+    if (answer === undefined || answer.kind === 'stream') return undefined
+    const flat = flatten(answer, asked.pretty)
+    if (flat.bytes.length > maxBatchedBytes) return undefined
+    const whole = finalizeResponse(answer, flat, [], acceptsGzip(exchange.header('accept-encoding')))
+    this.#observeDuration(began)
+    return whole
+  }
+
+  /**
+   * Handles an in-process request with the same rules and endpoints, without a socket.
+   * @throws the abort reason of `signal`
+   */
+  async local(own: InternalRequest, signal: AbortSignal): Promise<InternalResponse> {
+    const { gone, release } = eitherSignal(signal, this.#deps.closing)
+    const asked = { ...this.#parseTarget(own.target, () => gone), pretty: false }
+    let flat: FlatResponse
+    try {
+      const answer = asked.atOnce ?? (await this.#dispatch(inProcessExchange(own, gone), asked)) ?? empty()
+      flat = flatten(answer.kind === 'stream' ? streamNotAllowed : answer, false)
+      own.reserve?.(flat.bytes.length)
+    } catch (error) {
+      flat = flatten(this.#errorResponse(own.method, error, asked), false)
+    } finally {
+      release()
+    }
+    signal.throwIfAborted()
+    const { status, bytes, headers } = flat
+    const hint = headerValue(headers, 'X-Muster-Hint')
+    return {
+      status,
+      index: headerValue(headers, 'X-Consul-Index') ?? '',
+      body: bytes.toString(),
+      ...(hint !== undefined && { hint }),
+    }
+  }
+
+  /** Parses and routes a request target. */
+  #parseTarget(target: string, gone: ParsedTarget['gone']): ParsedTarget {
+    const prepared = this.#prepared()
+    const { path, route } = this.#router.locate(target)
+    const isRead = path.kind === 'ok'
+    const query = new Query(isRead ? path.search : '')
+    return {
+      path: isRead ? path.decoded : '',
+      query,
+      pretty: prepared.settings.dev || query.has('pretty'),
+      gone,
+      url: target,
+      route,
+      prepared,
+      atOnce: isRead ? undefined : path.kind === 'bad' ? text(path.reason, 400) : empty(301, ['Location', path.to]),
+    }
+  }
+
+  #sendOptions({ prepared, pretty, gone }: ParsedTarget, served: RpcPort | undefined): SendOptions {
+    const { closing, unread } = this.#deps
+    return { common: served === undefined ? prepared.common : [], pretty, last: closing.aborted, gone, unread }
+  }
+
+  #observeDuration(since: number): void {
+    this.#deps.took?.observe((this.#deps.clock.monotonic() - since) / 1000)
+  }
+
+  /** Resolves to undefined if another agent's response has already been written. May also throw synchronously. */
+  #dispatch(exchange: Exchange, parts: ParsedTarget): Promise<ApiResponse | undefined> | ApiResponse {
+    const { path, query, route, prepared } = parts
+    const { guards, settings } = prepared
+    const { method, served } = exchange
+    guards.checkPath(path)
+    if (served === undefined) guards.browsers.check(method, exchange.header)
+    const { endpoint, rest } = route === undefined ? noEndpoint : endpointAt(route, path)
+    if (served !== undefined && (endpoint === undefined || !isAcceptedOn(endpoint.reach, served)))
+      throw notForwardableError(served)
+    if (endpoint === undefined) return empty(404)
+    if (method === 'OPTIONS') return empty(200, allowed(endpoint))
+    const operation = operationOf(endpoint, method)
+    if (operation === undefined) return text(`method ${method} not allowed`, 405, allowed(endpoint))
+    if (method !== 'GET' && method !== 'HEAD') guards.checkWriter(exchange.client)
+    if (served === undefined) rejectTenancy(path, query, exchange.header)
+    const journey = { endpoint, query, served: served !== undefined, bodyDatacenter: '' }
+    const elsewhere = destination(journey, this.#deps.forwarding, settings)
+    const callerNow = (): Caller | Promise<Caller> => this.#authorize(exchange, query, rest, operation)
+    const asked = { exchange, parts, endpoint, operation, rest, callerNow }
+    if (elsewhere !== undefined) return this.#serveRemotely(asked, elsewhere)
+    const waiting = this.#readiness.check(endpoint, settings)
+    return waiting === undefined
+      ? this.#serveLocally(asked, journey)
+      : waiting.then(() => this.#serveLocally(asked, journey))
+  }
+
+  /** Forwards the request unless a local view can serve it. */
+  async #serveRemotely(asked: RequestContext, elsewhere: Destination): Promise<ApiResponse | undefined> {
+    const { exchange, parts } = asked
+    const local =
+      exchange.method === 'GET'
+        ? await this.#local?.answer(parts.route, requestOf(asked, unrestrictedCaller))
+        : undefined
+    return local ?? this.#forward(exchange, elsewhere, parts)
+  }
+
+  /** Serves the request unless it turns out to belong to another datacenter. */
+  async #serveLocally(asked: RequestContext, journey: ForwardingInput): Promise<ApiResponse | undefined> {
+    const { exchange, parts, endpoint, operation, rest, callerNow } = asked
+    const { settings } = parts.prepared
+    const bodyLimit = endpoint.bodyLimit?.(settings) ?? defaultBodyLimit
+    const hasBody = exchange.method !== 'GET' && endpoint.uploads !== true
+    let body: Buffer | undefined
+    if (operation.home !== undefined) {
+      body = hasBody ? await exchange.body(bodyLimit) : noBody
+      const home = operation.home({ rest, body, secret: secretOf(parts.query, exchange.header) })
+      const there = homeDestination(home, this.#deps.forwarding, settings)
+      if (there !== undefined) return this.#forward(exchange, there, parts, hasBody ? body : undefined)
+    }
+    const found = callerNow()
+    const caller = found instanceof Promise ? await found : found
+    body ??= hasBody ? await exchange.body(bodyLimit) : noBody
+    if (endpoint.datacenterOf !== undefined) {
+      const bodyDatacenter = endpoint.datacenterOf(body)
+      const named = destination({ ...journey, bodyDatacenter }, this.#deps.forwarding, settings)
+      if (named !== undefined) return this.#forward(exchange, named, parts, body)
+    }
+    // Resolve the token again: it may have been revoked while a slow client sent the body.
+    const sender = exchange.method === 'GET' || caller.unrestricted ? caller : callerNow()
+    const answer = operation.answer(
+      requestOf(asked, sender instanceof Promise ? await sender : sender, body, bodyLimit),
+    )
+    // Awaiting the promise is faster than returning it.
+    return answer instanceof Promise ? await answer : answer
+  }
+
+  /**
+   * Resolves the caller and checks that it may run the operation.
+   * @throws MusterError ACL_NOT_FOUND, ACL_DENIED (403)
+   */
+  #authorize(
+    { header, served }: Exchange,
+    query: Query,
+    rest: string,
+    { needs, shows }: Operation,
+  ): Caller | Promise<Caller> {
+    if (!this.#callers.enforced || (needs === 'nothing' && shows === 'nothing secret')) return unrestrictedCaller
+    const found = this.#callers.of(secretOf(query, header), served !== undefined)
+    const checked = (caller: Caller): Caller => {
+      checkAccessRequirements(caller, needs, { rest, query })
+      return caller
+    }
+    return found instanceof Promise ? found.then(checked) : checked(found)
+  }
+
+  /**
+   * Forwards the request, adding this agent's default token if it has none.
+   * @throws MusterError if no agent at the destination is reachable
+   */
+  async #forward(
+    exchange: Exchange,
+    { upstreams, unreachable, home }: Destination,
+    parts: ParsedTarget,
+    body?: Buffer,
+  ): Promise<ApiResponse | undefined> {
+    const { settings, common } = this.#prepared()
+    const { query, url } = parts
+    const first = exchange.served === undefined
+    const own = first ? this.#callers.defaultToken : ''
+    const token = own !== '' && secretOf(query, exchange.header) === '' ? own : ''
+    const quick = first && exchange.method === 'GET' && isBatchableRead(parts)
+    const answer = await exchange.handOn(upstreams, {
+      target: forwardedTarget(url, settings, !first, home),
+      isQuick: quick,
+      requestHeaders: [
+        ...(first ? [agentHeader, headerText(settings.nodeName)] : []),
+        ...(token === '' ? [] : [tokenHeader, tokenForHeader(token)]),
+      ],
+      answerHeaders: first ? common : [],
+      ...(body && { body }),
+    })
+    if (answer === 'unreachable') throw unreachable()
+    return answer
+  }
+
+  /**
+   * Converts a thrown error to a response. The body is the single line that Consul would send, since clients compare
+   * it; the hint goes in a header. Logs 5xx errors, without the query string because it may contain a token.
+   */
+  #errorResponse(method: string, error: unknown, { path, route }: Pick<ParsedTarget, 'path' | 'route'>): ApiResponse {
+    const shown = (text: string): string => redactPathSecret(text, path, route)
+    const fields = {
+      method,
+      path: shown(path),
+      error: shown(errorMessage(error)),
+      ...(error instanceof MusterError && error.hint !== undefined && { hint: shown(error.hint) }),
+    }
+    if (!(error instanceof MusterError)) {
+      this.#deps.log.error('a request failed unexpectedly', {
+        ...fields,
+        stack: error instanceof Error ? error.stack : undefined,
+      })
+      return text(`internal error: ${errorMessage(error)}`, 500)
+    }
+    this.#callers.failed(error, { method, path: fields.path })
+    if (error.status >= 500) this.#failureLog.warn(error.code, { ...fields, status: error.status })
+    return text(error.message, error.status, [
+      ...(error.status === 503 ? ['Retry-After', '1'] : []),
+      ...hintHeaders(error.hint),
+    ])
+  }
+}
+
+interface RequestContext {
+  readonly exchange: Exchange
+  readonly parts: ParsedTarget
+  readonly endpoint: Endpoint
+  readonly operation: Operation
+  readonly rest: string
+  readonly callerNow: ApiRequest['callerNow']
+}
+
+function requestOf(
+  { exchange, parts, endpoint, operation, rest, callerNow }: RequestContext,
+  caller: Caller,
+  body: Buffer = noBody,
+  bodyLimit = 0,
+): ApiRequest {
+  // Copy the fields one by one: spreading `parts` takes 5% of the time of a small write.
+  const { path, query, pretty, gone, url } = parts
+  return {
+    path,
+    query,
+    pretty,
+    gone,
+    url,
+    method: exchange.method,
+    rest,
+    body,
+    upload: () => exchange.upload(bodyLimit),
+    reach: endpoint.reach,
+    client: exchange.client,
+    header: exchange.header,
+    caller,
+    callerNow,
+    shows: operation.shows,
+  }
+}
+
+const streamNotAllowed = text('this endpoint streams its response; request it separately', 400)
+const noEndpoint = { endpoint: undefined, rest: '' }
+
+/** A parsed request target, with the settings in effect when it arrived. */
+interface ParsedTarget extends Pick<ApiRequest, 'path' | 'query' | 'pretty' | 'gone' | 'url'> {
+  /** Undefined if no route matches. */
+  readonly route: Route | undefined
+  readonly prepared: Prepared
+  /** The immediate response (400 or redirect) for a malformed or non-canonical path. */
+  readonly atOnce: ApiResponse | undefined
+}
+
+const allowed = (endpoint: Endpoint): HeaderList => [
+  'Allow',
+  ['OPTIONS', ...methods.filter(one => endpoint[one] !== undefined)].join(','),
+]
+
+const operationOf = (endpoint: Endpoint, method: string): Operation | undefined =>
+  methods.some(one => one === method) ? endpoint[method as (typeof methods)[number]] : undefined

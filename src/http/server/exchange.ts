@@ -1,0 +1,110 @@
+import { takeBufferedBody } from '../../lib/http/buffered-body.js'
+import type { IncomingMessage, ServerResponse } from 'node:http'
+import { Readable } from 'node:stream'
+import type { BatchSource, BatchedRead, InternalRequest, RequestRoute, RpcPort } from '../../cluster/rpc/index.js'
+import type { Clock } from '../../lib/async/clock.js'
+import { hintHeaders, text, type ApiResponse } from '../response/api-response.js'
+import { agentHeader, type ResolvedProxyOptions } from '../middleware/forwarding.js'
+import { readBody, readBodyChunks } from '../request/read-body.js'
+import { headerValue } from '../header-list.js'
+
+/** Abstracts the source of a request: a socket or this process. */
+export interface Exchange {
+  readonly method: string
+  /** The cluster port where a forwarded request arrived; undefined for a direct client request. */
+  readonly served: RpcPort | undefined
+  readonly client: string | undefined
+  readonly header: (name: string) => string | undefined
+  readonly body: (limit: number) => Promise<Buffer>
+  /** Streams the body in chunks. */
+  readonly upload: (limit: number) => AsyncIterable<Buffer>
+  /** Forwards the request. Resolves to undefined if the response has already been written. */
+  readonly handOn: (
+    upstreams: RequestRoute,
+    options: ResolvedProxyOptions,
+  ) => Promise<ApiResponse | 'unreachable' | undefined>
+}
+
+/** Time that forwarded blocking queries get to finish when this agent shuts down, in milliseconds. */
+const shutdownGraceMs = 500
+
+/** Wraps a request that arrived over a socket. */
+export function exchangeOf(
+  request: IncomingMessage,
+  response: ServerResponse,
+  served: RpcPort | undefined,
+  { clock, closing }: { readonly clock: Clock; readonly closing: AbortSignal },
+): Exchange {
+  return {
+    method: request.method ?? 'GET',
+    served,
+    client: request.socket.remoteAddress,
+    // Accept the agent header from other agents only.
+    header: name => (name === agentHeader && served === undefined ? undefined : headerOf(request, name)),
+    body: limit => readBody(request, limit),
+    upload: limit => readBodyChunks(request, limit),
+    handOn: async (upstreams, options) => {
+      const end = (): void => {
+        clock.after(shutdownGraceMs, () => {
+          response.destroy()
+        })
+      }
+      closing.addEventListener('abort', end, { once: true })
+      try {
+        // A small body has arrived by the next microtask.
+        await Promise.resolve()
+        const body = options.body ?? takeBufferedBody(request)
+        return (await upstreams.proxy(request, response, { ...options, ...(body && { body }) }))
+          ? undefined
+          : 'unreachable'
+      } finally {
+        closing.removeEventListener('abort', end)
+      }
+    },
+  }
+}
+
+export const noBody = Buffer.alloc(0)
+
+/** Wraps one read of a forwarded batch. A read that needs further forwarding must be resent separately. */
+export const batchedExchange = ({ headers }: BatchedRead, { port, address }: BatchSource): Exchange => ({
+  method: 'GET',
+  served: port,
+  client: address,
+  header: name => headerValue(headers, name),
+  body: () => Promise.resolve(noBody),
+  upload: () => Readable.from([]),
+  handOn: () => Promise.resolve(undefined),
+})
+
+/** Wraps an in-process request, which `gone` cancels. */
+export const inProcessExchange = (
+  { method, body = noBody, headers: own = [], reserve }: InternalRequest,
+  gone: AbortSignal,
+): Exchange => ({
+  method,
+  served: undefined,
+  client: undefined,
+  header: name => headerValue(own, name),
+  body: () => Promise.resolve(body),
+  upload: () => Readable.from([body]),
+  handOn: async (upstreams, { target, requestHeaders: headers }) => {
+    const answer = await upstreams.ask(
+      { method, target, headers: [...own, ...headers], reserve, ...(method === 'PUT' && { body }) },
+      gone,
+    )
+    return answer === undefined
+      ? 'unreachable'
+      : text(
+          answer.body,
+          answer.status,
+          [...(answer.index === '' ? [] : ['X-Consul-Index', answer.index]), ...hintHeaders(answer.hint)],
+          'application/json',
+        )
+  },
+})
+
+function headerOf(request: IncomingMessage, name: string): string | undefined {
+  const value = request.headers[name]
+  return Array.isArray(value) ? value.join(', ') : value
+}

@@ -1,0 +1,116 @@
+import type { IncomingMessage, ServerResponse } from 'node:http'
+import type { Socket } from 'node:net'
+import type { BatchedRead, RpcPort, CompleteResponse } from '../../cluster/rpc/index.js'
+import type { HeaderList } from '../header-list.js'
+import { acceptsGzip } from '../response/prepared-body.js'
+import type { CachedResponse, ResponseCache } from '../reads/response-cache.js'
+import { isAcceptedOn } from '../route.js'
+import { writeWhole } from './send.js'
+import { hintsAtBrowser } from '../middleware/browsers.js'
+import { tenancyHeaders } from '../middleware/tenancy.js'
+import { PipelineQueue } from './pipeline-queue.js'
+import type { UnreadResponses } from '../response/unread-responses.js'
+
+interface FastPathDeps {
+  readonly cache: ResponseCache
+  /** Returns the caller-specific prefix of the cache key, or undefined if it cannot be determined cheaply. */
+  readonly reader: (headers: HeaderList, handedOn: boolean) => string | undefined
+  /** Whether cached responses may be used. False during shutdown and without a leader. */
+  readonly fastPath: () => boolean
+  /** `port` is the cluster port where a forwarded request arrived. */
+  readonly slowPath: (request: IncomingMessage, response: ServerResponse, port: RpcPort | undefined) => void
+  readonly isRefused: (socket: Socket) => boolean
+  /** Number of leading items in a cached header list that are common to all responses. */
+  readonly commonHeaders: () => number
+  readonly unread: UnreadResponses
+}
+
+/**
+ * Entry point for requests. Serves a GET with a valid cached response using one lookup, one comparison and one write.
+ * Everything else goes to the endpoints.
+ */
+export class FastPath {
+  readonly #deps: FastPathDeps
+  readonly #order = new PipelineQueue()
+  /** Requests served from the cache, and all requests, since startup. */
+  fast = 0
+  all = 0
+
+  constructor(parts: FastPathDeps) {
+    this.#deps = parts
+  }
+
+  readonly handle = (request: IncomingMessage, response: ServerResponse): void => {
+    this.#enqueue(request, response, undefined)
+  }
+
+  /** Handles a forwarded request. Omits the common headers, which the forwarding agent adds. */
+  readonly serve = (request: IncomingMessage, response: ServerResponse, port: RpcPort): void => {
+    this.#enqueue(request, response, port)
+  }
+
+  /** Returns the cached response to one read of a forwarded batch, without the common headers. */
+  kept({ target, headers }: BatchedRead, port: RpcPort): CompleteResponse | undefined {
+    this.all++
+    const found = this.#lookup(target, headers, port)
+    if (found !== undefined) this.fast++
+    return found
+  }
+
+  #enqueue(request: IncomingMessage, response: ServerResponse, port: RpcPort | undefined): void {
+    this.all++
+    if (this.#deps.isRefused(request.socket)) return
+    this.#order.take(request.socket, response, () => {
+      if (request.method === 'GET' && this.#serveCached(request, response, port)) this.fast++
+      else this.#deps.slowPath(request, response, port)
+    })
+  }
+
+  #serveCached(request: IncomingMessage, response: ServerResponse, port: RpcPort | undefined): boolean {
+    const found = this.#lookup(request.url ?? '', request.rawHeaders, port)
+    if (found === undefined) return false
+    // If there is no buffer space for the response, let the slow path reject the request.
+    if (!this.#deps.unread.admit(response, found.body, found.body.built.bytes.length)) return false
+    writeWhole(response, found.status, found.headers, found.bytes)
+    return true
+  }
+
+  #lookup(target: string, sent: HeaderList, port: RpcPort | undefined): CacheHit | undefined {
+    const reader = this.#deps.reader(sent, port !== undefined)
+    if (reader === undefined) return undefined
+    const kept = this.#deps.cache.answer(reader + target)
+    if (kept === undefined || !this.#deps.fastPath()) return undefined
+    if (port !== undefined && !isAcceptedOn(kept.reach, port)) return undefined
+    const leftOut = port === undefined ? 0 : this.#deps.commonHeaders()
+    const { gzip, special } = relevantHeaders(sent)
+    if (special) return undefined
+    const { body } = kept
+    const small = !gzip || kept.gzip === 'small'
+    const headers = small ? kept.plain : kept.gzip
+    const bytes = small ? body.built.bytes : body.gzipped
+    if (headers === undefined || bytes === undefined) return undefined
+    return { status: body.built.status, headers: without(headers, leftOut), bytes, body }
+  }
+}
+
+/** A cached response and its cache entry's body. */
+interface CacheHit extends CompleteResponse, Pick<CachedResponse, 'body'> {}
+
+/** Drops the first `count` items. */
+const without = (headers: HeaderList, count: number): HeaderList => (count === 0 ? headers : headers.slice(count))
+
+/**
+ * Returns whether the client accepts gzip and whether a header requires the slow path. Scans the raw list, since
+ * parsing all headers would cost more than the rest of the request.
+ */
+function relevantHeaders(raw: HeaderList): { readonly gzip: boolean; readonly special: boolean } {
+  let gzip = false
+  for (let i = 0; i < raw.length; i += 2) {
+    const name = raw[i] ?? ''
+    if (name.length === 15 && name.toLowerCase() === 'accept-encoding') gzip = acceptsGzip(raw[i + 1])
+    else if (name.length === 13 && name.toLowerCase() === 'cache-control') return { gzip, special: true }
+    else if (hintsAtBrowser(name, raw[i + 1])) return { gzip, special: true }
+    else if (name.length === 18 && tenancyHeaders.has(name.toLowerCase())) return { gzip, special: true }
+  }
+  return { gzip, special: false }
+}

@@ -1,0 +1,198 @@
+import { hostPort } from '../../lib/net/host-port.js'
+import http from 'node:http'
+import type { RequestListener, Server } from 'node:http'
+import type { AddressInfo, Socket } from 'node:net'
+import type { Duplex } from 'node:stream'
+import { MusterError, errorMessage } from '../../lib/errors.js'
+import { listenErrorHint } from '../../lib/net/listen-hint.js'
+import type { Settings } from '../../config/index.js'
+import { TlsAcceptor, type CertificateReloader } from '../../lib/tls/index.js'
+import { currentResponse } from './pipeline-queue.js'
+import { allowHalfOpenClients } from './half-open.js'
+import { headersTooLarge, isRejected, rawResponse, rejectConnection } from '../../lib/http/reject-connection.js'
+import { clearSocketFile, ownSocketFile } from './unix-socket.js'
+
+/** For a Unix socket, `host` is the path and `port` is 0. */
+export interface BoundAddress {
+  readonly kind: 'tcp' | 'unix'
+  readonly scheme: 'http' | 'https'
+  readonly host: string
+  readonly port: number
+  /** `http://127.0.0.1:8500`, `https://127.0.0.1:8501`, `unix:///run/muster.sock` */
+  readonly url: string
+}
+
+export interface ListenerHandlers {
+  readonly request: RequestListener
+  /** Registers a new connection. Returns false if its client has too many. */
+  readonly admit: (socket: Socket) => boolean
+  /** Responds to a plaintext connection that was not admitted. */
+  readonly refuse: (socket: Socket) => void
+  readonly handshakeFailed: (reason: string, client: string) => void
+}
+
+export interface Listener {
+  readonly server: Server
+  readonly address: BoundAddress
+  /** The TLS acceptor in front of an HTTPS server. */
+  readonly door: TlsAcceptor | undefined
+}
+
+/** Timeouts for the headers and the whole request, and how often they are checked, in milliseconds. */
+const timingMs = { headers: 10_000, request: 60_000, idle: 120_000, check: 2_000 }
+
+type Scheme = 'http' | 'https'
+
+/**
+ * Listens on every address in `addresses.http` and `addresses.https`. If one fails, closes those already open.
+ * @param certificates for the HTTPS API
+ * @throws MusterError HTTP_LISTEN with the address and the cause
+ */
+export async function openListeners(
+  settings: Settings,
+  handlers: ListenerHandlers,
+  certificates: CertificateReloader,
+): Promise<readonly Listener[]> {
+  const { ports, addresses } = settings
+  const open: Listener[] = []
+  try {
+    for (const scheme of ['http', 'https'] as const) {
+      if (ports[scheme] < 0) continue
+      for (const address of addresses[scheme]) {
+        const server = createApiServer(settings, handlers.request)
+        const door = scheme === 'http' ? undefined : attachTlsAcceptor(server, settings, handlers, certificates)
+        if (door === undefined) server.on('connection', admitPlaintext(handlers))
+        open.push({ server, door, address: await listen(server, scheme, address, settings) })
+      }
+    }
+    return open
+  } catch (error) {
+    for (const { server } of open) server.close()
+    throw error
+  }
+}
+
+/** Creates an API server with the common limits. Does not start listening. */
+function createApiServer({ http: { maxHeaderBytes } }: Settings, answer: RequestListener): Server {
+  const server = http.createServer(
+    {
+      headersTimeout: timingMs.headers,
+      requestTimeout: timingMs.request,
+      keepAliveTimeout: timingMs.idle,
+      connectionsCheckingInterval: timingMs.check,
+      maxHeaderSize: maxHeaderBytes,
+      noDelay: true,
+    },
+    answer,
+  )
+  server.on('clientError', (error, socket) => {
+    rejectMalformed(error, socket, maxHeaderBytes)
+  })
+  allowHalfOpenClients(server)
+  return server
+}
+
+const admitPlaintext =
+  ({ admit, refuse }: ListenerHandlers) =>
+  (socket: Socket): void => {
+    if (!admit(socket)) refuse(socket)
+  }
+
+/** Requires a TLS handshake before a connection reaches the server. */
+function attachTlsAcceptor(
+  server: Server,
+  settings: Settings,
+  { admit, handshakeFailed }: ListenerHandlers,
+  certificates: CertificateReloader,
+): TlsAcceptor {
+  // Give the server's own listener, which parses requests, the TLS sockets instead of the raw ones.
+  const serve = server.listeners('connection')
+  server.removeAllListeners('connection')
+  const door = new TlsAcceptor({
+    certificates,
+    handshakeMs: settings.limits.httpsHandshakeTimeout,
+    enter: socket => {
+      for (const listener of serve) listener.call(server, socket)
+    },
+    clearText: rejectPlaintext,
+    failed: handshakeFailed,
+  })
+  server.on('connection', (socket: Socket) => {
+    if (admit(socket)) door.take(socket)
+    else socket.destroy()
+  })
+  return door
+}
+
+async function listen(server: Server, scheme: Scheme, address: string, settings: Settings): Promise<BoundAddress> {
+  const port = settings.ports[scheme]
+  const path = address.startsWith('unix://') ? address.slice('unix://'.length) : undefined
+  if (path !== undefined) await clearSocketFile(path)
+  await new Promise<void>((resolve, reject) => {
+    server.once('error', error => {
+      const place = path === undefined ? hostPort(address, port) : address
+      reject(
+        new MusterError(
+          'HTTP_LISTEN',
+          `cannot listen for ${scheme.toUpperCase()} on ${place}: ${errorMessage(error)}`,
+          { cause: error, hint: remedy(error, scheme, address, path) },
+        ),
+      )
+    })
+    const ready = (): void => {
+      resolve()
+    }
+    if (path === undefined) server.listen(port, address, ready)
+    else server.listen(path, ready)
+  })
+  if (path !== undefined) {
+    try {
+      await ownSocketFile(path, settings.unixSockets)
+    } catch (error) {
+      // The server is already listening, without the configured socket permissions.
+      server.close()
+      throw error
+    }
+    return { kind: 'unix', scheme, host: path, port: 0, url: `unix://${path}` }
+  }
+  const bound = server.address() as AddressInfo
+  const { address: host } = bound
+  return { kind: 'tcp', scheme, host, port: bound.port, url: `${scheme}://${hostPort(host, bound.port)}` }
+}
+
+function remedy(error: unknown, scheme: Scheme, address: string, path: string | undefined): string {
+  if (path !== undefined)
+    return `set addresses.${scheme} to a socket in an existing directory that the agent can write to`
+  return listenErrorHint(error, {
+    host: address,
+    addressKeys: `addresses.${scheme} or client_addr (-client)`,
+    portKey: `ports.${scheme} (-${scheme}-port)`,
+  })
+}
+
+/** Responds to bytes that Node.js cannot parse, or closes the connection if a response has already started. */
+function rejectMalformed(error: NodeJS.ErrnoException, socket: Duplex, maxHeaderBytes: number): void {
+  if (isRejected(socket)) return
+  if (error.code === 'ECONNRESET' || !socket.writable || currentResponse(socket)?.headersSent === true) socket.destroy()
+  else if (error.code === 'HPE_HEADER_OVERFLOW')
+    rejectConnection(socket, headersTooLarge(maxHeaderBytes, 'http_config.max_header_bytes'))
+  else if (error.code === 'ERR_HTTP_REQUEST_TIMEOUT') rejectConnection(socket, timedOut)
+  else rejectConnection(socket, rawResponse('400 Bad Request', ''))
+}
+
+const timedOut = rawResponse(
+  '408 Request Timeout',
+  `Request too slow, max time: ${timingMs.headers / 1000}s for the headers, ${timingMs.request / 1000}s in all.`,
+)
+
+/** Matches Go's response, which Go clients recognize. */
+const plaintextResponse = 'HTTP/1.0 400 Bad Request\r\n\r\nClient sent an HTTP request to an HTTPS server.\n'
+
+/**
+ * Tells a plaintext HTTP client that the port requires HTTPS. Closes the connection if the data does not look like
+ * HTTP.
+ */
+function rejectPlaintext(socket: Socket, first: Buffer): void {
+  if (/^[A-Z]/.test(first.toString('latin1', 0, 1))) rejectConnection(socket, plaintextResponse)
+  else socket.destroy()
+}

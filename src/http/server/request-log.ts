@@ -1,0 +1,56 @@
+import type { IncomingMessage, ServerResponse } from 'node:http'
+import type { Clock } from '../../lib/async/clock.js'
+import type { Logger } from '../../lib/telemetry/index.js'
+import { Query } from '../request/query.js'
+import type { Route } from '../route.js'
+
+/**
+ * Logs a finished request at debug level with Consul's field names, which log tools expect. Latency is in seconds and
+ * includes blocking time. The status is present only if a response was started.
+ */
+export function logRequest(
+  request: IncomingMessage,
+  response: ServerResponse,
+  { clock, log }: { readonly clock: Clock; readonly log: Logger },
+  route: Route | undefined,
+): void {
+  const began = clock.monotonic()
+  const {
+    method,
+    socket: { remoteAddress, remotePort },
+  } = request
+  const from = remoteAddress === undefined ? 'a unix socket' : `${remoteAddress}:${remotePort}`
+  response.once('close', () => {
+    log.debug('Request finished', {
+      method,
+      url: withoutToken(route?.secretRest === true ? `${route.path.slice(0, -1)}<hidden>` : (request.url ?? '')),
+      from,
+      ...(response.headersSent && { status: response.statusCode }),
+      latency: Math.round((clock.monotonic() - began) * 1000) / 1e6,
+    })
+  })
+}
+
+/**
+ * Redacts tokens from a request target. The logger redacts the usual form itself; this also covers percent-encoded
+ * parameter names and tokens nested in `watch` parameters.
+ */
+function withoutToken(target: string, isFollowed = false): string {
+  const [path = '', ...search] = target.split('?')
+  const entries = [...new Query(search.join('?')).entries()]
+  const shown = entries.map(([name, value]): readonly [string, string] => {
+    if (name === 'token') return [name, hidden]
+    return [name, name === 'watch' && !isFollowed ? withoutToken(value, true) : value]
+  })
+  if (shown.every(([, value], i) => value === entries[i]?.[1])) return target
+  const pairs = shown.map(([name, value]) => `${encodeURIComponent(name)}=${encodeURIComponent(value)}`)
+  return `${path}?${pairs.join('&').replaceAll(encodeURIComponent(hidden), hidden)}`
+}
+
+const hidden = '<hidden>'
+
+/** Redacts the secret path suffix of a request from a log string. */
+export function redactPathSecret(text: string, path: string, route: Route | undefined): string {
+  const rest = route?.secretRest === true ? path.slice(route.path.length - 1) : ''
+  return rest === '' ? text : text.replaceAll(rest, '<hidden>')
+}

@@ -1,0 +1,173 @@
+import type { IncomingMessage, ServerResponse } from 'node:http'
+import type { CompleteResponse } from '../../cluster/rpc/index.js'
+import { constants, createGzip, gzip } from 'node:zlib'
+import { endInOneWrite } from '../../lib/http/end-in-one-write.js'
+import type { EndSignal } from '../../lib/async/end-signal.js'
+import { text, type ApiResponse } from '../response/api-response.js'
+import type { HeaderList } from '../header-list.js'
+import { acceptsGzip, minGzipBytes, type Built, type PreparedBody } from '../response/prepared-body.js'
+import { layoutJson } from '../response/json-layout.js'
+import { endAfterUpload, isUploading } from '../../lib/http/end-after-upload.js'
+import type { UnreadResponses } from '../response/unread-responses.js'
+import { noBody } from './exchange.js'
+
+/** `common` holds the headers that every response carries. */
+export interface SendOptions {
+  readonly common: HeaderList
+  readonly pretty: boolean
+  /** Close the connection after this response. */
+  readonly last: boolean
+  readonly gone: () => EndSignal
+  readonly unread: UnreadResponses
+}
+
+/**
+ * Writes a response. Returns undefined if it was written synchronously, or a promise if it must be compressed first.
+ */
+export function send(
+  request: IncomingMessage,
+  response: ServerResponse,
+  answer: ApiResponse,
+  options: SendOptions,
+): Promise<void> | undefined {
+  const common = options.last ? [...options.common, 'Connection', 'close'] : options.common
+  const takesGzip = acceptsGzip(request.headers['accept-encoding'])
+  if (answer.kind === 'stream') {
+    stream(response, answer, { headers: [...common, ...answer.headers], takesGzip, gone: options.gone() })
+    return undefined
+  }
+  const flat = flatten(answer, options.pretty)
+  const room = options.unread.admit(response, answer.kind === 'prepared' ? answer.body : flat.bytes, flat.bytes.length)
+  const whole = room
+    ? finalizeResponse(answer, flat, common, takesGzip)
+    : finalizeResponse(bufferFullResponse, flatten(bufferFullResponse, false), common, false)
+  if (whole instanceof Promise)
+    return whole.then(packed => {
+      writeIfOpen(response, packed)
+    })
+  writeIfOpen(response, whole)
+  return undefined
+}
+
+function writeIfOpen(response: ServerResponse, { status, headers, bytes }: CompleteResponse): void {
+  if (!response.destroyed && !response.headersSent) writeWhole(response, status, headers, bytes)
+}
+
+/**
+ * Adds all headers to a non-streaming response, and compresses it if the client accepts gzip and it is large enough.
+ * @param flat the result of {@link flatten}
+ * @param common headers that precede the response's own
+ */
+export function finalizeResponse(
+  answer: ApiResponse,
+  { status, bytes, type, headers }: FlatResponse,
+  common: HeaderList,
+  takesGzip: boolean,
+): CompleteResponse | Promise<CompleteResponse> {
+  const typed = [...common, ...headers]
+  if (type !== '') typed.push('Content-Type', type)
+  if (answer.kind === 'bytes' || bytes.length < minGzipBytes || type === '' || !takesGzip) {
+    typed.push('Content-Length', String(bytes.length))
+    return { status, headers: typed, bytes }
+  }
+  const packing = answer.kind === 'prepared' ? answer.body.compress() : gzipBuffer(bytes)
+  return packing.then(packed => ({
+    status,
+    headers: withContentLength([...typed, 'Content-Encoding', 'gzip'], packed),
+    bytes: packed,
+  }))
+}
+
+/** A response with its body as bytes. */
+export type FlatResponse = Required<Omit<Built, 'leftOut'>>
+
+const bufferFullResponse = text('too many large responses are waiting for slow clients; try again', 503, [
+  'Retry-After',
+  '1',
+])
+
+/** Serializes a response, without the common headers. A stream yields an empty body. */
+export function flatten(answer: ApiResponse, pretty: boolean): FlatResponse {
+  switch (answer.kind) {
+    case 'prepared': {
+      const { status, type, bytes, headers } = answer.body.built
+      return { status, type, bytes, headers: headers === undefined ? answer.headers : [...headers, ...answer.headers] }
+    }
+    case 'text':
+      return { status: answer.status, type: answer.type, bytes: Buffer.from(answer.text), headers: answer.headers }
+    case 'json':
+      return {
+        status: answer.status,
+        type: 'application/json',
+        bytes: jsonBytes(answer.value, pretty),
+        headers: answer.headers,
+      }
+    case 'bytes':
+      return answer
+    case 'empty':
+      return { status: answer.status, type: '', bytes: noBody, headers: answer.headers }
+    case 'stream':
+      return { status: 200, type: answer.type, bytes: noBody, headers: answer.headers }
+  }
+}
+
+/** The response body of nearly every write. */
+const success = Buffer.from('true')
+
+function jsonBytes(value: unknown, pretty: boolean): Buffer {
+  const compact = value === true ? success : Buffer.from(JSON.stringify(value))
+  return pretty ? layoutJson(compact) : compact
+}
+
+const gzipBuffer = (bytes: Buffer): Promise<Buffer> =>
+  new Promise((resolve, reject) => {
+    gzip(bytes, (error, packed) => {
+      if (error === null) resolve(packed)
+      else reject(error)
+    })
+  })
+
+/** Returns the full header list of a prepared response; the gzip variant if `packed` is given. */
+export function preparedHeaders(body: PreparedBody, headers: HeaderList, packed?: Buffer): HeaderList {
+  const { built } = body
+  const typed = built.type === '' ? headers : [...headers, 'Content-Type', built.type]
+  return packed === undefined
+    ? withContentLength(typed, built.bytes)
+    : withContentLength([...typed, 'Content-Encoding', 'gzip'], packed)
+}
+
+export function writeWhole(response: ServerResponse, status: number, headers: HeaderList, bytes: Buffer): void {
+  response.writeHead(status, headers as string[])
+  if (status >= 400 && isUploading(response)) {
+    response.write(bytes)
+    endAfterUpload(response)
+  } else endInOneWrite(response, bytes)
+}
+
+function stream(
+  response: ServerResponse,
+  answer: Extract<ApiResponse, { kind: 'stream' }>,
+  { headers, takesGzip, gone }: { readonly headers: HeaderList; readonly takesGzip: boolean; readonly gone: EndSignal },
+): void {
+  const typed = [...headers, 'Content-Type', answer.type]
+  response.writeHead(200, takesGzip ? [...typed, 'Content-Encoding', 'gzip'] : typed)
+  // Send the headers now, since the first line may be a long time coming.
+  response.flushHeaders()
+  if (!takesGzip) {
+    answer.start(response, gone)
+    return
+  }
+  // Flush after each write: otherwise lines would stay in the compressor's buffer.
+  const packer = createGzip({ flush: constants.Z_SYNC_FLUSH })
+  packer.pipe(response)
+  packer.on('error', () => {
+    response.destroy()
+  })
+  answer.start(packer, gone)
+}
+
+const withContentLength = (headers: HeaderList, bytes: Buffer): HeaderList => [
+  ...headers,
+  'Content-Length',
+  String(bytes.length),
+]

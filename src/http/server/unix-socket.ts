@@ -1,0 +1,57 @@
+import { chmod, chown, lstat, readFile, unlink } from 'node:fs/promises'
+import { connect } from 'node:net'
+import { errorCode, MusterError } from '../../lib/errors.js'
+import type { Settings } from '../../config/index.js'
+
+/**
+ * Removes a stale socket file left by a dead process.
+ * @throws MusterError HTTP_SOCKET_TAKEN if the path is not a socket or another process is listening on it
+ */
+export async function clearSocketFile(path: string): Promise<void> {
+  const found = await lstat(path).catch((error: unknown) => {
+    if (errorCode(error) === 'ENOENT') return undefined
+    throw error
+  })
+  if (found === undefined) return
+  if (!found.isSocket())
+    throw socketInUseError(path, 'the file is not a socket', 'use another path, or remove the file')
+  const answered = await new Promise<boolean>(resolve => {
+    const probe = connect(path, () => {
+      probe.destroy()
+      resolve(true)
+    })
+    probe.on('error', () => {
+      resolve(false)
+    })
+  })
+  if (answered)
+    throw socketInUseError(path, 'another process is listening on it', 'stop that process, or use another path')
+  await unlink(path)
+}
+
+/** Applies the mode and owner from `unix_sockets` to a socket file. Empty settings change nothing. */
+export async function ownSocketFile(path: string, { mode, user, group }: Settings['unixSockets']): Promise<void> {
+  if (user !== '' || group !== '') {
+    await chown(
+      path,
+      await accountId('/etc/passwd', user, process.getuid?.() ?? 0),
+      await accountId('/etc/group', group, process.getgid?.() ?? 0),
+    )
+  }
+  if (mode !== '') await chmod(path, Number.parseInt(mode, 8))
+}
+
+async function accountId(file: string, nameOrId: string, fallback: number): Promise<number> {
+  if (nameOrId === '') return fallback
+  if (/^\d+$/.test(nameOrId)) return Number(nameOrId)
+  const lines = (await readFile(file, 'utf8')).split('\n').map(line => line.split(':'))
+  const id = lines.find(([name]) => name === nameOrId)?.[2]
+  if (id === undefined)
+    throw new MusterError('HTTP_SOCKET_OWNER', `unix_sockets: "${nameOrId}" not found in ${file}`, {
+      hint: 'specify an existing name or a numeric ID',
+    })
+  return Number(id)
+}
+
+const socketInUseError = (path: string, why: string, hint: string): MusterError =>
+  new MusterError('HTTP_SOCKET_TAKEN', `cannot listen on unix://${path}: ${why}`, { hint })

@@ -1,0 +1,119 @@
+import type { ExactKind, ViewedCatalog } from '../../catalog/index.js'
+import { noFingerprint } from '../../cluster/index.js'
+import { sameName } from '../../lib/text/same-name.js'
+import type { ApiResponse } from '../response/api-response.js'
+import type { Deps, ReadDeps } from '../deps.js'
+import { maxCacheAge, readOptions, type ReadOptions } from '../reads/read-options.js'
+import { Reads, type ReadsDeps } from '../reads/reads.js'
+import type { ApiRequest, Handler, Route } from '../route.js'
+import { catalogReads } from '../routes/catalog.js'
+import { healthRoutes } from '../routes/health.js'
+import type { LocalViews } from '../middleware/forwarding.js'
+
+/**
+ * The kind of view that serves each endpoint. `except` lists parameters that need data outside the view; for example,
+ * `near` needs coordinates, which no view contains.
+ */
+const viewsByRoute: Readonly<Record<string, { readonly kind: ExactKind; readonly except: readonly string[] }>> = {
+  '/v1/health/service/*': { kind: 'instances', except: ['near'] },
+  '/v1/catalog/service/*': { kind: 'instances', except: ['near'] },
+  '/v1/health/checks/*': { kind: 'checks', except: ['near', 'node-meta'] },
+  '/v1/health/node/*': { kind: 'node-entries', except: ['near', 'node-meta'] },
+  '/v1/catalog/node/*': { kind: 'node-entries', except: [] },
+  '/v1/catalog/node-services/*': { kind: 'node-entries', except: [] },
+  '/v1/catalog/nodes': { kind: 'nodes', except: ['near'] },
+  '/v1/catalog/services': { kind: 'names', except: ['node-meta'] },
+}
+
+interface ViewSelector {
+  readonly kind: ExactKind
+  readonly name: string
+}
+
+type LocalDeps = Omit<ReadDeps, 'catalog' | 'reads'> & Pick<Deps, 'callers'>
+
+type ViewRequest = Pick<ApiRequest, 'path' | 'rest' | 'query' | 'header'>
+
+/**
+ * Serves reads on a client agent from live views of the server catalog, by running the regular endpoints against a
+ * view. Handles only reads that tolerate slight staleness: blocking, `?cached` and stale reads.
+ */
+export class ViewReads {
+  readonly #deps: LocalDeps
+  readonly #views: LocalViews
+  readonly #reads: Omit<ReadsDeps, 'catalog' | 'alwaysCurrent' | 'lastContact' | 'view'>
+  readonly #handlers = new WeakMap<ViewedCatalog, ReadonlyMap<string, Handler>>()
+
+  constructor(
+    deps: LocalDeps,
+    views: LocalViews,
+    reads: Omit<ReadsDeps, 'catalog' | 'alwaysCurrent' | 'lastContact' | 'view'>,
+  ) {
+    this.#deps = deps
+    this.#views = views
+    this.#reads = reads
+  }
+
+  /** Whether the views are in sync with a server, so cached responses may be reused. */
+  get current(): boolean {
+    return this.#views.age() === 0
+  }
+
+  /**
+   * Returns the response to a GET, or undefined if a server must handle it.
+   * @throws MusterError ACL_NOT_FOUND, ACL_DENIED (403), or whatever the endpoint throws
+   */
+  async answer(route: Route | undefined, request: ApiRequest): Promise<ApiResponse | undefined> {
+    const local = this.#localOf(route, request)
+    if (route === undefined || local === undefined) return undefined
+    const found = request.callerNow()
+    const caller = found instanceof Promise ? await found : found
+    const rights = caller.unrestricted ? noFingerprint : caller.authorizer.view('node', 'service')
+    const { catalog, ready } = this.#views.exact(local.kind, local.name, rights, caller.secret)
+    const isThere = ready === true
+    if (!isThere && !(await ready)) return undefined
+    const callerNow: ApiRequest['callerNow'] = () =>
+      // The server learns of a revocation before this agent's token cache does.
+      catalog.isRevoked ? this.#deps.callers.refresh(caller).then(request.callerNow) : request.callerNow()
+    return this.#handlersOn(catalog).get(route.path)?.({ ...request, caller, callerNow, viewIsNew: !isThere })
+  }
+
+  #localOf(route: Route | undefined, request: ViewRequest): ViewSelector | undefined {
+    const view = viewsByRoute[route?.path ?? '']
+    const { query, rest } = request
+    const { datacenter } = this.#deps.settings()
+    if (view === undefined || view.except.some(name => query.has(name))) return undefined
+    if (route?.path.endsWith('*') === true && rest === '') return undefined
+    if (query.first('dc') !== '' && !sameName(query.first('dc'), datacenter)) return undefined
+    return this.#isLocal(request) ? { kind: view.kind, name: rest } : undefined
+  }
+
+  #isLocal(request: ViewRequest): boolean {
+    const age = this.#views.age()
+    const cacheControl = request.header('cache-control')
+    let options: ReadOptions
+    try {
+      options = readOptions(request.query, cacheControl, this.#deps.settings(), { path: request.path, age })
+    } catch {
+      // Let the server report the error, in its own validation order.
+      return false
+    }
+    if (options.consistency === 'consistent') return false
+    if (options.cached) return age <= maxCacheAge(cacheControl)
+    if (options.index > 0) return this.#deps.settings().cluster.useStreamingBackend
+    return options.consistency === 'stale'
+  }
+
+  #handlersOn(catalog: ViewedCatalog): ReadonlyMap<string, Handler> {
+    const known = this.#handlers.get(catalog)
+    if (known !== undefined) return known
+    const age = (): number => Math.round(this.#views.age())
+    const reads = new Reads({ ...this.#reads, catalog, alwaysCurrent: true, lastContact: age, view: { catalog, age } })
+    const deps: ReadDeps = { ...this.#deps, catalog, reads }
+    const handlers = new Map<string, Handler>()
+    for (const { path, GET } of [...catalogReads(deps), ...healthRoutes(deps)])
+      if (GET !== undefined && viewsByRoute[path] !== undefined) handlers.set(path, GET.answer)
+    this.#handlers.set(catalog, handlers)
+    return handlers
+  }
+}

@@ -1,0 +1,105 @@
+import { compareText } from '../text/text-order.js'
+
+/** Maximum keys per array. Large enough to need few arrays, small enough that splicing is cheap. */
+const maxRunLength = 512
+
+/**
+ * A set of strings sorted by UTF-8 byte order. Insertion and deletion cost a binary search plus moving half a run,
+ * regardless of size. Keys with a common prefix are adjacent.
+ */
+export class SortedKeys {
+  /** Sorted, non-empty runs. */
+  readonly #runs: string[][] = []
+  #size = 0
+
+  constructor(keys: Iterable<string> = []) {
+    const sorted = [...new Set(keys)].sort(compareText)
+    for (let at = 0; at < sorted.length; at += maxRunLength / 2)
+      this.#runs.push(sorted.slice(at, at + maxRunLength / 2))
+    this.#size = sorted.length
+  }
+
+  get size(): number {
+    return this.#size
+  }
+
+  add(key: string): void {
+    const at = Math.max(0, this.#runOf(key))
+    const run = this.#runs[at]
+    if (run === undefined) {
+      this.#runs.push([key])
+      this.#size++
+      return
+    }
+    const place = lowerBound(run, key)
+    if (run[place] === key) return
+    run.splice(place, 0, key)
+    this.#size++
+    if (run.length > maxRunLength) this.#runs.splice(at + 1, 0, run.splice(run.length >>> 1))
+  }
+
+  delete(key: string): void {
+    const at = this.#runOf(key)
+    const run = this.#runs[at]
+    if (run === undefined) return
+    const place = lowerBound(run, key)
+    if (run[place] !== key) return
+    run.splice(place, 1)
+    this.#size--
+    if (run.length === 0) this.#runs.splice(at, 1)
+  }
+
+  /** Returns the greatest key that is less than or equal to `text`. */
+  atMost(text: string): string | undefined {
+    const run = this.#runs[this.#runOf(text)]
+    if (run === undefined) return undefined
+    const place = lowerBound(run, text)
+    return run[place] === text ? text : run[place - 1]
+  }
+
+  /** Yields the keys that start with `prefix`, in order. Do not modify the set while iterating. */
+  below(prefix: string): Generator<string> {
+    return this.#read(prefix, key => key.startsWith(prefix))
+  }
+
+  /** Yields the keys in [from, to) in order; an empty `to` is unbounded. Do not modify the set while iterating. */
+  between(from: string, to: string): Generator<string> {
+    return this.#read(from, key => to === '' || compareText(key, to) < 0)
+  }
+
+  *#read(from: string, isWanted: (key: string) => boolean): Generator<string> {
+    const first = Math.max(0, this.#runOf(from))
+    for (let at = first; at < this.#runs.length; at++) {
+      const run = this.#runs[at] ?? []
+      for (let place = at === first ? lowerBound(run, from) : 0; place < run.length; place++) {
+        const key = run[place] ?? ''
+        if (!isWanted(key)) return
+        yield key
+      }
+    }
+  }
+
+  /** Returns the index of the last run that starts at or before `key`, or -1 if there is none. */
+  #runOf(key: string): number {
+    let low = 0
+    let high = this.#runs.length
+    while (low < high) {
+      const middle = (low + high) >>> 1
+      if (compareText(this.#runs[middle]?.[0] ?? '', key) <= 0) low = middle + 1
+      else high = middle
+    }
+    return low - 1
+  }
+}
+
+/** Returns the index of `key` in the run, or its insertion point. */
+function lowerBound(run: readonly string[], key: string): number {
+  let low = 0
+  let high = run.length
+  while (low < high) {
+    const middle = (low + high) >>> 1
+    if (compareText(run[middle] ?? '', key) < 0) low = middle + 1
+    else high = middle
+  }
+  return low
+}

@@ -1,0 +1,15 @@
+import { MusterError } from '../errors.js'
+
+/** Error for an invalid filter. Consul responds with 500, and its clients show the text before the colon. */
+export const filterInvalid = (reason: string, hint?: string): MusterError =>
+  new MusterError('FILTER_INVALID', `Failed to create boolean expression evaluator: ${reason}`, {
+    status: 500,
+    ...(hint !== undefined && { hint }),
+  })
+
+/** Error for a filter that would block the agent for too long. */
+export const filterTooCostly = (): MusterError =>
+  new MusterError('FILTER_TOO_COSTLY', 'the filter takes too much work', {
+    status: 500,
+    hint: 'request less data (one service, one node), use fewer alternatives and repetitions, or compare with == and contains',
+  })

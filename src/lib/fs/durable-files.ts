@@ -1,0 +1,205 @@
+import {
+  constants,
+  closeSync,
+  fsyncSync,
+  openSync,
+  readdirSync,
+  renameSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+  type Stats,
+} from 'node:fs'
+import { open, rename, rm, type FileHandle } from 'node:fs/promises'
+import path from 'node:path'
+import { MusterError, errorCode } from '../errors.js'
+
+/*
+ * Crash-safe file writes. Each step guards against one kind of crash:
+ * 1. Write a temporary file in the same directory. A kill leaves either the old or the new content under the real name,
+ * plus at most a temporary file, which the next start removes.
+ * 2. Fsync the temporary file. The file system may persist a name before its content, so a power failure could
+ * otherwise leave an empty file.
+ * 3. Rename it over the target, which is atomic.
+ * 4. Fsync the directory. Until then a power failure could restore the old file after the write was acknowledged.
+ *
+ * Removals also end with step 4. All files have mode 0600, because they may contain secrets.
+ */
+
+/** Suffix of a file while it is being written. */
+const temporarySuffix = '.tmp'
+
+const privateMode = 0o600
+
+/**
+ * Atomically and durably replaces a file. Blocks the event loop, so use it for small files at startup or where the next
+ * step must wait.
+ * @throws the system error; the file is unchanged unless the directory fsync failed
+ */
+export function replaceFileSync(file: string, content: string): void {
+  const temporary = `${file}${temporarySuffix}`
+  try {
+    writeFileSync(temporary, content, { mode: privateMode, flush: true })
+    renameSync(temporary, file)
+  } catch (error) {
+    try {
+      rmSync(temporary, { force: true })
+    } catch {
+      // Ignore cleanup errors: the first error is the relevant one.
+    }
+    throw error
+  }
+  flushFolderSync(path.dirname(file))
+}
+
+/** Asynchronous {@link replaceFileSync}. Calls for the same file must not overlap. Rejects with the system error. */
+export const replaceFile = (file: string, content: string | Uint8Array): Promise<void> =>
+  replaceVerified(file, content, () => Promise.resolve())
+
+/**
+ * Like {@link replaceFile}, but runs `verify` on the temporary file before the rename and resolves to its result. If
+ * `verify` rejects, so does this, and the file is unchanged.
+ */
+export async function replaceVerified<Verdict>(
+  file: string,
+  content: string | Uint8Array,
+  verify: (temporary: string) => Promise<Verdict>,
+): Promise<Verdict> {
+  const temporary = `${file}${temporarySuffix}`
+  let verdict: Verdict
+  try {
+    const handle = await open(temporary, 'w', privateMode)
+    try {
+      await handle.writeFile(content)
+      await handle.sync()
+    } finally {
+      await handle.close()
+    }
+    verdict = await verify(temporary)
+    await rename(temporary, file)
+  } catch (error) {
+    // Ignore cleanup errors: the first error is the relevant one.
+    await rm(temporary, { force: true }).catch(() => undefined)
+    throw error
+  }
+  await flushFolder(path.dirname(file))
+  return verdict
+}
+
+/** An append-only file. Data is on disk when {@link append} resolves. */
+export interface AppendedFile {
+  /**
+   * Rejects with the system error, after which an unknown part of the text has been written. Rejects with FILE_REPLACED
+   * if another file has taken the name, because writes to the open file would be lost.
+   */
+  append(text: string): Promise<void>
+  close(): Promise<void>
+}
+
+/**
+ * O_DSYNC replaces a write plus an fsync with one call, saving a thread pool job and an event loop turn. 0 on other
+ * platforms, where it is unavailable or, as on macOS, weaker than a flush.
+ */
+const dsyncFlag = process.platform === 'linux' ? constants.O_DSYNC : 0
+
+/** Opens a file for appending, creating it with mode 0600 if needed. Rejects with the system error. */
+export async function openToAppend(file: string): Promise<AppendedFile> {
+  const toAppend = constants.O_APPEND | constants.O_CREAT | constants.O_WRONLY
+  const handle = await open(file, toAppend | dsyncFlag, privateMode)
+  let opened: Stats
+  try {
+    opened = await handle.stat()
+    await flushFolder(path.dirname(file))
+  } catch (error) {
+    await handle.close()
+    throw error
+  }
+  return {
+    append: async text => {
+      await writeWhole(handle, Buffer.from(text))
+      if (dsyncFlag === 0) await handle.datasync()
+      // Synchronous, because the metadata of a file that was just written is cached.
+      const named = statSync(file)
+      if (named.ino !== opened.ino || named.dev !== opened.dev)
+        throw new MusterError('FILE_REPLACED', `${file} was replaced by another file while it was open`)
+    },
+    close: () => handle.close(),
+  }
+}
+
+/** Handles partial writes, which happen when the disk is nearly full. */
+async function writeWhole(handle: FileHandle, bytes: Buffer): Promise<void> {
+  for (let at = 0; at < bytes.length;) at += (await handle.write(bytes, at)).bytesWritten
+}
+
+/**
+ * Durably removes a file. A missing file is not an error.
+ * @throws the system error
+ */
+export function removeFileSync(file: string): void {
+  try {
+    rmSync(file)
+  } catch (error) {
+    if (errorCode(error) === 'ENOENT') return
+    throw error
+  }
+  flushFolderSync(path.dirname(file))
+}
+
+/**
+ * Makes renames and removals in a directory durable.
+ * @throws the system error
+ */
+export function flushFolderSync(folder: string): void {
+  const descriptor = openSync(folder, 'r')
+  try {
+    fsyncSync(descriptor)
+  } catch (error) {
+    if (!isUnsupported(error)) throw error
+  } finally {
+    closeSync(descriptor)
+  }
+}
+
+/** Asynchronous {@link flushFolderSync}. Rejects with the system error. */
+export async function flushFolder(folder: string): Promise<void> {
+  const handle = await open(folder, 'r')
+  try {
+    await handle.sync()
+  } catch (error) {
+    if (!isUnsupported(error)) throw error
+  } finally {
+    await handle.close()
+  }
+}
+
+/** Some network file systems do not support fsync on directories, and there is no workaround. */
+const isUnsupported = (error: unknown): boolean => errorCode(error) === 'EINVAL'
+
+/** Whether the name is that of a temporary file, whose content may be incomplete. */
+export const isTemporary = (name: string): boolean => name.endsWith('tmp')
+
+/**
+ * Removes leftover temporary files that match `isOurs` and returns their paths. Requires exclusive use of the
+ * directory, since another process may still be writing its own.
+ */
+export function removeTemporaries(folder: string, isOurs: (name: string) => boolean = () => true): readonly string[] {
+  let names: readonly string[]
+  try {
+    names = readdirSync(folder, { withFileTypes: true })
+      .filter(entry => !entry.isDirectory() && isTemporary(entry.name) && isOurs(entry.name))
+      .map(({ name }) => name)
+  } catch {
+    return []
+  }
+  return names
+    .map(name => path.join(folder, name))
+    .filter(file => {
+      try {
+        rmSync(file, { force: true })
+        return true
+      } catch {
+        return false
+      }
+    })
+}

@@ -1,0 +1,126 @@
+import { lookup, type LookupAddress } from 'node:dns'
+import { Resolver } from 'node:dns/promises'
+import { readFile } from 'node:fs/promises'
+import { isIP, type LookupFunction } from 'node:net'
+import { errorCode } from '../errors.js'
+import { parseHosts, parseResolvConf, candidateNames, type Hosts, type NameServers } from './resolver-files.js'
+
+/** Paths of the hosts file and resolv.conf. */
+export interface ResolverFiles {
+  readonly hosts: string
+  readonly nameServers: string
+}
+
+interface Sources {
+  readonly hosts: Hosts
+  readonly servers: NameServers
+  readonly resolver: Resolver
+}
+
+/** In milliseconds. `files`: how long the parsed files are cached. `answer`: DNS query timeout. */
+const timingMs = { files: 1000, answer: 2000 }
+/** Attempts per DNS query. */
+const tries = 3
+/** These codes mean that the name does not exist, so the next source is tried. All others are failures. */
+const notFoundCodes = new Set(['ENOTFOUND', 'ENODATA', 'EBADNAME'])
+const loopback: readonly LookupAddress[] = [
+  { address: '127.0.0.1', family: 4 },
+  { address: '::1', family: 6 },
+]
+
+/**
+ * Resolves host names like the system resolver, but without blocking the thread pool. Each getaddrinfo call occupies
+ * one of a few threads, so an unresponsive name server would stall all other lookups, even `localhost`, and healthy
+ * services would appear to be down.
+ */
+export class HostResolver {
+  readonly #files: ResolverFiles
+  #known: { readonly at: number; readonly sources: Promise<Sources | undefined> } | undefined
+  #resolver: { readonly for: string; readonly resolver: Resolver } | undefined
+
+  constructor(files: ResolverFiles) {
+    this.#files = files
+  }
+
+  /** Drop-in replacement for `dns.lookup` in connection options. */
+  readonly lookUp: LookupFunction = (host, { all = false, family: wanted = 0 }, found) => {
+    const family = Number(String(wanted).replace('IPv', ''))
+    this.#find(host).then(
+      addresses => {
+        const fitting = addresses?.filter(one => family === 0 || one.family === family) ?? []
+        const [first] = fitting
+        // Fall back to the system resolver for the machine's own name and non-DNS sources.
+        if (first === undefined) lookup(host, { all, family }, found)
+        else if (all) found(null, fitting)
+        else found(null, first.address, first.family)
+      },
+      (error: unknown) => {
+        const code = errorCode(error) ?? ''
+        found(Object.assign(new Error(`lookup ${host}: ${code}`, { cause: error }), { code: 'EAI_AGAIN' }), '')
+      },
+    )
+  }
+
+  /** Returns undefined if neither the hosts file nor DNS knows the name. */
+  async #find(host: string): Promise<readonly LookupAddress[] | undefined> {
+    const literal = isIP(host)
+    if (literal !== 0) return [{ address: host, family: literal }]
+    const sources = await this.#sources()
+    const inFile = sources?.hosts.get(host.toLowerCase().replace(/\.$/, ''))
+    if (inFile !== undefined) return inFile
+    if (/^(?:.+\.)?localhost\.?$/i.test(host)) return loopback
+    if (sources === undefined) return undefined
+    for (const name of candidateNames(host, sources.servers)) {
+      const addresses = await queryAddresses(sources.resolver, name)
+      if (addresses.length > 0) return addresses
+    }
+    return undefined
+  }
+
+  /** Returns undefined if resolv.conf cannot be read. */
+  #sources(): Promise<Sources | undefined> {
+    const now = performance.now()
+    if (this.#known === undefined || now - this.#known.at > timingMs.files)
+      this.#known = { at: now, sources: this.#read().catch(() => undefined) }
+    return this.#known.sources
+  }
+
+  async #read(): Promise<Sources> {
+    const [hosts, text] = await Promise.all([
+      readFile(this.#files.hosts, 'utf8').catch(() => ''),
+      readFile(this.#files.nameServers, 'utf8'),
+    ])
+    const servers = parseResolvConf(text)
+    if (this.#resolver?.for !== text) {
+      const resolver = new Resolver({ timeout: timingMs.answer, tries })
+      resolver.setServers(servers.addresses)
+      this.#resolver = { for: text, resolver }
+    }
+    return { hosts: parseHosts(hosts), servers, resolver: this.#resolver.resolver }
+  }
+}
+
+/** Returns the IPv4 and IPv6 addresses, or none if the name does not exist. Rejects if the lookup fails. */
+async function queryAddresses(resolver: Resolver, name: string): Promise<readonly LookupAddress[]> {
+  const outcomes = await Promise.allSettled([resolver.resolve4(name), resolver.resolve6(name)])
+  const found = outcomes.flatMap((one, i) =>
+    one.status === 'fulfilled' ? one.value.map(address => ({ address, family: i === 0 ? 4 : 6 })) : [],
+  )
+  const fault = outcomes.find(one => one.status === 'rejected' && !notFoundCodes.has(errorCode(one.reason) ?? ''))
+  if (found.length === 0 && fault?.status === 'rejected') throw fault.reason
+  return found
+}
+
+/** Resolves names using this machine's resolver files. See {@link HostResolver}. */
+export const { lookUp } = new HostResolver({ hosts: '/etc/hosts', nameServers: '/etc/resolv.conf' })
+
+/** Resolves a host to its first address. `family` 0 accepts either family. */
+export function lookUpOne(
+  host: string,
+  { family = 0 }: { readonly family?: 0 | 4 | 6 },
+  found: (error: Error | null, address: string, family: number) => void,
+): void {
+  lookUp(host, { family }, (error, address, kind = 0) => {
+    found(error, typeof address === 'string' ? address : '', kind)
+  })
+}

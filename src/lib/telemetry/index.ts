@@ -1,0 +1,6 @@
+export * from './types.js'
+export { createLogHub, type LogHubOptions } from './log-hub.js'
+export { createMetrics, type MetricsOptions } from './metrics.js'
+export { StatsdSink, type StatsdTarget } from './statsd.js'
+export { DeduplicatingLog } from './deduplicating-log.js'
+export { activeResources, takeProfile, type ProfileKind } from './profiler.js'

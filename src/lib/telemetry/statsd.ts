@@ -1,0 +1,122 @@
+import dgram from 'node:dgram'
+import type { HostPort } from '../net/host-port.js'
+import { lookUpOne } from '../net/host-resolver.js'
+import type { Aggregate } from './metric-intervals.js'
+
+export interface GaugeValue {
+  readonly name: string
+  readonly value: number
+  readonly labels: Readonly<Record<string, string>>
+}
+
+/** The metrics of one interval. Names do not include the hostname. */
+export interface IntervalMetrics {
+  /** The prefix of all names. */
+  readonly prefix: string
+  readonly gauges: readonly GaugeValue[]
+  readonly counters: Readonly<Record<string, Aggregate>>
+  /** In seconds. */
+  readonly samples: Readonly<Record<string, Aggregate>>
+}
+
+export interface StatsdTarget extends HostPort {
+  /** `dogstatsd` sends labels as tags; `statsd` appends them to the name. */
+  readonly dialect: 'statsd' | 'dogstatsd'
+  /** `name:value` tags added to every metric. */
+  readonly tags: readonly string[]
+  /** Inserted into gauge names in the `statsd` dialect; '' for none. */
+  readonly hostname: string
+}
+
+/** Fits in one packet on a typical network. */
+const maxPacketBytes = 1432
+
+/** Formats an interval. Timings are sent as one mean with a sample rate, in milliseconds, the protocol's only unit. */
+function statsdLines(figures: IntervalMetrics, { dialect, tags, hostname }: StatsdTarget): readonly string[] {
+  const line = (name: string, value: string, labels: Readonly<Record<string, string>> = {}): string => {
+    const own = Object.entries(labels)
+    if (dialect === 'statsd') return `${[name, ...own.map(([, label]) => label)].join('.')}:${value}`
+    const all = [...own.map(([label, text]) => `${label}:${text}`), ...tags]
+    return `${name}:${value}${all.length === 0 ? '' : `|#${all.join(',')}`}`
+  }
+  const ofHost = (name: string): string =>
+    dialect === 'dogstatsd' || hostname === ''
+      ? name
+      : `${figures.prefix}.${hostname.replaceAll('.', '_')}${name.slice(figures.prefix.length)}`
+  return [
+    ...Object.entries(figures.counters).map(([name, { Sum }]) => line(name, `${Sum}|c`)),
+    ...figures.gauges.flatMap(({ name, value, labels }) => [
+      // A signed value means a delta, so reset the gauge to 0 before sending a negative value.
+      ...(value < 0 ? [line(ofHost(name), '0|g', labels)] : []),
+      line(ofHost(name), `${value}|g`, labels),
+    ]),
+    ...Object.entries(figures.samples).map(([name, { Mean, Count }]) =>
+      line(name.replace(/_seconds$/, ''), `${Mean * 1000}|ms${Count > 1 ? `|@${1 / Count}` : ''}`),
+    ),
+  ]
+}
+
+/** Sends each interval's metrics over UDP, without acknowledgment. */
+export class StatsdSink {
+  readonly #target: StatsdTarget
+  readonly #onError: (error: Error) => void
+  readonly #findAddress: typeof lookUpOne
+  readonly #family: 4 | 6
+  readonly #socket: dgram.Socket
+  #isResolving = false
+  #isClosed = false
+
+  /**
+   * @param onFault called on send errors, such as an unknown host or an unreachable network
+   * @param findAddress resolves the host
+   */
+  constructor(target: StatsdTarget, onFault: (error: Error) => void, findAddress = lookUpOne) {
+    this.#target = target
+    this.#onError = onFault
+    this.#findAddress = findAddress
+    this.#family = target.host.includes(':') ? 6 : 4
+    this.#socket = dgram.createSocket(`udp${this.#family}`)
+    this.#socket.unref()
+    this.#socket.on('error', onFault)
+  }
+
+  /**
+   * Sends an interval, unless the previous DNS lookup is still pending. With an unresponsive name server, each lookup
+   * blocks for seconds and delays all other lookups in this process.
+   */
+  send(figures: IntervalMetrics): void {
+    if (this.#isResolving) return
+    this.#isResolving = true
+    this.#findAddress(this.#target.host, { family: this.#family }, (error, address) => {
+      this.#isResolving = false
+      if (this.#isClosed) return
+      if (error !== null) this.#onError(error)
+      else for (const packet of packets(statsdLines(figures, this.#target))) this.#sendPacket(packet, address)
+    })
+  }
+
+  close(): void {
+    this.#isClosed = true
+    this.#socket.close()
+  }
+
+  #sendPacket(packet: string, address: string): void {
+    this.#socket.send(packet, this.#target.port, address, error => {
+      if (error !== null) this.#onError(error)
+    })
+  }
+}
+
+/** Packs as many lines as fit into each packet. */
+function packets(lines: readonly string[]): readonly string[] {
+  const all: string[] = []
+  let packet = ''
+  for (const line of lines) {
+    if (packet !== '' && packet.length + line.length >= maxPacketBytes) {
+      all.push(packet)
+      packet = ''
+    }
+    packet += packet === '' ? line : `\n${line}`
+  }
+  return packet === '' ? all : [...all, packet]
+}

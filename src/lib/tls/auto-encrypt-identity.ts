@@ -1,0 +1,102 @@
+import { X509Certificate, type KeyObject } from 'node:crypto'
+import { createSecureContext, type SecureContext } from 'node:tls'
+import { MusterError, errorMessage } from '../errors.js'
+import { tlsVersions } from '../net/certificates/tls-settings.js'
+import type { AgentIdentity } from './agent-identity.js'
+import type { ClusterIdentity, Peer } from './cluster-identity.js'
+import type { HandshakeOptions } from './certificate-reloader.js'
+import { peerError } from './peer-error.js'
+
+/** A certificate that a server issued to a client agent, and the cluster's CAs, in PEM. */
+export interface IssuedCertificate {
+  readonly cert: string
+  readonly key: string
+  readonly servers: string
+  readonly members: string
+}
+
+/** An identity whose certificates derive from an encryption key. */
+export type KeyIdentity = Pick<ClusterIdentity, 'verifyIncoming' | 'verifyOutgoing' | 'options' | 'context' | 'judge'>
+  & Pick<AgentIdentity, 'keyring' | 'prepare' | 'keysChanged'>
+
+/**
+ * Renewal delays in milliseconds. `usual` is far below the certificate's lifetime of days. `change` follows a key
+ * change, and is long enough for all servers to apply it.
+ */
+const renewAfter = { usual: 3_600_000, change: 5000 }
+
+/**
+ * The identity of a client agent with neither files nor a key. It fetches a certificate from a server before its first
+ * RPC.
+ */
+export class AutoEncryptIdentity implements KeyIdentity {
+  readonly keyring = undefined
+  readonly verifyIncoming = false
+  readonly verifyOutgoing = true
+  readonly #fetch: (address: string) => Promise<IssuedCertificate>
+  readonly #now: () => number
+  #options: HandshakeOptions = { requestCert: true, rejectUnauthorized: false, minVersion: tlsVersions.tls13 }
+  #context: SecureContext | undefined
+  #cas: readonly { readonly kind: Peer['kind']; readonly publicKey: KeyObject }[] = []
+  #renewAt = 0
+  #fetching: Promise<void> | undefined
+
+  /**
+   * @param fetch requests a certificate from the server at an address
+   * @param now monotonic milliseconds
+   */
+  constructor(fetch: (address: string) => Promise<IssuedCertificate>, now: () => number) {
+    this.#fetch = fetch
+    this.#now = now
+  }
+
+  prepare(address: string): Promise<void> | undefined {
+    if (this.#options.cert !== undefined && this.#now() < this.#renewAt) return undefined
+    this.#fetching ??= this.#renew(address).finally(() => {
+      this.#fetching = undefined
+    })
+    return this.#fetching
+  }
+
+  readonly keysChanged = (): void => {
+    this.#renewAt = Math.min(this.#renewAt, this.#now() + renewAfter.change)
+  }
+
+  options(): HandshakeOptions {
+    return this.#options
+  }
+
+  context(): SecureContext {
+    return (this.#context ??= createSecureContext(this.#options))
+  }
+
+  judge(...[socket, certificate]: Parameters<KeyIdentity['judge']>): Peer {
+    const signer = certificate && this.#cas.find(({ publicKey }) => certificate.verify(publicKey))
+    if (socket.authorized && signer !== undefined) return { kind: signer.kind, key: '', proven: true }
+    throw peerError(
+      'STRANGER',
+      'its certificate does not derive from the encryption key of the servers',
+      'is it an agent of this cluster?',
+    )
+  }
+
+  async #renew(address: string): Promise<void> {
+    try {
+      const { cert, key, servers, members } = await this.#fetch(address)
+      this.#options = { ...this.#options, cert, key, ca: [servers, members] }
+      this.#context = undefined
+      this.#cas = [
+        { kind: 'server', publicKey: new X509Certificate(servers).publicKey },
+        { kind: 'client', publicKey: new X509Certificate(members).publicKey },
+      ]
+      this.#renewAt = this.#now() + renewAfter.usual
+    } catch (error) {
+      // The current certificate is still valid, and another server may issue the next one.
+      if (this.#options.cert !== undefined) return
+      throw new MusterError('PEER_NO_CERTIFICATE', `it did not issue a certificate: ${errorMessage(error)}`, {
+        cause: error,
+        hint: 'it has to be a server with "auto_encrypt.allow_tls", and the agent\'s token needs node:write',
+      })
+    }
+  }
+}

@@ -1,0 +1,142 @@
+import { X509Certificate } from 'node:crypto'
+import { statSync } from 'node:fs'
+import {
+  createSecureContext,
+  DEFAULT_CIPHERS,
+  type SecureContext,
+  type SecureContextOptions,
+  type TlsOptions,
+} from 'node:tls'
+import { isDeepStrictEqual } from 'node:util'
+import { MusterError } from '../errors.js'
+import { tlsVersions, type ListenerTls, type TlsFiles, type TlsSettings } from '../net/certificates/tls-settings.js'
+import { filesBelow, readTlsFiles } from './read-files.js'
+import { systemCas } from './system-cas.js'
+
+/**
+ * Node.js TLS options for a handshake. They include whether client certificates are required, because those must be
+ * verified only against the CAs configured for that purpose.
+ */
+export type HandshakeOptions = Readonly<
+  Pick<SecureContextOptions, 'ca' | 'cert' | 'key' | 'minVersion' | 'ciphers' | 'honorCipherOrder'>
+    & Pick<TlsOptions, 'requestCert' | 'rejectUnauthorized' | 'SNICallback'>
+>
+
+type CertificateSettings = TlsSettings & Partial<ListenerTls>
+
+/**
+ * The current certificates of one listener or kind of outgoing call. Read {@link options} for every handshake: it
+ * checks the files, so the next handshake uses a renewed certificate. If the files are invalid, the last good ones stay
+ * in use.
+ */
+export class CertificateReloader {
+  #settings: CertificateSettings
+  /** The files' fingerprint at the last read. */
+  #fingerprint: string
+  #options: HandshakeOptions
+  #context: SecureContext | undefined
+  #error: MusterError | undefined
+
+  /** @throws MusterError with a code from {@link tlsFileErrorCodes} if the files are invalid initially */
+  constructor(settings: CertificateSettings) {
+    this.#settings = settings
+    this.#fingerprint = filesFingerprint(settings)
+    this.#options = optionsOf(settings)
+  }
+
+  /** The latest good options; the same object until they change. */
+  get options(): HandshakeOptions {
+    this.look()
+    return this.#options
+  }
+
+  /** The validity period of the own certificate in wall-clock milliseconds; undefined if there is none. */
+  get validity(): { readonly from: number; readonly until: number } | undefined {
+    const { cert } = this.#options
+    if (typeof cert !== 'string') return undefined
+    const { validFrom, validTo } = new X509Certificate(cert)
+    return { from: Date.parse(validFrom), until: Date.parse(validTo) }
+  }
+
+  /** The context for outgoing connections. Trusts the system CAs if none are configured. */
+  get context(): SecureContext {
+    this.look()
+    return (this.#context ??= createSecureContext({
+      ...this.#options,
+      ca: this.#options.ca ?? [...systemCas()],
+    }))
+  }
+
+  /** Rereads the files if they changed. Returns their current error, if any. */
+  look(): MusterError | undefined {
+    return filesFingerprint(this.#settings) === this.#fingerprint ? this.#error : this.#read(this.#settings)
+  }
+
+  /** Applies new settings and reads their files. On failure, keeps the previous certificates and returns the error. */
+  update(settings: CertificateSettings): MusterError | undefined {
+    return isDeepStrictEqual(settings, this.#settings) ? this.look() : this.#read(settings)
+  }
+
+  #read(settings: CertificateSettings): MusterError | undefined {
+    // Fingerprint first, so that a write during the read is detected next time.
+    const seen = filesFingerprint(settings)
+    try {
+      this.#options = optionsOf(settings)
+      this.#context = undefined
+      this.#error = undefined
+    } catch (error) {
+      if (!(error instanceof MusterError)) throw error
+      this.#error = error
+    }
+    this.#settings = settings
+    this.#fingerprint = seen
+    return this.#error
+  }
+}
+
+function optionsOf(settings: CertificateSettings): HandshakeOptions {
+  const { ca, pair } = readTlsFiles(settings)
+  return {
+    ...(ca !== undefined && { ca: [...ca] }),
+    ...pair,
+    minVersion: settings.tlsMinVersion,
+    ciphers: ciphersOf(settings),
+    honorCipherOrder: true,
+    requestCert: settings.verifyIncoming === true,
+    rejectUnauthorized: settings.verifyIncoming === true,
+  }
+}
+
+/** Node.js offers TLS 1.3 only if its suites are listed with the others. */
+const tls13Suites = ['TLS_AES_256_GCM_SHA384', 'TLS_CHACHA20_POLY1305_SHA256', 'TLS_AES_128_GCM_SHA256']
+
+function ciphersOf({ tlsMinVersion, tlsCipherSuites }: TlsSettings): string {
+  const suites = tlsCipherSuites.length === 0 ? DEFAULT_CIPHERS : [...tls13Suites, ...tlsCipherSuites].join(':')
+  // Versions below 1.2 sign with SHA-1, which OpenSSL rejects at its default security level.
+  return tlsMinVersion === tlsVersions.tls10 || tlsMinVersion === tlsVersions.tls11 ? `${suites}:@SECLEVEL=0` : suites
+}
+
+/** Returns a string that changes whenever one of the files does. */
+function filesFingerprint({ caFile, caPath, certFile, keyFile }: TlsFiles): string {
+  const authorities = caFile !== '' ? [caFile] : caPath !== '' ? listed(caPath) : []
+  return [...authorities, certFile, keyFile].map(fileFingerprint).join()
+}
+
+const listed = (folder: string): readonly string[] => {
+  try {
+    return filesBelow(folder)
+  } catch {
+    // Reading the files reports the error.
+    return []
+  }
+}
+
+function fileFingerprint(file: string): string {
+  if (file === '') return ''
+  try {
+    const stat = statSync(file, { throwIfNoEntry: false })
+    return stat === undefined ? '' : `${stat.dev}:${stat.ino}:${stat.size}:${stat.mtimeMs}:${stat.ctimeMs}`
+  } catch {
+    return ''
+  }
+}

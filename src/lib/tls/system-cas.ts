@@ -1,0 +1,37 @@
+import { rootCertificates } from 'node:tls'
+import { trustAnchors } from '../text/pem-certificates.js'
+import { tryReadFile } from '../fs/try-read-file.js'
+
+/** Locations of the system CA bundle. */
+const systemFiles = [
+  '/etc/ssl/certs/ca-certificates.crt', // Debian, Ubuntu, Arch, Gentoo
+  '/etc/pki/tls/certs/ca-bundle.crt', // Fedora, RHEL
+  '/etc/ssl/ca-bundle.pem', // openSUSE
+  '/etc/ssl/cert.pem', // Alpine, macOS, BSDs
+]
+
+let known: readonly string[] | undefined
+
+/**
+ * Returns the system's trusted CAs in PEM, read once. Node's built-in list lacks CAs that the operator added, so it is
+ * only the fallback. SSL_CERT_FILE overrides the bundle, as in OpenSSL and Go, and NODE_EXTRA_CA_CERTS adds to it, as
+ * in Node.js.
+ */
+export function systemCas(): readonly string[] {
+  if (known !== undefined) return known
+  const { SSL_CERT_FILE: named, NODE_EXTRA_CA_CERTS: further } = process.env
+  const files = named === undefined || named === '' ? systemFiles : [named]
+  const system = files.reduce<string | undefined>((found, file) => found ?? contentOf(file), undefined)
+  const more = further === undefined ? undefined : contentOf(further)
+  return (known = [...(system === undefined ? rootCertificates : [system]), ...(more === undefined ? [] : [more])])
+}
+
+function contentOf(file: string): string | undefined {
+  const text = tryReadFile(file)
+  try {
+    return text === undefined ? undefined : trustAnchors(text)
+  } catch {
+    // A damaged system bundle must not stop the agent: OpenSSL uses the certificates before the damage.
+    return text
+  }
+}

@@ -1,0 +1,43 @@
+import { MusterError } from '../lib/errors.js'
+import { fieldsOf } from '../lib/data/plain-data.js'
+import { version } from '../version.js'
+
+/**
+ * The format of everything that this version persists, in the data directory and in etcd. Raise it, and add a
+ * migration, whenever an older version would misread or lose what this one writes.
+ */
+export const dataFormat = 2
+
+/** The format marker that this version stores with its data. */
+export const formatMarker = `${JSON.stringify({ format: dataFormat, muster: version })}\n`
+
+/**
+ * Validates a stored format marker. Data without one predates markers.
+ * @param subject names the data in errors, e.g. "the data directory /var/lib/muster"
+ * @returns whether the marker has to be written because it is missing or older
+ * @throws MusterError DATA_FORMAT when the format is newer than this version reads, or the marker is damaged
+ */
+export function checkFormat(marker: string | undefined, subject: string): boolean {
+  if (marker === undefined) return true
+  const { format, muster } = fieldsOf(parsed(marker))
+  if (typeof format !== 'number' || !Number.isInteger(format)) {
+    throw new MusterError('DATA_FORMAT', `${subject} has a damaged format marker`, {
+      hint: `if no newer version of muster has run on this data, set the marker to ${formatMarker.trim()}`,
+    })
+  }
+  if (format <= dataFormat) return format < dataFormat
+  const writer = typeof muster === 'string' && /^[\w.+-]{1,40}$/.test(muster) ? `muster ${muster}` : 'a newer muster'
+  throw new MusterError(
+    'DATA_FORMAT',
+    `${subject} has format ${format}, written by ${writer}; this version (${version}) reads formats up to ${dataFormat}`,
+    { hint: `run ${writer} or later, or start on empty data and restore a snapshot from before the upgrade` },
+  )
+}
+
+function parsed(marker: string): unknown {
+  try {
+    return JSON.parse(marker)
+  } catch {
+    return undefined
+  }
+}

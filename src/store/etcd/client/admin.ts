@@ -1,0 +1,147 @@
+import { milliseconds } from '../../../lib/time/duration.js'
+import type { Duration } from '../../../lib/time/duration.js'
+import { revision, type Revision } from '../../store.js'
+import { EtcdChannel } from './channel.js'
+import type { CallOptions } from './channel.js'
+import { adminFailure, isCompacted, isEndpointFault } from './protocol/failures.js'
+import { alarmAction, alarmKind } from './protocol/etcd-messages.js'
+import type { Member } from './protocol/etcd-messages.js'
+import type { EtcdAdmin, EtcdConnection, EtcdMember, EtcdStatus } from './types.js'
+import { methods, type Method } from './protocol/methods.js'
+
+export interface EtcdAdminOptions {
+  /** Timeout per call; defaults to 5 seconds. Compaction and defragmentation get ten times as long. */
+  readonly timeout?: Duration
+}
+
+/** Creates an etcd administration client. It connects on the first call; `close` cancels calls in flight. */
+export const openEtcdAdmin = (connection: EtcdConnection, options: EtcdAdminOptions = {}): EtcdAdmin =>
+  new Admin(connection, options.timeout ?? milliseconds(5000))
+
+class Admin implements EtcdAdmin {
+  readonly #channel: EtcdChannel
+  readonly #endpoints: readonly string[]
+  readonly #timeout: number
+
+  constructor(connection: EtcdConnection, timeout: number) {
+    this.#channel = new EtcdChannel(connection)
+    this.#endpoints = connection.endpoints
+    this.#timeout = timeout
+  }
+
+  async status(): Promise<EtcdStatus> {
+    const { endpoint } = this.#channel
+    const status = await this.#call(methods.status, {})
+    if (status.leader === '0') this.#channel.leave(endpoint)
+    return {
+      member: hexadecimal(status.header.memberId),
+      cluster: hexadecimal(status.header.clusterId),
+      leader: status.leader === '0' ? '' : hexadecimal(status.leader),
+      learner: status.isLearner,
+      term: Number(status.raftTerm),
+      raftIndex: Number(status.raftIndex),
+      appliedIndex: Number(status.raftAppliedIndex),
+      revision: revision(Number(status.header.revision)),
+      version: status.version,
+      size: Number(status.dbSize),
+      inUse: Number(status.dbSizeInUse),
+      // Parse alarms from the status, since the alarm RPC needs a quorum.
+      alarms: [...new Set(status.errors.flatMap(error => /alarm:\s*([A-Z]+)/.exec(error)?.[1] ?? []))],
+    }
+  }
+
+  async members(linearizable: boolean): Promise<readonly EtcdMember[]> {
+    // etcd 3.4 ignores the flag. After a linearizable read, the member has applied every committed membership change.
+    if (linearizable) await this.#callWithQuorum(methods.range, { key: Buffer.from([0]), countOnly: true })
+    const { members } = await this.#call(
+      methods.memberList,
+      { linearizable },
+      { timeout: this.#timeout, needsLeader: linearizable },
+    )
+    return members.map(readMember)
+  }
+
+  async addLearner(
+    peerUrls: readonly string[],
+  ): Promise<{ readonly member: EtcdMember; readonly members: readonly EtcdMember[] }> {
+    const { member, members } = await this.#callWithQuorum(methods.memberAdd, {
+      peerURLs: peerUrls,
+      isLearner: true,
+    })
+    return { member: readMember(member), members: members.map(readMember) }
+  }
+
+  async promote(id: string): Promise<void> {
+    await this.#callWithQuorum(methods.memberPromote, { ID: decimal(id) })
+  }
+
+  async remove(id: string): Promise<void> {
+    await this.#callWithQuorum(methods.memberRemove, { ID: decimal(id) })
+  }
+
+  async update(id: string, peerUrls: readonly string[]): Promise<void> {
+    await this.#callWithQuorum(methods.memberUpdate, { ID: decimal(id), peerURLs: peerUrls })
+  }
+
+  async moveLeader(to: string): Promise<void> {
+    await this.#call(methods.moveLeader, { targetID: decimal(to) })
+  }
+
+  async disarm(): Promise<void> {
+    const { alarms } = await this.#call(methods.alarm, { action: alarmAction.get, memberID: '0', alarm: 0 })
+    for (const raised of alarms)
+      if (raised.alarm === alarmKind.noSpace)
+        await this.#callWithQuorum(methods.alarm, { action: alarmAction.deactivate, ...raised })
+  }
+
+  async compact(at: Revision): Promise<void> {
+    try {
+      await this.#channel.call(
+        methods.compact,
+        { revision: at, physical: true },
+        { timeout: 10 * this.#timeout, needsLeader: true },
+      )
+    } catch (fault) {
+      if (!isCompacted(fault)) throw adminFailure(fault, this.#endpoints)
+    }
+  }
+
+  async defragment(): Promise<void> {
+    await this.#call(methods.defragment, {}, { timeout: 10 * this.#timeout })
+  }
+
+  close(): void {
+    this.#channel.close()
+  }
+
+  /** Makes a call that needs a quorum. A member without one fails it immediately. */
+  #callWithQuorum<Request, Response>(method: Method<Request, Response>, request: Request): Promise<Response> {
+    return this.#call(method, request, { timeout: this.#timeout, needsLeader: true })
+  }
+
+  async #call<Request, Response>(
+    method: Method<Request, Response>,
+    request: Request,
+    options: CallOptions = { timeout: this.#timeout },
+  ): Promise<Response> {
+    const endpoint = this.#channel.endpoint
+    try {
+      return await this.#channel.call(method, request, options)
+    } catch (fault) {
+      const failure = adminFailure(fault, this.#endpoints)
+      if (failure.code === 'STORE_UNREACHABLE' || isEndpointFault(fault)) this.#channel.leave(endpoint)
+      throw failure
+    }
+  }
+}
+
+const readMember = ({ ID, name, peerURLs, isLearner }: Member): EtcdMember => ({
+  id: hexadecimal(ID),
+  name,
+  peerUrls: peerURLs,
+  learner: isLearner,
+})
+
+/** etcd IDs are displayed in hexadecimal; decoded messages carry them as decimal strings. */
+const hexadecimal = (id: string): string => BigInt(id).toString(16)
+const decimal = (id: string): string => BigInt(`0x${id}`).toString()

@@ -1,0 +1,51 @@
+import type { Caller } from '../caller.js'
+import type { Keyspace } from '../keyspace.js'
+import { compareResult, compareTarget } from '../protocol/etcd-messages.js'
+import type { Compare } from '../protocol/etcd-messages.js'
+import { methods } from '../protocol/methods.js'
+
+/**
+ * Every batch is conditional on the version that the fence key had when the batch was sent. Raising the fence therefore
+ * settles all batches in flight: each was either already applied or never will be.
+ */
+export class Fence {
+  /** The version that new batches use; 0 if the fence was never raised. */
+  version = 0
+  /** The revision at which it was last raised. */
+  revision = 0
+  readonly #caller: Caller
+  readonly #key: Buffer
+  #raising: Promise<void> | undefined
+
+  constructor(caller: Caller, keys: Keyspace, instance: string) {
+    this.#caller = caller
+    this.#key = keys.note(`fence/${instance}`)
+  }
+
+  /** Returns the condition for a batch sent now. */
+  condition(): Compare {
+    return { result: compareResult.equal, target: compareTarget.version, key: this.#key, version: this.version }
+  }
+
+  /** Raises the fence. Concurrent callers share one write. */
+  raise(): Promise<void> {
+    return (this.#raising ??= this.#put().finally(() => {
+      this.#raising = undefined
+    }))
+  }
+
+  /** Rereads the version after a batch failed on a raise whose response was lost. */
+  async learn(): Promise<void> {
+    const { kvs } = await this.#caller.ask(methods.range, { key: this.#key })
+    this.version = kvs[0]?.version ?? 0
+  }
+
+  async #put(): Promise<void> {
+    const { header, responses } = await this.#caller.ask(methods.txn, {
+      compare: [],
+      success: [{ requestPut: { key: this.#key, value: Buffer.alloc(0) } }, { requestRange: { key: this.#key } }],
+    })
+    this.version = responses[1]?.responseRange?.kvs[0]?.version ?? this.version
+    this.revision = header.revision
+  }
+}

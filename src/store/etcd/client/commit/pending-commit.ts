@@ -1,0 +1,31 @@
+import type { MusterError } from '../../../../lib/errors.js'
+import type { Committed, LeaseId, Transaction } from '../../../store.js'
+import type { Claims, Footprint } from './claims.js'
+import type { Encoded } from './encode.js'
+
+/** A pending transaction and the callbacks for its outcome. */
+export interface PendingCommit {
+  readonly transaction: Transaction
+  readonly footprint: Footprint
+  readonly encoded: Encoded
+  /** Monotonic submission time, from which the hold timeout runs. */
+  readonly since: number
+  readonly resolve: (committed: Committed) => void
+  readonly reject: (reason: MusterError | Error) => void
+}
+
+/** Transactions that are sent together. */
+export interface CommitBatch {
+  readonly members: readonly PendingCommit[]
+  readonly claims: Claims
+  readonly bytes: number
+  /** Operations counted against etcd's limit, including the batch's own conditions. */
+  readonly operations: number
+}
+
+export const leaseOf = ({ transaction }: PendingCommit): LeaseId | undefined => {
+  for (const write of transaction.then) if (write.kind === 'put' && write.lease !== undefined) return write.lease
+  return undefined
+}
+
+export const hasPut = ({ transaction }: PendingCommit): boolean => transaction.then.some(({ kind }) => kind === 'put')

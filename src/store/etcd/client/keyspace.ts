@@ -1,0 +1,82 @@
+import { compareText } from '../../../lib/text/text-order.js'
+import type { Entry } from '../../store.js'
+import { revision } from '../../store.js'
+import type { KeyValue } from './protocol/etcd-messages.js'
+
+/** An etcd key range. */
+export interface Keys {
+  readonly key: Buffer
+  readonly rangeEnd: Buffer
+}
+
+/** As an etcd range end, means no upper bound. */
+const everything = Buffer.from([0])
+
+/**
+ * The etcd keys under a prefix. Keys that continue with NUL after the prefix are internal and hidden from the store's
+ * users. Keys outside the prefix are never touched.
+ */
+export class Keyspace {
+  /** All keys under the prefix, including internal ones. */
+  readonly all: Keys
+  /** User keys only. */
+  readonly data: Keys
+  readonly #prefix: string
+  readonly #length: number
+  readonly #end: Buffer
+
+  constructor(prefix: string) {
+    this.#prefix = prefix
+    this.#length = Buffer.byteLength(prefix)
+    this.#end = prefixRangeEnd(prefix)
+    this.all = { key: prefix === '' ? everything : Buffer.from(prefix), rangeEnd: this.#end }
+    this.data = { key: this.#from(''), rangeEnd: this.#end }
+  }
+
+  key(key: string): Buffer {
+    return Buffer.from(this.#prefix + key)
+  }
+
+  /** Returns an internal key. */
+  note(name: string): Buffer {
+    return Buffer.from(`${this.#prefix}\0${name}`)
+  }
+
+  /** Returns the user key range [from, to), or undefined if it is empty. An empty `to` is unbounded. */
+  range(from: string, to: string): Keys | undefined {
+    if (to !== '' && compareText(from, to) >= 0) return undefined
+    return { key: this.#from(from), rangeEnd: to === '' ? this.#end : this.key(to) }
+  }
+
+  /** Strips the prefix from an etcd key. Returns undefined for an internal key. */
+  read(bytes: Buffer): string | undefined {
+    return bytes[this.#length] === 0 ? undefined : bytes.toString('utf8', this.#length)
+  }
+
+  /** Converts an etcd key-value pair to a store entry. */
+  entry(key: string, { value, createRevision, modRevision }: KeyValue): Entry {
+    return { key, value: detach(value), created: revision(createRevision), modified: revision(modRevision) }
+  }
+
+  #from(from: string): Buffer {
+    return this.key(from === '' ? '\u0001' : from)
+  }
+}
+
+/** Returns the first key after all keys with this prefix. */
+function prefixRangeEnd(prefix: string): Buffer {
+  const end = Buffer.from(prefix)
+  for (let at = end.length - 1; at >= 0; at--) {
+    const byte = end[at] ?? 0
+    if (byte === 0xff) continue
+    end[at] = byte + 1
+    return end.subarray(0, at + 1)
+  }
+  return everything
+}
+
+/**
+ * Copies a long-lived value out of the receive buffer, which it would otherwise pin, unless it fills at least half of
+ * that buffer.
+ */
+const detach = (value: Buffer): Buffer => (value.buffer.byteLength <= 2 * value.length ? value : Buffer.from(value))

@@ -1,0 +1,34 @@
+import { isObject } from '../../../../lib/data/plain-data.js'
+
+/** Identifies a server process: `instance` is the server, and `life` is unique to this run. */
+export interface ServerRun {
+  readonly instance: string
+  readonly life: string
+}
+
+/**
+ * Specifies who may serve reads from memory. `held`: the named server, until the lease expires. `released`: no server.
+ * `broken`: another server stopped waiting for the holder, whose lease is running out.
+ */
+export interface LeaseRecord extends ServerRun {
+  readonly state: 'held' | 'released' | 'broken'
+  /** The holder's address. */
+  readonly address: string
+}
+
+export const encodeRecord = (record: LeaseRecord): Buffer => Buffer.from(JSON.stringify(record))
+
+/** Treats an unreadable record as a broken lease with an unknown holder, so servers wait it out and continue. */
+export function decodeRecord(bytes: Uint8Array): LeaseRecord {
+  const unknown: LeaseRecord = { state: 'broken', instance: '', life: '', address: '' }
+  try {
+    const read: unknown = JSON.parse(Buffer.from(bytes).toString())
+    if (!isObject(read)) return unknown
+    const { state, instance, life, address } = read
+    if (state !== 'held' && state !== 'released' && state !== 'broken') return unknown
+    if (typeof instance !== 'string' || typeof life !== 'string' || typeof address !== 'string') return unknown
+    return { state, instance, life, address }
+  } catch {
+    return unknown
+  }
+}

@@ -1,0 +1,27 @@
+import type { Subscription } from '../../../store.js'
+
+/** The state that a server exposes to its peers. Numbers are etcd-wide revisions. */
+export interface ReadSource {
+  /**
+   * Returns this server's revision if it holds the read lease, or undefined. Nothing acknowledged or exposed before the
+   * call is newer.
+   */
+  current(): number | undefined
+  /**
+   * Calls `on` with the revision that this server's watchers have seen, immediately and on every increase, until
+   * closed.
+   */
+  follow(on: (revision: number) => void): Subscription
+}
+
+/** The transport between the servers of a store. */
+export interface ReadPeers {
+  /** This server's advertised address; '' if it has none yet. */
+  address(): string
+  /** Starts serving peers from `source`. */
+  serve(source: ReadSource): void
+  /** Calls {@link ReadSource.current} on a peer. Rejects if it does not respond. */
+  current(address: string): Promise<number | undefined>
+  /** Calls {@link ReadSource.follow} on a peer. Settles when the stream ends or `signal` is aborted. */
+  follow(address: string, on: (revision: number) => void, signal: AbortSignal): Promise<void>
+}

@@ -1,0 +1,159 @@
+import { hostPort } from '../../../lib/net/host-port.js'
+import { join } from 'node:path'
+import type { EtcdProcessOptions } from './options.js'
+import { securityArguments, withoutSecurity, type PeerSecurity } from './peers/peer-security.js'
+import type { EtcdStart } from './types.js'
+
+/** The socket's name in etcd's working directory. etcd 3.4 requires a unix URL to have a port and no path. */
+export const socketName = 'client:0'
+
+/**
+ * Returns the member's data directory. The path appears on etcd's command line, which is how a running etcd is found.
+ */
+export const dataFolder = (directory: string): string => join(directory, 'data')
+
+/** Returns `http://ip:port`, or `https://` if peer traffic is encrypted. IPv6 addresses are bracketed. */
+export const peerUrlOf = (address: string, port: number, encrypted: boolean): string =>
+  `${encrypted ? 'https' : 'http'}://${hostPort(address, port)}`
+
+/**
+ * Returns Raft's heartbeat interval and election timeout in ms. A dead leader is replaced after one to two election
+ * timeouts, so the default multiplier 5 (800 ms) leaves 400 ms of the two-second failover target for the vote and
+ * client retries. An election timeout of eight heartbeats tolerates a slow disk or a busy CPU. With heartbeats below 50
+ * ms, scheduling delays on small machines trigger elections.
+ */
+export const raftTiming = (multiplier: number): { readonly heartbeat: number; readonly election: number } => ({
+  heartbeat: Math.max(50, 20 * multiplier),
+  election: Math.max(400, 160 * multiplier),
+})
+
+/**
+ * Maximum transaction size. etcd 3.4 writes larger ones to its WAL, but on restart it rejects a record of 10 MiB or
+ * more as corrupt (`maxWALEntrySizeLimit` in `wal/decoder.go`), which makes all of its data unusable.
+ */
+const maxRequestBytes = 10 * 1024 * 1024 - 4096
+
+/**
+ * Returns the flags for every etcd start. All other flags have etcd's defaults; there is no TCP port for clients or
+ * metrics. `formerUrls` are this member's previous peer URLs, which others may still dial.
+ */
+export function baseArguments(
+  options: EtcdProcessOptions,
+  security: PeerSecurity,
+  formerUrls: readonly string[],
+  version: string,
+): readonly string[] {
+  const { directory, name, bindAddress, advertiseAddress, port, quotaBytes, raftMultiplier } = options
+  const { heartbeat, election } = raftTiming(raftMultiplier)
+  return [
+    `--name=${name}`,
+    `--data-dir=${dataFolder(directory)}`,
+    // Other users cannot open the directory, and so cannot reach the socket.
+    `--listen-client-urls=unix://${socketName}`,
+    `--advertise-client-urls=unix://${socketName}`,
+    `--listen-peer-urls=${[peerUrlOf(bindAddress, port, security.encrypted), ...formerUrls].join(',')}`,
+    `--initial-advertise-peer-urls=${peerUrlOf(advertiseAddress, port, security.encrypted)}`,
+    ...securityArguments(security, version),
+    `--heartbeat-interval=${heartbeat}`,
+    `--election-timeout=${election}`,
+    // A partitioned member must not depose a working leader when it reconnects.
+    '--pre-vote',
+    `--quota-backend-bytes=${quotaBytes}`,
+    // A watch that lags by half an hour reloads; no reader needs older revisions.
+    '--auto-compaction-mode=periodic',
+    '--auto-compaction-retention=30m',
+    // Group commit nests hundreds of transactions in one.
+    '--max-txn-ops=100000',
+    `--max-request-bytes=${maxRequestBytes}`,
+    // Each entry holds a whole batch. Entries since the last snapshot, plus 5,000 before it, stay in memory and are
+    // read on restart.
+    '--snapshot-count=1000',
+    // The strict check requires every voter to be connected for 5 s before the next can join, which slows cluster
+    // formation. muster provides the same protection: it promotes a learner only once it has caught up, and checks the
+    // quorum before a removal.
+    '--strict-reconfig-check=false',
+    // Log to stderr, which is redirected to a file, so that Go panics land in the same file.
+    '--logger=zap',
+    '--log-outputs=stderr',
+    '--log-level=info',
+  ]
+}
+
+/**
+ * Returns the flags that only the first start needs. `token` distinguishes clusters bootstrapped at the same address.
+ */
+export function initialArguments(
+  { name: ownName, advertiseAddress, port }: EtcdProcessOptions,
+  { encrypted }: PeerSecurity,
+  start: EtcdStart,
+  token: string,
+): readonly string[] {
+  const url = peerUrlOf(advertiseAddress, port, encrypted)
+  const own = `${ownName}=${url}`
+  switch (start.how) {
+    case 'again':
+      return []
+    case 'alone':
+      return ['--force-new-cluster']
+    case 'found':
+      return [`--initial-cluster=${own}`, '--initial-cluster-state=new', `--initial-cluster-token=${token}`]
+    case 'enter': {
+      // Members that have not started yet have no name. Any name works, since etcd compares only addresses.
+      const others = start.members.filter(({ name, peerUrl }) => name !== ownName && peerUrl !== url)
+      return [
+        `--initial-cluster=${[own, ...others.map(({ name, peerUrl }, at) => `${name === '' ? `unstarted-${at}` : name}=${peerUrl}`)].join(',')}`,
+        '--initial-cluster-state=existing',
+      ]
+    }
+  }
+}
+
+/**
+ * Whether a running etcd matches the `wanted` flags. Ignores extra listen addresses, initial cluster flags and TLS
+ * flags; servers change their TLS settings one at a time.
+ */
+export const isSameEtcd = (running: readonly string[], wanted: readonly string[]): boolean =>
+  comparableArguments(running) === comparableArguments(wanted)
+
+const comparableArguments = (args: readonly string[]): string =>
+  withoutSecurity(args)
+    .filter(arg => arg.startsWith('--') && !/^--initial-cluster|^--force-new-cluster/.test(arg))
+    .map(arg => (arg.startsWith('--listen-peer-urls=') ? arg.replace(/,.*/, '') : arg))
+    .sort()
+    .join('\n')
+
+/** Returns the value of `--flag=value`, or '' if the flag is absent. */
+export const flagValue = (args: readonly string[], flag: string): string =>
+  args.find(arg => arg.startsWith(`${flag}=`))?.slice(flag.length + 1) ?? ''
+
+/** The machine that etcd runs on: its `architecture` as Node.js names it, and the `cores` available to this process. */
+export interface EtcdMachine {
+  readonly architecture: string
+  readonly cores: number
+}
+
+/**
+ * Returns etcd's environment. Drops `ETCD_*` variables, which would conflict with the flags, and web proxy variables,
+ * which must not apply to Raft.
+ */
+export function etcdEnvironment(
+  env: NodeJS.ProcessEnv,
+  proxyPort: number | undefined,
+  { architecture, cores }: EtcdMachine,
+): NodeJS.ProcessEnv {
+  const kept = Object.entries(env).filter(([name]) => !/^ETCD_|^(https?|all|no)_proxy$|^REQUEST_METHOD$/i.test(name))
+  // etcd 3.4 refuses to run on some architectures unless this is set.
+  const go = ({ arm64: 'arm64', arm: 'arm', ia32: '386', riscv64: 'riscv64' } as Readonly<Record<string, string>>)[
+    architecture
+  ]
+  return {
+    // Use half of the cores: etcd spreads small tasks over all its threads, and waking them costs more than the tasks.
+    GOMAXPROCS: String(Math.max(1, Math.floor(cores / 2))),
+    ...Object.fromEntries(kept),
+    ...(go !== undefined && { ETCD_UNSUPPORTED_ARCH: go }),
+    ...(proxyPort !== undefined && {
+      HTTP_PROXY: `http://127.0.0.1:${proxyPort}`,
+      HTTPS_PROXY: `http://127.0.0.1:${proxyPort}`,
+    }),
+  }
+}

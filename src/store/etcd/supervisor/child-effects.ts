@@ -1,0 +1,160 @@
+import type { Counter, Gauge } from '../../../lib/telemetry/index.js'
+import { isSameEtcd, baseArguments } from './arguments.js'
+import { ChildReports, startError } from './child-reports.js'
+import type { Report, StartFailure } from './state-machine/actions.js'
+import type { ExitDetails } from './state-machine/events.js'
+import type { ChildProcess } from './state-machine/phases.js'
+import type { ChildEffects, LaunchedProcess, ProcessExit } from './state-machine/runner.js'
+import { hasEtcdData } from './data/data.js'
+import { isDiskLow } from './data/disk-space.js'
+import type { EtcdProbes } from './etcd-probes.js'
+import { findEtcds, signalEtcd, untilGone, type FoundEtcd } from './etcd-processes.js'
+import type { LockedDirectory } from './data/locked-directory.js'
+import { launchEtcd } from './launch.js'
+import type { EtcdProcessOptions } from './options.js'
+import type { PeerCredentials } from './peers/peer-credentials.js'
+import { plaintextSecurity } from './peers/peer-security.js'
+import type { Renumbering } from './peers/renumbering.js'
+import type { EtcdStart, EtcdState } from './types.js'
+import { etcdVersion } from './version.js'
+
+/** A package upgrade can replace the program while the agent runs, so its version is cached only briefly. */
+const versionTtlMs = 5000
+
+export interface ChildEffectsDeps {
+  readonly options: EtcdProcessOptions
+  readonly questions: EtcdProbes
+  readonly held: LockedDirectory
+  readonly renumbering: Renumbering
+  readonly credentials: PeerCredentials
+  /** Called with each new state, after the metrics are updated. */
+  readonly stateChanged: (state: EtcdState) => void
+}
+
+/** Performs the actions of the etcd child state machine. */
+export class EtcdChildEffects implements ChildEffects {
+  readonly #deps: ChildEffectsDeps
+  readonly #reports: ChildReports
+  readonly #restarts: Counter
+  readonly #up: Gauge
+  #version = ''
+  #versionReadAt = -Infinity
+
+  constructor(parts: ChildEffectsDeps) {
+    const { log, clock, metrics } = parts.options
+    this.#deps = parts
+    this.#reports = new ChildReports(log, clock)
+    this.#restarts = metrics.counter('etcd.restarts', 'Restarts of the local etcd after it exited on its own.')
+    this.#up = metrics.gauge('etcd.up', '1 while the local etcd serves clients.')
+    this.#up.set(0)
+  }
+
+  get hasData(): boolean {
+    return hasEtcdData(this.#deps.options.directory)
+  }
+
+  /** The etcd version; '' before the first start. */
+  get version(): string {
+    return this.#version
+  }
+
+  /** Rejects like {@link etcdVersion}. */
+  async programVersion(): Promise<string> {
+    const { program, clock } = this.#deps.options
+    if (clock.monotonic() - this.#versionReadAt >= versionTtlMs) {
+      this.#version = await etcdVersion(program)
+      this.#versionReadAt = clock.monotonic()
+    }
+    return this.#version
+  }
+
+  async open(): Promise<readonly FoundEtcd[]> {
+    const { options, held } = this.#deps
+    await this.programVersion()
+    held.take()
+    return findEtcds(options.directory)
+  }
+
+  async adopt(found: FoundEtcd): Promise<boolean> {
+    const { options, held, renumbering, credentials } = this.#deps
+    if (
+      !isSameEtcd(found.args, baseArguments(options, plaintextSecurity, [], this.#version))
+      || !(await renumbering.adopt(found.proxyPort))
+    )
+      return false
+    credentials.adopt(found.args)
+    options.log.info('adopted the etcd process started by a previous agent', { pid: found.pid })
+    held.heard?.resume()
+    return true
+  }
+
+  announce(found: FoundEtcd): Promise<void> {
+    return this.#deps.questions.announce(found)
+  }
+
+  async launch(start: EtcdStart): Promise<LaunchedProcess> {
+    return launchEtcd(this.#deps.options, start, await this.programVersion(), this.#deps)
+  }
+
+  untilGone(child: ChildProcess): Promise<void> {
+    return untilGone(child, this.#deps.options.clock)
+  }
+
+  signal(child: ChildProcess, signal: NodeJS.Signals): void {
+    signalEtcd(child, signal)
+  }
+
+  exitFacts(exit: ProcessExit): ExitDetails {
+    const { options, held } = this.#deps
+    return {
+      ...exit,
+      lines: held.heard?.lines ?? [],
+      lacksRoom: isDiskLow(options.directory),
+      isInPlace: held.isInPlace,
+    }
+  }
+
+  isUp(child: ChildProcess): Promise<boolean> {
+    return this.#deps.questions.isUp(child)
+  }
+
+  isInPlace(): boolean {
+    return this.#deps.held.isInPlace
+  }
+
+  servesClients(): Promise<boolean> {
+    this.#deps.credentials.renew()
+    return this.#deps.questions.servesClients()
+  }
+
+  readMembers(counts: () => boolean): Promise<boolean> {
+    return this.#deps.questions.readMembers(counts)
+  }
+
+  readPeers(counts: () => boolean): Promise<boolean> {
+    return this.#deps.questions.readPeers(counts)
+  }
+
+  release(): void {
+    this.#deps.renumbering.close()
+    this.#deps.credentials.release()
+    this.#deps.held.release()
+  }
+
+  countRestart(): void {
+    this.#restarts.add()
+  }
+
+  report(report: Report): void {
+    this.#reports.report(report)
+  }
+
+  startError(failure: StartFailure): unknown {
+    return startError(failure, this.#deps.options.directory)
+  }
+
+  stateChanged(state: EtcdState): void {
+    this.#up.set(state === 'running' ? 1 : 0)
+    this.#deps.stateChanged(state)
+  }
+}

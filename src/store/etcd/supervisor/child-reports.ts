@@ -1,0 +1,74 @@
+import { MusterError, errorMessage } from '../../../lib/errors.js'
+import type { Clock } from '../../../lib/async/clock.js'
+import { DeduplicatingLog, type Logger } from '../../../lib/telemetry/index.js'
+import type { Report, StartFailure } from './state-machine/actions.js'
+import { lineText, type EtcdLine } from './logs/log-line.js'
+
+/** Number of etcd log lines included in a crash report. */
+const maxReportedLines = 10
+
+/** Logs the lifecycle events of the agent's etcd. */
+export class ChildReports {
+  readonly #log: Logger
+  readonly #failures: DeduplicatingLog
+
+  constructor(log: Logger, clock: Clock) {
+    this.#log = log
+    this.#failures = new DeduplicatingLog(log, clock)
+  }
+
+  report(report: Report): void {
+    switch (report.what) {
+      case 'replaced':
+        this.#log.info(
+          'stopping the etcd process started by a previous agent because it does not match the current configuration',
+          {
+            pid: report.pid,
+          },
+        )
+        return
+      case 'removed':
+        // The removal may be intended; if not, the agent logs a warning elsewhere.
+        this.#log.info('etcd exited because it was removed from its cluster')
+        return
+      case 'given-up': {
+        const { reason, hint } = report.cause
+        this.#log.error('etcd exited and will not be restarted', { reason, hint, lines: lastTexts(report.lines) })
+        return
+      }
+      case 'crashed': {
+        const { cause, delayMs } = report
+        this.#failures.tell('error', 'etcd exited; restarting', `${cause.reason} ${delayMs}`, {
+          reason: cause.reason,
+          ...(cause.hint !== undefined && { hint: cause.hint }),
+          after: delayMs / 1000,
+          lines: lastTexts(report.lines),
+        })
+        return
+      }
+      case 'not-launched': {
+        const reason = errorMessage(report.error)
+        this.#failures.tell('error', 'etcd cannot be started', reason, { reason })
+      }
+    }
+  }
+}
+
+/** Returns the error for a failed etcd start. */
+export function startError(failure: StartFailure, directory: string): unknown {
+  switch (failure.why) {
+    case 'error':
+      return failure.error
+    case 'stopped':
+      return new MusterError('ETCD_FAILED', 'etcd failed to start: it was stopped')
+    case 'exited': {
+      const { kind, reason, hint } = failure.cause
+      return new MusterError(kind === 'removed' ? 'ETCD_REMOVED' : 'ETCD_FAILED', `etcd failed to start: ${reason}`, {
+        hint: hint ?? `see its log in ${directory}/etcd.log`,
+      })
+    }
+  }
+}
+
+const lastTexts = (lines: readonly EtcdLine[]): readonly string[] =>
+  lines.slice(-maxReportedLines).map(line => lineText(line).slice(0, 300))

@@ -1,0 +1,114 @@
+import { errorMessage } from '../../../lib/errors.js'
+import type { EtcdAdmin } from '../../index.js'
+import { flagValue } from './arguments.js'
+import { queryPeerPort, servesClients, type PeerResponse } from './http-probes.js'
+import type { ChildProcess } from './state-machine/phases.js'
+import { probeTimeoutMs, pollIntervalMs } from './state-machine/timing.js'
+import type { FoundEtcd } from './etcd-processes.js'
+import type { LockedDirectory } from './data/locked-directory.js'
+import type { EtcdCompactor } from './data/compactor.js'
+import type { KnownMembers } from './data/known-members.js'
+import type { EtcdProcessOptions } from './options.js'
+import type { PeerCredentials } from './peers/peer-credentials.js'
+import type { Renumbering } from './peers/renumbering.js'
+
+export interface EtcdProbesDeps {
+  readonly options: EtcdProcessOptions
+  /** Returns this member's advertised peer URL. */
+  readonly peerUrl: () => string
+  /** Path of the client socket. */
+  readonly socket: string
+  /** Calls time out after `probeTimeoutMs`. */
+  readonly admin: EtcdAdmin
+  readonly held: LockedDirectory
+  readonly members: KnownMembers
+  readonly renumbering: Renumbering
+  readonly credentials: PeerCredentials
+  readonly history: EtcdCompactor
+}
+
+/** Probes the supervised etcd and keeps its peer URL up to date. */
+export class EtcdProbes {
+  readonly #deps: EtcdProbesDeps
+
+  constructor(parts: EtcdProbesDeps) {
+    this.#deps = parts
+  }
+
+  /**
+   * Whether etcd responds to peers or clients. An adopted process is queried, since it logged its readiness to the
+   * previous agent.
+   */
+  async isUp({ isAdopted }: ChildProcess): Promise<boolean> {
+    const hasPeers = isAdopted ? (await this.askPeerPort()) !== undefined : this.#deps.held.heard?.servesPeers === true
+    return hasPeers || servesClients(this.#deps.socket, pollIntervalMs.starting)
+  }
+
+  servesClients(): Promise<boolean> {
+    return servesClients(this.#deps.socket, probeTimeoutMs)
+  }
+
+  /**
+   * Ensures that the cluster knows this member's address, and stores the members if `counts` still holds. Returns true
+   * if nothing is left to do. Never rejects.
+   */
+  async readMembers(counts: () => boolean): Promise<boolean> {
+    const { admin, history, members, renumbering, options } = this.#deps
+    const peerUrl = this.#deps.peerUrl()
+    try {
+      const status = await admin.status()
+      const { member, leader } = status
+      history.look(status)
+      const list = await admin.members(false)
+      const own = list.find(({ id }) => id === member)
+      if (counts()) members.remember(list)
+      if (own === undefined || leader === '') return false
+      if (own.peerUrls.length === 1 && own.peerUrls[0] === peerUrl) return !renumbering.isNeeded
+      await admin.update(member, [peerUrl])
+    } catch (error) {
+      options.log.trace('etcd did not respond', { reason: errorMessage(error) })
+    }
+    return false
+  }
+
+  /**
+   * Reads the members from the peer port, which needs no quorum, and stores them if `counts` still holds. Returns
+   * whether this etcd was started without the proxy needed to reach some of them.
+   */
+  async readPeers(counts: () => boolean): Promise<boolean> {
+    const { members, renumbering } = this.#deps
+    const answer = await this.askPeerPort()
+    if (answer === undefined || !counts()) return false
+    // Until etcd has replayed its log, some members are missing or have no name.
+    const names = new Set(answer.members.map(({ name }) => name))
+    if (names.has('') || names.size === 0 || !members.list.every(({ name }) => names.has(name))) return false
+    members.remember(answer.members)
+    return renumbering.lacksBridge
+  }
+
+  /** Records this member's new address through the etcd that is about to be stopped, which may still have a quorum. */
+  async announce({ args }: FoundEtcd): Promise<void> {
+    const { admin, options } = this.#deps
+    const peerUrl = this.#deps.peerUrl()
+    if (flagValue(args, '--initial-advertise-peer-urls') === peerUrl) return
+    try {
+      const { member, leader } = await admin.status()
+      if (leader !== '') await admin.update(member, [peerUrl])
+      await this.readMembers(() => true)
+    } catch (error) {
+      options.log.debug('failed to record the new peer address before starting etcd', { reason: errorMessage(error) })
+    }
+  }
+
+  /** Returns the members that etcd reports to its peers; undefined if it does not respond. */
+  askPeerPort(): Promise<PeerResponse | undefined> {
+    const { bindAddress, advertiseAddress, port } = this.#deps.options
+    const isWildcard = bindAddress === '0.0.0.0' || bindAddress === '::'
+    const { credentials } = this.#deps
+    return queryPeerPort(
+      { host: isWildcard ? advertiseAddress : bindAddress, port },
+      probeTimeoutMs,
+      credentials.now.encrypted ? credentials.forCalls : undefined,
+    )
+  }
+}

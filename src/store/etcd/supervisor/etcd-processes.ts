@@ -1,0 +1,87 @@
+import { readdirSync, readFileSync } from 'node:fs'
+import type { Clock } from '../../../lib/async/clock.js'
+import { systemProcesses } from '../../index.js'
+import { dataFolder } from './arguments.js'
+
+/**
+ * An etcd process that uses a directory, started by this agent or a previous one. `started` distinguishes it from a
+ * later process with the same PID.
+ */
+export interface FoundEtcd {
+  readonly pid: number
+  readonly started: string
+  readonly args: readonly string[]
+  /** Port of the proxy that it was started with. */
+  readonly proxyPort: number | undefined
+}
+
+/** Identifies a process: its pid may be reused. */
+type ProcessIdentity = Pick<FoundEtcd, 'pid' | 'started'>
+
+/** Poll interval for a process that is not our child. */
+const exitPollIntervalMs = 100
+
+/**
+ * Finds the etcd processes that use a directory by scanning command lines in /proc; empty without /proc. Unlike a PID
+ * file, this finds an etcd whose agent was killed right after starting it, and never matches a recycled PID. Only
+ * process group leaders count, since every etcd is started as one.
+ */
+export function findEtcds(directory: string): readonly FoundEtcd[] {
+  const flag = `--data-dir=${dataFolder(directory)}`
+  return list('/proc')
+    .filter(name => /^\d+$/.test(name))
+    .map(Number)
+    .flatMap(pid => {
+      const args = read(`/proc/${pid}/cmdline`).split('\0').slice(1, -1)
+      const started = systemProcesses.started(pid)
+      if (!args.includes(flag) || started === undefined || !systemProcesses.lives(pid) || !isGroupLeader(pid)) return []
+      const proxy = /(?:^|\0)HTTP_PROXY=http:\/\/127\.0\.0\.1:(\d+)(?:\0|$)/.exec(read(`/proc/${pid}/environ`))
+      return [{ pid, started, args, proxyPort: proxy === null ? undefined : Number(proxy[1]) }]
+    })
+}
+
+/** Whether the same process is still running. */
+const isAlive = ({ pid, started }: ProcessIdentity): boolean =>
+  systemProcesses.lives(pid) && (started === '' || systemProcesses.started(pid) === started)
+
+/** Resolves when the process has exited. */
+export const untilGone = (etcd: ProcessIdentity, clock: Clock): Promise<void> =>
+  new Promise(resolve => {
+    const look = (): void => {
+      if (isAlive(etcd)) clock.after(exitPollIntervalMs, look)
+      else resolve()
+    }
+    look()
+  })
+
+/** Sends a signal to the process and its children. Does nothing if it has exited. */
+export function signalEtcd(etcd: ProcessIdentity, signal: NodeJS.Signals): void {
+  if (!isAlive(etcd)) return
+  try {
+    process.kill(-etcd.pid, signal)
+  } catch {
+    // The process exited in the meantime.
+  }
+}
+
+function isGroupLeader(pid: number): boolean {
+  const stat = read(`/proc/${pid}/stat`)
+  return stat.slice(stat.lastIndexOf(')') + 2).split(' ')[2] === String(pid)
+}
+
+function list(folder: string): readonly string[] {
+  try {
+    return readdirSync(folder)
+  } catch {
+    return []
+  }
+}
+
+function read(file: string): string {
+  try {
+    return readFileSync(file, 'latin1')
+  } catch {
+    // The process belongs to another user or has exited.
+    return ''
+  }
+}

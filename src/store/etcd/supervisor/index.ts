@@ -1,0 +1,8 @@
+export { isListenable } from './peers/can-listen.js'
+export { hasEtcdData } from './data/data.js'
+export type { EtcdProcessOptions } from './options.js'
+export type { PeerSecurity } from './peers/peer-security.js'
+export { openEtcdProcess } from './process.js'
+export type { EtcdProcess, EtcdStart, EtcdState } from './types.js'
+export { etcdVersion, isOlderMinor } from './version.js'
+export { isDiskLow } from './data/disk-space.js'

@@ -1,0 +1,73 @@
+import type { LogLevel } from '../../../../lib/telemetry/index.js'
+
+/** A line of etcd's log. */
+export interface EtcdLine {
+  readonly level: LogLevel
+  readonly message: string
+  readonly fields: Readonly<Record<string, unknown>>
+}
+
+/**
+ * Warnings that are expected (the socket is private to this user, etcd authentication is unused, large requests are
+ * allowed), or about peer connections: the agent itself logs once when a server fails or recovers.
+ */
+const expectedWarnings = new Set([
+  'simple token is not cryptographically signed',
+  'serving client traffic insecurely; this is strongly discouraged!',
+  'exceeded recommended request limit',
+  'Running http and grpc server on single port. This is not recommended for production.',
+  'established TCP streaming connection with remote peer',
+  'closed TCP streaming connection with remote peer',
+  'stopped TCP streaming connection with remote peer',
+  'lost TCP streaming connection with remote peer',
+  'failed to find remote peer in cluster',
+  'peer became inactive (message send to peer failed)',
+  'prober detected unhealthy status',
+  'prober found high clock drift',
+])
+
+/** Matches what a member logs about a removed member that does not know of its removal yet. */
+const removedMemberPattern = /(?:from|of) removed member|remote peer because it was removed/
+
+/** Maximum length of a field. A warning about a slow request may contain a whole state. */
+const maxFieldLength = 1000
+
+/** Parses a line of zap JSON or plain Go runtime output. etcd's `info` level maps to `debug`. */
+export function parseLine(text: string): EtcdLine {
+  const record = readRecord(text)
+  if (record === undefined) {
+    return {
+      level: /^(panic|fatal error):/.test(text) ? 'error' : 'debug',
+      message: text.slice(0, maxFieldLength),
+      fields: {},
+    }
+  }
+  const { level, ts: _time, caller: _caller, stacktrace: _stack, msg, ...fields } = record
+  const message = typeof msg === 'string' ? msg : ''
+  const line: EtcdLine = { level: levels[String(level)] ?? 'error', message, fields: shortened(fields) }
+  const isMeant = expectedWarnings.has(message) || (line.level === 'warn' && removedMemberPattern.test(lineText(line)))
+  return isMeant ? { ...line, level: 'debug' } : line
+}
+
+/** Returns the message with its `error` field, for explaining an exit. */
+export const lineText = ({ message, fields }: EtcdLine): string =>
+  typeof fields.error === 'string' ? `${message}: ${fields.error}` : message
+
+const levels: Readonly<Record<string, LogLevel>> = { debug: 'trace', info: 'debug', warn: 'warn' }
+
+function readRecord(text: string): Readonly<Record<string, unknown>> | undefined {
+  if (!text.startsWith('{')) return undefined
+  try {
+    return JSON.parse(text) as Readonly<Record<string, unknown>>
+  } catch {
+    return undefined
+  }
+}
+
+const shortened = (fields: Readonly<Record<string, unknown>>): Readonly<Record<string, unknown>> =>
+  Object.fromEntries(
+    Object.entries(fields).map(([name, value]) => [
+      name,
+      typeof value === 'string' && value.length > maxFieldLength ? `${value.slice(0, maxFieldLength)}...` : value,
+    ]),
+  )

@@ -1,0 +1,80 @@
+import type { Clock } from '../../../../lib/async/clock.js'
+import type { Logger } from '../../../../lib/telemetry/index.js'
+import { indicatesRemoval } from './exit-cause.js'
+import { parseLine, type EtcdLine } from './log-line.js'
+import { LogTail, readLog } from './log-tail.js'
+import { readRestored, type RestoredPosition } from '../waiting-status.js'
+
+/** Number of lines retained to explain an exit. */
+const maxRetainedLines = 200
+
+/** Tails etcd's log, copies it to the agent's log, and extracts facts that are available only there. */
+export class EtcdLogParser {
+  readonly #tail: LogTail
+  readonly #log: Logger
+  readonly #directory: string
+  #lines: EtcdLine[] = []
+  #restored: RestoredPosition | undefined
+  #servesPeers = false
+  /**
+   * Whether the cluster removed this member. etcd then logs misleading errors as it exits, and the agent reports the
+   * real cause.
+   */
+  #isRemoved = false
+
+  constructor(directory: string, clock: Clock, log: Logger) {
+    this.#log = log
+    this.#directory = directory
+    this.#tail = new LogTail(directory, clock, line => {
+      this.#onLine(line)
+    })
+  }
+
+  /** The latest lines of the current run. */
+  get lines(): readonly EtcdLine[] {
+    this.#tail.drain()
+    return this.#lines
+  }
+
+  /** The position of its data at startup. */
+  get restored(): RestoredPosition | undefined {
+    return this.#restored
+  }
+
+  /** Whether etcd has started serving its peers. */
+  get servesPeers(): boolean {
+    this.#tail.drain()
+    return this.#servesPeers
+  }
+
+  /** Resets for a new run. Call only while etcd is not running. */
+  begin(): void {
+    this.#tail.drain()
+    this.#lines = []
+    this.#restored = undefined
+    this.#servesPeers = false
+    this.#isRemoved = false
+  }
+
+  /** Resumes a run that a previous agent started. */
+  resume(): void {
+    this.#tail.drain()
+    const lines = readLog(this.#directory)
+      .split('\n')
+      .filter(line => line.includes('newRaft '))
+    this.#restored = readRestored(parseLine(lines.at(-1) ?? '').message)
+  }
+
+  close(): void {
+    this.#tail.close()
+  }
+
+  #onLine(line: EtcdLine): void {
+    this.#isRemoved ||= indicatesRemoval(line)
+    this.#log[this.#isRemoved ? 'debug' : line.level](line.message, line.fields)
+    this.#lines.push(line)
+    if (this.#lines.length > maxRetainedLines) this.#lines.splice(0, this.#lines.length - maxRetainedLines)
+    this.#restored = readRestored(line.message) ?? this.#restored
+    if (line.message === 'serving peer traffic') this.#servesPeers = true
+  }
+}

@@ -1,0 +1,249 @@
+import { X509Certificate } from 'node:crypto'
+import { readdirSync } from 'node:fs'
+import { join } from 'node:path'
+import { removeFileSync, replaceFileSync } from '../../../../lib/fs/durable-files.js'
+import { errorMessage } from '../../../../lib/errors.js'
+import { readSmallFile } from '../../../../lib/fs/small-files.js'
+import { createAgentCertificate, type EncryptionKey } from '../../../../lib/tls/index.js'
+import type { EtcdProcessOptions } from '../options.js'
+import {
+  plaintextSecurity,
+  isTrustFile,
+  memberCertFile,
+  securityOf,
+  trustFileOf,
+  type PeerSecurity,
+} from './peer-security.js'
+
+/** TLS options for requests to an encrypted peer port. */
+export interface PeerCallTls {
+  readonly cert: string
+  readonly key: string
+  readonly ca: string
+}
+
+export interface PeerCredentialDeps {
+  readonly options: Pick<
+    EtcdProcessOptions,
+    'directory' | 'identity' | 'name' | 'bindAddress' | 'advertiseAddress' | 'clock' | 'log'
+  >
+  /** This member's current and previous peer URLs as known to the cluster, newest first; empty before it joined. */
+  readonly ownUrls: () => readonly string[]
+}
+
+/** This member's certificate: the ID of the key that signed it, and its validity in epoch milliseconds. */
+interface OwnCertificate {
+  readonly proves: string
+  readonly from: number
+  readonly until: number
+}
+
+/**
+ * Fractions of a certificate's lifetime. It is renewed after half, and also if it appears to have barely begun, which
+ * means that the clock was set back.
+ */
+const life = { begun: 1 / 8, half: 1 / 2 } as const
+
+/** Retry delay after a certificate could not be written. */
+const retryMs = 60_000
+
+/**
+ * An etcd member's certificate and trusted CAs, stored as files in its directory. Across restarts a member keeps the
+ * settings that its cluster knows. Changes required by the keyring are applied step by step, as the other members
+ * become ready.
+ */
+export class PeerCredentials {
+  readonly #deps: PeerCredentialDeps
+  /** The settings of the running etcd; undefined if none is running. */
+  #started: Omit<PeerSecurity, 'proves'> | undefined
+  /** The settings planned for the next start. */
+  #planned: Omit<PeerSecurity, 'proves'> | undefined
+  #own: OwnCertificate | undefined
+  #failedAt = -Infinity
+
+  constructor(parts: PeerCredentialDeps) {
+    this.#deps = parts
+  }
+
+  /** The settings that etcd runs with, or will start with. */
+  get now(): PeerSecurity {
+    return { ...(this.#started ?? this.#atStart()), proves: this.#own?.proves ?? '' }
+  }
+
+  /** The settings that this server's keyring calls for. */
+  get wanted(): PeerSecurity {
+    const [first] = this.#keys
+    if (first === undefined) return plaintextSecurity
+    return {
+      encrypted: this.#deps.options.identity?.keyring.verifyOutgoing === true,
+      trusts: this.#keys.map(({ id }) => id),
+      proves: first.id,
+    }
+  }
+
+  /** Whether the advertised peer URL should be https. */
+  get isReachedEncrypted(): boolean {
+    return (this.#planned ?? this.#started ?? this.#atStart()).encrypted
+  }
+
+  /** TLS options for requests to peer ports; undefined without a key. */
+  get forCalls(): PeerCallTls | undefined {
+    const trusts = this.#started?.trusts ?? []
+    const own = this.#read(memberCertFile)
+    const ca = trusts.length === 0 ? undefined : this.#read(trustFileOf(trusts))
+    return own === undefined || ca === undefined ? undefined : { cert: own, key: own, ca }
+  }
+
+  /**
+   * Writes the files for a start and returns the settings to start with.
+   * @throws the system error
+   */
+  prepare(): PeerSecurity {
+    const next = this.#planned ?? this.#started ?? this.#atStart()
+    this.#planned = undefined
+    const { directory } = this.#deps.options
+    if (next.trusts.length > 0) {
+      replaceFileSync(join(directory, trustFileOf(next.trusts)), this.#caCertificates(next.trusts))
+      this.#own = this.#readOwn()
+      const signer = this.#signer
+      if (signer !== undefined) this.#issueCertificate(signer)
+    }
+    const kept = next.trusts.length === 0 ? [] : [memberCertFile, trustFileOf(next.trusts)]
+    for (const name of readdirSync(directory))
+      if ((name === memberCertFile || isTrustFile(name)) && !kept.includes(name)) removeFileSync(join(directory, name))
+    this.#started = next
+    if (next.trusts.length === 0) this.#own = undefined
+    return this.now
+  }
+
+  /** Takes over the settings of an etcd that a previous agent started. */
+  adopt(args: readonly string[]): void {
+    this.#started = securityOf(args)
+    this.#own = this.#readOwn()
+  }
+
+  /** Called once no etcd is running. */
+  release(): void {
+    this.#started = undefined
+    this.#planned = undefined
+  }
+
+  /** Plans these settings for the next start. */
+  plan({ encrypted, trusts }: Omit<PeerSecurity, 'proves'>): void {
+    this.#planned = { encrypted, trusts }
+  }
+
+  /** Keeps the current settings for the next start. */
+  cancelPlan(): void {
+    this.#planned = undefined
+  }
+
+  /** Uses a certificate signed by the given key for new connections. Does nothing if the key is not in the keyring. */
+  proveBy(id: string): void {
+    const key = this.#keys.find(one => one.id === id)
+    if (key !== undefined) this.#issueCertificate(key)
+  }
+
+  /** Renews the certificate when due. etcd rereads it on each handshake. Never throws. */
+  renew(): void {
+    const { clock, log } = this.#deps.options
+    const signer = this.#signer
+    if (this.#own === undefined || signer === undefined) return
+    const { from, until } = this.#own
+    const lived = (clock.now() - from) / (until - from)
+    if ((lived > life.begun && lived < life.half) || clock.monotonic() - this.#failedAt < retryMs) return
+    try {
+      this.#issueCertificate(signer)
+    } catch (error) {
+      this.#failedAt = clock.monotonic()
+      log.warn('failed to renew the etcd certificate; retrying', {
+        expires: new Date(until).toISOString(),
+        reason: errorMessage(error),
+      })
+    }
+  }
+
+  /** The key that signs the next certificate: the current signer, while it is in the keyring. */
+  get #signer(): EncryptionKey | undefined {
+    return this.#keys.find(({ id }) => id === this.#own?.proves) ?? this.#keys[0]
+  }
+
+  /** The keys that can sign certificates, which a client agent's key cannot. */
+  get #keys(): readonly EncryptionKey[] {
+    return (this.#deps.options.identity?.keyring.keys ?? []).filter(({ servers }) => servers.issuer !== undefined)
+  }
+
+  /**
+   * Returns the settings for a first start: the scheme of the URL that the cluster knows, since peers dial that, and
+   * the current keys. If no keys remain, the last run's files are used until the cluster has switched over.
+   */
+  #atStart(): Omit<PeerSecurity, 'proves'> {
+    const { wanted } = this
+    const [known] = this.#deps.ownUrls()
+    const encrypted = known === undefined ? wanted.encrypted : known.startsWith('https:')
+    const trusts = encrypted && wanted.trusts.length === 0 ? this.#lastTrusted() : wanted.trusts
+    return { encrypted: encrypted && trusts.length > 0, trusts }
+  }
+
+  /** Returns the key IDs in the last run's trust file; empty if those files are unusable. */
+  #lastTrusted(): readonly string[] {
+    const file = list(this.#deps.options.directory).find(isTrustFile)
+    const own = this.#readOwn()
+    if (file === undefined || own === undefined || own.until < this.#deps.options.clock.now()) return []
+    return securityOf([`--peer-trusted-ca-file=${file}`]).trusts
+  }
+
+  /** Returns the CA certificates for the key IDs, from the keyring or else from the last run's files. */
+  #caCertificates(trusts: readonly string[]): string {
+    const former = list(this.#deps.options.directory)
+      .filter(isTrustFile)
+      .flatMap(name => this.#read(name)?.match(/-----BEGIN [^-]+-----[^-]+-----END [^-]+-----\n/g) ?? [])
+    return trusts
+      .map(
+        id =>
+          this.#keys.find(key => key.id === id)?.servers.certificate
+          ?? former.find(certificate => new X509Certificate(certificate).subject.endsWith(` ${id}`))
+          ?? '',
+      )
+      .join('')
+  }
+
+  #readOwn(): OwnCertificate | undefined {
+    const own = this.#read(memberCertFile)
+    if (own === undefined) return undefined
+    const { issuer, validFrom, validTo } = new X509Certificate(own)
+    return { proves: issuer.split(' ').at(-1) ?? '', from: Date.parse(validFrom), until: Date.parse(validTo) }
+  }
+
+  #issueCertificate({ servers: { issuer } }: EncryptionKey): void {
+    const { directory, identity, name, clock } = this.#deps.options
+    if (issuer === undefined || identity === undefined) return
+    const { node, datacenter } = identity
+    const names = { node, nodeId: name, datacenter, addresses: this.#addresses() }
+    const { cert, key } = createAgentCertificate(issuer, names, clock.now())
+    replaceFileSync(join(directory, memberCertFile), cert + key)
+    this.#own = this.#readOwn()
+  }
+
+  /**
+   * Returns every address that peers may dial, since Go verifies the dialed one. Includes previous addresses, until
+   * peers learn the new one.
+   */
+  #addresses(): readonly string[] {
+    const { bindAddress, advertiseAddress } = this.#deps.options
+    const former = this.#deps.ownUrls().map(url => new URL(url).hostname.replace(/^\[|\]$/g, ''))
+    return [...new Set([advertiseAddress, bindAddress, ...former])].filter(one => one !== '0.0.0.0' && one !== '::')
+  }
+
+  #read(name: string): string | undefined {
+    return readSmallFile(join(this.#deps.options.directory, name))
+  }
+}
+
+function list(directory: string): readonly string[] {
+  try {
+    return readdirSync(directory)
+  } catch {
+    return []
+  }
+}

@@ -1,0 +1,144 @@
+import http from 'node:http'
+import net, { type AddressInfo } from 'node:net'
+import { pipeline, type Duplex } from 'node:stream'
+import { parseHostPort } from '../../../../lib/net/host-port.js'
+
+const dialTimeoutMs = 5000
+
+/**
+ * A proxy for etcd's peer traffic while members have addresses other than the ones etcd has stored. It forwards
+ * requests for a stored address to the current one, and tunnels encrypted connections unchanged. It listens on loopback
+ * and connects only to members, so it exposes nothing new.
+ */
+export class PeerProxy {
+  readonly #server: http.Server
+  readonly #agent = new http.Agent({ keepAlive: true })
+  readonly #tunnels = new Set<Duplex>()
+  /** Maps each `host:port` that etcd has stored to the current address. */
+  #routes: ReadonlyMap<string, string> = new Map()
+
+  private constructor() {
+    // Peer streams last for days, so leave connection timeouts to etcd.
+    this.#server = http.createServer(
+      { requestTimeout: 0, headersTimeout: 10_000, keepAliveTimeout: 0, noDelay: true },
+      (request, response) => {
+        this.#forward(request, response)
+      },
+    )
+    this.#server.on('connect', (request, socket, first) => {
+      this.#tunnel(request.url ?? '', socket, first)
+    })
+    this.#server.timeout = 0
+    this.#server.unref()
+  }
+
+  /** Listens on the port, or on any free port if it is 0. Rejects with the system error. */
+  static open(port: number): Promise<PeerProxy> {
+    const proxy = new PeerProxy()
+    return new Promise((resolve, reject) => {
+      proxy.#server.once('error', reject)
+      proxy.#server.listen(port, '127.0.0.1', () => {
+        resolve(proxy)
+      })
+    })
+  }
+
+  get port(): number {
+    return (this.#server.address() as AddressInfo).port
+  }
+
+  /** Replaces the routes from stored to current addresses. */
+  route(routes: ReadonlyMap<string, string>): void {
+    this.#routes = routes
+  }
+
+  close(): void {
+    this.#server.close()
+    this.#server.closeAllConnections()
+    for (const socket of this.#tunnels) socket.destroy()
+    this.#agent.destroy()
+  }
+
+  /** Returns the current address for a stored member address; undefined for any other address. */
+  #targetOf(stored: string): { readonly host: string; readonly port: number } | undefined {
+    const target = this.#routes.get(stored)
+    return target === undefined ? undefined : parseHostPort(target, 0)
+  }
+
+  /** Tunnels an encrypted connection from etcd to a member. */
+  #tunnel(stored: string, near: Duplex, first: Buffer): void {
+    // This socket has no other error listener.
+    near.on('error', () => near.destroy())
+    const place = this.#targetOf(stored)
+    if (place === undefined) {
+      near.end('HTTP/1.1 502 Bad Gateway\r\n\r\n')
+      return
+    }
+    const far = net.connect({ ...place, noDelay: true })
+    for (const socket of [near, far]) {
+      this.#tunnels.add(socket)
+      socket.once('close', () => this.#tunnels.delete(socket))
+    }
+    far.setTimeout(dialTimeoutMs, () => far.destroy())
+    far.once('connect', () => {
+      far.setTimeout(0)
+      near.write('HTTP/1.1 200 Connection established\r\n\r\n')
+      far.write(first)
+      pipeline(near, far, near, () => undefined)
+    })
+    far.once('error', () => {
+      near.end('HTTP/1.1 502 Bad Gateway\r\n\r\n')
+    })
+    far.once('close', () => near.destroy())
+    near.once('close', () => far.destroy())
+  }
+
+  #forward(request: http.IncomingMessage, response: http.ServerResponse): void {
+    const url = URL.canParse(request.url ?? '') ? new URL(request.url ?? '') : undefined
+    const place = url === undefined ? undefined : this.#targetOf(`${url.hostname}:${url.port === '' ? '80' : url.port}`)
+    if (url === undefined || place === undefined) {
+      request.resume()
+      // Never respond with 403 or 410: etcd would conclude that its cluster has removed it.
+      response.writeHead(502).end('not a member of the cluster\n')
+      return
+    }
+    const { 'proxy-connection': _connection, 'proxy-authorization': _authorization, ...headers } = request.headers
+    const onward = http.request({
+      agent: this.#agent,
+      ...place,
+      method: request.method,
+      path: url.pathname + url.search,
+      headers,
+      setHost: false,
+    })
+    onward.setNoDelay(true)
+    const late = setTimeout(() => {
+      onward.destroy(new Error('connection timed out'))
+    }, dialTimeoutMs)
+    onward.once('socket', socket => {
+      if (socket.connecting)
+        socket.once('connect', () => {
+          clearTimeout(late)
+        })
+      else clearTimeout(late)
+    })
+    onward.once('close', () => {
+      clearTimeout(late)
+    })
+    onward.once('response', answer => {
+      response.writeHead(answer.statusCode ?? 502, answer.headers)
+      response.flushHeaders()
+      pipeline(answer, response, () => {
+        onward.destroy()
+      })
+    })
+    onward.once('error', () => {
+      if (response.headersSent) response.destroy()
+      else response.writeHead(502).end('the member cannot be reached\n')
+    })
+    response.once('close', () => {
+      if (!response.writableFinished) onward.destroy()
+    })
+    pipeline(request, onward, () => undefined)
+  }
+}

@@ -1,0 +1,61 @@
+import type { FoundEtcd } from '../etcd-processes.js'
+import type { ExitCause } from '../logs/exit-cause.js'
+import type { EtcdLine } from '../logs/log-line.js'
+import type { EtcdStart } from '../types.js'
+import type { ChildProcess } from './phases.js'
+
+/** Actions of the etcd child state machine. Each asynchronous action results in one event. */
+export type ChildAction =
+  /** Results in `opened` or `failed`. */
+  | { readonly do: 'open' }
+  /** Results in `adopted`, `not-adopted` or `failed`. */
+  | { readonly do: 'adopt'; readonly found: FoundEtcd }
+  /** Results in `announced`. */
+  | { readonly do: 'announce'; readonly found: FoundEtcd }
+  /** Results in `launched` and later `exited`, or in `failed`. */
+  | { readonly do: 'launch'; readonly start: EtcdStart }
+  /** For a process that is not our child. Results in `exited`. */
+  | { readonly do: 'await-exit'; readonly child: ChildProcess }
+  | { readonly do: 'signal'; readonly child: ChildProcess; readonly signal: 'SIGTERM' | 'SIGKILL' }
+  | ({ readonly do: 'ask'; readonly question: number } & Probe)
+  /** Results in `timer`. Replaces any running timer. */
+  | { readonly do: 'start-timer'; readonly ms: number }
+  | { readonly do: 'cancel-timer' }
+  /** Releases the directory lock, the log tail and the proxy for servers that have moved. */
+  | { readonly do: 'release' }
+  | { readonly do: 'count-restart' }
+  | { readonly do: 'report'; readonly report: Report }
+  /** Settles the pending `start` call. */
+  | { readonly do: 'answer-start'; readonly failure: StartFailure | undefined }
+  /** Resolves all pending `stop` calls. */
+  | { readonly do: 'answer-stop' }
+
+/** A probe of etcd. Only the result of the latest probe counts. */
+export type Probe =
+  /** Does it respond to peers or clients? Results in `checked` or `check-failed`. */
+  | { readonly about: 'rising'; readonly child: ChildProcess }
+  /** Is its directory in place, and does it serve clients? Results in `displaced` or `answered`. */
+  | { readonly about: 'serving' }
+  /** What are the cluster's members, and does it know this member's address? Results in `looked`. */
+  | { readonly about: 'members' }
+  /** Which members does its peer port list? Results in `peers-read`. */
+  | { readonly about: 'peers' }
+
+/** An event for the agent's log. */
+export type Report =
+  | { readonly what: 'replaced'; readonly pid: number }
+  | { readonly what: 'removed' }
+  | { readonly what: 'given-up'; readonly cause: ExitCause; readonly lines: readonly EtcdLine[] }
+  | {
+      readonly what: 'crashed'
+      readonly cause: ExitCause
+      readonly lines: readonly EtcdLine[]
+      readonly delayMs: number
+    }
+  | { readonly what: 'not-launched'; readonly error: unknown }
+
+/** Why the first start failed. */
+export type StartFailure =
+  | { readonly why: 'exited'; readonly cause: ExitCause }
+  | { readonly why: 'error'; readonly error: unknown }
+  | { readonly why: 'stopped' }

@@ -1,0 +1,18 @@
+import { displacedCause, explainExit, type ExitCause } from '../logs/exit-cause.js'
+import type { ExitDetails } from './events.js'
+import type { ChildState } from './phases.js'
+
+/**
+ * Returns why the process exited, and the state used to classify the next exit. etcd repairs writes cut off by a full
+ * disk once there is space, so it gets one more start before its data counts as damaged.
+ */
+export function causeOfExit<State extends ChildState>(
+  now: State,
+  { code, signal, lines, lacksRoom, isInPlace }: ExitDetails,
+): { readonly cause: ExitCause; readonly state: State } {
+  if (!isInPlace) return { cause: displacedCause, state: now }
+  return {
+    cause: explainExit(lines, code, signal, lacksRoom || now.diskLackedRoom),
+    state: { ...now, diskLackedRoom: lacksRoom },
+  }
+}

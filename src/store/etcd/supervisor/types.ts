@@ -1,0 +1,87 @@
+import type { PauseWrites, EtcdAdmin } from '../../index.js'
+import type { PeerSecurity } from './peers/peer-security.js'
+import type { EntryPosition } from './data/wal-records.js'
+
+/**
+ * How to start an etcd member: `found` bootstraps a cluster, `enter` joins one, and `again` restarts from its own data.
+ */
+export type EtcdStart =
+  | { readonly how: 'found' }
+  | { readonly how: 'enter'; readonly members: readonly { readonly name: string; readonly peerUrl: string }[] }
+  | { readonly how: 'again' }
+  /**
+   * Turns its data, including every log entry, into a single-member cluster. The last resort after the other members
+   * are lost.
+   */
+  | { readonly how: 'alone' }
+
+/** The state of the etcd child. `removed` means that its cluster removed it permanently. */
+export type EtcdState = 'stopped' | 'starting' | 'running' | 'restarting' | 'removed' | 'failed'
+
+/**
+ * Supervises a server's etcd process: starts, monitors and restarts it with backoff, adopts it if it is already
+ * running, and copies its log to the agent's.
+ */
+export interface EtcdProcess {
+  /** Whether the data directory holds a member's data already. */
+  readonly hasData: boolean
+  readonly state: EtcdState
+  /** Whether it has failed because its data is damaged. */
+  readonly isDamaged: boolean
+  /** The `unix:///...` URL that clients connect to. */
+  readonly endpoint: string
+  /** The advertised peer URL; `https` once peer traffic to it is encrypted. */
+  readonly peerUrl: string
+  readonly admin: EtcdAdmin
+  /**
+   * Resolves when the process is up, possibly still without a quorum. Rejects with ETCD_MISSING, ETCD_TOO_OLD or
+   * ETCD_FAILED, each with a hint.
+   */
+  start(start: EtcdStart): Promise<void>
+  /** The version of the etcd program, such as `3.5.16`. Rejects ETCD_MISSING, ETCD_TOO_OLD or ETCD_FAILED. */
+  programVersion(): Promise<string>
+  /** The minor version that the cluster runs at, such as `3.5`: the lowest of its members. Undefined if unknown. */
+  clusterVersion(): Promise<string | undefined>
+  /** Called with each new state. */
+  onState(run: (state: EtcdState) => void): void
+  stop(): Promise<void>
+  /**
+   * Records another member's current address: `name` is its node ID and `address` its Raft `ip:port`. Safe to call at
+   * any time. Has an effect only if the address differs from the stored one and there is no quorum to update it.
+   */
+  relocate(name: string, address: string): void
+  /** The current peer TLS settings, and those that the keyring calls for. */
+  readonly security: { readonly now: PeerSecurity; readonly wanted: PeerSecurity }
+  /**
+   * Changes the peer TLS settings. A new certificate applies to new connections. Any other change updates the cluster
+   * first and then restarts etcd, with writes paused. Resolves once the change has begun. Rejects, leaving the settings
+   * unchanged, if the cluster cannot be updated.
+   */
+  secure(next: PeerSecurity): Promise<void>
+  /** Registers the function that pauses the store's writes during a restart. */
+  takeBrake(brake: PauseWrites): void
+  /** Whether the etcd at the Raft address `ip:port` responds to peers. */
+  answersAt(address: string): Promise<boolean>
+  /**
+   * The last known members with their stored peer URLs, available before the start and without a quorum. Empty if this
+   * server was never a member.
+   */
+  readonly lastMembers: readonly KnownPeer[]
+  /** Returns the last Raft log entry on disk, committed or not; undefined if none can be read. */
+  lastEntry(): Promise<EntryPosition | undefined>
+  /**
+   * Moves the member's data aside, retaining one old copy, so that it can join a cluster as a new member. Call only
+   * while stopped.
+   */
+  discard(): void
+}
+
+/**
+ * A last known member of the cluster. `formerUrls` are its previous URLs, newest last, which a member that was down, or
+ * was stopped before replaying its log, may still use.
+ */
+export interface KnownPeer {
+  readonly name: string
+  readonly peerUrls: readonly string[]
+  readonly formerUrls?: readonly string[]
+}

@@ -1,0 +1,159 @@
+import type { MusterError } from '../lib/errors.js'
+import { leaseLost } from './errors.js'
+import { isWithin } from './key-order.js'
+import { compareText } from '../lib/text/text-order.js'
+import { revision as asRevision } from './store.js'
+import type { Change, Committed, Condition, LeaseId, Revision, Transaction, Write } from './store.js'
+import { transactionError } from './validate-transaction.js'
+
+/** The key metadata needed to evaluate a transaction. */
+export interface KeyState {
+  readonly created: Revision
+  readonly modified: Revision
+  readonly lease: LeaseId | undefined
+}
+
+export interface StateBeforeBatch {
+  readonly revision: Revision
+  readonly key: (key: string) => KeyState | undefined
+  /** Returns the existing keys in [from, to), in order. An empty `to` is unbounded. */
+  readonly keysBetween: (from: string, to: string) => Iterable<string>
+  readonly leaseLives: (lease: LeaseId) => boolean
+  readonly keysOfLease: (lease: LeaseId) => Iterable<string>
+}
+
+/** A transaction, or the end of a lease, which deletes the keys attached to it at that point. */
+export type Request =
+  | { readonly kind: 'transaction'; readonly transaction: Transaction }
+  | { readonly kind: 'end-lease'; readonly lease: LeaseId }
+
+/** A key's state and value after the last write of a batch; undefined if it was deleted. */
+export type FinalState = { readonly state: KeyState; readonly value: Uint8Array } | undefined
+
+/** The outcome of each request in order, and their combined effect. */
+export interface BatchResult {
+  readonly revision: Revision
+  readonly outcomes: readonly (Committed | MusterError)[]
+  /** All changes in order. A key may appear more than once. */
+  readonly changes: readonly Change[]
+  /** What to persist: one entry per changed key. */
+  readonly finals: ReadonlyMap<string, FinalState>
+  readonly endedLeases: ReadonlySet<LeaseId>
+}
+
+/**
+ * Evaluates requests in order, each seeing the effects of the previous ones. As in etcd, every request with an
+ * effective write gets its own revision. A request that is invalid or fails its conditions has no effect, including on
+ * the other requests.
+ */
+export function evaluateBatch(requests: readonly Request[], standing: StateBeforeBatch): BatchResult {
+  const group = new BatchEvaluator(standing)
+  const outcomes = requests.map(request =>
+    request.kind === 'transaction' ? group.transaction(request.transaction) : group.endLease(request.lease),
+  )
+  return {
+    revision: group.revision,
+    outcomes,
+    changes: group.changes,
+    finals: group.finals,
+    endedLeases: group.endedLeases,
+  }
+}
+
+class BatchEvaluator {
+  readonly changes: Change[] = []
+  readonly finals = new Map<string, FinalState>()
+  readonly endedLeases = new Set<LeaseId>()
+  revision: Revision
+  readonly #before: StateBeforeBatch
+
+  constructor(standing: StateBeforeBatch) {
+    this.#before = standing
+    this.revision = standing.revision
+  }
+
+  transaction(transaction: Transaction): Committed | MusterError {
+    const fault = this.#validate(transaction)
+    if (fault !== undefined) return fault
+    const ok = transaction.when.every(condition => this.#holds(condition))
+    if (ok) this.#apply(transaction.then)
+    return { ok, revision: this.revision }
+  }
+
+  endLease(lease: LeaseId): Committed {
+    const candidates = new Set([...this.#before.keysOfLease(lease), ...this.finals.keys()])
+    const attached = [...candidates].filter(key => this.#state(key)?.lease === lease)
+    this.endedLeases.add(lease)
+    this.#apply(attached.map(key => ({ kind: 'delete', key })))
+    return { ok: true, revision: this.revision }
+  }
+
+  #state(key: string): KeyState | undefined {
+    return this.finals.has(key) ? this.finals.get(key)?.state : this.#before.key(key)
+  }
+
+  /** Returns the keys in a range, in order, including earlier changes in this batch. */
+  #keysBetween(from: string, to: string): string[] {
+    const keys: string[] = []
+    for (const key of this.#before.keysBetween(from, to)) if (!this.finals.has(key)) keys.push(key)
+    let added = false
+    for (const [key, final] of this.finals) {
+      if (final === undefined || !isWithin(key, from, to)) continue
+      keys.push(key)
+      added = true
+    }
+    return added ? keys.sort(compareText) : keys
+  }
+
+  #holds(condition: Condition): boolean {
+    switch (condition.test) {
+      case 'absent':
+        return this.#state(condition.key) === undefined
+      case 'present':
+        return this.#state(condition.key) !== undefined
+      case 'unmodified':
+        return this.#state(condition.key)?.modified === condition.modified
+      case 'quiet':
+        return this.#keysBetween(condition.from, condition.to).every(
+          key => (this.#state(key)?.modified ?? 0) <= condition.since,
+        )
+    }
+  }
+
+  /** A transaction never writes a key twice, so its writes are independent. */
+  #apply(writes: readonly Write[]): void {
+    const revision = asRevision(this.revision + 1)
+    const before = this.changes.length
+    for (const write of writes) {
+      if (write.kind === 'put') this.#put(write, revision)
+      else if (write.kind === 'delete') this.#delete(write.key, revision)
+      else for (const key of this.#keysBetween(write.from, write.to)) this.#delete(key, revision)
+    }
+    if (this.changes.length > before) this.revision = revision
+  }
+
+  #put({ key, value, lease }: Extract<Write, { readonly kind: 'put' }>, modified: Revision): void {
+    const created = this.#state(key)?.created ?? modified
+    this.finals.set(key, { state: { created, modified, lease }, value })
+    this.changes.push({ kind: 'put', entry: { key, value, created, modified } })
+  }
+
+  #delete(key: string, revision: Revision): void {
+    if (this.#state(key) === undefined) return
+    this.finals.set(key, undefined)
+    this.changes.push({ kind: 'delete', key, revision })
+  }
+
+  #validate(transaction: Transaction): MusterError | undefined {
+    for (const write of transaction.then) {
+      if (write.kind === 'put' && write.lease !== undefined && !this.#leaseLives(write.lease)) {
+        return transactionError(transaction) ?? leaseLost(write.lease)
+      }
+    }
+    return transactionError(transaction)
+  }
+
+  #leaseLives(lease: LeaseId): boolean {
+    return !this.endedLeases.has(lease) && this.#before.leaseLives(lease)
+  }
+}

@@ -1,0 +1,41 @@
+import { fstatSync, readFileSync, readdirSync, statSync } from 'node:fs'
+import { dataFile, lockFile } from './file.js'
+
+/** O_CLOEXEC, in octal as `/proc/self/fdinfo` shows it. */
+const closeOnExec = 0o2000000
+
+/**
+ * Returns the LMDB file descriptors that a child process would inherit. LMDB opens the data file without O_CLOEXEC. If
+ * the OS does not expose descriptor flags, returns all of LMDB's descriptors.
+ */
+export function inheritableDescriptors(directory: string): readonly number[] {
+  const files = [dataFile(directory), lockFile(directory)].map(file => statSync(file, { throwIfNoEntry: false }))
+  return openDescriptors().filter(descriptor => {
+    const open = statOf(descriptor)
+    return (
+      open !== undefined
+      && files.some(file => file?.ino === open.ino && file.dev === open.dev)
+      && !hasCloseOnExec(descriptor)
+    )
+  })
+}
+
+const openDescriptors = (): readonly number[] => readdirSync('/dev/fd').map(Number)
+
+/** A listed descriptor may already be closed, as the one used for the listing always is. */
+function statOf(descriptor: number) {
+  try {
+    return fstatSync(descriptor)
+  } catch {
+    return undefined
+  }
+}
+
+function hasCloseOnExec(descriptor: number): boolean {
+  try {
+    const flags = /^flags:\s*([0-7]+)$/m.exec(readFileSync(`/proc/self/fdinfo/${descriptor}`, 'latin1'))?.[1]
+    return flags !== undefined && (parseInt(flags, 8) & closeOnExec) !== 0
+  } catch {
+    return false
+  }
+}

@@ -1,0 +1,214 @@
+import { ABORT, IF_EXISTS } from 'lmdb'
+import type { Clock, Timer } from '../../lib/async/clock.js'
+import type { MusterError } from '../../lib/errors.js'
+import type { Duration } from '../../lib/time/duration.js'
+import type { FinalState } from '../evaluate-batch.js'
+import type { Engine } from '../embedded.js'
+import { compareText } from '../../lib/text/text-order.js'
+import { causeOfRejection, displaced, displacedCode, isIoError, writeFailed } from './errors.js'
+import { displacement, probeFileGrowth, type FileIdentity } from './file.js'
+import { claimKey, damagedRecord, ownerKey, type Database } from './format.js'
+import {
+  decodeRecord,
+  encodeRecord,
+  encodeRevision,
+  entryKey,
+  entryRange,
+  recordModified,
+  revisionKey,
+} from './record.js'
+import { locked, parseOwner, release } from './owner.js'
+import type { Owner } from './owner.js'
+import type { Entry, LeaseId, Revision } from '../store.js'
+
+/**
+ * How often to check that the data file is still in place, in milliseconds. Writes check too, but there may be none.
+ */
+const fileCheckIntervalMs = 5_000
+
+export interface LmdbEngineDeps {
+  readonly database: Database
+  readonly directory: string
+  /** Identifies the open data file. */
+  readonly identity: FileIdentity
+  /** This process, as recorded in the database. */
+  readonly owner: Owner
+  /** Called after the files are closed. */
+  readonly closed: () => void
+  /** Called when writes start failing, and with undefined when they succeed again. */
+  readonly report: (fault: MusterError | undefined) => void
+  readonly clock: Clock
+}
+
+/** The LMDB storage backend of the durable store. */
+export const lmdbEngine = (parts: LmdbEngineDeps): Engine => new LmdbEngine(parts)
+
+class LmdbEngine implements Engine {
+  readonly name = 'lmdb'
+  readonly #deps: LmdbEngineDeps
+  /** Every write is conditional on this key's existence. */
+  readonly #claim: Buffer
+  /** A permanent failure that blocks all further writes. */
+  #failure: MusterError | undefined
+  /** The last reported error. */
+  #reported: MusterError | undefined
+  /** Whether the last write failed. */
+  #isFailing = false
+  #timer: Timer | undefined
+
+  constructor(parts: LmdbEngineDeps) {
+    this.#deps = parts
+    this.#claim = claimKey(parts.owner.token)
+    this.#scheduleCheck()
+  }
+
+  fault(): MusterError | undefined {
+    if (this.#failure !== undefined) return this.#failure
+    const { directory, identity } = this.#deps
+    const what = displacement(identity)
+    return what === undefined ? undefined : displaced(directory, what)
+  }
+
+  entries(modifiedAfter: number): Entry[] {
+    const { database, directory } = this.#deps
+    const entries: Entry[] = []
+    let unordered = false
+    for (const { key: databaseKey, value: bytes } of database.getRange(entryRange)) {
+      if (recordModified(bytes) <= modifiedAfter) continue
+      const record = decodeRecord(databaseKey, bytes)
+      if (record === undefined) throw damagedRecord(directory, databaseKey)
+      const {
+        key,
+        value,
+        state: { created, modified },
+      } = record
+      entries.push({ key, value, created, modified })
+      unordered ||= databaseKey[0] !== orderedPrefix
+    }
+    return unordered ? entries.sort((a, b) => compareText(a.key, b.key)) : entries
+  }
+
+  async write(
+    finals: ReadonlyMap<string, FinalState>,
+    revision: Revision,
+    ttlOf: (lease: LeaseId) => Duration | undefined,
+  ): Promise<void> {
+    // Writes to a displaced file would be lost, so reject them until it is back.
+    const fault = this.fault()
+    if (fault !== undefined) throw this.#reportFailure(fault)
+    const { database } = this.#deps
+    const writes: { readonly databaseKey: Buffer; readonly record: Buffer | undefined }[] = []
+    for (const [key, final] of finals) {
+      const databaseKey = entryKey(key)
+      const record = final && encodeRecord(databaseKey, key, final.state, leaseTtl(final, ttlOf), final.value)
+      writes.push({ databaseKey, record })
+    }
+    let isOwned: boolean
+    try {
+      // A batch is one LMDB transaction. The callback must not throw, or the preceding writes would be committed.
+      const written = database.ifVersion(this.#claim, IF_EXISTS, () => {
+        for (const { databaseKey, record } of writes) {
+          if (record === undefined) void database.remove(databaseKey)
+          else void database.put(databaseKey, record)
+        }
+        void database.put(revisionKey, encodeRevision(revision))
+      })
+      startBatchNow(database)
+      isOwned = await written
+    } catch (rejection) {
+      throw this.#reportFailure(
+        this.#failed(
+          await causeOfRejection(rejection),
+          writes.reduce((sum, { record }) => sum + (record?.length ?? 0), 0),
+        ),
+      )
+    }
+    if (!isOwned) throw this.#reportFailure(this.#ownershipLost())
+    this.#isFailing = false
+  }
+
+  async close(): Promise<void> {
+    const { database, owner, closed } = this.#deps
+    this.#timer?.cancel()
+    try {
+      database.transactionSync(() => {
+        if (database.removeSync(this.#claim)) database.removeSync(ownerKey)
+      })
+    } catch {
+      // Ignore a full disk: the record then names a dead process, which counts as unlocked.
+    }
+    await database.close()
+    closed()
+    release(owner)
+  }
+
+  /** Returns the error for a failed write of about `bytes` bytes, and records whether the failure is permanent. */
+  #failed(cause: unknown, bytes: number): MusterError {
+    const { database, directory } = this.#deps
+    const error = writeFailed(
+      directory,
+      isIoError(cause) ? (probeFileGrowth(directory, 2 * bytes + probeBytes) ?? cause) : cause,
+    )
+    try {
+      // LMDB rejects all transactions after a failed write of its meta pages.
+      database.transactionSync(() => ABORT)
+    } catch {
+      this.#failure = error
+    }
+    return error
+  }
+
+  /**
+   * A process in another container may have taken over a shared directory, since neither can see the other's PID. Two
+   * writers would destroy each other's revisions, so the first one stops.
+   */
+  #ownershipLost(): MusterError {
+    const { database, directory, owner } = this.#deps
+    this.#failure = locked(directory, parseOwner(database.get(ownerKey)?.toString() ?? '') ?? owner)
+    return this.#failure
+  }
+
+  /** Reports an error unless it repeats the last one. */
+  #reportFailure(fault: MusterError): MusterError {
+    if (fault.message !== this.#reported?.message) this.#deps.report(fault)
+    this.#reported = fault
+    this.#isFailing = true
+    return fault
+  }
+
+  /**
+   * Recovery is reported here rather than on the first successful write, since writes may alternately succeed and fail
+   * on a nearly full disk.
+   */
+  #scheduleCheck(): void {
+    this.#timer = this.#deps.clock.after(fileCheckIntervalMs, () => {
+      const fault = this.fault()
+      if (fault !== undefined) this.#reportFailure(fault)
+      else if (this.#reported !== undefined && (!this.#isFailing || this.#reported.code === displacedCode)) {
+        this.#reported = undefined
+        this.#deps.report(undefined)
+      }
+      this.#scheduleCheck()
+    })
+  }
+}
+
+/**
+ * lmdb hands a batch to its writer thread on the next event loop turn, unless another batch follows. Queue an empty one
+ * so that the disk is not idle while the previous batch's callers are resolved.
+ */
+function startBatchNow(database: Database): void {
+  // The batch is empty. If it fails with the previous one, that batch's writer reports the error.
+  database.batch(() => undefined).catch(causeOfRejection)
+}
+
+/** Extra space that a transaction may need for tree pages, beyond its records. */
+const probeBytes = 1024 * 1024
+
+/** First byte of the database keys that already sort in key order. */
+const orderedPrefix = entryRange.start[0]
+
+const leaseTtl = (
+  final: NonNullable<FinalState>,
+  ttlOf: (lease: LeaseId) => Duration | undefined,
+): Duration | undefined => (final.state.lease === undefined ? undefined : ttlOf(final.state.lease))

@@ -1,0 +1,75 @@
+import { MusterError, errorMessage } from '../../lib/errors.js'
+
+/** Out-of-space codes, as numbers from LMDB and names from Node: ENOSPC, EDQUOT, EFBIG, MDB_MAP_FULL, MDB_TXN_FULL. */
+const fullCodes = new Set<unknown>([28, 122, 27, -30792, -30788, 'ENOSPC', 'EDQUOT', 'EFBIG'])
+
+/** LMDB codes for a foreign or corrupt file: MDB_CORRUPTED, MDB_PAGE_NOTFOUND, MDB_INVALID, MDB_VERSION_MISMATCH. */
+const brokenCodes = new Set<unknown>([-30796, -30797, -30793, -30794])
+
+const codeOf = (thrown: unknown): unknown =>
+  typeof thrown === 'object' && thrown !== null && 'code' in thrown ? thrown.code : undefined
+
+/** Whether the error is EIO, which LMDB also returns for a partial write. */
+export const isIoError = (thrown: unknown): boolean => codeOf(thrown) === 5
+
+/**
+ * Returns the cause of a rejected LMDB write. The package rejects with a generic message and puts the cause in a
+ * separate promise, which must always be awaited to avoid an unhandled rejection.
+ */
+export async function causeOfRejection(rejection: unknown): Promise<unknown> {
+  if (typeof rejection !== 'object' || rejection === null || !('commitError' in rejection)) return rejection
+  try {
+    await rejection.commitError
+    return rejection
+  } catch (cause) {
+    return cause
+  }
+}
+
+/** Converts a write error to STORE_FULL (later writes may succeed) or STORE_FAILED. */
+export function writeFailed(directory: string, cause: unknown): MusterError {
+  if (fullCodes.has(codeOf(cause))) {
+    return new MusterError('STORE_FULL', `no room to write to the store in ${directory}: ${errorMessage(cause)}`, {
+      status: 503,
+      cause,
+      hint: `free space on the disk of ${directory}; no data was lost, and writes resume automatically`,
+    })
+  }
+  return new MusterError('STORE_FAILED', `writing to the store in ${directory} failed: ${errorMessage(cause)}`, {
+    status: 503,
+    cause,
+    hint: 'check the disk and the kernel log; acknowledged writes are safe',
+  })
+}
+
+/** Converts an error from opening the store. */
+export function openFailed(directory: string, cause: unknown): MusterError {
+  if (cause instanceof MusterError) return cause
+  const code = codeOf(cause)
+  if (fullCodes.has(code)) return writeFailed(directory, cause)
+  if (brokenCodes.has(code)) return corrupt(directory, errorMessage(cause), cause)
+  return new MusterError('STORE_FAILED', `cannot open the store in ${directory}: ${errorMessage(cause)}`, {
+    cause,
+    hint: `${directory} must be a directory that the agent's user can write to`,
+  })
+}
+
+/** The store's files exist but are corrupt. */
+export const corrupt = (directory: string, what: string, cause?: unknown, more = ''): MusterError =>
+  new MusterError('STORE_FAILED', `the store in ${directory} is damaged: ${what}`, {
+    cause,
+    hint: `replace ${directory} with a backup; or move it away, start the agent with an empty store, and restore the latest snapshot with "muster snapshot restore FILE"${more}`,
+  })
+
+/** The open files are not the ones in the store's directory, so writes would be lost on the next start. */
+export const displacedCode = 'STORE_DISPLACED'
+export const displaced = (directory: string, what: string): MusterError =>
+  new MusterError(displacedCode, `the store in ${directory} is rejecting writes: ${what}, so writes would be lost`, {
+    hint: `put the directory back, or restart the agent to continue with the current contents of ${directory}`,
+  })
+
+/** Another program or a newer version wrote the database. */
+export const unknownFormat = (directory: string, found: string, wanted: string): MusterError =>
+  new MusterError('STORE_FORMAT', `the store in ${directory} has format ${found}, this version reads ${wanted}`, {
+    hint: 'run the version of muster that wrote it, or use another data-dir',
+  })

@@ -1,0 +1,147 @@
+import {
+  closeSync,
+  existsSync,
+  fstatSync,
+  ftruncateSync,
+  linkSync,
+  openSync,
+  readdirSync,
+  renameSync,
+  rmSync,
+  statSync,
+  truncateSync,
+  writeFileSync,
+  writeSync,
+} from 'node:fs'
+import { join } from 'node:path'
+import { flushFolderSync, removeTemporaries } from '../../lib/fs/durable-files.js'
+import { errorCode, errorMessage } from '../../lib/errors.js'
+import { kindOf } from '../../lib/fs/small-files.js'
+
+/** Fixed instead of the system's, so that files and key limits are the same everywhere. */
+export const pageSize = 4096
+
+export const dataFile = (directory: string): string => join(directory, 'data.mdb')
+
+/** LMDB's lock file, which coordinates processes. */
+export const lockFile = (directory: string): string => join(directory, 'lock.mdb')
+
+/**
+ * Checks a store's files before opening them. Returns undefined if they are regular files and the data file is not
+ * empty, or if neither exists. A new data file appears atomically (see {@link placeDataFile}), so an empty one was
+ * truncated.
+ */
+export function storeFilesError(directory: string): string | undefined {
+  const data = statSync(dataFile(directory), { throwIfNoEntry: false })
+  const lock = statSync(lockFile(directory), { throwIfNoEntry: false })
+  for (const [name, file] of [
+    ['data.mdb', data],
+    ['lock.mdb', lock],
+  ] as const) {
+    if (file !== undefined && !file.isFile()) return `${name} is ${kindOf(file)} and not a file`
+  }
+  if (data === undefined)
+    return lock === undefined ? undefined : 'data.mdb is missing, and lock.mdb shows that it existed'
+  return data.size === 0 ? 'data.mdb is empty (0 bytes)' : undefined
+}
+
+export const hasDataFile = (directory: string): boolean => existsSync(dataFile(directory))
+
+/** Suffix of the temporary directories in which a new store is created. */
+export const unfinishedSuffix = '.new.tmp'
+
+/** Removes the temporary files of a killed process from a store's directory. The caller must hold its lock. */
+export function removeUnfinished(directory: string): void {
+  removeTemporaries(directory)
+  for (const name of readdirSync(directory)) {
+    if (name.endsWith(unfinishedSuffix)) rmSync(join(directory, name), { recursive: true, force: true })
+  }
+}
+
+/** Moves a new store's data file into place, unless another process created one first. */
+export function placeDataFile(from: string, directory: string): void {
+  try {
+    linkSync(dataFile(from), dataFile(directory))
+  } catch (error) {
+    if (errorCode(error) === 'EEXIST') return
+    // Not every file system supports hard links.
+    renameSync(dataFile(from), dataFile(directory))
+  }
+  flushFolderSync(directory)
+}
+
+/** Identifies the opened data file, to detect that it was replaced. */
+export interface FileIdentity {
+  readonly path: string
+  readonly dev: number
+  readonly ino: number
+}
+
+export function dataFileIdentity(directory: string): FileIdentity {
+  const path = dataFile(directory)
+  const { dev, ino } = statSync(path)
+  return { path, dev, ino }
+}
+
+/** Returns why the open data file is not the one in the directory, or undefined if it is. */
+export function displacement({ path, dev, ino }: FileIdentity): string | undefined {
+  try {
+    const now = statSync(path, { throwIfNoEntry: false })
+    if (now === undefined) return 'its data.mdb was removed or moved away'
+    return now.dev === dev && now.ino === ino ? undefined : 'its data.mdb was replaced by another file'
+  } catch (error) {
+    return `its data.mdb cannot be reached (${errorMessage(error)})`
+  }
+}
+
+/** LMDB's lock file is 8 KiB with the default number of readers; the rest covers file system overhead. */
+const lockFileBytes = 64 * 1024
+
+/**
+ * LMDB extends its lock file and writes to it through a memory map, which kills the process on a full disk. Checks for
+ * space first if the file does not exist yet.
+ * @throws the system error if there is no space
+ */
+export function assertSpaceForLockFile(directory: string): void {
+  if (existsSync(lockFile(directory))) return
+  const probe = join(directory, 'room.tmp')
+  try {
+    writeFileSync(probe, Buffer.alloc(lockFileBytes), { mode: 0o600, flush: true })
+  } finally {
+    rmSync(probe, { force: true })
+  }
+}
+
+/**
+ * Reading a mapped page past the end of the file kills the process silently. Pads a truncated file with zeros to the
+ * length that its latest transaction expects, so that LMDB reports corruption instead.
+ */
+export function coverPages(directory: string, lastPage: number): void {
+  const wanted = (lastPage + 1) * pageSize
+  if (statSync(dataFile(directory)).size < wanted) truncateSync(dataFile(directory), wanted)
+}
+
+/**
+ * Returns the error that prevents the data file from growing by `bytes`, or undefined. LMDB reports a partial write,
+ * the first symptom of a full disk, as a generic I/O error; a trial append tells them apart. The appended bytes lie
+ * beyond the pages in use and are truncated again. No transaction may be in progress.
+ */
+export function probeFileGrowth(directory: string, bytes: number): unknown {
+  let file: number
+  try {
+    file = openSync(dataFile(directory), 'r+')
+  } catch {
+    return undefined
+  }
+  const { size } = fstatSync(file)
+  const block = Buffer.alloc(64 * 1024)
+  try {
+    for (let at = size; at < size + bytes;) at += writeSync(file, block, 0, block.length, at)
+    return undefined
+  } catch (error) {
+    return error
+  } finally {
+    ftruncateSync(file, size)
+    closeSync(file)
+  }
+}

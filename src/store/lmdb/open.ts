@@ -1,0 +1,202 @@
+import { randomUUID } from 'node:crypto'
+import { existsSync, mkdirSync, rmSync } from 'node:fs'
+import { join } from 'node:path'
+import { open } from 'lmdb'
+import { migrateFormat1 } from '../../compat/lmdb-format-1.js'
+import { systemClock } from '../../lib/async/clock.js'
+import type { Duration } from '../../lib/time/duration.js'
+import type { MusterError } from '../../lib/errors.js'
+import { ensureFolder } from '../../lib/fs/folder.js'
+import { hideFromChildren } from '../../lib/process/spawn.js'
+import { EmbeddedStore } from '../embedded.js'
+import type { EmbeddedOptions, StoredKey, OpenedEngine } from '../embedded.js'
+import { inheritableDescriptors } from './descriptors.js'
+import { lmdbEngine } from './engine.js'
+import { corrupt, openFailed } from './errors.js'
+import {
+  assertSpaceForLockFile,
+  coverPages,
+  dataFileIdentity,
+  storeFilesError,
+  hasDataFile,
+  pageSize,
+  placeDataFile,
+  removeUnfinished,
+  unfinishedSuffix,
+} from './file.js'
+import {
+  damagedRecord,
+  dropFile,
+  hasPreviousFormat,
+  initializeStore,
+  ownerKey,
+  putOwner,
+  recordName,
+  revisionOf,
+  type Database,
+} from './format.js'
+import { decodeRecord, entryRange } from './record.js'
+import { findDamage, markClosed } from './scan.js'
+import { becomeOwner, isHeld, locked, parseOwner, release, systemProcesses } from './owner.js'
+import type { Owner } from './owner.js'
+import type { LeaseId, Store } from '../store.js'
+
+/** Initial map size. It reserves only address space; the map grows automatically, and this makes growth rare. */
+const defaultMapSize = 256 * 1024 * 1024
+
+export interface LmdbOptions extends EmbeddedOptions {
+  /** Holds `data.mdb` and `lock.mdb`. Created if missing. */
+  readonly directory: string
+  /** Initial address space in bytes; grows as needed. */
+  readonly mapSize?: number
+  /** Called when writes start failing, and with undefined when they succeed again. */
+  readonly report?: (fault: MusterError | undefined) => void
+  /** Called with the printable keys of the damaged records dropped because of the `drop-damaged` file. */
+  readonly dropped?: (keys: readonly string[]) => void
+}
+
+/**
+ * Opens a durable store in a local directory, for one agent at a time. Concurrent commits share one LMDB transaction
+ * and are acknowledged after it is flushed to disk. The store takes ownership of committed values; the caller must not
+ * modify them.
+ * @throws MusterError STORE_LOCKED with the process that has the directory open, STORE_FORMAT if another program or a
+ * newer version wrote it, STORE_FULL, or STORE_FAILED if it is damaged or cannot be opened
+ */
+export async function openLmdbStore(options: LmdbOptions): Promise<Store> {
+  const { directory } = options
+  let database: Database | undefined
+  let owner: Owner | undefined
+  let restoreInheritance: (() => void) | undefined
+  try {
+    ensureFolder(directory, 0o700)
+    await prepareFiles(directory)
+    database = openDatabase(directory, options.mapSize ?? defaultMapSize)
+    restoreInheritance = hideFromChildren(inheritableDescriptors(directory))
+    const taken = takeOwnership(database, directory)
+    owner = taken.owner
+    removeUnfinished(directory)
+    if (taken.former) migrateFormat1(database, directory)
+    return new EmbeddedStore(readAll(database, options, owner, restoreInheritance), options)
+  } catch (thrown) {
+    if (owner !== undefined) release(owner)
+    await database?.close()
+    restoreInheritance?.()
+    throw openFailed(directory, thrown)
+  }
+}
+
+/** Creates the store if there is none. @throws MusterError STORE_FAILED if its files are damaged */
+async function prepareFiles(directory: string): Promise<void> {
+  const fault = storeFilesError(directory)
+  if (fault !== undefined) throw corrupt(directory, fault)
+  assertSpaceForLockFile(directory)
+  if (!hasDataFile(directory)) return create(directory)
+  const damage = await findDamage(directory)
+  if (damage !== undefined) throw corrupt(directory, damage)
+}
+
+/** Creates the data file atomically, so an empty one always indicates data loss rather than an interrupted start. */
+async function create(directory: string): Promise<void> {
+  const unfinished = join(directory, `${randomUUID()}${unfinishedSuffix}`)
+  try {
+    mkdirSync(unfinished, { mode: 0o700 })
+    const database = openDatabase(unfinished, 1024 * 1024)
+    database.transactionSync(() => {
+      initializeStore(database)
+    })
+    await database.close()
+    placeDataFile(unfinished, directory)
+  } finally {
+    rmSync(unfinished, { recursive: true, force: true })
+  }
+}
+
+function openDatabase(directory: string, mapSize: number): Database {
+  const database: Database = open({
+    path: directory,
+    // Without this, lmdb treats a directory with a dot in its name as a file.
+    noSubdir: false,
+    encoding: 'binary',
+    keyEncoding: 'binary',
+    mapSize,
+    pageSize,
+    // Makes a commit durable when it is acknowledged, and makes a failed flush fail the commit.
+    overlappingSync: false,
+    // The store already batches writes. lmdb's own batching leaves an unhandleable rejection when a write fails.
+    eventTurnBatching: false,
+    // Write even the smallest batch immediately. The package documents this option, but its types omit it.
+    ...{ txnStartThreshold: 1 },
+  })
+  coverPages(directory, (database.getStats() as { lastPageNumber: number }).lastPageNumber)
+  return database
+}
+
+/**
+ * Takes ownership of the directory in a write transaction, which LMDB grants to one process at a time. Replaces an
+ * owner that is dead or was an earlier process with the same PID. Also returns whether the records have the previous
+ * format.
+ */
+function takeOwnership(database: Database, directory: string): { readonly owner: Owner; readonly former: boolean } {
+  const owner = becomeOwner(systemProcesses)
+  let former = false
+  try {
+    database.transactionSync(() => {
+      former = hasPreviousFormat(database, directory)
+      const holder = parseOwner(database.get(ownerKey)?.toString() ?? '')
+      if (holder !== undefined && isHeld(holder, systemProcesses)) throw locked(directory, holder)
+      putOwner(database, owner)
+    })
+  } catch (thrown) {
+    release(owner)
+    throw thrown
+  }
+  return { owner, former }
+}
+
+function readAll(database: Database, options: LmdbOptions, owner: Owner, closed: () => void): OpenedEngine {
+  const { directory, report = () => undefined, clock = systemClock } = options
+  const present = revisionOf(database, directory)
+  const keys: StoredKey[] = []
+  const leases = new Map<LeaseId, Duration>()
+  const damaged: Buffer[] = []
+  for (const { key: databaseKey, value } of database.getRange(entryRange)) {
+    const record = decodeRecord(databaseKey, value)
+    if (record === undefined || record.state.modified > present) {
+      damaged.push(Buffer.from(databaseKey))
+      continue
+    }
+    const { key, state, ttl } = record
+    keys.push({ key, state })
+    if (state.lease !== undefined && ttl !== undefined) leases.set(state.lease, ttl)
+  }
+  dropDamaged(database, options, damaged)
+  const engine = lmdbEngine({
+    database,
+    directory,
+    identity: dataFileIdentity(directory),
+    owner,
+    closed: () => {
+      closed()
+      markClosed(directory)
+    },
+    report,
+    clock,
+  })
+  return { engine, revision: present, keys, leases }
+}
+
+/**
+ * @throws MusterError STORE_FAILED for damaged records, unless the operator created the one-time `drop-damaged` file
+ */
+function dropDamaged(database: Database, { directory, dropped }: LmdbOptions, damaged: readonly Buffer[]): void {
+  const [first] = damaged
+  if (!existsSync(dropFile(directory))) {
+    if (first !== undefined) throw damagedRecord(directory, first)
+    return
+  }
+  database.transactionSync(() => {
+    for (const key of damaged) void database.remove(key)
+  })
+  rmSync(dropFile(directory))
+  dropped?.(damaged.map(recordName))
+}

@@ -1,0 +1,101 @@
+import { randomUUID } from 'node:crypto'
+import { MusterError } from '../../lib/errors.js'
+import { tryReadFile } from '../../lib/fs/try-read-file.js'
+
+/**
+ * The process that holds a data directory. `boot` and `started` distinguish it from a later process with the same PID;
+ * they are absent if the OS does not provide them.
+ */
+export interface Owner {
+  readonly pid: number
+  /** Unique to each open of a directory. */
+  readonly token: string
+  readonly boot?: string
+  readonly started?: string
+}
+
+/** Process liveness checks; replaced in tests. */
+export interface ProcessTable {
+  readonly pid: number
+  readonly boot: () => string | undefined
+  /** A live process's start time in ticks since boot; undefined if the OS does not provide it. */
+  readonly started: (pid: number) => string | undefined
+  readonly lives: (pid: number) => boolean
+}
+
+/** Uses /proc if available, otherwise signal 0. */
+export const systemProcesses: ProcessTable = {
+  pid: process.pid,
+  boot: () => tryReadFile('/proc/sys/kernel/random/boot_id')?.trim(),
+  started: pid => processStat(pid)?.started,
+  lives: pid => {
+    const stat = processStat(pid)
+    if (stat !== undefined) return stat.state !== 'Z' && stat.state !== 'X'
+    try {
+      process.kill(pid, 0)
+      return true
+    } catch (thrown) {
+      return thrown instanceof Error && 'code' in thrown && thrown.code === 'EPERM'
+    }
+  },
+}
+
+/**
+ * Tokens of the directories that this process has open. A record with our PID but another token is from an earlier
+ * process.
+ */
+const heldHere = new Set<string>()
+
+/** Creates an owner record for this process, valid until {@link release}. */
+export function becomeOwner(processes: ProcessTable): Owner {
+  const token = randomUUID()
+  heldHere.add(token)
+  const boot = processes.boot()
+  const started = processes.started(processes.pid)
+  return { pid: processes.pid, token, ...(boot !== undefined && { boot }), ...(started !== undefined && { started }) }
+}
+
+export function release(owner: Owner): void {
+  heldHere.delete(owner.token)
+}
+
+/** Whether the process that wrote an owner record is still running. */
+export function isHeld(owner: Owner, processes: ProcessTable): boolean {
+  if (heldHere.has(owner.token)) return true
+  if (owner.pid === processes.pid) return false
+  const boot = processes.boot()
+  if (boot !== undefined && owner.boot !== undefined && boot !== owner.boot) return false
+  if (!processes.lives(owner.pid)) return false
+  const started = processes.started(owner.pid)
+  return started === undefined || owner.started === undefined || started === owner.started
+}
+
+/** Returns undefined for an invalid record. */
+export function parseOwner(text: string): Owner | undefined {
+  try {
+    const read: unknown = JSON.parse(text)
+    if (typeof read !== 'object' || read === null || !('pid' in read) || !('token' in read)) return undefined
+    const { pid, token } = read
+    if (typeof pid !== 'number' || typeof token !== 'string') return undefined
+    const boot = 'boot' in read && typeof read.boot === 'string' ? { boot: read.boot } : {}
+    const started = 'started' in read && typeof read.started === 'string' ? { started: read.started } : {}
+    return { pid, token, ...boot, ...started }
+  } catch {
+    return undefined
+  }
+}
+
+/** Another agent is using the directory. */
+export const locked = (directory: string, owner: Owner): MusterError =>
+  new MusterError('STORE_LOCKED', `the store in ${directory} is in use by process ${owner.pid}`, {
+    hint: `stop that agent (pid ${owner.pid}) first, or give this one its own -data-dir`,
+  })
+
+function processStat(pid: number): { readonly state: string; readonly started: string } | undefined {
+  const text = tryReadFile(`/proc/${pid}/stat`)
+  if (text === undefined) return undefined
+  // The second field is the executable name in parentheses and may contain spaces and parentheses, so split after the
+  // last one.
+  const fields = text.slice(text.lastIndexOf(')') + 2).split(' ')
+  return { state: fields[0] ?? '', started: fields[19] ?? '' }
+}

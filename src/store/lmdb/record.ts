@@ -1,0 +1,141 @@
+import { createHash } from 'node:crypto'
+import { crc32 } from 'node:zlib'
+import { milliseconds } from '../../lib/time/duration.js'
+import type { Duration } from '../../lib/time/duration.js'
+import type { KeyState } from '../evaluate-batch.js'
+import { revision } from '../store.js'
+import type { LeaseId, Revision } from '../store.js'
+
+/*
+ * Layout of the LMDB database. The first byte of a key is its type:
+ *
+ * - `m<name>`: store metadata (format, revision, owner and its claim)
+ * - `k<key>`: an entry whose key fits
+ * - `l<sha256(key)>`: an entry whose key is too long for LMDB; the record holds the key
+ *
+ * A record consists of kind and flags (1 byte), created (6), modified (6), the lease ID (1 + n) and TTL (8) if it has a
+ * lease, the key (4 + n) if it is long, the value, and a CRC-32 of the database key and all preceding bytes (4).
+ * Numbers are big-endian. The store's revision also ends with a CRC-32.
+ */
+
+/** With 4 KiB pages, LMDB's limit is 1978 bytes, including the type byte. */
+const maxDirectKeyLength = 1900
+
+const recordKind = 0x20
+const hasLease = 0x01
+const hasKey = 0x02
+const fixedPart = 13
+const checksumPart = 4
+
+/** The range of database keys that hold entries. */
+export const entryRange = { start: Buffer.from('k'), end: Buffer.from('m') } as const
+
+/** Returns the database key for store metadata. */
+export const metaKey = (name: string): Buffer => Buffer.from(`m${name}`)
+
+export const revisionKey = metaKey('revision')
+
+/** The database key of an entry. */
+export function entryKey(key: string): Buffer {
+  const direct = Buffer.from(`k${key}`)
+  if (direct.length <= maxDirectKeyLength) return direct
+  return Buffer.concat([Buffer.from('l'), createHash('sha256').update(key).digest()])
+}
+
+const isDirect = (databaseKey: Uint8Array): boolean => databaseKey[0] === 0x6b
+
+/** `value` is a view into the bytes that were read. */
+export interface DecodedRecord {
+  readonly key: string
+  readonly state: KeyState
+  readonly ttl: Duration | undefined
+  readonly value: Uint8Array
+}
+
+/** Encodes the record to store under {@link entryKey}. `ttl` is the lease's TTL, if any. */
+export function encodeRecord(
+  databaseKey: Buffer,
+  key: string,
+  state: KeyState,
+  ttl: Duration | undefined,
+  value: Uint8Array,
+): Buffer {
+  const lease = state.lease === undefined ? undefined : Buffer.from(state.lease)
+  const longKey = isDirect(databaseKey) ? undefined : Buffer.from(key)
+  const size =
+    fixedPart + (lease === undefined ? 0 : 9 + lease.length) + (longKey === undefined ? 0 : 4 + longKey.length)
+  const bytes = Buffer.allocUnsafe(size + value.byteLength + checksumPart)
+  bytes[0] = recordKind | (lease === undefined ? 0 : hasLease) | (longKey === undefined ? 0 : hasKey)
+  bytes.writeUIntBE(state.created, 1, 6)
+  bytes.writeUIntBE(state.modified, 7, 6)
+  let at = fixedPart
+  if (lease !== undefined) {
+    at = bytes.writeUInt8(lease.length, at)
+    at += lease.copy(bytes, at)
+    at = bytes.writeDoubleBE(ttl ?? 0, at)
+  }
+  if (longKey !== undefined) {
+    at = bytes.writeUInt32BE(longKey.length, at)
+    at += longKey.copy(bytes, at)
+  }
+  bytes.set(value, at)
+  return fillChecksum(databaseKey, bytes)
+}
+
+/** Writes the checksum into the last bytes. */
+export function fillChecksum(databaseKey: Buffer, bytes: Buffer): Buffer {
+  const end = bytes.length - checksumPart
+  bytes.writeUInt32BE(crc32(bytes.subarray(0, end), crc32(databaseKey)), end)
+  return bytes
+}
+
+const hasValidChecksum = (databaseKey: Buffer, bytes: Buffer): boolean => {
+  const end = bytes.length - checksumPart
+  return end >= 0 && bytes.readUInt32BE(end) === crc32(bytes.subarray(0, end), crc32(databaseKey))
+}
+
+/** Reads the modified revision without decoding the rest. */
+export const recordModified = (bytes: Buffer): number =>
+  bytes.length < fixedPart ? Number.NaN : bytes.readUIntBE(7, 6)
+
+/** Returns undefined if the record is corrupt. */
+export function decodeRecord(databaseKey: Buffer, read: Buffer): DecodedRecord | undefined {
+  if (!hasValidChecksum(databaseKey, read)) return undefined
+  const bytes = read.subarray(0, read.length - checksumPart)
+  const flags = bytes[0]
+  if (bytes.length < fixedPart || flags === undefined || (flags & ~(hasLease | hasKey)) !== recordKind) return undefined
+  const created = revision(bytes.readUIntBE(1, 6))
+  const modified = revision(bytes.readUIntBE(7, 6))
+  let at = fixedPart
+  let lease: LeaseId | undefined
+  let ttl: Duration | undefined
+  if ((flags & hasLease) !== 0) {
+    const length = bytes[at] ?? 0
+    if (bytes.length < at + 9 + length) return undefined
+    lease = bytes.toString('latin1', at + 1, at + 1 + length) as LeaseId
+    ttl = milliseconds(bytes.readDoubleBE(at + 1 + length))
+    at += 9 + length
+  }
+  let key = isDirect(databaseKey) ? databaseKey.toString('utf8', 1) : ''
+  if ((flags & hasKey) !== 0) {
+    if (bytes.length < at + 4) return undefined
+    const length = bytes.readUInt32BE(at)
+    if (bytes.length < at + 4 + length) return undefined
+    key = bytes.toString('utf8', at + 4, at + 4 + length)
+    at += 4 + length
+  }
+  if (key === '' || created < 1 || modified < created) return undefined
+  return { key, state: { created, modified, lease }, ttl, value: bytes.subarray(at) }
+}
+
+export function encodeRevision(of: Revision): Buffer {
+  const bytes = Buffer.allocUnsafe(6 + checksumPart)
+  bytes.writeUIntBE(of, 0, 6)
+  return fillChecksum(revisionKey, bytes)
+}
+
+/** Returns undefined if the revision is missing or corrupt. */
+export const decodeRevision = (bytes: Buffer | undefined): Revision | undefined =>
+  bytes?.length === 6 + checksumPart && hasValidChecksum(revisionKey, bytes)
+    ? revision(bytes.readUIntBE(0, 6))
+    : undefined

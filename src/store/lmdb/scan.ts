@@ -1,0 +1,70 @@
+/*
+ * LMDB trusts its file: a damaged page can crash the process that reads it. Unless the store was closed cleanly and has
+ * not been touched since, a child process reads it first.
+ */
+import { statSync, writeFileSync } from 'node:fs'
+import { createRequire } from 'node:module'
+import { join } from 'node:path'
+import { removeFileSync } from '../../lib/fs/durable-files.js'
+import { runProcess } from '../../lib/process/process.js'
+import { readSmallFile } from '../../lib/fs/small-files.js'
+import { dataFile } from './file.js'
+
+const scanTimeoutMs = 600_000
+const damagedExitCode = 65
+/** Other signals, such as that of the OOM killer, say nothing about the file. */
+const crashSignals = new Set(['SIGSEGV', 'SIGBUS', 'SIGABRT', 'SIGILL', 'SIGFPE', 'SIGTRAP'])
+
+/** Takes the paths of the lmdb package and of the store. LMDB's own error codes are negative; the system's are not. */
+const scanScript = `
+const [, lmdb, path] = process.argv
+const damaged = reason => { console.log(reason); process.exit(${damagedExitCode}) }
+try {
+  const db = require(lmdb).open({ path, noSubdir: false, readOnly: true, encoding: 'binary', keyEncoding: 'binary' })
+  const { entryCount } = db.getStats()
+  let count = 0
+  for (const { key, value } of db.getRange()) {
+    if (++count > entryCount) break
+    if (db.get(key)?.length !== value.length) damaged('a record cannot be found by its key')
+  }
+  if (count !== entryCount) damaged('it has ' + count + ' readable records instead of ' + entryCount)
+} catch (error) {
+  if (!(error.code > 0)) damaged(error.message)
+}`
+
+const cleanFile = (directory: string): string => join(directory, 'closed')
+
+function fingerprint(directory: string): string {
+  const { ino, size, ctimeNs } = statSync(dataFile(directory), { bigint: true })
+  return `${ino} ${size} ${ctimeNs}\n`
+}
+
+/** Records a clean close. */
+export function markClosed(directory: string): void {
+  try {
+    writeFileSync(cleanFile(directory), fingerprint(directory), { mode: 0o600 })
+  } catch {
+    // The disk is full or the directory is gone. The next start scans the store.
+  }
+}
+
+/**
+ * Returns what is wrong with the data file, or undefined if this process can open it. Consumes the record of a clean
+ * close, so that the start after a crash scans the file. Rejects if the scan cannot run.
+ */
+export async function findDamage(directory: string): Promise<string | undefined> {
+  const wasClosed = readSmallFile(cleanFile(directory)) === fingerprint(directory)
+  removeFileSync(cleanFile(directory))
+  if (wasClosed) return undefined
+  const lmdb = createRequire(import.meta.url).resolve('lmdb')
+  const { how, output } = await runProcess([process.execPath, '-e', scanScript, lmdb, directory], {
+    signal: new AbortController().signal,
+    timeout: scanTimeoutMs,
+    outputMaxSize: 1024,
+    env: { ...process.env, NODE_OPTIONS: '' },
+  })
+  if (how.type === 'exit' && how.code === 0) return undefined
+  if (how.type === 'exit' && how.code === damagedExitCode) return output.text().trim()
+  if (how.type === 'signal' && crashSignals.has(how.signal)) return `reading it crashes with ${how.signal}`
+  throw new Error(`the scan for damage failed: ${how.type === 'no-start' ? how.error.message : JSON.stringify(how)}`)
+}

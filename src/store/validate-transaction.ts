@@ -1,0 +1,56 @@
+import type { MusterError } from '../lib/errors.js'
+import { invalid } from './errors.js'
+import { isEncodable, isKey, isWithin } from './key-order.js'
+import type { Condition, Transaction, Write } from './store.js'
+
+/** Returns the contract violation in a transaction, if any. Independent of the store's contents. */
+export function transactionError({ when, then }: Transaction): MusterError | undefined {
+  for (const condition of when) {
+    const wrong = conditionError(condition)
+    if (wrong !== undefined) return invalid(wrong)
+  }
+  for (const write of then) {
+    const wrong = writeError(write)
+    if (wrong !== undefined) return invalid(wrong)
+  }
+  return then.length > 1 ? overlap(then) : undefined
+}
+
+function conditionError(condition: Condition): string | undefined {
+  if (condition.test === 'quiet') return keyRangeError(condition)
+  return isKey(condition.key) ? undefined : `a condition names ${JSON.stringify(condition.key)}, which cannot be a key`
+}
+
+function writeError(write: Write): string | undefined {
+  if (write.kind === 'delete-range') return keyRangeError(write)
+  return isKey(write.key)
+    ? undefined
+    : `${JSON.stringify(write.key)} cannot be a key: keys are non-empty UTF-8 text that does not begin with NUL`
+}
+
+const keyRangeError = ({ from, to }: { readonly from: string; readonly to: string }): string | undefined =>
+  isEncodable(from) && isEncodable(to)
+    ? undefined
+    : `the range from ${JSON.stringify(from)} to ${JSON.stringify(to)} has an end that is not UTF-8 text`
+
+function overlap(then: readonly Write[]): MusterError | undefined {
+  const seen = new Set<string>()
+  const ranges: (Write & { readonly kind: 'delete-range' })[] = []
+  for (const write of then) {
+    if (write.kind === 'delete-range') {
+      if (ranges.some(({ from, to }) => isWithin(write.from, from, to) || isWithin(from, write.from, write.to))) {
+        return invalid(`one transaction deletes overlapping ranges, the later one from ${JSON.stringify(write.from)}`)
+      }
+      ranges.push(write)
+      continue
+    }
+    if (seen.has(write.key)) return invalid(`one transaction writes key ${JSON.stringify(write.key)} twice`)
+    seen.add(write.key)
+  }
+  for (const { from, to } of ranges) {
+    for (const key of seen)
+      if (isWithin(key, from, to))
+        return invalid(`one transaction writes key ${JSON.stringify(key)} and deletes a range around it`)
+  }
+  return undefined
+}

@@ -1,6 +1,0 @@
-export * from './types.js'
-export { createLogHub, type LogHubOptions } from './log-hub.js'
-export { createMetrics, type MetricsOptions } from './metrics.js'
-export { StatsdSink, type StatsdTarget } from './statsd.js'
-export { DeduplicatingLog } from './repeats.js'
-export { activeResources, takeProfile, type ProfileKind } from './profiler.js'

@@ -1,0 +1,68 @@
+import { useEffect, useState } from 'preact/hooks'
+import { goTo } from './address.js'
+import { Dialog } from './components/action.js'
+import { texts } from './texts.js'
+
+/** Pages reachable with `g` followed by a letter. */
+const shortcutPages: Readonly<Record<string, string>> = { o: '', s: 'services', n: 'nodes', k: 'kv', f: 'files' }
+
+/** Handles keyboard shortcuts and shows their help dialog. */
+export function KeyboardShortcuts() {
+  const [isOpen, setOpen] = useState(false)
+  useEffect(() => {
+    let before = ''
+    const press = (event: KeyboardEvent): void => {
+      const { key } = event
+      const isTyping = event.target instanceof HTMLElement && event.target.matches('input, textarea, select')
+      if (key === 'Escape' && isTyping) event.target.blur()
+      if (isTyping || event.ctrlKey || event.metaKey || event.altKey || document.querySelector('dialog[open]') !== null)
+        return
+      const place = before === 'g' ? shortcutPages[key] : undefined
+      before = key
+      if (place !== undefined) goTo(place === '' ? [] : [place])
+      else if (key === '/') document.querySelector<HTMLElement>('main .search')?.focus()
+      else if (key === '?') setOpen(true)
+      else if (key === 'j' || key === 'ArrowDown') step(1, key, event)
+      else if (key === 'k' || key === 'ArrowUp') step(-1, key, event)
+      else return
+      if (key === '/') event.preventDefault()
+    }
+    addEventListener('keydown', press)
+    return () => {
+      removeEventListener('keydown', press)
+    }
+  }, [])
+  if (!isOpen) return null
+  return (
+    <Dialog
+      title={texts.keys.title}
+      onClose={() => {
+        setOpen(false)
+      }}
+    >
+      <dl class="facts">
+        {texts.keys.list.map(([key, meaning]) => [
+          <dt key={key}>
+            <kbd>{key}</kbd>
+          </dt>,
+          <dd key={meaning}>{meaning}</dd>,
+        ])}
+      </dl>
+      <form method="dialog" class="buttons">
+        <button>{texts.close}</button>
+      </form>
+    </Dialog>
+  )
+}
+
+/** Moves the focus between list rows. Arrow keys do so only when a row has focus; otherwise they scroll. */
+function step(by: 1 | -1, key: string, event: KeyboardEvent): void {
+  const rows = [...document.querySelectorAll<HTMLElement>('main [data-row]')]
+  const at = rows.findIndex(row => row === document.activeElement)
+  if (at < 0 && key.startsWith('Arrow')) return
+  const next = at < 0 ? rows.find(row => row.getBoundingClientRect().top >= 0) : rows[at + by]
+  if (next === undefined) return
+  next.focus()
+  next.scrollIntoView({ block: 'nearest' })
+  event.preventDefault()
+}

@@ -1,0 +1,133 @@
+import { request } from '../../api.js'
+import { address, linkTo } from '../../address.js'
+import { useLive } from '../../live/live.js'
+import { Action } from '../../components/action.js'
+import { LoadedData } from '../../components/loaded-data.js'
+import { token, logInWith } from '../../session.js'
+import { texts } from '../../texts.js'
+import { aclKinds } from './kinds.js'
+import { AclObjects } from './objects.js'
+import { LogIn } from './log-in.js'
+
+const { access: words } = texts
+
+/** The current token, with its policies expanded. */
+interface OwnToken {
+  readonly AccessorID: string
+  readonly Description: string
+  readonly ExpirationTime?: string
+  /** The auth method that created it. */
+  readonly AuthMethod?: string
+  readonly ServiceIdentities?: readonly { readonly ServiceName: string }[] | null
+  readonly NodeIdentities?: readonly { readonly NodeName: string }[] | null
+  readonly ExpandedPolicies?: readonly { readonly ID: string; readonly Name: string; readonly Rules: string }[] | null
+  readonly ExpandedRoles?: readonly Pick<OwnToken, 'ServiceIdentities' | 'NodeIdentities'>[] | null
+}
+
+/** The ACL page: the current token and, with sufficient permissions, all ACL objects. */
+export function Access() {
+  const kind = aclKinds.find(({ tab }) => tab === address.value.path[1])
+  const tabs = ['self', ...aclKinds.map(({ tab }) => tab)] as const
+  return (
+    <>
+      <h1>{words.title}</h1>
+      <nav class="tabs" aria-label={words.title}>
+        {tabs.map(tab => (
+          <a
+            key={tab}
+            href={linkTo(tab === 'self' ? ['access'] : ['access', tab])}
+            aria-current={tab === (kind?.tab ?? 'self') ? 'page' : undefined}
+          >
+            {words.tabs[tab]}
+          </a>
+        ))}
+      </nav>
+      {kind !== undefined ? (
+        <AclObjects key={kind.tab} kind={kind} />
+      ) : token.value === '' ? (
+        <LogIn />
+      ) : (
+        <CurrentToken />
+      )}
+    </>
+  )
+}
+
+function CurrentToken() {
+  const self = useLive<OwnToken>('/v1/acl/token/self?expanded=true')
+  const logOut = async (): Promise<void> => {
+    // A token created by a login has no further use, so revoke it.
+    if (self.state === 'ready' && (self.data.AuthMethod ?? '') !== '') await request('POST', '/v1/acl/logout')
+    logInWith('')
+  }
+  return (
+    <>
+      <LoadedData of={self}>{own => <TokenPermissions token={own} />}</LoadedData>
+      <div class="buttons">
+        <Action label={words.logOut} work={logOut} />
+      </div>
+      <RecentDenials />
+    </>
+  )
+}
+
+/** Returns the service and node identities of a token and its roles. */
+function identitiesOf(token: OwnToken): readonly string[] {
+  const all = [token, ...(token.ExpandedRoles ?? [])]
+  const services = all.flatMap(one => one.ServiceIdentities ?? []).map(one => words.serviceIdentity(one.ServiceName))
+  const nodes = all.flatMap(one => one.NodeIdentities ?? []).map(one => words.nodeIdentity(one.NodeName))
+  return [...new Set([...services, ...nodes])]
+}
+
+function TokenPermissions({ token }: { readonly token: OwnToken }) {
+  const { AccessorID, Description, ExpirationTime } = token
+  const policies = token.ExpandedPolicies ?? []
+  const identities = identitiesOf(token)
+  return (
+    <>
+      <dl class="facts">
+        <dt>{words.accessor}</dt>
+        <dd>
+          <code>{AccessorID}</code>
+        </dd>
+        {Description !== '' && <dt>{words.description}</dt>}
+        {Description !== '' && <dd>{Description}</dd>}
+        {ExpirationTime !== undefined && <dt>{words.expires}</dt>}
+        {ExpirationTime !== undefined && <dd>{new Date(ExpirationTime).toLocaleString()}</dd>}
+      </dl>
+      <h2>{words.rules}</h2>
+      {policies.length + identities.length === 0 && <p>{words.noRules}</p>}
+      {identities.map(text => (
+        <p key={text}>{text}</p>
+      ))}
+      {policies.map(({ ID, Name, Rules }) => (
+        <section key={ID} class="policy">
+          <h3>{Name}</h3>
+          <pre tabIndex={0}>{Rules.trim()}</pre>
+        </section>
+      ))}
+    </>
+  )
+}
+
+interface MissingRules {
+  readonly Tokens: readonly { readonly AccessorID: string; readonly Description: string; readonly Rules: string }[]
+}
+
+/** Recently denied requests, shown to users who can grant the permissions. */
+function RecentDenials() {
+  const missing = useLive<MissingRules>('/v1/acl/missing')
+  if (missing.state !== 'ready' || missing.data.Tokens.length === 0) return null
+  return (
+    <section aria-labelledby="refused">
+      <h2 id="refused">{words.refused}</h2>
+      <p class="faint">{words.refusedMore}</p>
+      {missing.data.Tokens.map(({ AccessorID, Description, Rules }) => (
+        <div key={AccessorID}>
+          <a href={linkTo(['access', 'tokens'], { id: AccessorID })}>{Description === '' ? AccessorID : Description}</a>
+          <pre tabIndex={0}>{Rules}</pre>
+        </div>
+      ))}
+    </section>
+  )
+}

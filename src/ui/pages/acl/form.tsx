@@ -1,0 +1,126 @@
+import { useState } from 'preact/hooks'
+import { read, ApiError, request, withQuery } from '../../api.js'
+import { datacenter, goTo, linkTo } from '../../address.js'
+import { Action, useWork } from '../../components/action.js'
+import { LoadedData, Empty } from '../../components/loaded-data.js'
+import { Copyable } from '../../components/copy.js'
+import { OriginLink } from '../../components/origin.js'
+import { useData } from '../../components/use-data.js'
+import { texts } from '../../texts.js'
+import { AclField } from './field.js'
+import { readField, textIn, formatField, type AclKind, type AclObject } from './kinds.js'
+
+const { access: words } = texts
+
+/** Views and edits an ACL object, or creates one if `id` is ''. */
+export function AclForm({ kind, id }: { readonly kind: AclKind; readonly id: string }) {
+  const found = useData<AclObject>(
+    id === '' ? undefined : withQuery(`${kind.one}/${encodeURIComponent(id)}`, { dc: datacenter.value }),
+  )
+  const [secret, setSecret] = useState('')
+  if (secret !== '') return <NewSecret secret={secret} />
+  if (id === '') return <Fields kind={kind} before={{}} id="" onSecret={setSecret} />
+  return (
+    <LoadedData of={found} absent={<Empty title={words.gone(id)} />}>
+      {before => <Fields kind={kind} before={before} id={id} onSecret={setSecret} />}
+    </LoadedData>
+  )
+}
+
+/** Shows a new token's secret, which lists never show again. */
+function NewSecret({ secret }: { readonly secret: string }) {
+  return (
+    <div class="notice" role="status">
+      <strong>{words.secret}</strong>
+      <p>
+        <Copyable text={secret} />
+      </p>
+      <a href={linkTo(['access', 'tokens'])}>{texts.close}</a>
+    </div>
+  )
+}
+
+interface FieldsProps {
+  readonly kind: AclKind
+  readonly before: AclObject
+  readonly id: string
+  readonly onSecret: (secret: string) => void
+}
+
+function Fields({ kind, before, id, onSecret }: FieldsProps) {
+  const { isBusy, failure, run } = useWork()
+  const [written, setWritten] = useState<Readonly<Record<string, string>>>({})
+  const origin = textIn(before, 'Origin')
+  const shown = Object.entries(kind.fields).filter(([name]) => id === '' || kind.onlyNew?.includes(name) !== true)
+  const path = withQuery(id === '' ? kind.one : `${kind.one}/${encodeURIComponent(id)}`, { dc: datacenter.value })
+  const save = async (): Promise<void> => {
+    // Fields that were not edited may have changed since the form was opened.
+    const current = id === '' ? before : await read<AclObject>(path)
+    const saved = (await (await request('PUT', path, applyEdits(kind, current, written))).json()) as AclObject
+    if (id === '' && kind.tab === 'tokens') onSecret(textIn(saved, 'SecretID'))
+    else goTo(['access', kind.tab])
+  }
+  return (
+    <form
+      onSubmit={event => {
+        event.preventDefault()
+        void run(save)
+      }}
+    >
+      <h2>{id === '' ? words.newOne[kind.tab] : <code>{id}</code>}</h2>
+      {shown.map(([name, form]) => (
+        <AclField
+          key={name}
+          label={words.fields[name] ?? name}
+          form={form}
+          value={written[name] ?? formatField(before, name, form)}
+          onInput={text => {
+            setWritten({ ...written, [name]: text })
+          }}
+        />
+      ))}
+      {failure}
+      {origin === '' ? (
+        <div class="buttons">
+          <button class="main" disabled={isBusy}>
+            {id === '' ? texts.create : texts.save}
+          </button>
+          {id !== '' && <Remove kind={kind} path={path} name={textIn(before, 'Name') || id} />}
+        </div>
+      ) : (
+        <p>
+          {words.declared} <OriginLink origin={origin} />. {words.declaredMore}
+        </p>
+      )}
+    </form>
+  )
+}
+
+function Remove({ kind, path, name }: { readonly kind: AclKind; readonly path: string; readonly name: string }) {
+  return (
+    <Action
+      label={texts.remove}
+      sure={{ title: words.removeSure(name), more: words.removeMore }}
+      work={async () => {
+        await request('DELETE', path)
+        goTo(['access', kind.tab])
+      }}
+    />
+  )
+}
+
+/** Returns the object with the form's edits applied. */
+function applyEdits({ fields }: AclKind, before: AclObject, written: Readonly<Record<string, string>>): AclObject {
+  const values = Object.entries(fields).flatMap(([name, form]) => {
+    // A select's displayed value counts even if the user has not changed it.
+    const isChoice = typeof form === 'object' && 'oneOf' in form
+    const text = written[name] ?? (isChoice ? formatField(before, name, form) : undefined)
+    if (text === undefined) return []
+    try {
+      return [[name, readField(text, form, before[name])] as const]
+    } catch (error) {
+      throw new ApiError(words.badJson(words.fields[name] ?? name), 0, error instanceof Error ? error.message : '')
+    }
+  })
+  return { ...before, ...Object.fromEntries(values) }
+}

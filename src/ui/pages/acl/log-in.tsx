@@ -1,0 +1,101 @@
+import { useState } from 'preact/hooks'
+import { request } from '../../api.js'
+import { useWork } from '../../components/action.js'
+import { logInWith } from '../../session.js'
+import { texts } from '../../texts.js'
+
+const { access: words } = texts
+
+/** Logs in with a token secret, or with a JWT through an auth method. */
+export function LogIn() {
+  return (
+    <div class="log-in">
+      <span>{words.nobody}</span>
+      <WithSecret />
+      <details>
+        <summary>{words.jwt}</summary>
+        <WithJwt />
+      </details>
+    </div>
+  )
+}
+
+function WithSecret() {
+  const { isBusy, failure, run } = useWork()
+  const [secret, setSecret] = useState('')
+  return (
+    <form
+      onSubmit={event => {
+        event.preventDefault()
+        void run(async () => {
+          await request('GET', '/v1/acl/token/self', undefined, secret.trim())
+          logInWith(secret.trim())
+        })
+      }}
+    >
+      <label class="field">
+        {words.token}
+        <input
+          type="password"
+          autocomplete="off"
+          value={secret}
+          onInput={event => {
+            setSecret(event.currentTarget.value)
+          }}
+        />
+      </label>
+      <p class="faint">{words.tokenMore}</p>
+      {failure}
+      <div class="buttons">
+        <button class="main" disabled={isBusy || secret.trim() === ''}>
+          {words.logIn}
+        </button>
+      </div>
+    </form>
+  )
+}
+
+function WithJwt() {
+  const { isBusy, failure, run } = useWork()
+  const [method, setMethod] = useState('')
+  const [jwt, setJwt] = useState('')
+  const logIn = async (): Promise<void> => {
+    const answer = await request('POST', '/v1/acl/login', { AuthMethod: method.trim(), BearerToken: jwt.trim() })
+    logInWith(((await answer.json()) as { readonly SecretID: string }).SecretID)
+  }
+  return (
+    <form
+      onSubmit={event => {
+        event.preventDefault()
+        void run(logIn)
+      }}
+    >
+      <label class="field">
+        {words.jwtMethod}
+        <input
+          type="text"
+          autocomplete="off"
+          value={method}
+          onInput={event => {
+            setMethod(event.currentTarget.value)
+          }}
+        />
+      </label>
+      <label class="field">
+        {words.jwtToken}
+        <textarea
+          rows={5}
+          spellcheck={false}
+          value={jwt}
+          onInput={event => {
+            setJwt(event.currentTarget.value)
+          }}
+        />
+      </label>
+      {failure}
+      <div class="buttons">
+        <button disabled={isBusy || method.trim() === '' || jwt.trim() === ''}>{words.logIn}</button>
+      </div>
+    </form>
+  )
+}

@@ -1,0 +1,54 @@
+import { withQuery } from '../../api.js'
+import { queryParam, datacenter, linkTo } from '../../address.js'
+import { useLive } from '../../live/live.js'
+import { LoadedList } from '../../components/loaded-data.js'
+import { Rows } from '../../components/rows.js'
+import { matches, Search } from '../../components/search.js'
+import { texts } from '../../texts.js'
+import { AclForm } from './form.js'
+import { textIn, type AclKind, type AclObject } from './kinds.js'
+
+const { access: words } = texts
+
+/** Shows the list for an object type, or the form to edit or create one. */
+export function AclObjects({ kind }: { readonly kind: AclKind }) {
+  const wanted = queryParam('id')
+  if (wanted !== '' || queryParam('new') !== '') return <AclForm key={wanted} kind={kind} id={wanted} />
+  return <AclList kind={kind} />
+}
+
+function AclList({ kind }: { readonly kind: AclKind }) {
+  const live = useLive<readonly AclObject[]>(withQuery(kind.list, { dc: datacenter.value }))
+  const textsOf = (one: AclObject): readonly string[] =>
+    [...new Set([...kind.titles, kind.id].map(name => textIn(one, name)))].filter(text => text !== '')
+  return (
+    <>
+      <div class="filters">
+        <Search label={words.search} />
+        <a class="button main" href={linkTo(['access', kind.tab], { new: '1' })}>
+          {texts.create}
+        </a>
+      </div>
+      <LoadedList of={live} none={words.none}>
+        {all => (
+          <Rows
+            items={all.filter(one => matches(queryParam('q'), ...textsOf(one)))}
+            label={words.tabs[kind.tab]}
+            idOf={one => textIn(one, kind.id)}
+          >
+            {one => {
+              const [title, ...more] = textsOf(one)
+              return (
+                <a class="row object" href={linkTo(['access', kind.tab], { id: textIn(one, kind.id) })} data-row>
+                  <strong>{title}</strong>
+                  <span class="faint">{more.join(' · ')}</span>
+                  <code>{textIn(one, 'Origin')}</code>
+                </a>
+              )
+            }}
+          </Rows>
+        )}
+      </LoadedList>
+    </>
+  )
+}

@@ -1,0 +1,48 @@
+import type { AuthMethod, BindingRule } from '../../../src/catalog/index.js'
+import { milliseconds } from '../../../src/lib/time/duration.js'
+import { ask, Logins } from '../../../src/acl/auth/index.js'
+import { FakeClock } from '../../support/fake-clock.js'
+
+/** Where a fake clock begins, in seconds since 1970: the time of the tests. */
+export const now = 1_000_000
+
+/** An auth method `m` with a configuration. */
+export const method = (config: Readonly<Record<string, unknown>>, type: AuthMethod['type'] = 'jwt'): AuthMethod => ({
+  name: 'm',
+  type,
+  displayName: '',
+  description: '',
+  maxTokenTtl: milliseconds(0),
+  tokenLocality: '',
+  config,
+  instance: 'i',
+  created: 1 as AuthMethod['created'],
+  modified: 1 as AuthMethod['modified'],
+})
+
+/** A rule of that method; everybody gets the service `web` where nothing else is given. */
+export const rule = (given: Partial<BindingRule> = {}): BindingRule => ({
+  id: 'r',
+  authMethod: 'm',
+  selector: '',
+  bindType: 'service',
+  bindName: 'web',
+  description: '',
+  created: 1 as BindingRule['created'],
+  modified: 1 as BindingRule['modified'],
+  ...given,
+})
+
+/** Logins with one auth method and some rules, over real sockets. */
+export function loginsWith(
+  { signal }: AbortController,
+  config: AuthMethod,
+  rules: readonly BindingRule[] = [rule()],
+): { readonly logins: Logins; readonly clock: FakeClock } {
+  const clock = new FakeClock()
+  const catalog = {
+    authMethods: { get: (name: string) => (name === 'm' ? config : undefined) },
+    bindingRules: { all: () => rules },
+  }
+  return { logins: new Logins({ catalog, datacenter: 'dc1', ask, clock, closing: signal }), clock }
+}

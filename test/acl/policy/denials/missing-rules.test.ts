@@ -1,0 +1,112 @@
+import fc from 'fast-check'
+import t from 'tap'
+import { Authorizer, missingRules, readRules, type MissingPermission } from '../../../../src/acl/policy/index.js'
+
+const right = (
+  resource: MissingPermission['resource'],
+  access: MissingPermission['access'],
+  name?: string,
+  isPrefix = false,
+): MissingPermission => ({ resource, access, name, isPrefix })
+
+const own = (text: string) => (text === '' ? [] : [{ policy: 'own', rules: readRules(text) }])
+
+const examples: readonly {
+  readonly name: string
+  readonly has?: string
+  readonly lacked: readonly MissingPermission[]
+  readonly rules: readonly string[]
+}[] = [
+  {
+    name: 'rules about one name are one',
+    lacked: [right('service', 'read', 'web'), right('service', 'write', 'web'), right('operator', 'read')],
+    rules: ['service "web" { policy = "write" }', 'operator = "read"'],
+  },
+  {
+    name: 'a rule that another includes is left out, one that asks for more is not',
+    lacked: [
+      right('key', 'read', 'app/a'),
+      right('key', 'write', 'app/', true),
+      right('key', 'list', 'app/b/'),
+      right('key', 'read', 'other'),
+    ],
+    rules: ['key_prefix "app/" { policy = "write" }', 'key "other" { policy = "read" }'],
+  },
+  {
+    name: 'what the holder has by now is not missing',
+    has: 'key_prefix "" { policy = "read" }',
+    lacked: [right('key', 'read', 'a'), right('key', 'write', 'a')],
+    rules: ['key "a" { policy = "write" }'],
+  },
+  {
+    name: 'a lesser rule of the holder below a prefix is raised too',
+    has: 'key "app/x" { policy = "read" }',
+    lacked: [right('key', 'write', 'app/', true)],
+    rules: ['key_prefix "app/" { policy = "write" }', 'key "app/x" { policy = "write" }'],
+  },
+  {
+    name: 'a right on what has no name is one on all names',
+    lacked: [right('session', 'write', '')],
+    rules: ['session_prefix "" { policy = "write" }'],
+  },
+]
+
+for (const { name, has = '', lacked, rules } of examples)
+  t.test(name, async t => {
+    t.strictSame(missingRules(lacked, own(has), 'deny').rules, rules)
+  })
+
+t.test('what is denied on purpose is told with the rule that does it', async t => {
+  const { rules, denied } = missingRules(
+    [right('key', 'read', 'a'), right('key', 'read', 'b')],
+    own('key "a" { policy = "deny" }'),
+    'deny',
+  )
+  t.strictSame(rules, ['key "b" { policy = "read" }'])
+  t.match(denied, [{ right: { name: 'a' }, policy: 'own', rule: 'key "a" { policy = "deny" }' }])
+})
+
+const name = fc.constantFrom('', 'a', 'a/', 'a/b', 'a/b/', 'a/b/c', 'b')
+const named = fc.constantFrom('key', 'service', 'node', 'session')
+const ownRule = fc
+  .tuple(named, fc.boolean(), name, fc.constantFrom('deny', 'read', 'write'))
+  .map(([word, isPrefix, of, policy]) => `${word}${isPrefix ? '_prefix' : ''} "${of}" { policy = "${policy}" }`)
+const anyRight = fc.oneof(
+  fc
+    .tuple(named, fc.constantFrom('read', 'write'), name, fc.boolean())
+    .map(([resource, access, of, isPrefix]) => right(resource, access, of, isPrefix)),
+  fc.constantFrom('acl', 'operator', 'keyring').map(resource => right(resource, 'write')),
+)
+
+/** Whether somebody may do it, asked as the places ask that refuse it. */
+const may = (authorizer: Authorizer, { resource, access, name: of, isPrefix }: MissingPermission): boolean =>
+  isPrefix && (resource === 'key' || resource === 'service' || resource === 'node' || resource === 'session')
+    ? authorizer.allowsAll(resource, access, of)
+    : authorizer.allows(resource, access, of)
+
+t.test('with the missing rules all is granted that no rule denies, and none of them is too many', async () => {
+  const defaults = fc.constantFrom('allow', 'deny')
+  fc.assert(
+    fc.property(
+      fc.array(ownRule, { maxLength: 5 }),
+      fc.array(anyRight, { minLength: 1, maxLength: 8 }),
+      defaults,
+      (texts, rights, defaultPolicy) => {
+        const policies = texts.map((text, i) => ({ policy: String(i), rules: readRules(text) }))
+        const { lacked, rules, denied } = missingRules(rights, policies, defaultPolicy)
+        const granting = (some: readonly string[]): boolean => {
+          const given = { policy: 'missing', rules: readRules(some.join('\n')) }
+          const authorizer = new Authorizer([...policies, given], defaultPolicy)
+          return rights.every(one => may(authorizer, one) || denied.some(known => known.right === one))
+        }
+        const before = new Authorizer(policies, defaultPolicy)
+        return (
+          granting(rules)
+          && rules.every(rule => !granting(rules.filter(other => other !== rule)))
+          && rights.every(one => lacked.includes(one) !== may(before, one))
+        )
+      },
+    ),
+    { numRuns: 2000 },
+  )
+})

@@ -1,0 +1,184 @@
+import fc from 'fast-check'
+import t from 'tap'
+import { replicatedKinds, type Catalog, type ReplicatedKind } from '../../../src/catalog/index.js'
+import {
+  replicationDiff,
+  replicateObjects,
+  listReplicated,
+  decodeReplicated,
+  encodeReplicated,
+  type ListedObject,
+} from '../../../src/acl/replication/index.js'
+import {
+  createLoginToken,
+  createPolicy,
+  createToken,
+  deletePolicy,
+  deleteToken,
+  liveToken,
+  setAuthMethod,
+  updatePolicy,
+} from '../../../src/acl/store/index.js'
+import { updateReplicationState } from '../../../src/acl/replication/replicate.js'
+import { openCatalog, uuid } from '../../catalog/samples.js'
+import {
+  addPolicy,
+  addRole,
+  addToken,
+  byName,
+  ids,
+  methodRequest,
+  now,
+  policyData,
+  run,
+  tokenRequest,
+} from '../store/requests.js'
+
+const cases: readonly (readonly [string, ListedObject[], ListedObject[], string[], string[]])[] = [
+  ['nothing', [], [], [], []],
+  [
+    'the same in another order',
+    [
+      ['a', '1'],
+      ['b', '2'],
+    ],
+    [
+      ['b', '2'],
+      ['a', '1'],
+    ],
+    [],
+    [],
+  ],
+  [
+    'one that is missing',
+    [['a', '1']],
+    [
+      ['a', '1'],
+      ['b', '2'],
+    ],
+    ['b'],
+    [],
+  ],
+  ['one that says something else', [['a', '1']], [['a', '2']], ['a'], []],
+  [
+    'one that is gone there',
+    [
+      ['a', '1'],
+      ['b', '2'],
+    ],
+    [['a', '1']],
+    [],
+    ['b'],
+  ],
+]
+
+void t.test('what differs between two datacenters', async t => {
+  for (const [what, here, there, wanted, surplus] of cases) {
+    const difference = replicationDiff(here, there)
+    t.strictSame([[...difference.wanted.keys()], difference.surplus], [wanted, surplus], what)
+    t.equal(replicationDiff(here, there, difference.wanted).wanted.size, 0, `${what}, once it is settled`)
+  }
+  const settled = replicationDiff([['a', '1']], [['a', '2']]).wanted
+  t.equal(replicationDiff([['a', '1']], [['a', '3']], settled).wanted.size, 1, 'it has changed since it was settled')
+})
+
+/** Copies one kind from a datacenter to another, as the one server does that does this, and tells what was late. */
+async function copy<Kind extends ReplicatedKind>(kind: Kind, from: Catalog, to: Catalog): Promise<readonly string[]> {
+  const { wanted, surplus } = replicationDiff(listReplicated(to, kind, now), listReplicated(from, kind, now))
+  if (wanted.size + surplus.length === 0) return []
+  await run(to, replicateObjects[kind]({ wanted: [], surplus }))
+  const body = JSON.stringify(encodeReplicated(from, kind, [...wanted.keys()], now))
+  return run(to, replicateObjects[kind]({ wanted: decodeReplicated(kind, body), surplus: [] }))
+}
+
+const names = fc.constantFrom('a', 'b', 'c', 'd')
+const number = fc.constantFrom('1', '2', '3', '4')
+const change = fc.oneof(
+  fc.record({ kind: fc.constant('put' as const), number, name: names, rules: fc.constantFrom('', 'acl = "read"') }),
+  fc.record({ kind: fc.constant('delete' as const), number }),
+  fc.record({ kind: fc.constant('swap' as const), number, other: number }),
+  fc.record({ kind: fc.constant('copy' as const) }),
+)
+
+void t.test(
+  'whatever changes in one datacenter, copied it is the same in the other, and then nothing is written',
+  async t => {
+    await fc.assert(
+      fc.asyncProperty(fc.array(change, { maxLength: 25 }), async changes => {
+        const closing: (() => unknown)[] = []
+        const test = { teardown: (close: () => unknown) => closing.push(close) }
+        const [{ catalog: from }, { catalog: to }] = await Promise.all([openCatalog(test), openCatalog(test)])
+        const attempt = (command: Parameters<Catalog['execute']>[0]) => from.execute(command).catch(() => undefined)
+        for (const change of [...changes, { kind: 'copy' } as const]) {
+          if (change.kind === 'delete') await attempt(deletePolicy(uuid(change.number)))
+          else if (change.kind === 'put') {
+            const data = policyData({ id: uuid(change.number), name: change.name, rules: change.rules })
+            await attempt(from.policies.get(data.id) === undefined ? createPolicy(data) : updatePolicy(data))
+          } else if (change.kind === 'swap') {
+            const [one, other] = [from.policies.get(uuid(change.number)), from.policies.get(uuid(change.other))]
+            if (one === undefined || other === undefined || one === other) continue
+            await attempt(updatePolicy({ ...policyData(one), name: 'between' }))
+            await attempt(updatePolicy({ ...policyData(other), name: one.name }))
+            await attempt(updatePolicy({ ...policyData(one), name: other.name }))
+          } else {
+            // An object whose name was taken comes back with the next copy.
+            for (let round = 0; round < 2; round++) await copy('policies', from, to)
+            const revision = to.revision
+            await copy('policies', from, to)
+            t.equal(to.revision, revision)
+            t.strictSame(to.policies.all().map(said), from.policies.all().map(said))
+            for (const { id, name } of from.policies.all()) t.equal(to.policies.named(name)?.id, id)
+          }
+        }
+        for (const close of closing) await close()
+      }),
+      { numRuns: 60 },
+    )
+  },
+)
+
+const said = ({ created: _created, modified: _modified, ...rest }: ReturnType<Catalog['policies']['all']>[number]) =>
+  rest
+
+void t.test('tokens are copied whole, but for those that are valid in one datacenter only', async t => {
+  const [{ catalog: from }, { catalog: to }] = await Promise.all([openCatalog(t), openCatalog(t)])
+  await addPolicy(from, 'alpha')
+  await addRole(from, 'crew', { policies: [byName('alpha')] })
+  const everywhere = await addToken(from, { policies: [byName('alpha')], roles: [byName('crew')] })
+  const there = await addToken(from, { local: true })
+  const here = await addToken(to, { local: true })
+  for (const kind of replicatedKinds) t.strictSame(await copy(kind, from, to), [])
+  t.match(to.tokens.withSecret(everywhere.secret), { accessor: everywhere.accessor, createTime: now, local: false })
+  t.equal(to.policies.named('alpha')?.id, from.policies.named('alpha')?.id)
+  t.equal(to.tokens.withSecret(there.secret), undefined)
+  t.not(to.tokens.withSecret(here.secret), undefined)
+
+  await run(from, deleteToken(everywhere.accessor, ''))
+  await run(from, createToken(tokenRequest({ secret: here.secret }), ids(), now))
+  const late = await copy('tokens', from, to)
+  t.strictSame(late, [from.tokens.withSecret(here.secret)?.accessor], 'a local token keeps its secret')
+  t.strictSame(
+    to.tokens.all().map(({ accessor }) => accessor),
+    [here.accessor],
+  )
+})
+
+void t.test('the token of a login there lives here, where nobody knows its auth method', async t => {
+  const [{ catalog: from }, { catalog: to }] = await Promise.all([openCatalog(t), openCatalog(t)])
+  await addRole(from, 'crew')
+  await run(from, setAuthMethod(methodRequest({ tokenLocality: 'global' }), 'first'))
+  const login = { method: 'm', description: '', roles: ['crew'], serviceIdentities: [], nodeIdentities: [] }
+  const accessor = await run(from, createLoginToken(login, ids(), now))
+  t.strictSame(await copy('tokens', from, to), [])
+  const token = liveToken(to, accessor, now)
+  t.strictSame(token.login, { method: 'm', instance: '' })
+  t.equal(replicationDiff(listReplicated(to, 'tokens', now), listReplicated(from, 'tokens', now)).wanted.size, 0)
+})
+
+void t.test('each kind of object notes by itself how far it is copied, at the same time as others', async t => {
+  const { catalog } = await openCatalog(t)
+  await Promise.all(
+    replicatedKinds.map((kind, i) => run(catalog, updateReplicationState('dc1', { copiedTo: { [kind]: i + 1 } }))),
+  )
+  t.strictSame(catalog.aclCopies.get('dc1')?.copiedTo, { policies: 1, roles: 2, tokens: 3 })
+})

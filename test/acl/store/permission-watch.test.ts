@@ -1,0 +1,27 @@
+import t from 'tap'
+import { Catalog } from '../../../src/catalog/index.js'
+import { PermissionWatch, TokenPermissions } from '../../../src/acl/store/index.js'
+import { hours } from '../../../src/lib/time/duration.js'
+import { openMemoryStore } from '../../../src/store/index.js'
+import { FakeClock } from '../../support/fake-clock.js'
+import { addToken, now } from './requests.js'
+
+void t.test('expiry is noticed although the catalog does not change, and no timer is left behind', async t => {
+  const clock = new FakeClock()
+  const catalog = await Catalog.open({ store: openMemoryStore({ clock }), clock })
+  t.teardown(() => {
+    catalog.close()
+  })
+  let time = now
+  const rights = new TokenPermissions({ state: catalog, datacenter: 'dc1', defaultPolicy: 'deny', now: () => time })
+  const { secret } = await addToken(catalog, { expirationTime: now + hours(1) })
+  const timers = clock.pending
+  let calls = 0
+  new PermissionWatch({ callerOf: one => rights.of(one), catalog, clock }).once(rights.of(secret), () => calls++)
+  await clock.advance(3000)
+  t.equal(calls, 0)
+  time += hours(1)
+  await clock.advance(1100)
+  t.equal(calls, 1)
+  t.equal(clock.pending, timers)
+})

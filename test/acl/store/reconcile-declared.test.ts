@@ -1,0 +1,195 @@
+import { randomUUID } from 'node:crypto'
+import t from 'tap'
+import type { DeclaredAccess } from '../../../src/acl/policy/index.js'
+import { Catalog } from '../../../src/catalog/index.js'
+import {
+  deletePolicy,
+  destroyLegacyToken,
+  reconcileDeclaredAcls,
+  initializeAcls,
+  updateToken,
+  type DeclaredAclEntry,
+} from '../../../src/acl/store/index.js'
+import { systemClock } from '../../../src/lib/async/clock.js'
+import { deferred } from '../../../src/lib/async/deferred.js'
+import { milliseconds } from '../../../src/lib/time/duration.js'
+import { errorMessage } from '../../../src/lib/errors.js'
+import { EmptyArray } from '../../support/empty.js'
+import { engines, type Engine } from '../../support/engines.js'
+import { until } from '../../support/until.js'
+import { addPolicy, jwtConfig, now, refused, run, tokenRequest } from './requests.js'
+
+const noGrants = { policies: [], serviceIdentities: [], nodeIdentities: [], templatedPolicies: [] }
+const policy = (name: string, rules = ''): DeclaredAccess => ({
+  kind: 'policy',
+  name,
+  description: '',
+  rules,
+  datacenters: [],
+})
+const role = (name: string, policies: readonly string[]): DeclaredAccess => ({
+  kind: 'role',
+  name,
+  description: '',
+  ...noGrants,
+  policies,
+})
+const token = (name: string, given: { readonly roles?: readonly string[]; readonly local?: boolean } = {}) =>
+  ({
+    kind: 'token',
+    name,
+    description: name,
+    accessor: '',
+    secretFile: name,
+    local: false,
+    roles: [],
+    ...noGrants,
+    ...given,
+  }) satisfies DeclaredAccess
+const method: DeclaredAccess = {
+  kind: 'auth-method',
+  name: 'ci',
+  description: '',
+  type: 'jwt',
+  displayName: '',
+  maxTokenTtl: milliseconds(0),
+  tokenLocality: '',
+  config: jwtConfig,
+}
+const rule: DeclaredAccess = {
+  kind: 'binding-rule',
+  name: 'all',
+  description: '',
+  authMethod: 'ci',
+  selector: '',
+  bindType: 'role',
+  bindName: 'r',
+}
+
+/** The files of a server, which a test rewrites. */
+class Files {
+  entries: readonly DeclaredAclEntry[] = []
+  #changed = deferred()
+
+  /** How often a round has begun. */
+  rounds = 0
+
+  get changed(): Promise<void> {
+    this.rounds++
+    return this.#changed.promise
+  }
+
+  write(...definitions: readonly DeclaredAccess[]): void {
+    this.entries = definitions.map((definition, i) => ({ definition, place: `acl.hcl:${i + 1}` }))
+    this.#changed.resolve()
+    this.#changed = deferred()
+  }
+}
+
+async function open(t: { teardown(run: () => unknown): unknown }, engine: Engine) {
+  const store = await engine.open(systemClock)
+  const catalog = await Catalog.open({ store, clock: systemClock })
+  const closed = new AbortController()
+  const running: Promise<void>[] = []
+  t.teardown(async () => {
+    closed.abort()
+    await Promise.all(running)
+    catalog.close()
+    await store.close()
+  })
+  await run(catalog, initializeAcls({ now }))
+  const secrets = new Map<string, string>()
+  const faults: string[] = []
+  /** Has a server with these files look after the cluster until the result is called. */
+  const follow = (server: string, source: Files): (() => Promise<void>) => {
+    const end = new AbortController()
+    const done = reconcileDeclaredAcls(
+      {
+        catalog,
+        source,
+        server,
+        clock: systemClock,
+        assertSelector: () => undefined,
+        secretOf: ({ secretFile }) => {
+          const secret = secrets.get(secretFile) ?? randomUUID()
+          secrets.set(secretFile, secret)
+          return secret
+        },
+        onDone: () => undefined,
+        onFault: ({ name }, place, error) => faults.push(`${place} ${name}: ${errorMessage(error)}`),
+      },
+      AbortSignal.any([end.signal, closed.signal]),
+    )
+    running.push(done)
+    return () => {
+      end.abort()
+      return done
+    }
+  }
+  return { catalog, follow, secrets, faults }
+}
+
+const namesOf = ({ policies, roles, authMethods, tokens }: Catalog): string =>
+  [policies, roles, authMethods, tokens]
+    .flatMap(table => table.all().map(one => ('name' in one ? one.name : one.description)))
+    .sort()
+    .join()
+
+const builtin = ['Anonymous Token', 'global-management']
+const holding = (...names: readonly string[]): string => [...builtin, ...names].sort().join()
+
+for (const engine of engines(t)) {
+  void t.test(`on ${engine.name}: objects are as the files say, and what the API made is left alone`, async t => {
+    const { catalog, follow, secrets, faults } = await open(t, engine)
+    await addPolicy(catalog, 'by-hand')
+    const files = new Files()
+    // In an order in which each refers to one that comes later.
+    files.write(token('admin', { roles: ['r'] }), rule, method, role('r', ['p']), policy('p'))
+    follow('s1', files)
+    await until('all are there', () => namesOf(catalog) === holding('admin', 'by-hand', 'ci', 'p', 'r'))
+    await until('the binding rule too', () => catalog.bindingRules.all().length === 1)
+    const { accessor, secret } = catalog.tokens.all().find(({ description }) => description === 'admin') ?? {}
+    t.equal(secret, secrets.get('admin'))
+
+    const id = catalog.policies.named('p')?.id ?? ''
+    await refused(catalog, deletePolicy(id), 'the policy "p" is declared at acl.hcl:5: change it there', 409)
+    const change = updateToken(tokenRequest({ accessor: accessor ?? '' }), now)
+    await refused(catalog, change, 'the token "admin" is declared at acl.hcl:1: change it there', 409)
+    // The old API knows tokens by their secrets.
+    const destroy = destroyLegacyToken(secret ?? '')
+    await refused(catalog, destroy, 'the token "admin" is declared at acl.hcl:1: change it there', 409)
+
+    secrets.set('admin', randomUUID())
+    files.write(policy('p', 'operator = "read"'), policy('q'), token('admin', { local: true }), policy('by-hand'))
+    await until('the difference is made', () => namesOf(catalog) === holding('admin', 'by-hand', 'p', 'q'))
+    t.match(catalog.policies.get(id), { rules: 'operator = "read"' }, 'the same policy as before')
+    t.equal(catalog.tokens.withSecret(secret ?? ''), undefined)
+    t.match(catalog.tokens.withSecret(secrets.get('admin') ?? ''), { accessor, local: true, roles: EmptyArray })
+    await until('a name that is taken is told', () => faults.length > 0)
+    t.match(faults[0], /^acl.hcl:4 by-hand: there is already a policy "by-hand", which was created through the API/)
+
+    files.write()
+    await until('what the API made stays', () => namesOf(catalog) === holding('by-hand'))
+    t.strictSame(catalog.aclOrigins.all(), [])
+  })
+}
+
+void t.test('a server without such files leaves alone what another declared, one with files takes over', async t => {
+  const [engine] = engines(t)
+  if (engine === undefined) throw new Error('there is no engine')
+  const { catalog, follow } = await open(t, engine)
+  const [first, second, without] = [new Files(), new Files(), new Files()]
+  first.write(policy('p'), policy('q'))
+  second.write(policy('p'))
+  const leave = follow('s1', first)
+  await until('both are there', () => namesOf(catalog) === holding('p', 'q'))
+  await leave()
+  const end = follow('s2', without)
+  without.write()
+  await until('a whole round is over', () => without.rounds > 1)
+  await end()
+  t.equal(namesOf(catalog), holding('p', 'q'))
+  follow('s3', second)
+  await until('what the next one does not declare goes', () => namesOf(catalog) === holding('p'))
+  t.match(catalog.aclOrigins.all(), [{ server: 's3', name: 'p' }])
+})

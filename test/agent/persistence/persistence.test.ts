@@ -1,0 +1,394 @@
+import { spawn } from 'node:child_process'
+import fs from 'node:fs'
+import path from 'node:path'
+import t from 'tap'
+import { Journal } from '../../../src/agent/persistence/journal.js'
+import { hostNodeId } from '../../../src/agent/persistence/host-id.js'
+import { resolveNodeId } from '../../../src/agent/persistence/node-id.js'
+import { noPersistence, openPersistence, type Persistence } from '../../../src/agent/persistence/persistence.js'
+import { systemClock, type Timer } from '../../../src/lib/async/clock.js'
+import { builtProgram } from '../../support/built-program.js'
+import { FakeClock } from '../../support/fake-clock.js'
+import { RecordingLog } from '../../support/recording-log.js'
+import { temporaryDirectory } from '../../support/temporary-directory.js'
+import { until } from '../../support/until.js'
+import { check, service } from '../definitions.js'
+
+const open = (directory: string, log = new RecordingLog()) => openPersistence(directory, systemClock, log)
+
+t.test('stored entries are restored, deleted ones are not', async t => {
+  const directory = temporaryDirectory(t)
+  const web = service('web/../"1"', {
+    tags: ['a'],
+    meta: { b: 'c' },
+    taggedAddresses: { lan: { address: '10.0.0.1', port: 1 } },
+    token: 't',
+    mesh: { proxy: { Mode: 'x' } },
+    checks: [
+      check('http', {
+        kind: {
+          type: 'http',
+          url: 'http://127.0.0.1/',
+          method: 'GET',
+          header: { host: ['x'] },
+          body: '',
+          disableRedirects: false,
+          interval: 1000,
+          timeout: 10,
+          tlsServerName: '',
+          tlsSkipVerify: false,
+        },
+        deregisterCriticalServiceAfter: 60_000,
+        written: { HTTP: 'http://127.0.0.1/' },
+      }),
+    ],
+  })
+  const first = open(directory)
+  await Promise.all([
+    first.putService(web),
+    first.putService(service('gone')),
+    first.putCheck(check('lone')),
+    first.putMark('_node_maintenance', '', 'move', 7),
+  ])
+  await Promise.all([first.deleteService('gone'), first.deleteService('never was')])
+  first.setStatus('lone', { status: 'passing', output: 'ok', reported: true, expires: 5, since: 4 })
+  first.setStatus('forgotten', { status: 'passing', output: '', reported: true })
+  first.setStatus('forgotten', undefined)
+  first.lastGood.set('conf/a.json', '{}')
+  first.lastGood.set('conf/b.json', '{"b": "\n"}')
+  first.lastGood.set('conf/a.json', undefined)
+  await first.close()
+  const second = open(directory)
+  const restored = second.restore()
+  t.strictSame(restored.services, [web])
+  t.strictSame(restored.checks.map(each => each.Source).sort(), ['maintenance', 'remote'])
+  t.strictSame(
+    restored.checks.find(each => each.Source === 'maintenance'),
+    { Source: 'maintenance', ServiceID: '', Reason: 'move', Since: 7 },
+  )
+  t.strictSame(
+    [...restored.statuses],
+    [['lone', { status: 'passing', output: 'ok', reported: true, expires: 5, since: 4 }]],
+  )
+  t.strictSame(second.lastGood.all(), [{ path: 'conf/b.json', text: '{"b": "\n"}' }])
+  await second.close()
+  t.equal(fs.statSync(path.join(directory, 'registered/journal')).mode & 0o777, 0o600, 'definitions may hold tokens')
+})
+
+/** Writes a file an entry, as earlier versions did. */
+function formerEntries(directory: string, entries: Readonly<Record<string, unknown>>): void {
+  for (const [name, value] of Object.entries(entries)) {
+    const file = path.join(directory, name)
+    fs.mkdirSync(path.dirname(file), { recursive: true })
+    fs.writeFileSync(file, typeof value === 'string' ? value : JSON.stringify(value))
+  }
+}
+
+t.test('entries of earlier versions, a file each, are taken over', async t => {
+  const directory = temporaryDirectory(t)
+  formerEntries(directory, {
+    'services/1': { Source: 'remote', Service: service('good') },
+    'services/2': { Source: 'remote', Service: service('also') },
+    'checks/3': { Source: 'remote', Check: check('lone') },
+    'checks/4': { Source: 'maintenance', ServiceID: 'good', Reason: 'move' },
+    'services/broken': '{"Service": ',
+    'services/other-version': '{"Service": {"id": 1}}',
+    'services/half.1234tmp': '{',
+  })
+  const names = (persistence: Persistence) => {
+    const { services, checks } = persistence.restore()
+    return [services.map(({ id }) => id).sort(), checks.map(({ Source }) => Source).sort()]
+  }
+  const log = new RecordingLog()
+  const first = open(directory, log)
+  t.strictSame(names(first), [
+    ['also', 'good'],
+    ['maintenance', 'remote'],
+  ])
+  t.strictSame(log.messages('warn'), [
+    'skipped an unreadable persisted entry',
+    'skipped a persisted entry that is not of this version',
+  ])
+  await first.discard()
+  t.equal(fs.existsSync(path.join(directory, 'services/1')), true, 'a start that failed changes nothing')
+  const second = open(directory)
+  await second.deleteService('also')
+  t.strictSame(fs.readdirSync(path.join(directory, 'services')).sort(), ['broken', 'half.1234tmp', 'other-version'])
+  t.strictSame(fs.readdirSync(path.join(directory, 'checks')), ['state'])
+  await second.deleteCheck('_service_maintenance:good')
+  await second.close()
+  const third = open(directory)
+  t.strictSame(names(third), [['good'], ['remote']], 'what was removed since does not come back')
+  await third.close()
+})
+
+t.test('entries that nothing is registered beside are taken over at the end', async t => {
+  const directory = temporaryDirectory(t)
+  formerEntries(directory, { 'services/1': { Source: 'remote', Service: service('good') } })
+  await open(directory).close()
+  t.strictSame(fs.readdirSync(path.join(directory, 'services')), [])
+  const again = open(directory)
+  t.strictSame(
+    again.restore().services.map(({ id }) => id),
+    ['good'],
+  )
+  await again.close()
+})
+
+t.test('lines that cannot be read are skipped, and kept aside where they were whole once', async t => {
+  const directory = temporaryDirectory(t)
+  const file = path.join(directory, 'registered/journal')
+  const first = open(directory)
+  await first.putService(service('good'))
+  await first.close()
+  fs.appendFileSync(file, '["service torn",{"Ser')
+  const torn = new RecordingLog()
+  await open(directory, torn).close()
+  t.strictSame(torn.messages('warn'), [], 'a line that a kill tore was not acknowledged')
+  fs.appendFileSync(file, '\n["service other",{"Service":{"id":1}}]\n')
+  const log = new RecordingLog()
+  const second = open(directory, log)
+  t.strictSame(
+    second.restore().services.map(({ id }) => id),
+    ['good'],
+  )
+  t.strictSame(log.messages('warn'), [
+    'skipped unreadable lines in the registration journal',
+    'skipped persisted entries in an unsupported format',
+  ])
+  await second.putService(service('more'))
+  await second.close()
+  t.match(fs.readFileSync(`${file}.damaged`, 'utf8'), /"service torn"/)
+  t.match(fs.readFileSync(file, 'utf8'), /"service other"/, 'an entry of another version stays')
+})
+
+t.test('acknowledged registrations, maintenance and removals survive kill -9', async t => {
+  const directory = temporaryDirectory(t)
+  const child = spawn(process.execPath, [builtProgram('test/agent/persisting-child'), directory], {
+    stdio: ['ignore', 'pipe', 'inherit'],
+  })
+  let acknowledged = ''
+  await new Promise<void>(resolve => {
+    child.stdout.on('data', (chunk: Buffer) => {
+      acknowledged += chunk.toString()
+      if (acknowledged.length > 20_000) child.kill('SIGKILL')
+    })
+    child.once('close', () => {
+      resolve()
+    })
+  })
+  t.equal(child.signalCode, 'SIGKILL')
+  const log = new RecordingLog()
+  const persistence = open(directory, log)
+  const restored = persistence.restore()
+  const services = new Set(restored.services.map(each => each.id))
+  const checks = new Set(restored.checks.map(each => (each.Source === 'remote' ? each.Check.id : '')))
+  const marks = new Set(restored.checks.map(each => (each.Source === 'maintenance' ? each.ServiceID : '')))
+  const promised = acknowledged.split('\n').slice(0, -1)
+  t.strictSame(
+    promised.filter(line => line.startsWith('marked') && !marks.has(line.split(' ')[1] ?? '')),
+    [],
+  )
+  const wrong = promised.filter(line => {
+    const [what = '', id = ''] = line.split(' ')
+    const there = [services.has(id), checks.has(`check-${id}`)]
+    // A removal that was begun and not acknowledged may have happened.
+    if (what === 'put') return !promised.includes(`removing ${id}`) && there.includes(false)
+    return what === 'gone' && there.includes(true)
+  })
+  t.ok(promised.some(line => line.startsWith('gone')))
+  t.strictSame(wrong, [])
+  t.strictSame(log.messages('warn'), [])
+  await persistence.close()
+})
+
+t.test('the journal', async t => {
+  const clock = new FakeClock()
+  const log = new RecordingLog()
+  const file = path.join(temporaryDirectory(t), 'deep/journal')
+  const journal = new Journal(file, clock, log)
+  journal.set('a', 1)
+  journal.set('b', { text: 'line\nline' })
+  t.equal(fs.existsSync(file), false, 'changes are gathered')
+  await clock.advance(500)
+  await journal.flush()
+  t.equal(fs.readFileSync(file, 'utf8').split('\n').length, 3)
+  journal.set('a', 1)
+  await journal.flush()
+  t.equal(fs.readFileSync(file, 'utf8').split('\n').length, 3, 'an equal value costs no write')
+  const large = 'x'.repeat(10_000)
+  for (let round = 0; round < 300; round++) {
+    journal.set('a', `${round}${large}`)
+    await journal.flush()
+  }
+  t.ok(fs.statSync(file).size < 2_000_000, 'it is written afresh when most of it is outdated')
+  await journal.close()
+  journal.set('late', 1)
+  fs.appendFileSync(file, '["b"]\n["c",3]\n["torn",')
+  const again = new Journal(file, clock, log)
+  t.strictSame(again.entries(), [
+    ['a', `299${large}`],
+    ['c', 3],
+  ])
+  again.set('d', 4)
+  await again.close()
+  const last = new Journal(file, clock, log)
+  t.strictSame(
+    last.entries().map(([key]) => key),
+    ['a', 'c', 'd'],
+    'what was torn does not spoil what follows',
+  )
+  await last.close()
+  t.strictSame(log.messages('warn'), ['skipped unreadable lines of a state file'])
+})
+
+t.test('a journal that cannot be written says so and catches up', async t => {
+  const clock = new FakeClock()
+  const log = new RecordingLog()
+  const directory = path.join(temporaryDirectory(t), 'd')
+  const journal = new Journal(path.join(directory, 'journal'), clock, log)
+  fs.rmSync(directory, { recursive: true })
+  journal.set('a', 1)
+  await journal.flush()
+  journal.set('a', 2)
+  await clock.advance(15_000)
+  await journal.flush()
+  t.strictSame(log.messages('error'), ['failed to write a state file; retrying'], 'said once')
+  fs.mkdirSync(directory)
+  await clock.advance(5000)
+  await journal.flush()
+  t.strictSame(log.messages('info'), ['a state file is writable again'])
+  await journal.close()
+  const again = new Journal(path.join(directory, 'journal'), clock, log)
+  t.strictSame(again.entries(), [['a', 2]])
+  await again.close()
+})
+
+t.test('the id of the node', async t => {
+  const dataDir = path.join(temporaryDirectory(t), 'data')
+  t.equal(
+    resolveNodeId({ nodeId: 'ABCDEF00-0000-0000-0000-000000000000', dataDir }),
+    'abcdef00-0000-0000-0000-000000000000',
+  )
+  const made = resolveNodeId({ nodeId: '', dataDir })
+  t.match(made, /^[0-9a-f-]{36}$/)
+  t.equal(resolveNodeId({ nodeId: '', dataDir }), made)
+  t.equal(fs.readFileSync(path.join(dataDir, 'node-id'), 'utf8'), made)
+  t.not(resolveNodeId({ nodeId: '', dataDir: '' }), made)
+  t.equal(
+    resolveNodeId({ nodeId: '', dataDir, disableHostNodeId: false }),
+    made,
+    'what is kept counts more than the machine',
+  )
+  const file = path.join(dataDir, 'node-id')
+  for (const [content, message] of [
+    ['garbage', `${file} contains "garbage", which is not a UUID`],
+    ['', `${file} is empty`],
+    [' \n', `${file} is empty`],
+  ] as const) {
+    fs.writeFileSync(file, content)
+    t.throws(() => resolveNodeId({ nodeId: '', dataDir }), {
+      code: 'AGENT_NODE_ID',
+      message,
+      hint: /delete it to become a new node/,
+    })
+    t.equal(fs.readFileSync(file, 'utf8'), content, 'it is left as it is')
+  }
+})
+
+/** Remembers after how long each timer was to run. */
+class DelayClock extends FakeClock {
+  readonly delays: number[] = []
+
+  override after(delay: number, run: () => void): Timer {
+    this.delays.push(delay)
+    return super.after(delay, run)
+  }
+}
+
+t.test(
+  'what cannot be written is tried again until it is, with one line for it, in longer and longer intervals',
+  async t => {
+    const directory = temporaryDirectory(t)
+    const clock = new DelayClock()
+    const log = new RecordingLog()
+    const persistence = openPersistence(directory, clock, log)
+    await persistence.putService(service('gone'))
+    const services = path.join(directory, 'registered')
+    const away = path.join(directory, 'away')
+    fs.renameSync(services, away)
+    await t.rejects(persistence.putService(service('web', { port: 1 })), { code: 'ENOENT' })
+    await t.rejects(persistence.putService(service('web', { port: 2 })), { code: 'ENOENT' })
+    await t.rejects(persistence.putService(service('api')), { code: 'ENOENT' })
+    await t.rejects(persistence.deleteService('gone'), { code: 'ENOENT' })
+    t.equal(persistence.unsaved(), 3)
+    t.strictSame(log.messages('error'), ['failed to persist registrations; retrying'])
+
+    for (let attempt = 1; attempt < 8; attempt++) {
+      await clock.advance(clock.delays.at(-1) ?? 0)
+      await until('the next attempt is planned', () => clock.delays.length > attempt)
+    }
+    t.strictSame(clock.delays, [1000, 2000, 4000, 8000, 16_000, 32_000, 60_000, 60_000])
+    t.equal(log.messages('error').length, 1, 'said once')
+    fs.renameSync(away, services)
+    await clock.advance(60_000)
+    await until('all is written', () => persistence.unsaved() === 0)
+    t.strictSame(log.messages('info'), ['all registrations are persisted again'])
+    const again = open(directory)
+    t.strictSame(
+      again
+        .restore()
+        .services.map(({ id, port }) => [id, port])
+        .sort(),
+      [
+        ['api', 0],
+        ['web', 2],
+      ],
+      'the newest of each, and what was removed is gone',
+    )
+    await again.close()
+    await persistence.close()
+  },
+)
+
+t.test('unsaved entries are written once more at the end, or else logged', async t => {
+  const directory = temporaryDirectory(t)
+  const services = path.join(directory, 'registered')
+  for (const isBack of [true, false]) {
+    const log = new RecordingLog()
+    const persistence = openPersistence(directory, new FakeClock(), log)
+    fs.rmSync(services, { recursive: true })
+    await t.rejects(persistence.putService(service(isBack ? 'web' : 'db')))
+    if (isBack) fs.mkdirSync(services)
+    await persistence.close()
+    t.equal(fs.existsSync(services) && fs.readdirSync(services).length, isBack && 1)
+    t.equal(log.messages('error').at(-1)?.includes('will be lost on restart'), !isBack)
+  }
+})
+
+t.test('without a data-dir nothing is written, last good texts last as long as the process', async t => {
+  const persistence = noPersistence()
+  await persistence.putService(service('web'))
+  persistence.lastGood.set('a', '{}')
+  t.strictSame(persistence.lastGood.all(), [{ path: 'a', text: '{}' }])
+  t.strictSame(persistence.restore().services, [])
+  await persistence.close()
+})
+
+t.test('a node id of the machine', async t => {
+  const machine = (files: Readonly<Record<string, string>>) => hostNodeId(path => files[path] ?? '')
+  const hardware = '4C4C4544-0032-3010-8051-B6C04F4C4D32\n'
+  t.equal(
+    machine({ '/sys/class/dmi/id/product_uuid': hardware, '/etc/machine-id': 'x' }),
+    machine({ '/sys/class/dmi/id/product_uuid': hardware.toLowerCase() }),
+  )
+  const installation = machine({ '/etc/machine-id': '4c4c4544003230108051b6c04f4c4d32\n' })
+  t.match(installation, /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/)
+  t.equal(
+    installation,
+    machine({ '/sys/class/dmi/id/product_uuid': hardware }),
+    'the same text, with and without dashes',
+  )
+  t.not(installation, hardware.trim().toLowerCase(), 'hashed')
+  t.equal(machine({ '/etc/machine-id': 'uninitialized\n' }), undefined)
+})

@@ -1,0 +1,27 @@
+import t from 'tap'
+import { SyncLag } from '../../../src/agent/sync/lag.js'
+import { FakeClock } from '../../support/fake-clock.js'
+
+t.test('the oldest entry that is not in the catalog counts, through failed attempts', async t => {
+  const clock = new FakeClock()
+  const lag = new SyncLag(clock)
+  t.equal(lag.seconds, 0)
+  lag.changed()
+  await clock.advance(1000)
+  lag.begin()
+  lag.changed()
+  await clock.advance(2000)
+  t.equal(lag.seconds, 3)
+  lag.end('failed')
+  t.equal(lag.seconds, 3)
+  lag.begin()
+  await clock.advance(1000)
+  lag.changed()
+  lag.end('succeeded')
+  t.equal(lag.seconds, 0, 'what changed meanwhile has waited since then')
+  await clock.advance(1000)
+  t.equal(lag.seconds, 1)
+  lag.begin()
+  lag.end('succeeded')
+  t.equal(lag.seconds, 0)
+})

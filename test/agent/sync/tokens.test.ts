@@ -1,0 +1,246 @@
+import { randomUUID } from 'node:crypto'
+import t, { type Test } from 'tap'
+import { apiOrigin } from '../../../src/agent/sources/api/kind.js'
+import { fileKind } from '../../../src/agent/sources/files/kind.js'
+import type { EntryOrigin } from '../../../src/agent/sources/source.js'
+import { deleteToken } from '../../../src/acl/store/index.js'
+import { pushNode, type Catalog } from '../../../src/catalog/index.js'
+import { addPolicy, addToken, byName, run } from '../../acl/store/requests.js'
+import { check, service } from '../definitions.js'
+import { own, servers, syncing } from '../syncing.js'
+import { EmptyArray } from '../../support/empty.js'
+
+const api: EntryOrigin = apiOrigin
+const file: EntryOrigin = { source: fileKind, at: { file: 'conf/web.json', line: 4, column: 3 } }
+
+/** Makes a token with these rules, and gives its ids. */
+async function tokenWith(catalog: Catalog, rules: string) {
+  const name = `p-${randomUUID()}`
+  await addPolicy(catalog, name, rules)
+  return addToken(catalog, { policies: [byName(name)] })
+}
+
+const ofAgent = 'node "n1" { policy = "write" } service_prefix "" { policy = "read" }'
+const writes = (name: string): string => `service "${name}" { policy = "write" }`
+
+/** The node is there already, as a member. */
+const present = (catalog: Catalog) =>
+  pushNode(catalog, { node: own, put: { services: [], checks: [] }, remove: { services: [], checks: [] } })
+
+const refusals = ({ log }: Awaited<ReturnType<typeof syncing>>) =>
+  log.lines
+    .splice(0)
+    .filter(({ message }) => message === 'sync of local entries was denied by ACLs')
+    .map(({ fields }) => fields)
+
+for (const [where, remote] of [
+  ['on a server', false],
+  ['on a client agent', true],
+] as const) {
+  void t.test(
+    `${where}: each entry goes with its own token, else that of its kind; those of one token together`,
+    async t => {
+      const tokens = { agent: '', configFileServiceRegistration: '', default: '' }
+      const tried = await syncing(t, { tokens, remote })
+      const { catalog, local, sync, sent } = tried
+      await present(catalog)
+      const agent = await tokenWith(catalog, ofAgent)
+      const files = await tokenWith(catalog, writes('filed'))
+      const web = await tokenWith(catalog, writes('web'))
+      const monitor = await tokenWith(catalog, writes('web'))
+      Object.assign(tokens, { agent: agent.secret, configFileServiceRegistration: files.secret })
+      const replaceChecks = 'none' as const
+      local.putService(service('filed', { checks: [check('filed-up')] }), file, { replaceChecks })
+      local.putService(service('web', { token: web.secret, checks: [check('web-up')] }), file, { replaceChecks })
+      local.putCheck(check('web-seen', { serviceId: 'web', token: monitor.secret }), api)
+      local.putCheck(check('disk'), file)
+      await sync.start()
+      t.strictSame(sent(), [
+        { token: agent.secret, entries: 'disk' },
+        { token: files.secret, entries: 'filed filed-up' },
+        { token: web.secret, entries: 'web web-up' },
+        { token: monitor.secret, entries: 'web-seen' },
+      ])
+      t.strictSame(refusals(tried), [])
+      t.equal(catalog.checks.ofNode('n1').length, 4)
+
+      local.removeService('web')
+      local.removeService('filed')
+      await sync.pushed()
+      t.strictSame(
+        sent(),
+        [{ token: agent.secret, entries: '-web -filed -web-up -web-seen -filed-up' }],
+        'removals use the token of the agent',
+      )
+      t.strictSame(refusals(tried), [])
+      t.strictSame(catalog.services.ofNode('n1'), [])
+    },
+  )
+
+  void t.test(
+    'a refusal names token, right and rule once, holds up nothing, and ends when the right is there',
+    async t => {
+      const tokens = { agent: '', configFileServiceRegistration: '', default: '' }
+      const tried = await syncing(t, { tokens, remote })
+      const { catalog, clock, local, sync, metrics } = tried
+      await present(catalog)
+      const web = await tokenWith(catalog, writes('web'))
+      for (const id of ['web', 'db', 'cache'])
+        local.putService(service(id, { token: web.secret }), api, { replaceChecks: 'none' })
+      local.putService(service('filed'), file, { replaceChecks: 'none' })
+      await sync.start()
+      const names = () => [...catalog.services.ofNode('n1')].map(({ id }) => id).sort()
+      t.strictSame(names(), ['web'], 'the one with the right is there')
+      const lacks = (name: string) => `lacks service:write on "${name}"; add ${writes(name)} to one of its policies`
+      t.strictSame(refusals(tried), [
+        { entries: ['service db'], reason: `token ${web.accessor} ${lacks('db')}` },
+        { entries: ['service cache'], reason: `token ${web.accessor} ${lacks('cache')}` },
+        {
+          entries: ['service filed'],
+          reason: `a request without a token lacks service:write on "filed"; use a token that has ${writes('filed')} in a policy`,
+        },
+      ])
+      t.equal(metrics.now('sync.refused'), 3)
+
+      await clock.advance(120_000)
+      await sync.pushed()
+      t.strictSame(tried.log.messages('warn'), [], 'not again for the same reason, nor is what cannot be seen put back')
+
+      tokens.default = tokens.configFileServiceRegistration = (await tokenWith(catalog, writes('filed'))).secret
+      sync.compareNow()
+      await sync.pushed()
+      t.strictSame(names(), ['filed', 'web'], 'another token of the agent counts at once')
+      t.strictSame(tried.log.messages('info'), ['synced local entries that were previously denied'])
+      t.strictSame(tried.log.messages('warn'), [], 'which is no correction')
+      t.equal(metrics.now('sync.refused'), 2)
+
+      await run(catalog, deleteToken(web.accessor, randomUUID()))
+      local.putService(service('web', { token: web.secret, port: 81 }), api, { replaceChecks: 'none' })
+      await sync.pushed()
+      t.match(refusals(tried), [
+        { entries: ['service web'], reason: 'the token that it was registered with was deleted or has expired' },
+      ])
+      t.notMatch(JSON.stringify(tried.log.lines), web.secret)
+    },
+  )
+
+  void t.test(
+    `${where}: the node: its entry needs the right where it changes, and nobody takes over that of another`,
+    async t => {
+      const tokens = { agent: '', configFileServiceRegistration: '', default: '' }
+      const tried = await syncing(t, { tokens, remote })
+      const { catalog, local, sync, node } = tried
+      const web = await tokenWith(catalog, writes('web'))
+      local.putService(service('web', { token: web.secret }), api, { replaceChecks: 'none' })
+      await sync.start()
+      t.match(refusals(tried), [{ entries: ['node n1'] }, { entries: ['service web'] }])
+      t.equal(catalog.nodes.find('n1'), undefined)
+
+      const theirs = { ...own, id: '11111111-2222-3333-4444-555555555555' }
+      await pushNode(catalog, { node: theirs, put: { services: [], checks: [] }, remove: { services: [], checks: [] } })
+      sync.compareNow()
+      await sync.pushed()
+      t.strictSame(catalog.services.ofNode('n1'), [], 'a node of the same name and another id is not ours')
+
+      node.data = { ...theirs, meta: { rack: '7' } }
+      sync.compareNow()
+      await sync.pushed()
+      t.strictSame(
+        catalog.services.ofNode('n1').map(({ id }) => id),
+        ['web'],
+      )
+      t.strictSame(catalog.nodes.find('n1')?.meta, own.meta, 'its entry stays as it is')
+    },
+  )
+}
+
+void t.test('what stands for this server is put back without a right to it', async t => {
+  const tokens = { agent: '', configFileServiceRegistration: '', default: '' }
+  const tried = await syncing(t, { tokens })
+  const { catalog, sync } = tried
+  tokens.agent = (await tokenWith(catalog, ofAgent)).secret
+  const foreign = { ...service('consul', { port: 7 }), node: 'n1' }
+  await pushNode(catalog, { node: own, put: { services: [foreign], checks: [] }, remove: { services: [], checks: [] } })
+  await sync.start()
+  t.match(catalog.services.get('n1', 'consul'), { ...servers, tags: EmptyArray })
+  t.strictSame(refusals(tried), [])
+})
+
+for (const remote of [false, true]) {
+  const where = remote ? 'on a client agent' : 'on a server'
+
+  /** The service `web` with a passing check, registered with a token of its own. */
+  const withWeb = async (t: Test, agentRules: string) => {
+    const tokens = { agent: '', configFileServiceRegistration: '', default: '' }
+    const tried = await syncing(t, { tokens, remote })
+    const { catalog, local, sync } = tried
+    await present(catalog)
+    tokens.agent = (await tokenWith(catalog, agentRules)).secret
+    const web = await tokenWith(catalog, writes('web'))
+    const register = (port: number): void => {
+      local.putService(service('web', { token: web.secret, port, checks: [check('up')] }), api, {
+        replaceChecks: 'none',
+      })
+    }
+    register(80)
+    local.setStatus('up', 'passing', '')
+    await sync.start()
+    const report = async (status: 'passing' | 'critical'): Promise<string | undefined> => {
+      local.setStatus('up', status, '')
+      await sync.pushed()
+      return catalog.checks.get('n1', 'up')?.status
+    }
+    const revoke = () => run(catalog, deleteToken(web.accessor, randomUUID()))
+    return { ...tried, register, report, revoke }
+  }
+
+  void t.test(`${where}: health and removal reach the catalog after the service's token is deleted`, async t => {
+    const { catalog, local, sync, register, report, revoke } = await withWeb(t, ofAgent)
+    await revoke()
+    t.equal(await report('critical'), 'critical')
+    t.equal(await report('passing'), 'passing')
+    t.strictSame(sync.denials('dc1'), [])
+
+    register(81)
+    t.equal(await report('critical'), 'critical')
+    t.equal(await report('passing'), 'critical', 'the check does not vouch for the old port')
+    t.equal(catalog.services.get('n1', 'web')?.port, 80, 'the token of the agent cannot change the service')
+    t.strictSame(sync.denials('dc1')[0], {
+      kind: 'service',
+      id: 'web',
+      service: 'web',
+      origin: api,
+      permission: 'service:write on "web"',
+      reason: 'the token that it was registered with was deleted or has expired',
+      fix: 'muster acl token create -service-identity web  # then register again with it',
+    })
+
+    local.removeService('web')
+    await sync.pushed()
+    t.strictSame(catalog.services.ofNode('n1'), [])
+    t.strictSame(sync.denials('dc1'), [])
+  })
+
+  void t.test(`${where}: without node:write, a removal falls back to the token of the service`, async t => {
+    const { catalog, local, sync } = await withWeb(t, '')
+    local.removeService('web')
+    await sync.pushed()
+    t.strictSame(catalog.services.ofNode('n1'), [])
+  })
+
+  void t.test(
+    `${where}: without node:write, health is denied, and the denial ends when it no longer differs`,
+    async t => {
+      const { sync, report, revoke } = await withWeb(
+        t,
+        'node "n1" { policy = "read" } service "web" { policy = "read" }',
+      )
+      await revoke()
+      t.equal(await report('critical'), 'passing')
+      t.match(sync.denials('dc1'), [{ kind: 'check', id: 'up', service: 'web' }])
+      await report('passing')
+      await sync.retryDenied()
+      t.strictSame(sync.denials('dc1'), [])
+    },
+  )
+}

@@ -1,0 +1,143 @@
+import fs from 'node:fs'
+import path from 'node:path'
+import t, { type Test } from 'tap'
+import { settingsWith } from '../../http/support/settings.js'
+import { RecordingLog } from '../../support/recording-log.js'
+import type { Settings } from '../../../src/config/index.js'
+import { AgentTokens } from '../../../src/app/acl/agent-tokens.js'
+
+type Acl = Settings['acl']
+
+const { acl: plain } = settingsWith()
+
+/** An agent's tokens as a start with these settings finds them. */
+function start(
+  dataDir: string,
+  tokensKept: Acl['tokensKept'],
+  tokens: Partial<Acl['tokens']> = {},
+): { readonly tokens: AgentTokens; readonly log: RecordingLog } {
+  const log = new RecordingLog()
+  const acl = { ...plain, enabled: true, tokensKept, tokens: { ...plain.tokens, ...tokens } }
+  return { tokens: new AgentTokens(settingsWith({ dataDir, acl }), log), log }
+}
+
+const fileIn = (dataDir: string): string => path.join(dataDir, 'acl-tokens.json')
+const read = (dataDir: string): unknown => JSON.parse(fs.readFileSync(fileIn(dataDir), 'utf8'))
+
+void t.test('what has no token of its own has the default one, but the recovery token', async t => {
+  const { tokens } = start('', 'none', { default: 'd' })
+  const all = ({ agent, configFileServiceRegistration, dns, agentRecovery }: AgentTokens) => [
+    agent,
+    configFileServiceRegistration,
+    dns,
+    agentRecovery,
+  ]
+  t.strictSame(all(tokens), ['d', 'd', 'd', ''])
+  let told = 0
+  const listening = tokens.onSet(() => told++)
+  await tokens.set('agent', 'a', false)
+  await tokens.set('agent', 'a', false)
+  await tokens.set('default', '', false)
+  t.strictSame(all(tokens), ['a', '', '', ''], 'a cleared one does not come back from the settings')
+  t.equal(told, 2, 'the same token again is no news')
+  const reloaded = (replication: string) =>
+    settingsWith({ acl: { ...plain, tokens: { ...plain.tokens, default: 'd', replication } } })
+  for (const secret of ['r', 'r']) tokens.update(reloaded(secret))
+  t.strictSame([tokens.replication, told], ['r', 3], 'a reload that changes one is')
+  let finish = (): void => undefined
+  const slow = tokens.onSet(
+    () =>
+      new Promise<void>(resolve => {
+        finish = resolve
+      }),
+  )
+  let isSet = false
+  const setting = tokens.set('dns', 'n', false).then(() => (isSet = true))
+  await new Promise(setImmediate)
+  t.notOk(isSet, 'it waits for whoever still uses the one before')
+  finish()
+  await setting
+  slow.close()
+  t.equal(told, 4)
+  listening.close()
+  tokens.update(reloaded('s'))
+  t.equal(told, 4)
+})
+
+void t.test('tokens that were set are there after a restart, and beat those of the settings', async t => {
+  const dataDir = t.testdir()
+  const first = start(dataDir, 'all').tokens
+  for (const kind of ['default', 'agent', 'agentRecovery', 'replication', 'dns'] as const)
+    t.ok(await first.set(kind, `${kind}-secret`, false))
+  t.strictSame(read(dataDir), {
+    default: 'default-secret',
+    agent: 'agent-secret',
+    agent_master: 'agentRecovery-secret',
+    replication: 'replication-secret',
+    dns: 'dns-secret',
+  })
+  t.equal(fs.statSync(fileIn(dataDir)).mode & 0o777, 0o600)
+
+  const second = start(dataDir, 'all', { agent: 'written', agentRecovery: 'written', dns: 'dns-secret' })
+  t.equal(second.tokens.agent, 'agent-secret')
+  t.strictSame(
+    second.log.lines.map(({ level, fields }) => [level, fields.setting]),
+    [
+      ['warn', 'acl.tokens.agent_master'],
+      ['warn', 'acl.tokens.agent'],
+    ],
+    'a warning for each that differs',
+  )
+  t.notMatch(JSON.stringify(second.log.lines), /written|-secret/)
+
+  await second.tokens.set('agent', '', false)
+  t.equal(start(dataDir, 'all', { agent: 'written' }).tokens.agent, 'written', 'a cleared one is taken out')
+})
+
+void t.test('which are kept: all, those that were asked for, or none', async t => {
+  const keep = async (t: Test, kept: Acl['tokensKept']) => {
+    const dataDir = t.testdir()
+    const { tokens } = start(dataDir, kept)
+    const said = [
+      await tokens.set('default', 'd1', false),
+      await tokens.set('agent', 'a1', true),
+      await tokens.set('agent', 'a2', false),
+    ]
+    return { said, file: fs.existsSync(fileIn(dataDir)) ? read(dataDir) : undefined }
+  }
+  await t.test('all', async t => {
+    t.strictSame(await keep(t, 'all'), { said: [true, true, true], file: { default: 'd1', agent: 'a2' } })
+  })
+  await t.test('asked: the one that takes the place of a kept one is kept too', async t => {
+    t.strictSame(await keep(t, 'asked'), { said: [false, true, true], file: { agent: 'a2' } })
+  })
+  await t.test('none', async t => {
+    t.strictSame(await keep(t, 'none'), { said: [false, false, false], file: undefined })
+  })
+})
+
+void t.test(
+  'a file of a later Consul is read; one that cannot be read refuses the start, and is not quoted',
+  async t => {
+    const later = t.testdir({ 'acl-tokens.json': '{"agent_recovery": "r", "config_file_service_registration": "c"}' })
+    const { tokens } = start(later, 'all')
+    t.strictSame([tokens.agentRecovery, tokens.configFileServiceRegistration], ['r', 'c'])
+    for (const content of ['{"agent": "opensesame"', '["opensesame"]', '{"agent": {"id": "opensesame"}}', ''])
+      try {
+        fs.writeFileSync(fileIn(later), content)
+        start(later, 'all')
+        t.fail(`taken: ${content}`)
+      } catch (error) {
+        t.match(error, { code: 'AGENT_TOKENS_FILE', message: fileIn(later), hint: 'fix the file' })
+        t.notMatch(String(error), 'opensesame')
+      }
+    t.equal(start(later, 'none').tokens.agent, '', 'where none are kept the file is not read')
+  },
+)
+
+void t.test('a token that cannot be kept is set, and the caller hears of it', async t => {
+  const dataDir = path.join(t.testdir(), 'gone')
+  const { tokens } = start(dataDir, 'all')
+  await t.rejects(tokens.set('agent', 'a', false), { code: 'AGENT_NOT_SAVED' })
+  t.equal(tokens.agent, 'a')
+})

@@ -1,0 +1,65 @@
+import t from 'tap'
+import { initializeAcls, TokenPermissions } from '../../../src/acl/store/index.js'
+import { updateReplicationState } from '../../../src/acl/replication/replicate.js'
+import type { InternalResponse, RequestRoute } from '../../../src/cluster/rpc/index.js'
+import { ServerPermissions } from '../../../src/app/acl/server-permissions.js'
+import { addToken, now, run } from '../../acl/store/requests.js'
+import { openCatalog } from '../../catalog/samples.js'
+import { settingsWith } from '../../http/support/settings.js'
+import { FakeClock } from '../../support/fake-clock.js'
+
+const part = { id: 'p', policy: 'p', rules: 'key "x" { policy = "write" }', language: 'current' }
+const told = { status: 200, index: '', body: JSON.stringify({ accessor: 'a', parts: [part] }) }
+
+/** The rights on a server of dc2, whose access rules come from dc1, where the test answers. */
+async function secondary(enableTokenReplication: boolean) {
+  const { catalog } = await openCatalog(t)
+  await run(catalog, initializeAcls({ now }))
+  const clock = new FakeClock()
+  const primary: { answer: InternalResponse | undefined; readonly asked: string[] } = { answer: told, asked: [] }
+  const route: RequestRoute = {
+    proxy: () => Promise.resolve(false),
+    ask: ({ target, headers = [] }) => {
+      primary.asked.push([target, ...headers].join(' '))
+      return Promise.resolve(primary.answer)
+    },
+  }
+  const acl = { ...settingsWith().acl, enabled: true, defaultPolicy: 'deny', enableTokenReplication } as const
+  const settings = settingsWith({ datacenter: 'dc2', primaryDatacenter: 'dc1', acl })
+  const own = new TokenPermissions({ state: catalog, datacenter: 'dc2', defaultPolicy: 'deny', now: () => now })
+  const wan = { route: () => route }
+  return {
+    rights: new ServerPermissions({ settings, catalog, own, callers: own, wan, clock }),
+    primary,
+    clock,
+    catalog,
+  }
+}
+
+void t.test('without copies of tokens the primary datacenter says what a token may do', async t => {
+  const { rights, primary, clock, catalog } = await secondary(false)
+  const stale = await addToken(catalog)
+  t.throws(() => rights.now(stale.secret), { code: 'ACL_NOT_FOUND' }, 'nobody has asked yet')
+  await clock.advance(0)
+  t.equal(rights.now(stale.secret).token?.accessor, 'a', 'a copy from former times does not count')
+  t.strictSame(primary.asked, [`/v1/internal/acl/rights?for=dc2 x-consul-token ${stale.secret}`])
+  await clock.advance(60_000)
+  primary.answer = undefined
+  t.ok(rights.now(stale.secret).authorizer.allows('key', 'write', 'x'), 'who cannot wait has what was known last')
+  t.ok((await rights.of(stale.secret)).authorizer.allows('key', 'write', 'x'), 'and so have others while it is away')
+  await clock.advance(60_000)
+  primary.answer = { status: 403, index: '', body: 'ACL not found\n' }
+  await t.rejects(async () => rights.of(stale.secret), { code: 'ACL_NOT_FOUND', message: 'ACL not found' })
+  t.throws(() => rights.now(stale.secret), { code: 'ACL_NOT_FOUND' })
+})
+
+void t.test('with copies it is asked only until the first are there', async t => {
+  const { rights, primary, catalog } = await secondary(true)
+  t.equal((await rights.of('new')).token?.accessor, 'a')
+  const local = await addToken(catalog, { local: true })
+  t.equal(rights.now(local.secret).token?.accessor, local.accessor)
+  t.equal(primary.asked.length, 1)
+  await run(catalog, updateReplicationState('dc1', { copiedTo: { tokens: 1 } }))
+  t.throws(() => rights.of('new'), { code: 'ACL_NOT_FOUND' })
+  t.equal(primary.asked.length, 1)
+})

@@ -1,0 +1,57 @@
+import t from 'tap'
+import { Catalog } from '../../../src/catalog/index.js'
+import { initializeAcls, type DeclaredAclEntry } from '../../../src/acl/store/index.js'
+import { declareAccess } from '../../../src/acl/store/commands/declare.js'
+import { deferred } from '../../../src/lib/async/deferred.js'
+import { warnOfUnappliedAcls } from '../../../src/app/acl/unapplied-acl-warning.js'
+import { openMemoryStore } from '../../../src/store/index.js'
+import { FakeClock } from '../../support/fake-clock.js'
+import { RecordingLog } from '../../support/recording-log.js'
+
+const policy = (name: string, line: number): DeclaredAclEntry => ({
+  definition: { kind: 'policy', name, description: '', rules: '', datacenters: [] },
+  place: `conf/acl.hcl:${line}`,
+})
+
+t.test('a server says when nobody writes what its files declare', async t => {
+  const clock = new FakeClock()
+  const catalog = await Catalog.open({ store: openMemoryStore({ clock }), clock })
+  await catalog.execute(initializeAcls({ now: clock.now() }))
+  let changed = deferred<void>()
+  const declared = {
+    entries: [policy('ops', 1)] as readonly DeclaredAclEntry[],
+    get changed() {
+      return changed.promise
+    },
+  }
+  const rewrite = (...entries: readonly DeclaredAclEntry[]): void => {
+    declared.entries = entries
+    changed.resolve()
+    changed = deferred()
+  }
+  const log = new RecordingLog()
+  const telling = warnOfUnappliedAcls({ catalog, declared, clock, log })
+  const [ops] = declared.entries
+  if (ops !== undefined)
+    await catalog.execute(
+      declareAccess(ops.definition, {
+        place: ops.place,
+        server: 'another',
+        now: clock.now(),
+        secretOf: () => '',
+        assertSelector: () => undefined,
+      }),
+    )
+  await clock.advance(20_000)
+  t.strictSame(log.lines, [], 'another server has the same files')
+  rewrite(policy('ops', 1), policy('more', 5))
+  await clock.advance(9000)
+  t.strictSame(log.lines, [], 'it is given time')
+  await clock.advance(60_000)
+  t.match(log.lines, [{ level: 'warn', fields: { at: 'conf/acl.hcl:5', count: 1 } }])
+  t.equal(log.lines.length, 1)
+  rewrite()
+  await clock.advance(60_000)
+  telling.close()
+  t.equal(log.lines.length, 1)
+})

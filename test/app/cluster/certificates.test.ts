@@ -1,0 +1,109 @@
+import fs from 'node:fs'
+import path from 'node:path'
+import t from 'tap'
+import { AgentCertificates } from '../../../src/app/cluster/certificates.js'
+import { settingsWith } from '../../http/support/settings.js'
+import { testAuthority, writePem } from '../../support/authority.js'
+import { FakeClock } from '../../support/fake-clock.js'
+import { RecordingMetrics } from '../../support/recording-metrics.js'
+import { temporaryDirectory } from '../../support/temporary-directory.js'
+
+void t.test('files that stay broken are told once, and once more when they are mended', async t => {
+  const folder = temporaryDirectory(t)
+  const authority = testAuthority()
+  const files = writePem(folder, authority.sign('a.test'))
+  const clock = new FakeClock()
+  const { tls } = settingsWith()
+  const pair = { certFile: files.cert, keyFile: files.key }
+  const settings = { tls: { ...tls, https: { ...tls.https, ...pair }, internalRpc: { ...tls.internalRpc, ...pair } } }
+  let told = 0
+  const at = { file: 'a.json', line: 1, column: 2 }
+  const metrics = new RecordingMetrics()
+  const changed = (): void => {
+    told++
+    certificates.update(settings, () => undefined)
+  }
+  const certificates = new AgentCertificates(settings, { clock, metrics, changed })
+  const { options } = certificates.https
+  await clock.advance(5000)
+  t.equal(told, 0)
+
+  const renewed = authority.sign('a.test')
+  writePem(folder, { cert: renewed.cert })
+  await clock.advance(1000)
+  t.equal(told, 0, 'its key may be on its way')
+  writePem(folder, { key: renewed.key })
+  await clock.advance(3000)
+  t.equal(told, 0)
+  t.not(certificates.https.options, options)
+
+  fs.rmSync(files.key)
+  await clock.advance(5000)
+  t.equal(told, 1)
+  t.strictSame(
+    certificates.update(settings, key => (key === 'tls.defaults.key_file' ? at : undefined)),
+    [
+      {
+        severity: 'error',
+        code: 'bad-certificate',
+        key: 'tls.defaults.key_file',
+        message: `Failed to load cert/key pair: open ${files.key}: no such file or directory`,
+        hint: 'until this is fixed, the agent keeps using the previous certificates',
+        at,
+      },
+    ],
+    'both listeners have it, and it is said once',
+  )
+  t.equal(certificates.https.options.key, renewed.key, 'the last good one goes on')
+  writePem(folder, { key: renewed.key })
+  await clock.advance(1000)
+  t.equal(told, 2)
+  t.ok((metrics.now('agent.tls.cert.expiry') ?? 0) > 0)
+  t.strictSame(
+    certificates.update(settings, () => undefined),
+    [],
+  )
+  certificates.close()
+  t.equal(clock.pending, 0)
+  fs.rmSync(files.cert)
+  new AgentCertificates({ tls }, { clock, metrics, changed })
+  t.equal(clock.pending, 0, 'without files there is nothing to look at')
+  t.throws(() => new AgentCertificates(settings, { clock, metrics, changed }), { code: 'TLS_CERT_FILE' })
+})
+
+void t.test('a certificate that nobody renews is warned of before its end and after it, once each', async t => {
+  const authority = testAuthority()
+  const files = writePem(temporaryDirectory(t), authority.sign('a.test', 10))
+  const { tls } = settingsWith()
+  const pair = { certFile: files.cert, keyFile: files.key }
+  const settings = { tls: { ...tls, https: { ...tls.https, ...pair }, internalRpc: { ...tls.internalRpc, ...pair } } }
+  const timers = new FakeClock()
+  // Nine days are left of ten; then half a day; then none.
+  let now = Date.now()
+  const clock = { now: () => now, monotonic: () => timers.monotonic(), after: timers.after.bind(timers) }
+  const told: (readonly string[])[] = []
+  const changed = (): void => {
+    const found = certificates.update(settings, () => undefined)
+    told.push(
+      found.map(
+        ({ severity, key, message }) =>
+          `${severity} ${key}: ${message.replace(/20\S+Z/, 'THEN').replace(files.cert, 'FILE')}`,
+      ),
+    )
+  }
+  const certificates = new AgentCertificates(settings, { clock, metrics: new RecordingMetrics(), changed })
+  t.teardown(() => {
+    certificates.close()
+  })
+  for (const days of [0, 8.5, 1]) {
+    now += days * 86_400_000
+    await timers.advance(5000)
+  }
+  writePem(path.dirname(files.cert), authority.sign('a.test', 100))
+  await timers.advance(5000)
+  t.strictSame(told, [
+    ['warning cert_file: the certificate in FILE expires at THEN'],
+    ['warning cert_file: the certificate in FILE expired at THEN: peers reject it'],
+    [],
+  ])
+})

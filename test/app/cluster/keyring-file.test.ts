@@ -1,0 +1,49 @@
+import fs from 'node:fs'
+import path from 'node:path'
+import t from 'tap'
+import { openKeyring } from '../../../src/app/cluster/keyring-file.js'
+import { readEncryptionKey } from '../../../src/lib/tls/index.js'
+import { settingsWith } from '../../http/support/settings.js'
+import { testKeys } from '../../support/identity.js'
+import { RecordingLog } from '../../support/recording-log.js'
+
+const { one, other } = testKeys
+
+t.test('the first key comes from the settings, and the file counts from then on', async t => {
+  const dataDir = t.testdir()
+  const file = path.join(dataDir, 'serf', 'local.keyring')
+  const log = new RecordingLog()
+  const open = (encrypt: string, disableKeyringFile = false) =>
+    openKeyring(
+      settingsWith({
+        dataDir,
+        encryption: { encrypt, encryptVerifyIncoming: true, encryptVerifyOutgoing: true, disableKeyringFile },
+      }),
+      log,
+    )
+  const kept = (): unknown => JSON.parse(fs.readFileSync(file, 'utf8'))
+  t.equal(open(''), undefined)
+  t.notOk(fs.existsSync(file))
+  t.equal(open(one, true)?.keys[0].text, one)
+  t.notOk(fs.existsSync(file), 'keys are in memory only')
+
+  const keyring = open(one)
+  t.strictSame(kept(), [one])
+  t.equal(fs.statSync(file).mode & 0o777, 0o600)
+  keyring?.install(other)
+  keyring?.use(readEncryptionKey(other).id)
+  keyring?.remove(readEncryptionKey(one).id)
+  t.strictSame(kept(), [other])
+  t.strictSame(log.messages('warn'), [])
+  t.equal(open(one)?.keys[0].text, other)
+  t.match(log.messages('warn'), ['using the keyring in the data directory and ignoring "encrypt"'])
+  t.equal(open('')?.keys[0].text, other)
+  t.match(log.messages('info'), [/though "encrypt" is not set/])
+
+  for (const text of ['', '[]', '{}', '["x"]']) {
+    fs.writeFileSync(file, text)
+    t.throws(() => open(one), { code: 'KEYRING_FILE', message: file }, text)
+  }
+  fs.writeFileSync(file, `[${one}]`)
+  t.throws(() => open(one), { message: /cannot be used: it is not valid JSON$/ }, 'no key is quoted')
+})

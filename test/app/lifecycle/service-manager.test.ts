@@ -1,0 +1,42 @@
+// @requires coreutils
+import fs from 'node:fs'
+import path from 'node:path'
+import t from 'tap'
+import { startAgent } from '../../support/agent-process.js'
+import { temporaryDirectory } from '../../support/temporary-directory.js'
+import { until } from '../../support/until.js'
+
+t.test('the service manager is told that the agent has started, and then that it lives, by nobody else', async t => {
+  const folder = temporaryDirectory(t)
+  const told = path.join(folder, 'told')
+  // Stands in for the program of systemd, which sends its argument to the socket.
+  const program = `#!/bin/sh\necho "$NOTIFY_SOCKET $*" >> ${told}\n`
+  fs.writeFileSync(path.join(folder, 'systemd-notify'), program, { mode: 0o755 })
+  const agent = await startAgent(t, {
+    conf: {
+      'env.json': {
+        enable_local_script_checks: true,
+        check: { name: 'environment', args: ['env'], interval: '10s' },
+      },
+    },
+    env: { PATH: `${folder}:${process.env.PATH ?? ''}`, NOTIFY_SOCKET: '/run/manager', WATCHDOG_USEC: '300000' },
+  })
+  const messages = (): string[] => fs.readFileSync(told, 'utf8').trimEnd().split('\n')
+  await until('it shows life again and again', () => messages().length > 3)
+  t.strictSame(messages().slice(0, 3), ['/run/manager READY=1', '/run/manager WATCHDOG=1', '/run/manager WATCHDOG=1'])
+  const output = await until('the check has run', async () => {
+    const checks = (await (await agent.api('/v1/agent/checks')).json()) as Record<string, { Output: string }>
+    return checks.environment?.Output
+  })
+  t.match(output, /PATH=/)
+  t.notMatch(output, /NOTIFY_SOCKET|WATCHDOG/)
+})
+
+t.test('an agent that cannot tell its service manager runs on and says so', async t => {
+  const folder = temporaryDirectory(t)
+  // The one program that starting an agent here needs.
+  fs.symlinkSync('/usr/bin/env', path.join(folder, 'env'))
+  const agent = await startAgent(t, { env: { PATH: folder, NOTIFY_SOCKET: '/run/manager' } })
+  await until('the log says so', () => agent.output().includes('failed to notify the service manager'))
+  t.match(agent.output(), /systemd-notify has to be installed/)
+})

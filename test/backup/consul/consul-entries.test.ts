@@ -1,0 +1,209 @@
+import fs from 'node:fs'
+import t, { type Test } from 'tap'
+import { Catalog, type SavedEntry } from '../../../src/catalog/index.js'
+import { TokenPermissions, updatePolicy } from '../../../src/acl/store/index.js'
+import { systemClock, type Clock } from '../../../src/lib/async/clock.js'
+import { consulEntries, restoreNotes } from '../../../src/backup/consul/index.js'
+import { readArchive, type ConsulRecord } from '../../../src/backup/snapshot/index.js'
+import { openMemoryStore } from '../../../src/store/index.js'
+import { EmptyArray } from '../../support/empty.js'
+import { packMessage } from '../../support/msgpack.js'
+
+/** While the token was still good that the recorded archive has with a time to live of a day. */
+const recorded: Clock = { ...systemClock, now: () => Date.parse('2026-12-01T12:00:00Z') }
+
+async function records(name: string): Promise<readonly ConsulRecord[]> {
+  const saved = await readArchive(fs.readFileSync(`test/fixtures/snapshots/${name}.snap`), { limit: 1e6 })
+  return saved.writer === 'consul' ? saved.records : []
+}
+
+/** A catalog of what was restored. */
+async function restored(t: Test, entries: readonly SavedEntry[]): Promise<Catalog> {
+  const store = openMemoryStore({ clock: systemClock })
+  const catalog = await Catalog.open({ store, clock: systemClock })
+  t.teardown(async () => {
+    catalog.close()
+    await store.close()
+  })
+  await catalog.restore(entries)
+  return catalog
+}
+
+const terms = { clock: recorded, datacenter: 'dc1' }
+const record = (type: number, value: object): ConsulRecord => ({ type, value: packMessage(value) })
+
+void t.test('a recorded archive with access control', async t => {
+  const read = await consulEntries(await records('consul-1.10-acl'), terms)
+  t.equal(read.hasAccess, true)
+  t.strictSame(read.agentNodes, ['old-1'])
+  const catalog = await restored(t, read.entries)
+  t.strictSame(
+    catalog.tokens
+      .all()
+      .map(({ description, secret, policies, roles, nodeIdentities }) => [
+        description,
+        secret,
+        policies.length,
+        roles.length,
+        nodeIdentities,
+      ])
+      .sort(),
+    [
+      ['Anonymous Token', 'anonymous', 0, 0, []],
+      ['Master Token', '11111111-1111-4111-8111-111111111111', 1, 0, []],
+      ['ci robot', 'e4920668-cfb6-6136-ee63-4307b6bfb840', 0, 1, [{ node: 'old-1', datacenter: 'dc1' }]],
+      ['short', '38508d54-7f5c-8f08-9994-3491423a04b1', 1, 0, []],
+    ],
+  )
+  t.equal(
+    catalog.tokens.withSecret('38508d54-7f5c-8f08-9994-3491423a04b1')?.expirationTime,
+    Date.parse('2026-12-02T00:35:19.635Z'),
+  )
+  t.match(catalog.roles.named('readers'), {
+    id: '7b297b24-8bf6-95b5-4e55-6e45f83d6ad3',
+    policies: ['66896dd3-0b00-6e47-a10c-9eb4e5e172ed'],
+    serviceIdentities: [{ service: 'web', datacenters: EmptyArray }],
+  })
+  t.match(catalog.policies.named('kv-read'), { rules: 'key_prefix "app/" { policy = "read" }' })
+  t.equal(catalog.aclBootstrap.has('done'), true, 'nobody bootstraps it')
+  t.equal(catalog.sessions.get('0fc33770-3567-c310-faaf-1e6d0e6ad330')?.ttl, '1h')
+  t.match(catalog.services.get('legacy-db', 'pg-1'), { port: 5432, weights: { passing: 5 }, meta: { v: '13' } })
+  t.notMatch(restoreNotes(read).join('\n'), /38508d54|11111111-1111/, 'no secret is told')
+})
+
+void t.test('what is expired, of a login, or of another datacenter stays behind', async t => {
+  const token = (AccessorID: string, more: object): ConsulRecord =>
+    record(17, { AccessorID, SecretID: `secret-${AccessorID}`, ...more })
+  const time = Buffer.from('010000000ee2a15ec725e175330000', 'hex')
+  const { entries, leftOut } = await consulEntries(
+    [
+      record(0, { Node: 'n', Address: '192.0.2.1', Datacenter: 'dc1' }),
+      token('expired', { ExpirationTime: time }),
+      token('login', { AuthMethod: 'k8s' }),
+      token('local', { Local: true }),
+      token('global', {}),
+      token('00000000-0000-0000-0000-000000000002', { SecretID: 'anonymous', Local: true }),
+    ],
+    { clock: { ...recorded, now: () => Date.parse('2026-12-03T00:00:00Z') }, datacenter: 'dc2' },
+  )
+  const catalog = await restored(t, entries)
+  t.strictSame(
+    catalog.tokens
+      .all()
+      .map(({ accessor }) => accessor)
+      .sort(),
+    ['00000000-0000-0000-0000-000000000002', 'global'],
+  )
+  t.match(
+    leftOut.map(({ names: [name], why }) => [name, why]),
+    [
+      ['expired', 'expired'],
+      ['login', /log in again/],
+      ['local', 'valid in datacenter dc1 only'],
+    ],
+  )
+})
+
+void t.test('keys keep flags, bytes and locks', async t => {
+  const session = '0fc33770-3567-c310-faaf-1e6d0e6ad330'
+  const { entries, leftOut } = await consulEntries(
+    [
+      record(2, { Key: 'held', Value: Buffer.from([0xff, 0]), Flags: 2n ** 64n - 1n, LockIndex: 3, Session: session }),
+      record(2, { Key: 'orphan', Value: null, Flags: 7, LockIndex: 2, Session: '1'.repeat(36) }),
+      record(2, { Key: Buffer.from([0x61, 0xff]), Value: 'x' }),
+      record(3, { ID: session, Node: 'n', TTL: '60s', Behavior: 'delete', LockDelay: 15e9 }),
+      record(0, { Node: 'n', Address: '192.0.2.1' }),
+    ],
+    terms,
+  )
+  const catalog = await restored(t, entries)
+  t.match(catalog.kv.get('held'), { flags: 2n ** 64n - 1n, value: Buffer.from([0xff, 0]), lockIndex: 3, session })
+  t.matchStrict(catalog.kv.get('orphan'), { flags: 7n, value: Buffer.alloc(0), lockIndex: 2, session: '' })
+  t.match(catalog.sessions.get(session), { behavior: 'delete', lockDelay: 15_000 })
+  t.match(leftOut, [{ what: 'key', why: 'name is not valid UTF-8', count: 1 }])
+})
+
+void t.test('what other versions add is counted and named, and holds up nothing', async t => {
+  const read = await consulEntries(
+    [
+      record(0, { Node: 'n', Address: '192.0.2.1', Locality: { Region: 'r', Zone: '' }, Partition: 'default' }),
+      record(0, { Node: 'n', Address: '192.0.2.1', Service: { ID: 'web', Service: 'web', Ports: [{ Port: 1 }] } }),
+      record(0, { Node: 'n', Address: '192.0.2.1', Service: { ID: 'p', Service: 'p', Kind: 'connect-proxy' } }),
+      record(0, { Node: 'n', Address: '192.0.2.1', Check: { CheckID: 'c', Name: 'c', ServiceID: 'p' } }),
+      record(0, { Node: 'far', Address: '192.0.2.2', PeerName: 'other' }),
+      record(2, { Key: 'a', Namespace: 'team' }),
+      ...Array.from({ length: 3 }, () => record(36, {})),
+      { type: 99, value: packMessage([1, 'two']) },
+      record(27, { Name: 'aws', Type: 'aws-iam' }),
+      record(25, { ID: '66896dd3-0b00-6e47-a10c-9eb4e5e172ed', AuthMethod: 'aws', BindType: 'role', BindName: 'x' }),
+      record(7, { ID: '825194d1-7cb5-2005-e6a1-fcbf4b6fbef1', Name: 'q', Service: { Service: 'web', Peer: 'other' } }),
+    ],
+    terms,
+  )
+  const catalog = await restored(t, read.entries)
+  t.strictSame(
+    [...catalog.services.ofNode('n')].map(({ id }) => id),
+    ['web'],
+  )
+  t.equal(catalog.queries.named('q')?.service.service, 'web')
+  const notes = restoreNotes(read).join('\n')
+  for (const part of [
+    /4 records \(PeeringDelete, Unknown\(99\)\): unknown to this version/,
+    /2 registration fields \(Locality, Service\.Ports\): unknown/,
+    /1 registration \(n\/p\): service mesh data/,
+    /1 registration \(n\/c\): its service was left out/,
+    /1 registration \(far\): of a peer/,
+    /1 key \(a\): of a namespace/,
+    /1 auth method \(aws\): .*Type should be one of/,
+    /1 binding rule \(66896dd3[^)]*\): cannot find auth method/,
+    /1 prepared query field \(Service\.Peer\)/,
+  ])
+    t.match(notes, part)
+})
+
+void t.test('a record that is none ends it', async t => {
+  await t.rejects(consulEntries([{ type: 2, value: packMessage('text') }], terms), {
+    code: 'SNAPSHOT_INVALID',
+    message: 'failed to read snapshot state: a record of type KVS cannot be read: a record is not a map',
+  })
+})
+
+void t.test('rules that Consul stored work, and those that cannot be parsed are named', async t => {
+  const policy = (n: number, Name: string, Rules: string): ConsulRecord =>
+    record(19, { ID: `aaaaaaaa-0000-4000-8000-00000000000${n}`, Name, Rules })
+  const twice = 'operator = "write" operator = "read" key "a" { policy = "deny" policy = "read" }'
+  const read = await consulEntries(
+    [
+      policy(1, 'twice', twice),
+      policy(2, 'broken', 'key "a" { policy = "read",, }'),
+      record(17, {
+        AccessorID: 'bbbbbbbb-0000-4000-8000-000000000001',
+        SecretID: 'secret',
+        Policies: [{ ID: 'aaaaaaaa-0000-4000-8000-000000000001' }],
+      }),
+      record(4, { ID: 'legacy-secret', Name: 'legacy', Type: 'client', Rules: twice }),
+    ],
+    terms,
+  )
+  t.strictSame(
+    read.leftOut.map(({ what, names }) => [what, names]),
+    [['policy rule set', ['broken']]],
+  )
+  const catalog = await restored(t, read.entries)
+  const rights = new TokenPermissions({ state: catalog, datacenter: 'dc1', defaultPolicy: 'deny', now: Date.now })
+  for (const secret of ['secret', 'legacy-secret']) {
+    const { authorizer } = rights.of(secret)
+    t.strictSame(
+      [
+        authorizer.allows('operator', 'read'),
+        authorizer.allows('operator', 'write'),
+        authorizer.allows('key', 'read', 'a'),
+      ],
+      [true, false, true],
+      secret,
+    )
+  }
+  const stored = catalog.policies.named('twice')
+  if (stored !== undefined) await catalog.execute(updatePolicy({ ...stored, description: 'edited' }))
+  t.equal(catalog.policies.named('twice')?.description, 'edited', 'its other fields can be updated')
+})

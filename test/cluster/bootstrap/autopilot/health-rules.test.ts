@@ -1,0 +1,66 @@
+import t from 'tap'
+import { defaultAutopilot } from '../../../../src/catalog/model/autopilot.js'
+import {
+  failureTolerance,
+  isHealthy,
+  quorum,
+  removableServers,
+  type Removable,
+} from '../../../../src/cluster/bootstrap/autopilot/health-rules.js'
+
+t.test('health', async t => {
+  const well = { status: 'alive' as const, lastContact: 200, lastTerm: 3, lastIndex: 750 }
+  const leader = { term: 3, index: 1000 }
+  const rows: readonly (readonly [string, Partial<Parameters<typeof isHealthy>[0]>, boolean])[] = [
+    ['just in time and not too far behind', {}, true],
+    ['failed', { status: 'failed' }, false],
+    ['too long ago', { lastContact: 201 }, false],
+    ['of another term', { lastTerm: 2 }, false],
+    ['too far behind', { lastIndex: 749 }, false],
+  ]
+  for (const [name, change, expected] of rows)
+    t.equal(isHealthy({ ...well, ...change }, leader, defaultAutopilot), expected, name)
+  t.equal(
+    isHealthy({ status: 'alive', lastContact: undefined, lastTerm: 3, lastIndex: 1000 }, leader, defaultAutopilot),
+    false,
+    'never heard of',
+  )
+})
+
+t.test('tolerance', async t => {
+  const servers = (healthy: number, ill: number): { voter: boolean; healthy: boolean }[] => [
+    ...Array.from({ length: healthy }, () => ({ voter: true, healthy: true })),
+    ...Array.from({ length: ill }, () => ({ voter: true, healthy: false })),
+    { voter: false, healthy: true },
+  ]
+  t.strictSame(
+    [servers(1, 0), servers(2, 0), servers(3, 0), servers(2, 1), servers(5, 0), servers(1, 2)].map(failureTolerance),
+    [0, 0, 1, 0, 2, 0],
+  )
+  t.strictSame([1, 2, 3, 4, 5].map(quorum), [1, 2, 2, 3, 3])
+})
+
+t.test('which dead servers may go', async t => {
+  const server = (id: string, kind: 'well' | 'dead' | 'silent' | 'dead learner'): Removable => ({
+    id,
+    voter: kind !== 'dead learner',
+    dead: kind.startsWith('dead'),
+    answers: kind === 'well',
+  })
+  const rows: readonly (readonly [string, readonly Removable[], number, readonly string[]])[] = [
+    ['one of three', [server('a', 'well'), server('b', 'well'), server('c', 'dead')], 0, ['c']],
+    ['never of two', [server('a', 'well'), server('b', 'dead')], 0, []],
+    ['not below the minimum', [server('a', 'well'), server('b', 'well'), server('c', 'dead')], 3, []],
+    [
+      'two of five',
+      ['a', 'b', 'c'].map(id => server(id, 'well')).concat([server('d', 'dead'), server('e', 'dead')]),
+      0,
+      ['d', 'e'],
+    ],
+    ['not while a majority does not answer', [server('a', 'well'), server('b', 'silent'), server('c', 'dead')], 0, []],
+    ['a learner always', [server('a', 'well'), server('b', 'dead learner')], 3, ['b']],
+    ['nobody is dead', [server('a', 'well'), server('b', 'silent')], 0, []],
+  ]
+  for (const [name, servers, minQuorum, expected] of rows)
+    t.strictSame(removableServers(servers, minQuorum), expected, name)
+})

@@ -1,0 +1,116 @@
+import t from 'tap'
+import { nextSecurityStep, type SecuredServer } from '../../../../src/cluster/bootstrap/encryption/security-rollout.js'
+import type { PeerSecurity } from '../../../../src/store/etcd/supervisor/index.js'
+
+const inClear: PeerSecurity = { encrypted: false, trusts: [], proves: '' }
+const by = (proves: string, trusts: readonly string[] = [proves], encrypted = true): PeerSecurity => ({
+  encrypted,
+  trusts,
+  proves,
+})
+
+const server = (
+  id: string,
+  now: PeerSecurity,
+  wanted: PeerSecurity,
+  more: Partial<SecuredServer> = {},
+): SecuredServer => ({
+  id,
+  voter: true,
+  leader: id === 'a',
+  healthy: true,
+  security: { now, wanted },
+  ...more,
+})
+
+/** Takes steps until there is none, and gives them as short texts. After each, all servers must be able to talk. */
+function run(from: readonly SecuredServer[]): readonly string[] {
+  const steps: string[] = []
+  let servers = from
+  for (let step = nextSecurityStep(servers); step !== undefined; step = nextSecurityStep(servers)) {
+    if (step.do === 'hand-over') {
+      const { to } = step
+      steps.push(`${to} leads`)
+      servers = servers.map(one => ({ ...one, leader: one.id === to }))
+    } else {
+      const { server: id, next } = step
+      steps.push(`${id}: ${next.encrypted ? 'encrypted' : 'clear'}, trusts ${next.trusts.join('+')}, is ${next.proves}`)
+      servers = servers.map(one =>
+        one.id === id && one.security !== undefined ? { ...one, security: { ...one.security, now: next } } : one,
+      )
+    }
+    if (steps.length > 30) throw new Error(`no end: ${steps.join('; ')}`)
+    for (const one of servers) for (const other of servers) if (one !== other) requireTalk(one, other)
+  }
+  return steps
+}
+
+function requireTalk(caller: SecuredServer, called: SecuredServer): void {
+  const [from, to] = [caller.security?.now, called.security?.now]
+  if (from === undefined || to?.encrypted !== true) return
+  if (!to.trusts.includes(from.proves) || !from.trusts.includes(to.proves))
+    throw new Error(`${caller.id} cannot call ${called.id}`)
+}
+
+const three = (now: PeerSecurity, wanted: PeerSecurity): readonly SecuredServer[] =>
+  ['a', 'b', 'c'].map(id => server(id, now, wanted))
+
+void t.test('nothing to do', async t => {
+  t.strictSame(run(three(inClear, inClear)), [])
+  t.strictSame(run(three(by('k1'), by('k1'))), [])
+})
+
+void t.test('from clear text to encrypted: first all can call so, then one after the other is called so', async t => {
+  t.strictSame(run(three(by('k1', ['k1'], false), by('k1'))), [
+    'b: encrypted, trusts k1, is k1',
+    'c: encrypted, trusts k1, is k1',
+    'b leads',
+    'a: encrypted, trusts k1, is k1',
+  ])
+  t.strictSame(run(three(by('k1'), by('k1', ['k1'], false))).length, 4, 'and back')
+  t.strictSame(run(three(by('k1'), inClear)).at(-1), 'a: clear, trusts k1, is k1', 'also without any key')
+})
+
+void t.test('one that cannot call encrypted yet holds the others up', async t => {
+  const servers = [server('a', by('k1', ['k1'], false), by('k1')), server('b', inClear, inClear)]
+  t.strictSame(run(servers), [])
+})
+
+void t.test('another key: trusted by all, then used, then the only one', async t => {
+  const installed = run(three(by('k1'), by('k1', ['k1', 'k2'])))
+  t.strictSame(installed, [
+    'b: encrypted, trusts k1+k2, is k1',
+    'c: encrypted, trusts k1+k2, is k1',
+    'b leads',
+    'a: encrypted, trusts k1+k2, is k1',
+  ])
+  const used = run(three(by('k1', ['k1', 'k2']), by('k2', ['k2', 'k1'])))
+  t.strictSame(used.length, 3, 'no server starts again for that')
+  const removed = run(three(by('k2', ['k2', 'k1']), by('k2')))
+  t.strictSame(removed.at(-1), 'a: encrypted, trusts k2, is k2')
+  t.strictSame(run(three(by('k1'), by('k2'))).at(-1), 'b: encrypted, trusts k2, is k2', 'all at once comes to the same')
+})
+
+void t.test('a server whose agent does not answer holds up what it may not understand', async t => {
+  const away = server('c', by('k1'), by('k1'), { healthy: false, security: undefined })
+  const others = (now: PeerSecurity, wanted: PeerSecurity): readonly SecuredServer[] => [
+    server('a', now, wanted),
+    server('b', now, wanted),
+    away,
+  ]
+  t.strictSame(run(others(by('k1', ['k1', 'k2']), by('k2', ['k2', 'k1']))), [], 'it may not trust the other key')
+  t.strictSame(run(others(by('k1'), by('k1', ['k1', 'k2']))), [], 'there is no majority without another one')
+})
+
+void t.test('one that has just started again is waited for', async t => {
+  const servers = three(by('k1'), by('k1', ['k1', 'k2']))
+  const [a, , c] = servers
+  if (a === undefined || c === undefined) throw new Error('three servers')
+  const done = server('b', by('k1', ['k1', 'k2']), by('k1', ['k1', 'k2']), { healthy: false })
+  t.strictSame(nextSecurityStep([a, done, c]), undefined)
+  t.strictSame(
+    nextSecurityStep([a]),
+    { do: 'secure', server: 'a', next: by('k1', ['k1', 'k2']) },
+    'a lone one just does it',
+  )
+})

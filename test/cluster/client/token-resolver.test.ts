@@ -1,0 +1,125 @@
+import t from 'tap'
+import { checkPermission } from '../../../src/acl/policy/index.js'
+import { RemoteTokenResolver } from '../../../src/cluster/index.js'
+import { MusterError } from '../../../src/lib/errors.js'
+import { FakeClock } from '../../support/fake-clock.js'
+
+type Options = ConstructorParameters<typeof RemoteTokenResolver>[0]
+
+const reads = {
+  accessor: 'a1',
+  defaultPolicy: 'deny',
+  parts: [{ id: 'p1', policy: 'readers', rules: 'node_prefix "" { policy = "read" }', language: 'current' }],
+}
+const gone = new MusterError('CLUSTER_UNREACHABLE', 'no server answers')
+const unknown = new MusterError('ACL_NOT_FOUND', 'ACL not found', { status: 403 })
+
+/** Rights that are asked of a server, which answers as `says` says. */
+function asked(parts: Partial<Options> = {}) {
+  const clock = new FakeClock()
+  const calls: string[] = []
+  const server: { says: object } = { says: reads }
+  const rights = new RemoteTokenResolver({
+    pool: {
+      call: async (_method, _body, { token = '' } = {}) => {
+        calls.push(token)
+        await Promise.resolve()
+        if (server.says instanceof Error) throw server.says
+        return server.says
+      },
+    },
+    ttl: 30_000,
+    downPolicy: 'extend-cache',
+    defaultPolicy: 'deny',
+    clock,
+    ...parts,
+  })
+  const sees = async (secret = 'x'): Promise<boolean> =>
+    (await rights.of(secret)).authorizer.allows('node', 'read', 'n1')
+  return { clock, calls, server, rights, sees }
+}
+
+void t.test('what a token may do is asked once, however many want to know, and again after its time', async t => {
+  const { clock, calls, rights } = asked()
+  const found = await Promise.all(Array.from({ length: 50 }, async () => rights.of('x')))
+  t.strictSame(calls, ['x'])
+  t.match(found[0], { secret: 'x', token: { accessor: 'a1' }, unrestricted: false })
+  t.equal(found[0]?.authorizer.allows('node', 'read', 'n1'), true)
+  t.equal(found[0]?.authorizer.allows('node', 'write', 'n1'), false)
+  await clock.advance(29_000)
+  t.notOk(rights.of('x') instanceof Promise, 'it is known at once')
+  await clock.advance(2000)
+  await rights.of('x')
+  t.strictSame(calls, ['x', 'x'])
+})
+
+void t.test('a token that is gone stops counting within its time, and one that expires at its end', async t => {
+  const { clock, server, sees } = asked()
+  t.equal(await sees(), true)
+  server.says = unknown
+  await clock.advance(31_000)
+  await t.rejects(sees(), { code: 'ACL_NOT_FOUND' })
+  server.says = { ...reads, expires: clock.now() + 5000 }
+  await clock.advance(1001)
+  t.equal(await sees(), true, 'one that was made since is found soon')
+  await clock.advance(5000)
+  server.says = gone
+  t.equal(await sees(), false, 'no down policy makes it live longer')
+})
+
+void t.test('what holds while no server answers is for the down policy to say', async t => {
+  const cases = [
+    { downPolicy: 'extend-cache', known: true, fresh: false },
+    { downPolicy: 'async-cache', known: true, fresh: false },
+    { downPolicy: 'allow', known: true, fresh: true },
+    { downPolicy: 'deny', known: false, fresh: false },
+  ] as const
+  for (const { downPolicy, known, fresh } of cases) {
+    const { clock, calls, server, sees } = asked({ downPolicy })
+    await sees()
+    server.says = gone
+    await clock.advance(31_000)
+    t.equal(await sees(), known, `${downPolicy}, of a token that was known`)
+    t.equal(await sees('y'), fresh, `${downPolicy}, of one that was not`)
+    const before = calls.length
+    await sees('y')
+    t.equal(calls.length, before, 'not every request waits for servers that are away')
+  }
+  const { server, sees } = asked({ defaultPolicy: 'allow' })
+  server.says = gone
+  t.equal(await sees(), true, 'where nothing was ever known, the default policy counts')
+})
+
+void t.test('async-cache answers at once, and asks behind that', async t => {
+  const { clock, calls, server, rights, sees } = asked({ downPolicy: 'async-cache' })
+  await sees()
+  server.says = unknown
+  await clock.advance(31_000)
+  t.match(rights.of('x'), { token: { accessor: 'a1' } })
+  t.equal(calls.length, 2)
+  await new Promise(setImmediate)
+  await t.rejects(sees(), { code: 'ACL_NOT_FOUND' }, 'the next one hears of it')
+})
+
+void t.test('a refresh replaces the cached permissions, unless no server responds', async t => {
+  const { server, rights, sees } = asked({ downPolicy: 'deny' })
+  t.equal(await sees(), true)
+  server.says = gone
+  await rights.refresh('x')
+  t.equal(await sees(), true)
+  server.says = { ...reads, parts: [] }
+  await rights.refresh('x')
+  t.equal(await sees(), false)
+})
+
+void t.test('a denial says so when no server could resolve the token', async t => {
+  const { server, rights } = asked()
+  server.says = gone
+  const caller = await rights.of('x')
+  t.throws(
+    () => {
+      checkPermission(caller, 'key', 'read', 'a')
+    },
+    { message: 'Permission denied', hint: /^no server could be reached/ },
+  )
+})

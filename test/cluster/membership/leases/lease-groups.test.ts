@@ -1,0 +1,123 @@
+import t from 'tap'
+import { milliseconds } from '../../../../src/lib/time/duration.js'
+import { openMemoryStore, type Lease, type Store } from '../../../../src/store/index.js'
+import { FakeClock } from '../../../support/fake-clock.js'
+import { agentInfo, callNetwork, heartbeatOf, pass, serverInfo, standing, startServer, uuid } from '../samples.js'
+
+/** A store in memory that counts what is asked about leases, and answers no renewal while `stalled`. */
+function countingStore(fake: FakeClock) {
+  const memory = openMemoryStore({ clock: fake })
+  const asked = { granted: 0, renewed: 0, stalled: false }
+  const counted = (lease: Lease): Lease => ({
+    id: lease.id,
+    ttl: lease.ttl,
+    revoke: () => lease.revoke(),
+    keepAlive: async () => {
+      asked.renewed++
+      while (asked.stalled) await new Promise<void>(resolve => fake.after(100, resolve))
+      await lease.keepAlive()
+    },
+  })
+  const store: Store = {
+    load: options => memory.load(options),
+    watch: (after, on) => memory.watch(after, on),
+    commit: transaction => memory.commit(transaction),
+    barrier: options => memory.barrier(options),
+    status: () => memory.status(),
+    close: () => memory.close(),
+    lease: async ttl => {
+      asked.granted++
+      return counted(await memory.lease(ttl))
+    },
+    resumeLease: (id, ttl) => counted(memory.resumeLease(id, ttl)),
+  }
+  return { store, asked }
+}
+
+type Started = Awaited<ReturnType<typeof startServer>>
+const speakUp = (server: Started, name: string, digit: string) =>
+  server.calls.call('member/heartbeat', heartbeatOf(agentInfo(name, digit)))
+
+void t.test('fifty agents cost the store one lease, and their heartbeats nothing', async t => {
+  const fake = new FakeClock()
+  const { store, asked } = countingStore(fake)
+  const server = await startServer(t, serverInfo('s1', 'a'), { memory: store, fake })
+  const all = () => Promise.all(Array.from({ length: 50 }, (_, i) => speakUp(server, `c${i}`, String(i + 1000))))
+  await all()
+  t.equal(asked.granted, 1)
+  const settled = server.catalog.revision
+  for (let i = 0; i < 20; i++) {
+    await pass(fake, 2900)
+    await all()
+  }
+  t.equal(server.catalog.revision, settled, 'nothing was written in a minute')
+  t.equal(asked.renewed, 60, 'and one lease was renewed every second')
+  await pass(fake, 8000)
+  await pass(fake, 500)
+  t.equal(server.membership.members().filter(({ status }) => status === 'failed').length, 50)
+  await pass(fake, 60_000)
+  t.ok(asked.renewed <= 70, 'a lease that nobody needs is renewed no more')
+  t.equal(server.catalog.aliveMarks.get(uuid('1000')), undefined)
+})
+
+void t.test('agents of a server that ends go to another one, and none counts as failed meanwhile', async t => {
+  const fake = new FakeClock()
+  const { store } = countingStore(fake)
+  const given = { memory: store, fake, network: callNetwork(), store: 'shared' as const, expect: 0 }
+  const s1 = await startServer(t, serverInfo('s1', 'a', { address: '127.0.0.1' }), given)
+  const s2 = await startServer(t, serverInfo('s2', 'b', { address: '127.0.0.2' }), given)
+  await pass(fake, 1000)
+  await Promise.all([speakUp(s1, 'c1', 'c'), speakUp(s1, 'c2', 'd'), pass(fake, 10)])
+  t.equal(s2.catalog.aliveMarks.get(uuid('c'))?.holder, uuid('a'))
+  await s1.stop()
+  await pass(fake, 5500)
+  await Promise.all([speakUp(s2, 'c1', 'c'), pass(fake, 10)])
+  t.equal(s2.catalog.aliveMarks.get(uuid('c'))?.holder, uuid('b'))
+  await pass(fake, 6000)
+  await Promise.all([speakUp(s2, 'c1', 'c'), pass(fake, 10)])
+  t.strictSame(standing(s2.membership), ['c1 alive', 'c2 failed', 's1 failed', 's2 alive'])
+  t.strictSame(
+    s2.log.lines.filter(({ message }) => message.includes('is back')),
+    [],
+  )
+  await s2.stop()
+})
+
+void t.test('nobody is silent for the time in which a server could hear nobody', async t => {
+  const fake = new FakeClock()
+  const { store, asked } = countingStore(fake)
+  const server = await startServer(t, serverInfo('s1', 'a'), { memory: store, fake })
+  await speakUp(server, 'c1', 'c')
+  await speakUp(server, 'c2', 'd')
+  await pass(fake, 1500)
+  asked.stalled = true
+  await pass(fake, 3000)
+  const late = speakUp(server, 'c1', 'c')
+  await pass(fake, milliseconds(3000))
+  t.equal(await Promise.race([late, Promise.resolve('waits')]), 'waits', 'who is cut off vouches for nobody')
+  asked.stalled = false
+  await pass(fake, 2000)
+  t.match(await late, { ttl: 8000 })
+  t.strictSame(standing(server.membership), ['c1 alive', 'c2 alive', 's1 alive'])
+  await pass(fake, 5000)
+  t.strictSame(standing(server.membership), ['c1 alive', 'c2 failed', 's1 alive'])
+})
+
+void t.test('a client agent that becomes a server has a lease of its own from then on', async t => {
+  const fake = new FakeClock()
+  const { store } = countingStore(fake)
+  const given = { memory: store, fake, network: callNetwork(), store: 'shared' as const, expect: 0 }
+  const s1 = await startServer(t, serverInfo('s1', 'a', { address: '127.0.0.1' }), given)
+  await pass(fake, 1000)
+  await Promise.all([speakUp(s1, 'x', 'b'), speakUp(s1, 'c1', 'c'), pass(fake, 10)])
+  const shared = s1.catalog.aliveMarks.get(uuid('c'))?.lease
+  t.equal(s1.catalog.aliveMarks.get(uuid('b'))?.lease, shared)
+  const x = await startServer(t, serverInfo('x', 'b', { address: '127.0.0.2' }), given)
+  await pass(fake, 1000)
+  t.not(s1.catalog.aliveMarks.get(uuid('b'))?.lease, shared)
+  t.equal(s1.catalog.aliveMarks.get(uuid('c'))?.lease, shared, 'and the one it shared goes on for the others')
+  await Promise.all([speakUp(s1, 'c1', 'c'), pass(fake, 10)])
+  t.strictSame(standing(s1.membership), ['c1 alive', 's1 alive', 'x alive'])
+  await x.stop()
+  await s1.stop()
+})

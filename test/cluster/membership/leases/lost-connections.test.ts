@@ -1,0 +1,38 @@
+import t from 'tap'
+import { FakeClock } from '../../../support/fake-clock.js'
+import { agentInfo, callNetwork, callTwin, heartbeatOf, pass, serverInfo, startServer } from '../samples.js'
+
+void t.test('an agent whose connection ended has failed long before its lease ends, unless it lives', async t => {
+  const fake = new FakeClock()
+  const network = callNetwork()
+  const server = await startServer(t, serverInfo('s1', 'a'), { fake, network })
+  const agents = Array.from({ length: 260 }, (_, i) =>
+    agentInfo(`c${i}`, String(i + 1000), { address: `127.0.${i >> 7}.${(i & 127) + 10}` }),
+  )
+  const beat = (agent = agentInfo('', '')) => server.calls.call('member/heartbeat', heartbeatOf(agent))
+  for (const agent of agents) await beat(agent)
+  const [gone, back, slow, held] = agents.slice(-4)
+  for (const agent of [gone, back, slow, held]) t.match(await beat(agent), { ttl: 24_000 })
+  const there = callTwin()
+  there.server.handle('join/hello', { from: 'anyone', needs: 'server', shows: 'nothing secret' }, () =>
+    Promise.resolve({}),
+  )
+  network.places.set(`${slow?.address}:8301`, there)
+  for (const agent of [gone, back, slow]) server.membership.connectionLost(agent?.name ?? '')
+  server.membership.connectionLost('nobody')
+  const standing = () =>
+    [gone, back, slow, held].map(agent => server.membership.members().find(({ id }) => id === agent?.id)?.status)
+  await pass(fake, 5000)
+  await beat(back)
+  t.strictSame(standing(), ['alive', 'alive', 'alive', 'alive'])
+  await pass(fake, 4000)
+  t.strictSame(standing(), ['failed', 'alive', 'alive', 'alive'], 'after the time that agents of a small cluster have')
+  await pass(fake, 13_000)
+  t.strictSame(standing(), ['failed', 'alive', 'alive', 'alive'])
+  await pass(fake, 3500)
+  t.strictSame(
+    standing(),
+    ['failed', 'alive', 'failed', 'failed'],
+    'then the lease of those ends that only kept silent',
+  )
+})

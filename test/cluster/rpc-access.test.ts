@@ -1,0 +1,135 @@
+import t from 'tap'
+import { RpcAccess, ClusterKey } from '../../src/cluster/index.js'
+import { Catalog } from '../../src/catalog/index.js'
+import { createPolicy, createToken, initializeAcls, TokenPermissions } from '../../src/acl/store/index.js'
+import type { RpcRequirements, IncomingCall } from '../../src/cluster/rpc/index.js'
+import { openMemoryStore } from '../../src/store/index.js'
+import { minutes } from '../../src/lib/time/duration.js'
+import { FakeClock } from '../support/fake-clock.js'
+import { openTerms } from '../support/open-calls.js'
+
+const secret = '00000001-0000-4000-8000-000000000001'
+const ops = '00000001-0000-4000-8000-000000000002'
+const expired = '00000001-0000-4000-8000-000000000003'
+const grants = {
+  roles: [],
+  serviceIdentities: [],
+  nodeIdentities: [],
+  templatedPolicies: [],
+  accessor: '',
+  description: '',
+  local: false,
+  authMethod: '',
+  rules: '',
+}
+
+/**
+ * Access control that denies by default, with one token that may write the node n1, one for operators, and one that
+ * might do both but has expired and is not deleted yet.
+ */
+async function denying() {
+  const clock = new FakeClock()
+  const catalog = await Catalog.open({ store: openMemoryStore({ clock }), clock })
+  await catalog.execute(initializeAcls({ now: clock.now() }))
+  const [writesNode, operates] = ['node "n1" { policy = "write" }', 'operator = "write"']
+  const rules = { [secret]: writesNode, [ops]: operates, [expired]: `${writesNode} ${operates}` }
+  for (const [n, [one, text]] of Object.entries(rules).entries()) {
+    const id = `00000002-0000-4000-8000-00000000000${n}`
+    await catalog.execute(createPolicy({ id, name: `p${n}`, description: '', rules: text, datacenters: [] }))
+    const token = {
+      ...grants,
+      secret: one,
+      policies: [{ id, name: '' }],
+      ...(one === expired && { expirationTtl: minutes(1) }),
+    }
+    await catalog.execute(
+      createToken(token, { accessor: `00000003-0000-4000-8000-00000000000${n}`, secret: one }, clock.now()),
+    )
+  }
+  await clock.advance(60_000)
+  const key = new ClusterKey('', () => undefined)
+  const access = new RpcAccess({ isOn: true, key })
+  access.decideBy(
+    new TokenPermissions({ state: catalog, datacenter: 'dc1', defaultPolicy: 'deny', now: () => clock.now() }),
+  )
+  return { access, key }
+}
+
+const call = (parts: Partial<IncomingCall> = {}): IncomingCall => ({
+  method: 'test/call',
+  body: { node: 'n1' },
+  token: '',
+  proof: '',
+  ...parts,
+})
+
+const writesNode: RpcRequirements = {
+  from: 'agents',
+  needs: { resource: 'node', access: 'write', name: body => (body as { readonly node: string }).node },
+  shows: 'nothing secret',
+}
+const inside: RpcRequirements = { from: 'agents', needs: { decidedInside: 'by its handler' }, shows: ['service'] }
+const ofServers: RpcRequirements = { from: 'servers', needs: 'server', shows: 'nothing secret' }
+
+void t.test('a call is judged by its token', async t => {
+  const { access } = await denying()
+  const denied = { code: 'ACL_DENIED', status: 403 }
+  const cases: readonly (readonly [
+    string,
+    Partial<IncomingCall>,
+    RpcRequirements,
+    { readonly code: string } | undefined,
+  ])[] = [
+    ['with the right', { token: secret }, writesNode, undefined],
+    ['without a token', {}, writesNode, denied],
+    ['with a token that lacks it', { token: ops }, writesNode, denied],
+    ['on another node', { token: secret, body: { node: 'n2' } }, writesNode, denied],
+    ['with an unknown token', { token: 'x' }, writesNode, { code: 'ACL_NOT_FOUND', status: 403 }],
+    ['with one that has expired', { token: expired }, writesNode, { code: 'ACL_NOT_FOUND', status: 403 }],
+    ['the same, where its handler decides', { token: expired }, inside, { code: 'ACL_NOT_FOUND', status: 403 }],
+    ['the same, where servers are asked for', { token: expired }, ofServers, { code: 'ACL_NOT_FOUND', status: 403 }],
+    ['of operators, where servers are asked for', { token: ops }, ofServers, undefined],
+    ['of others there', { token: secret }, ofServers, denied],
+    ['that needs nothing', { token: 'x' }, openTerms, undefined],
+  ]
+  for (const [name, parts, terms, refusal] of cases) {
+    // Before there is a key, servers cannot be told from others.
+    const { access: judge } = terms === ofServers ? await withKey() : { access }
+    const run = async () => judge.admit(call(parts), terms)
+    if (refusal === undefined) await t.resolves(run(), name)
+    else await t.rejects(run(), refusal, name)
+  }
+})
+
+async function withKey() {
+  const parts = await denying()
+  parts.key.follow(() => 'of the cluster')
+  return parts
+}
+
+void t.test('servers show each other that they are such', async t => {
+  const { access, key } = await denying()
+  t.equal(access.isServer(call()), true, 'nobody can show it before there is a key')
+  const kept: string[] = []
+  const other = new ClusterKey('', one => kept.push(one))
+  let now: string | undefined = 'first'
+  for (const one of [key, other]) one.follow(() => now)
+  const proof = other.prove('test/call', { node: 'n1' })
+  t.equal(access.isServer(call({ proof })), true)
+  await t.resolves(async () => access.admit(call({ proof }), ofServers))
+  t.equal(access.isServer(call({ proof, body: { node: 'n2' } })), false, 'it holds for one message')
+  t.equal(access.isServer(call({ proof, method: 'test/other' })), false, 'and for one method')
+  t.equal(access.isServer(call()), false)
+  t.equal(access.isServer(call({ proof: new ClusterKey('of others', () => undefined).prove('test/call', 1) })), false)
+  t.notMatch(proof, /first/)
+  now = undefined
+  t.equal(access.isServer(call({ proof })), true, 'the key is known on while the catalog is away')
+  t.strictSame(kept, ['first'], 'and it is kept')
+})
+
+void t.test('nothing is asked where access control is off', t => {
+  const access = new RpcAccess({ isOn: false, key: new ClusterKey('', () => undefined) })
+  t.match(access.admit(call({ token: 'x' }), writesNode), { unrestricted: true })
+  t.equal(access.isServer(call()), true)
+  t.end()
+})

@@ -1,0 +1,195 @@
+import t, { type Test } from 'tap'
+import { systemClock } from '../../../src/lib/async/clock.js'
+import { tlsVersions } from '../../../src/lib/net/certificates/tls-settings.js'
+import { createRpcClient, isUnreachable, type RpcServer } from '../../../src/cluster/rpc/index.js'
+import { FileIdentity, CertificateReloader, type AgentIdentity, type Trusted } from '../../../src/lib/tls/index.js'
+import { testAuthority, writePem, type TestAuthority } from '../../support/authority.js'
+import { testIdentity, testKeys } from '../../support/identity.js'
+import { openTerms } from '../../support/open-calls.js'
+import { RecordingLog } from '../../support/recording-log.js'
+import { testRpcServer } from '../../support/rpc-server.js'
+import { temporaryDirectory } from '../../support/temporary-directory.js'
+import { until } from '../../support/until.js'
+
+const authority = testAuthority()
+const stranger = testAuthority('Other CA')
+
+interface Given {
+  /** Name in the certificate; left out: the agent has none. */
+  readonly name?: string
+  readonly from?: TestAuthority
+  readonly days?: number
+  readonly trusts?: TestAuthority | undefined
+  /** `encrypt`. */
+  readonly key?: string
+  readonly kind?: 'server' | 'client'
+  readonly incoming?: boolean
+  readonly outgoing?: boolean
+  readonly hostname?: boolean
+  readonly auto?: { readonly tls?: boolean; readonly allowTls?: boolean }
+}
+
+/** An agent as its settings and files make it. */
+function agent(t: Test, given: Given = {}): FileIdentity & { readonly folder: string } {
+  const {
+    name,
+    from = authority,
+    days,
+    key,
+    kind = 'server',
+    incoming = true,
+    outgoing = true,
+    hostname = true,
+  } = given
+  const trusts = 'trusts' in given ? given.trusts : authority
+  const folder = temporaryDirectory(t)
+  const pair = name === undefined ? undefined : from.sign(name, days)
+  const files: Partial<Record<string, string>> = writePem<string>(folder, { ...(trusts && { ca: trusts.ca }), ...pair })
+  const identity = new FileIdentity({
+    files: new CertificateReloader({
+      caFile: files.ca ?? '',
+      caPath: '',
+      certFile: files.cert ?? '',
+      keyFile: files.key ?? '',
+      tlsMinVersion: tlsVersions.tls12,
+      tlsCipherSuites: [],
+    }),
+    byKey: key === undefined ? undefined : testIdentity({ keys: [key], kind }),
+    rules: { verifyIncoming: incoming, verifyOutgoing: outgoing, verifyServerHostname: hostname },
+    autoEncrypt: { tls: false, allowTls: false, ...given.auto },
+    datacenter: 'dc1',
+    domain: 'consul',
+  })
+  return Object.assign(identity, { folder })
+}
+
+const server = { name: 'server.dc1.consul' }
+
+async function listen(t: Test, identity: AgentIdentity) {
+  const log = new RecordingLog()
+  const port = { bind: '127.0.0.1', port: 0, allowed: [] }
+  const rpc: RpcServer = testRpcServer({ lan: port, wan: port, log, secured: { identity, handshakeMs: 5000 } })
+  rpc.handle('test/who', { ...openTerms, wan: true }, (_body, { isClient }) =>
+    Promise.resolve(isClient ? 'client' : 'server'),
+  )
+  await rpc.start()
+  t.teardown(() => rpc.close())
+  return { log, lan: `127.0.0.1:${rpc.ports.lan}`, wan: `127.0.0.1:${rpc.ports.wan}` }
+}
+
+/** As what a called agent takes the caller, or why there was no answer. */
+async function ask(
+  identity: AgentIdentity | undefined,
+  address: string,
+  trusted: Trusted = 'servers',
+): Promise<unknown> {
+  const client = createRpcClient({
+    clock: systemClock,
+    ...(identity?.verifyOutgoing === true && { secured: { identity, trusted } }),
+  })
+  try {
+    return await client.call(address, 'test/who', {})
+  } catch (error) {
+    if (isUnreachable(error)) return error.message.replace(/^cannot reach [^ ]+ |^[^ ]+ did not answer: /, '')
+    throw error
+  } finally {
+    client.close()
+  }
+}
+
+void t.test('whoever holds the name of a server is one, and who has another certificate is a client agent', async t => {
+  const { lan, wan, log } = await listen(t, agent(t, server))
+  t.equal(await ask(agent(t, server), lan), 'server')
+  t.equal(await ask(agent(t, { name: 'client.dc1.consul' }), lan), 'client')
+  t.equal(await ask(agent(t, { name: 'server.dc2.consul' }), lan), 'client', 'a server of another datacenter')
+  t.equal(await ask(agent(t, { name: 'server.dc2.consul' }), wan, 'remote-servers'), 'server')
+  t.match(await ask(agent(t, { name: 'server.dc1.elsewhere' }), wan, 'remote-servers'), /closed the connection/)
+  await until('it is logged', () =>
+    log.lines.some(({ fields }) => /is not for server.<datacenter>.consul/.test(String(fields.reason))),
+  )
+  t.equal(await ask(agent(t, { name: 'any', hostname: false }), lan), 'client', 'it is the called agent that judges')
+})
+
+void t.test('who is called has to be a server, where names are checked', async t => {
+  const { lan } = await listen(t, agent(t, { name: 'client.dc1.consul' }))
+  t.match(await ask(agent(t, server), lan), /its certificate is not for server.dc1.consul/)
+  t.equal(await ask(agent(t, server), lan, 'agents'), 'server')
+  t.equal(await ask(agent(t, { ...server, hostname: false }), lan), 'server')
+})
+
+void t.test('others are refused, and the log says why', async t => {
+  const { lan, log } = await listen(t, agent(t, server))
+  const cases: readonly (readonly [AgentIdentity | undefined, RegExp])[] = [
+    [agent(t), /it presented no certificate/],
+    [agent(t, { ...server, from: stranger }), /signed by CN=Other CA, is not trusted/],
+    [agent(t, { ...server, days: 0.5 }), /its certificate expired at /],
+    [testIdentity(), /by an encryption key alone/],
+    [undefined, /it does not encrypt/],
+  ]
+  for (const [identity, logged] of cases) {
+    t.match(await ask(identity, lan, 'agents'), /./)
+    await until(String(logged), () => log.lines.some(({ fields }) => logged.test(String(fields.reason))))
+  }
+  t.match(await ask(agent(t, { ...server, trusts: stranger }), lan), /signed by CN=Test CA, is not trusted/)
+})
+
+void t.test('a renewed certificate is shown to the next caller', async t => {
+  const called = agent(t, { name: 'client.dc1.consul' })
+  const { lan } = await listen(t, called)
+  const caller = agent(t, server)
+  t.match(await ask(caller, lan), /is not for server.dc1.consul/)
+  writePem(called.folder, authority.sign(server.name))
+  t.equal(await ask(caller, lan), 'server')
+})
+
+void t.test('client agents without files prove themselves by their key, where servers let them', async t => {
+  const [one, other] = [testKeys.one, testKeys.other]
+  const client = agent(t, { key: one, kind: 'client', incoming: false, auto: { tls: true } })
+  t.equal(
+    await ask(client, (await listen(t, agent(t, { ...server, key: one, auto: { allowTls: true } }))).lan),
+    'client',
+  )
+  t.equal(await ask(client, (await listen(t, agent(t, { ...server, key: one, incoming: false }))).lan), 'client')
+  const strict = await listen(t, agent(t, { ...server, key: one }))
+  t.match(await ask(client, strict.lan), /./)
+  await until('it is logged', () =>
+    strict.log.lines.some(({ fields }) => String(fields.reason).includes('by an encryption key alone')),
+  )
+  const another = await listen(t, agent(t, { ...server, key: other, auto: { allowTls: true } }))
+  t.match(await ask(client, another.lan), /./)
+  await until('it is logged', () =>
+    another.log.lines.some(({ fields }) => String(fields.reason).includes('another encryption key')),
+  )
+  const whole = agent(t, { key: one, kind: 'server', incoming: false })
+  const lenient = await listen(t, agent(t, { ...server, key: one, auto: { allowTls: true } }))
+  t.equal(await ask(whole, lenient.lan), 'client', 'no key makes a server where files are demanded')
+  const posing = await listen(t, whole)
+  t.match(await ask(agent(t, { ...server, key: one }), posing.lan), /by an encryption key alone/)
+  t.equal(await ask(agent(t, { ...server, key: one }), posing.lan, 'agents'), 'server')
+})
+
+void t.test(
+  'where certificates are handed out, an agent without one may ask for that and for nothing else',
+  async t => {
+    const { lan, wan, log } = await listen(t, agent(t, { ...server, key: testKeys.one, auto: { allowTls: true } }))
+    await t.rejects(ask(agent(t), lan), { code: 'PEER_NO_CERTIFICATE' })
+    t.match(log.lines.at(-1), { level: 'warn', fields: { reason: 'it presented no certificate' } })
+    t.match(await ask(agent(t), wan, 'remote-servers'), /./, 'servers of other datacenters have one')
+  },
+)
+
+void t.test('a cluster goes over to files one agent at a time', async t => {
+  const steps = { incoming: false, outgoing: false, hostname: false }
+  for (const key of [undefined, testKeys.one]) {
+    const with_ = key === undefined ? {} : { key }
+    const before = key === undefined ? undefined : testIdentity()
+    const prepared = await listen(t, agent(t, { ...server, ...with_, ...steps }))
+    const changed = await listen(t, agent(t, { ...server, ...with_, ...steps, outgoing: true }))
+    for (const { lan } of [prepared, changed]) {
+      t.equal(await ask(before, lan), 'server')
+      t.equal(await ask(agent(t, { ...server, ...with_, ...steps, outgoing: true }), lan), 'server')
+    }
+  }
+  const bare = await listen(t, agent(t, { ...steps, trusts: undefined }))
+  t.match(await ask(agent(t, server), bare.lan), /it may have no certificate/)
+})

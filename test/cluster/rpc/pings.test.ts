@@ -1,0 +1,75 @@
+import http from 'node:http'
+import type { AddressInfo } from 'node:net'
+import t, { type Test } from 'tap'
+import { createRpcClient, isUnreachable } from '../../../src/cluster/rpc/index.js'
+import { FakeClock } from '../../support/fake-clock.js'
+import { until } from '../../support/until.js'
+import { failure } from './failure.js'
+
+/** A server that answers nothing but `/v1/quick` and whether it lives, and a client whose clock the test moves. */
+async function silentServer(t: Test) {
+  let pings = 0
+  const server = http.createServer((request, response) => {
+    if (request.url === '/v1/quick') response.setHeader('muster-protocol', '1-9').end()
+    if (request.url !== '/rpc/ping') return
+    pings++
+    response.writeHead(204).end()
+  })
+  await new Promise<void>(resolve => server.listen(0, '127.0.0.1', resolve))
+  const clock = new FakeClock()
+  const client = createRpcClient({ clock })
+  t.teardown(() => {
+    client.close()
+    server.closeAllConnections()
+    server.close()
+  })
+  return {
+    address: `127.0.0.1:${(server.address() as AddressInfo).port}`,
+    clock,
+    client,
+    /**
+     * Seconds one by one, each ping answered before the next: then only the timer is left that looks every second, and
+     * those of calls.
+     */
+    pingsWithin: async (seconds: number, calls = 0): Promise<number> => {
+      const before = pings
+      for (let i = 0; i < seconds; i++) {
+        await clock.advance(1000)
+        await until('the ping is answered', () => clock.pending === 1 + calls)
+      }
+      return pings - before
+    },
+  }
+}
+
+void t.test(
+  'an address that is waited for is asked ever less often whether it lives, and at once in doubt',
+  async t => {
+    const { address, clock, client, pingsWithin } = await silentServer(t)
+    const given = new AbortController()
+    const held = failure(client.ask(address, { method: 'GET', target: '/v1/held' }, given.signal))
+    await until('the request is sent', () => clock.pending === 1)
+    t.equal(await pingsWithin(2), 0)
+    t.equal(await pingsWithin(2), 1)
+    await pingsWithin(56)
+    t.equal(await pingsWithin(60), 4)
+    const unanswered = failure(client.call(address, 'test/echo', 1, { timeout: 100 }))
+    await until('the call is sent', () => clock.pending === 2)
+    await clock.advance(100)
+    t.ok(isUnreachable(await unanswered))
+    t.equal(await pingsWithin(1), 1)
+    given.abort()
+    await held
+  },
+)
+
+void t.test('a call that is always under way has its address asked seldom from the start', async t => {
+  const { address, clock, client, pingsWithin } = await silentServer(t)
+  const waiting = failure(client.call(address, 'test/events', 1, { timeout: 65_000, isStanding: true }))
+  await until('the call is sent', () => clock.pending === 2)
+  await client.ask(address, { method: 'GET', target: '/v1/quick' }, new AbortController().signal)
+  t.equal(await pingsWithin(14, 1), 0, 'a request that was answered is no reason to ask sooner')
+  t.equal(await pingsWithin(46, 1), 4)
+  client.close()
+  await waiting
+})

@@ -1,0 +1,257 @@
+import http from 'node:http'
+import type { AddressInfo } from 'node:net'
+import t, { type Test } from 'tap'
+import { systemClock } from '../../../src/lib/async/clock.js'
+import { encodePart, PartReader } from '../../../src/cluster/rpc/read-batch-format.js'
+import {
+  createRpcClient,
+  type ApiReader,
+  type RpcServer,
+  type CompleteResponse,
+} from '../../../src/cluster/rpc/index.js'
+import { ask, type AskOptions } from '../../http/support/ask.js'
+import { testRpcServer } from '../../support/rpc-server.js'
+import { until } from '../../support/until.js'
+
+interface Server {
+  readonly port: RpcServer
+  readonly address: string
+  /** Requests that it was sent one by one. */
+  readonly alone: string[]
+}
+
+/** A read that is handed on before others: only those that come while one is under way wait for each other. */
+const first = '/v1/kv/first'
+
+/** A server that answers what comes by itself with `alone`. */
+async function open(t: Test, reader: ApiReader): Promise<Server> {
+  const port = testRpcServer()
+  const alone: string[] = []
+  port.serveApi((request, response) => {
+    if (request.url !== first) alone.push(request.url ?? '')
+    response.end('alone')
+  }, reader)
+  await port.start()
+  t.teardown(() => port.close())
+  return { port, address: `127.0.0.1:${port.ports.lan}`, alone }
+}
+
+/** Asks an agent for several things, which it hands on in the same turn of its event loop. */
+type Get = (targets: readonly string[], options?: AskOptions) => readonly Promise<string>[]
+
+async function openAgent(t: Test, address: string): Promise<Get> {
+  const client = createRpcClient({ clock: systemClock })
+  let awaited = 0
+  let arrived: { readonly target: string; readonly handOn: () => void }[] = []
+  const agent = http.createServer((request, response) => {
+    const handOn = (): void => {
+      const options = { isQuick: true, requestHeaders: ['muster-agent', 'c1'], answerHeaders: ['X-Agent', 'c1'] }
+      void client.proxy(address, request, response, options).then(isDone => {
+        if (!isDone) response.writeHead(502).end()
+      })
+    }
+    arrived.push({ target: request.url ?? '', handOn })
+    if (arrived.length < awaited) return
+    for (const one of arrived.sort((a, b) => Number(b.target === first) - Number(a.target === first))) one.handOn()
+    arrived = []
+  })
+  await new Promise<void>(resolve => agent.listen(0, '127.0.0.1', resolve))
+  t.teardown(() => {
+    client.close()
+    agent.closeAllConnections()
+    agent.close()
+  })
+  const { port } = agent.address() as AddressInfo
+  return (targets, options) => {
+    awaited = targets.length + 1
+    ask(port, first).catch(() => undefined)
+    return targets.map(async target => {
+      const { status, headers, bytes } = await ask(port, target, options)
+      return [status, headers['x-agent'], headers['x-index'], bytes.toString('latin1')].join(' ')
+    })
+  }
+}
+
+const answer = (text: string, status = 200): CompleteResponse => {
+  const bytes = Buffer.from(text, 'latin1')
+  return { status, headers: ['X-Index', '7', 'Content-Length', String(bytes.length)], bytes }
+}
+
+void t.test('reads of one turn travel together, and each client gets its own answer', async t => {
+  const seen = new Set<http.ServerResponse>()
+  const headers: (readonly string[])[] = []
+  const { address, alone } = await open(t, ({ target, headers: own }, { port, response }) => {
+    seen.add(response)
+    headers.push(own)
+    const number = Number(target.slice('/v1/kv/'.length))
+    const found = answer(`${port} \u00ff\n${'x'.repeat(number * 300)}${number}`, number % 2 === 0 ? 200 : 404)
+    // Some are there at once, others are not.
+    return number % 3 === 0 ? found : Promise.resolve(found)
+  })
+  const get = await openAgent(t, address)
+  const numbers = Array.from({ length: 50 }, (_, i) => i)
+  const answers = await Promise.all(
+    get(
+      numbers.map(number => `/v1/kv/${number}`),
+      {
+        headers: {
+          'X-Consul-Token': 'abc',
+          'Connection': 'close, x-mine, x-consul-token',
+          'X-Mine': '1',
+          'X-Forwarded-For': '::9',
+          'Muster-Agent': 'forged',
+        },
+      },
+    ),
+  )
+  t.strictSame(
+    answers,
+    numbers.map(one => `${one % 2 === 0 ? 200 : 404} c1 7 lan \u00ff\n${'x'.repeat(one * 300)}${one}`),
+  )
+  t.equal(seen.size, 1, 'in one request')
+  const sent = ['x-consul-token', 'abc', 'x-forwarded-for', '::9, 127.0.0.1', 'muster-agent', 'c1']
+  t.strictSame(headers[0], sent, 'with the headers of their clients, but for those of the connection and of the agent')
+  t.strictSame(alone, [])
+})
+
+void t.test('a read that waits keeps no other waiting', async t => {
+  let release = (): void => undefined
+  const { address } = await open(t, ({ target }) => {
+    if (target !== '/v1/kv/slow') return answer(target)
+    return new Promise(resolve => {
+      release = () => {
+        resolve(answer('slow'))
+      }
+    })
+  })
+  const get = await openAgent(t, address)
+  const [slow, ...others] = get(['/v1/kv/slow', '/v1/kv/a', '/v1/kv/b'])
+  t.strictSame(await Promise.all(others), ['200 c1 7 /v1/kv/a', '200 c1 7 /v1/kv/b'])
+  release()
+  t.equal(await slow, '200 c1 7 slow')
+})
+
+void t.test('what is too large, in pieces or a failure comes by itself, the next time at once', async t => {
+  const seen: string[] = []
+  const { address, alone } = await open(t, ({ target }) => {
+    seen.push(target)
+    if (target === '/v1/kv/failing') return Promise.reject(new Error('it failed'))
+    return target === '/v1/kv/large' ? answer('x'.repeat(20_000)) : undefined
+  })
+  const get = await openAgent(t, address)
+  const targets = ['/v1/kv/failing', '/v1/kv/large', '/v1/kv/other']
+  for (const times of [1, 2]) {
+    t.strictSame(await Promise.all(get(targets)), ['200 c1  alone', '200 c1  alone', '200 c1  alone'])
+    t.strictSame(seen.sort(), targets, 'asked for together once')
+    t.equal(alone.length, times * 3)
+  }
+})
+
+void t.test('an answer that HTTP cannot carry is asked for by itself, and leaves nobody waiting', async t => {
+  const wrong: readonly CompleteResponse[] = [
+    { ...answer('a'), status: 99 },
+    { ...answer('a'), status: 101 },
+    { ...answer('a'), headers: ['a b', 'c'] },
+    { ...answer('a'), headers: ['a', 'b\nc'] },
+    { ...answer('a'), headers: ['a'] },
+    { ...answer('a'), headers: ['Content-Length', '2'] },
+    { ...answer('a'), headers: ['content-length', '0'] },
+  ]
+  const { address } = await open(t, ({ target }) => wrong[Number(target.slice('/v1/kv/'.length))])
+  const get = await openAgent(t, address)
+  const asked = get(
+    wrong.map((_, i) => `/v1/kv/${i}`),
+    { signal: AbortSignal.timeout(20_000) },
+  )
+  t.strictSame(
+    await Promise.all(asked),
+    wrong.map(() => '200 c1  alone'),
+  )
+})
+
+void t.test('when the server breaks off, whole answers are given, and the rest may be asked elsewhere', async t => {
+  const { address, alone } = await open(t, ({ target }, { response }) => {
+    if (target === '/v1/kv/whole') return answer('whole')
+    // By then the first part has been written.
+    return new Promise(() => {
+      setImmediate(() => {
+        setImmediate(() =>
+          response.write('[{"at":1,"status":200,"headers":[],"length":4}]\nha', () => response.destroy()),
+        )
+      })
+    })
+  })
+  const get = await openAgent(t, address)
+  t.strictSame(await Promise.all(get(['/v1/kv/whole', '/v1/kv/half'])), ['200 c1 7 whole', '502   '])
+  t.strictSame(alone, [])
+})
+
+void t.test('once all clients have gone, the server hears of it', async t => {
+  const [come, closed]: [string[], string[]] = [[], []]
+  const { address } = await open(t, ({ target }, { response }) => {
+    come.push(target)
+    response.once('close', () => closed.push(target))
+    return new Promise(() => undefined)
+  })
+  const get = await openAgent(t, address)
+  const gone = new AbortController()
+  const asked = get(['/v1/kv/a', '/v1/kv/b'], { signal: gone.signal })
+  const outcomes = Promise.allSettled(asked)
+  await until('both have come', () => come.length === 2)
+  gone.abort()
+  await outcomes
+  await until('the server has noticed', () => closed.length === 2)
+})
+
+void t.test('an agent that is stopping leaves them to another one', async t => {
+  const { address, port, alone } = await open(t, () => answer('late'))
+  await port.retire()
+  const get = await openAgent(t, address)
+  t.strictSame(await Promise.all(get(['/v1/kv/a', '/v1/kv/b'])), ['502   ', '502   '])
+  t.strictSame(alone, [])
+})
+
+void t.test('answers are read however their bytes come, and nothing else is taken for one', async t => {
+  const parts = [
+    encodePart(
+      new Map([
+        [2, answer('two')],
+        [0, undefined],
+      ]),
+    ),
+    encodePart(
+      new Map([
+        [1, answer('\n[\u00ff')],
+        [3, answer('')],
+      ]),
+    ),
+  ]
+  const all = Buffer.concat(parts)
+  for (let size = 1; size <= all.length; size++) {
+    const taken: string[] = []
+    const reader = new PartReader((at, found) => taken.push(`${at} ${found?.bytes.toString('latin1') ?? 'alone'}`))
+    for (let from = 0; from < all.length; from += size) reader.read(all.subarray(from, from + size))
+    t.strictSame(taken, ['2 two', '0 alone', '1 \n[\u00ff', '3 '], `${size} bytes at a time`)
+  }
+  const reader = new PartReader(() => undefined)
+  const wrong = [
+    '{}',
+    '[1]',
+    '[{"at":"0"}]',
+    '[{"at":0,"status":200,"headers":[1],"length":0}]',
+    '[{"at":0,"status":200}]',
+    '[{"at":0,"status":200,"headers":[],"length":0.5}]',
+    '[{"at":0,"status":200,"headers":[],"length":1e12}]',
+  ]
+  for (const line of [...wrong, '[{"at":0,"status":200,"headers":[],"length":-1}]'])
+    t.throws(() => {
+      reader.read(Buffer.from(`${line}\n`))
+    }, line)
+  const { address } = await open(t, () => answer('one'))
+  const port = Number(address.split(':')[1])
+  const tooMany = Array.from({ length: 65 }, () => ['/v1/kv/a', []])
+  for (const body of [{}, [1], [['/v1/kv/a']], [['/v1/kv/a', [1]]], [[1, []]], tooMany]) {
+    const refused = await ask(port, '/rpc/reads', { method: 'POST', body, headers: { 'muster-protocol': '1-1' } })
+    t.equal(refused.status, 400, JSON.stringify(body).slice(0, 50))
+  }
+})

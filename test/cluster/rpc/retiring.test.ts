@@ -1,0 +1,98 @@
+import http from 'node:http'
+import type { AddressInfo } from 'node:net'
+import t, { type Test } from 'tap'
+import { systemClock, type Clock } from '../../../src/lib/async/clock.js'
+import { createRpcClient, isUnreachable, type RpcClient, type RpcServer } from '../../../src/cluster/rpc/index.js'
+import { ask } from '../../http/support/ask.js'
+import { testRpcServer } from '../../support/rpc-server.js'
+import { until } from '../../support/until.js'
+
+/** It stands still: however long the test takes, nobody finds that something has taken too long. */
+const clock: Clock = { ...systemClock, monotonic: () => 0 }
+
+interface Server {
+  readonly port: RpcServer
+  readonly address: string
+  /** Requests that have come, with their bodies. */
+  readonly seen: string[]
+  /** Answers are held back until it is called. */
+  release: () => void
+}
+
+/** A server that answers each request with its name. */
+async function open(t: Test, name: string): Promise<Server> {
+  const port = testRpcServer({ clock })
+  const seen: string[] = []
+  let release = (): void => undefined
+  const released = new Promise<void>(resolve => {
+    release = resolve
+  })
+  port.serveApi((request, response) => {
+    let body = ''
+    request
+      .on('data', (chunk: Buffer) => {
+        body += chunk.toString()
+      })
+      .on('end', () => {
+        seen.push(`${request.method} ${body}`)
+        void released.then(() => response.end(name))
+      })
+  })
+  await port.start()
+  t.teardown(() => port.close())
+  return { port, address: `127.0.0.1:${port.ports.lan}`, seen, release }
+}
+
+/** An agent that hands requests on to the first server that takes them. */
+async function openAgent(t: Test, client: RpcClient, servers: readonly Server[]): Promise<number> {
+  const agent = http.createServer((request, response) => {
+    const handOn = async (): Promise<void> => {
+      for (const { address } of servers) if (await client.proxy(address, request, response)) return
+      response.writeHead(502).end()
+    }
+    void handOn()
+  })
+  await new Promise<void>(resolve => agent.listen(0, '127.0.0.1', resolve))
+  t.teardown(
+    () =>
+      new Promise(resolve => {
+        agent.closeAllConnections()
+        agent.close(resolve)
+      }),
+  )
+  return (agent.address() as AddressInfo).port
+}
+
+void t.test('what a stopping agent does not take any more is done by another, once', async t => {
+  const one = await open(t, 'one')
+  const two = await open(t, 'two')
+  two.release()
+  const client = createRpcClient({ clock })
+  t.teardown(() => {
+    client.close()
+  })
+  const port = await openAgent(t, client, [one, two])
+  const put = (body: string) => ask(port, '/v1/kv/a', { method: 'PUT', body })
+
+  const early = put('early')
+  await until('it is under way', () => one.seen.length === 1)
+  let isDone = false
+  const retired = one.port.retire().then(() => {
+    isDone = true
+  })
+  t.equal((await put('late')).body, 'two')
+  const long = 'x'.repeat(600_000)
+  t.equal((await put(long)).body, 'two')
+  t.equal((await ask(port, '/v1/kv/a')).body, 'two')
+  t.strictSame(two.seen, ['PUT late', `PUT ${long}`, 'GET '])
+  t.notOk(isDone, 'what it has taken it still does')
+  one.release()
+  t.equal((await early).body, 'one')
+  await retired
+  t.strictSame(one.seen, ['PUT early'])
+
+  const asked = client.ask(one.address, { method: 'GET', target: '/v1/kv/a' }, new AbortController().signal)
+  t.ok(await asked.then(() => false, isUnreachable), 'its own requests go elsewhere, too')
+  await two.port.retire()
+  t.equal((await put('nobody')).status, 502)
+})

@@ -1,0 +1,444 @@
+import { once } from 'node:events'
+import http from 'node:http'
+import net from 'node:net'
+import type { AddressInfo } from 'node:net'
+import type { Test } from 'tap'
+import t from 'tap'
+import {
+  createRpcClient,
+  isUnreachable,
+  wasNotSent,
+  type RpcClient,
+  type RpcServer,
+  type RpcServerOptions,
+} from '../../../src/cluster/rpc/index.js'
+import { systemClock } from '../../../src/lib/async/clock.js'
+import { MusterError } from '../../../src/lib/errors.js'
+import { nextTurn } from '../../../src/lib/async/next-turn.js'
+import { ask } from '../../http/support/ask.js'
+import { testRpcServer } from '../../support/rpc-server.js'
+import { until } from '../../support/until.js'
+import { openTerms } from '../../support/open-calls.js'
+import { failure } from './failure.js'
+
+const loopback = { bind: '127.0.0.1', port: 0, allowed: [] }
+
+async function open(
+  t: Test,
+  parts: Partial<RpcServerOptions> = {},
+  register: (server: RpcServer) => void = () => undefined,
+): Promise<{ server: RpcServer; lan: string; wan: string }> {
+  const server = testRpcServer({
+    lan: loopback,
+    wan: loopback,
+    ...parts,
+  })
+  register(server)
+  await server.start()
+  t.teardown(() => server.close())
+  return { server, lan: `127.0.0.1:${server.ports.lan}`, wan: `127.0.0.1:${server.ports.wan}` }
+}
+
+function calls(t: Test): RpcClient {
+  const client = createRpcClient({ clock: systemClock })
+  t.teardown(() => {
+    client.close()
+  })
+  return client
+}
+
+/** A front that proxies all it gets to `target()`, as an agent does; 502 when it could not be reached. */
+async function front(t: Test, client: RpcClient, target: () => string): Promise<number> {
+  const server = http.createServer((request, response) => {
+    void client.proxy(target(), request, response, { requestHeaders: ['x-agent', 'c1'] }).then(done => {
+      if (!done) response.writeHead(502).end(request.readableFlowing === null ? 'untouched' : 'touched')
+    })
+  })
+  await new Promise<void>(resolve => server.listen(0, '127.0.0.1', resolve))
+  t.teardown(
+    () =>
+      new Promise<void>(resolve => {
+        server.closeAllConnections()
+        server.close(() => {
+          resolve()
+        })
+      }),
+  )
+  return (server.address() as AddressInfo).port
+}
+
+void t.test('a call brings its body there and the answer back', async t => {
+  const { lan } = await open(t, {}, server => {
+    server.handle('test/echo', openTerms, body => Promise.resolve(body))
+    server.handle('test/nothing', openTerms, () => Promise.resolve(undefined))
+    server.handle('test/who', openTerms, (_body, caller) => Promise.resolve(caller.address))
+  })
+  const client = calls(t)
+  t.strictSame(await client.call(lan, 'test/echo', { a: [1, 'ä', null] }), { a: [1, 'ä', null] })
+  t.equal(await client.call(lan, 'test/nothing', undefined), undefined)
+  t.equal(await client.call(lan, 'test/who', undefined), '127.0.0.1')
+  t.strictSame(
+    await Promise.all(Array.from({ length: 200 }, (_, i) => client.call(lan, 'test/echo', i))),
+    Array.from({ length: 200 }, (_, i) => i),
+  )
+})
+
+void t.test('an error arrives with code, status, message and hint', async t => {
+  const { lan, wan } = await open(t, {}, server => {
+    server.handle('test/refuse', openTerms, () =>
+      Promise.reject(new MusterError('X_REFUSED', 'no such thing "x"', { status: 404, hint: 'make one' })),
+    )
+    server.handle('test/break', openTerms, () => Promise.reject(new TypeError('oops')))
+    server.handle('test/small', { ...openTerms, bodyLimit: 10 }, body => Promise.resolve(body))
+    server.handle('test/both', { ...openTerms, wan: true }, () => Promise.resolve('both'))
+  })
+  const client = calls(t)
+  t.match(await failure(client.call(lan, 'test/refuse', {})), {
+    code: 'X_REFUSED',
+    status: 404,
+    message: 'no such thing "x"',
+    hint: 'make one',
+  })
+  t.match(await failure(client.call(lan, 'test/break', {})), { code: 'CLUSTER_INTERNAL', status: 500, message: 'oops' })
+  t.match(await failure(client.call(lan, 'test/small', 'more than ten bytes')), {
+    code: 'CLUSTER_TOO_LARGE',
+    status: 413,
+  })
+  t.match(await failure(client.call(lan, 'test/other', {})), { code: 'CLUSTER_UNKNOWN_METHOD', status: 404 })
+  t.match(
+    await failure(client.call(wan, 'test/refuse', {})),
+    { code: 'CLUSTER_UNKNOWN_METHOD' },
+    'what is not for the WAN port is not there',
+  )
+  t.equal(await client.call(wan, 'test/both', {}), 'both')
+})
+
+void t.test('peers of another protocol version are refused with a clear error, on both sides', async t => {
+  const { server, lan } = await open(t, {}, server => {
+    server.handle('test/echo', openTerms, body => Promise.resolve(body))
+  })
+  const { port } = new URL(`http://${lan}`)
+  const stranger = await ask(Number(port), '/v1/agent/self')
+  t.equal(stranger.status, 400)
+  t.match(stranger.body, /the HTTP API is on port 8500/)
+  const newer = await ask(Number(port), '/rpc/test/echo', { method: 'POST', headers: { 'muster-protocol': '7-9' } })
+  t.match(newer.json(), { code: 'CLUSTER_PROTOCOL', message: /speaks versions 7 to 9 .* this one 1 to 1/ })
+  t.equal(
+    (await ask(Number(port), '/rpc/ping', { headers: { 'muster-protocol': '1-9' } })).status,
+    204,
+    'ranges with a version in common',
+  )
+
+  const other = http.createServer((_request, response) => {
+    response.end('{}')
+  })
+  await new Promise<void>(resolve => other.listen(0, '127.0.0.1', resolve))
+  t.teardown(() => {
+    other.closeAllConnections()
+    other.close()
+  })
+  t.match(await failure(calls(t).call(`127.0.0.1:${(other.address() as AddressInfo).port}`, 'test/echo', 1)), {
+    code: 'CLUSTER_PROTOCOL',
+  })
+  t.ok(server.ports.wan > 0)
+})
+
+void t.test('requests that were not sent are distinguished from unanswered ones', async t => {
+  const { server, lan } = await open(t, {}, server => {
+    server.handle('test/echo', openTerms, body => Promise.resolve(body))
+    server.handle('test/hang', openTerms, () => new Promise(() => undefined))
+  })
+  const client = calls(t)
+  const closed = await open(t)
+  await closed.server.close()
+  const refused = await failure(client.call(closed.lan, 'test/echo', 1))
+  t.ok(isUnreachable(refused))
+  t.ok(wasNotSent(refused), 'a closed port')
+  await client.call(lan, 'test/echo', 1)
+  const slow = await failure(client.call(lan, 'test/hang', 1, { timeout: 200 }))
+  t.ok(isUnreachable(slow))
+  t.notOk(wasNotSent(slow), 'a timeout')
+  const controller = new AbortController()
+  const given = failure(client.call(lan, 'test/hang', 1, { signal: controller.signal }))
+  controller.abort()
+  t.match(await given, { code: 'CLUSTER_ABORTED' })
+  await server.close()
+})
+
+void t.test('a handler learns that its caller has gone', async t => {
+  let begun = 0
+  let gone = 0
+  const { lan } = await open(t, {}, server => {
+    server.handle(
+      'test/wait',
+      openTerms,
+      (_body, { aborted }) =>
+        new Promise(resolve => {
+          begun++
+          aborted.addEventListener('abort', () => {
+            gone++
+            resolve(0)
+          })
+        }),
+    )
+  })
+  const controller = new AbortController()
+  const call = failure(calls(t).call(lan, 'test/wait', 1, { signal: controller.signal, timeout: 60_000 }))
+  await until('it has begun', () => begun === 1)
+  controller.abort()
+  await call
+  await until('it has noticed', () => gone === 1)
+})
+
+void t.test('only allowed networks may connect, and not too often', async t => {
+  const { lan, wan, server } = await open(
+    t,
+    { wan: { ...loopback, allowed: ['10.0.0.0/8'] }, connectionsPerClient: 3 },
+    server => {
+      server.handle('test/both', { ...openTerms, wan: true }, () => Promise.resolve('both'))
+    },
+  )
+  const client = calls(t)
+  t.equal(await client.call(lan, 'test/both', 1), 'both')
+  t.ok(isUnreachable(await failure(client.call(wan, 'test/both', 1))))
+  const sockets = Array.from({ length: 5 }, () => net.connect(Number(lan.split(':')[1]), '127.0.0.1'))
+  let cut = 0
+  for (const socket of sockets)
+    socket
+      .on('error', () => undefined)
+      .on('close', () => {
+        cut++
+      })
+  await until('those above the limit are cut', () => cut >= 2)
+  server.update(0)
+  const another = net.connect(Number(lan.split(':')[1]), '127.0.0.1')
+  another.write('GET /nothing HTTP/1.1\r\nHost: x\r\n\r\n')
+  const [answer] = (await once(another, 'data')) as [Buffer]
+  t.match(answer.toString(), /^HTTP/, 'without a limit all are served')
+  another.destroy()
+  for (const socket of sockets) socket.destroy()
+})
+
+void t.test('a port that is taken is named', async t => {
+  const { server } = await open(t)
+  const second = testRpcServer({
+    lan: { ...loopback, port: server.ports.lan },
+    wan: { ...loopback, port: -1 },
+  })
+  t.match(await failure(second.start()), {
+    code: 'CLUSTER_LISTEN',
+    message: new RegExp(`cannot listen for agents \\(the cluster port\\) on 127.0.0.1:${server.ports.lan}`),
+    hint: /ports.serf_lan/,
+  })
+  const off = await open(t, { wan: { ...loopback, port: -1 } })
+  t.equal(off.server.ports.wan, 0)
+})
+
+void t.test('requests of the API are handed on and their answers streamed back', async t => {
+  const seen: http.IncomingHttpHeaders[] = []
+  const { lan } = await open(t, {}, server => {
+    server.serveApi((request, response) => {
+      seen.push(request.headers)
+      if (request.url === '/v1/upload') {
+        let bytes = 0
+        request
+          .on('data', (chunk: Buffer) => {
+            bytes += chunk.length
+          })
+          .on('end', () => {
+            response
+              .writeHead(201, ['X-Consul-Index', '7', 'Keep-Alive', 'timeout=9', 'Muster-Secret', 'x'])
+              .end(String(bytes))
+          })
+      } else if (request.url === '/v1/stream') {
+        response.writeHead(200).write('one\n')
+      } else response.end(`${request.method} ${request.url}`)
+    })
+  })
+  const client = calls(t)
+  const port = await front(t, client, () => lan)
+  t.equal((await ask(port, '/v1/kv/a?b=%20c')).body, 'GET /v1/kv/a?b=%20c')
+  const upload = await ask(port, '/v1/upload', {
+    method: 'PUT',
+    body: Buffer.alloc(3_000_000),
+    headers: {
+      'expect': '100-continue',
+      'connection': 'keep-alive, x-mine, x-consul-token',
+      'x-mine': '1',
+      'X-Agent': '',
+      'X-Consul-Token': 'abc',
+      'muster-hops': '0',
+    },
+  })
+  t.equal(upload.status, 201)
+  t.equal(upload.body, '3000000')
+  t.equal(upload.headers['x-consul-index'], '7')
+  t.match(seen.at(-1), { 'x-consul-token': 'abc', 'x-forwarded-for': '127.0.0.1', 'muster-hops': '1' })
+  t.equal(seen.at(-1)?.['x-agent'], 'c1', 'what the agent says stands in place of what its client says')
+  t.equal(seen.at(-1)?.expect, undefined)
+  t.equal(seen.at(-1)?.['x-mine'], undefined, 'what Connection names is not handed on')
+
+  const chunked = http.request({ host: '127.0.0.1', port, path: '/v1/upload', method: 'PUT', agent: false })
+  const answered = new Promise<string>(resolve =>
+    chunked.on('response', response => {
+      response.on('data', (chunk: Buffer) => {
+        resolve(chunk.toString())
+      })
+    }),
+  )
+  chunked.write('12345')
+  chunked.end('67')
+  t.equal(await answered, '7', 'a body of unknown length')
+
+  const got = await client.ask(lan, { method: 'GET', target: '/v1/upload' }, new AbortController().signal)
+  t.strictSame(got, { status: 201, index: '7', body: '0' })
+  const put = await client.ask(
+    lan,
+    { method: 'PUT', target: '/v1/upload', body: Buffer.from('12345') },
+    new AbortController().signal,
+  )
+  t.strictSame(put, { status: 201, index: '7', body: '5' })
+})
+
+void t.test('a stream arrives as it is written and ends when the client goes', async t => {
+  let closed = false
+  const { lan } = await open(t, {}, server => {
+    server.serveApi((_request, response) => {
+      response.writeHead(200).write('one\n')
+      response.on('close', () => {
+        closed = true
+      })
+    })
+  })
+  const port = await front(t, calls(t), () => lan)
+  const stream = http.get({ host: '127.0.0.1', port, path: '/v1/agent/monitor', agent: false })
+  stream.on('error', () => undefined)
+  const first = await new Promise<string>(resolve =>
+    stream.on('response', response => {
+      response
+        .on('data', (chunk: Buffer) => {
+          resolve(chunk.toString())
+        })
+        .on('error', () => undefined)
+    }),
+  )
+  t.equal(first, 'one\n')
+  stream.destroy()
+  await until('the far end has noticed', () => closed)
+})
+
+void t.test(
+  'an unreachable server leaves the request to the next one; one that goes in the middle does not',
+  async t => {
+    const dead = await open(t)
+    await dead.server.close()
+    const port = await front(t, calls(t), () => dead.lan)
+    const refused = await ask(port, '/v1/kv/a', { method: 'PUT', body: 'value' })
+    t.strictSame([refused.status, refused.body], [502, 'untouched'])
+
+    const breaking = await open(t, {}, server => {
+      server.serveApi((request, response) => {
+        request.resume().on('end', () => {
+          if (request.url === '/v1/half') {
+            response.writeHead(200, { 'content-length': 10 }).write('half')
+            setImmediate(() => {
+              response.destroy()
+            })
+          } else response.destroy()
+        })
+      })
+    })
+    const second = await front(t, calls(t), () => breaking.lan)
+    t.equal((await ask(second, '/v1/kv/a')).status, 502, 'a GET changes nothing and may be asked again')
+    const lost = await ask(second, '/v1/kv/a', { method: 'PUT', body: 'value' })
+    t.equal(lost.status, 500)
+    t.match(lost.body, /before it responded/)
+    await t.rejects(ask(second, '/v1/half', { method: 'PUT', body: 'value' }), 'a broken answer is seen to be broken')
+  },
+)
+
+void t.test('the bytes of an answer arrive as they were, however long it is', async t => {
+  const bodies = new Map<string, Buffer>([
+    ['/v1/kv/none', Buffer.alloc(0)],
+    ['/v1/kv/every-byte', Buffer.from(Array.from({ length: 1024 }, (_, i) => i % 256))],
+    ['/v1/kv/at-the-limit', Buffer.alloc(16 * 1024, 'ä')],
+    ['/v1/kv/long', Buffer.alloc(300_000, 'ö')],
+  ])
+  const { lan } = await open(t, {}, server => {
+    server.serveApi((request, response) => {
+      const body = bodies.get(request.url ?? '') ?? Buffer.alloc(0)
+      response.writeHead(200, { 'Content-Length': body.length, 'X-Name': 'caf\u00e9' }).end(body)
+    })
+  })
+  const port = await front(t, calls(t), () => lan)
+  for (const [path, body] of bodies) {
+    const reply = await ask(port, path)
+    t.ok(reply.bytes.equals(body), path)
+    t.equal(reply.headers['content-length'], String(body.length), path)
+    t.equal(reply.headers['x-name'], 'caf\u00e9', path)
+  }
+})
+
+void t.test('requests that go round in circles end', async t => {
+  const client = calls(t)
+  let lan = ''
+  const opened = await open(t, {}, server => {
+    server.serveApi((request, response) => {
+      void client.proxy(lan, request, response)
+    })
+  })
+  lan = opened.lan
+  const port = await front(t, client, () => lan)
+  const reply = await ask(port, '/v1/kv/a')
+  t.equal(reply.status, 508)
+  t.match(reply.body, /more than 4 agents/)
+})
+
+void t.test('after a rest a request goes over the connection that heartbeats keep', async t => {
+  const held: http.ServerResponse[] = []
+  const server = http.createServer((request, response) => {
+    response.setHeader('muster-protocol', request.headers['muster-protocol'] ?? '')
+    if (request.url === '/v1/held') held.push(response)
+    else response.end('1')
+  })
+  let connections = 0
+  server.on('connection', () => connections++)
+  await new Promise<void>(resolve => server.listen(0, '127.0.0.1', resolve))
+  const client = calls(t)
+  t.teardown(() => {
+    server.closeAllConnections()
+    server.close()
+  })
+  const address = `127.0.0.1:${(server.address() as AddressInfo).port}`
+  const get = (target: string) => client.ask(address, { method: 'GET', target }, new AbortController().signal)
+  await client.call(address, 'test/beat', 1)
+  for (let i = 0; i < 3; i++) {
+    // A connection can be used again from the next turn on.
+    await nextTurn()
+    t.equal((await get('/v1/kv/a')).body, '1')
+  }
+  t.equal(connections, 1)
+  await nextTurn()
+  const blocked = get('/v1/held')
+  await until('it is held', () => held.length === 1)
+  t.equal(await client.call(address, 'test/beat', 1), 1, 'a blocked query holds up no heartbeat')
+  t.equal(connections, 2)
+  const more = Array.from({ length: 20 }, () => get('/v1/held'))
+  await until('all are held', () => held.length === 21)
+  t.equal(await client.call(address, 'test/beat', 1), 1, 'nor do many')
+  for (const response of held) response.end('1')
+  await Promise.all([blocked, ...more])
+})
+
+void t.test('a machine that fell silent does not keep its callers waiting', async t => {
+  // A listener whose kernel accepts and which never says anything.
+  const mute = net.createServer(() => undefined)
+  await new Promise<void>(resolve => mute.listen(0, '127.0.0.1', resolve))
+  t.teardown(() => {
+    mute.close()
+  })
+  const address = `127.0.0.1:${(mute.address() as AddressInfo).port}`
+  const error = await failure(calls(t).call(address, 'test/echo', 1, { timeout: 60_000 }))
+  t.ok(isUnreachable(error))
+  t.match(error.message, /stopped responding|CLUSTER_GONE/)
+})

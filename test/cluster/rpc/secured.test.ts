@@ -1,0 +1,263 @@
+import { generateKeyPairSync } from 'node:crypto'
+import { once } from 'node:events'
+import net, { type AddressInfo } from 'node:net'
+import tls from 'node:tls'
+import type { Test } from 'tap'
+import t from 'tap'
+import { systemClock, type Clock } from '../../../src/lib/async/clock.js'
+import { deferred } from '../../../src/lib/async/deferred.js'
+import {
+  createRpcClient,
+  isUnreachable,
+  wasNotSent,
+  type RpcClient,
+  type RpcServer,
+} from '../../../src/cluster/rpc/index.js'
+import {
+  createCertificate,
+  readEncryptionKey,
+  readIssuer,
+  type ClusterIdentity,
+  type Keyring,
+  type Trusted,
+} from '../../../src/lib/tls/index.js'
+import { secureConnector } from '../../../src/cluster/rpc/secure-connector.js'
+import { testAuthority } from '../../support/authority.js'
+import { FakeClock } from '../../support/fake-clock.js'
+import { testIdentity, testKeys } from '../../support/identity.js'
+import { openTerms } from '../../support/open-calls.js'
+import { RecordingLog } from '../../support/recording-log.js'
+import { testRpcServer } from '../../support/rpc-server.js'
+import { until } from '../../support/until.js'
+import { failure } from './failure.js'
+
+const loopback = { bind: '127.0.0.1', port: 0, allowed: [] }
+const joinKey = readEncryptionKey(testKeys.one).joinKey
+
+async function open(t: Test, identity: ClusterIdentity | undefined, handshakeMs = 5000, clock = systemClock) {
+  const log = new RecordingLog()
+  const server: RpcServer = testRpcServer({
+    lan: loopback,
+    wan: loopback,
+    clock,
+    log,
+    ...(identity !== undefined && { secured: { identity, handshakeMs } }),
+  })
+  server.handle('test/echo', { ...openTerms, wan: true }, body => Promise.resolve(body))
+  server.handle('test/secret', { ...openTerms, from: 'servers' }, () => Promise.resolve('secret'))
+  server.handle('test/who', openTerms, (_body, { isClient, isServer }) =>
+    Promise.resolve({ isClient, isServer: isServer() }),
+  )
+  await server.start()
+  t.teardown(() => server.close())
+  return { log, server, lan: `127.0.0.1:${server.ports.lan}`, wan: `127.0.0.1:${server.ports.wan}` }
+}
+
+function calls(t: Test, identity?: ClusterIdentity, trusted: Trusted = 'servers', clock = systemClock): RpcClient {
+  const client = createRpcClient({
+    clock,
+    ...(identity !== undefined && { secured: { identity, trusted } }),
+  })
+  t.teardown(() => {
+    client.close()
+  })
+  return client
+}
+
+void t.test('agents with one key call each other, and servers know client agents for what they are', async t => {
+  const { lan, wan } = await open(t, testIdentity())
+  const server = calls(t, testIdentity())
+  t.strictSame(await server.call(lan, 'test/echo', { a: 'ä' }), { a: 'ä' })
+  t.equal(await server.call(lan, 'test/secret', {}), 'secret')
+  t.equal(await server.call(wan, 'test/echo', 1), 1)
+  t.strictSame(await server.call(lan, 'test/who', {}), { isClient: false, isServer: true })
+
+  for (const key of [testKeys.one, joinKey]) {
+    const client = calls(t, testIdentity({ keys: [key], kind: 'client' }))
+    t.equal(await client.call(lan, 'test/echo', 'x'), 'x')
+    t.strictSame(await client.call(lan, 'test/who', {}), { isClient: true, isServer: false })
+    t.match(await failure(client.call(lan, 'test/secret', {})), { code: 'CLUSTER_SERVERS_ONLY', status: 403 })
+    t.ok(isUnreachable(await failure(client.call(wan, 'test/echo', 1))), 'other datacenters are for servers')
+  }
+})
+
+void t.test('a client agent that poses as a server gets no call that is meant for one', async t => {
+  const { lan } = await open(t, testIdentity({ keys: [joinKey], kind: 'client' }))
+  const identity = testIdentity({ keys: [joinKey], kind: 'client' })
+  const refused = await failure(calls(t, identity).call(lan, 'test/echo', 'a token'))
+  t.match(refused, { message: /it is a client agent, but only servers are accepted here/ })
+  t.ok(wasNotSent(refused))
+  t.equal(await calls(t, identity, 'agents').call(lan, 'test/echo', 'a ping'), 'a ping')
+})
+
+void t.test('no certificate that a holder of a join key can sign is that of a server', async t => {
+  const { members } = readEncryptionKey(joinKey)
+  const { privateKey } = generateKeyPairSync('ed25519')
+  const now = Date.now()
+  const common = { key: privateKey, serial: Buffer.from([7]), notBefore: now - 3_600_000, notAfter: now + 3_600_000 }
+  const key = privateKey.export({ type: 'pkcs8', format: 'pem' }).toString()
+  // An authority below the members' that has the name of the servers' one.
+  const between = createCertificate({
+    ...common,
+    kind: 'authority',
+    commonName: 'muster servers 75a3283d',
+    issuer: members.issuer,
+  })
+  const issuer = readIssuer(between, key)
+  const cert = createCertificate({ ...common, kind: 'end', commonName: 's1', purposes: ['server', 'client'], issuer })
+  const { lan, wan, log } = await open(t, testIdentity())
+  for (const address of [lan, wan]) {
+    const port = Number(address.split(':')[1])
+    const socket = tls.connect({ port, host: '127.0.0.1', cert: cert + between, key, rejectUnauthorized: false })
+    socket.on('error', () => undefined).resume()
+    await once(socket, 'close')
+  }
+  t.match(log.messages('warn'), ['rejected agent connection'])
+
+  const poser = tls.createServer({ cert: cert + between, key }, socket => socket.on('error', () => undefined))
+  poser.listen(0, '127.0.0.1')
+  await once(poser, 'listening')
+  t.teardown(() => poser.close())
+  const { port } = poser.address() as AddressInfo
+  for (const trusted of ['servers', 'agents'] as const) {
+    const refused = await failure(calls(t, testIdentity(), trusted).call(`127.0.0.1:${port}`, 'test/echo', 'a token'))
+    t.match(refused.message, /its certificate cannot be verified/)
+    t.ok(wasNotSent(refused))
+  }
+})
+
+void t.test('who does not belong to the cluster is refused, and both sides say why', async t => {
+  const { lan, log } = await open(t, testIdentity())
+  const cases: readonly (readonly [string, ClusterIdentity | undefined, RegExp | undefined, RegExp])[] = [
+    [
+      'another key',
+      testIdentity({ keys: [testKeys.other] }),
+      /it has another encryption key \(75a3283d, this agent has 09633f1e\)/,
+      /it has another encryption key \(09633f1e, this agent has 75a3283d\)/,
+    ],
+    ['an expired certificate', testIdentity({ hours: -100 }), undefined, /its certificate expired at /],
+    ['a clock that is ahead', testIdentity({ hours: 48 }), undefined, /its certificate is not valid before /],
+    ['no key', undefined, undefined, /it does not encrypt/],
+  ]
+  for (const [name, identity, told, logged] of cases) {
+    const error = await failure(calls(t, identity).call(lan, 'test/echo', 1))
+    t.ok(isUnreachable(error), name)
+    if (told !== undefined) t.match(error.message, told, name)
+    await until(`${name} is logged`, () => log.lines.some(({ fields }) => logged.test(String(fields.reason))))
+  }
+})
+
+void t.test('strangers get a closed connection, and no time', async t => {
+  const { lan, log, server } = await open(t, testIdentity(), 200)
+  const port = Number(lan.split(':')[1])
+  const ended = (bytes: string): Promise<Buffer> =>
+    new Promise((resolve, reject) => {
+      const heard: Buffer[] = []
+      const socket = net.connect(port, '127.0.0.1', () => socket.write(bytes))
+      socket
+        .on('data', (chunk: Buffer) => heard.push(chunk))
+        .on('error', reject)
+        .on('close', () => {
+          resolve(Buffer.concat(heard))
+        })
+    })
+  t.equal((await ended('GET /v1/agent/self HTTP/1.1\r\nHost: x\r\n\r\n')).length, 0, 'clear text')
+  t.equal((await ended('')).length, 0, 'silence')
+  t.equal((await ended('\x16\x03\x01')).length, 0, 'a handshake that is not gone on with')
+  const stranger = testAuthority().sign('n1')
+  const socket = tls.connect({ port, host: '127.0.0.1', ...stranger, rejectUnauthorized: false })
+  socket.on('error', () => undefined)
+  await once(socket, 'close')
+  const reasons = (): readonly string[] => log.lines.map(({ fields }) => String(fields.reason))
+  t.ok(reasons().includes('its certificate has an unknown issuer: CN=Test CA'))
+  const before = reasons().length
+  for (let i = 0; i < 20; i++) await ended('GET / HTTP/1.1\r\n\r\n')
+  t.equal(reasons().length, before, 'nobody can fill the log')
+  server.update(1)
+  const one = net.connect(port, '127.0.0.1')
+  await once(one, 'connect')
+  t.ok(
+    isUnreachable(await failure(calls(t, testIdentity()).call(lan, 'test/echo', 1))),
+    'there are too many of its address',
+  )
+  one.destroy()
+})
+
+void t.test('a busy agent has longer for its handshake than a machine that is away has to answer', async t => {
+  const busy = net.createServer().listen(0, '127.0.0.1')
+  t.teardown(() => busy.close())
+  await once(busy, 'listening')
+  const clock = new FakeClock()
+  const connector = secureConnector({ identity: testIdentity(), trusted: 'agents', timeout: 3000, clock })
+  let ended: Error | null | undefined
+  const { port } = busy.address() as AddressInfo
+  connector({ hostname: '127.0.0.1', port: String(port), protocol: 'http:' }, (...[error]) => {
+    ended = error
+  })
+  const [socket] = (await once(busy, 'connection')) as [net.Socket]
+  await once(socket, 'data')
+  await clock.advance(9999)
+  t.equal(ended, undefined)
+  await clock.advance(1)
+  t.match(ended, { code: 'CLUSTER_TIMEOUT', message: 'no handshake within 10000 ms' })
+})
+
+void t.test('a cluster goes over to encryption one agent at a time', async t => {
+  const both = await open(t, testIdentity({ verifyIncoming: false }))
+  t.equal(await calls(t).call(both.lan, 'test/echo', 'clear'), 'clear')
+  t.equal(await calls(t, testIdentity()).call(both.lan, 'test/echo', 'encrypted'), 'encrypted')
+  const clear = await open(t, undefined)
+  t.match(await failure(calls(t, testIdentity()).call(clear.lan, 'test/echo', 1)), {
+    message: /it may have no encryption key/,
+    hint: /encrypt_verify_outgoing/,
+  })
+})
+
+void t.test('keys change while calls go on, and connections of a removed key end soon after it', async t => {
+  const [one, other] = [testKeys.one, testKeys.other].map(key => readEncryptionKey(key).id)
+  if (one === undefined || other === undefined) throw new Error('no keys')
+  // Handshakes keep their time.
+  const clock: Clock = {
+    now: () => systemClock.now(),
+    monotonic: () => systemClock.monotonic(),
+    after: (delay, run) => systemClock.after(delay < 10_000 ? delay : delay / 10, run),
+  }
+  const called = testIdentity()
+  const { server, lan } = await open(t, called, 5000, clock)
+  const [soon, never] = [deferred(), deferred()]
+  server.handle('test/soon', openTerms, () => soon.promise)
+  server.handle('test/never', openTerms, () => never.promise)
+  const caller = testIdentity()
+  const client = calls(t, caller, 'servers', clock)
+  const [busy, hanging] = ['soon', 'never'].map(name => client.call(lan, `test/${name}`, {}, { timeout: 0 }))
+  const cut = failure(hanging ?? Promise.resolve())
+  const both = async (...keyrings: readonly ((keyring: Keyring) => void)[]): Promise<void> => {
+    for (const change of keyrings)
+      for (const { keyring } of [caller, called]) {
+        change(keyring)
+        t.strictSame(
+          await Promise.all([1, 2, 3].map(body => client.call(lan, 'test/echo', body, { timeout: 9000 }))),
+          [1, 2, 3],
+        )
+      }
+  }
+  await both(
+    keyring => keyring.install(testKeys.other),
+    keyring => keyring.use(other),
+  )
+  soon.resolve()
+  t.equal(await busy, undefined, 'what was under way comes to its end')
+  await both(keyring => keyring.remove(one))
+  t.ok(isUnreachable(await cut))
+  t.match(await failure(calls(t, testIdentity()).call(lan, 'test/echo', 1)), { message: /another encryption key/ })
+  never.resolve()
+})
+
+void t.test('a server that closes waits for no handshake', async t => {
+  const { lan, server } = await open(t, testIdentity(), 60_000)
+  const socket = net.connect(Number(lan.split(':')[1]), '127.0.0.1', () => socket.write('\x16\x03\x01'))
+  socket.on('error', () => undefined)
+  await once(socket, 'connect')
+  await calls(t, testIdentity()).call(lan, 'test/echo', 1)
+  await Promise.all([once(socket, 'close'), server.close()])
+})

@@ -1,0 +1,33 @@
+import http from 'node:http'
+import type { AddressInfo } from 'node:net'
+import t from 'tap'
+import { systemClock } from '../../../src/lib/async/clock.js'
+import { createRpcClient } from '../../../src/cluster/rpc/index.js'
+import { ask } from '../../http/support/ask.js'
+import { testRpcServer } from '../../support/rpc-server.js'
+import { until } from '../../support/until.js'
+
+void t.test('however many queries wait for a change, what is written and read meanwhile does not', async t => {
+  const server = testRpcServer()
+  let waiting = 0
+  server.serveApi((request, response) => {
+    if (request.url?.includes('index=') === true) waiting++
+    else response.end('at once')
+  })
+  await server.start()
+  const client = createRpcClient({ clock: systemClock })
+  const agent = http.createServer((request, response) => {
+    void client.proxy(`127.0.0.1:${server.ports.lan}`, request, response)
+  })
+  await new Promise<void>(resolve => agent.listen(0, '127.0.0.1', resolve))
+  t.teardown(async () => {
+    client.close()
+    agent.closeAllConnections()
+    agent.close()
+    await server.close()
+  })
+  const { port } = agent.address() as AddressInfo
+  for (let i = 0; i < 1100; i++) void ask(port, '/v1/kv/a?index=1').catch(() => undefined)
+  await until('as many wait as can', () => waiting >= 1024)
+  for (const method of ['GET', 'PUT']) t.equal((await ask(port, '/v1/kv/a', { method })).body, 'at once')
+})

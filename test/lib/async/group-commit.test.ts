@@ -1,0 +1,149 @@
+import t from 'tap'
+import { MusterError } from '../../../src/lib/errors.js'
+import { GroupCommit } from '../../../src/lib/async/group-commit.js'
+
+const closed = (): MusterError => new MusterError('CLOSED', 'it is closed')
+
+/** Groups whose runs end when told to. */
+function gated() {
+  const groups: (readonly number[])[] = []
+  const gates: (() => void)[] = []
+  const commits = new GroupCommit<number, number>(async requests => {
+    groups.push(requests)
+    await new Promise<void>(resolve => {
+      gates.push(resolve)
+    })
+    return requests.map(request => (request < 0 ? new Error(`no ${request}`) : request * 10))
+  }, closed)
+  return { groups, gates, commits }
+}
+
+const turn = (): Promise<void> =>
+  new Promise(resolve => {
+    setImmediate(resolve)
+  })
+
+void t.test('requests of one turn travel together, those that come meanwhile go next', async t => {
+  const { groups, gates, commits } = gated()
+  const first = [commits.submit(1), commits.submit(-2), commits.submit(3)].map(one =>
+    one.catch((error: unknown) => String(error)),
+  )
+  await turn()
+  const second = commits.submit(4)
+  const third = commits.submit(5)
+  await turn()
+  t.strictSame(groups, [[1, -2, 3]], 'runs do not overlap')
+  let read = false
+  const between = commits.between(() => {
+    read = groups.length === 1
+    return 'read'
+  })
+  gates[0]?.()
+  t.strictSame(await Promise.all(first), [10, 'Error: no -2', 30])
+  t.equal(await between, 'read')
+  t.equal(read, true, 'a read runs between groups')
+  await turn()
+  t.strictSame(groups[1], [4, 5])
+  const closing = commits.close()
+  await t.rejects(commits.submit(6), { code: 'CLOSED' })
+  await t.rejects(
+    commits.between(() => 1),
+    { code: 'CLOSED' },
+  )
+  gates[1]?.()
+  t.strictSame(await Promise.all([second, third]), [40, 50], 'what was taken before close is answered')
+  await closing
+})
+
+void t.test('a group is bounded, and none is lost', async t => {
+  const sizes: number[] = []
+  const commits = new GroupCommit<number, number>(requests => {
+    sizes.push(requests.length)
+    return Promise.resolve(requests)
+  }, closed)
+  const numbers = Array.from({ length: 10_000 }, (_, i) => i)
+  t.strictSame(await Promise.all(numbers.map(number => commits.submit(number))), numbers)
+  t.strictSame(sizes, [4096, 4096, 1808])
+  await commits.close()
+})
+
+void t.test('a run that fails rejects its group and nothing else', async t => {
+  let runs = 0
+  const commits = new GroupCommit<number, number>(
+    requests => (++runs === 1 ? Promise.reject(new Error('disk')) : Promise.resolve(requests)),
+    closed,
+  )
+  await t.rejects(Promise.all([commits.submit(1), commits.submit(2)]), { message: 'disk' })
+  t.equal(await commits.submit(3), 3)
+  await t.rejects(
+    commits.between(() => {
+      throw new Error('read')
+    }),
+    { message: 'read' },
+  )
+  await commits.close()
+})
+
+/** Requests as sockets bring them: each from a callback of its own, all within one turn of the event loop. */
+async function comeOneByOne(commits: GroupCommit<number, number>, count: number): Promise<void> {
+  for (let request = 0; request < count; request++)
+    setImmediate(() => {
+      void commits.submit(request)
+    })
+  await turn()
+}
+
+/** Groups of these sizes have run; the last is still under way. */
+async function afterGroups(...sizes: readonly number[]) {
+  const { groups, gates, commits } = gated()
+  const answered: number[] = []
+  for (const size of sizes) {
+    gates.at(-1)?.()
+    await settled()
+    for (let request = 0; request < size; request++) void commits.submit(request).then(result => answered.push(result))
+    await settled()
+  }
+  const laterSizes = (): number[] => groups.slice(sizes.length).map(({ length }) => length)
+  return { commits, answered, laterSizes, endGroup: () => gates.at(-1)?.() }
+}
+
+/** No group waits for more turns than these. */
+async function settled(): Promise<void> {
+  for (let turns = 0; turns < 4; turns++) await turn()
+}
+
+void t.test('many clients that come back together set out in halves, a few together', async t => {
+  for (const { before, come, travel } of [
+    { before: [60, 4], come: 64, travel: [32, 32] },
+    { before: [100, 100], come: 200, travel: [100, 100] },
+    { before: [60, 4], come: 20, travel: [20] },
+    { before: [60, 4], come: 1, travel: [1] },
+    { before: [7, 7], come: 14, travel: [14] },
+  ]) {
+    const { commits, laterSizes, endGroup } = await afterGroups(...before)
+    endGroup()
+    await settled()
+    await comeOneByOne(commits, come)
+    await turn()
+    t.strictSame(laterSizes(), travel.slice(0, 1), 'the first group is under way by the next turn')
+    endGroup()
+    await settled()
+    t.strictSame(laterSizes(), travel, `${come} after groups of ${before.join(' and ')}`)
+  }
+})
+
+void t.test('a small group waits for those who were just answered, and goes without them too', async t => {
+  for (const { comeBack, travels } of [
+    { comeBack: 60, travels: 32 },
+    { comeBack: 0, travels: 4 },
+  ]) {
+    const { commits, answered, laterSizes, endGroup } = await afterGroups(4, 60)
+    await comeOneByOne(commits, 4)
+    endGroup()
+    await turn()
+    t.strictSame([answered.length, laterSizes()], [64, []], 'the large group is answered, and the small one waits')
+    await comeOneByOne(commits, comeBack)
+    await settled()
+    t.strictSame(laterSizes(), [travels], `${comeBack} come back`)
+  }
+})

@@ -1,0 +1,18 @@
+import t from 'tap'
+import { addTo, grouped } from '../../../src/lib/data/grouped.js'
+
+t.test('items stand by their keys, in the order in which they came', t => {
+  const groups = grouped(['bee', 'ant', 'bat', 'cow', 'ape'], word => word[0])
+  t.strictSame(
+    [...groups],
+    [
+      ['b', ['bee', 'bat']],
+      ['a', ['ant', 'ape']],
+      ['c', ['cow']],
+    ],
+  )
+  addTo(groups, 'c', 'cat')
+  addTo(groups, 'd', 'dog')
+  t.strictSame([groups.get('c'), groups.get('d')], [['cow', 'cat'], ['dog']])
+  t.end()
+})

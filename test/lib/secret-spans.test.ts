@@ -1,0 +1,37 @@
+import t from 'tap'
+import { withoutSecretValues } from '../../src/lib/syntax/secret-spans.js'
+
+const cases: readonly (readonly [string, string])[] = [
+  ['{ "token": "abc", "name": "abc" }', '{ "token": "***", "name": "abc" }'],
+  ["acl = { tokens = { agent_token = 'a b' } }", "acl = { tokens = { agent_token = '***' } }"],
+  ['"password": "a\\"b", "port": 1', '"password": "****", "port": 1'],
+  [
+    'header: {"X-Consul-Token": ["one", "two"], "Accept": ["x"]}',
+    'header: {"X-Consul-Token": ["***", "***"], "Accept": ["x"]}',
+  ],
+  ['args: ["--password=abc", "--api-token", "abc", "-v"]', 'args: ["--password=***", "--api-token", "***", "-v"]'],
+  ['http: "http://me:abc@db/?token=abc&x=1"', 'http: "http://me:***@db/?token=***&x=1"'],
+  ['secret = <<EOF\nabc\nEOF\nname = "x"', 'secret = *****\n***\n***\nname = "x"'],
+  ['{"token":abc,"port":1}', '{"token":***,"port":1}'],
+  ['password = two words\nport = 1', 'password = *********\nport = 1'],
+  ['# old token: abc\n{\n}', '# old token: ***\n{\n}'],
+  ['password = 1234', 'password = ****'],
+  ['"pasword": "abc"', '"pasword": "***"'],
+  ['"token":\n  "abc"', '"token":\n  "***"'],
+  ['tokens { dns = "a"\n other = "b" }\nports { dns = 53 }', 'tokens { dns = "*"\n other = "*" }\nports { dns = 53 }'],
+  ...[
+    '{"name": "token-service", "port": 80, "token": ""}',
+    'token_ttl = "30s"\nenable_token_persistence = true\nsecret_file = "/etc/a"',
+    'weights { passing = 3 }\naddresses { dns = "127.0.0.1" }',
+    '"tokens": [{"name": "web", "policies": ["a"]}]',
+  ].map(text => [text, text] as const),
+  ['"encrypt": "abc', '"encrypt": "***'],
+  ['id: "0d7b4d0a-6f0e-4f9b-9f0a-6d1f5a3c2b10"', `id: "${'*'.repeat(36)}"`],
+]
+
+void t.test('secrets are replaced by as many stars, whatever form they have in a file', async t => {
+  for (const [text, shown] of cases) {
+    t.equal(withoutSecretValues(text), shown)
+    t.equal(withoutSecretValues(text).length, text.length)
+  }
+})

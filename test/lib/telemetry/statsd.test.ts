@@ -1,0 +1,119 @@
+import dgram from 'node:dgram'
+import { once } from 'node:events'
+import t from 'tap'
+import type { lookUpOne } from '../../../src/lib/net/host-resolver.js'
+import { createMetrics, StatsdSink } from '../../../src/lib/telemetry/index.js'
+import { FakeClock } from '../../support/fake-clock.js'
+
+for (const [dialect, expected] of [
+  [
+    'statsd',
+    [
+      'consul.dns.queries:5|c',
+      'consul.web-1_example.size:7|g',
+      'consul.web-1_example.left:0|g',
+      'consul.web-1_example.left:-3|g',
+      'consul.web-1_example.members.alive:2|g',
+      'consul.dns.answer:250|ms|@0.5',
+    ],
+  ],
+  [
+    'dogstatsd',
+    [
+      'consul.dns.queries:5|c|#env:test',
+      'consul.size:7|g|#env:test',
+      'consul.left:0|g|#env:test',
+      'consul.left:-3|g|#env:test',
+      'consul.members:2|g|#status:alive,env:test',
+      'consul.dns.answer:250|ms|@0.5|#env:test',
+    ],
+  ],
+] as const)
+  t.test(`a ${dialect} server gets the figures of each interval`, async t => {
+    const server = dgram.createSocket('udp4')
+    server.bind(0, '127.0.0.1')
+    await once(server, 'listening')
+    const clock = new FakeClock()
+    const sink = new StatsdSink(
+      { host: '127.0.0.1', port: server.address().port, dialect, tags: ['env:test'], hostname: 'web-1.example' },
+      error => t.fail(error.message),
+    )
+    const metrics = createMetrics({
+      prefix: 'consul',
+      clock,
+      withoutProcess: true,
+      onInterval: figures => {
+        sink.send(figures)
+      },
+    })
+    t.teardown(() => {
+      metrics.close()
+      sink.close()
+      server.close()
+    })
+    metrics.counter('dns.queries', 'q').add(5)
+    metrics.gauge('size', 's').set(7)
+    metrics.gauge('left', 'l').set(-3)
+    metrics.gauges('members', 'm', { label: 'status', read: () => ({ alive: 2 }) })
+    const took = metrics.distribution('dns.answer_seconds', 's')
+    took.observe(0.125)
+    took.observe(0.375)
+    const packet = once(server, 'message') as Promise<[Buffer]>
+    await clock.advance(10_000)
+    t.strictSame((await packet)[0].toString().split('\n'), expected)
+  })
+
+t.test('many figures go in packets that fit', async t => {
+  const server = dgram.createSocket('udp4')
+  server.bind(0, '127.0.0.1')
+  await once(server, 'listening')
+  const { port } = server.address()
+  const sink = new StatsdSink({ host: '127.0.0.1', port, dialect: 'statsd', tags: [], hostname: '' }, error =>
+    t.fail(error.message),
+  )
+  t.teardown(() => {
+    sink.close()
+    server.close()
+  })
+  const gauges = Array.from({ length: 200 }, (_, i) => ({ name: `consul.gauge-${i}`, value: i, labels: {} }))
+  const lines: string[] = []
+  const all = new Promise<void>(resolve => {
+    server.on('message', packet => {
+      t.ok(packet.length <= 1432)
+      lines.push(...packet.toString().split('\n'))
+      if (lines.length >= gauges.length) resolve()
+    })
+  })
+  sink.send({ prefix: 'consul', gauges, counters: {}, samples: {} })
+  await all
+  t.strictSame(lines.sort(), gauges.map(({ name, value }) => `${name}:${value}|g`).sort())
+})
+
+t.test('a name server that does not answer is asked for one interval at a time', async t => {
+  const server = dgram.createSocket('udp4')
+  server.bind(0, '127.0.0.1')
+  await once(server, 'listening')
+  const searches: Parameters<typeof lookUpOne>[2][] = []
+  const faults: string[] = []
+  const sink = new StatsdSink(
+    { host: 'metrics.example', port: server.address().port, dialect: 'statsd', tags: [], hostname: '' },
+    ({ message }) => faults.push(message),
+    (_host, _options, found) => searches.push(found),
+  )
+  t.teardown(() => server.close())
+  const send = (value: number): void => {
+    sink.send({ prefix: 'consul', gauges: [{ name: 'consul.size', value, labels: {} }], counters: {}, samples: {} })
+  }
+  for (const value of [1, 2, 3]) send(value)
+  t.equal(searches.length, 1)
+  searches[0]?.(new Error('nobody knows it'), '', 0)
+  t.strictSame(faults, ['nobody knows it'])
+  send(4)
+  const packet = once(server, 'message') as Promise<[Buffer]>
+  searches[1]?.(null, '127.0.0.1', 4)
+  t.equal((await packet)[0].toString(), 'consul.size:4|g')
+  send(5)
+  sink.close()
+  searches[2]?.(null, '127.0.0.1', 4)
+  t.equal(faults.length, 1, 'what is found after the end is sent nowhere')
+})

@@ -1,0 +1,10 @@
+// Makes keys and reads them in the ways that hold their lock, so often that garbage is collected in the middle of it.
+// Prints the curves that it has seen.
+import { newKey } from '../../../src/lib/tls/new-key.js'
+
+const curves = new Set<string | undefined>()
+for (let made = 0; made < 500; made++) {
+  const key = newKey(made % 10 === 0 ? 'ed25519' : 'P-256')
+  for (let read = 0; read < 20; read++) curves.add(key.export({ format: 'jwk' }).crv)
+}
+console.log([...curves].join(' '))

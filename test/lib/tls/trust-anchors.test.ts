@@ -1,0 +1,88 @@
+import { execFileSync } from 'node:child_process'
+import fs from 'node:fs'
+import path from 'node:path'
+import t from 'tap'
+import { Agent } from '../../../client/src/agent.js'
+import { certificateChain, trustAnchors } from '../../../src/lib/text/pem-certificates.js'
+import { validateText } from '../../../src/config/index.js'
+import { ask } from '../../../src/acl/auth/fetch.js'
+import { startAgent, writeConf } from '../../support/agent-process.js'
+import { muster } from '../../support/muster.js'
+import { temporaryDirectory } from '../../support/temporary-directory.js'
+import { until } from '../../support/until.js'
+
+const folder = temporaryDirectory(t)
+const file = (name: string): string => path.join(folder, name)
+const read = (name: string): string => fs.readFileSync(file(name), 'utf8')
+
+/** Writes NAME.pem and NAME.key; without an issuer, a root CA. */
+function issue(name: string, issuer?: string, isCa = true): void {
+  const command = [
+    `req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -days 2 -subj /CN=${name}`,
+    `-keyout ${name}.key -out ${name}.pem -addext subjectAltName=IP:127.0.0.1`,
+    `-addext basicConstraints=critical,CA:${isCa ? 'TRUE' : 'FALSE'}`,
+    ...(issuer === undefined ? [] : [`-CA ${issuer}.pem -CAkey ${issuer}.key`]),
+  ]
+  execFileSync('openssl', command.join(' ').split(' '), { cwd: folder, stdio: 'pipe' })
+}
+
+issue('root')
+issue('issuing', 'root')
+issue('sibling', 'root')
+issue('leaf', 'issuing', false)
+issue('other', 'sibling', false)
+
+void t.test('an intermediate CA is a trust anchor, and its siblings are not trusted', async t => {
+  const files = { ca_file: file('issuing.pem'), cert_file: file('leaf.pem'), key_file: file('leaf.key') }
+  const settings = { ports: { https: 0 }, ...files }
+  const agent = await startAgent(t, { dev: true, conf: { 'https.json': settings } })
+  const address = `https://127.0.0.1:${/HTTPS: (\d+)/.exec(agent.output())?.[1] ?? ''}`
+
+  const client = new Agent(address, undefined, read('issuing.pem'))
+  t.match(await client.ask('kv/a', { method: 'PUT', body: 'b' }), { body: true }, 'client package')
+  t.match(await client.ask('kv/a'), { body: [{ Value: 'Yg==' }] })
+  await t.rejects(new Agent(address, undefined, read('sibling.pem')).ask('kv/a'), /unable to get local issuer/)
+  const request = { url: `${address}/v1/status/leader`, caCert: read('issuing.pem') }
+  t.match(await ask(request, new AbortController().signal), { status: 200 }, 'auth methods')
+
+  const members = async (ca: string, name: string): Promise<number | null> => {
+    const flags = [`-ca-file=${ca}.pem`, `-client-cert=${name}.pem`, `-client-key=${name}.key`]
+    return (await muster(['members', `-http-addr=${address}`, ...flags], { cwd: folder })).code
+  }
+  t.equal(await members('issuing', 'other'), 0, 'CLI')
+  t.equal(await members('sibling', 'leaf'), 1)
+  fs.appendFileSync(file('other.pem'), read('sibling.pem') + read('root.pem'))
+  writeConf(path.join(agent.conf, 'https.json'), { ...settings, verify_incoming_https: true })
+  await until("the sibling's certificate is rejected", async () => (await members('issuing', 'other')) === 1)
+  t.equal(await members('issuing', 'leaf'), 0, 'HTTPS listener')
+})
+
+void t.test('a bundle is loaded whole or rejected', async t => {
+  const [root, issuing] = [read('root.pem'), read('issuing.pem')]
+  for (const text of [
+    root.trim() + issuing,
+    `\ufeff${root}# the issuing CA\n${issuing}`.replaceAll('\n', '\r\n'),
+    `${root}${read('leaf.key')}${issuing}`.replace(/^/gm, '  '),
+  ])
+    t.equal(certificateChain(text), root + issuing)
+  t.equal(trustAnchors(root + issuing), root + issuing, 'a chain that reaches its root is verified up to it')
+  for (const damaged of [issuing.slice(0, 200), issuing.slice(200), issuing.replace('MII', 'AAA')])
+    for (const text of [root + damaged, root + damaged + root]) {
+      t.throws(() => trustAnchors(text), /certificate 2, at line \d+, is incomplete or damaged/)
+    }
+})
+
+void t.test('validate loads the TLS files', async t => {
+  fs.writeFileSync(file('cut.pem'), read('root.pem') + read('issuing.pem').slice(0, 200))
+  const findings = (settings: object): readonly string[] =>
+    validateText('a.json', JSON.stringify(settings), 'json').diagnostics.map(one => `${one.severity} ${one.key}`)
+  const pair = { cert_file: file('leaf.pem'), key_file: file('leaf.key') }
+  t.strictSame(findings({ ca_file: file('root.pem'), ...pair }), [])
+  t.strictSame(findings({ ca_file: file('absent.pem'), ...pair, key_file: file('root.key') }), [
+    'warning ca_file',
+    'error key_file',
+  ])
+  t.strictSame(findings({ tls: { https: { ca_file: file('cut.pem') } } }), ['error tls.https.ca_file'])
+  const etcd = { endpoints: ['https://127.0.0.1:2379'], ca_file: file('cut.pem') }
+  t.strictSame(findings({ server: true, store: { etcd } }), ['error store.etcd.ca_file'])
+})

@@ -1,0 +1,55 @@
+import t from 'tap'
+import { decodeRecord, encodeRecord, type LeaseRecord } from '../../../../src/store/etcd/client/read-lease/record.js'
+import {
+  heedMs,
+  leaseMs,
+  nextLeaseStatus,
+  type ReadLeaseStatus,
+} from '../../../../src/store/etcd/client/read-lease/lease-status.js'
+
+const self = { instance: 'me', life: '1' }
+const record = (state: LeaseRecord['state'], instance: string, life: string): LeaseRecord => ({
+  state,
+  instance,
+  life,
+  address: `${instance}:8301`,
+})
+const free: ReadLeaseStatus = { kind: 'free' }
+const own: ReadLeaseStatus = { kind: 'own' }
+const other = (life: string, until: number): ReadLeaseStatus => ({ kind: 'other', life, address: 'you:8301', until })
+
+void t.test('how the lease stands after a record', async t => {
+  const cases: readonly (readonly [string, ReadLeaseStatus, LeaseRecord | undefined, ReadLeaseStatus])[] = [
+    ['there is none', free, undefined, free],
+    ['none any more', other('7', 900), undefined, free],
+    ['another server takes it', free, record('held', 'you', '7'), other('7', 1000 + heedMs)],
+    ['it renews it', other('7', 900), record('held', 'you', '7'), other('7', 1000 + heedMs)],
+    ['it gives it up', other('7', 1900), record('released', 'you', '7'), free],
+    ['it is broken: its time goes on as it was', other('7', 1200), record('broken', 'you', '7'), other('7', 1200)],
+    ['a broken one is found at the start', free, record('broken', 'you', '7'), other('7', 1000 + heedMs)],
+    ['another run of that server', other('7', 1200), record('held', 'you', '8'), other('8', 1000 + heedMs)],
+    ['this server takes it', free, record('held', 'me', '1'), own],
+    ['a former run of this server had it', free, record('held', 'me', '0'), free],
+    ['this server lost it', own, record('broken', 'me', '1'), free],
+  ]
+  for (const [name, before, found, after] of cases)
+    t.strictSame(nextLeaseStatus(before, found, self, 1000), after, name)
+})
+
+void t.test('others heed a lease for longer than its holder uses it', async t => {
+  t.ok(heedMs > leaseMs)
+})
+
+void t.test('records are read as they were written, and what is none counts as broken', async t => {
+  const held = record('held', 'you', '7')
+  t.strictSame(decodeRecord(encodeRecord(held)), held)
+  for (const text of [
+    '',
+    'null',
+    '[]',
+    '{}',
+    '{"state":"mine"}',
+    '{"state":"held","instance":1,"life":"7","address":""}',
+  ])
+    t.matchStrict(decodeRecord(Buffer.from(text)), { state: 'broken', instance: '', life: '' }, text)
+})

@@ -1,0 +1,189 @@
+import t, { type Test } from 'tap'
+import { openEtcdStore, revision, type Store } from '../../../../src/store/index.js'
+import { cuttableProxy } from '../../../support/cuttable-proxy.js'
+import { startEtcd } from '../../../support/etcd.js'
+import { seeded } from '../../../support/seeded.js'
+import { until } from '../../../support/until.js'
+import { MemoryPeers } from './read-peers.js'
+import { put } from '../../suite.js'
+
+/** One server's store, and what it said about the lease. */
+interface Server {
+  readonly store: Store
+  readonly events: string[]
+}
+
+const held = 'this server acquired the read lease'
+
+async function server(
+  t: Test,
+  endpoint: string,
+  peers: MemoryPeers,
+  name: string,
+  { takesLease = true } = {},
+): Promise<Server> {
+  const events: string[] = []
+  const store = openEtcdStore({
+    connection: { endpoints: [endpoint] },
+    prefix: 'm/',
+    instance: name,
+    peers: peers.of(name, takesLease ? name : ''),
+    report: ({ message }) => {
+      events.push(message)
+    },
+  })
+  t.teardown(() => store.close())
+  await store.load()
+  return { store, events }
+}
+
+/** Reads until a server holds the lease. */
+const takes = ({ store, events }: Server): Promise<boolean> =>
+  until('it holds the lease', async () => {
+    for (let i = 0; i < 10; i++) await store.barrier()
+    return events.includes(held)
+  })
+
+const pause = (ms: number): Promise<void> => new Promise(resolve => setTimeout(resolve, ms))
+
+void t.test('no read under the lease misses what was acknowledged or shown elsewhere', async t => {
+  const seed = Number(process.env.LEASE_SEED ?? Date.now() % 1_000_000)
+  t.comment(`LEASE_SEED=${seed}`)
+  const random = seeded(seed)
+  const etcd = await startEtcd(t)
+  const proxy = await cuttableProxy(t, { host: new URL(etcd.endpoint).hostname, port: 2379 })
+  const peers = new MemoryPeers(random)
+  const holder = await server(t, `http://127.0.0.1:${proxy.port}`, peers, 'a')
+  const never = { takesLease: false }
+  const others = [await server(t, etcd.socket, peers, 'b', never), await server(t, etcd.socket, peers, 'c', never)]
+  await takes(holder)
+  let [shown, running, stalled] = [0, true, false]
+  const show = (at: number): void => {
+    shown = Math.max(shown, at)
+  }
+  for (const { store } of others)
+    store.watch(await store.barrier(), batch => {
+      show(batch.revision)
+    })
+  const counts = { writes: 0, reads: 0, stalledReads: 0, missed: 0 }
+  const ends = performance.now() + 4000
+  // A busy machine takes longer for as much.
+  const isEnough = (): boolean => performance.now() > ends && counts.writes > 100 && counts.stalledReads > 0
+  const writers = others.map(async ({ store }, writer) => {
+    for (let i = 0; running; i++) {
+      const { ok, revision } = await store.commit({ when: [], then: [put(`w/${writer}`, String(i))] })
+      if (ok) show(revision)
+      counts.writes++
+      await pause(random() * 3)
+    }
+  })
+  const readers = [holder, ...others].map(async ({ store }) => {
+    while (running) {
+      const before = shown
+      const wasStalled = stalled
+      const at = await store.barrier()
+      if (at < before) counts.missed++
+      if (store !== holder.store) show(at)
+      counts.reads++
+      if (wasStalled && stalled) counts.stalledReads++
+      await pause(random() * 4)
+    }
+  })
+  while (!isEnough()) {
+    await pause(random() * 400)
+    proxy.stall()
+    stalled = true
+    // Longer ones cost it the lease.
+    await pause(random() * 220)
+    stalled = false
+    proxy.flow()
+  }
+  running = false
+  await Promise.all([...writers, ...readers])
+  t.comment(JSON.stringify(counts))
+  t.equal(counts.missed, 0)
+})
+
+void t.test(
+  'a holder that is gone holds up the others for the time of its lease, and another one takes it',
+  async t => {
+    const etcd = await startEtcd(t)
+    const proxy = await cuttableProxy(t, { host: new URL(etcd.endpoint).hostname, port: 2379 })
+    const peers = new MemoryPeers(seeded(1))
+    const gone = await server(t, `http://127.0.0.1:${proxy.port}`, peers, 'a')
+    const other = await server(t, etcd.socket, peers, 'b')
+    await takes(gone)
+    const read = await other.store.barrier()
+    t.ok(read >= revision(1), 'others ask the holder')
+    proxy.cut()
+    peers.cut('a')
+    const { ok } = await other.store.commit({ when: [], then: [put('k', '1')] })
+    t.ok(ok)
+    await takes(other)
+    t.ok(await other.store.barrier())
+  },
+)
+
+void t.test('a server that cannot keep up with the others loses the lease, and they go on', async t => {
+  const etcd = await startEtcd(t)
+  const peers = new MemoryPeers(seeded(2))
+  const [slow, other] = [await server(t, etcd.socket, peers, 'a'), await server(t, etcd.socket, peers, 'b')]
+  await takes(slow)
+  // It renews the lease, but nobody hears from it.
+  peers.cut('a')
+  const committed = other.store.commit({ when: [], then: [put('k', '1')] })
+  const reading = until('it is told', async () => {
+    await slow.store.barrier()
+    return slow.events.some(message => message.includes('revoked the read lease'))
+  })
+  t.ok((await committed).ok)
+  await reading
+})
+
+void t.test('a server that begins while another one holds the lease shows nothing that is new there', async t => {
+  const etcd = await startEtcd(t)
+  const proxy = await cuttableProxy(t, { host: new URL(etcd.endpoint).hostname, port: 2379 })
+  const peers = new MemoryPeers(seeded(3))
+  const holder = await server(t, `http://127.0.0.1:${proxy.port}`, peers, 'a')
+  const writer = await server(t, etcd.socket, peers, 'b')
+  await takes(holder)
+  proxy.stall()
+  const written = writer.store.commit({ when: [], then: [put('k', '1')] })
+  const late = await server(t, etcd.socket, peers, 'c')
+  const shown = await late.store.load()
+  const reading = holder.store.barrier()
+  proxy.flow()
+  t.ok((await written).ok)
+  t.ok((await reading) >= (shown.entries[0]?.modified ?? 1))
+})
+
+void t.test('who asks a majority is not answered by the holder alone', async t => {
+  const etcd = await startEtcd(t)
+  const proxy = await cuttableProxy(t, { host: new URL(etcd.endpoint).hostname, port: 2379 })
+  const { store, events } = await server(t, `http://127.0.0.1:${proxy.port}`, new MemoryPeers(seeded(5)), 'a')
+  await takes({ store, events })
+  proxy.stall()
+  let isAnswered = false
+  const ofMajority = store.barrier({ ofMajority: true }).then(at => {
+    isAnswered = true
+    return at
+  })
+  const underLease = await store.barrier()
+  t.notOk(isAnswered)
+  proxy.flow()
+  t.ok((await ofMajority) >= underLease)
+})
+
+void t.test('a lease is given up when few reads come, and by a server that closes', async t => {
+  const etcd = await startEtcd(t)
+  const peers = new MemoryPeers(seeded(4))
+  const [one, other] = [await server(t, etcd.socket, peers, 'a'), await server(t, etcd.socket, peers, 'b')]
+  await takes(one)
+  await until('it is given up', () => one.events.some(message => message.includes('released the read lease')))
+  await takes(one)
+  await one.store.close()
+  const begun = performance.now()
+  await other.store.commit({ when: [], then: [put('k', '1')] })
+  await takes(other)
+  t.comment(`${Math.round(performance.now() - begun)} ms`)
+})

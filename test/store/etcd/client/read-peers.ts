@@ -1,0 +1,61 @@
+import type { ReadPeers, ReadSource } from '../../../../src/store/index.js'
+
+/** Servers of one store that reach each other in this process, each after a moment, and not at all while cut off. */
+export class MemoryPeers {
+  readonly #sources = new Map<string, ReadSource>()
+  readonly #cut = new Set<string>()
+  readonly #random: () => number
+
+  constructor(random: () => number) {
+    this.#random = random
+  }
+
+  /** Nobody reaches a server any more. */
+  cut(address: string): void {
+    this.#cut.add(address)
+  }
+
+  /** @param own what the server knows of its own address; without one it does not take the lease */
+  of(address: string, own = address): ReadPeers {
+    return {
+      address: () => own,
+      serve: source => {
+        this.#sources.set(address, source)
+      },
+      current: async at => {
+        await this.#travel()
+        const revision = this.#reach(at).current()
+        await this.#travel()
+        this.#reach(at)
+        return revision
+      },
+      follow: (at, on, signal) =>
+        new Promise((_resolve, reject) => {
+          let last = Promise.resolve()
+          const following = this.#reach(at).follow(revision => {
+            // What is told arrives in its order.
+            last = last.then(async () => {
+              await this.#travel()
+              if (!this.#cut.has(at)) on(revision)
+            })
+          })
+          signal.addEventListener('abort', () => {
+            following.close()
+            reject(new Error('it is not followed any more'))
+          })
+        }),
+    }
+  }
+
+  #reach(address: string): ReadSource {
+    const source = this.#sources.get(address)
+    if (source === undefined || this.#cut.has(address)) throw new Error(`${address} cannot be reached`)
+    return source
+  }
+
+  #travel(): Promise<void> {
+    return new Promise(resolve => {
+      setTimeout(resolve, this.#random() * 4)
+    })
+  }
+}

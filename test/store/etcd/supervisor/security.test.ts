@@ -1,0 +1,125 @@
+import { randomBytes } from 'node:crypto'
+import { once } from 'node:events'
+import fs from 'node:fs'
+import http from 'node:http'
+import type { AddressInfo } from 'node:net'
+import path from 'node:path'
+import t, { type Test } from 'tap'
+import type { PeerSecurity } from '../../../../src/store/etcd/supervisor/index.js'
+import type { PeerKeys } from '../../../../src/store/etcd/supervisor/options.js'
+import { readEncryptionKey } from '../../../../src/lib/tls/index.js'
+import { until } from '../../../support/until.js'
+import { identityBy, livingPid, newcomer, openChild, raftPort, type Child } from './support/child.js'
+
+const newKey = (): string => randomBytes(32).toString('base64')
+const raftOf = ({ address }: Child): string => `${address}:${raftPort}`
+
+/** Two members that talk to each other, with what they prove themselves by. */
+async function pair(t: Test, keys: readonly string[], verifyOutgoing = true) {
+  const identities = ['n1', 'n2'].map(name => identityBy(name, keys, verifyOutgoing))
+  const [one, two] = identities
+  const first = await openChild(t, { name: 'n1', ...(one && { identity: one }) })
+  await first.process.start({ how: 'found' })
+  const { second, id } = await newcomer(t, first, undefined, 'n2', two)
+  await until('it votes', () => first.process.admin.promote(id).then(() => true))
+  const use = (next: readonly string[], encrypted: boolean): void => {
+    for (const { keyring } of identities)
+      Object.assign(keyring, { keys: next.map(readEncryptionKey), verifyOutgoing: encrypted } satisfies PeerKeys)
+  }
+  return { members: [first, second] as const, use }
+}
+
+/** One member changes as it would like to, and both are one cluster after it. */
+async function change(members: readonly Child[], at: number, next?: Partial<PeerSecurity>): Promise<void> {
+  const member = members[at]?.process
+  if (member === undefined) throw new Error('no such member')
+  await until('there is a leader', async () => (await member.admin.status()).leader !== '')
+  await until('its cluster can be told', () =>
+    member.secure({ ...member.security.wanted, ...next }).then(
+      () => true,
+      () => false,
+    ),
+  )
+  await until('each sees the leader, and knows the other as it is', async () => {
+    const seen = await Promise.all(
+      members.map(async ({ process }) => ({
+        led: process.state === 'running' && (await process.admin.status()).leader !== '',
+        urls: (await process.admin.members(true)).flatMap(({ peerUrls }) => peerUrls).sort(),
+      })),
+    ).catch(() => [])
+    const urls = members.map(({ process }) => process.peerUrl).sort()
+    return seen.length > 0 && seen.every(one => one.led && one.urls.join() === urls.join())
+  })
+}
+
+void t.test('members with one key talk encrypted, and to nobody else', async t => {
+  const key = newKey()
+  const { members } = await pair(t, [key])
+  const [first] = members
+  t.match(first.process.peerUrl, /^https:/)
+  t.equal(fs.statSync(path.join(first.directory, 'own.pem')).mode & 0o777, 0o600)
+  const asks = async (keys: readonly string[]): Promise<boolean> => {
+    const other = await openChild(t, { name: 'n3', ...(keys.length > 0 && { identity: identityBy('n3', keys) }) })
+    await other.process.start({ how: 'found' })
+    return other.process.answersAt(raftOf(first))
+  }
+  t.ok(await asks([key]))
+  t.notOk(await asks([newKey()]), 'another key')
+  t.notOk(await asks([]), 'no key')
+  // Not every version logs a caller that hangs up during the handshake, as the one with another key does.
+  await until('its log says why', () =>
+    first.log.lines.some(({ message }) => message.startsWith('rejected connection')),
+  )
+
+  const impostor = http.createServer((_request, response) => response.end('[]')).listen(0, '127.0.0.1')
+  t.teardown(() => impostor.close())
+  await once(impostor, 'listening')
+  const { port } = impostor.address() as AddressInfo
+  t.notOk(await first.process.answersAt(`127.0.0.1:${port}`), 'who answers in clear text is not taken for a member')
+})
+
+void t.test('from clear text to encrypted and back, one after the other', async t => {
+  const key = newKey()
+  const { members, use } = await pair(t, [key], false)
+  t.match(
+    members.map(({ process }) => process.peerUrl),
+    [/^http:/, /^http:/],
+  )
+  use([key], true)
+  for (const at of [0, 1]) await change(members, at)
+  t.match(
+    members.map(({ process }) => process.peerUrl),
+    [/^https:/, /^https:/],
+  )
+  const [first, second] = members
+  await second.process.stop()
+  await second.process.start({ how: 'again' })
+  await until('it answers after a restart', async () => (await second.process.admin.status()).leader !== '')
+  use([], false)
+  for (const at of [0, 1]) await change(members, at)
+  t.match(
+    members.map(({ process }) => process.peerUrl),
+    [/^http:/, /^http:/],
+  )
+  t.ok(await first.process.answersAt(raftOf(second)))
+})
+
+void t.test('another key takes the place of the first one', async t => {
+  const [former, next] = [newKey(), newKey()]
+  const { members, use } = await pair(t, [former])
+  const ids = [former, next].map(key => readEncryptionKey(key).id)
+  use([former, next], true)
+  for (const at of [0, 1]) await change(members, at)
+  use([next, former], true)
+  const before = members.map(({ directory }) => livingPid(directory))
+  for (const { process } of members) await process.secure(process.security.wanted)
+  t.strictSame(
+    members.map(({ directory }) => livingPid(directory)),
+    before,
+    'etcd takes the other certificate as it runs',
+  )
+  use([next], true)
+  for (const at of [0, 1]) await change(members, at)
+  for (const { process } of members)
+    t.strictSame(process.security.now, { encrypted: true, trusts: [ids[1]], proves: ids[1] })
+})
