@@ -1,26 +1,24 @@
 import type { Clock } from '../lib/async/clock.js'
-import { milliseconds } from '../lib/time/duration.js'
-import type { Duration } from '../lib/time/duration.js'
+import { milliseconds, type Duration } from '../lib/time/duration.js'
 import { MusterError } from '../lib/errors.js'
-import { revision as revisionOf } from '../store/index.js'
-import type {
-  Batch,
-  Committed,
-  Lease,
-  LeaseId,
-  Revision,
-  Snapshot,
-  Store,
-  Subscription,
-  Write as StoreWrite,
+import {
+  revision as revisionOf,
+  type Batch,
+  type Committed,
+  type Lease,
+  type LeaseId,
+  type Revision,
+  type Snapshot,
+  type Store,
+  type Subscription,
+  type Write as StoreWrite,
 } from '../store/index.js'
 import type { BarrierOptions, CatalogWrites, Command, Plan, PlannedWrite } from './api.js'
 import { CommitOrder } from './commit-order.js'
 import { forMembers, restoreSteps, savedPart, type SavedEntry } from './saved-state.js'
 import { SharedLeases } from './shared-leases.js'
-import { CatalogState } from './state.js'
+import { CatalogState, type UnreadableHandler } from './state.js'
 import type { Session, SessionListener } from './sessions/types.js'
-import type { UnreadableHandler } from './state.js'
 
 export interface CatalogDeps {
   readonly store: Store

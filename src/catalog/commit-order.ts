@@ -1,7 +1,6 @@
 import { deferred, type Deferred } from '../lib/async/deferred.js'
 import type { Condition, Write } from '../store/index.js'
-import { inRange } from './keys.js'
-import type { KeyRange } from './keys.js'
+import { inRange, type KeyRange } from './keys.js'
 
 /** An in-flight write that dependent writes can wait for. */
 class Ticket {

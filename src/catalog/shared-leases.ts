@@ -1,6 +1,5 @@
 import type { Clock } from '../lib/async/clock.js'
-import { milliseconds } from '../lib/time/duration.js'
-import type { Duration } from '../lib/time/duration.js'
+import { milliseconds, type Duration } from '../lib/time/duration.js'
 import type { Lease, Store } from '../store/index.js'
 
 /** TTLs up to this are exact, so their leases are not shared. */

@@ -1,7 +1,6 @@
 import type { Clock } from '../lib/async/clock.js'
 import type { EndSignal } from '../lib/async/end-signal.js'
-import { revision } from '../store/index.js'
-import type { Revision } from '../store/index.js'
+import { revision, type Revision } from '../store/index.js'
 
 /**
  * Something that a blocking query can wait on: a table, a service, a node or a check state. `index` is the last

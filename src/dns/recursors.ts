@@ -1,5 +1,6 @@
 import { randomInt } from 'node:crypto'
 import packet, { type Answer } from 'dns-packet'
+import { isIP } from 'node:net'
 import { errorMessage } from '../lib/errors.js'
 import type { Clock } from '../lib/async/clock.js'
 import { shuffled } from '../lib/data/shuffled.js'
@@ -10,9 +11,59 @@ import { clientSubnetOption, headerFlag, headerSize, rcode } from './wire/protoc
 import type { Query } from './wire/query.js'
 import type { DnsRecord } from './records/records.js'
 import type { ExternalName } from './lookup-context.js'
-import { RecursorAddress } from './recursor-address.js'
 import { isTruncated, udpSizeOf } from './wire/truncate.js'
 import { exchange, type Upstream } from './upstream.js'
+import { lookUpOne } from '../lib/net/host-resolver.js'
+
+/** Milliseconds until the host name of a recursor is resolved again. */
+const refreshMs = { resolved: 60_000, failed: 1000 }
+
+/** Resolves the host name of one recursor. The last good address stays in use while a lookup runs or fails. */
+class RecursorAddress {
+  readonly text: string
+  readonly #host: string
+  readonly #port: number
+  readonly #clock: Clock
+  #known: Upstream | undefined
+  #lookup: Promise<Upstream | string> | undefined
+  #due = 0
+
+  /** @param text `host:port` */
+  constructor(text: string, clock: Clock) {
+    const at = text.lastIndexOf(':')
+    this.text = text
+    this.#host = text.slice(0, at).replace(/^\[|\]$/g, '')
+    this.#port = Number(text.slice(at + 1))
+    this.#clock = clock
+    if (isIP(this.#host) === 0) return
+    this.#known = this.#at(this.#host)
+    this.#due = Infinity
+  }
+
+  /** The address, or why there is none. Callers share one lookup, which may itself arrive at this agent. */
+  get(): Upstream | Promise<Upstream | string> {
+    if (this.#lookup === undefined || this.#clock.monotonic() >= this.#due) {
+      if (this.#known !== undefined && this.#due === Infinity) return this.#known
+      this.#lookup = this.#resolve()
+    }
+    return this.#known ?? this.#lookup
+  }
+
+  #resolve(): Promise<Upstream | string> {
+    this.#due = Infinity
+    return new Promise(resolve => {
+      lookUpOne(this.#host, {}, (error, address) => {
+        this.#due = this.#clock.monotonic() + (error === null ? refreshMs.resolved : refreshMs.failed)
+        if (error === null) this.#known = this.#at(address)
+        resolve(error === null ? this.#at(address) : `cannot resolve ${this.#host}: ${error.message}`)
+      })
+    })
+  }
+
+  #at(host: string): Upstream {
+    return { text: this.text, host, port: this.#port, family: host.includes(':') ? 6 : 4 }
+  }
+}
 
 /** Maximum concurrent recursor queries. Further ones fail immediately instead of piling up sockets. */
 const maxInFlight = 512

@@ -1,6 +1,6 @@
 import type { AgentApi } from '../agent/index.js'
 import type { CatalogReads, CatalogWrites, RemoteDatacenters } from '../catalog/index.js'
-import type { TokenPermissions } from '../acl/store/index.js'
+import type { TokenPermissions, PermissionWatch } from '../acl/store/index.js'
 import type {
   EventLog,
   CollectedDenials,
@@ -17,7 +17,6 @@ import type { Logger, LogHub, Metrics } from '../lib/telemetry/index.js'
 import type { WebUi } from './web-ui.js'
 import type { Callers } from './access/caller.js'
 import type { Revocations } from './access/revocations.js'
-import type { PermissionWatch } from '../acl/store/index.js'
 import type { Forwarding } from './middleware/forwarding.js'
 import type { FilterWork } from './reads/item-filter.js'
 import type { Reads } from './reads/reads.js'

@@ -1,11 +1,9 @@
 import { randomUUID } from 'node:crypto'
-import { systemClock } from '../lib/async/clock.js'
-import type { Clock } from '../lib/async/clock.js'
+import { systemClock, type Clock } from '../lib/async/clock.js'
 import { GroupCommit } from '../lib/async/group-commit.js'
 import type { Duration } from '../lib/time/duration.js'
 import type { MusterError } from '../lib/errors.js'
-import { evaluateBatch } from './evaluate-batch.js'
-import type { BatchResult, FinalState, KeyState, Request } from './evaluate-batch.js'
+import { evaluateBatch, type BatchResult, type FinalState, type KeyState, type Request } from './evaluate-batch.js'
 import { storeClosed } from './errors.js'
 import { Leases } from './leases.js'
 import { SortedKeys } from '../lib/data/sorted-keys.js'
@@ -22,8 +20,7 @@ import type {
   Subscription,
   Transaction,
 } from './store.js'
-import { defaultHistory, WatchHub } from './watch-hub.js'
-import type { HistoryLimits } from './watch-hub.js'
+import { defaultHistory, WatchHub, type HistoryLimits } from './watch-hub.js'
 
 /** A key that the engine held when it was opened. */
 export interface StoredKey {

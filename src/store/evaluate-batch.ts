@@ -2,8 +2,16 @@ import type { MusterError } from '../lib/errors.js'
 import { leaseLost } from './errors.js'
 import { isWithin } from './key-order.js'
 import { compareText } from '../lib/text/text-order.js'
-import { revision as asRevision } from './store.js'
-import type { Change, Committed, Condition, LeaseId, Revision, Transaction, Write } from './store.js'
+import {
+  revision as asRevision,
+  type Change,
+  type Committed,
+  type Condition,
+  type LeaseId,
+  type Revision,
+  type Transaction,
+  type Write,
+} from './store.js'
 import { transactionError } from './validate-transaction.js'
 
 /** The key metadata needed to evaluate a transaction. */

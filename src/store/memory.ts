@@ -1,8 +1,6 @@
 import { compareText } from '../lib/text/text-order.js'
-import { EmbeddedStore } from './embedded.js'
-import type { EmbeddedOptions, Engine } from './embedded.js'
-import { revision } from './store.js'
-import type { Entry, Store } from './store.js'
+import { EmbeddedStore, type EmbeddedOptions, type Engine } from './embedded.js'
+import { revision, type Entry, type Store } from './store.js'
 
 /**
  * Opens an in-memory store, used by `agent -dev` and in tests. The store takes ownership of committed values; the

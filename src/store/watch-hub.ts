@@ -1,6 +1,5 @@
 import { compacted } from './errors.js'
-import { revision } from './store.js'
-import type { Batch, Change, Entry, Revision, Subscription } from './store.js'
+import { revision, type Batch, type Change, type Entry, type Revision, type Subscription } from './store.js'
 
 /** Limits on the history retained for exact replay. Older watches get a difference instead. */
 export interface HistoryLimits {

@@ -1,15 +1,21 @@
-import { readAuthConfig } from '../policy/index.js'
+import {
+  readAuthConfig,
+  bindName,
+  type AuthMethodType,
+  type NodeIdentity,
+  type ServiceIdentity,
+} from '../policy/index.js'
 import { methodNotFound, type LoginRequest } from '../store/index.js'
 import type { AuthMethod, BindingRule } from '../../catalog/index.js'
 import type { Clock } from '../../lib/async/clock.js'
 import { compareText } from '../../lib/text/text-order.js'
-import { bindingsFor } from './bindings.js'
 import type { ProviderFetch } from './fetch.js'
 import type { Identity } from './identity.js'
 import { assertJwtSourceReachable, identifyByJwt, type JwtDeps } from './jwt.js'
 import { KeySets } from './key-sets.js'
 import { identifyByKubernetes } from './kubernetes.js'
 import { loginFailed } from './errors.js'
+import { selects } from './selectors.js'
 
 export interface Credentials {
   /** Name of the auth method. */
@@ -83,4 +89,45 @@ function descriptionOf(meta: Credentials['meta']): string {
   if (shown.length > maxMetaLength)
     throw loginFailed(`the Meta of the login has ${shown.length} characters, at most ${maxMetaLength} are allowed`)
   return `token created via login: ${shown}`
+}
+
+/** The roles and identities that a login grants. */
+interface Bindings {
+  /** Role names. The roles may not exist. */
+  readonly roles: readonly string[]
+  readonly serviceIdentities: readonly ServiceIdentity[]
+  readonly nodeIdentities: readonly NodeIdentity[]
+}
+
+/**
+ * Applies every binding rule whose selector matches the identity.
+ * @param datacenter the datacenter for node identities
+ * @throws MusterError ACL_LOGIN_FAILED if a bind name cannot be computed or is invalid
+ */
+function bindingsFor(
+  identity: Identity,
+  type: AuthMethodType,
+  rules: readonly BindingRule[],
+  datacenter: string,
+): Bindings {
+  const bound = rules
+    .filter(({ selector }) => selects(selector, type, identity))
+    .map(rule => ({ type: rule.bindType, name: boundName(rule, identity) }))
+  const named = (wanted: BindingRule['bindType']): readonly string[] => [
+    ...new Set(bound.flatMap(({ type: bindType, name }) => (bindType === wanted ? [name] : []))),
+  ]
+  return {
+    roles: named('role'),
+    serviceIdentities: named('service').map(service => ({ service, datacenters: [] })),
+    nodeIdentities: named('node').map(node => ({ node, datacenter })),
+  }
+}
+
+function boundName(rule: BindingRule, { variables }: Identity): string {
+  const what = JSON.stringify(rule.bindType)
+  const bound = bindName(rule, variables)
+  if (!bound.ok) throw loginFailed(`cannot compute ${what} bind name for bind target: ${bound.problem}`)
+  if (!bound.isValid)
+    throw loginFailed(`computed ${what} bind name for bind target is invalid: ${JSON.stringify(bound.name)}`)
+  return bound.name
 }

@@ -5,8 +5,14 @@ import type { CheckDefinition, LastGoodStore, ServiceDefinition } from '../../co
 import type { Logger } from '../../lib/telemetry/index.js'
 import { EntryLog } from './entry-log.js'
 import { Journal } from './journal.js'
-import { parsePersistedCheck, parsePersistedService, parsePersistedStatus } from './persisted-format.js'
-import type { PersistedCheck, PersistedService, PersistedStatus } from './persisted-format.js'
+import {
+  parsePersistedCheck,
+  parsePersistedService,
+  parsePersistedStatus,
+  type PersistedCheck,
+  type PersistedService,
+  type PersistedStatus,
+} from './persisted-format.js'
 
 /** State loaded from the data directory at startup. */
 export interface Restored {

@@ -1,5 +1,6 @@
+import path from 'node:path'
 import type { DenialTracker } from '../../acl/policy/index.js'
-import { registerKeyringHandlers, registerKeylessHandlers, RpcAccess, type ClusterKey } from '../../cluster/index.js'
+import { registerKeyringHandlers, registerKeylessHandlers, RpcAccess, ClusterKey } from '../../cluster/index.js'
 import {
   createRpcClient,
   createRpcServer,
@@ -9,12 +10,32 @@ import {
   type RpcServer,
 } from '../../cluster/rpc/index.js'
 import type { Clock } from '../../lib/async/clock.js'
-import { MusterError, errorCode } from '../../lib/errors.js'
+import { MusterError, errorCode, errorMessage } from '../../lib/errors.js'
 import type { Settings } from '../../config/index.js'
 import type { Logger, Metrics } from '../../lib/telemetry/index.js'
 import type { AgentIdentity, Trusted } from '../../lib/tls/index.js'
-import { openClusterKey } from './cluster-key.js'
 import type { Closers } from '../lifecycle/closers.js'
+import { replaceFileSync } from '../../lib/fs/durable-files.js'
+import { readSmallFile } from '../../lib/fs/small-files.js'
+
+const fileName = 'cluster-key'
+
+/**
+ * Opens the key with which this server authenticates to the other servers, starting from its persisted value. A server
+ * that restarts on a new address needs the key before its catalog is loaded.
+ */
+function openClusterKey({ server, dataDir, acl }: Settings, log: Logger): ClusterKey {
+  const isKept = server && acl.enabled && dataDir !== ''
+  const file = path.join(dataDir, fileName)
+  return new ClusterKey(isKept ? (readSmallFile(file)?.trim() ?? '') : '', secret => {
+    if (!isKept) return
+    try {
+      replaceFileSync(file, `${secret}\n`)
+    } catch (error) {
+      log.warn('failed to persist the cluster key', { file, error: errorMessage(error) })
+    }
+  })
+}
 
 interface AgentRpcDeps {
   readonly clock: Clock

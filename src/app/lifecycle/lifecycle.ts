@@ -3,7 +3,6 @@ import { systemClock } from '../../lib/async/clock.js'
 import { deferred } from '../../lib/async/deferred.js'
 import { errorMessage } from '../../lib/errors.js'
 import type { Logger } from '../../lib/telemetry/index.js'
-import { listenToSignals } from './signals.js'
 
 /** Why the agent stops. */
 export type StopReason = 'left' | 'stopped' | 'gave up' | 'anew'
@@ -88,5 +87,47 @@ export class Lifecycle {
       this.#log.error('failed to leave the cluster', { error: errorMessage(error) })
       this.end('gave up')
     })
+  }
+}
+
+/** Handlers for process signals. */
+interface SignalActions {
+  /** SIGHUP */
+  reload(): void
+  /** The first SIGINT or SIGTERM. */
+  stop(signal: 'SIGINT' | 'SIGTERM'): void
+  /** A second SIGINT or SIGTERM during shutdown: stop waiting. */
+  abort(): void
+}
+
+/** Handles process signals until `close` is called. */
+function listenToSignals(actions: SignalActions): { close(): void } {
+  let stopping = false
+  const onStop = (signal: NodeJS.Signals): void => {
+    if (stopping) {
+      actions.abort()
+      return
+    }
+    stopping = true
+    actions.stop(signal === 'SIGINT' ? 'SIGINT' : 'SIGTERM')
+  }
+  const onReload = (): void => {
+    actions.reload()
+  }
+  const ignore = (): void => undefined
+  process.on('SIGINT', onStop)
+  process.on('SIGTERM', onStop)
+  process.on('SIGHUP', onReload)
+  process.on('SIGPIPE', ignore)
+  // Without a listener Node would open its debugger port for all users of the machine.
+  process.on('SIGUSR1', ignore)
+  return {
+    close: () => {
+      process.off('SIGINT', onStop)
+      process.off('SIGTERM', onStop)
+      process.off('SIGHUP', onReload)
+      process.off('SIGPIPE', ignore)
+      process.off('SIGUSR1', ignore)
+    },
   }
 }

@@ -1,7 +1,8 @@
 import fs from 'node:fs'
 import path from 'node:path'
+import fsp from 'node:fs/promises'
 import { deferred } from '../../lib/async/deferred.js'
-import type { Catalog } from '../../catalog/index.js'
+import { isSaved, type Catalog } from '../../catalog/index.js'
 import {
   catalogConfiguration,
   EtcdFailover,
@@ -9,15 +10,15 @@ import {
   type OpenedFormation,
   type ReadinessSource,
 } from '../../cluster/index.js'
-import { openEtcdProcess, type EtcdProcess, isDiskLow } from '../../store/etcd/supervisor/index.js'
-import type { Store } from '../../store/index.js'
+import { openEtcdProcess, isDiskLow, type EtcdProcess } from '../../store/etcd/supervisor/index.js'
+import { openLmdbStore, type Store, type Snapshot } from '../../store/index.js'
 import { storeFolder } from '../lifecycle/data-dir.js'
 import { openSharedCatalog, openQuorum, statusSourceFrom } from './shared-catalog.js'
-import { moveAside, readSingleServerSnapshot } from './single-server-import.js'
 import type { RoleDeps } from './role.js'
 import { selfServer } from '../cluster/self-info.js'
 import type { ServerKind } from './server-role.js'
 import { openSharedStore, sharedPeers } from './shared-store.js'
+import { flushFolder } from '../../lib/fs/durable-files.js'
 
 /** A server in a cluster where each server runs its own etcd. */
 export function raftKind(parts: RoleDeps): ServerKind {
@@ -156,4 +157,27 @@ function raftStatusSource(
 function statusOf(catalog: Catalog, id: string) {
   const state = catalog.members.get(id)?.state
   return state === 'left' ? undefined : state
+}
+
+/**
+ * Returns a snapshot of a single server's store for the cluster that it bootstraps, without the entries that apply only
+ * to the single server. Returns undefined if there is nothing to import.
+ */
+async function readSingleServerSnapshot(directory: string): Promise<Snapshot | undefined> {
+  const store = await openLmdbStore({ directory })
+  try {
+    const { revision, entries } = await store.load()
+    const kept = entries.filter(({ key }) => isSaved(key))
+    return kept.length === 0 ? undefined : { revision, entries: kept }
+  } finally {
+    await store.close()
+  }
+}
+
+/** Renames the store directory to `<directory>.imported` after a successful import. */
+async function moveAside(directory: string): Promise<void> {
+  if (!fs.existsSync(directory)) return
+  await fsp.rm(`${directory}.imported`, { recursive: true, force: true })
+  await fsp.rename(directory, `${directory}.imported`)
+  await flushFolder(path.dirname(directory))
 }

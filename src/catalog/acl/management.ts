@@ -1,5 +1,4 @@
-import { managementPolicyId } from './types.js'
-import type { PolicyData } from './types.js'
+import { managementPolicyId, type PolicyData } from './types.js'
 
 const words = ['agent', 'event', 'key', 'node', 'query', 'service', 'session'] as const
 

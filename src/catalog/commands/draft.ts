@@ -2,8 +2,7 @@ import { MusterError } from '../../lib/errors.js'
 import { sameName } from '../../lib/text/same-name.js'
 import type { Condition, Revision } from '../../store/index.js'
 import type { Command } from '../api.js'
-import { encodeCheck, encodeNode, encodeService } from '../entry-codec.js'
-import type { StoredCheck } from '../entry-codec.js'
+import { encodeCheck, encodeNode, encodeService, type StoredCheck } from '../entry-codec.js'
 import { noValue } from '../fields.js'
 import {
   checkKey,

@@ -1,5 +1,4 @@
-import { revision } from '../../store/index.js'
-import type { Revision } from '../../store/index.js'
+import { revision, type Revision } from '../../store/index.js'
 
 /**
  * Records when keys were deleted, to compute indexes for keys that no longer exist. Over the limit, the older half is

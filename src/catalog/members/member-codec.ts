@@ -4,15 +4,15 @@ import { picked } from '../../lib/data/picked.js'
 import { isObject } from '../../lib/data/plain-data.js'
 import type { Entry, LeaseId } from '../../store/index.js'
 import { bytes, number, parse, revisionsOf, text, stringMap } from '../fields.js'
-import { isMemberStatus } from './types.js'
-import type {
-  AgentInfo,
-  AutopilotRecord,
-  LeaseMark,
-  LeaseMarkData,
-  MemberData,
-  MemberRecord,
-  WanServer,
+import {
+  isMemberStatus,
+  type AgentInfo,
+  type AutopilotRecord,
+  type LeaseMark,
+  type LeaseMarkData,
+  type MemberData,
+  type MemberRecord,
+  type WanServer,
 } from './types.js'
 
 export const encodeMember = ({ info, tags, state }: MemberData): Uint8Array =>

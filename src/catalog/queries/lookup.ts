@@ -3,8 +3,7 @@ import { isUuid } from '../../lib/text/uuid.js'
 import type { CatalogReads } from '../api.js'
 import { uuidError } from '../uuid-error.js'
 import { fillTemplate } from './template.js'
-import { isTemplate } from './types.js'
-import type { PreparedQuery } from './types.js'
+import { isTemplate, type PreparedQuery } from './types.js'
 
 /**
  * Maximum name length for lookups, in characters. Longer names cannot be stored, and the limit bounds the cost of a

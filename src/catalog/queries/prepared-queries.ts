@@ -1,9 +1,7 @@
 import { MusterError } from '../../lib/errors.js'
-import { parseDuration } from '../../lib/time/duration.js'
-import type { Duration } from '../../lib/time/duration.js'
+import { parseDuration, type Duration } from '../../lib/time/duration.js'
 import type { Instance } from '../types.js'
-import { runQuery } from './execute.js'
-import type { QueryOutcome, QueryRunner } from './execute.js'
+import { runQuery, type QueryOutcome, type QueryRunner } from './execute.js'
 
 /**
  * The client of a DNS query. Prepared queries with `Near: "_ip"` sort by its address. `subnet` is from the EDNS client

@@ -6,8 +6,7 @@ import type { KvEntry } from '../kv/types.js'
 import { Tombstones } from '../kv/tombstones.js'
 import type { Topic, Topics, TopicFamily, Touched } from '../topics.js'
 import type { LockTable } from './locks.js'
-import { changedKey } from './table.js'
-import type { Table } from './table.js'
+import { changedKey, type Table } from './table.js'
 
 /** Mutated in place, since a replaced row and its bytes would stay in memory until a full garbage collection. */
 interface Stored {

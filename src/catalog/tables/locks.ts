@@ -2,8 +2,7 @@ import type { Change } from '../../store/index.js'
 import { decodeLock } from '../kv/lock-codec.js'
 import type { Lock } from '../kv/types.js'
 import { compareText } from '../../lib/text/text-order.js'
-import { changedKey } from './table.js'
-import type { Table } from './table.js'
+import { changedKey, type Table } from './table.js'
 
 export interface LockReads {
   /** Returns undefined if the entry was never locked. */

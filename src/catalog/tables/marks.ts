@@ -1,6 +1,5 @@
 import type { Change, Revision } from '../../store/index.js'
-import { changedKey } from './table.js'
-import type { Table } from './table.js'
+import { changedKey, type Table } from './table.js'
 
 /** Markers of one kind, by name. */
 export interface MarkReads {

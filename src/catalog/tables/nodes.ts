@@ -1,7 +1,6 @@
 import type { Change } from '../../store/index.js'
 import { canonicalAddress } from '../address.js'
-import { Index } from '../bucket.js'
-import type { Row } from '../bucket.js'
+import { Index, type Row } from '../bucket.js'
 import { decodeNode } from '../entry-codec.js'
 import { nodeKey } from '../keys.js'
 import { sameData } from '../../lib/data/plain-data.js'

@@ -1,5 +1,4 @@
-import { revision } from '../../store/index.js'
-import type { Entry, Revision } from '../../store/index.js'
+import { revision, type Entry, type Revision } from '../../store/index.js'
 import type { PlannedWrite, RangeDelete } from '../api.js'
 import { decodeCheck, decodeNode, decodeService } from '../entry-codec.js'
 import type { DraftReads } from '../commands/kv/key-draft.js'

@@ -1,6 +1,5 @@
 import { errorMessage, MusterError } from '../../lib/errors.js'
-import type { ParsedFlags } from '../../lib/process/flags.js'
-import { flagValue } from '../../lib/process/flags.js'
+import { flagValue, type ParsedFlags } from '../../lib/process/flags.js'
 import { isUuid } from '../../lib/text/uuid.js'
 import { unexpected, type Client, type Query } from '../api/client.js'
 import type { Io } from '../output/io.js'

@@ -1,5 +1,4 @@
-import type { ParsedFlags } from '../../lib/process/flags.js'
-import { flagIsSet, type FlagSpec } from '../../lib/process/flags.js'
+import { flagIsSet, type ParsedFlags, type FlagSpec } from '../../lib/process/flags.js'
 import { printable } from '../../lib/text/printable.js'
 import { printJson, wantsJson } from '../output/format.js'
 import type { Io } from '../output/io.js'

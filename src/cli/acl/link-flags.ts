@@ -1,7 +1,6 @@
 import { readNodeIdentity, readServiceIdentity } from '../../acl/policy/index.js'
 import { errorMessage } from '../../lib/errors.js'
-import type { FlagSpec, ParsedFlags } from '../../lib/process/flags.js'
-import { flagValue } from '../../lib/process/flags.js'
+import { flagValue, type FlagSpec, type ParsedFlags } from '../../lib/process/flags.js'
 import { SyntaxProblemError } from '../../lib/syntax/syntax-problem.js'
 import { LineMap } from '../../lib/syntax/line-map.js'
 import { parseHclItems, type HclItem, type HclValue } from '../../lib/hcl/parser.js'

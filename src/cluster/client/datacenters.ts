@@ -1,6 +1,5 @@
 import type { ServerPool } from './server-pool.js'
-import type { RpcServer } from '../rpc/index.js'
-import { MessageReader } from '../rpc/index.js'
+import { MessageReader, type RpcServer } from '../rpc/index.js'
 import { openRpc } from '../rpc-requirements.js'
 import { viewMethods } from './views/view-messages.js'
 

@@ -2,9 +2,8 @@ import type { preparedQueries, Instance } from '../../catalog/index.js'
 import type { Caller } from '../../acl/model/access.js'
 import { MusterError } from '../../lib/errors.js'
 import type { Duration } from '../../lib/time/duration.js'
-import type { RpcRequirements, RpcServer } from '../rpc/index.js'
+import { MessageReader, type RpcRequirements, type RpcServer } from '../rpc/index.js'
 import type { ServerPool } from './server-pool.js'
-import { MessageReader } from '../rpc/index.js'
 
 const method = 'query/resolve'
 

@@ -1,7 +1,6 @@
 import type { Clock } from '../../lib/async/clock.js'
 import { MusterError } from '../../lib/errors.js'
-import type { CallOptions, RpcClient } from '../rpc/index.js'
-import { isUnreachable, wasNotSent } from '../rpc/index.js'
+import { isUnreachable, wasNotSent, type CallOptions, type RpcClient } from '../rpc/index.js'
 import { lanAddress } from '../addresses.js'
 import type { ServerInfo } from '../types.js'
 

@@ -10,8 +10,7 @@ import {
   type SyncRequest,
   type SyncTarget,
 } from '../../catalog/index.js'
-import { MessageReader } from '../rpc/index.js'
-import type { RpcRequirements, RpcServer } from '../rpc/index.js'
+import { MessageReader, type RpcRequirements, type RpcServer } from '../rpc/index.js'
 import { readChanges, readSyncRejections, readRemoteNode, syncMethods } from './sync-messages.js'
 import type { ServerPool } from './server-pool.js'
 

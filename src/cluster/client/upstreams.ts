@@ -1,6 +1,5 @@
 import { MusterError } from '../../lib/errors.js'
-import type { RequestRoute, RpcClient } from '../rpc/index.js'
-import { isUnreachable } from '../rpc/index.js'
+import { isUnreachable, type RequestRoute, type RpcClient } from '../rpc/index.js'
 
 /**
  * Agents that can serve an API request. Addresses are the `ip:port` of their LAN or WAN ports, in order of preference,

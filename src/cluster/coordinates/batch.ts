@@ -1,5 +1,10 @@
-import { authorizeNodeWrite, updateCoordinates } from '../../catalog/index.js'
-import type { CatalogReads, CatalogWrites, CoordinateUpdate } from '../../catalog/index.js'
+import {
+  authorizeNodeWrite,
+  updateCoordinates,
+  type CatalogReads,
+  type CatalogWrites,
+  type CoordinateUpdate,
+} from '../../catalog/index.js'
 import type { Clock, Timer } from '../../lib/async/clock.js'
 import { readCoordinate } from '../../catalog/model/coordinate.js'
 import { MusterError, errorMessage } from '../../lib/errors.js'

@@ -1,8 +1,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import { isObject } from '../../lib/data/plain-data.js'
 import { isSecret, quote } from '../read/key-diagnostic.js'
-import type { Path } from '../read/keys.js'
-import { dotted, nodeAt } from '../read/keys.js'
+import { dotted, nodeAt, type Path } from '../read/keys.js'
 import type { Diagnostic, Origin } from '../types.js'
 
 /** One source of settings, with a function that locates a key in it. */

@@ -1,7 +1,10 @@
 import { MusterError } from '../../lib/errors.js'
 import { goDurationError } from '../../lib/time/go-duration.js'
 import { isObject } from '../../lib/data/plain-data.js'
-import { durationText } from './go-duration.js'
+import { formatDuration, milliseconds } from '../../lib/time/duration.js'
+
+/** Formats nanoseconds, the unit of JSON numbers in the HTTP API, as a Go duration. */
+const durationText = (nanoseconds: number): string => formatDuration(milliseconds(nanoseconds / 1e6))
 
 /** The type of a field. `any` is not validated; `free` is an object with arbitrary keys, kept unchanged. */
 export type FieldType =

@@ -1,6 +1,5 @@
 import { apiKeys } from '../../checks/schema/index.js'
-import { fields } from './api-decode.js'
-import type { Field, Fields } from './api-decode.js'
+import { fields, type Field, type Fields } from './api-decode.js'
 
 // The spellings that the HTTP API accepts: case-insensitive CamelCase, and the few snake_case ones that Consul
 // supports. The service mesh fields ProxyHTTP and ProxyGRPC are ignored. So is Token, because the request's token

@@ -1,11 +1,23 @@
-import { kindNamed } from '../../checks/schema/index.js'
-import type { KindName } from '../../checks/schema/index.js'
+import { kindNamed, apiKeys, apiNames, type KindName } from '../../checks/schema/index.js'
 import { isNonEmpty } from '../../lib/data/non-empty.js'
-import { durationOf } from '../../lib/time/read-duration.js'
+import { durationOf, normalDuration } from '../../lib/time/read-duration.js'
 import type { WrittenCheck } from '../../generated/types.js'
 import type { CheckDefinition } from '../types.js'
 import type { Limits } from './problem.js'
-import { apiSpelling } from './api-spelling.js'
+
+const durations: ReadonlySet<string> = new Set(apiKeys.filter(key => key.value === 'duration').map(key => key.name))
+
+/** Converts a check's settings to the API's format: CamelCase keys and Go duration strings. */
+function apiSpelling(written: WrittenCheck): Readonly<Record<string, unknown>> {
+  const result: Record<string, unknown> = {}
+  for (const key in written) {
+    const name = apiNames.get(key)
+    const value: unknown = written[key as keyof WrittenCheck]
+    if (name !== undefined && value !== '')
+      result[name] = typeof value === 'string' && durations.has(key) ? normalDuration(value) : value
+  }
+  return result
+}
 
 /** Minimum `deregister_critical_service_after`, in milliseconds. */
 export const minDeregister = 60_000

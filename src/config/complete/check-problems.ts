@@ -1,5 +1,11 @@
-import { checkKinds, validateDuration, kindNamed, kindsOf, minInterval } from '../../checks/schema/index.js'
-import type { KindName } from '../../checks/schema/index.js'
+import {
+  checkKinds,
+  validateDuration,
+  kindNamed,
+  kindsOf,
+  minInterval,
+  type KindName,
+} from '../../checks/schema/index.js'
 import { formatDuration, milliseconds } from '../../lib/time/duration.js'
 import { isNonEmpty } from '../../lib/data/non-empty.js'
 import { isCheckStatus } from '../../catalog/model/health.js'

@@ -1,5 +1,4 @@
-import { kindNamed, kindsOf } from '../../checks/schema/index.js'
-import type { KindName } from '../../checks/schema/index.js'
+import { kindNamed, kindsOf, type KindName } from '../../checks/schema/index.js'
 import { MusterError } from '../../lib/errors.js'
 import { isNonEmpty } from '../../lib/data/non-empty.js'
 import { isCheckStatus } from '../../catalog/model/health.js'

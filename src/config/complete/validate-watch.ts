@@ -2,8 +2,7 @@ import { isNonEmpty } from '../../lib/data/non-empty.js'
 import { readHttpUrl } from '../../lib/http/http-url.js'
 import { inapplicableKeys, watchTypes } from '../../consumers/model/watch-types.js'
 import type { WrittenWatch } from '../../generated/types.js'
-import { alternatives, quote } from '../read/key-diagnostic.js'
-import type { KeyDiagnostic } from '../read/key-diagnostic.js'
+import { alternatives, quote, type KeyDiagnostic } from '../read/key-diagnostic.js'
 import type { Path } from '../read/keys.js'
 
 /** Validates a watch that passed the schema: missing or inapplicable parameters, and a missing or ambiguous handler. */

@@ -1,9 +1,7 @@
 import path from 'node:path'
-import { emptyFolderAt, listPath, replacedAt, skippedAt, withName } from '../read/listing.js'
-import type { Listing } from '../read/listing.js'
+import { emptyFolderAt, listPath, replacedAt, skippedAt, withName, type Listing } from '../read/listing.js'
 import type { ConfigFormat } from '../read/syntax/index.js'
-import { TrackedFile } from './tracked-file.js'
-import type { LoadTiming } from './tracked-file.js'
+import { TrackedFile, type LoadTiming } from './tracked-file.js'
 import type { Diagnostic } from '../types.js'
 
 /** The paths to watch for configuration changes. */

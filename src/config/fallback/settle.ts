@@ -1,10 +1,8 @@
-import { combine } from '../combine/combine.js'
-import type { CombineProblem, Rules } from '../combine/combine.js'
+import { combine, type CombineProblem, type Rules } from '../combine/combine.js'
 import type { Content } from '../read/content.js'
 import type { Contribution } from '../combine/contribution.js'
 import type { EntryLimits } from '../complete/entries.js'
-import { recombine } from '../combine/recombine.js'
-import type { Combination } from '../combine/recombine.js'
+import { recombine, type Combination } from '../combine/recombine.js'
 import type { TrackedFile } from './tracked-file.js'
 
 /** The version of a file that is used; undefined if it was never valid. */

@@ -3,16 +3,31 @@ import { isBlankText } from './blank-text.js'
 import { firstOf, omittedSummary } from './diagnostic-limit.js'
 import type { KeyDiagnostic } from './key-diagnostic.js'
 import { keyNotes } from './key-notes.js'
-import { declaringKeys, dotted, listKeys, partOf } from './keys.js'
-import type { Path } from './keys.js'
+import { declaringKeys, dotted, listKeys, partOf, type Path } from './keys.js'
 import { listedEntries } from './listed-entries.js'
-import { misplacedRules } from './misplaced-rules.js'
 import { normalize } from './normalize.js'
-import { RecentDocuments } from './recent-documents.js'
 import { schemaDiagnostics } from './schema-diagnostics.js'
-import { parseDocument } from './syntax/index.js'
-import type { ConfigFormat, Document } from './syntax/index.js'
+import { parseDocument, type ConfigFormat, type Document } from './syntax/index.js'
 import type { Diagnostic, Origin } from '../types.js'
+import { readRules, unknownRuleWords } from '../../acl/policy/index.js'
+import { MusterError } from '../../lib/errors.js'
+
+/** Diagnostics for conflicting files alternate between them, but never between more than a few. */
+const maxKept = 4
+
+/** A small cache of parsed documents, since lookups in one file are mostly consecutive. */
+class RecentDocuments<Holder extends object> {
+  #kept: readonly { readonly holder: Holder; readonly document: Document | undefined }[] = []
+
+  /** Returns the cached document of `holder`, or calls `parse`. */
+  get(holder: Holder, parse: () => Document | undefined): Document | undefined {
+    const known = this.#kept.find(entry => entry.holder === holder)
+    if (known !== undefined) return known.document
+    const document = parse()
+    this.#kept = [{ holder, document }, ...this.#kept.slice(0, maxKept - 1)]
+    return document
+  }
+}
 
 /** A parsed file: its content with canonical keys, and the diagnostics for that file alone. */
 export interface Content {
@@ -209,4 +224,25 @@ function settingsOf(
     ;(settings ??= {})[key] = value[key]
   }
   return settings
+}
+
+/** The error for a file that holds ACL rules instead of configuration; undefined for any other file. */
+function misplacedRules(file: string, text: string): Diagnostic | undefined {
+  if (!/"(?:read|write|list|deny)"/.test(text) || !isRules(text)) return undefined
+  return {
+    severity: 'error',
+    code: 'acl-rules',
+    at: { file, line: 1, column: 1 },
+    message: 'the file looks like ACL rules, not like configuration',
+    hint: 'move it out of the configuration and run "muster acl policy create -name=NAME -rules=@FILE"',
+  }
+}
+
+function isRules(text: string): boolean {
+  try {
+    return readRules(text).length > 0 && unknownRuleWords(text).length === 0
+  } catch (error) {
+    if (error instanceof MusterError) return false
+    throw error
+  }
 }

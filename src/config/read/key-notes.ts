@@ -1,10 +1,8 @@
 import { isDeepStrictEqual } from 'node:util'
 import { isObject } from '../../lib/data/plain-data.js'
-import { configKeys } from '../../generated/keys.js'
-import type { KeyNode } from '../../generated/keys.js'
+import { configKeys, type KeyNode } from '../../generated/keys.js'
 import type { KeyDiagnostic } from './key-diagnostic.js'
-import { dotted, findKey, nodeAt } from './keys.js'
-import type { Path } from './keys.js'
+import { dotted, findKey, nodeAt, type Path } from './keys.js'
 
 /** Warnings about keys that are valid but may not do what the user expects. */
 export interface KeyNotes {

@@ -1,5 +1,4 @@
-import { configKeys } from '../../generated/keys.js'
-import type { KeyNode } from '../../generated/keys.js'
+import { configKeys, type KeyNode } from '../../generated/keys.js'
 import type { ListKeys } from './syntax/index.js'
 
 /** The path of a value in a file: keys and list indexes. */

@@ -1,9 +1,7 @@
-import type { KeyNode } from '../../generated/keys.js'
-import { configKeys } from '../../generated/keys.js'
+import { configKeys, type KeyNode } from '../../generated/keys.js'
 import type { KeyDiagnostic } from './key-diagnostic.js'
 import { noEffectReason, withoutEffect } from './key-notes.js'
-import { dotted, findKey } from './keys.js'
-import type { Path } from './keys.js'
+import { dotted, findKey, type Path } from './keys.js'
 
 /** A file's content with canonical keys. */
 export interface Normalized {

@@ -1,15 +1,11 @@
 import { checkKinds } from '../../checks/schema/index.js'
 import { nearest } from '../../lib/text/nearest.js'
-import { checkKeys, serviceKeys } from '../../generated/keys.js'
-import type { KeyNode } from '../../generated/keys.js'
-import { validateConfig } from '../../generated/validators.js'
-import type { SchemaError } from '../../generated/validators.js'
+import { checkKeys, serviceKeys, type KeyNode } from '../../generated/keys.js'
+import { validateConfig, type SchemaError } from '../../generated/validators.js'
 import { maxShown } from './diagnostic-limit.js'
-import { alternatives, describe, quote } from './key-diagnostic.js'
-import type { KeyDiagnostic } from './key-diagnostic.js'
+import { alternatives, describe, quote, type KeyDiagnostic } from './key-diagnostic.js'
 import { unsupportedKey } from './unsupported-keys.js'
-import { findKey, nodeAt, partOf } from './keys.js'
-import type { Path } from './keys.js'
+import { findKey, nodeAt, partOf, type Path } from './keys.js'
 
 /** The schema errors of a file. */
 export interface SchemaDiagnostics {

@@ -1,8 +1,7 @@
 import { isIPv4 } from 'node:net'
 import type { InterfaceAddress } from './interface-address.js'
 import { entriesOf } from './template/entries.js'
-import { compileTemplate } from './template/pipeline.js'
-import type { Template } from './template/pipeline.js'
+import { compileTemplate, type Template } from './template/pipeline.js'
 import { TemplateError } from './template/steps.js'
 
 /** The result of expanding templates. `unknown` if that needs the network interfaces and they may not be queried. */

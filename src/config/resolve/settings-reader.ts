@@ -1,5 +1,4 @@
-import { milliseconds, parseDuration } from '../../lib/time/duration.js'
-import type { Duration } from '../../lib/time/duration.js'
+import { milliseconds, parseDuration, type Duration } from '../../lib/time/duration.js'
 import { quote } from '../read/key-diagnostic.js'
 import { nodeAt } from '../read/keys.js'
 import type { Merged } from '../combine/merge.js'

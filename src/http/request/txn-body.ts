@@ -1,10 +1,27 @@
 import type { TxnOp } from '../../catalog/index.js'
 import { base64ErrorOffset } from '../../lib/text/base64.js'
 import { MusterError } from '../../lib/errors.js'
-import { decodeExactly, uint64 } from './big-numbers.js'
 import { integer, list, map, object, string, type Decoded, type Reader } from './decode.js'
-import { decodedAs, decodeFailed } from './json-body.js'
+import { decodedAs, decodeFailed, parseJson } from './json-body.js'
 import { check, registerCheck, registerService, transactionService } from './registration-body.js'
+import { parseExactly, readUint64 } from '../../lib/data/big-numbers.js'
+
+/**
+ * Decodes a JSON body without rounding integers, for readers that use {@link uint64}.
+ * @throws MusterError 400
+ */
+function decodeExactly<Value>(body: Buffer, reader: Reader<Value>): Value {
+  // Validate first with the parser that reports error positions.
+  parseJson(body)
+  return reader(parseExactly(body.toString('utf8')), '')
+}
+
+/** Reads an unsigned 64-bit integer. Use it with {@link decodeExactly}. */
+const uint64: Reader<bigint> = (value, where) => {
+  const read = readUint64(value)
+  if (read === undefined) throw decodeFailed(`${where}: expected a whole number from 0 to ${0xffff_ffff_ffff_ffffn}`)
+  return read
+}
 
 /** Maximum operations per transaction. */
 const maxOps = 64

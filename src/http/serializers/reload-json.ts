@@ -1,6 +1,12 @@
 import type { PlanReport, ReloadReport, ReloadSummary } from '../../agent/index.js'
-import { diagnosticFields } from '../../config/index.js'
-import type { DeclaredChange, Diagnostic, LoadedFile, NeedsRestart, Origin } from '../../config/index.js'
+import {
+  diagnosticFields,
+  type DeclaredChange,
+  type Diagnostic,
+  type LoadedFile,
+  type NeedsRestart,
+  type Origin,
+} from '../../config/index.js'
 
 /** `conf/web.json:4:7` */
 export const formatOriginPosition = ({ file, line, column }: Origin): string => `${file}:${line}:${column}`

@@ -1,6 +1,5 @@
 import { depthLimit, SyntaxProblemError, quoted, tooDeep } from '../syntax/syntax-problem.js'
-import { HclLexer } from './lexer.js'
-import type { HclComment, Token } from './lexer.js'
+import { HclLexer, type HclComment, type Token } from './lexer.js'
 import type { LineMap } from '../syntax/line-map.js'
 
 /** A key or label and its offset. */

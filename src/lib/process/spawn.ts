@@ -1,5 +1,4 @@
-import { spawn as spawnNode } from 'node:child_process'
-import type { ChildProcess, SpawnOptions as NodeSpawnOptions } from 'node:child_process'
+import { spawn as spawnNode, type ChildProcess, type SpawnOptions as NodeSpawnOptions } from 'node:child_process'
 import { closeSync, openSync } from 'node:fs'
 
 export type { ChildProcess }

@@ -17,8 +17,7 @@ import {
   recordModified,
   revisionKey,
 } from './record.js'
-import { locked, parseOwner, release } from './owner.js'
-import type { Owner } from './owner.js'
+import { locked, parseOwner, release, type Owner } from './owner.js'
 import type { Entry, LeaseId, Revision } from '../store.js'
 
 /**

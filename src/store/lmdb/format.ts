@@ -4,8 +4,7 @@ import type { MusterError } from '../../lib/errors.js'
 import { corrupt, unknownFormat } from './errors.js'
 import { decodeRevision, encodeRevision, metaKey, revisionKey } from './record.js'
 import type { Owner } from './owner.js'
-import { revision } from '../store.js'
-import type { Revision } from '../store.js'
+import { revision, type Revision } from '../store.js'
 
 export type Database = RootDatabase<Buffer, Buffer>
 

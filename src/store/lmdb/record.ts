@@ -1,10 +1,8 @@
 import { createHash } from 'node:crypto'
 import { crc32 } from 'node:zlib'
-import { milliseconds } from '../../lib/time/duration.js'
-import type { Duration } from '../../lib/time/duration.js'
+import { milliseconds, type Duration } from '../../lib/time/duration.js'
 import type { KeyState } from '../evaluate-batch.js'
-import { revision } from '../store.js'
-import type { LeaseId, Revision } from '../store.js'
+import { revision, type LeaseId, type Revision } from '../store.js'
 
 /*
  * Layout of the LMDB database. The first byte of a key is its type:

@@ -1,6 +1,36 @@
 import { useRef } from 'preact/hooks'
 import { highlightSpans, type Language } from './highlight.js'
-import { applyEdit, withLineFeeds } from './line-endings.js'
+
+/** A text as a textarea holds it: every line ends with LF. */
+const withLineFeeds = (text: string): string => text.replace(/\r\n?/g, '\n')
+
+/**
+ * Applies an edit that was made in a textarea to the original text. Lines outside the edit keep their endings, and new
+ * lines end like the first line of the original.
+ */
+function applyEdit(original: string, edited: string): string {
+  if (!original.includes('\r')) return edited
+  const shown = withLineFeeds(original)
+  const shortest = Math.min(shown.length, edited.length)
+  let head = 0
+  while (head < shortest && shown[head] === edited[head]) head++
+  let tail = 0
+  while (head + tail < shortest && shown.at(-1 - tail) === edited.at(-1 - tail)) tail++
+  const ending = /\r\n?|\n/.exec(original)?.[0] ?? '\n'
+  const result =
+    original.slice(0, offsetIn(original, head))
+    + edited.slice(head, edited.length - tail).replaceAll('\n', ending)
+    + original.slice(offsetIn(original, shown.length - tail))
+  // A lone CR that ends up before an LF would merge two line endings into one.
+  return withLineFeeds(result) === edited ? result : edited.replaceAll('\n', ending)
+}
+
+/** The offset in the original that corresponds to an offset in the textarea. */
+function offsetIn(original: string, shownOffset: number): number {
+  let offset = 0
+  for (let i = 0; i < shownOffset; i++) offset += original.startsWith('\r\n', offset) ? 2 : 1
+  return offset
+}
 
 interface EditorProps {
   readonly label: string

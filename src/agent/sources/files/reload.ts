@@ -9,9 +9,7 @@ import { compareDeclared } from '../compare-declared.js'
 import { applyLiveSettings, type SettingsUpdate } from './live-settings.js'
 import type { LocalState } from '../../local-state.js'
 import { RecentReloads } from './recent-reloads.js'
-import { measureBrokenFiles } from './broken-files.js'
-import { ReloadLog } from './reload-log.js'
-import type { Loaded } from './reload-log.js'
+import { ReloadLog, type Loaded } from './reload-log.js'
 import { fileKind } from './kind.js'
 import type { UpdateSource } from '../source.js'
 import { diagnosticIdentity, FirstSeenTracker, pendingRestartIdentity } from './first-seen.js'
@@ -296,3 +294,17 @@ const loadedBy = ({ files }: ConfigLoad): Loaded => ({
 const unchanged = (settings: Settings): SettingsUpdate => ({ settings, live: [], needsRestart: [] })
 
 const request = (cause: Cause): Request => ({ cause, changed: new Set(), done: deferred() })
+
+/** Registers gauges for the number of config files with errors and the age of the oldest error. */
+function measureBrokenFiles(metrics: Metrics, clock: Clock, last: () => ReloadReport): void {
+  const errors = () => last().diagnostics.filter(({ severity }) => severity === 'error')
+  metrics.gauge(
+    'reload.broken_files',
+    'Configuration files that contain an error',
+    () => new Set(errors().flatMap(({ at }) => at?.file ?? [])).size,
+  )
+  metrics.gauge('reload.oldest_error_seconds', 'Age of the oldest unresolved configuration error', () => {
+    const now = clock.now()
+    return Math.max(0, ...errors().map(({ since }) => (now - (since ?? now)) / 1000))
+  })
+}

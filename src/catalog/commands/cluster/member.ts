@@ -10,8 +10,7 @@ import { aliveKey, assertId, memberKey, reapKey, leaderKey } from '../../keys.js
 import { encodeLeaseMark, encodeMember } from '../../members/member-codec.js'
 import type { AgentInfo, LeaseMarkData, MemberData, MemberRecord } from '../../members/types.js'
 import type { Node, ServiceData } from '../../types.js'
-import { drafted } from '../draft.js'
-import type { Draft } from '../draft.js'
+import { drafted, type Draft } from '../draft.js'
 import { upsertNode } from '../upsert-node.js'
 
 /** A member to mark as alive. */

@@ -4,8 +4,7 @@ import { goDurationError } from '../../../lib/time/go-duration.js'
 import { metaError } from '../../model/meta-limits.js'
 import { assertId } from '../../keys.js'
 import { compileTemplate } from '../../queries/template.js'
-import { isTemplate } from '../../queries/types.js'
-import type { QueryData, ServiceQuery } from '../../queries/types.js'
+import { isTemplate, type QueryData, type ServiceQuery } from '../../queries/types.js'
 
 /** Placeholder for a redacted token. */
 const hiddenToken = '<hidden>'

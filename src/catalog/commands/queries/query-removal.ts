@@ -1,6 +1,5 @@
 import { queryKey, queryNameKey } from '../../keys.js'
-import { isTemplate } from '../../queries/types.js'
-import type { PreparedQuery, QueryData } from '../../queries/types.js'
+import { isTemplate, type PreparedQuery, type QueryData } from '../../queries/types.js'
 import type { KeyDraft } from '../kv/key-draft.js'
 
 /** Returns the key that reserves a query's name, or undefined if it has none. */

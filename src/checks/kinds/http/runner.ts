@@ -5,12 +5,11 @@ import { formatDuration, milliseconds } from '../../../lib/time/duration.js'
 import { errorMessage } from '../../../lib/errors.js'
 import { lookUp } from '../../../lib/net/host-resolver.js'
 import { portOf } from '../../../lib/http/http-url.js'
-import { afterRedirect, maxRedirects, redactUrl, type Hop } from '../../../lib/http/redirect.js'
+import { afterRedirect, maxRedirects, redactUrl, target, type Hop } from '../../../lib/http/redirect.js'
 import { TailBuffer } from '../../../lib/process/tail-buffer.js'
 import { withDeadline } from '../../../lib/async/with-deadline.js'
 import { dialError, networkReason } from '../../dial-error.js'
 import { expectedName } from '../../dial-target.js'
-import { firstHop } from './hop.js'
 import type { CheckResult, CheckTls, PolledKind } from '../../types.js'
 
 type Options = Parameters<PolledKind<'http'>['run']>[0]
@@ -189,4 +188,21 @@ function requestError(hop: Hop, error: Error): string {
     error instanceof AggregateError ? (error.errors.at(-1) as NodeJS.ErrnoException) : (error as NodeJS.ErrnoException)
   if (syscall !== 'connect' && syscall !== 'getaddrinfo') return networkReason(error)
   return dialError('tcp', `${hop.url.url.hostname}:${portOf(hop.url)}`, error)
+}
+
+/** Builds the initial request of a check. Throws if the URL is invalid. */
+function firstHop(options: Options): Hop {
+  const headers: Record<string, string | string[]> = {
+    'user-agent': 'Consul Health Check',
+    'accept': 'text/plain, text/*, */*',
+    'connection': 'close',
+  }
+  for (const [name, values] of Object.entries(options.header)) {
+    const key = name.toLowerCase()
+    const first = values[0]
+    if (first !== undefined) headers[key] = values.length === 1 || key === 'host' ? first : [...values]
+  }
+  // Node would omit it for a GET with a body.
+  if (options.body !== '') headers['content-length'] = String(Buffer.byteLength(options.body))
+  return { url: target(options.url), method: options.method, headers, body: options.body }
 }

@@ -1,12 +1,11 @@
 import type { EtcdAdmin, EtcdMember } from '../../../store/index.js'
 import { errorMessage } from '../../../lib/errors.js'
 import type { Logger } from '../../../lib/telemetry/index.js'
-import type { RpcClient } from '../../rpc/index.js'
+import { MessageReader, type RpcClient } from '../../rpc/index.js'
 import type { ServerInfo } from '../../types.js'
 import { lanAddress } from '../../addresses.js'
 import type { KnownLanServers } from '../discovery/known-servers.js'
 import { methods, type RaftJoinResponse } from '../../server-messages.js'
-import { MessageReader } from '../../rpc/index.js'
 
 export interface AdmissionOptions {
   readonly admin: EtcdAdmin

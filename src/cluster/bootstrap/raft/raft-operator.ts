@@ -8,15 +8,14 @@ import {
   type ConfigurationStore,
   type StoredConfiguration,
 } from '../autopilot/index.js'
-import type { RpcClient } from '../../rpc/index.js'
-import { isUnreachable } from '../../rpc/index.js'
+import { isUnreachable, MessageReader, type RpcClient } from '../../rpc/index.js'
 import type { AutopilotConfiguration, ClusterOperator, RaftServer, ServerHealth } from '../../types.js'
 import { lanAddress } from '../../addresses.js'
 import type { KnownLanServers } from '../discovery/known-servers.js'
-import { methods } from '../../server-messages.js'
+import { methods, maxServers } from '../../server-messages.js'
 import type { LocalEtcdMember } from './local-member.js'
-import { readHealth, type ClusterHealth } from './health-message.js'
 import { unknownPeer } from './unknown-peer.js'
+import { isMemberStatus } from '../../../catalog/index.js'
 
 export interface RaftOperatorOptions {
   readonly self: string
@@ -205,3 +204,41 @@ export class RaftOperator implements ClusterOperator {
 }
 
 const noLeader = (): MusterError => new MusterError('STORE_NO_LEADER', 'No cluster leader')
+
+interface ClusterHealth {
+  readonly healthy: boolean
+  readonly failureTolerance: number
+  readonly servers: readonly ServerHealth[]
+}
+
+/**
+ * Parses the leader's response.
+ * @throws MusterError CLUSTER_MESSAGE
+ */
+function readHealth(body: unknown): ClusterHealth {
+  const read = new MessageReader(body, 'the health of the servers')
+  return {
+    healthy: read.flag('healthy'),
+    failureTolerance: read.number('failureTolerance'),
+    servers: read.list('servers', maxServers, readServerHealth),
+  }
+}
+
+function readServerHealth(item: unknown): ServerHealth {
+  const one = new MessageReader(item, 'the health of a server')
+  const status = one.text('status')
+  return {
+    id: one.text('id'),
+    name: one.text('name'),
+    address: one.text('address'),
+    status: isMemberStatus(status) ? status : 'failed',
+    version: one.text('version'),
+    leader: one.flag('leader'),
+    voter: one.flag('voter'),
+    lastContact: one.has('lastContact') ? one.number('lastContact') : undefined,
+    lastTerm: one.number('lastTerm'),
+    lastIndex: one.number('lastIndex'),
+    healthy: one.flag('healthy'),
+    stableSince: one.number('stableSince'),
+  }
+}

@@ -4,12 +4,12 @@ import { joinRaft } from '../join/join-raft.js'
 import { bootstrapCluster } from '../discovery/bootstrap-cluster.js'
 import { pause } from '../../../lib/async/pause.js'
 import { releaseMembership, leaveCluster } from '../join/leave-cluster.js'
-import { startOver } from '../member-context.js'
-import { readDisk } from './read-disk.js'
-import { recover } from '../recovery/recover-cluster.js'
+import { startOver, type MemberContext } from '../member-context.js'
+import { recover, survivors } from '../recovery/recover-cluster.js'
 import { awaitVote, resume } from '../join/resume.js'
 import type { Effects } from './runner.js'
 import { runUpkeep } from '../raft/member-upkeep.js'
+import type { Disk } from './event.js'
 
 type Jobs = Effects['jobs']
 type StartJobs = Pick<Jobs, 'read-disk' | 'recover' | 'announce-address' | 'resume'>
@@ -88,3 +88,22 @@ const endJobs = ({ life, group, raft }: EffectDeps, stop: { readonly begun: Prom
     return { type: 'etcd-stopped' }
   },
 })
+
+/**
+ * Reads the persisted state at startup.
+ * @throws MusterError CLUSTER_RECOVERY_FILE if `raft/peers.json` is unusable
+ */
+async function readDisk(life: Pick<MemberContext, 'files' | 'self' | 'process' | 'record'>): Promise<Disk> {
+  const { process, record } = life
+  // Let the caller register its handlers first.
+  await Promise.resolve()
+  const listed = survivors(life)
+  const { cluster, founding, peerUrl } = record.facts
+  return {
+    hasData: process.hasData,
+    listed,
+    cluster,
+    decided: founding.decided === true,
+    moved: peerUrl !== undefined && peerUrl !== process.peerUrl,
+  }
+}

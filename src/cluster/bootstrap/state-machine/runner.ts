@@ -1,7 +1,7 @@
 import type { Action, Job, JobName, Step } from './action.js'
 import type { Event, Outcome } from './event.js'
 import { initialTransition, next } from './state-machine.js'
-import type { Transition } from '../phases/transition.js'
+import type { Transition } from './transition.js'
 import type { State } from './state.js'
 
 /** The implementation of each action. The mapped types make a missing one a compile error. */

@@ -1,11 +1,9 @@
 import type { SyntaxProblem } from '../../../lib/syntax/syntax-problem.js'
-import { LineMap } from '../../../lib/syntax/line-map.js'
-import type { LineColumn } from '../../../lib/syntax/line-map.js'
+import { LineMap, type LineColumn } from '../../../lib/syntax/line-map.js'
 import type { HclItem, HclValue } from '../../../lib/hcl/parser.js'
 import { diagnoseAll, dotted, duplicateKey, protoKeyError, protoKey } from './syntax-diagnostics.js'
 import { parseHcl } from './hcl-file.js'
-import { findOffsets } from './value-offsets.js'
-import type { ValueOffsets } from './value-offsets.js'
+import { findOffsets, type ValueOffsets } from './value-offsets.js'
 import type { Document, ListKeys, ParseResult } from './types.js'
 
 /**

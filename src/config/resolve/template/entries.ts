@@ -1,6 +1,5 @@
 import type { InterfaceAddress } from '../interface-address.js'
-import { bitsOf, ipText, networkOf, parseIp } from './ip-address.js'
-import type { IpAddress } from './ip-address.js'
+import { bitsOf, ipText, networkOf, parseIp, type IpAddress } from './ip-address.js'
 import { isForwardable, isOfRfc } from './special-networks.js'
 
 /** An interface address as seen by templates. */

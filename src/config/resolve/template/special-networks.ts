@@ -1,5 +1,4 @@
-import { contains, parseIp } from './ip-address.js'
-import type { IpAddress } from './ip-address.js'
+import { contains, parseIp, type IpAddress } from './ip-address.js'
 
 const list = (networks: string): readonly IpAddress[] => networks.split(' ').flatMap(text => parseIp(text) ?? [])
 

@@ -1,7 +1,16 @@
 import { compileRegex } from '../../../lib/text/regex.js'
 import { alternatives, quote } from '../../read/key-diagnostic.js'
-import { addressFlags, attributes, byNetwork, entryText, interfaceFlags, orders, sorted } from './entries.js'
-import type { Entry, Order } from './entries.js'
+import {
+  addressFlags,
+  attributes,
+  byNetwork,
+  entryText,
+  interfaceFlags,
+  orders,
+  sorted,
+  type Entry,
+  type Order,
+} from './entries.js'
 import { bitsOf } from './ip-address.js'
 import { isForwardable, isOfRfc, knownRfcs } from './special-networks.js'
 

@@ -1,6 +1,5 @@
 import { compareText } from '../../../lib/text/text-order.js'
-import type { Entry } from '../../store.js'
-import { revision } from '../../store.js'
+import { revision, type Entry } from '../../store.js'
 import type { KeyValue } from './protocol/etcd-messages.js'
 
 /** An etcd key range. */

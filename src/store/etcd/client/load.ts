@@ -1,5 +1,4 @@
-import { revision } from '../../store.js'
-import type { Entry, Snapshot } from '../../store.js'
+import { revision, type Entry, type Snapshot } from '../../store.js'
 import type { Caller } from './caller.js'
 import { isCompacted, refused } from './protocol/failures.js'
 import type { Keyspace } from './keyspace.js'

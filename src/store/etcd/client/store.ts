@@ -1,28 +1,25 @@
 import { randomUUID } from 'node:crypto'
-import { systemClock } from '../../../lib/async/clock.js'
-import type { Clock } from '../../../lib/async/clock.js'
-import { milliseconds } from '../../../lib/time/duration.js'
-import type { Duration } from '../../../lib/time/duration.js'
+import { systemClock, type Clock } from '../../../lib/async/clock.js'
+import { milliseconds, type Duration } from '../../../lib/time/duration.js'
 import type { MusterError } from '../../../lib/errors.js'
 import { compacted, storeClosed } from '../../errors.js'
-import { revision } from '../../store.js'
-import type {
-  Batch,
-  Committed,
-  Lease,
-  LeaseId,
-  Revision,
-  Snapshot,
-  Store,
-  StoreStatus,
-  Subscription,
-  Transaction,
+import {
+  revision,
+  type Batch,
+  type Committed,
+  type Lease,
+  type LeaseId,
+  type Revision,
+  type Snapshot,
+  type Store,
+  type StoreStatus,
+  type Subscription,
+  type Transaction,
 } from '../../store.js'
 import type { HistoryLimits } from '../../watch-hub.js'
 import { openEtcdAdmin } from './admin.js'
 import { Barrier } from './barrier.js'
-import { Caller } from './caller.js'
-import type { EtcdStoreEvent } from './caller.js'
+import { Caller, type EtcdStoreEvent } from './caller.js'
 import { EtcdChannel } from './channel.js'
 import { noLeader } from './protocol/failures.js'
 import { Feed } from './watch-feed.js'

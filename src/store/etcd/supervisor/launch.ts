@@ -1,16 +1,19 @@
 import { randomUUID } from 'node:crypto'
 import { availableParallelism } from 'node:os'
+import { closeSync } from 'node:fs'
 import { MusterError } from '../../../lib/errors.js'
 import { etcdEnvironment, initialArguments, baseArguments } from './arguments.js'
-import type { LaunchedProcess } from './state-machine/runner.js'
+import type { LaunchedProcess, ProcessExit } from './state-machine/runner.js'
 import { hasEtcdData, removeSocket } from './data/data.js'
 import type { LockedDirectory } from './data/locked-directory.js'
 import type { EtcdProcessOptions } from './options.js'
 import type { PeerCredentials } from './peers/peer-credentials.js'
 import type { Renumbering } from './peers/renumbering.js'
-import { runEtcd } from './run-etcd.js'
 import type { EtcdStart } from './types.js'
 import { recoverWal } from './data/wal-recovery.js'
+import { spawn } from '../../../lib/process/spawn.js'
+import { systemProcesses } from '../../index.js'
+import { openLogForWriting } from './logs/log-tail.js'
 
 /**
  * Starts etcd on a locked directory that no etcd is using. Rejects with ETCD_FAILED if it cannot start or has no data
@@ -43,4 +46,37 @@ export async function launchEtcd(
   ]
   const machine = { architecture: process.arch, cores: availableParallelism() }
   return runEtcd(program, args, directory, etcdEnvironment(process.env, proxyPort, machine))
+}
+
+/**
+ * Starts etcd so that it outlives the agent: in its own session, out of reach of Ctrl-C and terminal hangups, and
+ * logging to a file instead of a pipe. Rejects with ETCD_FAILED if it cannot be started.
+ */
+function runEtcd(
+  program: string,
+  args: readonly string[],
+  directory: string,
+  env: NodeJS.ProcessEnv,
+): Promise<LaunchedProcess> {
+  const log = openLogForWriting(directory)
+  try {
+    const child = spawn(program, args, { cwd: directory, env, detached: true, stdio: ['ignore', log, log] })
+    const ended = new Promise<ProcessExit>(resolve => {
+      child.once('exit', (code, signal) => {
+        resolve({ ...(code !== null && { code }), ...(signal !== null && { signal }) })
+      })
+    })
+    return new Promise((resolve, reject) => {
+      child.once('error', cause => {
+        reject(new MusterError('ETCD_FAILED', `etcd cannot be started: ${cause.message}`, { cause }))
+      })
+      child.once('spawn', () => {
+        child.unref()
+        const pid = child.pid ?? 0
+        resolve({ pid, started: systemProcesses.started(pid) ?? '', isAdopted: false, ended })
+      })
+    })
+  } finally {
+    closeSync(log)
+  }
 }

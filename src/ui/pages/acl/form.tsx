@@ -7,8 +7,8 @@ import { Copyable } from '../../components/copy.js'
 import { OriginLink } from '../../components/origin.js'
 import { useData } from '../../components/use-data.js'
 import { texts } from '../../texts.js'
-import { AclField } from './field.js'
-import { readField, textIn, formatField, type AclKind, type AclObject } from './kinds.js'
+import { readField, textIn, formatField, type AclKind, type AclObject, type FieldForm } from './kinds.js'
+import { Editor } from '../../components/editor.js'
 
 const { access: words } = texts
 
@@ -123,4 +123,50 @@ function applyEdits({ fields }: AclKind, before: AclObject, written: Readonly<Re
     }
   })
   return { ...before, ...Object.fromEntries(values) }
+}
+
+interface FieldProps {
+  readonly label: string
+  readonly form: FieldForm
+  readonly value: string
+  readonly onInput: (text: string) => void
+}
+
+/** An input for one field of an ACL object. */
+function AclField({ label, form, value, onInput }: FieldProps) {
+  if (form === 'text' || form === 'json') {
+    return (
+      <div class="field">
+        <span>{label}</span>
+        <Editor label={label} value={value} language={form === 'json' ? 'json' : 'rules'} rows={12} onInput={onInput} />
+      </div>
+    )
+  }
+  return (
+    <label class="field">
+      {label}
+      {typeof form === 'object' && 'oneOf' in form ? (
+        <select
+          value={value}
+          onChange={event => {
+            onInput(event.currentTarget.value)
+          }}
+        >
+          {[...new Set([...form.oneOf, value])].map(word => (
+            <option key={word}>{word}</option>
+          ))}
+        </select>
+      ) : (
+        <input
+          type="text"
+          autocomplete="off"
+          spellcheck={false}
+          value={value}
+          onInput={event => {
+            onInput(event.currentTarget.value)
+          }}
+        />
+      )}
+    </label>
+  )
 }

@@ -1,7 +1,12 @@
 import type { Condition, Transaction, Write } from '../../../store.js'
 import type { Keyspace } from '../keyspace.js'
-import { compareResult, compareTarget } from '../protocol/etcd-messages.js'
-import type { Compare, RequestOp, TxnRequest } from '../protocol/etcd-messages.js'
+import {
+  compareResult,
+  compareTarget,
+  type Compare,
+  type RequestOp,
+  type TxnRequest,
+} from '../protocol/etcd-messages.js'
 
 /** An etcd transaction request and its size, for checking against etcd's limits. */
 export interface Encoded {

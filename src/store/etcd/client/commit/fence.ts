@@ -1,7 +1,6 @@
 import type { Caller } from '../caller.js'
 import type { Keyspace } from '../keyspace.js'
-import { compareResult, compareTarget } from '../protocol/etcd-messages.js'
-import type { Compare } from '../protocol/etcd-messages.js'
+import { compareResult, compareTarget, type Compare } from '../protocol/etcd-messages.js'
 import { methods } from '../protocol/methods.js'
 
 /**

@@ -1,6 +1,5 @@
 import type { Clock, Timer } from '../../../../lib/async/clock.js'
-import type { ReadLeaseStatus } from './lease-status.js'
-import { leaseMs } from './lease-status.js'
+import { leaseMs, type ReadLeaseStatus } from './lease-status.js'
 
 /** Interval for sampling the read rate and renewing the lease, in milliseconds. */
 const tickMs = 250

@@ -1,7 +1,11 @@
+import { linkSync, renameSync, rmSync, statSync, unlinkSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import type { Clock } from '../../../../lib/async/clock.js'
 import type { Logger } from '../../../../lib/telemetry/index.js'
-import { lockDirectory, type DirectoryLock } from './directory-lock.js'
 import { EtcdLogParser } from '../logs/log-parser.js'
+import { MusterError, errorCode } from '../../../../lib/errors.js'
+import { readSmallFile } from '../../../../lib/fs/small-files.js'
+import { becomeOwner, isHeld, parseOwner, release, systemProcesses } from '../../../index.js'
 
 /** An etcd directory locked by this agent, and the tail of its log. */
 export class LockedDirectory {
@@ -38,5 +42,89 @@ export class LockedDirectory {
     this.#parser = undefined
     this.#lock?.release()
     this.#lock = undefined
+  }
+}
+
+interface DirectoryLock {
+  /** Whether the locked directory has not been removed, moved or replaced. */
+  isInPlace(): boolean
+  release(): void
+}
+
+/**
+ * Locks a directory for this process, taking over the lock of a dead one.
+ * @throws MusterError ETCD_LOCKED while another process holds it
+ */
+function lockDirectory(directory: string): DirectoryLock {
+  const file = join(directory, 'owner.json')
+  const owner = becomeOwner(systemProcesses)
+  const own = `${file}.${process.pid}-${owner.token}`
+  try {
+    // `link` fails if the lock exists, and makes the complete file appear atomically.
+    writeFileSync(own, JSON.stringify(owner), { mode: 0o600 })
+    while (!isLinked(own, file)) {
+      const text = readOr(file, '')
+      const holder = parseOwner(text)
+      if (holder !== undefined && isHeld(holder, systemProcesses)) {
+        throw new MusterError('ETCD_LOCKED', `the directory ${directory} is in use by process ${holder.pid}`, {
+          hint: `stop that agent (pid ${holder.pid}) first, or give this one its own -data-dir`,
+        })
+      }
+      discardStale(file, text, `${own}.old`)
+    }
+  } catch (error) {
+    release(owner)
+    throw error
+  } finally {
+    rmSync(own, { force: true })
+  }
+  const taken = statOf(file)
+  const isInPlace = (): boolean => {
+    const now = statOf(file)
+    return now !== undefined && now.ino === taken?.ino && now.dev === taken.dev
+  }
+  return {
+    isInPlace,
+    release: () => {
+      if (isInPlace()) rmSync(file, { force: true })
+      release(owner)
+    },
+  }
+}
+
+function statOf(file: string) {
+  try {
+    return statSync(file)
+  } catch {
+    return undefined
+  }
+}
+
+function isLinked(from: string, to: string): boolean {
+  try {
+    linkSync(from, to)
+    return true
+  } catch (error) {
+    if (errorCode(error) === 'EEXIST') return false
+    throw error
+  }
+}
+
+/** Removes a dead holder's lock file, unless another process has replaced it in the meantime. */
+function discardStale(file: string, text: string, aside: string): void {
+  try {
+    renameSync(file, aside)
+    if (readOr(aside, '') !== text) isLinked(aside, file)
+    unlinkSync(aside)
+  } catch (error) {
+    if (errorCode(error) !== 'ENOENT') throw error
+  }
+}
+
+function readOr(file: string, otherwise: string): string {
+  try {
+    return readSmallFile(file) ?? otherwise
+  } catch {
+    return otherwise
   }
 }

@@ -1,7 +1,7 @@
 import { MusterError } from '../../../lib/errors.js'
-import type { Action, Job, Step } from '../state-machine/action.js'
-import type { Event, EventOf, Outcome } from '../state-machine/event.js'
-import { reportedPhase, type Phase, type State, type StateOf } from '../state-machine/state.js'
+import type { Action, Job, Step } from './action.js'
+import type { Event, EventOf, Outcome } from './event.js'
+import { reportedPhase, type Phase, type State, type StateOf } from './state.js'
 
 /** The next state and the actions to run: steps first, then the job. */
 export interface Transition {
