@@ -53,7 +53,6 @@ export interface AgentDependencies {
 
 /** Maximum concurrent checks: enough for 5,000 checks with slow targets, yet within any open file limit. */
 const checkConcurrency = 128
-/** The agent's components, wired together. */
 export interface AgentComponents {
   readonly local: LocalState
   /** State persisted by the previous agent process. */

@@ -27,7 +27,6 @@ export interface ReadinessFacts {
 export type LevelResult =
   { readonly ready: true } | { readonly ready: false; readonly reason: string; readonly hint: string }
 
-/** Whether the agent has reached a readiness level. */
 export function readyAt(level: ReadinessLevel, { agent, alone, loaded, standing }: ReadinessFacts): LevelResult {
   const restored = agent.ready || agent.restored === true
   if (!restored) return notReady(agent.reason, 'wait for it, for example with "muster ready -wait=30s"')

@@ -44,7 +44,6 @@ interface Plan {
   )[]
 }
 
-/** A position in the commit order. */
 export interface CommitPosition {
   /** Resolves when all writes that this one depends on have finished. Undefined if there are none. */
   readonly turn: Promise<unknown> | undefined

@@ -7,7 +7,6 @@ import type { Check, CheckData, Instance, MeshData, Node, NodeData, Revisions, S
 /** A check with the name and tags that its service had when the check was written. */
 export type StoredCheck = CheckData & Pick<Check, 'serviceName' | 'serviceTags'>
 
-/** The stored fields of a node, in order. */
 const nodeFields = ['node', 'id', 'address', 'taggedAddresses', 'meta', 'origin'] as const
 
 export const encodeNode = (data: NodeData): Uint8Array => bytes(picked(data, nodeFields))

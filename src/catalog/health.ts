@@ -28,7 +28,6 @@ export function worstStatus(checks: readonly Pick<Check, 'status'>[]): CheckStat
   return worst
 }
 
-/** Whether a check is the maintenance marker of a node or service. */
 const isMaintenanceMarker = (checkId: string): boolean =>
   checkId === nodeMaintenanceCheckId || checkId.startsWith(serviceMaintenancePrefix)
 

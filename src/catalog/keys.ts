@@ -105,7 +105,6 @@ export const sessionGuardKeys = (id: string): readonly string[] =>
 
 export const aclBindingRulesRange = prefixRange('acl-binding-rule/')
 
-/** Maximum guard keys per session. */
 const sessionGuards = 64
 
 const guardInBucket = (id: string, bucket: number): string => ['guard', 'session', escape(id), String(bucket)].join('/')

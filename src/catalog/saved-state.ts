@@ -31,7 +31,6 @@ const savedTables: ReadonlySet<string> = new Set([
 
 export type SavedEntry = Pick<Entry, 'key' | 'value'>
 
-/** Whether a key is included in snapshots. */
 export const isSaved = (key: string): boolean => savedTables.has(tableOf(key))
 
 /** Filters a store's contents down to the snapshot tables. */

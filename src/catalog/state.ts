@@ -44,7 +44,6 @@ export class CatalogState extends WithTables implements CatalogReads {
   get health(): HealthReads {
     return this.#health
   }
-  /** Number of tracked topics. */
   get topicCount(): number {
     return this.#topics.size
   }

@@ -137,7 +137,6 @@ export type Tables = ReturnType<typeof createTables>
 
 type ReadsOf<Some> = Some extends Table<infer Reads> ? Reads : never
 
-/** The read interfaces of the tables. */
 export type TableReads = { readonly [Name in keyof Tables]: ReadsOf<Tables[Name]> }
 
 /** Base class that exposes each table's `reads` as a property. */

@@ -97,7 +97,6 @@ export class TopicFamily {
     return this.#forgotten !== undefined
   }
 
-  /** Number of tracked topics. */
   get size(): number {
     return this.#held.size + this.#weaklyHeld.size
   }

@@ -2,9 +2,7 @@ import type { Revision } from '../store/index.js'
 
 /** Addresses of a node or service by network name (`lan`, `wan`, `lan_ipv4`, ...). */
 export type NodeAddresses = Readonly<Record<string, string>>
-/** A service's addresses by network name. */
 export type ServiceAddresses = Readonly<Record<string, { readonly address: string; readonly port: number }>>
-/** SRV weights by health. */
 export interface Weights {
   readonly passing: number
   readonly warning: number

@@ -31,7 +31,6 @@ export class ViewedCatalog extends CatalogState {
     super(clock, () => undefined, tombstones)
   }
 
-  /** Number of entries. */
   get rows(): number {
     return this.#rows.size
   }

@@ -10,7 +10,6 @@ import { tls } from './kinds/tls/runner.js'
 import type { CheckResult, PolledKind, RunContext } from './types.js'
 import { udp } from './kinds/udp/runner.js'
 
-/** The implementation of each polled check kind. */
 export const kinds = {
   docker,
   grpc,
@@ -23,7 +22,6 @@ export const kinds = {
   udp,
 } as const satisfies { readonly [Name in PolledName]: PolledKind<Name> }
 
-/** Runs a polled check once. */
 export function runPolledCheck(options: PolledOptions, context: RunContext): Promise<CheckResult> {
   const kind: { run(options: PolledOptions, context: RunContext): Promise<CheckResult> } = kinds[options.type]
   return kind.run(options, context)

@@ -38,7 +38,6 @@ export class Schedule<Item extends Scheduled> {
     this.#arm()
   }
 
-  /** Removes an item if it is scheduled. */
   remove(item: Item): void {
     if (item.place < 0) return
     const last = this.#heap.pop()

@@ -85,7 +85,6 @@ export interface CheckRunner {
   heartbeat(checkId: string, status: CheckStatus, output: string): void
   /** Returns when a running TTL check expires, in wall-clock milliseconds, so that it can be persisted. */
   ttlDeadline(checkId: string): number | undefined
-  /** Returns the number of running checks by type. */
   counts(): Readonly<Record<KindName, number>>
   /** Stops all checks, kills runs in progress and waits for them to exit. */
   close(): Promise<void>

@@ -36,7 +36,6 @@ export interface ChildOptions {
 /** Default grace period in milliseconds, the same as in Consul's CLI. */
 const defaultGrace = 5000
 
-/** Signals that are forwarded to the child. */
 const forwardedSignals = ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT', 'SIGUSR1', 'SIGUSR2'] as const
 /** The forwarded signals that request termination. SIGHUP is excluded because it usually requests a reload. */
 const terminationSignals: readonly NodeJS.Signals[] = ['SIGINT', 'SIGTERM', 'SIGQUIT']

@@ -7,7 +7,6 @@ import { pause } from '../lib/async/pause.js'
 import { retryDelay } from '../lib/async/retry-delay.js'
 
 export interface JoinAddressOptions {
-  /** The default port. */
   readonly port: number
   /** Handshakes with the agent at `ip:port`. */
   readonly greet: (address: string) => Promise<unknown>

@@ -4,7 +4,6 @@ import { MusterError } from '../lib/errors.js'
 import type { RpcAuthorizer, IncomingCall } from './rpc/index.js'
 import type { ClusterKey } from './cluster-key.js'
 
-/** Resolves tokens to permissions. */
 export interface RpcTokenResolver {
   /**
    * `secret` is '' for a caller without a token.
@@ -14,7 +13,6 @@ export interface RpcTokenResolver {
 }
 
 export interface RpcAccessDeps {
-  /** Whether ACLs are enabled. */
   readonly isOn: boolean
   readonly key: Pick<ClusterKey, 'isKnown' | 'proves'>
   /** Called with the error and the method name when an RPC is denied. */

@@ -7,7 +7,6 @@ import { MessageReader } from './rpc/index.js'
 /** Maximum servers in a message or known to a server: about ten times a practical Raft cluster. */
 export const maxServers = 64
 
-/** RPC methods that servers handle. */
 export const methods = {
   hello: 'join/hello',
   promise: 'servers/promise',

@@ -4,7 +4,6 @@ import type { Revision } from '../store/index.js'
 /** Catalog types used throughout the cluster code. */
 export type { AgentInfo, AutopilotConfiguration, MemberStatus }
 
-/** An agent in the member list. */
 export interface Member {
   readonly name: string
   readonly id: string

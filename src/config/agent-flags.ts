@@ -37,7 +37,6 @@ const listFlag = (name: string, key: string, placeholder: string, help: string):
   help,
 })
 
-/** Flags for joining other agents. */
 const joinFlags: readonly AgentFlag[] = [
   stringFlag(
     'encrypt',

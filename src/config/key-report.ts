@@ -16,7 +16,6 @@ import { validatePaths } from './validate.js'
  */
 export type KeyStatus = 'kept' | 'respelled' | 'idle' | 'refused'
 
-/** A config key and its status. */
 export interface ClassifiedKey {
   /** Dotted path without list indexes: `service.checks.http`. */
   readonly key: string

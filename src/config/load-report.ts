@@ -10,7 +10,6 @@ import type { Choice } from './fallback/settle.js'
 import type { TrackedFile } from './fallback/tracked-file.js'
 import type { Diagnostic } from './types.js'
 
-/** One configuration file after a load. */
 export interface LoadedFile {
   readonly path: string
   /**

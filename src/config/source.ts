@@ -58,7 +58,6 @@ export interface SourceInput {
   readonly history?: (dataDir: string) => AgentHistory
 }
 
-/** The immutable result of one load. */
 export interface ConfigLoad {
   /**
    * The runtime settings; the same object while they are unchanged. Undefined if no valid settings were ever loaded.

@@ -72,7 +72,6 @@ export interface ServiceDefinition {
   readonly checks: readonly CheckDefinition[]
 }
 
-/** A service declared in a config file. */
 export interface DeclaredService {
   readonly definition: ServiceDefinition
   readonly origin: Origin

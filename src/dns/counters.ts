@@ -20,7 +20,6 @@ const metricName = (name: Name): string => `dns.${name.replace(/[A-Z]/g, letter 
 /** The metrics that DNS uses. Without `distribution`, answers are counted but not timed. */
 export type DnsMetrics = Pick<Metrics, 'counter'> & Partial<Pick<Metrics, 'distribution'>>
 
-/** Flush interval in milliseconds. */
 const flushIntervalMs = 1000
 
 /**

@@ -34,7 +34,6 @@ export interface DnsViews {
   ready(datacenter: string, kind: ViewKind, name: string): true | Promise<boolean>
 }
 
-/** The data sources for answers. */
 export interface Sources {
   readonly catalog: CatalogReads
   /** Returns the view of another datacenter by lowercase name; undefined if it is unknown. */
@@ -51,7 +50,6 @@ export interface FetchedData {
   readonly queries: ReadonlyMap<string, ResolvedQuery | undefined>
   /** Whether each requested view could be fetched. */
   readonly views: ReadonlyMap<string, boolean>
-  /** A prepared query failed. */
   readonly failed: boolean
 }
 

@@ -3,7 +3,6 @@ import { errorMessage } from '../lib/errors.js'
 import type { Logger } from '../lib/telemetry/index.js'
 import type { Responder } from './responder.js'
 
-/** Resource limits for TCP clients. */
 export interface TcpLimits {
   /**
    * Maximum connections per listener. A new one closes the oldest, so a client cannot lock others out by holding many.

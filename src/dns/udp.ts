@@ -7,7 +7,6 @@ import type { Responder } from './responder.js'
 /** Absorbs bursts of queries while the process is busy. The kernel may grant less. */
 const receiveBuffer = 4 * 1024 * 1024
 
-/** Serves DNS over UDP. */
 export class UdpListener {
   readonly #socket: Socket
   readonly address: string

@@ -4,7 +4,6 @@ import { End } from '../lib/async/end-signal.js'
 import { errorMessage } from '../lib/errors.js'
 import { withDeadline } from '../lib/async/with-deadline.js'
 
-/** A recursor's address. */
 export interface Upstream {
   readonly text: string
   readonly host: string

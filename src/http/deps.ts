@@ -23,7 +23,6 @@ import type { Reads } from './reads/reads.js'
 import type { UnreadResponses } from './response/unread-responses.js'
 import type { Fragments } from './serializers/fragments.js'
 
-/** Dependencies of the ACL endpoints. */
 export interface AclEndpointDeps {
   readonly rights: TokenPermissions
   readonly logins: Logins

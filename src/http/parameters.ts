@@ -15,7 +15,6 @@ export const freshness: Parameters = {
   leader: 'Reflect every acknowledged write, regardless of `discovery_max_stale`.',
 }
 
-/** Parameters of blocking queries. */
 export const waiting: Parameters = {
   index: 'Block until the data has changed since the response with this `X-Consul-Index`.',
   wait: 'Maximum time to block: a duration, `5m` by default and `10m` at most.',

@@ -28,7 +28,6 @@ export interface ApiRequest {
   readonly reach: Reach
   /** The resources by which the response is filtered. */
   readonly shows: Shows
-  /** The caller and its permissions. */
   readonly caller: Caller
   /**
    * Resolves the token again after a blocking wait, since it may have been deleted or lost permissions.
@@ -116,7 +115,6 @@ export interface Endpoint {
   readonly bodyLimit?: (settings: Settings) => number
 }
 
-/** An endpoint and its path. */
 export interface Route extends Endpoint {
   /** An exact path such as `/v1/catalog/nodes`, or a prefix such as `/v1/catalog/node/*`, where `*` may be empty. */
   readonly path: string

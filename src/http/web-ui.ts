@@ -1,4 +1,3 @@
-/** One file of the web UI. */
 export interface WebUiFile {
   /** Its Content-Type. */
   readonly type: string
@@ -9,7 +8,6 @@ export interface WebUiFile {
   readonly isHashed: boolean
 }
 
-/** The files of the web UI. */
 export interface WebUi {
   /** Returns a file by its path relative to the UI root; undefined if it does not exist. */
   file(path: string): WebUiFile | undefined | Promise<WebUiFile | undefined>

@@ -16,7 +16,6 @@ export class MusterError extends Error {
   }
 }
 
-/** Returns the message of any thrown value. */
 export function errorMessage(thrown: unknown): string {
   return thrown instanceof Error ? thrown.message : String(thrown)
 }

@@ -1,6 +1,5 @@
 import { MusterError } from '../lib/errors.js'
 
-/** The store is closed or closing. */
 export const storeClosed = (): MusterError =>
   new MusterError('STORE_CLOSED', 'the store is closed', {
     status: 503,

@@ -7,7 +7,6 @@ import type { Duration } from '../lib/time/duration.js'
  */
 export type Revision = number & { readonly __unit: 'revision' }
 
-/** Casts a number to a {@link Revision}. */
 export const revision = (count: number): Revision => count as Revision
 
 /** A key, its value and the revisions that created and last modified it. */

@@ -41,7 +41,6 @@ export function linkTo(path: readonly string[], query: Query = {}): string {
   return `#/${path.map(encodeURIComponent).join('/')}${text === '' ? '' : `?${text}`}`
 }
 
-/** Navigates to a page. */
 export const goTo = (path: readonly string[], query: Query = {}): void => {
   location.hash = linkTo(path, query)
 }

@@ -4,7 +4,6 @@ import { texts } from './texts.js'
 /** The agent specifies how many path segments above the UI the API is, since a proxy may serve both under a prefix. */
 const root = new URL('../'.repeat(Number(document.documentElement.dataset.depth ?? '1')), document.baseURI)
 
-/** Returns the URL of an API path. */
 export const urlOf = (path: string): string => new URL(path.slice(1), root).href
 
 /** A request that was rejected or failed to send. `hint` comes from the agent. */

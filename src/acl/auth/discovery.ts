@@ -3,10 +3,8 @@ import type { ProviderFetch } from './fetch.js'
 import type { KeySetLocation } from './key-sets.js'
 import { providerError } from './errors.js'
 
-/** OIDC provider metadata. */
 export interface Provider {
   readonly issuer: string
-  /** Location of the provider's JWKS. */
   readonly keys: KeySetLocation
 }
 

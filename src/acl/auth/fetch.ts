@@ -5,7 +5,6 @@ import { limitedSignal } from '../../lib/async/limited-signal.js'
 import { trustAnchors } from '../../lib/text/pem-certificates.js'
 import { providerError } from './errors.js'
 
-/** A request to an identity provider. */
 export interface ProviderRequest {
   readonly url: string
   /** Trusted CA certificates in PEM; '' uses the system trust store. */

@@ -1,6 +1,5 @@
 import type { SelectorTree } from '../../lib/filter/index.js'
 
-/** An identity verified by an auth method. */
 export interface Identity {
   /** Fields for binding rule selectors: `value.user`, `list.groups`, `serviceaccount.namespace`. */
   readonly selectable: Readonly<Record<string, unknown>>

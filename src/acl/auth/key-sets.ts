@@ -7,7 +7,6 @@ import type { ProviderFetch } from './fetch.js'
 import { providerError } from './errors.js'
 import { isSignedByOne, type SignedToken } from './signature.js'
 
-/** Location of a JWKS. */
 export interface KeySetLocation {
   readonly url: string
   readonly caCert: string
@@ -21,7 +20,6 @@ interface KeySet {
 
 /** Maximum cached key sets. A cluster has only a handful of auth methods. */
 const maxKeySets = 100
-/** Maximum keys read from one set. */
 const maxKeys = 100
 /** Limits how often tokens signed with unknown keys can trigger a fetch. */
 const minRefetchInterval = seconds(1)

@@ -49,7 +49,6 @@ export async function identifyByKubernetes(
   }
 }
 
-/** Extracts the service account from a TokenReview. */
 function reviewedAccount(review: Fields): ServiceAccount {
   const status = fieldsOf(review.status)
   if (typeof status.error === 'string' && status.error !== '') throw loginFailed(`lookup failed: ${status.error}`)

@@ -18,7 +18,6 @@ import { loginFailed } from './errors.js'
 import { selects } from './selectors.js'
 
 export interface Credentials {
-  /** Name of the auth method. */
   readonly method: string
   readonly bearer: string
   /** Metadata to include in the token's description. */

@@ -57,7 +57,6 @@ function algorithmsOf(key: KeyObject): readonly string[] {
   }
 }
 
-/** Whether any of the keys signed the token. */
 export async function isSignedByOne(token: SignedToken, keys: readonly KeyObject[]): Promise<boolean> {
   for (const key of keys) {
     const algorithms = algorithmsOf(key)

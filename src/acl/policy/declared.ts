@@ -10,7 +10,6 @@ import type { TemplatedPolicy } from './identities/templated-policies.js'
 
 /** Permissions declared for a role or token. */
 interface DeclaredGrants {
-  /** Policy names. */
   readonly policies: readonly string[]
   readonly serviceIdentities: readonly ServiceIdentity[]
   readonly nodeIdentities: readonly NodeIdentity[]
@@ -55,7 +54,6 @@ export interface DeclaredToken extends Named, DeclaredGrants {
   readonly accessor: string
   /** Path to the secret, which never appears in the configuration itself. */
   readonly secretFile: string
-  /** Role names. */
   readonly roles: readonly string[]
   readonly local: boolean
 }

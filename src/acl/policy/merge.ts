@@ -1,6 +1,5 @@
 import type { Level, Rule } from './rules/types.js'
 
-/** The rules of a policy, with its name. */
 export interface PolicyRules {
   readonly policy: string
   readonly rules: readonly Rule[]

@@ -15,7 +15,6 @@ export interface NamedRuling extends Ruling {
 
 let lastId = 0
 
-/** The rulings for the names of one resource. */
 export class NameRulings {
   /** Unique in the process; for cache keys. */
   readonly id = ++lastId
@@ -23,7 +22,6 @@ export class NameRulings {
   readonly #prefixes = new PrefixTree<NamedRuling>()
   #size = 0
 
-  /** Merges several tables into a new one. */
   static merged(tables: readonly NameRulings[]): NameRulings {
     const merged = new NameRulings()
     for (const table of tables) for (const ruling of table.below('')) merged.add(ruling)

@@ -6,6 +6,5 @@ const maxNameLength = { 'Policy': 128, 'Role': 256, 'Auth Method': 128 } as cons
 /** ACL object types that are referenced by name, spelled as in error messages. */
 export type NamedObject = keyof typeof maxNameLength
 
-/** Whether the name is valid for this type of object. */
 export const isAclName = (what: NamedObject, name: string): boolean =>
   name.length <= maxNameLength[what] && nameForm.test(name)

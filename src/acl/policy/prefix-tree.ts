@@ -12,7 +12,6 @@ const newNode = <Value>(label: string, value: Value | undefined): Node<Value> =>
 export class PrefixTree<Value> {
   readonly #root = newNode<Value>('', undefined)
 
-  /** Sets or replaces the value for a prefix. */
   set(prefix: string, value: Value): void {
     let node = this.#root
     let at = 0

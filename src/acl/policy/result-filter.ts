@@ -15,7 +15,6 @@ export class ResultFilter {
     this.#shows = shows
   }
 
-  /** Returns the filter for a caller. */
   static of({ authorizer, unrestricted }: Caller, shows: Shows): ResultFilter {
     return unrestricted || shows === 'nothing secret' ? unfiltered : new ResultFilter(authorizer, shows)
   }

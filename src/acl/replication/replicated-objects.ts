@@ -14,7 +14,6 @@ import type { ReplicatedKind } from '../../catalog/acl/replication-state.js'
 import { isLive } from '../../catalog/acl/token-validity.js'
 import { managementPolicyId, type Policy, type Role, type Token, type TokenData } from '../../catalog/acl/types.js'
 
-/** The object type of each replicated kind. */
 export interface ReplicatedObjects {
   readonly policies: Policy
   readonly roles: Role
@@ -26,7 +25,6 @@ export type ListedObject = readonly [id: string, hash: string]
 
 type AclState = Pick<CatalogReads, 'policies' | 'roles' | 'tokens' | 'authMethods'>
 
-/** How to replicate one kind of object. */
 interface ReplicationSpec<Row> {
   readonly table: (state: AclState) => { all(): readonly Row[]; get(id: string): Row | undefined }
   /** Whether an object is replicated at time `now` (Unix milliseconds). Defaults to true. */

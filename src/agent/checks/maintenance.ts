@@ -2,7 +2,6 @@ import { nodeMaintenanceCheckId, serviceMaintenancePrefix } from '../../catalog/
 import type { LocalCheck, LocalService } from '../api.js'
 import { apiOrigin } from '../sources/api/kind.js'
 
-/** The check type of maintenance markers. */
 export const maintenanceType = 'maintenance'
 
 /** Returns the check ID of a service's maintenance marker, or the node's if `serviceId` is undefined. */

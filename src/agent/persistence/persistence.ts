@@ -37,7 +37,6 @@ export interface Persistence {
    * known.
    */
   putMark(markId: string, serviceId: string, reason: string, since: number | undefined): Promise<void>
-  /** Deletes a check or maintenance marker. */
   deleteCheck(id: string): Promise<void>
   /** Resolves when all services, checks and maintenance markers are on disk. */
   flush(): Promise<void>

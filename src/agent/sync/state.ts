@@ -28,5 +28,4 @@ const table: Readonly<Record<SyncState, Readonly<Record<SyncEvent, SyncState>>>>
 
 export const next = (state: SyncState, event: SyncEvent): SyncState => table[state][event]
 
-/** Whether a sync is in progress. */
 export const isWorking = (state: SyncState): boolean => state === 'full' || state === 'pushing' || state === 'trying'

@@ -20,7 +20,6 @@ export interface SyncDependencies {
   readonly local: LocalState
   readonly target: SyncTarget
   readonly tokens: AgentEntryTokens
-  /** Returns the desired node entry. */
   readonly node: () => NodeData
   /** This server's `consul` service. It is restored when a local service with the same ID is removed. */
   readonly own: ServersService

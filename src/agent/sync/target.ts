@@ -9,14 +9,12 @@ import {
 } from '../../catalog/index.js'
 import type { Caller } from '../../acl/model/access.js'
 
-/** ACL enforcement for syncs. */
 interface SyncAcl {
   /**
    * Resolves a token.
    * @throws MusterError ACL_NOT_FOUND if it does not exist
    */
   readonly callerOf: (token: string) => Caller | Promise<Caller>
-  /** Called for each denied entry. */
   readonly onRefused: (denied: NonNullable<SyncRefusal['denied']>) => void
 }
 

@@ -47,7 +47,6 @@ interface AgentRpcDeps {
   readonly identity: AgentIdentity
 }
 
-/** The agent's RPC server and clients. */
 export interface AgentRpc {
   readonly server: RpcServer
   /** Connects to servers in this datacenter. */

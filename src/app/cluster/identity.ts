@@ -15,7 +15,6 @@ import {
 import type { AgentTokens } from '../acl/agent-tokens.js'
 import { openKeyring } from './keyring-file.js'
 
-/** The identities that this agent authenticates with. */
 export interface Identities {
   /** Used on the cluster ports. */
   readonly agent: AgentIdentity

@@ -12,7 +12,6 @@ export class EarlyLog {
   readonly #lines: Line[] = []
   #target: Logger | undefined
 
-  /** Returns the logger for a component. */
   child(part: string): Logger {
     const write =
       (level: LogLevel) =>

@@ -4,10 +4,8 @@ import { deferred } from '../../lib/async/deferred.js'
 import { errorMessage } from '../../lib/errors.js'
 import type { Logger } from '../../lib/telemetry/index.js'
 
-/** Why the agent stops. */
 export type StopReason = 'left' | 'stopped' | 'gave up' | 'anew'
 
-/** Timeout for a graceful leave. */
 const leaveTimeoutMs = 15_000
 
 /**
@@ -90,7 +88,6 @@ export class Lifecycle {
   }
 }
 
-/** Handlers for process signals. */
 interface SignalActions {
   /** SIGHUP */
   reload(): void

@@ -128,7 +128,6 @@ function tryLog(config: StartConfig, stream: BufferedOutput, io: DaemonIo): LogH
   }
 }
 
-/** Prints an error and its hint. */
 function printError(error: unknown, io: DaemonIo): void {
   io.err(`==> ${errorMessage(error)}\n`)
   if (error instanceof MusterError && error.hint !== undefined) io.err(`    ${error.hint}\n`)

@@ -23,7 +23,6 @@ export function openSharedCatalog({ settings, clock, log, opened }: RoleDeps, st
   return catalog
 }
 
-/** Returns the status source for a server in a multi-server cluster. */
 export const statusSourceFrom = (facts: () => ServerFacts): ReadinessSource => ({
   standing: () => Promise.resolve(serverReadiness(facts())),
   unheard: () => serverUnheard(facts()),

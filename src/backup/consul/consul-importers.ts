@@ -31,7 +31,6 @@ export interface ImportContext {
   readonly source: string
 }
 
-/** Imports records of one type. */
 export interface RecordImporter {
   /** Human-readable name of the object type. */
   readonly what: string

@@ -8,7 +8,6 @@ export interface SnapshotRecord {
 
 /** The contents of `meta.json`. Field names match Consul's, so the same tools can display them. */
 export interface SnapshotMeta {
-  /** The record format version. */
   readonly Version: number
   /** `<term>-<index>-<wall-clock ms>`. */
   readonly ID: string
@@ -23,7 +22,6 @@ export interface SnapshotMeta {
   readonly Datacenter: string
 }
 
-/** A record of a Consul snapshot. */
 export interface ConsulRecord {
   /** The type number; see `consulType`. */
   readonly type: number
@@ -36,5 +34,4 @@ export type SavedRecords =
   | { readonly writer: 'muster'; readonly records: readonly SnapshotRecord[] }
   | { readonly writer: 'consul'; readonly records: readonly ConsulRecord[] }
 
-/** A catalog snapshot at one revision. */
 export type SavedState = SavedRecords & { readonly meta: SnapshotMeta }

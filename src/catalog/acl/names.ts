@@ -5,7 +5,6 @@ import { MusterError } from '../../lib/errors.js'
 export const invalidAcl = (message: string, hint?: string): MusterError =>
   new MusterError('ACL_INVALID', message, hint === undefined ? {} : { hint })
 
-/** Creates Consul's "ACL not found" error. */
 export const aclNotFound = (hint?: string): MusterError =>
   new MusterError('ACL_NOT_FOUND', 'ACL not found', { status: 403, ...(hint !== undefined && { hint }) })
 

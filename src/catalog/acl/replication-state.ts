@@ -10,7 +10,6 @@ export type ReplicatedKind = (typeof replicatedKinds)[number]
 
 /** ACL replication status for operators. Times are in Unix milliseconds; 0 means never. */
 export interface ReplicationStateData {
-  /** The source datacenter. */
   readonly source: string
   /** False while replication waits for the operator to supply something. */
   readonly isRunning: boolean

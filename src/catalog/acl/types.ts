@@ -10,7 +10,6 @@ import { reservedPrefix } from '../../acl/model/access.js'
 import type { Duration } from '../../lib/time/duration.js'
 import type { Revisions } from '../types.js'
 
-/** ID of the `global-management` policy. */
 export const managementPolicyId = `${reservedPrefix}01`
 /** Secret of the anonymous token, which applies to requests without a token. */
 export const anonymousSecret = 'anonymous'

@@ -34,7 +34,6 @@ export interface SyncTarget {
   write(changes: SyncRequest, token: string): Promise<readonly SyncRefusal[]>
 }
 
-/** The result of one sync transaction. */
 export interface SyncProgress {
   readonly writes: number
   /** False if a limit was reached. Repeat the request to continue. */

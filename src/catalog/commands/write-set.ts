@@ -66,7 +66,6 @@ export class WriteSet {
     this.#writes.set(write.key, write)
   }
 
-  /** Removes the pending write for a key. */
   drop(key: string): void {
     this.#writes.delete(key)
   }

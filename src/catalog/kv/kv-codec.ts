@@ -33,7 +33,6 @@ export function decodeKv(stored: Buffer): KvContent {
     : { flags: stored.readBigUInt64BE(1), value: stored.subarray(9) }
 }
 
-/** Whether an entry is mirrored from Consul. */
 export const isMirrored = (stored: Buffer): boolean => ((stored[0] ?? 0) & mirrored) !== 0
 
 /**

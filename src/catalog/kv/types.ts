@@ -15,7 +15,6 @@ export interface KvEntry extends KvData, Revisions {
   readonly session: string
 }
 
-/** The stored lock of a KV entry. */
 export interface LockData {
   readonly session: string
   readonly lockIndex: number

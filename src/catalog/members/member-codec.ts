@@ -46,7 +46,6 @@ export function decodeLeaseMark(entry: Entry): LeaseMark {
   }
 }
 
-/** The stored fields of the autopilot configuration. */
 const autopilotFields = [
   ...(['cleanupDeadServers', 'lastContactThreshold', 'maxTrailingLogs', 'minQuorum'] as const),
   ...(['serverStabilizationTime', 'redundancyZoneTag', 'disableUpgradeMigration', 'upgradeVersionTag'] as const),

@@ -49,7 +49,6 @@ export interface AutopilotRecord extends Revisions {
   readonly configuration: AutopilotConfiguration
 }
 
-/** A server of another datacenter. */
 export interface WanServer extends Revisions {
   readonly info: AgentInfo
 }

@@ -10,7 +10,6 @@ export interface Coordinate {
   readonly height: number
 }
 
-/** Length of a coordinate's vector. */
 export const dimensions = 8
 
 /** The maximum error, which is also the error of an unmeasured coordinate. */

@@ -6,7 +6,6 @@ export const isCheckStatus = (text: string): text is CheckStatus =>
 
 /** ID of the liveness check that the cluster maintains for each member. Agents never register or remove it. */
 export const serfHealthCheckId = 'serfHealth'
-/** Check ID of a node's maintenance marker. */
 export const nodeMaintenanceCheckId = '_node_maintenance'
 /** Check ID prefix of a service's maintenance marker, followed by the service ID. */
 export const serviceMaintenancePrefix = '_service_maintenance:'

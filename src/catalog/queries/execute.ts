@@ -22,7 +22,6 @@ export interface RemoteDatacenters {
   ): Promise<readonly Instance[] | undefined>
 }
 
-/** Dependencies for executing prepared queries. */
 export interface QueryRunner {
   readonly catalog: CatalogReads
   readonly datacenter: string

@@ -3,7 +3,6 @@ import type { CatalogReads } from '../api.js'
 
 /** The agent and the client of a query, for `_agent` and `_ip`. */
 export interface Origin {
-  /** Name of the node that received the query. */
   readonly agentNode: string
   /** The client's address, or '' if unknown. */
   readonly address: string

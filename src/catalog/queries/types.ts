@@ -12,7 +12,6 @@ export interface ServiceQuery {
   readonly failover: { readonly nearestN: number; readonly datacenters: readonly string[] | null }
   /** Also exclude instances with a warning. */
   readonly onlyPassing: boolean
-  /** Checks to ignore when filtering by health. */
   readonly ignoreCheckIds: readonly string[] | null
   /**
    * Sort by distance from this node. `_agent` is the queried agent, `_ip` the client's node, and '' disables sorting.

@@ -6,7 +6,6 @@ import type { Topic, Topics, TopicFamily, Touched } from '../topics.js'
 import { RowStore } from './row-store.js'
 import type { Table } from './table.js'
 
-/** A node's network coordinate. */
 export interface NodeCoordinate {
   readonly node: string
   readonly coordinate: Coordinate

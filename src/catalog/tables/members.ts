@@ -8,7 +8,6 @@ import type { Topic, Topics, Touched } from '../topics.js'
 import { RowStore } from './row-store.js'
 import type { Table } from './table.js'
 
-/** Members of the datacenter. */
 export interface MemberReads {
   /** Sorted by name. Includes failed and left members. */
   all(): readonly MemberRecord[]

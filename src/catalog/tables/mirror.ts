@@ -17,7 +17,6 @@ export interface MirrorRecord extends MirrorData {
   readonly modified: Revision
 }
 
-/** The mirrored Consul cluster. */
 export interface MirrorReads {
   /** Returns undefined if mirroring is off. */
   get(): MirrorRecord | undefined

@@ -14,10 +14,8 @@ import type { Table } from './table.js'
 /** Minimum length of a node ID prefix in lookups. */
 const minIdPrefix = 2
 
-/** Length of a full node ID. */
 const idLength = 36
 
-/** Whether a string could be a node ID or ID prefix. */
 const looksLikeId = (text: string): boolean =>
   text.length <= idLength && text.replaceAll('-', '').length >= minIdPrefix && /^[0-9a-f-]+$/i.test(text)
 

@@ -7,7 +7,6 @@ import type { Topic, Topics, Touched } from '../topics.js'
 import { RowStore } from './row-store.js'
 import type { Table } from './table.js'
 
-/** Servers of other datacenters. */
 export interface WanServerReads {
   all(): readonly WanServer[]
   of(datacenter: string): readonly WanServer[]

@@ -111,7 +111,6 @@ export class Overlay implements DraftReads {
     this.#base = base
   }
 
-  /** The revision of the underlying catalog. */
   get revision(): Revision {
     return this.#base.revision
   }

@@ -21,13 +21,11 @@ export const checkKinds = [http, tcp, udp, grpc, h2ping, script, osService, dock
 
 type AnyKind = (typeof checkKinds)[number]
 
-/** The options of any check kind. */
 export type CheckKindOptions = ReturnType<AnyKind['options']>
 
 /** The name of a kind, which is the `Type` field in API responses. */
 export type KindName = CheckKindOptions['type']
 
-/** Options of a check that runs at an interval. */
 export type PolledOptions = Extract<CheckKindOptions, Timed>
 
 /** The kinds that run at an interval. */

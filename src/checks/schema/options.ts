@@ -17,7 +17,6 @@ export function timed(written: WrittenCheck, fallback = defaultTimeout): Timed {
   }
 }
 
-/** Validators for a persisted {@link Timed}. */
 export const timedValidators = { interval: isNumber, timeout: isNumber }
 
 export const tlsOptions = (written: WrittenCheck): Tls => ({
@@ -25,5 +24,4 @@ export const tlsOptions = (written: WrittenCheck): Tls => ({
   tlsSkipVerify: written.tls_skip_verify ?? false,
 })
 
-/** Validators for a persisted {@link Tls}. */
 export const tlsValidators = { tlsServerName: isString, tlsSkipVerify: isBoolean }

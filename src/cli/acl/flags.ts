@@ -6,7 +6,6 @@ import { metaFlag } from './format-fields.js'
 /** Connection flags shared by all ACL commands. */
 export const agentFlags: readonly FlagSpec[] = [...clientFlags, ...serverFlags, ...tenancyFlags]
 
-/** Flags for ACL commands that print objects. */
 export const objectFlags: readonly FlagSpec[] = [metaFlag, formatFlag, ...agentFlags]
 
 export const stringFlag = (name: string, placeholder: string, help: string): FlagSpec => ({

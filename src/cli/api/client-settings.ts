@@ -10,7 +10,6 @@ import type { tlsFileErrorCodes, KeyMaterial } from '../../lib/tls/index.js'
 import type { Io } from '../output/io.js'
 import { readSettingsFile, type FileSettings } from './settings-file.js'
 
-/** Settings for connecting to an agent. */
 export interface ClientSettings {
   readonly target:
     | { readonly kind: 'tcp'; readonly tls: boolean; readonly host: string; readonly port: number }

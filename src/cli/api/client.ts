@@ -16,7 +16,6 @@ export interface AgentResponse {
 /** Query parameters. Undefined values are omitted. */
 export type Query = Readonly<Record<string, string | readonly string[] | undefined>>
 
-/** HTTP client for one agent. */
 export class Client {
   readonly #settings: ClientSettings
   /** Reports a hint that explains why a result is empty. */

@@ -1,7 +1,6 @@
 import type { FlagSpec } from '../../lib/process/flags.js'
 import type { CommandEntry } from '../command.js'
 
-/** A completion candidate with its description. */
 export interface Candidate {
   readonly word: string
   readonly help: string

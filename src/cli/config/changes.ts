@@ -11,7 +11,6 @@ export interface ChangeRow {
   readonly Origin: string
 }
 
-/** A changed setting that requires a restart. */
 export interface RestartRow {
   readonly Key: string
   readonly Running: unknown

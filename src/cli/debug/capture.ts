@@ -44,7 +44,6 @@ async function profiles(
   return none ? undefined : taken.flat()
 }
 
-/** The parts of a debug bundle. */
 export const targets = ['metrics', 'logs', 'pprof', 'host', 'agent', 'cluster'] as const
 export type Target = (typeof targets)[number]
 

@@ -7,7 +7,6 @@ import { nodes, queries, reportMesh } from './catalog.js'
 import type { ImportItem, ImportKind } from './types.js'
 import { compareKeys, writeKeys } from './keys.js'
 
-/** The source and destination clusters. */
 export interface ClusterPair {
   readonly from: Client
   readonly to: Client
@@ -29,7 +28,6 @@ export interface Outcome {
   readonly same: number
 }
 
-/** A write that failed. */
 export interface WriteFailure {
   readonly title: string
   readonly name: string

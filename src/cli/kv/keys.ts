@@ -24,7 +24,6 @@ interface KvPairJson {
 /** Strips a leading slash, which users often type although keys never start with one. */
 export const keyArgument = (text: string | undefined): string => (text ?? '').replace(/^\//, '')
 
-/** Returns the API path for a key or prefix. */
 export const kvPath = (key: string): string =>
   `/v1/kv/${/^\.{1,2}$/.test(key) ? key.replaceAll('.', '%2E') : encodeURIComponent(key)}`
 

@@ -154,7 +154,6 @@ interface Run {
   readonly flags: ParsedFlags
   readonly io: Io
   readonly waiting: LockWait
-  /** Maximum number of lock holders. */
   readonly limit: number
   readonly prefix: string
   /** Number of retries when monitoring the lock fails. */

@@ -14,7 +14,6 @@ export interface Lock {
   cleanup(): Promise<boolean>
 }
 
-/** Wait time for blocking queries. */
 export const blockingWait = '15s'
 
 /**

@@ -21,7 +21,6 @@ export function groupHelp(group: string): string {
   return `Usage: muster ${group} COMMAND [options]\n\nCommands:\n${indent(table(members.map(({ name, summary }) => [name, summary])))}`
 }
 
-/** Returns the `-h` output for a command. */
 export function commandHelp(command: Command): string {
   const parts = [`Usage: muster ${command.usage}\n`, `${command.description}\n`]
   if (command.examples.length > 0) {

@@ -14,7 +14,6 @@ export interface CheckRow {
   readonly StatusSince?: string
 }
 
-/** Whether the check is a node or service maintenance marker. */
 export const isMaintenance = ({ CheckID }: Pick<CheckRow, 'CheckID'>): boolean =>
   CheckID === nodeMaintenanceCheckId || CheckID.startsWith(serviceMaintenancePrefix)
 

@@ -12,7 +12,6 @@ export interface Denial {
   readonly Fix: string
 }
 
-/** Most denials that are printed in full. */
 const maxPrinted = 20
 
 /** The agent's sync denials that the token may read. Empty for an agent without the endpoint. */

@@ -1,7 +1,6 @@
 import { errorCode } from '../../lib/errors.js'
 import { certificateError } from '../../lib/net/certificates/certificate-errors.js'
 
-/** The TLS settings that the CLI connected with. */
 export interface ClientTlsSetup {
   /** Whether a CA was configured. */
   readonly authority: boolean

@@ -16,7 +16,6 @@ export interface FormationOptions {
   readonly files?: FormationFiles
   /** Number of servers that must know each other before they bootstrap a cluster. With 0, this server only joins. */
   readonly expect: number
-  /** The etcd member of this server. */
   readonly process: EtcdProcess
   /** Opens the store over a connection to etcd. */
   readonly openStore: (connection: EtcdConnection) => Store | Promise<Store>

@@ -14,7 +14,6 @@ const maxServers = 64
 export interface ServerPoolOptions {
   /** This agent's node ID, which determines its preferred server. */
   readonly agentId: string
-  /** Servers known at startup. */
   readonly initial: readonly ServerInfo[]
   readonly rpc: RpcClient
   /** Returns the agent token, or '' if there is none. Used for RPCs that specify no token. */
@@ -69,7 +68,6 @@ export class ServerPool {
     if (servers.length > 0) this.#set(new Map([...this.#known, ...this.#rankAll(servers)].slice(-maxServers)))
   }
 
-  /** Marks a server as unreachable. */
   failed(address: string): void {
     for (const one of this.#known.values()) if (one.address === address) one.failed = this.#options.clock.monotonic()
     this.#onFailure()

@@ -35,7 +35,6 @@ export interface CoordinatesOptions {
 export interface Coordinates {
   /** Undefined if coordinates are disabled. */
   readonly own: Coordinate | undefined
-  /** Starts measuring and reporting. */
   start(): void
   close(): void
 }

@@ -35,7 +35,6 @@ export class CoordinateEstimator {
     return recent === undefined ? undefined : median(recent)
   }
 
-  /** Discards the samples for a peer. */
   forget(peer: string): void {
     this.#recent.delete(peer)
   }

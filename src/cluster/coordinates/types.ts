@@ -1,6 +1,5 @@
 import type { Coordinate } from '../../catalog/model/coordinate.js'
 
-/** The WAN coordinates of a datacenter's servers. */
 export interface DatacenterCoordinates {
   readonly datacenter: string
   readonly servers: readonly { readonly node: string; readonly coordinate: Coordinate }[]

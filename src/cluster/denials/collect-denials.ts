@@ -19,7 +19,6 @@ export interface CollectDenialsDeps {
    * be a server.
    */
   readonly servers: () => readonly Pick<MemberRecord, 'info' | 'state'>[]
-  /** This server's ID. */
   readonly id: string
   readonly rpc: Pick<RpcClient, 'call'>
   readonly clock: Clock

@@ -24,7 +24,6 @@ type WireDenial = Omit<DenialRecord['lacked'], 'name'> & {
   readonly ago: number
 }
 
-/** Converts denials to their wire format. */
 export const encodeDenials = (refused: readonly DenialRecord[], now: number): readonly WireDenial[] =>
   refused.map(({ lacked: { name, ...lacked }, count, last }) => ({
     ...lacked,

@@ -100,7 +100,6 @@ export interface ServerFeedDeps {
     body: unknown,
     options: { readonly timeout: number; readonly signal: AbortSignal; readonly isStanding: true },
   ) => Promise<unknown>
-  /** The name of this agent's node. */
   readonly node: string
   readonly clock: Clock
   readonly log: Logger

@@ -28,12 +28,10 @@ export type KeyChange =
 /** An agent's keys, with the primary key first. */
 export type HeldKeys = readonly { readonly id: string; readonly text: string }[]
 
-/** One agent's keys, or its error. */
 export type AgentKeyringResponse = { readonly name: string; readonly server: boolean } & (
   { readonly keys: HeldKeys } | { readonly error: string }
 )
 
-/** The responses of all agents in a datacenter. */
 export interface DatacenterKeyringResponse {
   readonly datacenter: string
   readonly agents: readonly AgentKeyringResponse[]

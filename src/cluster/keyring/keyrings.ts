@@ -29,7 +29,6 @@ import {
 import { waitUntilRaftDropsKey } from './raft-keys.js'
 
 export interface KeyringsDeps {
-  /** This server's keyring. */
   readonly keyring: Keyring
   /** Whether outgoing RPCs are encrypted. */
   readonly verifyOutgoing: boolean

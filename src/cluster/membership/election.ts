@@ -15,7 +15,6 @@ import { PollPacer } from '../../lib/async/poll-pacer.js'
 
 /** Elects the server that runs the leader tasks. */
 export interface Election {
-  /** Whether this server is elected. */
   readonly self: boolean
   /** Whether the result can never change. */
   readonly settled: boolean

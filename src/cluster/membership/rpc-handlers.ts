@@ -42,7 +42,6 @@ const byOperators: RpcRequirements = {
   shows: 'nothing secret',
 }
 
-/** Registers a server's membership RPCs. */
 export function registerMembershipHandlers(
   server: RpcServer,
   { membership, members, heartbeats, catalog, isSteward, hasLeft, self, leave, hello, log }: MembershipRpcDeps,

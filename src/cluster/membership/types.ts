@@ -78,13 +78,11 @@ export interface HeartbeatResponse {
   readonly membersRevision: number
 }
 
-/** The response to `member/list`. */
 export interface MemberList {
   readonly revision: number
   readonly members: readonly Member[]
 }
 
-/** The membership RPC methods. */
 export const memberMethods = {
   heartbeat: 'member/heartbeat',
   list: 'member/list',

@@ -49,7 +49,6 @@ interface BufferedResponse {
 class PooledRpcClient implements RpcClient {
   readonly #pools: Pools
   readonly #batcher: ReadBatcher
-  /** Number of batchable reads in flight. */
   #batchableReads = 0
   readonly #clock: Clock
   readonly #prove: RpcClientOptions['prove']
@@ -225,7 +224,6 @@ class PooledRpcClient implements RpcClient {
 
 const isTooLarge = (error: Error): boolean => error instanceof MusterError && error.code.endsWith('_TOO_LARGE')
 
-/** Buffers a complete response. */
 class ResponseCollector implements Exchange {
   readonly #done: (answer: BufferedResponse) => void
   readonly #failed: (error: Error, sent: boolean) => void

@@ -44,7 +44,6 @@ export class MessageReader {
     return this.#fields[name] === undefined ? undefined : this.text(name)
   }
 
-  /** Reads a finite number. */
   number(name: string): number {
     const value = this.#fields[name]
     if (typeof value !== 'number' || !Number.isFinite(value)) throw malformed(this.#what, `has no number '${name}'`)

@@ -89,7 +89,6 @@ export class PeerAcceptor {
     this.#tlsAcceptor.close()
   }
 
-  /** Destroys all connections. */
   cut(): void {
     for (const socket of this.#open) socket.destroy()
   }

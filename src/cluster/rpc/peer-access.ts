@@ -11,7 +11,6 @@ export function peerMayCall(peer: Peer | undefined, { from }: RpcRequirements): 
   return from !== 'servers' || peer === undefined || peer.kind === 'server'
 }
 
-/** The error for a server-only RPC from another caller. */
 export const serversOnlyError = (method: string): MusterError =>
   new MusterError(
     'CLUSTER_SERVERS_ONLY',

@@ -35,7 +35,6 @@ const quietMs = { min: 3000, max: 15_000 }
  */
 const quietAfter = (waited: number): number => Math.min(quietMs.max, Math.max(quietMs.min, waited / 2))
 
-/** The connections of one lane. */
 interface Connections {
   readonly pool: Pool
   open: number

@@ -71,7 +71,6 @@ export function proxy(
   })
 }
 
-/** Whether the request headers declare a body. */
 export const hasBody = (request: IncomingMessage): boolean =>
   request.headers['transfer-encoding'] !== undefined || Number(request.headers['content-length'] ?? 0) > 0
 

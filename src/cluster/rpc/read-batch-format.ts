@@ -30,7 +30,6 @@ const malformed = (what: string): MusterError =>
 const isStringArray = (value: unknown): value is readonly string[] =>
   Array.isArray(value) && value.every(one => typeof one === 'string')
 
-/** Encodes the body of a batch request. */
 export const encodeReads = (reads: readonly BatchedRead[]): string =>
   JSON.stringify(reads.map(({ target, headers }) => [target, headers]))
 

@@ -98,7 +98,6 @@ function headersFor({ target, request, requestHeaders }: QueuedRead): readonly s
   return all.reduce((sum, { length }) => sum + length, target.length) > maxLength ? undefined : all
 }
 
-/** One in-flight batch. */
 class ReadBatch implements Exchange {
   /** Indexed by position in the request; undefined once settled. */
   readonly #reads: (Read | undefined)[]

@@ -51,12 +51,10 @@ export class DirectorySync {
     this.#timer?.cancel()
   }
 
-  /** Persists a server's record. */
   keep(server: ServerInfo): void {
     if (this.#deps.isForeign(server)) this.#write(server.id, () => this.#deps.directory.put(server))
   }
 
-  /** Deletes a server's record. */
   drop(server: ServerInfo): void {
     if (this.#deps.isForeign(server)) this.#write(server.id, () => this.#deps.directory.remove(server))
   }

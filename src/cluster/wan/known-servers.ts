@@ -12,17 +12,14 @@ export interface KnownServer {
   since: number
   /** Consecutive failed pings. */
   misses: number
-  /** When the next ping is due. */
   due: number
   /** When it last responded; undefined if it never has. */
   heard: number | undefined
   coordinate: Coordinate | undefined
 }
 
-/** Returns a server's WAN `ip:port`. */
 export const wanAddress = ({ wanAddress: address, ports }: ServerInfo): string => hostPort(address, ports.wan)
 
-/** Name of a server on the WAN. */
 export const wanName = ({ name, datacenter }: ServerInfo): string => `${name}.${datacenter}`
 
 /** The source of an update about a server: the server itself, another server, or the store. */
@@ -75,7 +72,6 @@ export class KnownServers {
     return 'changed'
   }
 
-  /** Sets a server's status. */
   mark(server: KnownServer, status: KnownServer['status'], now: number): void {
     if (server.status === status) return
     server.status = status

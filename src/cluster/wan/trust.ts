@@ -40,7 +40,6 @@ export const isTrusted = (caller: Caller | undefined): boolean =>
   caller !== undefined
   && (caller.unrestricted || caller.authorizer.allows('acl', 'write') || caller.authorizer.allows('operator', 'write'))
 
-/** Logs join attempts by untrusted servers. */
 export class UntrustedServerLog {
   readonly #repeats: DeduplicatingLog
 

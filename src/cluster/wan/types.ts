@@ -63,9 +63,7 @@ export interface Wan {
   members(): readonly Member[]
   /** All datacenters: this one first, then by distance. */
   datacenters(): readonly string[]
-  /** The WAN coordinates of each datacenter's servers. */
   coordinates(): readonly DatacenterCoordinates[]
-  /** This server's WAN coordinate. */
   readonly own: Coordinate
   /**
    * Resolves to the number of addresses (`host[:port]`) that responded. If none did, rejects with CLUSTER_JOIN_FAILED,

@@ -6,7 +6,6 @@ import type { ServerInfo } from '../types.js'
 /** Maximum known servers across all datacenters. */
 export const maxServers = 1024
 
-/** RPC methods on the WAN port. */
 export const methods = {
   /** Exchanges identities and lists of known servers. */
   hello: 'wan/hello',
@@ -27,7 +26,6 @@ export interface WanHello {
   readonly servers: readonly ServerInfo[]
 }
 
-/** Response to a ping. */
 export interface WanPong {
   readonly self: ServerInfo
   readonly coordinate: Coordinate | undefined

@@ -11,7 +11,6 @@ export interface Source {
   readonly place?: (path: Path, what?: 'key' | 'value') => Origin
 }
 
-/** The result of merging all sources. */
 export interface Merged {
   readonly value: Readonly<Record<string, unknown>>
   /**

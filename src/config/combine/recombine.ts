@@ -3,7 +3,6 @@ import type { Contribution } from './contribution.js'
 import { ReplacedMap } from './replaced-map.js'
 import type { DeclaredEntries, DeclaredService } from '../types.js'
 
-/** A combined result and its inputs. */
 export interface Combination extends Combined {
   readonly contributions: readonly Contribution[]
   readonly scriptsAllowed: boolean

@@ -37,7 +37,6 @@ export interface CheckIdentity {
  */
 const defaultTimes = { Interval: '0s', Timeout: '0s' }
 
-/** Builds the definition of a validated check. */
 export function buildCheck(
   written: WrittenCheck,
   kind: KindName,

@@ -8,7 +8,6 @@ type TaggedAddresses = NonNullable<ServiceDefinition['taggedAddresses']>
 const noTags: readonly never[] = Object.freeze([])
 const noMeta: Readonly<Record<string, never>> = Object.freeze({})
 
-/** Builds the definition of a validated service. */
 export function buildService(written: WrittenService, checks: readonly CheckDefinition[]): ServiceDefinition {
   const { weights } = written
   return {

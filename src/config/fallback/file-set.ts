@@ -58,7 +58,6 @@ export class FileSet {
     return this.#roots.flatMap(root => root.listing.error ?? [])
   }
 
-  /** Warnings for directories without config files. */
   get pathWarnings(): readonly Diagnostic[] {
     return this.#roots.flatMap(({ given, listing }) =>
       listing.folder && listing.error === undefined && listing.files.length === 0 ? emptyFolderAt(given) : [],

@@ -5,7 +5,6 @@ import type { Diagnostic } from '../types.js'
  */
 export const maxShown = 100
 
-/** Counts of omitted diagnostics. */
 export interface Hidden {
   readonly errors: number
   readonly warnings: number
@@ -26,7 +25,6 @@ export function firstOf<Item extends { readonly severity: 'error' | 'warning' }>
 
 const nothingHidden: Hidden = Object.freeze({ errors: 0, warnings: 0 })
 
-/** Returns a summary of a file's omitted diagnostics, if there are any. */
 export function omittedSummary(file: string, { errors, warnings }: Hidden): readonly Diagnostic[] {
   if (errors + warnings === 0) return []
   const counts = [counted(errors, 'error'), counted(warnings, 'warning')].filter(text => text !== '').join(' and ')

@@ -84,7 +84,6 @@ function isInert(value: unknown, node: KeyNode): boolean {
   return node.default !== undefined && isDeepStrictEqual(value, node.default)
 }
 
-/** Returns the warning for a key that has no effect. */
 export const withoutEffect = (path: Path, why: string): KeyDiagnostic => ({
   path,
   what: 'key',

@@ -167,7 +167,6 @@ function inByteOrder(names: string[]): string[] {
   return names.sort()
 }
 
-/** Returns the error for an unreadable file or directory. */
 export const unreadableAt = (file: string, error: unknown): Diagnostic => ({
   severity: 'error',
   code: 'unreadable',

@@ -7,11 +7,9 @@ import { alternatives, describe, quote, type KeyDiagnostic } from './key-diagnos
 import { unsupportedKey } from './unsupported-keys.js'
 import { findKey, nodeAt, partOf, type Path } from './keys.js'
 
-/** The schema errors of a file. */
 export interface SchemaDiagnostics {
   /** The errors up to the display limit. */
   readonly findings: readonly KeyDiagnostic[]
-  /** Number of omitted errors. */
   readonly hidden: number
   /** The declarations and settings that have errors, as named by {@link partOf}. */
   readonly faulty: ReadonlySet<string>

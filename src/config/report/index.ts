@@ -9,7 +9,6 @@ export { diagnosticFields } from './json.js'
 export { diagnosticLine, diagnosticText, summary } from './line.js'
 export type { ReportInput } from './types.js'
 
-/** Report formats by name. */
 export const reporters = {
   text: textReport,
   json: jsonReport,

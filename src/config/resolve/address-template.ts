@@ -77,7 +77,6 @@ function compile(expression: string): Template | Extract<Expanded, { kind: 'erro
 /** Returns the private IPv4 addresses (RFC 6890), excluding loopback and link-local ones. */
 export const privateAddresses = (all: readonly InterfaceAddress[]): string[] => addresses(all).filter(isPrivate)
 
-/** Returns the globally routable IPv6 addresses. */
 export const publicIpv6Addresses = (all: readonly InterfaceAddress[]): string[] =>
   all.filter(({ family, address }) => family === 6 && /^[23]/.test(address)).map(({ address }) => address)
 

@@ -5,7 +5,6 @@ import type { SettingsReader } from './settings-reader.js'
 
 const key = (name: string): string => `store.etcd.${name}`
 
-/** Keys that apply only to an external etcd. */
 const externalKeys = ['ca_file', 'cert_file', 'key_file', 'user', 'password']
 
 /** Keys that apply only to the etcd that the agent runs itself. */

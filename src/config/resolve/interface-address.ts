@@ -1,4 +1,3 @@
-/** An address of this machine. */
 export interface InterfaceAddress {
   readonly name: string
   readonly address: string

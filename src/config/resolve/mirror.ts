@@ -2,7 +2,6 @@ import { quote } from '../read/key-diagnostic.js'
 import type { Settings } from '../settings.js'
 import type { SettingsReader } from './settings-reader.js'
 
-/** Resolves the settings for mirroring a Consul cluster. */
 export function resolveMirror(reader: SettingsReader, { server }: Pick<Settings, 'server'>): Settings['mirror'] {
   const address = reader.text('mirror.address')
   if (address !== '' && !isApiAddress(address))

@@ -34,7 +34,6 @@ export class JobOutput {
     this.#wake()
   }
 
-  /** Marks the end of the output. */
   end(): void {
     if (this.#ended) return
     this.#ended = true

@@ -12,7 +12,6 @@ const notStarted = 255
 /** Shells report death by signal as this plus the signal number. */
 const signalExitBase = 128
 
-/** The process of a remote exec job. */
 export interface JobProcess {
   /** Returns the next output chunk; see {@link JobOutput.next}. The process is paused if output is read too slowly. */
   next(ms: number): Promise<Buffer | undefined>

@@ -8,7 +8,6 @@ export type Work =
   | { readonly type: 'program'; readonly args: readonly string[] }
   | { readonly type: 'script'; readonly text: Buffer }
 
-/** A remote exec job. */
 export interface Job {
   readonly work: Work
   /** Milliseconds without any output after which the caller gives up. */

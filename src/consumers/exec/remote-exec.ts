@@ -16,7 +16,6 @@ export interface RemoteExecDeps {
   readonly log: Logger
 }
 
-/** Maximum concurrent jobs. */
 const maxJobs = 16
 /** Number of recent jobs remembered, so that a duplicate event does not run a job twice. */
 const maxRememberedJobs = 256

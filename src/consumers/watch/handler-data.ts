@@ -12,7 +12,6 @@ export function readEntries(text: string): unknown {
     : entries
 }
 
-/** Default values for a check definition. */
 const defaultDefinition = {
   HTTP: '',
   Header: null,

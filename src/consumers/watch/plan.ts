@@ -65,7 +65,6 @@ type MakeQuery = (written: WatchConfig, refuse: ErrorFactory) => WatchQuery
 
 const same: WatchQuery['pick'] = body => body
 
-/** Query builders by watch type. */
 const queries: Readonly<Record<string, MakeQuery>> = {
   key: (written, refuse) => ({
     path: `/v1/kv/${encodeKey(required(written.key, 'Must specify a single key to watch', refuse))}${search(written)}`,

@@ -22,7 +22,6 @@ export class Watches {
     this.#dependencies = dependencies
   }
 
-  /** Number of running watches. */
   get size(): number {
     return this.#running.size
   }

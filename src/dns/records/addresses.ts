@@ -27,7 +27,6 @@ export function formatAddress(address: Uint8Array): string {
 export const isLoopback = (address: Uint8Array): boolean =>
   address.length === 4 ? address[0] === 127 : address.every((byte, at) => byte === (at === 15 ? 1 : 0))
 
-/** Returns the A or AAAA record for an address. */
 export const addressRecord = (name: string, ttl: number, address: Uint8Array): DnsRecord => ({
   type: address.length === 4 ? 'A' : 'AAAA',
   name,

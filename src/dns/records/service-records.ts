@@ -13,7 +13,6 @@ import { recordType } from '../wire/protocol.js'
 import type { AnswerSet, DnsRecord, Unit } from './records.js'
 import { sampleUnits } from './sample.js'
 
-/** Context shared by all instances in one answer. */
 interface AnswerContext {
   readonly gathering: LookupContext
   readonly ask: ZoneQuestion

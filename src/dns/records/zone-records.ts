@@ -10,7 +10,6 @@ import { unitsOf, type AnswerSet, type DnsRecord } from './records.js'
 
 /** The service whose instances are the servers. */
 const serversService = 'consul'
-/** Maximum name servers in an answer. */
 const maxNameServers = 3
 
 /** Answers SOA and NS questions, which get the same answer for any name in the zone. */

@@ -39,7 +39,6 @@ const maxUdpSize = 65_507
 /** 64 KiB less a header and the terminating byte, as Consul counts. */
 const maxTcpSize = 65_523
 
-/** Returns the limits for the answer to a query on a transport. */
 export function limitsFor(query: Query, transport: 'udp' | 'tcp', cutting: TruncationSettings): Limits {
   const isSrv = query.type === recordType.SRV
   if (transport === 'tcp') {

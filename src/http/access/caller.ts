@@ -31,10 +31,8 @@ export interface AccessDeps {
   readonly refusals: DenialTracker
 }
 
-/** All ACL resources that have names. */
 const namedResources = ['agent', 'event', 'key', 'node', 'query', 'service', 'session'] as const
 
-/** Resolves requests to their callers. */
 export class Callers {
   readonly #deps: AccessDeps | undefined
   readonly #readers = new WeakMap<Caller['authorizer'], string>()
@@ -45,7 +43,6 @@ export class Callers {
     this.#deps = parts
   }
 
-  /** Whether ACLs are enforced. */
   get enforced(): boolean {
     return this.#deps !== undefined
   }

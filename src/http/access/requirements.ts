@@ -7,8 +7,6 @@ export interface RequestTarget {
   readonly query: Query
 }
 
-/** A permission that a request requires. */
 export type RequestNeed = Need<RequestTarget>
 
-/** The access requirements of a request. */
 export type RequestNeeds = Needs<RequestTarget>

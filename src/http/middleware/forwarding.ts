@@ -12,7 +12,6 @@ import type { ProxyOptions, RequestRoute, RpcPort } from '../../cluster/rpc/inde
 import type { Query } from '../request/query.js'
 import type { ApiRequest, Endpoint } from '../route.js'
 
-/** Forwarding options with all defaults applied. */
 export type ResolvedProxyOptions = ProxyOptions & Required<Omit<ProxyOptions, 'body'>>
 
 /** A client agent's live views of the server catalog. */

@@ -5,7 +5,6 @@ import { TimeSlicer, type SlicedWork } from './time-slicer.js'
 import type { Content } from '../response/body-serializer.js'
 import type { Query } from '../request/query.js'
 
-/** The item types that can be filtered. */
 export type FilterItemType = keyof typeof selectors
 
 /**

@@ -1,4 +1,3 @@
-/** A task that runs in time slices. */
 export interface SlicedWork {
   /** Runs for about `limit` microseconds and returns the time used. An exception ends the task. */
   advance(limit: number): number

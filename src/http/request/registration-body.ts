@@ -72,7 +72,6 @@ const definition = object({
   DeregisterCriticalServiceAfterDuration: duration,
 })
 
-/** A check in a catalog write. */
 export const check = object({
   Node: string,
   CheckID: string,

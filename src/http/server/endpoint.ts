@@ -174,7 +174,6 @@ export class Endpoints {
     }
   }
 
-  /** Parses and routes a request target. */
   #parseTarget(target: string, gone: ParsedTarget['gone']): ParsedTarget {
     const prepared = this.#prepared()
     const { path, route } = this.#router.locate(target)

@@ -93,7 +93,6 @@ export interface HttpServerOptions {
   readonly unreadLimits?: UnreadLimits | undefined
 }
 
-/** The HTTP API of an agent. */
 export interface HttpServer {
   /**
    * Listens on all configured addresses, or on none if one fails.

@@ -12,7 +12,6 @@ export const number = (value: unknown, otherwise: number): number => (typeof val
 const emptyList: readonly string[] = []
 const emptyMap: Readonly<Record<string, string>> = {}
 
-/** Reads a list of strings. */
 export const list = (value: unknown): readonly string[] =>
   Array.isArray(value) && value.length > 0 ? value.map(text) : emptyList
 

@@ -132,7 +132,6 @@ export class Reader {
     this.#end = bytes.length
   }
 
-  /** Whether there are more fields. */
   get more(): boolean {
     return this.#at < this.#end
   }

@@ -73,7 +73,6 @@ export class Call implements PendingCall {
     else this.#stream.write(prefixed(message))
   }
 
-  /** Removes the timeout. */
   lift(): void {
     clearTimeout(this.#deadline)
   }

@@ -47,7 +47,6 @@ export class HclLexer {
     return (this.#ahead ??= this.#read())
   }
 
-  /** Consumes the next token. */
   next(): Token {
     const token = this.peek()
     this.#ahead = undefined

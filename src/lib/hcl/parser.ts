@@ -17,7 +17,6 @@ export interface HclItem {
   readonly labels: readonly HclKey[]
   readonly assigned: boolean
   readonly value: HclValue
-  /** The end offset. */
   readonly end: number
 }
 

@@ -17,7 +17,6 @@ export interface JsonDialect {
   readonly isQuote: (unit: number) => boolean
   /** Sticky pattern for an unquoted key. If omitted, keys must be quoted. */
   readonly bareKey?: RegExp
-  /** Matches a complete number. */
   readonly number: RegExp
   /** Matches an escape sequence, starting at its backslash. */
   readonly escape: RegExp

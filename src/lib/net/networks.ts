@@ -1,6 +1,5 @@
 import { BlockList, isIP } from 'node:net'
 
-/** A set of IP networks. */
 export interface Networks {
   /**
    * Whether a network contains the address. Handles IPv4-mapped addresses (`::ffff:10.0.0.1`) and ignores zones

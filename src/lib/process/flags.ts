@@ -65,7 +65,6 @@ export function parseFlags(specs: readonly FlagSpec[], argv: readonly string[], 
 /** The last value of a flag, or undefined when it was not given. */
 export const flagValue = (flags: ParsedFlags, name: string): string | undefined => flags.values.get(name)?.at(-1)
 
-/** Whether a boolean flag was set to true. */
 export const flagIsSet = (flags: ParsedFlags, name: string): boolean => flagValue(flags, name) === 'true'
 
 function validateValue(spec: FlagSpec, text: string): string {

@@ -13,7 +13,6 @@ export interface ProcessEnd {
     | { readonly type: 'timeout' | 'aborted' }
 }
 
-/** Limits and inputs for a child process. */
 export interface ProcessLimits {
   readonly signal: EndSignal
   /** Milliseconds. */

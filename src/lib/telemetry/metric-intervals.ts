@@ -1,7 +1,6 @@
 /** Consul's interval: its JSON metrics cover the last complete ten seconds. */
 export const intervalMilliseconds = 10_000
 
-/** Summary statistics of one interval. */
 export interface Aggregate {
   readonly Count: number
   readonly Rate: number

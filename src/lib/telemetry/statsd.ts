@@ -11,7 +11,6 @@ export interface GaugeValue {
 
 /** The metrics of one interval. Names do not include the hostname. */
 export interface IntervalMetrics {
-  /** The prefix of all names. */
   readonly prefix: string
   readonly gauges: readonly GaugeValue[]
   readonly counters: Readonly<Record<string, Aggregate>>

@@ -7,11 +7,9 @@ export interface AgentNames {
   readonly node: string
   readonly nodeId: string
   readonly datacenter: string
-  /** The agent's IP addresses. */
   readonly addresses: readonly string[]
 }
 
-/** A certificate and its key in PEM. */
 export interface AgentCertificate {
   readonly cert: string
   readonly key: string

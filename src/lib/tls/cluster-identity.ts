@@ -9,7 +9,6 @@ import type { HandshakeOptions } from './certificate-reloader.js'
 import type { Keyring, Keys } from './keyring.js'
 import { peerError } from './peer-error.js'
 
-/** The role that an agent authenticates as. */
 export type AgentKind = 'server' | 'client'
 
 /** Whose certificates to accept: this datacenter's servers, servers of any datacenter, or all agents. */

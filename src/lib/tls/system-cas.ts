@@ -2,7 +2,6 @@ import { rootCertificates } from 'node:tls'
 import { trustAnchors } from '../text/pem-certificates.js'
 import { tryReadFile } from '../fs/try-read-file.js'
 
-/** Locations of the system CA bundle. */
 const systemFiles = [
   '/etc/ssl/certs/ca-certificates.crt', // Debian, Ubuntu, Arch, Gentoo
   '/etc/pki/tls/certs/ca-bundle.crt', // Fedora, RHEL

@@ -49,7 +49,6 @@ class LmdbEngine implements Engine {
   readonly #claim: Buffer
   /** A permanent failure that blocks all further writes. */
   #failure: MusterError | undefined
-  /** The last reported error. */
   #reported: MusterError | undefined
   /** Whether the last write failed. */
   #isFailing = false

@@ -33,7 +33,6 @@ export const metaKey = (name: string): Buffer => Buffer.from(`m${name}`)
 
 export const revisionKey = metaKey('revision')
 
-/** The database key of an entry. */
 export function entryKey(key: string): Buffer {
   const direct = Buffer.from(`k${key}`)
   if (direct.length <= maxDirectKeyLength) return direct

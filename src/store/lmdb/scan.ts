@@ -39,7 +39,6 @@ function fingerprint(directory: string): string {
   return `${ino} ${size} ${ctimeNs}\n`
 }
 
-/** Records a clean close. */
 export function markClosed(directory: string): void {
   try {
     writeFileSync(cleanFile(directory), fingerprint(directory), { mode: 0o600 })

@@ -1,7 +1,6 @@
 import { useState } from 'preact/hooks'
 import { texts } from '../texts.js'
 
-/** Text with a copy button. */
 export function Copyable({ text }: { readonly text: string }) {
   const [copied, setCopied] = useState(false)
   const copy = async (): Promise<void> => {

@@ -1,4 +1,3 @@
-/** Languages that can be highlighted. */
 export type Language = 'plain' | 'json' | 'yaml' | 'rules'
 
 /** A highlighted span; `kind` is '' for plain text. */
@@ -32,7 +31,6 @@ export function highlightSpans(text: string, language: Language): readonly Highl
   return [...pieces, { kind: '', text: text.slice(from) }]
 }
 
-/** Guesses the language of a value. */
 export function languageOf(text: string): Language {
   const start = text.trimStart()
   if (/^[[{]/.test(start)) return 'json'

@@ -10,7 +10,6 @@ import type { Configuration, Reload, PendingRestart } from '../types.js'
 
 const { files: words } = texts
 
-/** Recent reloads and their outcomes. */
 export function Reloads({ reloads }: { readonly reloads: readonly Reload[] }) {
   return (
     <Table

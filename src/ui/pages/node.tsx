@@ -11,7 +11,6 @@ import { Checks } from './checks.js'
 
 const { nodes: words } = texts
 
-/** One node with its checks and services. */
 export function NodePage({ name }: { readonly name: string }) {
   const live = useLive<NodeDetails>(
     withQuery(`/v1/internal/ui/node/${encodeURIComponent(name)}`, { dc: datacenter.value }),

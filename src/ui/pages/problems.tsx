@@ -13,7 +13,6 @@ export interface Problem {
   readonly title: string
   readonly more: string
   readonly since?: string | undefined
-  /** Link to the details. */
   readonly link: string
 }
 
@@ -23,9 +22,7 @@ export interface ProblemSources {
   readonly config: Configuration | undefined
   readonly agents: readonly Member[]
   readonly servers: readonly ServerHealth[]
-  /** Checks that are not passing. */
   readonly checks: readonly Check[]
-  /** Failing agent liveness checks. */
   readonly agentChecks: readonly Check[]
 }
 

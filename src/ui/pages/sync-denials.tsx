@@ -4,7 +4,6 @@ import { Copyable } from '../components/copy.js'
 import { texts } from '../texts.js'
 import type { SyncState } from '../types.js'
 
-/** Most denials that are listed. */
 const maxListed = 10
 
 /** The entries that this agent may not write to the catalog. */

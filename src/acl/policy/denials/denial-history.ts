@@ -9,7 +9,6 @@ export interface DenialRecord {
   readonly last: number
 }
 
-/** Denials by token accessor ID. */
 export type DenialsByAccessor = ReadonlyMap<string, readonly DenialRecord[]>
 
 /** Denials are used to debug recent failures, so an hour is enough. */

@@ -7,7 +7,6 @@ export interface MissingPermission {
   readonly access: Access
   /** Undefined if the request is for the resource as a whole. */
   readonly name: string | undefined
-  /** Whether `name` is a prefix. */
   readonly isPrefix: boolean
 }
 

@@ -24,5 +24,4 @@ export function grantingRule({ resource, access, name = '', isPrefix }: MissingP
   }
 }
 
-/** Returns {@link grantingRule} in policy syntax. */
 export const ruleFor = (lacked: MissingPermission): string => ruleText(grantingRule(lacked))

@@ -2,11 +2,9 @@ import { compareText } from '../../../lib/text/text-order.js'
 import { joinDatacenters, nodeRules, serviceRules } from './identities.js'
 import { isIdentityName } from '../../model/identity-names.js'
 
-/** A built-in policy template. */
 export interface PolicyTemplate {
   readonly name: string
   readonly description: string
-  /** Whether the template requires a name. */
   readonly isNamed: boolean
   /** HCL with `{{.Name}}` as the placeholder for the name. */
   readonly text: string
@@ -25,7 +23,6 @@ export interface TemplatedPolicy {
 
 const variable = '{{.Name}}'
 
-/** JSON schema for templates that require a name. */
 const nameSchema =
   '{\n\t"type": "object",\n\t"properties": {\n\t\t"name": { "type": "string", "$ref": "#/definitions/min-length-one" }\n\t},\n\t"required": ["name"],\n\t"definitions": {\n\t\t"min-length-one": {\n\t\t\t"type": "string",\n\t\t\t"minLength": 1\n\t\t}\n\t}\n}'
 

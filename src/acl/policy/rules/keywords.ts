@@ -1,6 +1,5 @@
 import type { NamedResource, WholeResource } from '../../model/access.js'
 
-/** A rule keyword and what it matches. */
 export type RuleWord =
   | { readonly word: string; readonly match: 'whole'; readonly resource: WholeResource }
   | { readonly word: string; readonly match: 'exact' | 'prefix'; readonly resource: NamedResource }

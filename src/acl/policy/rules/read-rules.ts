@@ -130,7 +130,6 @@ interface Block {
   readonly fields: readonly HclItem[]
 }
 
-/** A structural error in a rule block. */
 interface BlockError {
   readonly at: number
   readonly problem: string

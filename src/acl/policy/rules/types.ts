@@ -1,6 +1,5 @@
 import type { Access, NamedResource, WholeResource } from '../../model/access.js'
 
-/** What a rule grants. */
 export type Level = 'deny' | Access
 
 /** A rule for a resource that has no names, such as `operator`. */
@@ -20,5 +19,4 @@ export interface NamedRule {
   readonly intentions?: Level
 }
 
-/** One statement of a policy. */
 export type Rule = WholeRule | NamedRule

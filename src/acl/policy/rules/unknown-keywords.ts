@@ -5,7 +5,6 @@ import { ruleWords } from './keywords.js'
 
 const known = ruleWords.map(({ word }) => word)
 
-/** Maximum number of unknown keywords to report. */
 const maxReported = 5
 
 /**

@@ -11,7 +11,6 @@ import { aclBindingRuleKey, aclMethodKey } from '../../../catalog/keys.js'
 import { drafted } from '../../../catalog/commands/draft.js'
 import type { KeyDraft } from '../../../catalog/commands/kv/key-draft.js'
 
-/** A binding rule as submitted by a client. */
 export interface BindingRuleRequest extends Omit<BindingRuleData, 'bindType'> {
   readonly bindType: string
 }
@@ -68,7 +67,6 @@ const replaceBindingRule =
 export const deleteBindingRule = (id: string): Command<true> =>
   unlessDeclared('binding-rule', id, removeBindingRule(id))
 
-/** Deletes a binding rule if it exists. */
 export const removeBindingRule =
   (id: string): Command<true> =>
   state =>

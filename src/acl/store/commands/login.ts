@@ -11,7 +11,6 @@ import { putToken, removeToken, type TokenIds } from './token-writes.js'
 
 /** What the binding rules grant to an identity that an auth method has verified. */
 export interface LoginRequest {
-  /** Name of the auth method. */
   readonly method: string
   readonly description: string
   /** Role names. Unknown roles are skipped. */

@@ -10,7 +10,6 @@ type ExistingObject = Named & { readonly modified: Revision }
 
 /** Writes and removes objects that have unique names. A plan fails if its object was changed concurrently. */
 export interface NamedWrites<Data extends Named> {
-  /** Creates or replaces an object. */
   put(draft: KeyDraft, data: Data, standing: ExistingObject | undefined): void
   remove(draft: KeyDraft, standing: ExistingObject): void
   /**

@@ -141,7 +141,6 @@ export const putDeclaredToken =
       return accessor
     })(state)
 
-/** Deletes a declared token if it exists. */
 export const removeDeclaredToken =
   (accessor: string): Command<true> =>
   state =>

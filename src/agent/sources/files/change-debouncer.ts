@@ -25,7 +25,6 @@ export class ChangeDebouncer {
     this.#onChange = hand
   }
 
-  /** Records an added or changed file. */
   add(path: string): void {
     if (this.#changed.size === 0) this.#since = this.#clock.monotonic()
     this.#changed.add(path)

@@ -33,7 +33,6 @@ export class FileSignatures {
     return this.#known.get(path)?.link === true || this.#dangling.has(path)
   }
 
-  /** Returns all known symlinks. */
   links(): readonly string[] {
     return [...[...this.#known].flatMap(([path, { link }]) => (link ? path : [])), ...this.#dangling]
   }

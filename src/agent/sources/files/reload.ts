@@ -56,7 +56,6 @@ export interface ReloaderDependencies {
 
 type Cause = ReloadReport['cause']
 
-/** A pending reload of some or all files. */
 interface Request {
   cause: Cause
   changed: Set<string> | 'everything'

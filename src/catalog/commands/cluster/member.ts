@@ -13,7 +13,6 @@ import type { Node, ServiceData } from '../../types.js'
 import { drafted, type Draft } from '../draft.js'
 import { upsertNode } from '../upsert-node.js'
 
-/** A member to mark as alive. */
 export interface MemberArrival {
   readonly info: AgentInfo
   readonly tags: Readonly<Record<string, string>>
@@ -36,7 +35,6 @@ const serfHealth = {
   definition: {},
 } as const
 
-/** The states of a member's liveness check. */
 const liveness = {
   passing: { ...serfHealth, status: 'passing', output: 'Agent alive and reachable' },
   critical: { ...serfHealth, status: 'critical', output: 'Agent not live or unreachable' },

@@ -42,7 +42,6 @@ export class KeyDraft {
     this.writes = new WriteSet(state.revision)
   }
 
-  /** Number of entries written. */
   get size(): number {
     return this.writes.size
   }
@@ -61,7 +60,6 @@ export class KeyDraft {
     this.writes.add({ kind: 'delete-range', from, to, keys })
   }
 
-  /** Whether the draft deletes a key. */
   deletes(key: string): boolean {
     return this.writes.deletes(key)
   }

@@ -6,7 +6,6 @@ import { assertId } from '../../keys.js'
 import { compileTemplate } from '../../queries/template.js'
 import { isTemplate, type QueryData, type ServiceQuery } from '../../queries/types.js'
 
-/** Placeholder for a redacted token. */
 const hiddenToken = '<hidden>'
 
 /** Creates a prepared query error. Consul returns status 500 for all of these. */

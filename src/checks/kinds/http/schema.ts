@@ -15,7 +15,6 @@ export interface HttpOptions extends Timed, Tls {
 
 const noHeader: Readonly<Record<string, never>> = Object.freeze({})
 
-/** Requests a URL. */
 export const http: KindOf<HttpOptions> = {
   name: 'http',
   targets: ['http'],

@@ -9,7 +9,6 @@ export interface TcpOptions extends Timed, Tls {
   readonly useTls: boolean
 }
 
-/** Opens a TCP connection. */
 export const tcp: KindOf<TcpOptions> = {
   name: 'tcp',
   targets: ['tcp'],

@@ -8,7 +8,6 @@ export interface UdpOptions extends Timed {
   readonly address: string
 }
 
-/** Sends a datagram. */
 export const udp: KindOf<UdpOptions> = {
   name: 'udp',
   targets: ['udp'],

@@ -15,7 +15,6 @@ interface Permission {
   readonly Access: string
 }
 
-/** The denials recorded for one token. */
 interface TokenDenials {
   readonly AccessorID: string
   readonly Description: string

@@ -21,7 +21,6 @@ export interface AutopilotOptions {
   readonly silence: (id: string) => number | undefined
   /** Whether a server's etcd responds, even if its agent does not. Checked just before removal. */
   readonly etcdAnswers: (server: { readonly id: string; readonly address: string }) => Promise<boolean>
-  /** Removes a server from Raft. */
   readonly remove: (id: string) => Promise<boolean>
 }
 

@@ -23,7 +23,6 @@ export function isHealthy(
   )
 }
 
-/** Returns the number of voters in a majority. */
 export const quorum = (voters: number): number => Math.floor(voters / 2) + 1
 
 /** Returns how many more voters can fail without losing the quorum. */

@@ -1,14 +1,12 @@
 import type { Revision } from '../../../store/index.js'
 import type { AutopilotConfiguration } from '../../types.js'
 
-/** The autopilot configuration as stored in the catalog. */
 export interface StoredConfiguration {
   readonly configuration: AutopilotConfiguration
   readonly created: Revision
   readonly modified: Revision
 }
 
-/** Stores the autopilot configuration shared by all servers. */
 export interface ConfigurationStore {
   /** The configuration from the settings: written when the cluster has none yet, and used until then. */
   readonly initial: AutopilotConfiguration

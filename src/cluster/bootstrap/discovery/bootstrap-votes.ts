@@ -36,7 +36,6 @@ export interface Reachable {
   readonly cluster?: string
 }
 
-/** A snapshot of the other servers. */
 export interface PeerSnapshot {
   readonly expect: number
   readonly reachable: readonly Reachable[]
@@ -54,10 +53,8 @@ export type BootstrapAction =
   | { readonly do: 'found' }
   | { readonly do: 'enter'; readonly id: string; readonly cluster: string }
 
-/** The response to a vote request. */
 export type VoteResponse = { readonly promised: true } | { readonly promised: false; readonly to: string }
 
-/** Returns the initial state from the persisted record. */
 export const initialBootstrapState = (self: string, carries: boolean, record: BootstrapRecord): BootstrapState => ({
   self,
   carries,

@@ -3,7 +3,6 @@ import { jobEffects } from './jobs.js'
 import type { Effects } from './runner.js'
 import { stepEffects } from './steps.js'
 
-/** Implements the actions of the state machine. */
 export function formationEffects(parts: EffectDeps): Effects {
   const stop = { begun: Promise.resolve() }
   return { steps: stepEffects(parts, stop), jobs: jobEffects(parts, stop) }

@@ -24,7 +24,6 @@ export class Runner {
     return this.#state
   }
 
-  /** Dispatches an event. */
   tell(event: Event): void {
     this.#apply(next(this.#state, event), undefined)
   }

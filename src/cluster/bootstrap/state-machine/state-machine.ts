@@ -270,7 +270,6 @@ const table: { readonly [Name in Phase]: Row<Name> } = {
   closed,
 }
 
-/** The initial transition. */
 export const initialTransition: Transition = go({ phase: 'starting' }, run({ do: 'read-disk' }))
 
 /**

@@ -4,7 +4,6 @@ import type { CatalogReads, Topic } from '../../../catalog/index.js'
 import { isExact, type ViewId } from './view-messages.js'
 import { changeLine, difference, rowsOf, topicOf, snapshotLine, type EncodedRows } from './view-rows.js'
 
-/** The ACL resources that views contain. */
 export const viewResources = ['node', 'service'] as const
 
 /** Maximum changes retained for readers that are more than one change behind. */

@@ -70,7 +70,6 @@ export interface ViewUpdate extends Omit<ViewRequest, 'token'> {
   readonly remove: readonly string[]
 }
 
-/** Returns the map key of a view. */
 export const viewKey = ({ kind, name, rights }: ViewId): string => `${kind} ${rights} ${name}`
 
 /** A request that opens a view stream or changes its subscriptions. */

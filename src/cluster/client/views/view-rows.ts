@@ -119,7 +119,6 @@ const ofInstances = (instances: readonly Instance[]): Entries => ({
   checks: instances.flatMap(({ checks }) => checks),
 })
 
-/** Encodes a full snapshot of a view. */
 export const snapshotLine = (id: ViewId, index: number, rows: EncodedRows, isFiltered: boolean): Buffer =>
   Buffer.from(`{${idText(id)}${filteredText(isFiltered)},"rows":[${[...rows.values()].join()}],"index":${index}}\n`)
 

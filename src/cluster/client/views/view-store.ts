@@ -33,7 +33,6 @@ export class ViewStore extends ReadOnlyStore implements Store {
     super('the views of a client agent are read-only')
   }
 
-  /** Number of entries. */
   get size(): number {
     return this.#entries.size
   }
@@ -64,12 +63,10 @@ export class ViewStore extends ReadOnlyStore implements Store {
     this.#publish(next, changes)
   }
 
-  /** Returns the number of entries in a view. */
   rowsOf(view: ViewId): number {
     return this.#views.get(viewKey(view))?.size ?? 0
   }
 
-  /** Removes a view. */
   drop(view: ViewId): void {
     const key = viewKey(view)
     const next = revision(this.#revision + 1)

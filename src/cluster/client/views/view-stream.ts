@@ -17,7 +17,6 @@ export interface SharedView {
   readonly gone: AbortController
 }
 
-/** A stream's subscription to a view. */
 interface ViewSubscription {
   readonly token: string
   /** The view state that the agent has; 0: none. */
@@ -30,7 +29,6 @@ interface ViewSubscription {
   unwatch?: (() => void) | undefined
 }
 
-/** One agent's stream. */
 export class ViewStream {
   readonly views = new Map<SharedView, ViewSubscription>()
   readonly #byName = new Map<string, SharedView>()

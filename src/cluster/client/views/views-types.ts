@@ -36,7 +36,6 @@ export interface ExactView {
  * server is reachable.
  */
 export interface Views {
-  /** The store to open a catalog on. */
   readonly store: ViewStore
   /**
    * Returns true if the view is cached. Otherwise requests it and returns a promise that resolves to true when it

@@ -100,7 +100,6 @@ const certainShare = 1 / 4
 /** Number of liveness markers deleted per transaction. */
 const batch = 32
 
-/** The members that share one lease. */
 class LeaseGroup {
   readonly lease: LeaseId
   readonly #deps: LeaseGroupsDeps

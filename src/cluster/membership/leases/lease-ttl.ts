@@ -1,6 +1,5 @@
 import { milliseconds, type Duration } from '../../../lib/time/duration.js'
 
-/** The member TTL in a small cluster. */
 const minTtlMs = 8000
 /** Up to this many members, the cost of heartbeats is negligible. */
 const smallClusterSize = 128

@@ -6,7 +6,6 @@ import { pause } from '../../../lib/async/pause.js'
 import { memberMethods } from '../types.js'
 
 export interface RenewalDeps {
-  /** Whether this server is the leader. */
   readonly here: () => boolean
   /** Records the renewal of a session locally. */
   readonly renewed: (id: string) => void
@@ -53,5 +52,4 @@ export async function renewAtLeader(
   }
 }
 
-/** The error that a server returns if it is not the leader. */
 export const notLeaderError = (): MusterError => new MusterError('CLUSTER_NOT_STEWARD', 'this server is not the leader')

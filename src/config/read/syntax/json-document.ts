@@ -131,7 +131,6 @@ function onParseError(file: string, text: string, error: unknown): ParseResult {
   )
 }
 
-/** Returns the error offset that json5 reports. */
 function offsetOf(text: string, error: unknown): number {
   const { lineNumber, columnNumber } = error as { lineNumber?: number; columnNumber?: number }
   let start = 0

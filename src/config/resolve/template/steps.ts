@@ -14,7 +14,6 @@ import {
 import { bitsOf } from './ip-address.js'
 import { isForwardable, isOfRfc, knownRfcs } from './special-networks.js'
 
-/** A template error with a hint. */
 export class TemplateError extends Error {
   constructor(
     message: string,

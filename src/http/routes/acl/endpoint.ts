@@ -7,7 +7,6 @@ import type { RequestNeeds } from '../../access/requirements.js'
 import type { OperationDocs, ApiRequest, Operation } from '../../route.js'
 import { aclHomes, type AclHomes } from './datacenter-routing.js'
 
-/** A request to an ACL endpoint, with its caller. */
 export interface AclCall extends AclEndpointDeps {
   readonly request: ApiRequest
   readonly caller: Caller

@@ -32,7 +32,6 @@ export interface AgentTls extends ListenerTls {
 /** TLS versions as Node.js names them. */
 export type TlsVersion = (typeof tlsVersions)[keyof typeof tlsVersions]
 
-/** TLS versions by their configuration names. */
 export const tlsVersions = { tls10: 'TLSv1', tls11: 'TLSv1.1', tls12: 'TLSv1.2', tls13: 'TLSv1.3' } as const
 
 /** Maps cipher suite names in the configuration (as in Consul 1.10 and later) to OpenSSL names. */

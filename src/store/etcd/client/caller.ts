@@ -95,7 +95,6 @@ export class Caller {
   }
 }
 
-/** Exponential backoff between attempts. */
 export class AttemptBackoff {
   #next = firstPause
 

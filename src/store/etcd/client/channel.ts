@@ -46,7 +46,6 @@ export class EtcdChannel {
     this.#links = connection.endpoints.map(endpoint => new Link(endpoint, connection))
   }
 
-  /** The current endpoint. */
   get endpoint(): string {
     return this.#links[this.#at]?.endpoint ?? ''
   }

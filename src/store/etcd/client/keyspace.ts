@@ -2,7 +2,6 @@ import { compareText } from '../../../lib/text/text-order.js'
 import { revision, type Entry } from '../../store.js'
 import type { KeyValue } from './protocol/etcd-messages.js'
 
-/** An etcd key range. */
 export interface Keys {
   readonly key: Buffer
   readonly rangeEnd: Buffer

@@ -54,7 +54,6 @@ export class ChildReports {
   }
 }
 
-/** Returns the error for a failed etcd start. */
 export function startError(failure: StartFailure, directory: string): unknown {
   switch (failure.why) {
     case 'error':

@@ -14,9 +14,7 @@ import type { Renumbering } from './peers/renumbering.js'
 
 export interface EtcdProbesDeps {
   readonly options: EtcdProcessOptions
-  /** Returns this member's advertised peer URL. */
   readonly peerUrl: () => string
-  /** Path of the client socket. */
   readonly socket: string
   /** Calls time out after `probeTimeoutMs`. */
   readonly admin: EtcdAdmin

@@ -44,7 +44,6 @@ export function findEtcds(directory: string): readonly FoundEtcd[] {
 const isAlive = ({ pid, started }: ProcessIdentity): boolean =>
   systemProcesses.lives(pid) && (started === '' || systemProcesses.started(pid) === started)
 
-/** Resolves when the process has exited. */
 export const untilGone = (etcd: ProcessIdentity, clock: Clock): Promise<void> =>
   new Promise(resolve => {
     const look = (): void => {

@@ -42,7 +42,6 @@ export interface EtcdProcess {
   programVersion(): Promise<string>
   /** The minor version that the cluster runs at, such as `3.5`: the lowest of its members. Undefined if unknown. */
   clusterVersion(): Promise<string | undefined>
-  /** Called with each new state. */
   onState(run: (state: EtcdState) => void): void
   stop(): Promise<void>
   /**

@@ -132,7 +132,6 @@ interface FieldProps {
   readonly onInput: (text: string) => void
 }
 
-/** An input for one field of an ACL object. */
 function AclField({ label, form, value, onInput }: FieldProps) {
   if (form === 'text' || form === 'json') {
     return (

@@ -4,14 +4,12 @@
  */
 export type FieldForm = 'line' | 'text' | 'json' | { readonly oneOf: readonly string[] } | { readonly names: string }
 
-/** A type of ACL object. */
 export interface AclKind {
   /** Its route segment, and its key in the UI strings. */
   readonly tab: 'tokens' | 'policies' | 'roles' | 'methods' | 'rules'
   readonly list: string
   /** The API path for reading, writing and deleting one object by ID. */
   readonly one: string
-  /** The name of the ID field. */
   readonly id: string
   /** Fields shown in lists. The first non-empty one is the title. */
   readonly titles: readonly string[]
@@ -74,7 +72,6 @@ export const aclKinds: readonly AclKind[] = [
   },
 ]
 
-/** An ACL object in API format. */
 export type AclObject = Readonly<Record<string, unknown>>
 
 const isObject = (value: unknown): value is AclObject => typeof value === 'object' && value !== null

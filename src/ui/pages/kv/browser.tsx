@@ -32,7 +32,6 @@ export function KeyValue() {
 
 const folderOf = (key: string): string => key.slice(0, key.replace(/\/$/, '').lastIndexOf('/') + 1)
 
-/** Breadcrumb links to a folder. */
 function Breadcrumbs({ prefix, entry }: { readonly prefix: string; readonly entry: string }) {
   const folders = prefix.split('/').slice(0, -1)
   return (

@@ -17,7 +17,6 @@ interface Entry {
   readonly Session?: string
 }
 
-/** An edit in progress. */
 interface Draft {
   readonly value: string
   /** The key's revision when editing started; 0 if the key did not exist. */
@@ -25,7 +24,6 @@ interface Draft {
   readonly isSaved: boolean
 }
 
-/** Views and edits one key. */
 export function KeyPage({ name }: { readonly name: string }) {
   const live = useLive<readonly Entry[]>(withQuery(`/v1/kv/${pathOf(name)}`, { dc: datacenter.value }))
   const [begun, setBegun] = useState<Draft>()

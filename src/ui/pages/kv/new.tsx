@@ -6,7 +6,6 @@ import { writeKey } from './write.js'
 
 const { kv: words } = texts
 
-/** The form for creating a key. */
 export function NewKey({ prefix }: { readonly prefix: string }) {
   const [name, setName] = useState(prefix)
   const [value, setValue] = useState('')

@@ -14,7 +14,6 @@ interface ValueFormProps {
   readonly isSaved?: boolean
   readonly onInput: (value: string) => void
   readonly onSave: (value: string) => Promise<void>
-  /** Additional actions. */
   readonly children?: ComponentChildren
 }
 

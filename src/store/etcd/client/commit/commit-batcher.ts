@@ -56,7 +56,6 @@ type Outcome = { readonly response: TxnResponse } | { readonly fault: unknown }
  * timeout.
  */
 export class CommitBatcher {
-  /** Whether etcd is out of space. */
   full = false
   readonly #caller: Caller
   readonly #keys: Keyspace

@@ -22,7 +22,6 @@ export const isAuthError = (fault: unknown): boolean =>
 
 export const isAuthDisabled = (fault: unknown): boolean => detailsOf(fault) === 'authentication is not enabled'
 
-/** Whether the request was never sent. */
 const wasNotSent = (fault: unknown): boolean => fault instanceof GrpcFault && !fault.sent
 
 /** The member rejects a request before proposing it, because of its own state. */
@@ -126,7 +125,6 @@ export const refused = (fault: unknown): MusterError =>
           : {}),
       })
 
-/** A transaction that exceeds etcd's limits. */
 export const tooLarge = (what: string, limit: string, remedy: string, cause: unknown): MusterError =>
   new MusterError('STORE_TOO_LARGE', `${what} over etcd's limit for one transaction (${limit})`, {
     status: 413,

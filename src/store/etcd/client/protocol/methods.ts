@@ -21,7 +21,6 @@ const method = <Request, Response>(
   decode: bytes => decoded(read, bytes),
 })
 
-/** The etcd methods that muster calls. */
 export const methods = {
   range: method('KV/Range', to.writeRange, from.readRange),
   txn: method('KV/Txn', to.writeTxn, from.readTxn),

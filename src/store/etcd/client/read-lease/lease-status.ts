@@ -14,7 +14,6 @@ export interface HeldElsewhere {
   readonly until: number
 }
 
-/** The lease as one server sees it. */
 export type ReadLeaseStatus = { readonly kind: 'free' } | { readonly kind: 'own' } | HeldElsewhere
 
 /**

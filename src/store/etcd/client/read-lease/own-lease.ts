@@ -15,7 +15,6 @@ const brokenPauseMs = 30_000
 
 interface OwnLeaseDeps {
   readonly clock: Clock
-  /** The lease status as this server sees it. */
   readonly standing: () => ReadLeaseStatus
   /** Whether others can reach this server. */
   readonly isReachable: () => boolean

@@ -12,7 +12,6 @@ export interface ServerRun {
  */
 export interface LeaseRecord extends ServerRun {
   readonly state: 'held' | 'released' | 'broken'
-  /** The holder's address. */
   readonly address: string
 }
 

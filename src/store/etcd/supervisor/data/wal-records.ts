@@ -9,7 +9,6 @@ import { MalformedMessage, Reader, Writer } from '../../../../lib/data/protobuf.
 /** Record types (`wal.go`). Each file starts with a checksum record that holds the previous file's final checksum. */
 const kinds = { metadata: 1, entry: 2, state: 3, checksum: 4, snapshot: 5 } as const
 
-/** The position of an entry in the Raft log. */
 export interface EntryPosition {
   readonly term: number
   readonly index: number

@@ -1,6 +1,5 @@
 import type { LogLevel } from '../../../../lib/telemetry/index.js'
 
-/** A line of etcd's log. */
 export interface EtcdLine {
   readonly level: LogLevel
   readonly message: string

@@ -21,7 +21,6 @@ export const memberCertFile = 'own.pem'
  */
 export const trustFileOf = (trusts: readonly string[]): string => `trusted-${[...trusts].sort().join('-')}.pem`
 
-/** Whether a file in etcd's directory is a trusted CA file. */
 export const isTrustFile = (name: string): boolean => /^trusted-[0-9a-f-]+\.pem$/.test(name)
 
 const trustFlag = '--peer-trusted-ca-file'

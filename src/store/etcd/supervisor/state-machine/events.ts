@@ -36,7 +36,6 @@ export type ChildEvent =
   | { readonly on: 'change-planned' }
   | { readonly on: 'timer' }
 
-/** Details of a process exit. */
 export interface ExitDetails {
   /** Code and signal are unknown for a process that is not our child. */
   readonly code?: number

@@ -30,5 +30,4 @@ export function next(state: ChildState, event: ChildEvent): Transition {
   return cell?.(state, event) ?? { state, actions: [] }
 }
 
-/** Whether etcd can be started in this phase. */
 export const mayStart = ({ kind }: Phase): boolean => kind === 'stopped' || kind === 'ended'

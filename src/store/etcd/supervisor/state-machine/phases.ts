@@ -79,7 +79,6 @@ export const initialState: ChildState = {
   diskLackedRoom: false,
 }
 
-/** Returns the state reported to callers. */
 export function publicState(phase: Phase): EtcdState {
   switch (phase.kind) {
     case 'stopped':

@@ -47,9 +47,7 @@ export interface ChildEffects {
   release(): void
   countRestart(): void
   report(report: Report): void
-  /** The error that a failed start rejects with. */
   startError(failure: StartFailure): unknown
-  /** Called with each new state. */
   stateChanged(state: EtcdState): void
 }
 

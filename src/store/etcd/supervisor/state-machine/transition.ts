@@ -11,7 +11,6 @@ export interface Transition {
   readonly actions: readonly ChildAction[]
 }
 
-/** The state, narrowed to one kind of phase. */
 export type StateIn<Kind extends Phase['kind']> = ChildState & {
   readonly phase: Extract<Phase, { readonly kind: Kind }>
 }
@@ -21,13 +20,11 @@ export type Row<Kind extends Phase['kind']> = {
   readonly [On in ChildEvent['on']]?: (now: StateIn<Kind>, event: EventOf<On>) => Transition
 }
 
-/** Moves to a phase. */
 export const go = (now: ChildState, phase: Phase, ...actions: readonly ChildAction[]): Transition => ({
   state: { ...now, phase },
   actions,
 })
 
-/** Stays in the current phase. */
 export const stay = (now: ChildState, ...actions: readonly ChildAction[]): Transition => ({ state: now, actions })
 
 /** Moves to a phase and probes etcd, invalidating the results of earlier probes. */
@@ -66,7 +63,6 @@ export const toStopped = (now: ChildState, failure?: StartFailure): Transition =
     { do: 'answer-stop' },
   )
 
-/** Fails the first start. */
 export const failStart = (now: ChildState, failure: StartFailure): Transition =>
   go(
     now,
