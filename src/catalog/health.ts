@@ -12,9 +12,6 @@ type CheckIdAndStatus = Pick<Check, 'id' | 'status'>
  */
 export const isPassing = (instance: Instance): boolean => instance.checks.every(check => check.status === 'passing')
 
-/** Whether no service or node check is critical, which is the default filter for DNS. */
-export const isAvailable = (instance: Instance): boolean => instance.checks.every(check => check.status !== 'critical')
-
 /**
  * Returns the worst status, or passing if there are no checks. Ignores unknown statuses, which external registrations
  * may have.
@@ -39,6 +36,3 @@ export function aggregatedStatus(checks: readonly CheckIdAndStatus[]): Aggregate
     return ''
   return checks.some(check => isMaintenanceMarker(check.id)) ? 'maintenance' : worstStatus(checks)
 }
-
-/** Aggregates an instance's service and node checks. */
-export const instanceStatus = (instance: Instance): AggregatedStatus => aggregatedStatus(instance.checks)

@@ -1,3 +1,4 @@
+import type { HeaderList } from './header-list.js'
 import type { Caller, Shows } from '../acl/model/access.js'
 import type { EndSignal } from '../lib/async/end-signal.js'
 import type { Settings } from '../config/index.js'
@@ -133,3 +134,11 @@ export function endpointAt(route: Route, path: string): { readonly endpoint: End
 
 /** Far above any real registration, yet small enough for 200 connections from one client. */
 export const defaultBodyLimit = 1024 * 1024
+
+export const allowHeader = (endpoint: Endpoint): HeaderList => [
+  'Allow',
+  ['OPTIONS', ...methods.filter(one => endpoint[one] !== undefined)].join(','),
+]
+
+export const operationOf = (endpoint: Endpoint, method: string): Operation | undefined =>
+  methods.some(one => one === method) ? endpoint[method as (typeof methods)[number]] : undefined

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { aggregatedStatus, instanceStatus, isAvailable, isPassing, worstStatus } from '../../src/catalog/index.js'
+import { aggregatedStatus, isPassing, worstStatus } from '../../src/catalog/index.js'
 import type { Check, Instance } from '../../src/catalog/index.js'
 import { revision } from '../../src/store/index.js'
 import { checkData, nodeData, serviceData } from './samples.js'
@@ -19,13 +19,12 @@ const instance = (checks: readonly Check[]): Instance => ({
 
 const maintenance = (id: string): Check => check('critical', id)
 
-for (const { name, checks, passing, available, worst, aggregated } of [
-  { name: 'no checks', checks: [], passing: true, available: true, worst: 'passing', aggregated: 'passing' },
+for (const { name, checks, passing, worst, aggregated } of [
+  { name: 'no checks', checks: [], passing: true, worst: 'passing', aggregated: 'passing' },
   {
     name: 'all passing',
     checks: [check('passing'), check('passing')],
     passing: true,
-    available: true,
     worst: 'passing',
     aggregated: 'passing',
   },
@@ -33,7 +32,6 @@ for (const { name, checks, passing, available, worst, aggregated } of [
     name: 'a warning',
     checks: [check('warning'), check('passing')],
     passing: false,
-    available: true,
     worst: 'warning',
     aggregated: 'warning',
   },
@@ -41,7 +39,6 @@ for (const { name, checks, passing, available, worst, aggregated } of [
     name: 'critical beats warning',
     checks: [check('critical'), check('warning')],
     passing: false,
-    available: false,
     worst: 'critical',
     aggregated: 'critical',
   },
@@ -49,7 +46,6 @@ for (const { name, checks, passing, available, worst, aggregated } of [
     name: 'warning before critical',
     checks: [check('warning'), check('critical')],
     passing: false,
-    available: false,
     worst: 'critical',
     aggregated: 'critical',
   },
@@ -57,7 +53,6 @@ for (const { name, checks, passing, available, worst, aggregated } of [
     name: 'a foreign word',
     checks: [check('odd'), check('passing')],
     passing: false,
-    available: true,
     worst: 'passing',
     aggregated: '',
   },
@@ -65,7 +60,6 @@ for (const { name, checks, passing, available, worst, aggregated } of [
     name: 'node maintenance',
     checks: [maintenance('_node_maintenance'), check('passing')],
     passing: false,
-    available: false,
     worst: 'critical',
     aggregated: 'maintenance',
   },
@@ -73,16 +67,13 @@ for (const { name, checks, passing, available, worst, aggregated } of [
     name: 'service maintenance',
     checks: [check('critical'), maintenance('_service_maintenance:web')],
     passing: false,
-    available: false,
     worst: 'critical',
     aggregated: 'maintenance',
   },
 ] as const) {
   void t.test(name, async t => {
     t.equal(isPassing(instance(checks)), passing)
-    t.equal(isAvailable(instance(checks)), available)
     t.equal(worstStatus(checks), worst)
     t.equal(aggregatedStatus(checks), aggregated)
-    t.equal(instanceStatus(instance(checks)), aggregated)
   })
 }

@@ -69,16 +69,7 @@ export function serverRole(parts: RoleDeps, kind: ServerKind): Role {
     return Promise.resolve()
   })
   const rights = tokenPermissionsOf(parts, catalog)
-  const callers =
-    rights
-    && new ServerPermissions({
-      settings,
-      catalog,
-      own: rights,
-      callers: callersOf(kind, rights),
-      wan,
-      clock: parts.clock,
-    })
+  const callers = rights && serverPermissionsOf(parts, kind, rights, wan)
   parts.calls.key.follow(() => catalog.clusterKey.get())
   if (callers !== undefined) parts.calls.access.decideBy(callers)
   const queriesOf = queriesFor(parts, catalog, wan, callers)
@@ -125,6 +116,9 @@ export function serverRole(parts: RoleDeps, kind: ServerKind): Role {
     },
   }
 }
+
+const serverPermissionsOf = ({ settings, clock }: RoleDeps, kind: ServerKind, own: TokenPermissions, wan: Wan) =>
+  new ServerPermissions({ settings, catalog: kind.catalog, own, callers: callersOf(kind, own), wan, clock })
 
 const dnsPermissionsOf = ({ refusals, tokens }: RoleDeps, rights: ServerPermissions): DnsPermissions =>
   new DnsPermissions({

@@ -392,10 +392,4 @@ class WanNode implements Wan {
   }
 }
 
-/** Member counts for the `serf_wan` section of `info`. */
-export function wanStats(members: readonly Member[]): Readonly<Record<string, string>> {
-  const count = (status: MemberStatus): string => String(members.filter(one => one.status === status).length)
-  return { members: String(members.length), failed: count('failed'), left: count('left') }
-}
-
 const toWanMember = (info: ServerInfo, status: MemberStatus): Member => wanMember(info, serverTags(info, 0), status)

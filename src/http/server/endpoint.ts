@@ -39,9 +39,10 @@ import type { ViewReads } from './view-reads.js'
 import { logRequest, redactPathSecret } from './request-log.js'
 import {
   defaultBodyLimit,
+  allowHeader,
   endpointAt,
+  operationOf,
   isAcceptedOn,
-  methods,
   type ApiRequest,
   type Endpoint,
   type Operation,
@@ -211,9 +212,9 @@ export class Endpoints {
     if (served !== undefined && (endpoint === undefined || !isAcceptedOn(endpoint.reach, served)))
       throw notForwardableError(served)
     if (endpoint === undefined) return empty(404)
-    if (method === 'OPTIONS') return empty(200, allowed(endpoint))
+    if (method === 'OPTIONS') return empty(200, allowHeader(endpoint))
     const operation = operationOf(endpoint, method)
-    if (operation === undefined) return text(`method ${method} not allowed`, 405, allowed(endpoint))
+    if (operation === undefined) return text(`method ${method} not allowed`, 405, allowHeader(endpoint))
     if (method !== 'GET' && method !== 'HEAD') guards.checkWriter(exchange.client)
     if (served === undefined) rejectTenancy(path, query, exchange.header)
     const journey = { endpoint, query, served: served !== undefined, bodyDatacenter: '' }
@@ -391,11 +392,3 @@ interface ParsedTarget extends Pick<ApiRequest, 'path' | 'query' | 'pretty' | 'g
   /** The immediate response (400 or redirect) for a malformed or non-canonical path. */
   readonly atOnce: ApiResponse | undefined
 }
-
-const allowed = (endpoint: Endpoint): HeaderList => [
-  'Allow',
-  ['OPTIONS', ...methods.filter(one => endpoint[one] !== undefined)].join(','),
-]
-
-const operationOf = (endpoint: Endpoint, method: string): Operation | undefined =>
-  methods.some(one => one === method) ? endpoint[method as (typeof methods)[number]] : undefined

@@ -123,11 +123,6 @@ export class KnownLanServers {
     if (this.#contacts.delete(id)) this.#options.onChange()
   }
 
-  forgetAll(): void {
-    this.#contacts.clear()
-    this.#options.onChange()
-  }
-
   /**
    * Handles `join/hello`. Once a cluster exists, only information from its servers is trusted; other callers just
    * receive the server list.
