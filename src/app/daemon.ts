@@ -95,7 +95,7 @@ async function start(options: DaemonOptions, opened: Closers): Promise<Daemon> {
   const calls = await openAgentRpc(settings, { clock, log, metrics, opened, refusals, identity: identities.agent })
   const serversChanged = (): void => running?.serversChanged()
   const views = new RateLimitedViews(settings, tokens)
-  const parts: RoleDeps = {
+  const deps: RoleDeps = {
     settings,
     tokens,
     views,
@@ -112,17 +112,17 @@ async function start(options: DaemonOptions, opened: Closers): Promise<Daemon> {
     giveUp,
     serversChanged,
   }
-  const role = await openRole(parts, own && (await singleServerKind(parts, own)))
+  const role = await openRole(deps, own && (await singleServerKind(deps, own)))
   // The directory is not locked until this point, by the store or by etcd.
   if (settings.dataDir !== '') for (const step of [removeStaleTempFiles, markFormat]) step(settings.dataDir, log)
   config.persistLastGood()
-  const membership = openMembership(role, parts, options)
+  const membership = openMembership(role, deps, options)
   const context: Context = { options, nodeId, role, membership, metrics, tokens, certificates }
   const agent = (running = createAgent(context))
   config.knownServices(() => agent.services().keys())
-  const servers = createServers(context, agent, openHttpAcl(role, parts))
+  const servers = createServers(context, agent, openHttpAcl(role, deps))
   calls.server.serveApi(servers.http.serve, servers.http.read)
-  propagateSettings(agent, servers, parts, options)
+  propagateSettings(agent, servers, deps, options)
   await startComponents(context, agent, servers, opened)
   opened.add('requests forwarded by agents', () => calls.server.retire())
   return {
@@ -138,13 +138,13 @@ async function start(options: DaemonOptions, opened: Closers): Promise<Daemon> {
 /** Returns the role's membership, extended with the joins that restart the agent in another role. */
 function openMembership(
   { membership, catalog }: Role,
-  parts: RoleDeps,
+  deps: RoleDeps,
   { config, startAnew }: DaemonOptions,
 ): Membership {
-  const { server, engine, lone } = parts.settings
-  if (server && engine !== 'etcd') acceptSecondServer(parts, config, startAnew)
-  noteMissingEtcd(parts)
-  return lone ? unassignedRoleMembership(membership, { ...parts, catalog, startAnew }) : membership
+  const { server, engine, lone } = deps.settings
+  if (server && engine !== 'etcd') acceptSecondServer(deps, config, startAnew)
+  noteMissingEtcd(deps)
+  return lone ? unassignedRoleMembership(membership, { ...deps, catalog, startAnew }) : membership
 }
 
 /** Propagates reloaded settings and agent token changes to every component. */
@@ -302,17 +302,17 @@ async function startComponents(
   runDeclaredWatches(agent, watches, log.child('watch'))
 }
 
-async function openRole(parts: RoleDeps, own: Awaited<ReturnType<typeof singleServerKind>> | undefined): Promise<Role> {
-  if (own !== undefined) return serverRole(parts, own)
-  switch (parts.settings.engine) {
+async function openRole(deps: RoleDeps, own: Awaited<ReturnType<typeof singleServerKind>> | undefined): Promise<Role> {
+  if (own !== undefined) return serverRole(deps, own)
+  switch (deps.settings.engine) {
     case 'external':
-      return serverRole(parts, externalKind(parts))
+      return serverRole(deps, externalKind(deps))
     case 'etcd':
       // Fail early if the etcd executable is missing, rather than after the servers have agreed to bootstrap.
-      await etcdVersion(parts.settings.etcd.program)
-      return serverRole(parts, raftKind(parts))
+      await etcdVersion(deps.settings.etcd.program)
+      return serverRole(deps, raftKind(deps))
     default:
-      return clientRole(parts)
+      return clientRole(deps)
   }
 }
 

@@ -21,9 +21,9 @@ const retryAfter = 5000
 const maxNamed = 5
 
 /** Leader task that mirrors the configured Consul cluster. If none is configured, it ends any previous mirroring. */
-export const startMirroring = (parts: MirroringDeps): { close(): void } =>
+export const startMirroring = (deps: MirroringDeps): { close(): void } =>
   untilClosed(async closed => {
-    const { catalog, clock, log, settings } = parts
+    const { catalog, clock, log, settings } = deps
     const repeats = new DeduplicatingLog(log, clock)
     while (!closed.aborted) {
       try {
@@ -31,7 +31,7 @@ export const startMirroring = (parts: MirroringDeps): { close(): void } =>
           await endMirroring(catalog)
           return
         }
-        await mirror(parts, closed)
+        await mirror(deps, closed)
       } catch (error) {
         if (closed.aborted) return
         logMirrorError(repeats, 'catalog', error)
@@ -90,10 +90,10 @@ function mirror({ settings, catalog, clock, log }: MirroringDeps, closed: AbortS
 }
 
 function logMirrorError(repeats: DeduplicatingLog, part: string, error: unknown): void {
-  const why = errorMessage(error)
-  repeats.tell('warn', 'failed to mirror Consul; retrying', why, {
+  const reason = errorMessage(error)
+  repeats.tell('warn', 'failed to mirror Consul; retrying', reason, {
     part,
-    error: why,
+    error: reason,
     ...(error instanceof MusterError && error.hint !== undefined && { hint: error.hint }),
   })
 }

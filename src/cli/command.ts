@@ -18,7 +18,7 @@ export interface Command {
    * Rejects positional arguments; a string is the hint to print. Other commands that need none ignore them with a
    * notice, because some Consul scripts pass them.
    */
-  readonly refusesArguments?: true | string
+  readonly rejectsArguments?: true | string
   /** Flags may follow positional arguments. */
   readonly interspersed?: boolean
   /**

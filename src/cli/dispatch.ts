@@ -72,7 +72,7 @@ async function runCommand(entry: CommandEntry, argv: readonly string[], io: Io):
  */
 function validateArguments(name: string, command: Command, given: readonly string[], io: Io): void {
   if (given.length === 0 || !command.usage.endsWith('[options]')) return
-  const { refusesArguments: hint } = command
+  const { rejectsArguments: hint } = command
   if (hint !== undefined)
     throw new MusterError(
       'USAGE',

@@ -30,8 +30,8 @@ export function readPeers(
       source = one
     },
     current: async at => {
-      const answer = await client.call(at, readMethods.current, {}, { timeout: currentTimeoutMs })
-      const revision = revisionOf(answer)
+      const response = await client.call(at, readMethods.current, {}, { timeout: currentTimeoutMs })
+      const revision = revisionOf(response)
       return revision === 0 ? undefined : revision
     },
     follow: (at, on, signal) =>

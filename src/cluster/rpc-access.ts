@@ -16,7 +16,7 @@ export interface RpcAccessDeps {
   readonly isOn: boolean
   readonly key: Pick<ClusterKey, 'isKnown' | 'proves'>
   /** Called with the error and the method name when an RPC is denied. */
-  readonly onRefused?: (error: unknown, call: string) => void
+  readonly onDenied?: (error: unknown, call: string) => void
 }
 
 /**
@@ -26,13 +26,13 @@ export class RpcAccess implements RpcAuthorizer {
   readonly #deps: RpcAccessDeps
   #resolver: RpcTokenResolver = { of: () => Promise.reject(notReady()) }
 
-  constructor(parts: RpcAccessDeps) {
-    this.#deps = parts
+  constructor(deps: RpcAccessDeps) {
+    this.#deps = deps
   }
 
   /** Sets the token resolver. The ports open before tokens can be resolved, so it is supplied later. */
-  decideBy(rights: RpcTokenResolver): void {
-    this.#resolver = rights
+  decideBy(permissions: RpcTokenResolver): void {
+    this.#resolver = permissions
   }
 
   admit(call: IncomingCall, { needs, shows }: Parameters<RpcAuthorizer['admit']>[1]): Caller | Promise<Caller> {
@@ -47,7 +47,7 @@ export class RpcAccess implements RpcAuthorizer {
         else checkAccessRequirements(caller, needs, call.body)
         return caller
       } catch (error) {
-        this.#deps.onRefused?.(error, call.method)
+        this.#deps.onDenied?.(error, call.method)
         throw error
       }
     }

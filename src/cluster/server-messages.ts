@@ -117,27 +117,27 @@ export function readHello(body: unknown): Hello {
 
 /** @throws MusterError CLUSTER_MESSAGE */
 export function readHelloResponse(body: unknown): HelloResponse {
-  const answer = new MessageReader(body, 'a handshake response')
-  const cluster = answer.optionalText('cluster')
+  const response = new MessageReader(body, 'a handshake response')
+  const cluster = response.optionalText('cluster')
   return {
     self: readAgent((body as { readonly self: unknown }).self),
-    datacenter: answer.text('datacenter'),
+    datacenter: response.text('datacenter'),
     ...(cluster !== undefined && { cluster }),
-    expect: answer.has('expect') ? answer.number('expect') : 0,
-    carries: answer.has('carries') && answer.flag('carries'),
-    servers: answer.list('servers', maxServers, readServer),
+    expect: response.has('expect') ? response.number('expect') : 0,
+    carries: response.has('carries') && response.flag('carries'),
+    servers: response.list('servers', maxServers, readServer),
   }
 }
 
 /** @throws MusterError CLUSTER_MESSAGE */
 export function readRaftJoinResponse(body: unknown): RaftJoinResponse {
-  const answer = new MessageReader(body, 'a Raft join response')
-  if (answer.has('wait')) return { wait: answer.text('wait') }
+  const response = new MessageReader(body, 'a Raft join response')
+  if (response.has('wait')) return { wait: response.text('wait') }
   const member = (item: unknown): { readonly name: string; readonly peerUrl: string } => {
     const one = new MessageReader(item, 'a member')
     return { name: one.text('name'), peerUrl: one.text('peerUrl') }
   }
-  return { cluster: answer.text('cluster'), members: answer.list('members', maxServers, member) }
+  return { cluster: response.text('cluster'), members: response.list('members', maxServers, member) }
 }
 
 /** @throws MusterError CLUSTER_MESSAGE */

@@ -9,8 +9,8 @@ import type { RpcServer } from '../cluster/rpc/index.js'
  */
 export function registerServerTimes(server: RpcServer, catalog: Pick<CatalogWrites, 'barrier'>, clock: Clock): void {
   server.handle('server/times', openRpc, async () => {
-    const begun = clock.monotonic()
+    const startedAt = clock.monotonic()
     await catalog.barrier()
-    return { barrier: clock.monotonic() - begun }
+    return { barrier: clock.monotonic() - startedAt }
   })
 }

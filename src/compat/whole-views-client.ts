@@ -47,10 +47,10 @@ export function withWholeViews(rpc: ViewCalls): ViewCalls {
       const { stream } = fieldsOf(body)
       // The first message marks the stream as open, so refusals wait for the server's greeting.
       const refusals: unknown[] = []
-      const request = legacyRequest(body, refusal => refusals.push(refusal))
+      const request = legacyRequest(body, rejection => refusals.push(rejection))
       const translate: Receive = message => {
         receive('hello' in fieldsOf(message) ? message : fromWholeView(message as WholeView))
-        for (const refusal of refusals.splice(0)) receive(refusal)
+        for (const rejection of refusals.splice(0)) receive(rejection)
       }
       legacyStreams.set(stream, receive)
       try {

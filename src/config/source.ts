@@ -364,9 +364,9 @@ function memoize<Answer>(ask: (about: string) => Answer): (about: string) => Ans
   return about => {
     const known = answers.get(about)
     if (known !== undefined) return known
-    const answer = ask(about)
-    answers.set(about, answer)
-    return answer
+    const response = ask(about)
+    answers.set(about, response)
+    return response
   }
 }
 

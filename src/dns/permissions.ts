@@ -11,7 +11,7 @@ export type DnsDenialListener = (accessor: string, resource: 'node' | 'service',
 interface DnsPermissionsDeps {
   /** @throws MusterError if the token does not exist */
   readonly rights: { of(secret: string): Pick<Caller, 'authorizer' | 'token'> }
-  readonly onRefused?: DnsDenialListener
+  readonly onDenied?: DnsDenialListener
   /** Returns the token that filters DNS answers; '' for none. */
   readonly token: () => string
 }
@@ -26,8 +26,8 @@ export class DnsPermissions implements DnsAccess {
   #epoch = 0
   #isInvalid = false
 
-  constructor(parts: DnsPermissionsDeps) {
-    this.#deps = parts
+  constructor(deps: DnsPermissionsDeps) {
+    this.#deps = deps
   }
 
   get epoch(): number {
@@ -50,7 +50,7 @@ export class DnsPermissions implements DnsAccess {
 
   #canRead({ authorizer, token }: Holder, resource: Parameters<DnsDenialListener>[1], name: string): boolean {
     const may = authorizer.allows(resource, 'read', name)
-    if (!may) this.#deps.onRefused?.(token?.accessor ?? '', resource, name)
+    if (!may) this.#deps.onDenied?.(token?.accessor ?? '', resource, name)
     return may
   }
 
@@ -87,8 +87,8 @@ export class DnsPermissions implements DnsAccess {
  * Throws ACL_NOT_FOUND if that token does not exist.
  */
 export const queryResultFilter =
-  (rights: DnsPermissionsDeps['rights'], asker: () => string) =>
+  (permissions: DnsPermissionsDeps['rights'], asker: () => string) =>
   ({ token }: Pick<PreparedQuery, 'token'>, { node, service }: Instance): boolean => {
-    const { authorizer } = rights.of(token || asker())
+    const { authorizer } = permissions.of(token || asker())
     return authorizer.allows('node', 'read', node.node) && authorizer.allows('service', 'read', service.name)
   }

@@ -98,9 +98,9 @@ export class Responder {
     if (layout.usual && this.#deps.ready() && !this.#needsBarrier()) {
       key = packet.toString('latin1', 2, layout.optEnd)
       if (layout.subnetEnd > 0) key += packet.toString('latin1', layout.subnetStart, layout.subnetEnd)
-      const kept = this.#caches[transport].get(key)
-      if (kept?.isCurrent(this.#currentEpoch()) === true) {
-        const ready = copy ? Buffer.from(kept.take()) : kept.take()
+      const cached = this.#caches[transport].get(key)
+      if (cached?.isCurrent(this.#currentEpoch()) === true) {
+        const ready = copy ? Buffer.from(cached.take()) : cached.take()
         ready[0] = packet[0] ?? 0
         ready[1] = packet[1] ?? 0
         counts.cacheHits++
@@ -108,28 +108,28 @@ export class Responder {
         return ready
       }
     }
-    const asked: DnsRequest = {
+    const requested: DnsRequest = {
       query: readQuery(packet, layout),
       transport,
       client,
       key: copy ? undefined : key,
     }
-    return counts.timed(() => this.#attempt(asked))
+    return counts.timed(() => this.#attempt(requested))
   }
 
   /** Client input must never crash the process, so any exception is logged and becomes SERVFAIL. */
-  #attempt(asked: DnsRequest): Buffer | Promise<Buffer> {
+  #attempt(requested: DnsRequest): Buffer | Promise<Buffer> {
     const failed = (thrown: unknown): Buffer => {
-      if (thrown instanceof MusterError && thrown.code === 'ACL_NOT_FOUND') return this.#withoutToken(asked.query)
+      if (thrown instanceof MusterError && thrown.code === 'ACL_NOT_FOUND') return this.#withoutToken(requested.query)
       this.#deps.log.error('DNS query failed', {
-        name: asked.query.labels.join('.'),
-        type: asked.query.type,
+        name: requested.query.labels.join('.'),
+        type: requested.query.type,
         reason: errorMessage(thrown),
       })
-      return this.#emptyAnswer(asked.query, rcode.SERVFAIL)
+      return this.#emptyAnswer(requested.query, rcode.SERVFAIL)
     }
     try {
-      const answer = this.#answer(asked)
+      const answer = this.#answer(requested)
       return answer instanceof Promise ? answer.catch(failed) : answer
     } catch (thrown) {
       return failed(thrown)
@@ -144,20 +144,20 @@ export class Responder {
     return this.#emptyAnswer(query, rcode.SERVFAIL, { authoritative: true })
   }
 
-  #answer(asked: DnsRequest): Buffer | Promise<Buffer> {
-    const { query } = asked
+  #answer(requested: DnsRequest): Buffer | Promise<Buffer> {
+    const { query } = requested
     if (!isStandardQuery(query.flags)) return this.#emptyAnswer(query, rcode.NOTIMP)
     if (query.edns !== undefined && query.edns.version > 0) return this.#emptyAnswer(query, rcode.BADVERS)
     if (!isAnsweredClass(query.class)) return this.#refuse(query)
     if (!this.#deps.ready() && readName(query.labels, query.type, this.#profile).kind !== 'outside')
       return this.#emptyAnswer(query, rcode.SERVFAIL)
     const { freshness } = this.#deps
-    if (freshness === undefined || !this.#needsBarrier()) return this.#fromCatalog(asked, nothingFetched, 0)
-    return freshness.barrier().then(() => this.#fromCatalog(asked, nothingFetched, 0))
+    if (freshness === undefined || !this.#needsBarrier()) return this.#fromCatalog(requested, nothingFetched, 0)
+    return freshness.barrier().then(() => this.#fromCatalog(requested, nothingFetched, 0))
   }
 
-  #fromCatalog(asked: DnsRequest, learned: FetchedData, round: number): Buffer | Promise<Buffer> {
-    const { query, client } = asked
+  #fromCatalog(requested: DnsRequest, learned: FetchedData, round: number): Buffer | Promise<Buffer> {
+    const { query, client } = requested
     const subnet = query.edns?.subnet === undefined ? undefined : subnetAddress(query.edns.subnet)
     const { sources, clock, random } = this.#deps
     const gathering = new LookupContext(
@@ -165,7 +165,7 @@ export class Responder {
       this.#profile,
       clock.now(),
       random,
-      { address: client, subnet, maxAnswers: maxAnswersOf(limitsFor(query, asked.transport, this.#profile)) },
+      { address: client, subnet, maxAnswers: maxAnswersOf(limitsFor(query, requested.transport, this.#profile)) },
       learned,
       resolveInside,
     )
@@ -173,9 +173,9 @@ export class Responder {
     const complete =
       gathering.wantedNames.size === 0 && gathering.wantedQueries.size === 0 && gathering.wantedViews.size === 0
     if (gathering.wantedViews.size > 0 && round >= maxRounds) return this.#emptyAnswer(query, rcode.SERVFAIL)
-    if (complete || round >= maxRounds) return this.#finish(asked, resolution)
-    return this.#fetchMissing(gathering, learned, asked.transport).then(more =>
-      this.#fromCatalog(asked, more, round + 1),
+    if (complete || round >= maxRounds) return this.#finish(requested, resolution)
+    return this.#fetchMissing(gathering, learned, requested.transport).then(more =>
+      this.#fromCatalog(requested, more, round + 1),
     )
   }
 
@@ -204,28 +204,30 @@ export class Responder {
     }
   }
 
-  #finish(asked: DnsRequest, resolution: Resolution): Buffer | Promise<Buffer> {
-    if (typeof resolution === 'string') return this.#recurse(asked, resolution)
+  #finish(requested: DnsRequest, resolution: Resolution): Buffer | Promise<Buffer> {
+    if (typeof resolution === 'string') return this.#recurse(requested, resolution)
     if (resolution.rcode === rcode.NXDOMAIN && this.#deps.sources.access?.isTokenInvalid === true)
-      return this.#withoutToken(asked.query)
-    if (resolution.rcode === rcode.SERVFAIL) return this.#emptyAnswer(asked.query, rcode.SERVFAIL)
+      return this.#withoutToken(requested.query)
+    if (resolution.rcode === rcode.SERVFAIL) return this.#emptyAnswer(requested.query, rcode.SERVFAIL)
     const packet =
-      asked.key === undefined || !(resolution.maxAge > 0) || !this.#caches[asked.transport].isWorthKeeping(asked.key)
-        ? this.#writeOnce(asked, resolution)
-        : this.#cache(asked, asked.key, resolution)
+      requested.key === undefined
+      || !(resolution.maxAge > 0)
+      || !this.#caches[requested.transport].isWorthKeeping(requested.key)
+        ? this.#writeOnce(requested, resolution)
+        : this.#cache(requested, requested.key, resolution)
     if (isTruncated(packet)) this.#deps.counts.truncated++
     return packet
   }
 
-  #writeOnce(asked: DnsRequest, set: AnswerSet): Buffer {
-    return this.#writer(asked, set)(new Orders(set.units.length, !set.shuffled, this.#deps.random).next())
+  #writeOnce(requested: DnsRequest, set: AnswerSet): Buffer {
+    return this.#writer(requested, set)(new Orders(set.units.length, !set.shuffled, this.#deps.random).next())
   }
 
-  #cache(asked: DnsRequest, key: string, set: AnswerSet): Buffer {
+  #cache(requested: DnsRequest, key: string, set: AnswerSet): Buffer {
     const { clock, random } = this.#deps
-    const kept = new CachedAnswer(set, this.#currentEpoch(), this.#writer(asked, set), random, clock)
-    this.#caches[asked.transport].put(key, kept)
-    return kept.first
+    const cached = new CachedAnswer(set, this.#currentEpoch(), this.#writer(requested, set), random, clock)
+    this.#caches[requested.transport].put(key, cached)
+    return cached.first
   }
 
   #writer({ query, transport }: DnsRequest, set: AnswerSet): (order: readonly number[]) => Buffer {
@@ -237,9 +239,9 @@ export class Responder {
     return order => writeAnswer(set, order, query, limits, this.#profile, subnet)
   }
 
-  #recurse({ query, transport }: DnsRequest, why: 'outside' | 'nameless'): Buffer | Promise<Buffer> {
+  #recurse({ query, transport }: DnsRequest, reason: 'outside' | 'nameless'): Buffer | Promise<Buffer> {
     if (!this.#profile.recursionAvailable)
-      return why === 'outside'
+      return reason === 'outside'
         ? this.#refuse(query)
         : this.#emptyAnswer(query, rcode.SERVFAIL, { recursionAvailable: true })
     this.#deps.counts.recursed++

@@ -80,7 +80,7 @@ export interface Operation extends OperationDocs {
    * authorizes it, so it is forwarded before any local check.
    * @throws MusterError if no datacenter can handle it
    */
-  readonly home?: (asked: RoutedRequest) => string
+  readonly home?: (requested: RoutedRequest) => string
 }
 
 /** The parts of a request that determine its home datacenter. */

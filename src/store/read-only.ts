@@ -3,11 +3,11 @@ import type { Committed, Lease, Store } from './store.js'
 
 /** Base class for replica stores; rejects all writes. */
 export class ReadOnlyStore implements Pick<Store, 'commit' | 'lease' | 'resumeLease'> {
-  readonly #why: string
+  readonly #reason: string
 
   /** @param why the error message for writes */
   constructor(why: string) {
-    this.#why = why
+    this.#reason = why
   }
 
   commit(): Promise<Committed> {
@@ -21,6 +21,6 @@ export class ReadOnlyStore implements Pick<Store, 'commit' | 'lease' | 'resumeLe
   }
 
   #readOnlyError(): MusterError {
-    return new MusterError('STORE_INVALID', this.#why)
+    return new MusterError('STORE_INVALID', this.#reason)
   }
 }

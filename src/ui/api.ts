@@ -23,9 +23,9 @@ export class ApiError extends Error {
  * @throws ApiError
  */
 export async function request(method: string, path: string, body?: unknown, secret?: string): Promise<Response> {
-  let answer: Response
+  let response: Response
   try {
-    answer = await fetch(urlOf(path), {
+    response = await fetch(urlOf(path), {
       method,
       headers: credentials(secret),
       ...(body !== undefined && { body: typeof body === 'string' ? body : JSON.stringify(body) }),
@@ -33,9 +33,9 @@ export async function request(method: string, path: string, body?: unknown, secr
   } catch {
     throw new ApiError(texts.lost.title, 0, texts.lost.hint)
   }
-  if (answer.ok) return answer
-  const message = (await answer.text()).trim()
-  throw new ApiError(message || answer.statusText, answer.status, answer.headers.get('X-Muster-Hint') ?? '')
+  if (response.ok) return response
+  const message = (await response.text()).trim()
+  throw new ApiError(message || response.statusText, response.status, response.headers.get('X-Muster-Hint') ?? '')
 }
 
 /**

@@ -77,7 +77,7 @@ export async function syncing(
     tokens && new TokenPermissions({ state: catalog, datacenter: 'dc1', defaultPolicy: 'deny', now: () => Date.now() })
   const real = remote
     ? throughCalls(catalog, rights)
-    : catalogTarget(catalog, rights && { callerOf: token => rights.of(token), onRefused: () => undefined })
+    : catalogTarget(catalog, rights && { callerOf: token => rights.of(token), onDenied: () => undefined })
   const target: SyncTarget = {
     read: (name, token) => (fault.on ? Promise.reject(new Error('no leader')) : real.read(name, token)),
     write: (changes, token) => {

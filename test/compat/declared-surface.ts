@@ -21,10 +21,10 @@ export async function declaredSurface(): Promise<readonly string[]> {
 
 async function commandLines(): Promise<readonly string[]> {
   const lines = commands.map(async ({ name, load }) => {
-    const { flags, exits = [], refusesArguments } = (await load()).command
+    const { flags, exits = [], rejectsArguments } = (await load()).command
     return [
       `command ${name}`,
-      ...(refusesArguments === undefined ? [`command ${name}: accepts arguments`] : []),
+      ...(rejectsArguments === undefined ? [`command ${name}: accepts arguments`] : []),
       ...flags.flatMap(flag => [flag.name, ...(flag.aliases ?? [])].map(one => `flag ${name} -${one} ${flag.type}`)),
       ...exits.map(([code]) => `exit ${name}: ${code}`),
     ]

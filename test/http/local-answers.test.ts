@@ -49,7 +49,7 @@ const served = [
 ]
 
 /** These are asked of a server though they could be stale. */
-const handedOn = [
+const isForwarded = [
   '/v1/health/service/web?near=n2',
   '/v1/health/checks/web?node-meta=rack:odd',
   '/v1/catalog/services?node-meta=rack:odd',
@@ -86,7 +86,7 @@ void t.test('what a client agent answers itself is byte for byte what a server a
     t.ok(index > 1)
   }
   for (const bad of ['filter=Nope+==+1', 'passing=x']) await compare(`/v1/health/service/web?${bad}&stale`)
-  for (const path of handedOn) {
+  for (const path of isForwarded) {
     const before = s1.asked().length
     await compare(plus(path, 'stale'))
     t.equal(s1.asked().length, before + 1, `${path} was handed on`)

@@ -23,13 +23,13 @@ type Remote = Exclude<KeySource, { from: 'config' }>
  * Verifies a JWT and returns its identity.
  * @throws MusterError ACL_LOGIN_FAILED with Consul's message
  */
-export async function identifyByJwt(bearer: string, config: JwtConfig, parts: JwtDeps): Promise<Identity> {
+export async function identifyByJwt(bearer: string, config: JwtConfig, deps: JwtDeps): Promise<Identity> {
   if (bearer === '') throw loginFailed('missing jwt')
   const token = readSignedToken(bearer)
   if (typeof token === 'string') throw loginFailed(`error parsing token: ${token}`)
   await (config.source.from === 'discovery'
-    ? assertIssued(token, config, config.source, parts)
-    : assertSigned(token, config, config.source, parts))
+    ? assertIssued(token, config, config.source, deps)
+    : assertSigned(token, config, config.source, deps))
   return identityOfClaims(token.claims, config)
 }
 
@@ -86,9 +86,9 @@ export async function assertJwtSourceReachable(
   }
 }
 
-async function withErrorPrefix<Value>(words: string, answer: Promise<Value>): Promise<Value> {
+async function withErrorPrefix<Value>(words: string, response: Promise<Value>): Promise<Value> {
   try {
-    return await answer
+    return await response
   } catch (error) {
     throw loginFailed(`${words}: ${errorMessage(error)}`, { cause: error })
   }

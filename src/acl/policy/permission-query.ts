@@ -43,24 +43,24 @@ export interface Explanation {
  * Returns whether the access is allowed.
  * @throws MusterError ACL_QUESTION (400) with Consul's message if the resource or access level is unknown
  */
-export function evaluatePermissionQuery(rights: Decisions, question: PermissionQuery): boolean {
+export function evaluatePermissionQuery(permissions: Decisions, question: PermissionQuery): boolean {
   const { resource, access } = validateQuery(question)
   const { segment } = question
   return access === 'write-prefix'
-    ? rights.allowsAll('key', 'write', segment)
-    : rights.allows(resource, access, segment)
+    ? permissions.allowsAll('key', 'write', segment)
+    : permissions.allows(resource, access, segment)
 }
 
 /**
  * Evaluates a permission query and returns the reason.
  * @throws MusterError ACL_QUESTION (400), also for `write-prefix`, which no single rule decides
  */
-export function explainPermissionQuery(rights: Decisions, question: PermissionQuery): Explanation {
-  if (!(rights instanceof Authorizer)) throw invalidQuery('Bad request: there is no rule behind these rights')
+export function explainPermissionQuery(permissions: Decisions, question: PermissionQuery): Explanation {
+  if (!(permissions instanceof Authorizer)) throw invalidQuery('Bad request: there is no rule behind these rights')
   const { resource, access } = validateQuery(question)
   if (access === 'write-prefix')
     throw invalidQuery('Bad request: write-prefix depends on many rules: ask about one key')
-  const reason = rights.explain(resource, access, question.segment)
+  const reason = permissions.explain(resource, access, question.segment)
   return {
     allowed: reason.allowed,
     ...('rule' in reason && { decidedBy: { policy: reason.policy, rule: ruleText(reason.rule) } }),

@@ -50,12 +50,12 @@ export const replicateObjects: {
       drafted(draft => {
         const gone = new Set(surplus.flatMap(id => globalToken(state, id) ?? []))
         const late = wanted.filter(token => {
-          const standing = state.tokens.get(token.accessor)
-          const holders = [standing, ...holdersOf(state, token)].filter(holder => holder !== undefined)
+          const existing = state.tokens.get(token.accessor)
+          const holders = [existing, ...holdersOf(state, token)].filter(holder => holder !== undefined)
           const others = holders.filter(({ accessor }) => accessor !== token.accessor)
           for (const holder of others) if (!holder.local) gone.add(holder)
-          if (standing?.local === true || others.length > 0) return true
-          if (standing === undefined || differs(standing, token)) putToken(draft, withoutRevisions(token), standing)
+          if (existing?.local === true || others.length > 0) return true
+          if (existing === undefined || differs(existing, token)) putToken(draft, withoutRevisions(token), existing)
           return false
         })
         for (const token of gone) removeToken(draft, token)
@@ -69,8 +69,8 @@ const changed = <Row extends Revisions & { readonly id: string }>(
   here: { get(id: string): Row | undefined },
 ): readonly Row[] =>
   wanted.filter(row => {
-    const standing = here.get(row.id)
-    return standing === undefined || differs(standing, row)
+    const existing = here.get(row.id)
+    return existing === undefined || differs(existing, row)
   })
 
 const differs = (a: Revisions, b: Revisions): boolean => !sameData(withoutRevisions(a), withoutRevisions(b))
@@ -97,9 +97,9 @@ export const updateReplicationState =
   (source: string, { copiedTo, ...news }: ReplicationStateUpdate): Command<true> =>
   state =>
     drafted(draft => {
-      const standing = state.aclCopies.get(source)
-      const before = standing ?? initialReplicationState(source)
-      draft.relyOnKey(aclReplicationKey(source), standing?.modified)
+      const existing = state.aclCopies.get(source)
+      const before = existing ?? initialReplicationState(source)
+      draft.relyOnKey(aclReplicationKey(source), existing?.modified)
       draft.put(
         aclReplicationKey(source),
         encodeReplicationState({ ...before, ...news, copiedTo: { ...before.copiedTo, ...copiedTo } }),

@@ -57,10 +57,10 @@ const writePause = 400
  * Replicates policies, roles and global tokens from the primary datacenter. Nothing changes while the primary is
  * unreachable. Runs on the leader until `closed`.
  */
-export async function replicateFromPrimary(parts: AclReplicatorDeps, closed: AbortSignal): Promise<void> {
-  const follower = new AclReplicator(parts, closed)
+export async function replicateFromPrimary(deps: AclReplicatorDeps, closed: AbortSignal): Promise<void> {
+  const follower = new AclReplicator(deps, closed)
   await follower.note({ isRunning: true })
-  await Promise.all(parts.kinds.map(kind => follower.run(kind)))
+  await Promise.all(deps.kinds.map(kind => follower.run(kind)))
 }
 
 class AclReplicator {
@@ -68,8 +68,8 @@ class AclReplicator {
   readonly #closed: AbortSignal
   readonly #settled = new Map<ReplicatedKind, ReplicationDiff['wanted']>()
 
-  constructor(parts: AclReplicatorDeps, closed: AbortSignal) {
-    this.#deps = parts
+  constructor(deps: AclReplicatorDeps, closed: AbortSignal) {
+    this.#deps = deps
     this.#closed = closed
   }
 
@@ -106,8 +106,8 @@ class AclReplicator {
     kind: ReplicatedKind,
     index: number,
   ): Promise<{ readonly there: readonly ListedObject[]; readonly index: number }> {
-    const answer = await this.#request(kind, `index=${index}&wait=${longestWait}s`)
-    return { there: readListed(answer.body), index: Number(answer.index) }
+    const response = await this.#request(kind, `index=${index}&wait=${longestWait}s`)
+    return { there: readListed(response.body), index: Number(response.index) }
   }
 
   async #copy<Kind extends ReplicatedKind>(kind: Kind, there: readonly ListedObject[]): Promise<void> {
@@ -147,9 +147,9 @@ class AclReplicator {
     const { ask, source } = this.#deps
     const { signal, release } = limitedSignal(this.#closed, longestWait * 1000 + responseTimeoutMs)
     try {
-      const answer = await ask(`/v1/internal/acl/copies/${kind}?${query}`, signal)
-      if (answer?.status !== 200) throw replicationError(source, kind, answer)
-      return answer
+      const response = await ask(`/v1/internal/acl/copies/${kind}?${query}`, signal)
+      if (response?.status !== 200) throw replicationError(source, kind, response)
+      return response
     } finally {
       release()
     }
@@ -167,21 +167,24 @@ const idConflictError = (source: string, kind: ReplicatedKind, ids: readonly str
   )
 
 /** Creates the error for a failed replication request. */
-function replicationError(source: string, kind: ReplicatedKind, answer: PrimaryResponse | undefined): MusterError {
+function replicationError(source: string, kind: ReplicatedKind, response: PrimaryResponse | undefined): MusterError {
   const refused = (message: string, hint: string): MusterError => new MusterError('ACL_COPY_REFUSED', message, { hint })
-  const right = kind === 'tokens' ? 'acl:write' : 'acl:read'
-  if (answer === undefined)
+  const permission = kind === 'tokens' ? 'acl:write' : 'acl:read'
+  if (response === undefined)
     return refused(`no server of ${source} can be reached`, 'the local ACLs stay unchanged until one is reachable')
-  const said = answer.body.trim().slice(0, 200)
-  if (answer.status === 403 && said.startsWith('ACL not found'))
+  const said = response.body.trim().slice(0, 200)
+  if (response.status === 403 && said.startsWith('ACL not found'))
     return refused(`${source} does not know the replication token`, 'set one: muster acl set-agent-token replication')
-  if (answer.status === 403)
+  if (response.status === 403)
     return refused(
-      `the replication token needs ${right} in ${source} to replicate ${kind}`,
+      `the replication token needs ${permission} in ${source} to replicate ${kind}`,
       'give it a policy with acl = "write" in the primary datacenter, or turn acl.enable_token_replication off',
     )
-  if (answer.status === 401) return refused(`ACLs are disabled in ${source}`, 'set acl.enabled there')
-  return refused(`${source} responded with status ${answer.status}: ${said}`, 'see the server logs in that datacenter')
+  if (response.status === 401) return refused(`ACLs are disabled in ${source}`, 'set acl.enabled there')
+  return refused(
+    `${source} responded with status ${response.status}: ${said}`,
+    'see the server logs in that datacenter',
+  )
 }
 
 function* inBatches(ids: readonly string[]): Iterable<readonly string[]> {

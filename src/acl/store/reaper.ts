@@ -30,8 +30,8 @@ const maxWait = 24 * 3_600_000
 /**
  * Deletes expired tokens and tokens whose auth method is gone, within about a second. Runs on one server until closed.
  */
-export const startTokenReaper = (parts: TokenReaperDeps): { close(): void } =>
-  untilClosed(closed => new TokenReaper(parts, closed).run())
+export const startTokenReaper = (deps: TokenReaperDeps): { close(): void } =>
+  untilClosed(closed => new TokenReaper(deps, closed).run())
 
 class TokenReaper {
   readonly #deps: TokenReaperDeps
@@ -39,8 +39,8 @@ class TokenReaper {
   /** Index of the auth method table at the last scan for orphaned tokens. */
   #methodsAt = 0
 
-  constructor(parts: TokenReaperDeps, end: AbortSignal) {
-    this.#deps = parts
+  constructor(deps: TokenReaperDeps, end: AbortSignal) {
+    this.#deps = deps
     this.#end = end
   }
 

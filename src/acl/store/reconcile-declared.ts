@@ -45,16 +45,16 @@ const retryWait = 5000
  * Keeps declared ACL objects in sync with the config files. Applies the difference at the start and whenever the files
  * or the objects change. Objects created through the API are left alone. Runs on the leader until `closed`.
  */
-export async function reconcileDeclaredAcls(parts: AclReconcilerDeps, closed: AbortSignal): Promise<void> {
+export async function reconcileDeclaredAcls(deps: AclReconcilerDeps, closed: AbortSignal): Promise<void> {
   while (!closed.aborted) {
-    const { changed } = parts.source
-    const seen = topicsOf(parts.catalog).map(topic => ({ topic, index: topic.index }))
-    const isDone = await reconcileOnce(parts, closed)
-    await pause(parts.clock, minWait, closed)
+    const { changed } = deps.source
+    const seen = topicsOf(deps.catalog).map(topic => ({ topic, index: topic.index }))
+    const isDone = await reconcileOnce(deps, closed)
+    await pause(deps.clock, minWait, closed)
     const next = new AbortController()
     const end = AbortSignal.any([closed, next.signal])
     const wait = isDone ? maxWait : retryWait
-    await Promise.race([changed, ...seen.map(({ topic, index }) => parts.catalog.wait(topic, index, wait, end))])
+    await Promise.race([changed, ...seen.map(({ topic, index }) => deps.catalog.wait(topic, index, wait, end))])
     next.abort()
   }
 }
@@ -71,13 +71,13 @@ const topicsOf = ({ policies, roles, authMethods, bindingRules, tokens, aclOrigi
   [policies, roles, authMethods, bindingRules, tokens, aclOrigins].map(({ topics }) => topics.all())
 
 /** Returns false if any write failed. */
-async function reconcileOnce(parts: AclReconcilerDeps, closed: AbortSignal): Promise<boolean> {
-  const { catalog, source, clock } = parts
+async function reconcileOnce(deps: AclReconcilerDeps, closed: AbortSignal): Promise<boolean> {
+  const { catalog, source, clock } = deps
   const wanted = [...source.entries].sort((a, b) => rank(a.definition.kind) - rank(b.definition.kind))
   const keys = new Set(wanted.map(({ definition }) => keyOf(definition)))
   const surplus = catalog.aclOrigins
     .all()
-    .filter(noted => !keys.has(declaredKey(noted)) && isOurs(noted, parts))
+    .filter(noted => !keys.has(declaredKey(noted)) && isOurs(noted, deps))
     .sort((a, b) => rank(b.kind) - rank(a.kind))
   let isDone = true
   const attempt = async (
@@ -88,10 +88,10 @@ async function reconcileOnce(parts: AclReconcilerDeps, closed: AbortSignal): Pro
     if (closed.aborted) return
     try {
       const done = await write()
-      if (done !== undefined) parts.onDone(done, object, place)
+      if (done !== undefined) deps.onDone(done, object, place)
     } catch (error) {
       isDone = false
-      if (!isClosed(error)) parts.onFault(object, place, error)
+      if (!isClosed(error)) deps.onFault(object, place, error)
     }
   }
   const withdraw = async (noted: AclOrigin): Promise<void> =>
@@ -104,7 +104,7 @@ async function reconcileOnce(parts: AclReconcilerDeps, closed: AbortSignal): Pro
   for (const noted of surplus) if (noted.kind === 'token') await withdraw(noted)
   for (const { definition, place } of wanted)
     await attempt(definition, place, async () => {
-      const command = declareAccess(definition, { ...parts, place, now: clock.now() })
+      const command = declareAccess(definition, { ...deps, place, now: clock.now() })
       return (await catalog.execute(command)).result ? 'written' : undefined
     })
   for (const noted of surplus) if (noted.kind !== 'token') await withdraw(noted)
@@ -117,7 +117,7 @@ const rank = (kind: AccessKind): number => accessKinds.indexOf(kind)
  * Whether this server may delete an object that its files do not declare. A server with no ACL declarations leaves
  * those of other servers alone, since it may be the leader only briefly.
  */
-const isOurs = ({ server }: AclOrigin, parts: AclReconcilerDeps): boolean =>
-  parts.source.entries.length > 0 || server === parts.server
+const isOurs = ({ server }: AclOrigin, deps: AclReconcilerDeps): boolean =>
+  deps.source.entries.length > 0 || server === deps.server
 
 const isClosed = (error: unknown): boolean => error instanceof MusterError && error.code.endsWith('_CLOSED')

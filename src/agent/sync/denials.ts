@@ -14,15 +14,15 @@ interface Context {
 const renewTokens = 'muster acl agent-tokens'
 
 /** Adds to a server's denial what the agent knows of the entry, and the command that fixes it. */
-export function describeDenial(refusal: SyncRefusal, context: Context): SyncDenial {
+export function describeDenial(denial: SyncRefusal, context: Context): SyncDenial {
   const { local, tokens, node } = context
-  const { kind, id, reason } = refusal
+  const { kind, id, reason } = denial
   const check = kind === 'check' ? local.checks().get(id) : undefined
   const service = local.services().get(kind === 'service' ? id : (check?.serviceId ?? ''))
   const name = service?.definition.name ?? ''
   const origin = (check ?? service)?.origin
   const permission =
-    refusal.permission
+    denial.permission
     ?? (name === '' ? `node:write on ${JSON.stringify(node)}` : `service:write on ${JSON.stringify(name)}`)
   // `agent-tokens` replaces the tokens of the node and of services in files, but not the default token.
   const usesAgentTokens =
@@ -30,7 +30,7 @@ export function describeDenial(refusal: SyncRefusal, context: Context): SyncDeni
   const fix =
     usesAgentTokens || (name !== '' && permission.startsWith('node:'))
       ? renewTokens
-      : ownTokenFix(refusal, grantFor(name, context), origin)
+      : ownTokenFix(denial, grantFor(name, context), origin)
   return { kind, id, service: name, origin, permission, reason, fix }
 }
 

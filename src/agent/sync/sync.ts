@@ -135,7 +135,7 @@ export class Sync {
   /** The entries that the servers denied at the last attempt. */
   denials(datacenter: string): readonly SyncDenial[] {
     const context = { local: this.#deps.local, tokens: this.#tokens, node: this.#deps.node().node, datacenter }
-    return this.#denials.all.map(refusal => describeDenial(refusal, context))
+    return this.#denials.all.map(denial => describeDenial(denial, context))
   }
 
   /** Retries denied entries, if there are any. Resolves when the attempt is over. */

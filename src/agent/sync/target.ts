@@ -15,7 +15,7 @@ interface SyncAcl {
    * @throws MusterError ACL_NOT_FOUND if it does not exist
    */
   readonly callerOf: (token: string) => Caller | Promise<Caller>
-  readonly onRefused: (denied: NonNullable<SyncRefusal['denied']>) => void
+  readonly onDenied: (denied: NonNullable<SyncRefusal['denied']>) => void
 }
 
 /**
@@ -40,7 +40,7 @@ export function catalogTarget(catalog: CatalogReads & CatalogWrites, rights?: Sy
       const services = ofServer.length === 0 ? put.services : put.services.filter(one => !isServerService(one))
       const others = { ...changes, put: { ...put, services } }
       const { refused } = await pushNode(catalog, others, undefined, await rights?.callerOf(token))
-      for (const { denied } of refused) if (denied !== undefined) rights?.onRefused(denied)
+      for (const { denied } of refused) if (denied !== undefined) rights?.onDenied(denied)
       return refused
     },
   }

@@ -26,8 +26,8 @@ export async function writeChanges(
   if (refused.length === 0) return refused
   const fallback = fallbackPortions(changes, tokens, refused, refusals)
   const accepted = new Set(fallback.flatMap(portion => entryNames(portion.changes)))
-  for (const refusal of await writeWave(target, tokens, fallback)) accepted.delete(entryName(refusal))
-  return refused.filter(refusal => !accepted.has(entryName(refusal)))
+  for (const denial of await writeWave(target, tokens, fallback)) accepted.delete(entryName(denial))
+  return refused.filter(denial => !accepted.has(entryName(denial)))
 }
 
 async function writeWave(

@@ -5,16 +5,16 @@ import { DeduplicatingLog, type Logger } from '../../lib/telemetry/index.js'
 
 /** Records a denied sync of a node's entries without logging it, since that node's agent logs it. */
 export const recordSyncDenial =
-  (refusals: DenialTracker) =>
+  (denials: DenialTracker) =>
   ({ accessor, lacked }: AccessDenied): void => {
-    refusals.remember(accessor, lacked)
+    denials.remember(accessor, lacked)
   }
 
 /** Records results hidden from DNS as denials. */
 export const recordDnsDenial =
-  (refusals: DenialTracker): DnsDenialListener =>
+  (denials: DenialTracker): DnsDenialListener =>
   (accessor, resource, name) => {
-    refusals.add(accessor, { resource, access: 'read', name, isPrefix: false }, { over: 'DNS' })
+    denials.add(accessor, { resource, access: 'read', name, isPrefix: false }, { over: 'DNS' })
   }
 
 /** Maximum number of token and permission pairs that the log tracks separately. */
@@ -28,13 +28,13 @@ export function openDenials(clock: Clock, log: Logger): DenialTracker {
   const repeats = new DeduplicatingLog(log, clock, maxReasons)
   return new DenialTracker(
     () => clock.now(),
-    (accessor, lacked, where) => {
-      const { resource, access, name } = lacked
+    (accessor, missing, where) => {
+      const { resource, access, name } = missing
       repeats.tell('warn', 'access denied by ACLs', `${accessor} ${resource}:${access}`, {
         accessor,
         needs: `${resource}:${access}`,
         ...(name !== undefined && { name }),
-        rule: ruleFor(lacked),
+        rule: ruleFor(missing),
         ...where,
       })
     },

@@ -45,21 +45,21 @@ export interface AclLeaderTaskDeps extends AclInitDeps {
  * Leader task that creates the built-in ACL objects, then keeps the declared ones in sync with the config files until
  * closed.
  */
-export const startAclLeaderTask = (parts: AclLeaderTaskDeps): { close(): void } =>
+export const startAclLeaderTask = (deps: AclLeaderTaskDeps): { close(): void } =>
   untilClosed(async closed => {
-    if (!parts.settings.acl.enabled) return
-    await initializeWithRetry(parts, closed)
-    const repeats = new DeduplicatingLog(parts.log, parts.clock)
+    if (!deps.settings.acl.enabled) return
+    await initializeWithRetry(deps, closed)
+    const repeats = new DeduplicatingLog(deps.log, deps.clock)
     await reconcileDeclaredAcls(
       {
-        catalog: parts.catalog,
-        source: parts.declared,
-        server: parts.nodeId,
-        clock: parts.clock,
+        catalog: deps.catalog,
+        source: deps.declared,
+        server: deps.nodeId,
+        clock: deps.clock,
         assertSelector,
         secretOf: ({ secretFile }) => readSecretFile(secretFile),
         onDone: (what, object, place) => {
-          parts.log.info(`an ACL object was ${what} to match the config files`, logFields(object, place))
+          deps.log.info(`an ACL object was ${what} to match the config files`, logFields(object, place))
         },
         onFault: (object, place, error) => {
           const [why, hint] = [errorMessage(error), error instanceof MusterError ? error.hint : undefined]
@@ -75,14 +75,14 @@ export const startAclLeaderTask = (parts: AclLeaderTaskDeps): { close(): void } 
   })
 
 /** Retries creating the built-in ACL objects until it succeeds or `closed` aborts. */
-async function initializeWithRetry(parts: AclInitDeps, closed: AbortSignal): Promise<void> {
+async function initializeWithRetry(deps: AclInitDeps, closed: AbortSignal): Promise<void> {
   while (!closed.aborted) {
     try {
-      await initializeServerAcls(parts)
+      await initializeServerAcls(deps)
       return
     } catch (error) {
-      parts.log.warn('failed to write the built-in ACL objects', { error: errorMessage(error) })
-      await pause(parts.clock, retryAfter, closed)
+      deps.log.warn('failed to write the built-in ACL objects', { error: errorMessage(error) })
+      await pause(deps.clock, retryAfter, closed)
     }
   }
 }

@@ -22,9 +22,9 @@ interface AclReplicationDeps {
  * Leader task that replicates ACLs from the primary datacenter. Restarts whenever an agent token changes, since a
  * rejected token may have been replaced.
  */
-export const startAclReplication = (parts: AclReplicationDeps): { close(): void } =>
+export const startAclReplication = (deps: AclReplicationDeps): { close(): void } =>
   untilClosed(async closed => {
-    const { settings, tokens, log, clock } = parts
+    const { settings, tokens, log, clock } = deps
     if (!settings.acl.enabled || !isSecondary(settings)) return
     const repeats = new DeduplicatingLog(log, clock)
     while (!closed.aborted) {
@@ -34,7 +34,7 @@ export const startAclReplication = (parts: AclReplicationDeps): { close(): void 
       }
       const listening = tokens.onSet(end)
       closed.addEventListener('abort', end)
-      await replicate(parts, repeats, over.signal)
+      await replicate(deps, repeats, over.signal)
       listening.close()
       closed.removeEventListener('abort', end)
     }
@@ -62,11 +62,11 @@ function replicate(
         log.info(`replicated ${kind} from the primary datacenter`, { primary: source, written, removed })
       },
       onFault: (kind, error) => {
-        const why = errorMessage(error)
-        repeats.tell('warn', 'failed to replicate ACLs from the primary datacenter; retrying', why, {
+        const reason = errorMessage(error)
+        repeats.tell('warn', 'failed to replicate ACLs from the primary datacenter; retrying', reason, {
           primary: source,
           what: kind,
-          error: why,
+          error: reason,
           ...(error instanceof MusterError && error.hint !== undefined && { hint: error.hint }),
         })
       },

@@ -26,9 +26,10 @@ const primaryTokenResolver = (
     try {
       const target = `/v1/internal/acl/rights?for=${datacenter}`
       const headers = token === '' ? [] : [tokenHeader, tokenForHeader(token)]
-      const answer = await wan.route(source)?.ask({ method: 'GET', target, headers }, signal)
-      if (answer?.status === 403) throw new MusterError(denialCode(answer.body), answer.body.trim(), { status: 403 })
-      const told: unknown = answer?.status === 200 ? JSON.parse(answer.body) : undefined
+      const response = await wan.route(source)?.ask({ method: 'GET', target, headers }, signal)
+      if (response?.status === 403)
+        throw new MusterError(denialCode(response.body), response.body.trim(), { status: 403 })
+      const told: unknown = response?.status === 200 ? JSON.parse(response.body) : undefined
       if (isObject(told)) return { ...told, defaultPolicy }
       throw new MusterError('CLUSTER_UNREACHABLE', `no server in ${source} could resolve the token`)
     } finally {
@@ -62,9 +63,9 @@ export class ServerPermissions implements RpcTokenResolver {
   readonly #primary: RemoteTokenResolver
   readonly #last = new Map<string, Caller>()
 
-  constructor(parts: ServerPermissionsDeps) {
-    this.#deps = parts
-    const { settings, wan, clock } = parts
+  constructor(deps: ServerPermissionsDeps) {
+    this.#deps = deps
+    const { settings, wan, clock } = deps
     this.#primary = new RemoteTokenResolver({ ...settings.acl, pool: primaryTokenResolver(settings, wan), clock })
   }
 

@@ -67,18 +67,18 @@ export interface AgentRpc {
  * for every agent.
  * @throws MusterError CLUSTER_LISTEN
  */
-export async function openAgentRpc(settings: Settings, parts: AgentRpcDeps): Promise<AgentRpc> {
-  const key = openClusterKey(settings, parts.log.child('cluster'))
+export async function openAgentRpc(settings: Settings, deps: AgentRpcDeps): Promise<AgentRpc> {
+  const key = openClusterKey(settings, deps.log.child('cluster'))
   const access = new RpcAccess({
     isOn: settings.acl.enabled,
     key,
-    onRefused: (error, call) => {
-      parts.refusals.note(error, { call })
+    onDenied: (error, call) => {
+      deps.refusals.note(error, { call })
     },
   })
-  const clients = openClients(parts, settings.server ? key.prove : undefined)
+  const clients = openClients(deps, settings.server ? key.prove : undefined)
   try {
-    return { server: await listen(settings, parts, { access, really: true }), ...clients, access, key }
+    return { server: await listen(settings, deps, { access, really: true }), ...clients, access, key }
   } catch (error) {
     const optional = settings.dev || settings.lone
     if (
@@ -88,8 +88,8 @@ export async function openAgentRpc(settings: Settings, parts: AgentRpcDeps): Pro
       || errorCode(error.cause) !== 'EADDRINUSE'
     )
       throw error
-    parts.log.warn('other agents cannot join this agent: its cluster ports are in use', { reason: error.message })
-    return { server: await listen(settings, parts, { access, really: false }), ...clients, access, key }
+    deps.log.warn('other agents cannot join this agent: its cluster ports are in use', { reason: error.message })
+    return { server: await listen(settings, deps, { access, really: false }), ...clients, access, key }
   }
 }
 

@@ -57,11 +57,11 @@ export class AgentCertificates {
   #timer: Timer | undefined
 
   /** @throws MusterError if a file is unusable; the message names the file */
-  constructor({ tls }: Pick<Settings, 'tls'>, parts: CertificateDeps) {
+  constructor({ tls }: Pick<Settings, 'tls'>, deps: CertificateDeps) {
     this.#settings = tls
     this.https = new CertificateReloader(tls.https)
     this.internalRpc = new CertificateReloader(tls.internalRpc)
-    this.#deps = parts
+    this.#deps = deps
     this.#schedulePoll()
   }
 

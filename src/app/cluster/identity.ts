@@ -36,19 +36,19 @@ interface IdentityDeps {
  * file-based certificates between agents, which then replace the key on the cluster ports.
  * @throws MusterError KEYRING_FILE if the keyring is unusable
  */
-export function openIdentities(settings: Settings, parts: IdentityDeps): Identities {
+export function openIdentities(settings: Settings, deps: IdentityDeps): Identities {
   const { tls, autoEncrypt, server, nodeName, datacenter, domain, advertiseAddr, advertiseAddrWan } = settings
-  const { nodeId, files } = parts
+  const { nodeId, files } = deps
   const { internalRpc: rules } = tls
   const names = { node: nodeName, nodeId, datacenter, addresses: [...new Set([advertiseAddr, advertiseAddrWan])] }
-  const byKey = identityByKey(settings, names, parts)
+  const byKey = identityByKey(settings, names, deps)
   const asksForFiles = rules.verifyIncoming || rules.verifyOutgoing || autoEncrypt.tls || autoEncrypt.allowTls
   // While this agent accepts plaintext RPCs, its peers may switch to certificates before it does.
   if (byKey?.verifyIncoming === true && !asksForFiles) return { agent: byKey, raft: byKey }
   const withFiles = (more: KeyIdentity | undefined): FileIdentity =>
     new FileIdentity({ files, byKey: more, rules, autoEncrypt, datacenter, domain })
   const isHandedOne = byKey === undefined && autoEncrypt.tls && !server
-  const agent = withFiles(isHandedOne ? identityByServers(withFiles(undefined), names, parts) : byKey)
+  const agent = withFiles(isHandedOne ? identityByServers(withFiles(undefined), names, deps) : byKey)
   return { agent, raft: byKey && raftIdentity(byKey, agent) }
 }
 

@@ -81,11 +81,11 @@ interface Remotes {
  * @param callerOf resolves a token; undefined if ACLs are disabled
  */
 export function serverRemoteViews(
-  parts: RemoteViewsDeps,
+  deps: RemoteViewsDeps,
   wan: Wan,
   callerOf: ViewHubOptions['callerOf'],
 ): RemoteViews & { hub(datacenter: string): ViewHub | undefined } {
-  const remotes = openLazily(parts, datacenter => ({
+  const remotes = openLazily(deps, datacenter => ({
     servers: {
       addresses: () => wan.servers(datacenter).map(({ wanAddress, ports }) => hostPort(wanAddress, ports.wan)),
     },
@@ -106,7 +106,7 @@ export function serverRemoteViews(
       const known = hubs.get(datacenter)
       if (known !== undefined || !isKnown(datacenter)) return known
       const { catalog, ready } = remotes.open(datacenter)
-      const hub = new ViewHub({ catalog, clock: parts.clock, ready, ...(callerOf && { callerOf }) })
+      const hub = new ViewHub({ catalog, clock: deps.clock, ready, ...(callerOf && { callerOf }) })
       hubs.set(datacenter, hub)
       return hub
     },
@@ -117,9 +117,9 @@ export function serverRemoteViews(
 const knownDatacentersTtlMs = 10_000
 
 /** Opens a client agent's views of other datacenters, forwarded by its servers. `own` covers the local datacenter. */
-export function clientRemoteViews(parts: RemoteViewsDeps, pool: ServerPool, own: Ready): RemoteViews {
-  const { clock } = parts
-  const remotes = openLazily(parts, datacenter => ({
+export function clientRemoteViews(deps: RemoteViewsDeps, pool: ServerPool, own: Ready): RemoteViews {
+  const { clock } = deps
+  const remotes = openLazily(deps, datacenter => ({
     datacenter,
     servers: {
       addresses: () => pool.addresses(),

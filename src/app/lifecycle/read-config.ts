@@ -42,7 +42,7 @@ export function readStartConfig(flags: ParsedFlags, clock: Clock, log: Logger): 
   const format = configFormat(flagValue(flags, 'config-format'))
   const paths = configPaths(flags)
   const at = clock.now()
-  const begun = clock.monotonic()
+  const startedAt = clock.monotonic()
   let known: () => Iterable<string> = () => []
   const open = (lastGood: LastGoodStore, history = readHistory): ConfigSource =>
     new ConfigSource({
@@ -79,7 +79,7 @@ export function readStartConfig(flags: ParsedFlags, clock: Clock, log: Logger): 
     persistence,
     paths,
     format,
-    initial: { load, at, took: clock.monotonic() - begun },
+    initial: { load, at, took: clock.monotonic() - startedAt },
     knownServices: ids => {
       known = ids
     },

@@ -23,18 +23,18 @@ import type { Role, RoleDeps } from './role.js'
 import { selfInfo } from '../cluster/self-info.js'
 
 /** Opens the role of a client agent, which stores no catalog and queries the servers. */
-export async function clientRole(parts: RoleDeps): Promise<Role> {
-  const { settings, calls, clock, log, opened } = parts
-  const pool = await openPool(parts)
-  const rights = openPermissions(parts, pool)
-  const membership = openMembership(parts, pool)
+export async function clientRole(deps: RoleDeps): Promise<Role> {
+  const { settings, calls, clock, log, opened } = deps
+  const pool = await openPool(deps)
+  const permissions = openPermissions(deps, pool)
+  const membership = openMembership(deps, pool)
   const servers = {
     addresses: () => pool.addresses(),
     failed: (address: string) => {
       pool.failed(address)
     },
   }
-  const views = parts.views.open({ rpc: calls.client, servers, clock, log: log.child('views') })
+  const views = deps.views.open({ rpc: calls.client, servers, clock, log: log.child('views') })
   opened.add('views', () => {
     views.close()
   })
@@ -42,7 +42,7 @@ export async function clientRole(parts: RoleDeps): Promise<Role> {
   opened.add('catalog', () => {
     catalog.close()
   })
-  const coordinates = openCoordinates(parts, membership, async update => {
+  const coordinates = openCoordinates(deps, membership, async update => {
     await pool.call(coordinateUpdateMethod, update, { mayRepeat: true })
   })
   return {
@@ -52,7 +52,7 @@ export async function clientRole(parts: RoleDeps): Promise<Role> {
     target: remoteSyncTarget(pool),
     alwaysCurrent: true,
     alone: false,
-    ...(rights && { callers: rights }),
+    ...(permissions && { callers: permissions }),
     forward: {
       servers: upstreams(calls.client, servers),
       views,
@@ -70,7 +70,7 @@ export async function clientRole(parts: RoleDeps): Promise<Role> {
       clock,
       log: log.child('events'),
     }),
-    dns: dnsOf(parts, pool, views, rights),
+    dns: dnsOf(deps, pool, views, permissions),
     begin: async () => {
       await membership.start()
       coordinates.start()
@@ -85,40 +85,47 @@ function openPermissions(
 ): RemoteTokenResolver | undefined {
   const { enabled, ttl, downPolicy, defaultPolicy } = acl
   if (!enabled) return undefined
-  const rights = new RemoteTokenResolver({ ttl, downPolicy, defaultPolicy, pool, clock })
-  calls.access.decideBy(rights)
-  const reports = new DenialReporter({ pool, secretOf: accessor => rights.secretOf(accessor), clock })
+  const permissions = new RemoteTokenResolver({ ttl, downPolicy, defaultPolicy, pool, clock })
+  calls.access.decideBy(permissions)
+  const reports = new DenialReporter({ pool, secretOf: accessor => permissions.secretOf(accessor), clock })
   opened.add('denial reports', () => {
     reports.close()
   })
   refusals.follow(reports.add)
-  return rights
+  return permissions
 }
 
 /** Serves DNS from live views, which contain only what the DNS token may read. */
-function dnsOf(parts: RoleDeps, pool: ServerPool, views: Views, rights: RemoteTokenResolver | undefined): Role['dns'] {
-  const token = (): string => parts.tokens.dns
-  const onRefused = recordDnsDenial(parts.refusals)
+function dnsOf(
+  deps: RoleDeps,
+  pool: ServerPool,
+  views: Views,
+  permissions: RemoteTokenResolver | undefined,
+): Role['dns'] {
+  const token = (): string => deps.tokens.dns
+  const onDenied = recordDnsDenial(deps.refusals)
   let seenBy: Caller['authorizer'] | undefined
   /** Renews the views when the token's permissions change, since an empty view would never receive an update. */
   const renewed = (): void => {
-    const now = rights?.authorizerOf(token())
+    const now = permissions?.authorizerOf(token())
     if (seenBy !== undefined && now !== undefined && now !== seenBy) views.renew()
     seenBy = now ?? seenBy
   }
-  const remote = clientRemoteViews(parts, pool, (kind, name) => {
+  const remote = clientRemoteViews(deps, pool, (kind, name) => {
     const ready = (): true | Promise<boolean> => {
       renewed()
       return views.ready(kind, name)
     }
-    const known = rights?.lookUp(token())
+    const known = permissions?.lookUp(token())
     return known === undefined ? ready() : known.then(ready)
   })
   return {
-    ...(rights && { access: new DnsPermissions({ rights: { of: secret => rights.known(secret) }, token, onRefused }) }),
+    ...(permissions && {
+      access: new DnsPermissions({ rights: { of: secret => permissions.known(secret) }, token, onDenied }),
+    }),
     views: remote,
     remote: datacenter => remote.of(datacenter),
-    queries: remoteQueries(pool, parts.settings.nodeName, token),
+    queries: remoteQueries(pool, deps.settings.nodeName, token),
   }
 }
 
@@ -138,8 +145,8 @@ async function openPool({ settings, nodeId, tokens, calls, clock, log, opened }:
   })
 }
 
-function openMembership(parts: RoleDeps, pool: ServerPool): ClientMembership {
-  const { settings, nodeId, calls, clock, random, log, opened, serversChanged, giveUp } = parts
+function openMembership(deps: RoleDeps, pool: ServerPool): ClientMembership {
+  const { settings, nodeId, calls, clock, random, log, opened, serversChanged, giveUp } = deps
   const { cluster, dataDir } = settings
   const self = () => selfInfo(settings, nodeId, calls.server)
   const membership = new ClientMembership({
@@ -153,7 +160,7 @@ function openMembership(parts: RoleDeps, pool: ServerPool): ClientMembership {
     retryInterval: cluster.retryInterval,
     retryMax: cluster.retryMax,
     onServers: serversChanged,
-    onGivenUp: giveUp,
+    onAbandoned: giveUp,
     clock,
     random,
     log: log.child('cluster'),

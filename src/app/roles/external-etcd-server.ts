@@ -8,8 +8,8 @@ import type { RoleDeps } from './role.js'
 import type { ServerKind } from './server-role.js'
 
 /** A server backed by an external etcd, through which it also discovers the other servers. */
-export function externalKind(parts: RoleDeps): ServerKind {
-  const { settings } = parts
+export function externalKind(deps: RoleDeps): ServerKind {
+  const { settings } = deps
   const { endpoints, caFile, certFile, keyFile, user, password } = settings.etcd
   const { ca, pair } = readEtcdTls({ caFile, caPath: '', certFile, keyFile })
   const tls = { ...(ca !== undefined && { ca: ca.join('') }), ...pair }
@@ -20,14 +20,14 @@ export function externalKind(parts: RoleDeps): ServerKind {
     ...(user !== '' && { auth: { user, password } }),
   }
   const store = openSharedStore(
-    parts,
+    deps,
     full,
     connection,
-    sharedPeers(parts, () => catalog),
+    sharedPeers(deps, () => catalog),
   )
-  parts.opened.add('store', () => store.close())
-  const catalog: Catalog = openSharedCatalog(parts, Promise.resolve(store))
-  const quorum = openQuorum(parts, catalog)
+  deps.opened.add('store', () => store.close())
+  const catalog: Catalog = openSharedCatalog(deps, Promise.resolve(store))
+  const quorum = openQuorum(deps, catalog)
   const standing = statusSourceFrom(() => ({
     // The external etcd elects its own Raft leader, so a server knows only whether etcd responds.
     state: undefined,
@@ -35,8 +35,8 @@ export function externalKind(parts: RoleDeps): ServerKind {
     silence: quorum.silence,
     loaded: catalog.loaded,
     full: full.is,
-    now: parts.clock.now(),
-    heard: [parts.nodeId],
+    now: deps.clock.now(),
+    heard: [deps.nodeId],
   }))
   return { store: 'shared', catalog, standing, begin: () => Promise.resolve() }
 }

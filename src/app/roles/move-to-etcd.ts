@@ -21,9 +21,9 @@ const responseMs = 100
  * imports its LMDB store into etcd. The decision is persisted first, so a killed agent completes the move at its next
  * start. Servers that cannot do this reject the caller with the reason.
  */
-export function acceptSecondServer(parts: RoleDeps, config: StartConfig, restart: () => void): void {
-  const { settings, nodeId, calls, clock } = parts
-  const log = parts.log.child('cluster')
+export function acceptSecondServer(deps: RoleDeps, config: StartConfig, restart: () => void): void {
+  const { settings, nodeId, calls, clock } = deps
+  const log = deps.log.child('cluster')
   const rejections = new DeduplicatingLog(log, clock)
   const move = async (joiner: ServerInfo): Promise<void> => {
     await checkCanMove(settings, config)

@@ -21,26 +21,26 @@ import { openSharedStore, sharedPeers } from './shared-store.js'
 import { flushFolder } from '../../lib/fs/durable-files.js'
 
 /** A server in a cluster where each server runs its own etcd. */
-export function raftKind(parts: RoleDeps): ServerKind {
-  const { clock, opened } = parts
+export function raftKind(deps: RoleDeps): ServerKind {
+  const { clock, opened } = deps
   const full = { is: false }
   const store = deferred<Store>()
-  const process = openProcess(parts)
-  const catalog = openSharedCatalog(parts, store.promise)
-  const formation = openRaftMembership(parts, process, catalog, full)
+  const process = openProcess(deps)
+  const catalog = openSharedCatalog(deps, store.promise)
+  const formation = openRaftMembership(deps, process, catalog, full)
   opened.add('place among the servers', () => formation.close())
   opened.add('store', async () => {
     if (formation.state.phase === 'member') await (await formation.store).close()
   })
   store.resolve(formation.store)
-  registerRaftMetrics(parts, formation)
-  startFailover(parts, formation, process)
+  registerRaftMetrics(deps, formation)
+  startFailover(deps, formation, process)
   let heard = clock.monotonic()
   return {
     store: 'raft',
     catalog,
     formation,
-    standing: raftStatusSource(parts, formation, catalog, full),
+    standing: raftStatusSource(deps, formation, catalog, full),
     begin: () => formation.started,
     lastContact: () => {
       const now = clock.monotonic()
@@ -50,8 +50,8 @@ export function raftKind(parts: RoleDeps): ServerKind {
   }
 }
 
-function startFailover(parts: RoleDeps, formation: OpenedFormation, process: EtcdProcess): void {
-  const { nodeId, calls, clock, log, opened } = parts
+function startFailover(deps: RoleDeps, formation: OpenedFormation, process: EtcdProcess): void {
+  const { nodeId, calls, clock, log, opened } = deps
   const failover = new EtcdFailover({
     self: nodeId,
     formation,
@@ -95,26 +95,26 @@ function openProcess({ settings, nodeId, identities, clock, log, metrics }: Role
 
 /** `full.is` is whether etcd last reported that it rejects writes for lack of space. */
 function openRaftMembership(
-  parts: RoleDeps,
+  deps: RoleDeps,
   process: EtcdProcess,
   catalog: Catalog,
   full: { is: boolean },
 ): OpenedFormation {
-  const { settings, nodeId, calls, clock, log, giveUp } = parts
+  const { settings, nodeId, calls, clock, log, giveUp } = deps
   const { cluster } = settings
-  const peers = sharedPeers(parts, () => catalog)
-  const former = path.join(settings.dataDir, storeFolder)
+  const peers = sharedPeers(deps, () => catalog)
+  const previous = path.join(settings.dataDir, storeFolder)
   const formation: OpenedFormation = openFormation({
     self: selfServer(settings, nodeId, calls.server),
     dataDir: settings.dataDir,
     expect: settings.bootstrapExpect,
     process,
-    openStore: connection => openSharedStore(parts, full, connection, peers, () => formation.isLeaving),
+    openStore: connection => openSharedStore(deps, full, connection, peers, () => formation.isLeaving),
     startJoin: cluster.startJoin,
     retryJoin: { addresses: cluster.retryJoin, interval: cluster.retryInterval, maxAttempts: cluster.retryMax },
     onJoinExhausted: giveUp,
     rejoinAfterLeave: cluster.rejoinAfterLeave,
-    token: () => settings.acl.tokens.initialManagement || parts.tokens.agent,
+    token: () => settings.acl.tokens.initialManagement || deps.tokens.agent,
     server: calls.server,
     client: calls.client,
     anyone: calls.anyone,
@@ -123,29 +123,29 @@ function openRaftMembership(
     configuration: catalogConfiguration(catalog, cluster.autopilot),
     holdTimeout: cluster.rpcHoldTimeout,
     memberStatus: id => statusOf(catalog, id),
-    ...(fs.existsSync(former) && {
-      importFrom: () => readSingleServerSnapshot(former),
-      importDone: () => moveAside(former),
+    ...(fs.existsSync(previous) && {
+      importFrom: () => readSingleServerSnapshot(previous),
+      importDone: () => moveAside(previous),
     }),
   })
   return formation
 }
 
 function raftStatusSource(
-  parts: RoleDeps,
+  deps: RoleDeps,
   formation: OpenedFormation,
   catalog: Catalog,
   full: { readonly is: boolean },
 ): ReadinessSource {
-  const quorum = openQuorum(parts, catalog)
+  const quorum = openQuorum(deps, catalog)
   return statusSourceFrom(() => ({
     state: formation.state,
     led: formation.leader.address !== '',
     silence: quorum.silence,
     loaded: catalog.loaded,
     full: full.is,
-    isDiskFull: () => isDiskLow(parts.settings.dataDir),
-    now: parts.clock.now(),
+    isDiskFull: () => isDiskLow(deps.settings.dataDir),
+    now: deps.clock.now(),
     heard: formation
       .servers()
       .map(({ id }) => id)

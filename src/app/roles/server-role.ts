@@ -52,40 +52,40 @@ export interface ServerKind {
   readonly formation?: Formation
   /** Joins the other servers. Rejects if the agent must exit. */
   readonly begin: () => Promise<void>
-  readonly duties?: readonly LeaderTask[]
+  readonly leaderTasks?: readonly LeaderTask[]
   readonly lastContact?: () => number
   readonly standing: ReadinessSource
 }
 
 /** Opens the role of a server, which stores the catalog and serves it to client agents and other datacenters. */
-export function serverRole(parts: RoleDeps, kind: ServerKind): Role {
-  const { settings } = parts
+export function serverRole(deps: RoleDeps, kind: ServerKind): Role {
+  const { settings } = deps
   const { catalog } = kind
-  const wan: Wan = openWan(parts, kind, () => membership)
-  const membership = openClusterMembership(parts, kind, wan)
-  const batch = openCoordinateBatch(parts, catalog)
-  const coordinates = openCoordinates(parts, membership, update => {
+  const wan: Wan = openWan(deps, kind, () => membership)
+  const membership = openClusterMembership(deps, kind, wan)
+  const batch = openCoordinateBatch(deps, catalog)
+  const coordinates = openCoordinates(deps, membership, update => {
     batch.add(update)
     return Promise.resolve()
   })
-  const rights = tokenPermissionsOf(parts, catalog)
-  const callers = rights && serverPermissionsOf(parts, kind, rights, wan)
-  parts.calls.key.follow(() => catalog.clusterKey.get())
-  if (callers !== undefined) parts.calls.access.decideBy(callers)
-  const queriesOf = queriesFor(parts, catalog, wan, callers)
-  const views = serverRemoteViews(parts, wan, callers && (token => callers.of(token)))
-  registerHandlers(parts, kind, { membership, wan, views, queriesOf, rights: callers })
-  if (kind.store !== 'own') monitorDeclaredAcls(parts, catalog)
+  const rights = tokenPermissionsOf(deps, catalog)
+  const callers = rights && serverPermissionsOf(deps, kind, rights, wan)
+  deps.calls.key.follow(() => catalog.clusterKey.get())
+  if (callers !== undefined) deps.calls.access.decideBy(callers)
+  const queriesOf = queriesFor(deps, catalog, wan, callers)
+  const views = serverRemoteViews(deps, wan, callers && (token => callers.of(token)))
+  registerHandlers(deps, kind, { membership, wan, views, queriesOf, rights: callers })
+  if (kind.store !== 'own') monitorDeclaredAcls(deps, catalog)
   return {
     catalog,
     membership: withWan(membership, wan),
     standing: kind.standing,
-    target: targetOf(parts, kind, callers),
+    target: targetOf(deps, kind, callers),
     alwaysCurrent: kind.store === 'own',
     alone: kind.store === 'own',
     forward: {
       datacenter: name => wan.route(name),
-      owner: node => nodeAgentUpstream(membership, parts.calls.anyone, node),
+      owner: node => nodeAgentUpstream(membership, deps.calls.anyone, node),
     },
     places: {
       get own() {
@@ -94,12 +94,12 @@ export function serverRole(parts: RoleDeps, kind: ServerKind): Role {
       ofDatacenters: () => wan.coordinates(),
     },
     others: wan.remote,
-    ...keyringsOf(parts, membership, wan),
+    ...keyringsOf(deps, membership, wan),
     ...(rights && { rights }),
     ...(callers && { callers }),
     dns: {
-      ...(callers && { access: dnsPermissionsOf(parts, callers) }),
-      queries: queriesOf(settings.nodeName, () => parts.tokens.dns),
+      ...(callers && { access: dnsPermissionsOf(deps, callers) }),
+      queries: queriesOf(settings.nodeName, () => deps.tokens.dns),
       remote: datacenter => views.of(datacenter),
       views,
       ...(kind.store !== 'own' && {
@@ -110,7 +110,7 @@ export function serverRole(parts: RoleDeps, kind: ServerKind): Role {
     begin: async () => {
       await kind.begin()
       if (kind.store === 'own') await membership.start()
-      else startOnceLoaded(catalog, membership, parts)
+      else startOnceLoaded(catalog, membership, deps)
       wan.start()
       coordinates.start()
     },
@@ -120,10 +120,10 @@ export function serverRole(parts: RoleDeps, kind: ServerKind): Role {
 const serverPermissionsOf = ({ settings, clock }: RoleDeps, kind: ServerKind, own: TokenPermissions, wan: Wan) =>
   new ServerPermissions({ settings, catalog: kind.catalog, own, callers: callersOf(kind, own), wan, clock })
 
-const dnsPermissionsOf = ({ refusals, tokens }: RoleDeps, rights: ServerPermissions): DnsPermissions =>
+const dnsPermissionsOf = ({ refusals, tokens }: RoleDeps, permissions: ServerPermissions): DnsPermissions =>
   new DnsPermissions({
-    rights: { of: secret => rights.now(secret) },
-    onRefused: recordDnsDenial(refusals),
+    rights: { of: secret => permissions.now(secret) },
+    onDenied: recordDnsDenial(refusals),
     token: () => tokens.dns,
   })
 
@@ -134,13 +134,13 @@ const dnsPermissionsOf = ({ refusals, tokens }: RoleDeps, rights: ServerPermissi
 function targetOf(
   { settings, clock, log, refusals }: RoleDeps,
   { catalog, store }: ServerKind,
-  rights: ServerPermissions | undefined,
+  permissions: ServerPermissions | undefined,
 ): SyncTarget {
   const target = catalogTarget(
     catalog,
-    rights && {
-      callerOf: token => rights.of(token),
-      onRefused: recordSyncDenial(refusals),
+    permissions && {
+      callerOf: token => permissions.of(token),
+      onDenied: recordSyncDenial(refusals),
     },
   )
   if (store === 'own' || !settings.acl.enabled) return target
@@ -157,7 +157,7 @@ function targetOf(
 
 /** Returns a factory for prepared query runners, each for one source node and filtered by one token. */
 const queriesFor =
-  ({ settings, random }: RoleDeps, catalog: Catalog, wan: Wan, rights: ServerPermissions | undefined) =>
+  ({ settings, random }: RoleDeps, catalog: Catalog, wan: Wan, permissions: ServerPermissions | undefined) =>
   (nodeName: string, token: () => string) =>
     preparedQueries({
       catalog,
@@ -166,20 +166,20 @@ const queriesFor =
       nodeName,
       others: wan.remote,
       token,
-      ...(rights && { sees: queryResultFilter({ of: secret => rights.now(secret) }, token) }),
+      ...(permissions && { sees: queryResultFilter({ of: secret => permissions.now(secret) }, token) }),
     })
 
 /**
  * Resolves tokens once the catalog is loaded. An unknown token is retried after a barrier, because another server may
  * have just created it.
  */
-const callersOf = ({ catalog, store }: ServerKind, rights: TokenPermissions): RpcTokenResolver => {
-  const later = (secret: string): Promise<Caller> => catalog.barrier().then(() => rights.of(secret))
+const callersOf = ({ catalog, store }: ServerKind, permissions: TokenPermissions): RpcTokenResolver => {
+  const later = (secret: string): Promise<Caller> => catalog.barrier().then(() => permissions.of(secret))
   return {
     of: secret => {
       if (!catalog.loaded) return later(secret)
       try {
-        return rights.of(secret)
+        return permissions.of(secret)
       } catch (error) {
         if (store === 'own' || !(error instanceof MusterError) || error.code !== 'ACL_NOT_FOUND') throw error
         return later(secret)
@@ -188,8 +188,8 @@ const callersOf = ({ catalog, store }: ServerKind, rights: TokenPermissions): Rp
   }
 }
 
-function openClusterMembership(parts: RoleDeps, kind: ServerKind, wan: Wan): ClusterMembership {
-  const { settings, nodeId, calls, tokens, clock, random, log, opened } = parts
+function openClusterMembership(deps: RoleDeps, kind: ServerKind, wan: Wan): ClusterMembership {
+  const { settings, nodeId, calls, tokens, clock, random, log, opened } = deps
   const membership = new ClusterMembership({
     self: () => listedServer(selfServer(settings, nodeId, calls.server), settings),
     expect: settings.bootstrapExpect,
@@ -197,7 +197,7 @@ function openClusterMembership(parts: RoleDeps, kind: ServerKind, wan: Wan): Clu
     catalog: kind.catalog,
     calls,
     ...(calls.server.ports.wan > 0 && { wan }),
-    encrypted: parts.identities.agent.keyring !== undefined,
+    encrypted: deps.identities.agent.keyring !== undefined,
     reconnectTimeout: settings.cluster.reconnectTimeout,
     holdTimeout: settings.cluster.rpcHoldTimeout,
     autopilot: settings.cluster.autopilot,
@@ -205,19 +205,19 @@ function openClusterMembership(parts: RoleDeps, kind: ServerKind, wan: Wan): Clu
     random,
     log: log.child('cluster'),
     ...(kind.formation !== undefined && { formation: kind.formation }),
-    duties: [
+    leaderTasks: [
       () =>
         startAclLeaderTask({
           settings,
           catalog: kind.catalog,
-          declared: parts.declaredAccess,
+          declared: deps.declaredAccess,
           nodeId,
           clock,
           log: log.child('acl'),
         }),
       () => startAclReplication({ settings, catalog: kind.catalog, wan, tokens, clock, log: log.child('acl') }),
       () => startMirroring({ settings, catalog: kind.catalog, clock, log: log.child('mirror') }),
-      ...(kind.duties ?? []),
+      ...(kind.leaderTasks ?? []),
     ],
   })
   opened.add('membership', () => membership.close())

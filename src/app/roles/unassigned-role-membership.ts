@@ -42,22 +42,22 @@ interface Joined {
  * Membership of an agent with no configured role. It is a single server until asked to join a cluster; it then becomes
  * a client agent, unless data in its catalog would be lost.
  */
-export function unassignedRoleMembership(inner: Membership, parts: UnassignedRoleDeps): Membership {
+export function unassignedRoleMembership(inner: Membership, deps: UnassignedRoleDeps): Membership {
   let joined: Joined | undefined
   return decorated(inner, {
     join: async (addresses, wan) => {
-      const others = wan ? [] : addresses.filter(address => !isOwn(address, parts))
+      const others = wan ? [] : addresses.filter(address => !isOwn(address, deps))
       if (others.length === 0) return inner.join(addresses, wan)
-      joined = await becomeMember(addresses, parts)
+      joined = await becomeMember(addresses, deps)
       return joined.count
     },
     leave: async () => {
       // Between a join and the restart, the servers already count this agent as a member.
       joined?.restart.cancel()
       await joined?.pool
-        .call(memberMethods.leave, { id: parts.nodeId }, { timeout: leaveTimeoutMs, mayRepeat: true })
+        .call(memberMethods.leave, { id: deps.nodeId }, { timeout: leaveTimeoutMs, mayRepeat: true })
         .catch((error: unknown) => {
-          parts.log.warn('no server was notified of the leave; this agent will count as failed', {
+          deps.log.warn('no server was notified of the leave; this agent will count as failed', {
             error: errorMessage(error),
           })
         })
@@ -71,8 +71,8 @@ function isOwn(address: string, { settings, calls }: UnassignedRoleDeps): boolea
   return [advertiseAddr, bindAddr].some(own => address === own || address === hostPort(own, calls.server.ports.lan))
 }
 
-async function becomeMember(addresses: readonly string[], parts: UnassignedRoleDeps): Promise<Joined> {
-  const { settings, nodeId, calls, clock, log, catalog, startAnew } = parts
+async function becomeMember(addresses: readonly string[], deps: UnassignedRoleDeps): Promise<Joined> {
+  const { settings, nodeId, calls, clock, log, catalog, startAnew } = deps
   assertNoDataLoss(catalog, settings.nodeName)
   if (calls.server.ports.lan === 0) {
     throw new MusterError('CLUSTER_JOIN_FAILED', 'this agent has no cluster port: another process is using it', {
@@ -102,7 +102,7 @@ async function becomeMember(addresses: readonly string[], parts: UnassignedRoleD
   })
   const others = servers.filter(({ id, datacenter }) => id !== self.id && datacenter === self.datacenter)
   const pool = new ServerPool({ agentId: self.id, initial: others, rpc: calls.client, clock })
-  await announce(self, pool, parts)
+  await announce(self, pool, deps)
   becomeClient(settings.dataDir, greeted)
   log.info('join requested; restarting as a client agent', { addresses: greeted })
   return { count: joined, pool, restart: clock.after(responseDelayMs, startAnew) }

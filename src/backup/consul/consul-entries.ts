@@ -146,9 +146,9 @@ async function importRecords({ type, carrier, records, terms, catalog, leftOut }
   for (const [i, record] of records.entries()) {
     if (i % recordsPerTurn === recordsPerTurn - 1) await nextTurn()
     const fields = readRecord(record)
-    const why = tenancySkipReason(fields) ?? (await tryExecute(catalog, carrier.carry(fields, terms)))
-    if (why !== undefined) {
-      leftOut.add(carrier.what, why, carrier.nameOf(fields))
+    const reason = tenancySkipReason(fields) ?? (await tryExecute(catalog, carrier.carry(fields, terms)))
+    if (reason !== undefined) {
+      leftOut.add(carrier.what, reason, carrier.nameOf(fields))
       continue
     }
     const error = carrier.rules && rulesError(text(fields.Rules), carrier.rules)

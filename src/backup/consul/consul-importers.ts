@@ -36,7 +36,7 @@ export interface RecordImporter {
   readonly what: string
   readonly nameOf: (fields: Fields) => string
   /** Returns the command that writes the object, or the reason to skip it. */
-  readonly carry: (fields: Fields, terms: ImportContext) => Command<unknown> | string
+  readonly carry: (fields: Fields, context: ImportContext) => Command<unknown> | string
   /** The language of the object's `Rules`, if it has any. */
   readonly rules?: 'current' | 'legacy'
 }

@@ -26,8 +26,8 @@ export function authorizeRegister(caller: Caller, state: DraftReads, request: Re
     const { name = '' } = service
     checkPermission(caller, 'service', 'write', name)
     for (const found of state.services.spellings(name)) checkPermission(caller, 'service', 'write', { found, by: name })
-    const standing = state.services.get(nodeName, id)
-    if (standing !== undefined) checkPermission(caller, 'service', 'write', { found: standing.name, by: id })
+    const existing = state.services.get(nodeName, id)
+    if (existing !== undefined) checkPermission(caller, 'service', 'write', { found: existing.name, by: id })
   }
   for (const check of checks) {
     const { serviceId = '', node: checkNode = '' } = check
@@ -41,9 +41,9 @@ export function authorizeRegister(caller: Caller, state: DraftReads, request: Re
       registered: service === undefined ? undefined : id,
       check: checkId,
     })
-    const standing = state.checks.get(nodeName, checkId)
-    if (standing !== undefined && standing.serviceId !== serviceId)
-      authorizeCheckWrite(caller, nodeName, standing.serviceName, checkId)
+    const existing = state.checks.get(nodeName, checkId)
+    if (existing !== undefined && existing.serviceId !== serviceId)
+      authorizeCheckWrite(caller, nodeName, existing.serviceName, checkId)
   }
 }
 

@@ -13,8 +13,8 @@ export const unknownSecret = (): MusterError =>
   aclNotFound('no token has the secret that was sent: it may be mistyped, or the token has expired or was deleted')
 
 /** Creates a permission denied error. `why` is for cases where Consul adds a reason. */
-export const permissionDenied = (why = '', hint?: string): MusterError =>
-  new MusterError('ACL_DENIED', `Permission denied${why === '' ? '' : `: ${why}`}`, {
+export const permissionDenied = (reason = '', hint?: string): MusterError =>
+  new MusterError('ACL_DENIED', `Permission denied${reason === '' ? '' : `: ${reason}`}`, {
     status: 403,
     ...(hint !== undefined && { hint }),
   })

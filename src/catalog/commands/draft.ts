@@ -36,24 +36,24 @@ export class Draft extends KeyDraft {
 
   /** Writes a node if it differs from the stored node with that name. */
   putNode(data: NodeData): void {
-    const standing = this.nodeNamed(data.node)
+    const existing = this.nodeNamed(data.node)
     const key = nodeKey(data.node)
-    if (standing !== undefined && sameNode(standing, data) && !this.writes.deletes(key)) {
-      this.requireNode(standing.node)
+    if (existing !== undefined && sameNode(existing, data) && !this.writes.deletes(key)) {
+      this.requireNode(existing.node)
       return
     }
     this.when.set(
       key,
-      standing === undefined ? { test: 'absent', key } : { test: 'unmodified', key, modified: standing.modified },
+      existing === undefined ? { test: 'absent', key } : { test: 'unmodified', key, modified: existing.modified },
     )
     this.writes.add({ kind: 'put', key, value: encodeNode(data) })
     if (data.id === '') return
-    if (standing !== undefined && sameName(standing.id, data.id)) {
+    if (existing !== undefined && sameName(existing.id, data.id)) {
       this.aside.delete(nodeIdKey(data.id))
       return
     }
     // If two servers give the same ID to different nodes concurrently, both write this guard and one conflicts.
-    if (standing !== undefined) this.#freeId(standing)
+    if (existing !== undefined) this.#freeId(existing)
     const guard = nodeIdKey(data.id)
     this.relyOnGuard(guard)
     this.aside.set(guard, { kind: 'put', key: guard, value: noValue })
@@ -69,8 +69,8 @@ export class Draft extends KeyDraft {
   putService(data: ServiceData): void {
     const key = serviceKey(data.node, data.id)
     this.#services.set(key, data)
-    const standing = this.state.services.get(data.node, data.id)
-    this.#putIfChanged(key, standing, standing !== undefined && sameService(standing, data), () => encodeService(data))
+    const existing = this.state.services.get(data.node, data.id)
+    this.#putIfChanged(key, existing, existing !== undefined && sameService(existing, data), () => encodeService(data))
   }
 
   /**
@@ -80,14 +80,14 @@ export class Draft extends KeyDraft {
   putCheck(data: CheckData): void {
     const owner = data.serviceId === '' ? undefined : this.#ownerOf(data)
     const key = checkKey(data.node, data.id)
-    const standing = this.state.checks.get(data.node, data.id)
-    const since = standing?.status === data.status ? (standing.since ?? data.since) : data.since
+    const existing = this.state.checks.get(data.node, data.id)
+    const since = existing?.status === data.status ? (existing.since ?? data.since) : data.since
     const ofService = { serviceName: owner?.service.name ?? '', serviceTags: owner?.service.tags ?? noTags }
     // Not a spread: with fields after a spread, V8 gives each check its own hidden class, which slows down every
     // reader.
     const stored: StoredCheck = Object.assign({}, data, ofService, since === undefined ? undefined : { since })
     if (stored.status === 'critical') this.#endSessionsOf(data.node, data.id)
-    const written = this.#putIfChanged(key, standing, standing !== undefined && sameCheck(standing, stored), () =>
+    const written = this.#putIfChanged(key, existing, existing !== undefined && sameCheck(existing, stored), () =>
       encodeCheck(stored),
     )
     if (written && owner?.asSeen !== undefined) this.when.set(owner.key, owner.asSeen)
@@ -157,20 +157,20 @@ export class Draft extends KeyDraft {
   /** Adds the write unless the entry is unchanged. Returns whether it was added. */
   #putIfChanged(
     key: string,
-    standing: { readonly modified: Revision } | undefined,
+    existing: { readonly modified: Revision } | undefined,
     same: boolean,
     encode: () => Uint8Array,
   ): boolean {
     this.unchanged.delete(key)
     // An entry that this draft deletes must be written even if it equals the stored one.
-    if (standing === undefined || !same || this.writes.deletes(key)) {
+    if (existing === undefined || !same || this.writes.deletes(key)) {
       const value = encode()
       this.#bytes += value.length
       this.writes.add({ kind: 'put', key, value })
       return true
     }
     this.writes.drop(key)
-    this.unchanged.set(key, { test: 'unmodified', key, modified: standing.modified })
+    this.unchanged.set(key, { test: 'unmodified', key, modified: existing.modified })
     return false
   }
 
@@ -188,8 +188,8 @@ export class Draft extends KeyDraft {
     const key = serviceKey(check.node, check.serviceId)
     const drafted = this.#services.get(key)
     if (drafted !== undefined) return { service: drafted, key, asSeen: this.unchanged.get(key) }
-    const standing = this.state.services.get(check.node, check.serviceId)
-    if (standing === undefined) {
+    const existing = this.state.services.get(check.node, check.serviceId)
+    if (existing === undefined) {
       throw new MusterError(
         'CATALOG_MISSING_SERVICE',
         `failed inserting check: Missing service registration on node "${check.node}"`,
@@ -198,7 +198,7 @@ export class Draft extends KeyDraft {
         },
       )
     }
-    return { service: standing, key, asSeen: { test: 'unmodified', key, modified: standing.modified } }
+    return { service: existing, key, asSeen: { test: 'unmodified', key, modified: existing.modified } }
   }
 }
 

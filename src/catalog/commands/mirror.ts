@@ -15,9 +15,9 @@ export const beginMirror =
   ({ address, prefixes }: MirrorData): Command<true> =>
   state =>
     drafted(draft => {
-      const standing = state.mirror.get()
-      if (standing?.address === address && sameData(standing.prefixes, prefixes)) return true as const
-      draft.relyOnKey(mirrorKey, standing?.modified)
+      const existing = state.mirror.get()
+      if (existing?.address === address && sameData(existing.prefixes, prefixes)) return true as const
+      draft.relyOnKey(mirrorKey, existing?.modified)
       draft.put(mirrorKey, bytes({ address, prefixes }))
       return true as const
     })(state)
@@ -25,8 +25,8 @@ export const beginMirror =
 /** Whether a node belongs to this cluster: it has an agent here or was registered here. */
 export const isOwnNode = (state: CatalogReads, name: string): boolean => {
   if (state.members.named(name).some(member => member.state !== 'left')) return true
-  const standing = state.nodes.find(name)
-  return standing?.node.toLowerCase() === name.toLowerCase() && standing.origin === undefined
+  const existing = state.nodes.find(name)
+  return existing?.node.toLowerCase() === name.toLowerCase() && existing.origin === undefined
 }
 
 /** Updates a mirrored node like {@link syncNode}. Leaves nodes that belong to this cluster unchanged. */
@@ -43,8 +43,8 @@ export const mirrorKeys =
   state =>
     drafted(draft => {
       for (const data of put) {
-        const standing = state.kv.get(data.key)
-        if (standing !== undefined && sameContent(standing, data) && state.kv.isMirrored(data.key)) continue
+        const existing = state.kv.get(data.key)
+        if (existing !== undefined && sameContent(existing, data) && state.kv.isMirrored(data.key)) continue
         draft.put(kvKey(data.key), encodeKv(data, true))
       }
       for (const key of remove) if (state.kv.isMirrored(key)) draft.delete(kvKey(key))
@@ -57,10 +57,10 @@ export const ownKeys =
   state =>
     drafted(draft => {
       for (const key of keys) {
-        const standing = state.kv.get(key)
-        if (standing === undefined || !state.kv.isMirrored(key)) continue
-        draft.relyOnKey(kvKey(key), standing.modified)
-        draft.put(kvKey(key), encodeKv(standing))
+        const existing = state.kv.get(key)
+        if (existing === undefined || !state.kv.isMirrored(key)) continue
+        draft.relyOnKey(kvKey(key), existing.modified)
+        draft.put(kvKey(key), encodeKv(existing))
       }
       return true as const
     })(state)
@@ -71,10 +71,10 @@ export const ownKeys =
  */
 export const releaseNode = (node: string, isGone = false): Command<boolean> =>
   drafted(draft => {
-    const standing = draft.nodeNamed(node)
-    if (standing?.origin === undefined) return false
-    const { origin: _origin, created: _created, modified: _modified, ...data } = standing
-    if (isGone || draft.state.checks.get(standing.node, serfHealthCheckId) !== undefined) draft.deleteNode(standing)
+    const existing = draft.nodeNamed(node)
+    if (existing?.origin === undefined) return false
+    const { origin: _origin, created: _created, modified: _modified, ...data } = existing
+    if (isGone || draft.state.checks.get(existing.node, serfHealthCheckId) !== undefined) draft.deleteNode(existing)
     else draft.putNode(data)
     return true
   })

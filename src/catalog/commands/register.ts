@@ -97,10 +97,10 @@ function registerNode(
   draft: Draft,
   { node, id = '', address = '', taggedAddresses = null, meta = null, skipNodeUpdate }: RegisterRequest,
 ): string {
-  const standing = skipNodeUpdate === true ? draft.nodeNamed(node) : undefined
-  if (standing === undefined) return upsertNode(draft, { node, id, address, taggedAddresses, meta })
-  draft.requireNode(standing.node)
-  return standing.node
+  const existing = skipNodeUpdate === true ? draft.nodeNamed(node) : undefined
+  if (existing === undefined) return upsertNode(draft, { node, id, address, taggedAddresses, meta })
+  draft.requireNode(existing.node)
+  return existing.node
 }
 
 function assertNode({ node, id = '', address = '', skipNodeUpdate }: RegisterRequest): void {

@@ -108,12 +108,12 @@ export async function pushNode(
  */
 function ownNode(draft: Draft, request: SyncRequest, permits: SyncAuthorizer): string | undefined {
   const { node, skipNodeUpdate = false } = request
-  const standing = draft.nodeNamed(node.node)
-  const isOwn = standing !== undefined && sameName(standing.id, node.id)
+  const existing = draft.nodeNamed(node.node)
+  const isOwn = existing !== undefined && sameName(existing.id, node.id)
   if (!(skipNodeUpdate && isOwn) && permits.node(node)) return upsertNode(draft, node)
   if (!isOwn) return undefined
-  draft.requireNode(standing.node)
-  return standing.node
+  draft.requireNode(existing.node)
+  return existing.node
 }
 
 /** Extends a node's denial to all its services and checks. */

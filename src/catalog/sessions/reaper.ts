@@ -27,9 +27,9 @@ const retryDelay = 1000
  * Invalidates sessions at twice their TTL after they were created, renewed or first seen by this process, so a restart
  * resets every TTL. Runs on one server until closed.
  */
-export function startSessionReaper(parts: SessionReaperDeps): { close(): void } {
-  const reaper = new SessionReaper(parts)
-  const subscription = parts.catalog.followSessions(reaper)
+export function startSessionReaper(deps: SessionReaperDeps): { close(): void } {
+  const reaper = new SessionReaper(deps)
+  const subscription = deps.catalog.followSessions(reaper)
   return {
     close: () => {
       subscription.close()
@@ -48,8 +48,8 @@ class SessionReaper {
   readonly #deps: SessionReaperDeps
   readonly #due = new Map<string, Due>()
 
-  constructor(parts: SessionReaperDeps) {
-    this.#deps = parts
+  constructor(deps: SessionReaperDeps) {
+    this.#deps = deps
   }
 
   appeared(session: Session): void {

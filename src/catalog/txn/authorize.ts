@@ -26,19 +26,19 @@ export function permits({ authorizer, unrestricted }: Caller, op: TxnOp, state: 
     case 'service': {
       if (!isWriteOp(op)) return true
       const { name = '' } = op.service
-      const standing = state.services.get(op.node, entryId(op.service))
-      const named = name === '' ? standing?.name : name
-      return writesService(named ?? '') && (standing === undefined || writesService(standing.name))
+      const existing = state.services.get(op.node, entryId(op.service))
+      const named = name === '' ? existing?.name : name
+      return writesService(named ?? '') && (existing === undefined || writesService(existing.name))
     }
     case 'check': {
       if (!isWriteOp(op)) return true
       const { node = '', serviceId = '' } = op.check
       const onNode = authorizer.allows('node', 'write', nodeNamed(state, node)?.node ?? node)
-      const standing = state.checks.get(node, entryId(op.check))
+      const existing = state.checks.get(node, entryId(op.check))
       const may = (service: string): boolean => (service === '' ? onNode : writesService(service))
       return (
         may(serviceId === '' ? '' : (state.services.get(node, serviceId)?.name ?? serviceId))
-        && (standing === undefined || may(standing.serviceName))
+        && (existing === undefined || may(existing.serviceName))
       )
     }
   }

@@ -30,14 +30,14 @@ export function runNodeOp(draft: Draft, { verb, node: wanted, index }: NodeOp): 
   if (fault !== undefined) throw invalidOp(`Bad node ID: ${fault}`)
   if (!['set', 'cas', 'delete', 'delete-cas'].includes(verb)) throw failure(`unknown Node verb ${quoted(verb)}`)
   assertNodeIsOwn(draft.state, name)
-  const standing = draft.nodeNamed(name)
-  if (verb === 'cas' && !matches(draft, nodeKey(name), standing, index))
+  const existing = draft.nodeNamed(name)
+  if (verb === 'cas' && !matches(draft, nodeKey(name), existing, index))
     throw failure(`failed to set node ${quoted(name)}, index is stale`)
-  if (verb === 'delete-cas' && (index === 0 || !matches(draft, nodeKey(name), standing, index))) {
+  if (verb === 'delete-cas' && (index === 0 || !matches(draft, nodeKey(name), existing, index))) {
     throw failure(`failed to delete node ${quoted(name)}, index is stale`)
   }
   if (verb.startsWith('delete')) {
-    if (standing !== undefined) draft.deleteNode(standing)
+    if (existing !== undefined) draft.deleteNode(existing)
     return none
   }
   const placed = upsertNode(draft, wanted)
@@ -50,19 +50,19 @@ export function runNodeOp(draft: Draft, { verb, node: wanted, index }: NodeOp): 
  */
 export function runServiceOp(draft: Draft, { verb, node: on, service: given, index }: ServiceOp): After {
   const id = entryId(given)
-  const standing = draft.state.services.get(on, id)
+  const existing = draft.state.services.get(on, id)
   const which = `service ${quoted(id)} on node ${quoted(on)}`
   switch (verb) {
     case 'get':
-      if (standing === undefined) throw failure(`${which} doesn't exist`)
-      draft.relyOnKey(serviceKey(on, id), standing.modified)
-      return () => service(standing)
+      if (existing === undefined) throw failure(`${which} doesn't exist`)
+      draft.relyOnKey(serviceKey(on, id), existing.modified)
+      return () => service(existing)
     case 'delete-cas':
-      if (index === 0 || !matches(draft, serviceKey(on, id), standing, index))
+      if (index === 0 || !matches(draft, serviceKey(on, id), existing, index))
         throw failure(`failed to delete ${which}, index is stale`)
       break
     case 'cas':
-      if (!matches(draft, serviceKey(on, id), standing, index)) throw failure(`failed to set ${which}, index is stale`)
+      if (!matches(draft, serviceKey(on, id), existing, index)) throw failure(`failed to set ${which}, index is stale`)
       break
     case 'set':
     case 'delete':
@@ -72,7 +72,7 @@ export function runServiceOp(draft: Draft, { verb, node: on, service: given, ind
   }
   assertNodeIsOwn(draft.state, on)
   if (verb.startsWith('delete')) {
-    if (standing !== undefined) draft.deleteService(standing)
+    if (existing !== undefined) draft.deleteService(existing)
     return none
   }
   assertWithinLimit(tagsProblem(given.tags))
@@ -89,19 +89,19 @@ export function runServiceOp(draft: Draft, { verb, node: on, service: given, ind
 export function runCheckOp(draft: Draft, { verb, check: given, index }: CheckOp): After {
   const on = given.node ?? ''
   const id = entryId(given)
-  const standing = draft.state.checks.get(on, id)
+  const existing = draft.state.checks.get(on, id)
   const which = `check ${quoted(id)} on node ${quoted(on)}`
   switch (verb) {
     case 'get':
-      if (standing === undefined) throw failure(`${which} doesn't exist`)
-      draft.relyOnKey(checkKey(on, id), standing.modified)
-      return () => check(standing)
+      if (existing === undefined) throw failure(`${which} doesn't exist`)
+      draft.relyOnKey(checkKey(on, id), existing.modified)
+      return () => check(existing)
     case 'delete-cas':
-      if (index === 0 || !matches(draft, checkKey(on, id), standing, index))
+      if (index === 0 || !matches(draft, checkKey(on, id), existing, index))
         throw failure(`failed to delete ${which}, index is stale`)
       break
     case 'cas':
-      if (!matches(draft, checkKey(on, id), standing, index)) throw failure(`failed to set ${which}, index is stale`)
+      if (!matches(draft, checkKey(on, id), existing, index)) throw failure(`failed to set ${which}, index is stale`)
       break
     case 'set':
     case 'delete':
@@ -111,7 +111,7 @@ export function runCheckOp(draft: Draft, { verb, check: given, index }: CheckOp)
   }
   assertNodeIsOwn(draft.state, on)
   if (verb.startsWith('delete')) {
-    if (standing !== undefined) draft.deleteCheck(standing)
+    if (existing !== undefined) draft.deleteCheck(existing)
     return none
   }
   const owner = ownerOf(draft, on)
@@ -134,9 +134,9 @@ function ownerOf(draft: Draft, name: string): string {
 }
 
 /** Whether an entry was last modified at `index`, or with 0 does not exist. If so, adds that as a condition. */
-function matches(draft: Draft, key: string, standing: Node | Service | Check | undefined, index: number): boolean {
-  if ((standing?.modified ?? 0) !== index) return false
-  draft.relyOnKey(key, standing?.modified)
+function matches(draft: Draft, key: string, existing: Node | Service | Check | undefined, index: number): boolean {
+  if ((existing?.modified ?? 0) !== index) return false
+  draft.relyOnKey(key, existing?.modified)
   return true
 }
 

@@ -208,5 +208,5 @@ function merged<Value>(
 /** Preserves the create revision of the entry being replaced. */
 const withCreateRevision = <Value extends Node | Service | Check>(
   value: Value,
-  standing: (value: Value) => { readonly created: Node['created'] } | undefined,
-): Value => ({ ...value, created: standing(value)?.created ?? pending })
+  existing: (value: Value) => { readonly created: Node['created'] } | undefined,
+): Value => ({ ...value, created: existing(value)?.created ?? pending })

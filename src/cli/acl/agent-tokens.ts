@@ -120,8 +120,8 @@ async function provisionToken(
   client: Client,
   { kind, description, rights, may }: AgentTokenSpec,
 ): Promise<ProvisionResult> {
-  const answer = await client.put('/v1/acl/token', {}, { Description: description, ...rights })
-  const token = JSON.parse(answer.body) as Token
+  const response = await client.put('/v1/acl/token', {}, { Description: description, ...rights })
+  const token = JSON.parse(response.body) as Token
   const line = `   ${kind.padEnd(33)} ${token.AccessorID}  ${may}`
   try {
     const warning = await setAgentToken(client, kind, token.SecretID)

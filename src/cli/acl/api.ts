@@ -49,11 +49,11 @@ export async function namedId(client: Client, kind: 'policy' | 'role', flags: Pa
   const [id = '', name = ''] = [flagValue(flags, 'id'), flagValue(flags, 'name')]
   if (id !== '') return fullId(client, kind, id)
   if (name === '') throw aclCommandError('Must specify either the -id or -name parameters')
-  const answer = await client.request('GET', `/v1/acl/${kind}/name/${encodeURIComponent(name)}`)
-  if (isMissing(answer))
+  const response = await client.request('GET', `/v1/acl/${kind}/name/${encodeURIComponent(name)}`)
+  if (isMissing(response))
     throw aclCommandError(`Error determining ${kind} ID: No such ${kind} with name ${name}`, listHint(kind))
-  if (answer.status !== 200) throw unexpected(answer)
-  return (JSON.parse(answer.body) as { readonly ID: string }).ID
+  if (response.status !== 200) throw unexpected(response)
+  return (JSON.parse(response.body) as { readonly ID: string }).ID
 }
 
 /**
@@ -61,9 +61,9 @@ export async function namedId(client: Client, kind: 'policy' | 'role', flags: Pa
  * @throws MusterError CLI_ANSWER
  */
 export async function accessorOf(client: Client, secret: string): Promise<string> {
-  const answer = await client.request('GET', '/v1/acl/token/self', { token: secret })
-  if (answer.status !== 200) throw unexpected(answer)
-  return (JSON.parse(answer.body) as { readonly AccessorID: string }).AccessorID
+  const response = await client.request('GET', '/v1/acl/token/self', { token: secret })
+  if (response.status !== 200) throw unexpected(response)
+  return (JSON.parse(response.body) as { readonly AccessorID: string }).AccessorID
 }
 
 /**
@@ -76,10 +76,10 @@ export async function readObject<Found>(
   missing: string,
   query: Query = {},
 ): Promise<Found> {
-  const answer = await client.request('GET', path, query)
-  if (answer.status === 404) throw aclCommandError(missing, 'use the list command to see what exists')
-  if (answer.status !== 200) throw unexpected(answer)
-  return JSON.parse(answer.body) as Found
+  const response = await client.request('GET', path, query)
+  if (response.status === 404) throw aclCommandError(missing, 'use the list command to see what exists')
+  if (response.status !== 200) throw unexpected(response)
+  return JSON.parse(response.body) as Found
 }
 
 /** PUTs an object. @throws MusterError CLI_ANSWER */
@@ -99,8 +99,8 @@ export async function putPolicy(client: Client, io: Io, path: string, policy: un
 
 /** DELETEs an object. @throws MusterError CLI_ANSWER */
 export async function deleteObject(client: Client, path: string): Promise<void> {
-  const answer = await client.request('DELETE', path)
-  if (answer.status !== 200) throw unexpected(answer)
+  const response = await client.request('DELETE', path)
+  if (response.status !== 200) throw unexpected(response)
 }
 
 const isMissing = ({ status, body }: { readonly status: number; readonly body: string }): boolean =>

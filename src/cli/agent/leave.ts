@@ -17,7 +17,7 @@ export const command: Command = {
     'Deregisters the node with its services and checks, stops the agent, and waits until its ports are closed. Config files and API registrations are retained, and are registered again at the next start.',
   examples: [['muster leave', 'before decommissioning a machine']],
   flags: clientFlags,
-  refusesArguments: true,
+  rejectsArguments: true,
   async run(flags, io) {
     const client = await Client.connect(flags, io)
     const { Member: member } = await agentListeners(client)

@@ -62,15 +62,15 @@ export const command: Command = {
     const client = await Client.connect(flags, io)
     const quiet = flagValue(flags, 'quiet') === 'true'
     const until = performance.now() + wait
-    let answer = await checkReady(client, level)
-    while (answer !== 'ready' && performance.now() < until && !io.interrupted.aborted) {
+    let response = await checkReady(client, level)
+    while (response !== 'ready' && performance.now() < until && !io.interrupted.aborted) {
       await pause(commandClock, pauseBetweenTries, io.interrupted)
-      answer = await checkReady(client, level)
+      response = await checkReady(client, level)
     }
-    const isReady = answer === 'ready'
-    if (json) printJson(io, { Ready: isReady, Reason: isReady ? '' : answer })
+    const isReady = response === 'ready'
+    if (json) printJson(io, { Ready: isReady, Reason: isReady ? '' : response })
     else if (!quiet && isReady) io.out(`The agent ${words.yes}.\n`)
-    else if (!quiet) io.err(`The agent ${words.no}: ${answer}\n`)
+    else if (!quiet) io.err(`The agent ${words.no}: ${response}\n`)
     // A denial concerns single entries and does not change readiness.
     const denials = isReady && !quiet && level === 'writable' ? await readDenials(client).catch(() => []) : []
     if (denials.length > 0) io.err(denialWarnings(denials))

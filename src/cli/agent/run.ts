@@ -11,7 +11,7 @@ export const command: Command = {
     ['muster agent -config-dir=./conf -data-dir=/var/lib/muster -client=0.0.0.0', 'also serve other machines'],
   ],
   flags: agentFlags,
-  refusesArguments: 'specify directories with -config-dir',
+  rejectsArguments: 'specify directories with -config-dir',
   async run(flags, io) {
     const { runAgent } = await import('../../app/index.js')
     return runAgent(flags, io)

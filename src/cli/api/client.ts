@@ -126,15 +126,15 @@ export class Client {
     body?: string,
     signal?: AbortSignal,
   ): Promise<AgentResponse> {
-    const answer = await this.request(method, path, query, body, signal)
-    if (answer.status !== 200) throw unexpected(answer)
+    const response = await this.request(method, path, query, body, signal)
+    if (response.status !== 200) throw unexpected(response)
     // An empty response has a hint if the token lacks permission to see any result.
-    const hint = answer.headers['x-muster-hint']
+    const hint = response.headers['x-muster-hint']
     if (typeof hint === 'string' && !this.#reportedHints.has(hint)) {
       this.#reportedHints.add(hint)
       this.#reportHint(hint)
     }
-    return answer
+    return response
   }
 
   async #send(

@@ -48,9 +48,9 @@ export const command: Command = {
     const client = await Client.connect(flags, io)
     // As in Consul's CLI, fail before firing the event if the token cannot read the agent.
     await client.get('/v1/agent/self')
-    const answer = await client.request('PUT', `/v1/event/fire/${encodeURIComponent(name)}`, filters, payload)
-    if (answer.status !== 200) throw unexpected(answer)
-    const event = JSON.parse(answer.body) as { readonly ID: string }
+    const response = await client.request('PUT', `/v1/event/fire/${encodeURIComponent(name)}`, filters, payload)
+    if (response.status !== 200) throw unexpected(response)
+    const event = JSON.parse(response.body) as { readonly ID: string }
     if (json) printJson(io, event)
     else io.out(`Event ID: ${event.ID}\n`)
     return 0

@@ -67,13 +67,13 @@ export const command: Command = {
     }
     const [name, method, text] = change
     io.out(`==> ${text}\n`)
-    const answer = await client.request(
+    const response = await client.request(
       method,
       '/v1/operator/keyring',
       query,
       JSON.stringify({ Key: flagValue(flags, name) }),
     )
-    if (answer.status !== 200) throw unexpected(answer)
+    if (response.status !== 200) throw unexpected(response)
     return 0
   },
 }

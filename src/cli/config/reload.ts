@@ -22,8 +22,8 @@ export const command: Command = {
   async run(flags, io) {
     const json = wantsJson(flags)
     const client = await Client.connect(flags, io)
-    const answer = await client.request('PUT', '/v1/agent/reload', { format: 'json' })
-    const { status, body } = answer
+    const response = await client.request('PUT', '/v1/agent/reload', { format: 'json' })
+    const { status, body } = response
     // Consul agents return an empty body.
     if (status === 200 && body.trim() === '') {
       if (json) printJson(io, {})
@@ -32,7 +32,7 @@ export const command: Command = {
     }
     const report = parse(body)
     if (report === undefined) {
-      const { code, message, hint } = unexpected(answer)
+      const { code, message, hint } = unexpected(response)
       throw new MusterError(code, `Error reloading: ${message}`, hint === undefined ? {} : { hint })
     }
     const isApplied = status === 200 && report.Outcome === 'applied'

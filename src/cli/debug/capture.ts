@@ -29,9 +29,9 @@ async function profiles(
   const taken = await Promise.all(
     kinds.map(async ([path, name]): Promise<readonly TarFile[]> => {
       try {
-        const answer = await client.request('GET', path, { seconds: String(seconds) }, undefined, signal)
-        if (answer.status === 200) return [{ name, data: Buffer.from(answer.body) }]
-        if (answer.status !== 404) throw unexpected(answer)
+        const response = await client.request('GET', path, { seconds: String(seconds) }, undefined, signal)
+        if (response.status === 200) return [{ name, data: Buffer.from(response.body) }]
+        if (response.status !== 404) throw unexpected(response)
         none = true
       } catch (error) {
         if (!(error instanceof MusterError)) throw error
@@ -79,9 +79,9 @@ export async function capture(
   const files: TarFile[] = []
   const get = async (path: string, name: string): Promise<void> => {
     try {
-      const answer = await client.request('GET', path, {}, undefined, signal)
-      if (answer.status !== 200) throw unexpected(answer)
-      files.push({ name, data: Buffer.from(answer.body) })
+      const response = await client.request('GET', path, {}, undefined, signal)
+      if (response.status !== 200) throw unexpected(response)
+      files.push({ name, data: Buffer.from(response.body) })
     } catch (error) {
       if (signal.aborted) return
       if (!(error instanceof MusterError)) throw error

@@ -48,7 +48,7 @@ export const command: Command = {
     { name: 'archive', type: 'bool', help: 'one .tar.gz instead of a directory (default true)' },
     ...clientFlags,
   ],
-  refusesArguments: 'specify the output name with -output',
+  rejectsArguments: 'specify the output name with -output',
   async run(flags, io) {
     const plan = {
       targets: chosen(flags),

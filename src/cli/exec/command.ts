@@ -68,7 +68,7 @@ export const command: Command = {
     const say = (line: string): void => {
       if (flagIsSet(flags, 'verbose')) io.out(`${line}\n`)
     }
-    const begun = performance.now()
+    const startedAt = performance.now()
     try {
       say(`Created remote execution session: ${session.id}`)
       const place = { prefix, session: session.id }
@@ -79,7 +79,7 @@ export const command: Command = {
       if (io.interrupted.aborted) return 1
       say(`Fired remote execution event: ${await announceJob(client, place, to)}`)
       const code = await printReports(new Reports(client, place), wait, { io, say })
-      say(`Completed in ${((performance.now() - begun) / 1000).toFixed(2)} seconds`)
+      say(`Completed in ${((performance.now() - startedAt) / 1000).toFixed(2)} seconds`)
       return code
     } finally {
       await session.close().catch((error: unknown) => {

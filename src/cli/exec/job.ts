@@ -48,14 +48,14 @@ export async function writeJob(client: Client, { prefix, session }: JobLocation,
  */
 export async function announceJob(client: Client, { prefix, session }: JobLocation, to: Receivers): Promise<string> {
   const query = Object.fromEntries(Object.entries(to).filter(([, pattern]) => pattern !== ''))
-  const answer = await client.request(
+  const response = await client.request(
     'PUT',
     `/v1/event/fire/${jobEvent}`,
     query,
     JSON.stringify({ Prefix: prefix, Session: session }),
   )
-  if (answer.status !== 200) throw unexpected(answer)
-  return (JSON.parse(answer.body) as { ID: string }).ID
+  if (response.status !== 200) throw unexpected(response)
+  return (JSON.parse(response.body) as { ID: string }).ID
 }
 
 /** Reads the agents' reports for a job, returning each once. */

@@ -125,9 +125,9 @@ async function readTokens({ client, leftOut, now }: ImportReadContext): Promise<
   for (const { AccessorID } of await rows(client, '/v1/acl/tokens')) {
     const accessor = text(AccessorID)
     const token = await client.get<Fields>(`/v1/acl/token/${accessor}`)
-    const why = skipReason(token, now)
-    if (why !== undefined) {
-      leftOut.add('token', why, accessor)
+    const reason = skipReason(token, now)
+    if (reason !== undefined) {
+      leftOut.add('token', reason, accessor)
       continue
     }
     if (text(token.SecretID) === '' || token.SecretID === '<hidden>') throw hiddenSecrets()
@@ -174,8 +174,8 @@ export const accessKinds: readonly ImportKind[] = [policies, roles, authMethods,
 
 /** Whether the client's token can read everything. */
 export async function canReadAll(client: Client): Promise<boolean> {
-  const answer = await client.request('GET', '/v1/acl/token/self')
+  const response = await client.request('GET', '/v1/acl/token/self')
   // 401 means that ACLs are disabled.
-  if (answer.status !== 200) return answer.status === 401
-  return isManagement(fieldsOf(JSON.parse(answer.body)))
+  if (response.status !== 200) return response.status === 401
+  return isManagement(fieldsOf(JSON.parse(response.body)))
 }

@@ -107,8 +107,8 @@ export const queries: ImportKind = {
 }
 
 async function post(client: Client, path: string, body: Fields): Promise<void> {
-  const answer = await client.request('POST', path, {}, JSON.stringify(body))
-  if (answer.status !== 200) throw unexpected(answer)
+  const response = await client.request('POST', path, {}, JSON.stringify(body))
+  if (response.status !== 200) throw unexpected(response)
 }
 
 /** Kinds of service mesh config entries. The API lists entries only by kind. */
@@ -119,14 +119,15 @@ const configKinds = [
 
 /** Reports service mesh objects, none of which are copied. Clusters without a mesh lack these endpoints. */
 export async function reportMesh({ client, leftOut }: ImportReadContext): Promise<void> {
-  const why = 'service mesh data, which muster does not support'
+  const reason = 'service mesh data, which muster does not support'
   const read = async (path: string): Promise<readonly Fields[]> => {
     const { status, body } = await client.request('GET', path)
     if (status === 403) leftOut.add('list of the service mesh', 'the -from token cannot read it', path)
     return status === 200 && body.startsWith('[') ? (JSON.parse(body) as readonly Fields[]) : []
   }
   for (const { SourceName, DestinationName, Action } of await read('/v1/connect/intentions'))
-    leftOut.add('intention', why, `${text(SourceName)} -> ${text(DestinationName)} ${text(Action)}`.trim())
+    leftOut.add('intention', reason, `${text(SourceName)} -> ${text(DestinationName)} ${text(Action)}`.trim())
   for (const kind of configKinds)
-    for (const { Name } of await read(`/v1/config/${kind}`)) leftOut.add('config entry', why, `${kind}/${text(Name)}`)
+    for (const { Name } of await read(`/v1/config/${kind}`))
+      leftOut.add('config entry', reason, `${kind}/${text(Name)}`)
 }

@@ -31,7 +31,7 @@ export const command: Command = {
     formatFlag,
     ...clientFlags,
   ],
-  refusesArguments: true,
+  rejectsArguments: true,
   async run(flags, io) {
     const isTrial = flagIsSet(flags, 'plan')
     const json = wantsJson(flags)

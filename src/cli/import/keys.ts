@@ -13,11 +13,11 @@ export interface KeyDifference {
  * @throws MusterError CLI_ANSWER, CLI_UNREACHABLE
  */
 export async function* compareKeys(from: Client, to: Client): AsyncGenerator<KeyDifference> {
-  const answer = await from.request('GET', '/v1/kv/', { keys: '', separator: '/' })
+  const response = await from.request('GET', '/v1/kv/', { keys: '', separator: '/' })
   // 404: there are no keys.
-  if (answer.status === 404) return
-  if (answer.status !== 200) throw unexpected(answer)
-  const names = JSON.parse(answer.body) as readonly string[]
+  if (response.status === 404) return
+  if (response.status !== 200) throw unexpected(response)
+  const names = JSON.parse(response.body) as readonly string[]
   const folders = names.filter(name => name.endsWith('/'))
   for (const folder of folders)
     yield difference(await kvPairs(from, folder, { recurse: '' }), await kvPairs(to, folder, { recurse: '' }))

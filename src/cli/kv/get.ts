@@ -88,9 +88,9 @@ const pairJson = (pair: KvPair): object => ({
 })
 
 async function namesBelow(client: Client, prefix: string, separator: string): Promise<readonly string[]> {
-  const answer = await client.request('GET', kvPath(prefix), { keys: '', separator })
-  const { status, body } = answer
-  if (status !== 200 && status !== 404) throw unexpected(answer)
+  const response = await client.request('GET', kvPath(prefix), { keys: '', separator })
+  const { status, body } = response
+  if (status !== 200 && status !== 404) throw unexpected(response)
   return status === 404 ? [] : (JSON.parse(body) as readonly string[])
 }
 

@@ -45,11 +45,11 @@ export async function kvQuery(
   query: Query,
   signal?: AbortSignal,
 ): Promise<{ readonly pairs: readonly KvPair[]; readonly index: string }> {
-  const answer = await client.request('GET', kvPath(key), query, undefined, signal)
-  const { status, body, headers } = answer
+  const response = await client.request('GET', kvPath(key), query, undefined, signal)
+  const { status, body, headers } = response
   const index = String(headers['x-consul-index'] ?? '')
   if (status === 404) return { pairs: [], index }
-  if (status !== 200) throw unexpected(answer)
+  if (status !== 200) throw unexpected(response)
   return {
     index,
     pairs: (parseExactly(body) as readonly KvPairJson[]).map(shown => ({
@@ -76,7 +76,7 @@ export async function kvWrite(
   body?: Buffer,
   signal?: AbortSignal,
 ): Promise<boolean> {
-  const answer = await client.request(method, kvPath(key), query, body, signal)
-  if (answer.status !== 200) throw unexpected(answer)
-  return answer.body.trim() === 'true'
+  const response = await client.request(method, kvPath(key), query, body, signal)
+  if (response.status !== 200) throw unexpected(response)
+  return response.body.trim() === 'true'
 }

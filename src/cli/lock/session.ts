@@ -28,9 +28,9 @@ export async function createSession(
   enough: AbortSignal,
 ): Promise<LockSession> {
   const wanted = { Name: name, TTL: `${ttl}s`, Behavior: behavior, ...(await remoteNodeBinding(client, enough)) }
-  const answer = await client.request('PUT', '/v1/session/create', {}, JSON.stringify(wanted), enough)
-  if (answer.status !== 200) throw unexpected(answer)
-  const { ID: id } = JSON.parse(answer.body) as { ID: string }
+  const response = await client.request('PUT', '/v1/session/create', {}, JSON.stringify(wanted), enough)
+  if (response.status !== 200) throw unexpected(response)
+  const { ID: id } = JSON.parse(response.body) as { ID: string }
   const lost = new AbortController()
   const closing = new AbortController()
   const renewing = renew(client, id, lost, closing.signal)
@@ -40,8 +40,8 @@ export async function createSession(
     close: async () => {
       closing.abort()
       await renewing
-      const answer = await client.request('PUT', `/v1/session/destroy/${id}`, {}, undefined, responseDeadline())
-      if (answer.status !== 200) throw unexpected(answer)
+      const response = await client.request('PUT', `/v1/session/destroy/${id}`, {}, undefined, responseDeadline())
+      if (response.status !== 200) throw unexpected(response)
     },
   }
 }

@@ -34,7 +34,7 @@ export const command: Command = {
     formatFlag,
     ...clientFlags,
   ],
-  refusesArguments: true,
+  rejectsArguments: true,
   async run(flags, io) {
     const json = wantsJson(flags)
     const state = flagValue(flags, 'state') ?? 'any'

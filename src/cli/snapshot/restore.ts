@@ -18,10 +18,10 @@ export const command: Command = {
     const file = fileArgument(flags, io)
     const bytes = await readFile(file)
     await readSnapshot(bytes)
-    const answer = await (await Client.connect(flags, io)).request('PUT', '/v1/snapshot', {}, bytes)
-    if (answer.status !== 200) throw unexpected(answer)
+    const response = await (await Client.connect(flags, io)).request('PUT', '/v1/snapshot', {}, bytes)
+    if (response.status !== 200) throw unexpected(response)
     io.out('Restored snapshot\n')
-    const notes = answer.headers['x-muster-warning']
+    const notes = response.headers['x-muster-warning']
     if (typeof notes === 'string') for (const note of notes.split(' | ')) io.err(`  note: ${note}\n`)
     return 0
   },

@@ -31,7 +31,7 @@ export class EtcdFormation implements OpenedFormation {
   constructor(options: FormationOptions) {
     this.#expect = options.expect
     const parts = (this.#deps = createFormationDeps(options, () => {
-      if (this.#cluster !== undefined) void parts.duties.tend(parts.life.member)
+      if (this.#cluster !== undefined) void parts.leaderTasks.tend(parts.life.member)
     }))
     const { life } = parts
     this.#registerHandlers(options)

@@ -21,12 +21,12 @@ export interface FormationDeps {
   readonly life: MemberContext
   readonly search: Search
   readonly raft: RaftOperator
-  readonly duties: RaftLeaderTasks
+  readonly leaderTasks: RaftLeaderTasks
   /**
    * Updates etcd with the other servers' current addresses. This overrides the Raft member list, which cannot change
    * without a quorum.
    */
-  readonly tellAddresses: () => void
+  readonly announceAddresses: () => void
 }
 
 const callTimeoutMs = 2000
@@ -37,7 +37,7 @@ const callTimeoutMs = 2000
  */
 export function createFormationDeps(options: FormationOptions, onLook: () => void): FormationDeps {
   const { process, clock } = options
-  const tellAddresses = (): void => {
+  const announceAddresses = (): void => {
     for (const info of group.contacts.others()) process.relocate(info.id, raftAddress(info))
   }
   const group: ServerGroup = new ServerGroup(
@@ -47,11 +47,11 @@ export function createFormationDeps(options: FormationOptions, onLook: () => voi
       expect: options.expect,
       carries: options.importFrom !== undefined,
     }),
-    tellAddresses,
+    announceAddresses,
   )
   const member = new LocalEtcdMember({ admin: process.admin, clock, known: id => group.contacts.get(id), onLook })
   const life = createMemberContext(options, group, member)
-  return { group, life, search: new Search(life, options.expect), tellAddresses, ...leadership(options, life) }
+  return { group, life, search: new Search(life, options.expect), announceAddresses, ...leadership(options, life) }
 }
 
 const createMemberContext = (
@@ -84,8 +84,8 @@ const createMemberContext = (
 })
 
 /** Builds the cluster-wide operations, which run automatically on the leader and at an operator's request elsewhere. */
-function leadership(options: FormationOptions, life: MemberContext): Pick<FormationDeps, 'raft' | 'duties'> {
-  const { configuration, holdTimeout, etcdAnswers = address => options.process.answersAt(address) } = options
+function leadership(options: FormationOptions, life: MemberContext): Pick<FormationDeps, 'raft' | 'leaderTasks'> {
+  const { configuration, holdTimeout, etcdResponds = address => options.process.answersAt(address) } = options
   const { self, admin, member, contacts, rpc, clock, log } = life
   const standingOf = async (id: string): Promise<ServerRaftStatus> =>
     id === self.id ? localServerStatus(life) : readServerRaftStatus(await fetchServerStatus(life, id))
@@ -99,7 +99,7 @@ function leadership(options: FormationOptions, life: MemberContext): Pick<Format
     memberStatus: options.memberStatus ?? (() => undefined),
     silence,
     remove: id => raft.remove(id),
-    etcdAnswers: ({ address }) => etcdAnswers(address),
+    etcdResponds: ({ address }) => etcdResponds(address),
     standing: ({ id }) => standingOf(id),
   })
   const raft = new RaftOperator({
@@ -115,7 +115,7 @@ function leadership(options: FormationOptions, life: MemberContext): Pick<Format
   })
   const learners = new Learners({ admin, clock, log, silence, mayVote: id => autopilot.mayVote(id) })
   const secure = new SecureServers({ life, standing: standingOf, moveLeader: to => raft.moveLeader(to) })
-  return { raft, duties: new RaftLeaderTasks(autopilot, learners, secure) }
+  return { raft, leaderTasks: new RaftLeaderTasks(autopilot, learners, secure) }
 }
 
 async function fetchServerStatus({ contacts, rpc, signal }: MemberContext, id: string): Promise<unknown> {

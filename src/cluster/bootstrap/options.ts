@@ -45,7 +45,7 @@ export interface FormationOptions {
    */
   readonly importDone?: () => Promise<void>
   /** Whether the etcd at a Raft address (`ip:port`) responds. Defaults to a network probe. */
-  readonly etcdAnswers?: (address: string) => Promise<boolean>
+  readonly etcdResponds?: (address: string) => Promise<boolean>
   /** How long a request waits for a leader, in milliseconds. */
   readonly holdTimeout: number
   /** Returns a unique string. */

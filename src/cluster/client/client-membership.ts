@@ -45,7 +45,7 @@ export interface ClientMembershipOptions {
   /** Called when a heartbeat succeeds for the first time or after failures. */
   readonly onServers: () => void
   /** Called when `retry_join` runs out of attempts. The agent exits with this error. */
-  readonly onGivenUp: (error: MusterError) => void
+  readonly onAbandoned: (error: MusterError) => void
   readonly clock: Clock
   /** Returns a number in [0, 1). */
   readonly random: () => number
@@ -96,11 +96,11 @@ export class ClientMembership implements Membership, ReadinessSource {
       clock,
       random,
       log,
-      answered: (answer, appeared) => {
-        this.#leader = answer.leader
-        this.#peers = answer.peers
-        this.#datacenters = answer.datacenters
-        this.#list.changed(answer.membersRevision)
+      answered: (response, appeared) => {
+        this.#leader = response.leader
+        this.#peers = response.peers
+        this.#datacenters = response.datacenters
+        this.#list.changed(response.membersRevision)
         if (appeared) options.onServers()
       },
       missed: times => {
@@ -232,11 +232,13 @@ export class ClientMembership implements Membership, ReadinessSource {
   async #handshake(address: string): Promise<void> {
     const { anyone, pool, self } = this.#options
     const mine = self()
-    const answer = readHelloResponse(
+    const response = readHelloResponse(
       await anyone.call(address, methods.hello, { from: mine, known: pool.servers() }, { timeout: 5000 }),
     )
-    if (answer.datacenter !== mine.datacenter) throw wrongDatacenter(answer.self)
-    pool.add([...answer.servers, ...asServer(answer.self)].filter(({ datacenter }) => datacenter === mine.datacenter))
+    if (response.datacenter !== mine.datacenter) throw wrongDatacenter(response.self)
+    pool.add(
+      [...response.servers, ...asServer(response.self)].filter(({ datacenter }) => datacenter === mine.datacenter),
+    )
   }
 
   /** Handles the handshake of an agent that joins through this one. */
@@ -292,7 +294,7 @@ export class ClientMembership implements Membership, ReadinessSource {
   }
 
   async #retryJoin(): Promise<void> {
-    const { retryJoin: addresses, retryInterval, retryMax, clock, log, onGivenUp } = this.#options
+    const { retryJoin: addresses, retryInterval, retryMax, clock, log, onAbandoned } = this.#options
     if (addresses.length === 0) return
     const failures = new DeduplicatingLog(log, clock)
     try {
@@ -312,7 +314,7 @@ export class ClientMembership implements Membership, ReadinessSource {
       )
       if (joined > 0) log.info('joined', { agents: joined })
     } catch (error) {
-      onGivenUp(
+      onAbandoned(
         error instanceof MusterError
           ? error
           : new MusterError('CLUSTER_JOIN_EXHAUSTED', errorMessage(error), { cause: error }),

@@ -15,9 +15,9 @@ export function registerDatacenters(server: RpcServer, others: () => readonly st
 
 /** Returns the other datacenters known to a server, in lowercase. Rejects if no server responds. */
 export async function fetchDatacenters(pool: ServerPool): Promise<readonly string[]> {
-  const answer = new MessageReader(
+  const response = new MessageReader(
     await pool.call(viewMethods.datacenters, {}, { timeout: 2000, mayRepeat: true }),
     'a list of datacenters',
   )
-  return answer.list('datacenters', maxDatacenters, name => String(name).toLowerCase())
+  return response.list('datacenters', maxDatacenters, name => String(name).toLowerCase())
 }

@@ -19,7 +19,7 @@ export interface HeartbeatsOptions {
   readonly random: () => number
   readonly log: Logger
   /** Called for each response. `appeared` is true for the first one and after a failure. */
-  readonly answered: (answer: HeartbeatResponse, appeared: boolean) => void
+  readonly answered: (response: HeartbeatResponse, appeared: boolean) => void
   /** Called after each failure with the number of consecutive failures. */
   readonly missed: (times: number) => void
 }
@@ -105,16 +105,16 @@ export class Heartbeats {
     const { pool, self, tags, answered, random } = this.#options
     let failure: unknown
     try {
-      const answer = await heartbeat(pool, self(), tags(), this.#membersRevision)
+      const response = await heartbeat(pool, self(), tags(), this.#membersRevision)
       const appeared = this.#misses > 0 || this.#responses === 0
       this.#misses = 0
       this.#responses++
       this.#lastResponseAt = this.#options.clock.now()
       this.#failures.over()
-      this.#membersRevision = answer.membersRevision
-      pool.replace(answer.servers)
-      if (!this.#stopped) answered(answer, appeared)
-      this.#schedule(Math.max(100, answer.dueIn ?? jittered(answer.every, heartbeatJitter, random())))
+      this.#membersRevision = response.membersRevision
+      pool.replace(response.servers)
+      if (!this.#stopped) answered(response, appeared)
+      this.#schedule(Math.max(100, response.dueIn ?? jittered(response.every, heartbeatJitter, random())))
     } catch (error) {
       failure = error
       this.#failed(error)
@@ -176,15 +176,15 @@ export const isPermanentRejection = ({ status, code }: MusterError): boolean =>
 
 /** @throws MusterError CLUSTER_MESSAGE */
 function readHeartbeatResponse(body: unknown): HeartbeatResponse {
-  const answer = new MessageReader(body, 'a heartbeat response')
+  const response = new MessageReader(body, 'a heartbeat response')
   return {
-    ttl: answer.number('ttl'),
-    every: answer.number('every'),
-    ...(answer.has('dueIn') && { dueIn: answer.number('dueIn') }),
-    servers: answer.list('servers', 64, readServer),
-    datacenters: answer.list('datacenters', 1024, String),
-    membersRevision: answer.number('membersRevision'),
-    leader: answer.optionalText('leader') ?? '',
-    peers: answer.list('peers', 64, String),
+    ttl: response.number('ttl'),
+    every: response.number('every'),
+    ...(response.has('dueIn') && { dueIn: response.number('dueIn') }),
+    servers: response.list('servers', 64, readServer),
+    datacenters: response.list('datacenters', 1024, String),
+    membersRevision: response.number('membersRevision'),
+    leader: response.optionalText('leader') ?? '',
+    peers: response.list('peers', 64, String),
   }
 }

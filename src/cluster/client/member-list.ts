@@ -73,12 +73,12 @@ export class MemberList {
     this.#fetching = true
     this.#fetched = this.#clock.monotonic()
     try {
-      const answer = new MessageReader(
+      const response = new MessageReader(
         await this.#pool.call(memberMethods.list, { node: this.#self().name }, { mayRepeat: true }),
         'the list of members',
       )
-      this.#members = answer.list('members', maxMembers, readMember)
-      this.#revision = answer.number('revision')
+      this.#members = response.list('members', maxMembers, readMember)
+      this.#revision = response.number('revision')
     } catch {
       // The next heartbeat triggers another fetch, and heartbeats report that no server can be reached.
       this.#revision = -1

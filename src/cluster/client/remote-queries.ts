@@ -59,16 +59,16 @@ export function remoteQueries(
 ): { resolve(nameOrId: string, client: Client): Promise<Resolved> } {
   return {
     resolve: async (name, client) => {
-      const answer = new MessageReader(
+      const response = new MessageReader(
         await pool.call(method, { name, agent: nodeName, client }, { timeout: 2000, mayRepeat: true, token: token() }),
         'a prepared query result',
       )
-      if (!answer.flag('found')) return undefined
-      const datacenter = answer.optionalText('datacenter')
+      if (!response.flag('found')) return undefined
+      const datacenter = response.optionalText('datacenter')
       return {
-        instances: answer.list('instances', maxInstances, readInstance),
-        ordered: answer.flag('ordered'),
-        ttl: answer.has('ttl') ? (answer.number('ttl') as Duration) : undefined,
+        instances: response.list('instances', maxInstances, readInstance),
+        ordered: response.flag('ordered'),
+        ttl: response.has('ttl') ? (response.number('ttl') as Duration) : undefined,
         ...(datacenter !== undefined && { datacenter }),
       }
     },

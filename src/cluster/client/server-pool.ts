@@ -99,9 +99,9 @@ export class ServerPool {
     let last: unknown = new MusterError('CLUSTER_NO_SERVERS', 'No known Consul servers', { status: 500 })
     for (const address of this.addresses()) {
       try {
-        const answer = await this.#options.rpc.call(address, method, body, { ...options, token })
+        const response = await this.#options.rpc.call(address, method, body, { ...options, token })
         this.worked(address)
-        return answer
+        return response
       } catch (error) {
         if (!isUnreachable(error)) throw error
         this.failed(address)

@@ -45,12 +45,12 @@ export function readChanges(body: unknown): SyncRequest {
  * @throws MusterError CLUSTER_MESSAGE
  */
 export function readRemoteNode(body: unknown): NodeContents {
-  const answer = new MessageReader(body, 'the entries of a node')
+  const response = new MessageReader(body, 'the entries of a node')
   const { node, leftOut } = body as { readonly node?: Node | null; readonly leftOut?: unknown }
   return {
     node: node ?? undefined,
-    services: answer.list('services', 1_000_000, item => item as Service),
-    checks: answer.list('checks', 1_000_000, item => item as Check),
+    services: response.list('services', 1_000_000, item => item as Service),
+    checks: response.list('checks', 1_000_000, item => item as Check),
     ...(leftOut === true && { leftOut }),
   }
 }

@@ -120,7 +120,7 @@ const readAccess: RpcRequirements = {
 export function registerSyncHandlers(
   server: Pick<RpcServer, 'handle'>,
   catalog: CatalogReads & CatalogWrites,
-  onRefused?: (denied: NonNullable<SyncRefusal['denied']>) => void,
+  onDenied?: (denied: NonNullable<SyncRefusal['denied']>) => void,
 ): void {
   server.handle(syncMethods.read, readAccess, async (body, { who }) => {
     const node = new MessageReader(body, 'a node request').text('node')
@@ -139,7 +139,7 @@ export function registerSyncHandlers(
     },
     async (body, { who }) => {
       const { writes, revision, refused } = await pushNode(catalog, readChanges(body), undefined, await who())
-      for (const { denied } of refused) if (denied !== undefined) onRefused?.(denied)
+      for (const { denied } of refused) if (denied !== undefined) onDenied?.(denied)
       return { writes, revision, refused: refused.map(({ denied: _denied, ...refusal }) => refusal) }
     },
   )

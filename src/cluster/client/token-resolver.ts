@@ -69,8 +69,8 @@ export class RemoteTokenResolver {
     deny: new AuthorizerCache('deny'),
   }
 
-  constructor(parts: RemoteTokenResolverDeps) {
-    this.#deps = parts
+  constructor(deps: RemoteTokenResolverDeps) {
+    this.#deps = deps
   }
 
   /**
@@ -156,8 +156,8 @@ export class RemoteTokenResolver {
   async #fetch(secret: string): Promise<CachedToken | undefined> {
     const { pool, ttl } = this.#deps
     try {
-      const answer = await pool.call(method, {}, { timeout: timeoutMs, mayRepeat: true, token: secret })
-      const described = readDescribed(answer)
+      const response = await pool.call(method, {}, { timeout: timeoutMs, mayRepeat: true, token: secret })
+      const described = readDescribed(response)
       const { defaultPolicy, parts, accessor, expires = Infinity } = described
       const caller: Caller = {
         secret,
@@ -207,12 +207,12 @@ const isAclError = ({ code }: MusterError): boolean => code.startsWith('ACL_')
 
 /** @throws MusterError CLUSTER_MESSAGE */
 function readDescribed(body: unknown): DescribedToken {
-  const answer = new MessageReader(body, 'a token description')
+  const response = new MessageReader(body, 'a token description')
   return {
-    accessor: answer.optionalText('accessor'),
-    ...(answer.has('expires') && { expires: answer.number('expires') }),
-    defaultPolicy: answer.text('defaultPolicy') === 'allow' ? 'allow' : 'deny',
-    parts: answer.list('parts', maxParts, readPart),
+    accessor: response.optionalText('accessor'),
+    ...(response.has('expires') && { expires: response.number('expires') }),
+    defaultPolicy: response.text('defaultPolicy') === 'allow' ? 'allow' : 'deny',
+    parts: response.list('parts', maxParts, readPart),
   }
 }
 

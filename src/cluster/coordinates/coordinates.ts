@@ -126,9 +126,9 @@ class CoordinateTracker implements Coordinates {
       // The first ping opens the connection, so it does not count as a measurement.
       await ping()
       const before = clock.monotonic()
-      const answer = await ping()
+      const response = await ping()
       const took = clock.monotonic() - before
-      const other = readCoordinate(answer)
+      const other = readCoordinate(response)
       if (other === undefined) return
       this.#measures++
       this.#estimator.measured(peer.id, took / 1000, other)

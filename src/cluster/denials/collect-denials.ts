@@ -40,8 +40,8 @@ export async function collectDenials(
     try {
       if (state !== 'failed') {
         const body = accessor === undefined ? {} : { accessor }
-        const answer = await rpc.call(lanAddress(info), denialMethods.list, body, { timeout: timeoutMs })
-        return readDenialsByToken(answer, clock.now())
+        const response = await rpc.call(lanAddress(info), denialMethods.list, body, { timeout: timeoutMs })
+        return readDenialsByToken(response, clock.now())
       }
     } catch {
       // The caller does not need the cause: it affects every request to that server.

@@ -19,16 +19,16 @@ const listAccess: RpcRequirements = {
 }
 
 /** Registers the RPCs that receive denials from client agents and list them for other servers. */
-export function registerDenialHandlers(server: RpcServer, refusals: DenialTracker, clock: Clock): void {
+export function registerDenialHandlers(server: RpcServer, denials: DenialTracker, clock: Clock): void {
   server.handle(denialMethods.report, reportAccess, async (body, { who }) => {
     const { token } = await who()
     const refused = readDenials(body, clock.now())
-    if (token !== undefined) refusals.learn(token.accessor, refused)
+    if (token !== undefined) denials.learn(token.accessor, refused)
     return {}
   })
   server.handle(denialMethods.list, listAccess, body => {
     const { accessor: wanted } = fieldsOf(body)
-    const holders = [...refusals.recent()]
+    const holders = [...denials.recent()]
       .filter(([accessor]) => wanted === undefined || accessor === wanted)
       .map(([accessor, refused]) => ({ accessor, refused: encodeDenials(refused, clock.now()) }))
     return Promise.resolve({ holders })

@@ -33,14 +33,14 @@ export class DenialReporter {
   #last = -Infinity
   #closed = false
 
-  constructor(parts: DenialReporterDeps) {
-    this.#deps = parts
+  constructor(deps: DenialReporterDeps) {
+    this.#deps = deps
     this.#waiting = this.#empty()
   }
 
   /** Queues a denial for the next report. */
-  readonly add = (accessor: string, refusal: DenialRecord): void => {
-    this.#waiting.add(accessor, refusal)
+  readonly add = (accessor: string, denial: DenialRecord): void => {
+    this.#waiting.add(accessor, denial)
     this.#schedule()
   }
 
@@ -84,7 +84,7 @@ export class DenialReporter {
         // Do not retry a report that a server rejected.
         if (isUnreachable(error)) isReached = false
       }
-      if (!isReached) for (const refusal of refused) this.#waiting.add(accessor, refusal)
+      if (!isReached) for (const denial of refused) this.#waiting.add(accessor, denial)
     }
   }
 }

@@ -109,8 +109,8 @@ export interface ServerFeedDeps {
  * The event feed of a client agent, long-polled from a server. Events fired while no server was reachable are delivered
  * later.
  */
-export const serverFeed = (parts: ServerFeedDeps): EventFeed => ({
-  follow: on => untilClosed(closed => pollServer(parts, on, closed)),
+export const serverFeed = (deps: ServerFeedDeps): EventFeed => ({
+  follow: on => untilClosed(closed => pollServer(deps, on, closed)),
 })
 
 async function pollServer(
@@ -124,8 +124,8 @@ async function pollServer(
   while (!closed.aborted) {
     try {
       const options = { timeout: timingMs.poll + 10_000, signal: closed, isStanding: true } as const
-      const answer = await call(sinceMethod, { since, node }, options)
-      const { revision: at, events } = fieldsOf(answer)
+      const response = await call(sinceMethod, { since, node }, options)
+      const { revision: at, events } = fieldsOf(response)
       if (typeof at !== 'number') throw new Error('the server returned an invalid response to the event poll')
       failures = 0
       if (since === at) await pause(clock, 10, closed)

@@ -24,7 +24,7 @@ interface Pool {
 
 /** Returns the WAN pool, unless `localOnly`, followed by the datacenter pools with the local one first. */
 export function poolsOf(answers: readonly DatacenterKeyringResponse[], localOnly: boolean): readonly Pool[] {
-  const local = answers.map(answer => ({ wan: false, ...answer }))
+  const local = answers.map(response => ({ wan: false, ...response }))
   if (localOnly) return local
   const agents = answers.flatMap(({ datacenter, agents }) =>
     agents.filter(({ server }) => server).map(agent => ({ ...agent, name: `${agent.name}.${datacenter}` })),
@@ -65,8 +65,8 @@ export function assertPossible(
       datacenter,
       agents: agents.map((agent): AgentKeyringResponse => {
         if ('error' in agent) return { ...agent, keys: [] }
-        const refusal = keyringChangeError(change, id, agent.keys)
-        return refusal === undefined ? agent : { name: agent.name, server: agent.server, error: refusal.message }
+        const rejection = keyringChangeError(change, id, agent.keys)
+        return rejection === undefined ? agent : { name: agent.name, server: agent.server, error: rejection.message }
       }),
     })),
   )

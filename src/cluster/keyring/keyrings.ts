@@ -60,9 +60,9 @@ export class Keyrings {
   readonly #deps: KeyringsDeps
 
   /** Registers the RPC handler for servers in other datacenters. */
-  constructor(parts: KeyringsDeps) {
-    this.#deps = parts
-    parts.server.handle(keyringMethods.datacenter, { ...keyringRequirements, wan: true }, body =>
+  constructor(deps: KeyringsDeps) {
+    this.#deps = deps
+    deps.server.handle(keyringMethods.datacenter, { ...keyringRequirements, wan: true }, body =>
       this.#ownDatacenter(body === null ? undefined : readChange(body)),
     )
   }
@@ -174,13 +174,13 @@ export class Keyrings {
       }
       const method = change === undefined ? keyringMethods.list : keyringMethods.change
       // Only authenticated servers receive the full key. Client agents get the join key.
-      const answer = await (server ? client : anyone).call(
+      const response = await (server ? client : anyone).call(
         hostPort(address, port),
         method,
         server ? change : forClients(change),
         { timeout: max.agent },
       )
-      return { name, server, keys: readHeldKeys(answer) }
+      return { name, server, keys: readHeldKeys(response) }
     } catch (error) {
       return { name, server, error: errorMessage(error) }
     }

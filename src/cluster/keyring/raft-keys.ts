@@ -23,11 +23,11 @@ const timingMs = { change: 180_000, look: 500, call: 5000 }
  * @param id an EncryptionKey ID
  * @throws MusterError KEYRING_RAFT on timeout
  */
-export async function waitUntilRaftDropsKey(id: string, parts: RaftKeysDeps): Promise<void> {
-  const { clock } = parts
-  const begun = clock.monotonic()
-  while (!(await isKeyUnused(id, parts))) {
-    if (clock.monotonic() - begun > timingMs.change)
+export async function waitUntilRaftDropsKey(id: string, deps: RaftKeysDeps): Promise<void> {
+  const { clock } = deps
+  const startedAt = clock.monotonic()
+  while (!(await isKeyUnused(id, deps))) {
+    if (clock.monotonic() - startedAt > timingMs.change)
       throw new MusterError('KEYRING_RAFT', 'its servers have not switched to the primary key yet')
     await pause(clock, timingMs.look)
   }
@@ -37,7 +37,7 @@ async function isKeyUnused(key: string, { servers, client }: RaftKeysDeps): Prom
   const proofs = await Promise.all(
     servers().map(server =>
       client.call(lanAddress(server), methods.security, {}, { timeout: timingMs.call }).then(
-        answer => readServerSecurity(answer).now.proves,
+        response => readServerSecurity(response).now.proves,
         // Servers without etcd do not have this RPC.
         (error: unknown) => (error instanceof MusterError && error.code === 'CLUSTER_UNKNOWN_METHOD' ? '' : key),
       ),

@@ -65,18 +65,18 @@ export class ClusterMembership implements Membership {
       log,
     })
     this.#own = new OwnHeartbeat({ beat: () => this.#heartbeats.beat(this.#heartbeat()), clock, random, log })
-    const parts = { catalog, countsAsAlive, reconnectTimeout, answeringSince: () => this.#began, clock, log }
+    const parts = { catalog, countsAsAlive, reconnectTimeout, respondingSince: () => this.#began, clock, log }
     this.#leaderTasks = new LeaderTasks({
       election: this.#election,
       ready: () => catalog.loaded,
       clock,
       log,
-      duties: [
+      leaderTasks: [
         livenessTask(parts),
         reconcileTask(parts),
         () => startSessionReaper({ catalog, clock, log }),
         () => startTokenReaper({ catalog, clock, log }),
-        ...(options.duties ?? []),
+        ...(options.leaderTasks ?? []),
       ],
     })
     this.operator =
@@ -104,7 +104,7 @@ export class ClusterMembership implements Membership {
   }
 
   /** Whether this server is the leader, which runs the leader tasks. */
-  get isSteward(): boolean {
+  get isTaskLeader(): boolean {
     return this.#leaderTasks.active
   }
 
@@ -235,7 +235,7 @@ export class ClusterMembership implements Membership {
       members: () => this.#current(),
       heartbeats: this.#heartbeats,
       catalog: this.#catalog,
-      isSteward: () => this.#leaderTasks.active,
+      isTaskLeader: () => this.#leaderTasks.active,
       hasLeft: () => this.#status === 'left',
       self,
       leave: id => this.#leaveOther(id),
@@ -344,14 +344,14 @@ export class ClusterMembership implements Membership {
       warn(info.name, info.id)
       await this.#catalog.execute(memberLeft(info.id, undefined))
     }
-    const former = [...this.#catalog.nodes.all()].filter(
+    const previous = [...this.#catalog.nodes.all()].filter(
       ({ node, id }) =>
         id !== ''
         && id !== now
         && this.#catalog.checks.get(node, serfHealthCheckId) !== undefined
         && this.#catalog.services.get(node, 'consul') !== undefined,
     )
-    for (const { node, id } of former) {
+    for (const { node, id } of previous) {
       warn(node, id)
       await this.#catalog.execute(removeNode(node, id))
     }

@@ -90,8 +90,8 @@ export class LeaseElection implements Election {
   #until = 0
   #running: Promise<void> = Promise.resolve()
 
-  constructor(parts: LeaseElectionDeps) {
-    this.#deps = parts
+  constructor(deps: LeaseElectionDeps) {
+    this.#deps = deps
   }
 
   get self(): boolean {

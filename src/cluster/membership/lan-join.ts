@@ -30,19 +30,19 @@ export function joinMembers(
     greet: async address => {
       if (address === own) return
       if (client === undefined) throw refusal
-      const answer = readHelloResponse(await client.call(address, methods.hello, { from: self, known: [] }))
-      if (answer.datacenter !== self.datacenter) {
+      const response = readHelloResponse(await client.call(address, methods.hello, { from: self, known: [] }))
+      if (response.datacenter !== self.datacenter) {
         throw new MusterError(
           'CLUSTER_DATACENTER',
-          `Member '${answer.self.name}' part of wrong datacenter '${answer.datacenter}'`,
+          `Member '${response.self.name}' part of wrong datacenter '${response.datacenter}'`,
           { hint: 'join other datacenters with -wan' },
         )
       }
       // A server without a cluster requests to join after the handshake.
-      const isFree = answer.self.server
-        ? acceptsServers && answer.cluster === undefined
-        : answer.servers.every(({ id }) => id === self.id)
-      if (answer.self.id !== self.id && !isFree && !isMember(answer.self.id)) throw refusal
+      const isFree = response.self.server
+        ? acceptsServers && response.cluster === undefined
+        : response.servers.every(({ id }) => id === self.id)
+      if (response.self.id !== self.id && !isFree && !isMember(response.self.id)) throw refusal
     },
   })
 }

@@ -19,14 +19,14 @@ export class LeaderTasks {
   /** @param parts `ready` returns whether the catalog is loaded */
   constructor(parts: {
     readonly election: Election
-    readonly duties: readonly LeaderTask[]
+    readonly leaderTasks: readonly LeaderTask[]
     readonly ready: () => boolean
     readonly clock: Clock
     readonly log: Logger
   }) {
     this.#election = parts.election
     this.#ready = parts.ready
-    this.#tasks = parts.duties
+    this.#tasks = parts.leaderTasks
     this.#clock = parts.clock
     this.#log = parts.log
   }

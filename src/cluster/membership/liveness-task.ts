@@ -13,7 +13,7 @@ export interface LivenessDeps {
   readonly countsAsAlive: (id: string) => boolean
   readonly reconnectTimeout: Duration
   /** When this server started accepting heartbeats, in monotonic milliseconds. */
-  readonly answeringSince: () => number
+  readonly respondingSince: () => number
   readonly clock: Clock
   readonly log: Logger
 }
@@ -34,18 +34,18 @@ const sweep = 5000
  * member has been able to send one.
  */
 export const livenessTask =
-  (parts: LivenessDeps): LeaderTask =>
+  (deps: LivenessDeps): LeaderTask =>
   () =>
-    untilClosed(closed => run(parts, closed))
+    untilClosed(closed => run(deps, closed))
 
-async function run(parts: LivenessDeps, signal: AbortSignal): Promise<void> {
-  const { catalog, clock, log, answeringSince } = parts
+async function run(deps: LivenessDeps, signal: AbortSignal): Promise<void> {
+  const { catalog, clock, log, respondingSince } = deps
   const topic = catalog.aliveMarks.topics.ends()
   const failures = new DeduplicatingLog(log, clock)
-  await pause(clock, Math.max(0, answeringSince() + leaseTtl(catalog.members.count) - clock.monotonic()), signal)
+  await pause(clock, Math.max(0, respondingSince() + leaseTtl(catalog.members.count) - clock.monotonic()), signal)
   while (!signal.aborted) {
     const at = topic.index
-    await handleExpiredLeases(parts, failures, signal)
+    await handleExpiredLeases(deps, failures, signal)
     await catalog.wait(topic, at, sweep, signal)
     // Pause so that leases that expire together are handled together. Also, waits return immediately on a closed
     // catalog.
@@ -53,12 +53,8 @@ async function run(parts: LivenessDeps, signal: AbortSignal): Promise<void> {
   }
 }
 
-async function handleExpiredLeases(
-  parts: LivenessDeps,
-  failures: DeduplicatingLog,
-  signal: AbortSignal,
-): Promise<void> {
-  const { catalog, countsAsAlive, reconnectTimeout, clock, log } = parts
+async function handleExpiredLeases(deps: LivenessDeps, failures: DeduplicatingLog, signal: AbortSignal): Promise<void> {
+  const { catalog, countsAsAlive, reconnectTimeout, clock, log } = deps
   const members = catalog.members.all()
   const lapsed = members.filter(
     ({ info, state }) =>

@@ -30,8 +30,8 @@ export interface NoRaftOperatorDeps {
 export class NoRaftOperator implements ClusterOperator {
   readonly #deps: NoRaftOperatorDeps
 
-  constructor(parts: NoRaftOperatorDeps) {
-    this.#deps = parts
+  constructor(deps: NoRaftOperatorDeps) {
+    this.#deps = deps
   }
 
   async raft({ stale = false }: { readonly stale?: boolean } = {}): Promise<{

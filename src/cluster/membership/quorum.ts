@@ -20,8 +20,8 @@ export class Quorum {
   readonly #closed = closingController()
   #heard: number | undefined
 
-  constructor(parts: QuorumDeps) {
-    this.#deps = parts
+  constructor(deps: QuorumDeps) {
+    this.#deps = deps
   }
 
   /** Milliseconds since the last response, or undefined if there was none since startup. */

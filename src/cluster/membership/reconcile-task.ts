@@ -41,17 +41,17 @@ const membersPerTurn = 100
  * check, and nodes that have such a check but are not members are removed.
  */
 export const reconcileTask =
-  (parts: ReconcileDeps): LeaderTask =>
+  (deps: ReconcileDeps): LeaderTask =>
   () =>
-    untilClosed(closed => run(parts, closed))
+    untilClosed(closed => run(deps, closed))
 
-async function run(parts: ReconcileDeps, signal: AbortSignal): Promise<void> {
-  const { catalog, clock, log } = parts
+async function run(deps: ReconcileDeps, signal: AbortSignal): Promise<void> {
+  const { catalog, clock, log } = deps
   const failures = new DeduplicatingLog(log, clock)
   await pause(clock, leaseTtl(catalog.members.count), signal)
   while (!signal.aborted) {
     try {
-      await reconcile(parts, signal)
+      await reconcile(deps, signal)
       failures.over()
     } catch (error) {
       if (!signal.aborted)
@@ -67,8 +67,8 @@ async function run(parts: ReconcileDeps, signal: AbortSignal): Promise<void> {
 }
 
 /** Runs one reconciliation pass. */
-export async function reconcile(parts: ReconcileDeps, signal: AbortSignal): Promise<void> {
-  const { catalog, log } = parts
+export async function reconcile(deps: ReconcileDeps, signal: AbortSignal): Promise<void> {
+  const { catalog, log } = deps
   for (const [at, { info }] of catalog.members.all().entries()) {
     if ((at + 1) % membersPerTurn === 0) await nextTurn()
     if (signal.aborted) return
@@ -76,7 +76,7 @@ export async function reconcile(parts: ReconcileDeps, signal: AbortSignal): Prom
     const member = catalog.members.get(info.id)
     if (member === undefined) continue
     try {
-      await reconcileMember(member, parts)
+      await reconcileMember(member, deps)
     } catch (error) {
       if (!signal.aborted)
         log.warn('failed to reconcile a member with the catalog', {

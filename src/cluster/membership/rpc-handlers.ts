@@ -18,7 +18,7 @@ export interface MembershipRpcDeps {
   readonly members: () => readonly Member[]
   readonly heartbeats: Heartbeats
   readonly catalog: Catalog
-  readonly isSteward: () => boolean
+  readonly isTaskLeader: () => boolean
   /** Whether this server has left the cluster. It keeps serving RPCs for a while afterward. */
   readonly hasLeft: () => boolean
   readonly self: () => ServerInfo
@@ -44,7 +44,7 @@ const byOperators: RpcRequirements = {
 
 export function registerMembershipHandlers(
   server: RpcServer,
-  { membership, members, heartbeats, catalog, isSteward, hasLeft, self, leave, hello, log }: MembershipRpcDeps,
+  { membership, members, heartbeats, catalog, isTaskLeader, hasLeft, self, leave, hello, log }: MembershipRpcDeps,
 ): void {
   const revision = (): number => catalog.members.topics.all().index
   const nodeOf = (id: string): string => catalog.members.get(id)?.info.name ?? ''
@@ -93,7 +93,7 @@ export function registerMembershipHandlers(
   })
   server.handle(memberMethods.renewSession, amongServers, body => {
     const id = readId(body)
-    if (!isSteward()) return Promise.reject(notLeaderError())
+    if (!isTaskLeader()) return Promise.reject(notLeaderError())
     catalog.sessionRenewed(id)
     return Promise.resolve({})
   })

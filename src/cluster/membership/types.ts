@@ -47,7 +47,7 @@ export interface MembershipOptions {
   readonly autopilot: AutopilotConfiguration
   /** Whether traffic between agents is encrypted, for `info`. */
   readonly encrypted: boolean
-  readonly duties?: readonly LeaderTask[]
+  readonly leaderTasks?: readonly LeaderTask[]
   readonly clock: Clock
   /** Returns a value in [0, 1). */
   readonly random: () => number

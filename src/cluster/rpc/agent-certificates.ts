@@ -43,8 +43,8 @@ export function registerCertificateHandler(
     }
     const { servers, members } = key()
     const certificate = signAgentCertificate(members.issuer, names, publicKey(asked.bytes('key', maxBytes.key)), now())
-    const answer = { certificate, servers: servers.certificate, members: members.certificate }
-    return Promise.resolve(Object.fromEntries(Object.entries(answer).map(([name, pem]) => [name, encoded(pem)])))
+    const response = { certificate, servers: servers.certificate, members: members.certificate }
+    return Promise.resolve(Object.fromEntries(Object.entries(response).map(([name, pem]) => [name, encoded(pem)])))
   })
 }
 
@@ -61,11 +61,11 @@ export async function fetchCertificate(
 ): Promise<IssuedCertificate> {
   const own = newKey('ed25519')
   const key = createPublicKey(own).export({ type: 'spki', format: 'der' }).toString('base64')
-  const answer = new MessageReader(
+  const response = new MessageReader(
     await client.call(address, method, { node, nodeId, addresses, key }, { token }),
     address,
   )
-  const read = (name: string): string => new X509Certificate(answer.bytes(name, maxBytes.certificate)).toString()
+  const read = (name: string): string => new X509Certificate(response.bytes(name, maxBytes.certificate)).toString()
   return {
     cert: read('certificate'),
     key: own.export({ type: 'pkcs8', format: 'pem' }).toString(),

@@ -66,7 +66,7 @@ class PooledRpcClient implements RpcClient {
     body: unknown,
     { signal, timeout = defaultTimeout, token = '', isStanding = false }: CallOptions = {},
   ): Promise<unknown> {
-    const answer = await this.#request({
+    const response = await this.#request({
       address,
       method: 'POST',
       path: methodPath + method,
@@ -76,9 +76,9 @@ class PooledRpcClient implements RpcClient {
       timeout,
       signal,
     })
-    checkProtocol(answer.header(headers.protocol), `the agent at ${address}`)
-    if (answer.status >= 300) throw decodeError(answer.status, answer.body)
-    return answer.body === '' ? undefined : (JSON.parse(answer.body) as unknown)
+    checkProtocol(response.header(headers.protocol), `the agent at ${address}`)
+    if (response.status >= 300) throw decodeError(response.status, response.body)
+    return response.body === '' ? undefined : (JSON.parse(response.body) as unknown)
   }
 
   async proxy(
@@ -105,7 +105,7 @@ class PooledRpcClient implements RpcClient {
     { method, target, body, headers: given = [], reserve }: InternalRequest,
     signal: AbortSignal,
   ): Promise<InternalResponse> {
-    const answer = await this.#request({
+    const response = await this.#request({
       address,
       method,
       path: target,
@@ -116,14 +116,14 @@ class PooledRpcClient implements RpcClient {
       timeout: 0,
       signal,
     })
-    checkProtocol(answer.header(headers.protocol), `the agent at ${address}`)
-    if (answer.header(headers.elsewhere) !== undefined)
+    checkProtocol(response.header(headers.protocol), `the agent at ${address}`)
+    if (response.header(headers.elsewhere) !== undefined)
       throw unreachable(address, false, new Error('it is stopping or has lost its etcd'))
-    const hint = answer.header('x-muster-hint')
+    const hint = response.header('x-muster-hint')
     return {
-      status: answer.status,
-      index: answer.header('x-consul-index') ?? '',
-      body: answer.body,
+      status: response.status,
+      index: response.header('x-consul-index') ?? '',
+      body: response.body,
       ...(hint !== undefined && { hint }),
     }
   }
@@ -197,9 +197,9 @@ class PooledRpcClient implements RpcClient {
       }
       signal?.addEventListener('abort', leave)
       const exchange = new ResponseCollector(
-        answer => {
+        response => {
           finish(() => {
-            resolve(answer)
+            resolve(response)
           })
         },
         (error, wasSent) => {
@@ -225,7 +225,7 @@ class PooledRpcClient implements RpcClient {
 const isTooLarge = (error: Error): boolean => error instanceof MusterError && error.code.endsWith('_TOO_LARGE')
 
 class ResponseCollector implements Exchange {
-  readonly #done: (answer: BufferedResponse) => void
+  readonly #done: (response: BufferedResponse) => void
   readonly #failed: (error: Error, sent: boolean) => void
   readonly #reserve: InternalRequest['reserve']
   readonly #chunks: Buffer[] = []
@@ -234,7 +234,7 @@ class ResponseCollector implements Exchange {
   #headers: readonly string[] = []
 
   constructor(
-    done: (answer: BufferedResponse) => void,
+    done: (response: BufferedResponse) => void,
     failed: (error: Error, sent: boolean) => void,
     reserve: InternalRequest['reserve'],
   ) {

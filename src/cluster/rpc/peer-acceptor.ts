@@ -38,9 +38,9 @@ export class PeerAcceptor {
   readonly #serve: (socket: Socket) => void
 
   /** Takes over connection handling for a server that is not listening yet. */
-  constructor(server: Server, parts: PeerAcceptorDeps) {
-    this.#deps = parts
-    const { identity, trusted, handshakeMs, admit, refused, clock } = parts
+  constructor(server: Server, deps: PeerAcceptorDeps) {
+    this.#deps = deps
+    const { identity, trusted, handshakeMs, admit, refused, clock } = deps
     // Give the server's own listener, which parses requests, the accepted sockets instead of the raw ones.
     const listeners = server.listeners('connection')
     server.removeAllListeners('connection')

@@ -167,8 +167,8 @@ export class Pools {
   close(): void {
     this.#closed = true
     this.#timer?.cancel()
-    const why = new MusterError('CLUSTER_CLOSED', 'the agent is closing')
-    for (const peer of this.#peers.values()) destroy(poolsOf(peer), why)
+    const reason = new MusterError('CLUSTER_CLOSED', 'the agent is closing')
+    for (const peer of this.#peers.values()) destroy(poolsOf(peer), reason)
     this.#peers.clear()
   }
 
@@ -184,8 +184,8 @@ export class Pools {
   }
 
   #destroyRetired(): void {
-    const why = new MusterError('CLUSTER_KEY_GONE', 'the key of the connection was removed')
-    for (const { retired } of this.#peers.values()) destroy(retired, why)
+    const reason = new MusterError('CLUSTER_KEY_GONE', 'the key of the connection was removed')
+    for (const { retired } of this.#peers.values()) destroy(retired, reason)
   }
 
   #connections(pools: typeof HttpClient.Pool, peer: Peer, address: string, lane: Lane): Connections {
@@ -319,9 +319,9 @@ const poolsOf = ({ lanes, retired }: Peer): readonly Pool[] => [
   ...retired,
 ]
 
-function destroy(pools: Iterable<Pool>, why: MusterError): void {
+function destroy(pools: Iterable<Pool>, reason: MusterError): void {
   // Ignore the result of `destroy`: each pending request is rejected on its own.
-  for (const pool of pools) pool.destroy(why).catch(ignore)
+  for (const pool of pools) pool.destroy(reason).catch(ignore)
 }
 
 /** Adapts an {@link Exchange} to undici's handler interface. */

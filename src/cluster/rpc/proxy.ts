@@ -136,7 +136,7 @@ class Relay implements Exchange {
       this.#isRefused = true
       return
     }
-    const headers = [...(this.#options.answerHeaders ?? []), ...endToEnd(rawHeaders)]
+    const headers = [...(this.#options.responseHeaders ?? []), ...endToEnd(rawHeaders)]
     this.#response.writeHead(status, headers)
     const length = headers.findIndex((name, i) => i % 2 === 0 && name.toLowerCase() === 'content-length')
     // A response without a length is a stream, whose first bytes may be delayed.

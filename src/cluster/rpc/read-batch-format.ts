@@ -9,7 +9,7 @@ import type { BatchedRead, CompleteResponse } from './types.js'
  */
 
 /** Receives one response; undefined means that the read must be resent separately. */
-export type BatchResponseHandler = (at: number, answer: CompleteResponse | undefined) => void
+export type BatchResponseHandler = (at: number, response: CompleteResponse | undefined) => void
 
 /**
  * Maximum reads per batch. Larger batches gain nothing and lose more on failure. All reads of a batch start in one
@@ -50,7 +50,7 @@ export function encodePart(answers: ReadonlyMap<number, CompleteResponse | undef
   const heads = Array.from(answers, ([at, answer]) =>
     answer === undefined ? { at } : { at, status: answer.status, headers: answer.headers, length: answer.bytes.length },
   )
-  const bodies = Array.from(answers.values(), answer => answer?.bytes ?? nothing)
+  const bodies = Array.from(answers.values(), response => response?.bytes ?? nothing)
   return Buffer.concat([Buffer.from(`${JSON.stringify(heads)}\n`), ...bodies])
 }
 

@@ -22,7 +22,7 @@ interface QueuedRead {
   readonly request: IncomingMessage
   readonly response: ServerResponse
   readonly requestHeaders: readonly string[]
-  readonly answerHeaders: readonly string[]
+  readonly responseHeaders: readonly string[]
   readonly settle: (outcome: Outcome) => void
 }
 
@@ -49,12 +49,12 @@ export class ReadBatcher {
     address: string,
     request: IncomingMessage,
     response: ServerResponse,
-    { target = request.url ?? '/', requestHeaders = [], answerHeaders = [] }: ProxyOptions,
+    { target = request.url ?? '/', requestHeaders = [], responseHeaders = [] }: ProxyOptions,
   ): Promise<Outcome> {
     const aloneUntil = this.#unbatchable.get(target)
     if (aloneUntil !== undefined && this.#clock.monotonic() < aloneUntil) return Promise.resolve('alone')
     return new Promise(settle => {
-      const one = { target, request, response, requestHeaders, answerHeaders, settle }
+      const one = { target, request, response, requestHeaders, responseHeaders, settle }
       const waiting = this.#waiting.get(address)
       if (waiting !== undefined) waiting.push(one)
       else {
@@ -101,8 +101,8 @@ function headersFor({ target, request, requestHeaders }: QueuedRead): readonly s
 class ReadBatch implements Exchange {
   /** Indexed by position in the request; undefined once settled. */
   readonly #reads: (Read | undefined)[]
-  readonly #parts = new PartReader((at, answer) => {
-    this.#onResponse(at, answer)
+  readonly #parts = new PartReader((at, response) => {
+    this.#onResponse(at, response)
   })
   readonly #onUnbatchable: (target: string) => void
   #status = 0
@@ -151,12 +151,12 @@ class ReadBatch implements Exchange {
     this.#settleRest('unreachable')
   }
 
-  #onResponse(at: number, answer: CompleteResponse | undefined): void {
+  #onResponse(at: number, response: CompleteResponse | undefined): void {
     const read = this.#reads[at]
     if (read === undefined)
       throw new MusterError('CLUSTER_MESSAGE', 'the batch response has an entry that matches no read')
     this.#reads[at] = undefined
-    this.#settle(read, answer !== undefined && write(read, answer) ? 'answered' : 'alone')
+    this.#settle(read, response !== undefined && write(read, response) ? 'answered' : 'alone')
   }
 
   /** Called once all clients have finished or disconnected. */
@@ -180,12 +180,12 @@ class ReadBatch implements Exchange {
  * Writes a response to its client. Returns false without writing if it is not valid HTTP, since the client would hang
  * or mistake the excess for its next response.
  */
-function write({ response, answerHeaders }: Read, { status, headers: own, bytes }: CompleteResponse): boolean {
+function write({ response, responseHeaders }: Read, { status, headers: own, bytes }: CompleteResponse): boolean {
   if (response.destroyed) return true
   const length = own.findIndex((name, i) => i % 2 === 0 && name.toLowerCase() === 'content-length')
   if (status < 200 || (length >= 0 && own[length + 1] !== String(bytes.length))) return false
   try {
-    response.writeHead(status, [...answerHeaders, ...own])
+    response.writeHead(status, [...responseHeaders, ...own])
   } catch {
     return false
   }

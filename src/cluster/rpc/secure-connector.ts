@@ -22,14 +22,14 @@ const handshakeTimeoutMs = 10_000
 
 /** Creates mutually authenticated TLS connections. */
 export const secureConnector =
-  (parts: SecureConnectorDeps): buildConnector.connector =>
+  (deps: SecureConnectorDeps): buildConnector.connector =>
   (to, callback) => {
-    const preparing = parts.identity.prepare?.(hostPort(to.hostname, Number(to.port)))
-    if (preparing === undefined) open(parts, to, callback)
+    const preparing = deps.identity.prepare?.(hostPort(to.hostname, Number(to.port)))
+    if (preparing === undefined) open(deps, to, callback)
     else
       preparing.then(
         () => {
-          open(parts, to, callback)
+          open(deps, to, callback)
         },
         (error: unknown) => {
           callback(asError(error), null)

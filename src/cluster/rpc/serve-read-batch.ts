@@ -25,8 +25,8 @@ export async function serveReadBatch(
     const found = reader(read, { port, address: request.socket.remoteAddress, response })
     if (found instanceof Promise)
       found.then(
-        answer => {
-          answers.add(at, answer)
+        response => {
+          answers.add(at, response)
         },
         // The error recurs when the read is resent separately, and is reported then.
         () => {
@@ -50,8 +50,11 @@ class BatchWriter {
     if (count === 0) response.end()
   }
 
-  add(at: number, answer: CompleteResponse | undefined): void {
-    this.#ready.set(at, answer !== undefined && answer.bytes.length <= maxBatchedResponseBytes ? answer : undefined)
+  add(at: number, response: CompleteResponse | undefined): void {
+    this.#ready.set(
+      at,
+      response !== undefined && response.bytes.length <= maxBatchedResponseBytes ? response : undefined,
+    )
     this.#missing--
     if (this.#missing === 0) this.#write()
     else if (!this.#isScheduled) {

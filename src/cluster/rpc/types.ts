@@ -60,7 +60,7 @@ export interface IncomingCall {
 /** Identifies callers. All RPC authorization goes through it. */
 export interface RpcAuthorizer {
   /** @throws MusterError ACL_NOT_FOUND for an unknown token, ACL_DENIED for insufficient permissions */
-  admit(call: IncomingCall, terms: Pick<RpcRequirements, 'needs' | 'shows'>): Caller | Promise<Caller>
+  admit(call: IncomingCall, requirements: Pick<RpcRequirements, 'needs' | 'shows'>): Caller | Promise<Caller>
   /** See {@link RpcCaller.isServer}. */
   isServer(call: IncomingCall): boolean
 }
@@ -122,12 +122,12 @@ export type RpcStreamHandler = (body: unknown, caller: RpcCaller, sink: RpcSink)
  * both versions.
  */
 export interface RpcServer {
-  handle(method: string, terms: RpcRequirements, handler: RpcHandler): void
+  handle(method: string, requirements: RpcRequirements, handler: RpcHandler): void
   /**
    * Registers a streaming method. `send` writes one JSON value and returns false on backpressure; `drained` resolves
    * once the caller has caught up. The stream ends when the handler's promise settles.
    */
-  handleStream(method: string, terms: RpcRequirements, handler: RpcStreamHandler): void
+  handleStream(method: string, requirements: RpcRequirements, handler: RpcStreamHandler): void
   /**
    * Passes requests under /v1/ on either port to `listener`, unread; the listener decides what is allowed. `reader`
    * handles batched reads; without it they are resent one by one.
@@ -173,7 +173,7 @@ export interface ProxyOptions {
   readonly target?: string
   readonly body?: Buffer
   readonly requestHeaders?: readonly string[]
-  readonly answerHeaders?: readonly string[]
+  readonly responseHeaders?: readonly string[]
 }
 
 /**

@@ -34,8 +34,8 @@ export class DirectorySync {
   #writing = false
   #closed = false
 
-  constructor(parts: DirectorySyncDeps) {
-    this.#deps = parts
+  constructor(deps: DirectorySyncDeps) {
+    this.#deps = deps
   }
 
   start(): void {

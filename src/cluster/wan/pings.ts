@@ -37,8 +37,8 @@ export class Pings {
   readonly #closed = closingController()
   #timer: Timer | undefined
 
-  constructor(parts: PingsDeps) {
-    this.#deps = parts
+  constructor(deps: PingsDeps) {
+    this.#deps = deps
   }
 
   start(): void {
@@ -80,14 +80,14 @@ export class Pings {
     const before = clock.monotonic()
     const warm = server.heard !== undefined && before - server.heard < warmConnectionMs
     try {
-      const answer = await client.call(
+      const response = await client.call(
         wanAddress(info),
         methods.ping,
         { self: self() },
         { timeout: timingMs.timeout, signal: this.#closed.signal, token: token() },
       )
       const now = clock.monotonic()
-      const { self: who, coordinate } = readPong(answer)
+      const { self: who, coordinate } = readPong(response)
       heard(who)
       if (who.id !== info.id) throw new Error(`the address now belongs to ${wanName(who)}`)
       server.coordinate = coordinate ?? server.coordinate

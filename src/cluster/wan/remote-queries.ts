@@ -63,10 +63,10 @@ export function remoteQueries({
     nearest,
     remote: async (datacenter, query, limit, token) => {
       try {
-        const answer = await routes.first(datacenter, async address => ({
+        const response = await routes.first(datacenter, async address => ({
           found: await client.call(address, methods.query, { query, limit }, { timeout: timeoutMs, token }),
         }))
-        return answer === undefined ? undefined : readInstances(answer.found)
+        return response === undefined ? undefined : readInstances(response.found)
       } catch (error) {
         log.warn('failed to run a prepared query in another datacenter', {
           datacenter,

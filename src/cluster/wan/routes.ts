@@ -32,8 +32,8 @@ export class Routes {
   readonly #deps: RoutesDeps
   readonly #orders = new Map<string, { readonly ranks: Map<string, number>; readonly until: number }>()
 
-  constructor(parts: RoutesDeps) {
-    this.#deps = parts
+  constructor(deps: RoutesDeps) {
+    this.#deps = deps
   }
 
   /** Returns a datacenter's servers in order of preference: live ones first, without those that left. */
@@ -44,9 +44,9 @@ export class Routes {
       return candidates
     }
     const ranks = this.#ranks(datacenter.toLowerCase(), candidates)
-    const trouble = ({ status, misses }: KnownServer): number => (status === 'failed' ? 2 : Math.min(1, misses))
+    const problem = ({ status, misses }: KnownServer): number => (status === 'failed' ? 2 : Math.min(1, misses))
     const rank = ({ info }: KnownServer): number => ranks.get(info.id) ?? 0
-    return [...candidates].sort((a, b) => trouble(a) - trouble(b) || rank(a) - rank(b))
+    return [...candidates].sort((a, b) => problem(a) - problem(b) || rank(a) - rank(b))
   }
 
   /** See {@link Wan.route}. */

@@ -22,9 +22,9 @@ export class WanJoiner {
   #timer: Timer | undefined
   #closed = false
 
-  constructor(parts: WanJoinerDeps) {
-    this.#deps = parts
-    this.#failures = new DeduplicatingLog(parts.log, parts.clock)
+  constructor(deps: WanJoinerDeps) {
+    this.#deps = deps
+    this.#failures = new DeduplicatingLog(deps.log, deps.clock)
   }
 
   /** Joins the configured addresses. Failures are logged, and `retry_join_wan` is retried. */

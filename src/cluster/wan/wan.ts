@@ -300,12 +300,12 @@ class WanNode implements Wan {
 
   /** Exchanges lists of known servers with one address. */
   async #handshake(address: string): Promise<void> {
-    const answer = readWanHello(
+    const response = readWanHello(
       await this.#options.client.call(address, methods.hello, this.#hello(), { token: this.#token }),
     )
-    this.#assertNoNameClash(answer.self)
-    this.#learnFromSelf(answer.self)
-    this.#learnFromPeer(answer.servers)
+    this.#assertNoNameClash(response.self)
+    this.#learnFromSelf(response.self)
+    this.#learnFromPeer(response.servers)
   }
 
   #hello(): WanHello {
@@ -320,13 +320,13 @@ class WanNode implements Wan {
     const { self, servers } = readWanHello(body)
     this.#assertListening()
     this.#assertNoNameClash(self)
-    const answer = this.#hello()
+    const response = this.#hello()
     if (isTrusted(caller)) {
       this.#learnFromSelf(self)
       this.#learnFromPeer(servers)
     } else if (this.#known.get(self.id) === undefined) this.#untrusted.tell(self)
     const sees = ({ name }: ServerInfo): boolean => caller?.authorizer.allows('node', 'read', name) === true
-    return { ...answer, servers: answer.servers.filter(sees) }
+    return { ...response, servers: response.servers.filter(sees) }
   }
 
   #handlePing(body: unknown, caller: Caller | undefined): WanPong {

@@ -84,12 +84,12 @@ function isInert(value: unknown, node: KeyNode): boolean {
   return node.default !== undefined && isDeepStrictEqual(value, node.default)
 }
 
-export const withoutEffect = (path: Path, why: string): KeyDiagnostic => ({
+export const withoutEffect = (path: Path, reason: string): KeyDiagnostic => ({
   path,
   what: 'key',
   severity: 'warning',
   code: 'no-effect',
-  message: `${JSON.stringify(dotted(path))} has no effect in this version${why === '' ? '' : `: ${why}`}`,
+  message: `${JSON.stringify(dotted(path))} has no effect in this version${reason === '' ? '' : `: ${reason}`}`,
 })
 
 const deprecated = (path: Path, use: string): KeyDiagnostic => ({

@@ -193,11 +193,11 @@ export const tooLargeAt = (file: string, size: number, limit: number): Diagnosti
 export function skippedAt(file: string, forced: ConfigFormat | undefined): Diagnostic | undefined {
   const found = fs.lstatSync(file, { throwIfNoEntry: false })
   if (found === undefined) return undefined
-  const finding = (why: string, hint: string): Diagnostic => ({
+  const finding = (reason: string, hint: string): Diagnostic => ({
     severity: 'warning',
     code: 'skipped-file',
     at: { file, line: 1, column: 1 },
-    message: `${file} is not read: ${why}`,
+    message: `${file} is not read: ${reason}`,
     hint,
   })
   if (found.isDirectory() && formatOf(file, undefined) === undefined)

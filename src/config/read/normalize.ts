@@ -155,8 +155,8 @@ function applyMove(root: Readonly<Record<string, unknown>>, { from, written, nod
     walk.renamed.set(join(target), written)
     walk.made.add(dotted(target))
     if (node.aliasTurnsOn !== undefined) turnOn(root, node.aliasTurnsOn.split('.'), written, walk)
-    const why = noEffectReason(target, destination[targetName])
-    if (why !== undefined) walk.findings.push(withoutEffect(from, why))
+    const reason = noEffectReason(target, destination[targetName])
+    if (reason !== undefined) walk.findings.push(withoutEffect(from, reason))
     else if (node.deprecated !== undefined) {
       walk.findings.push({
         path: from,

@@ -49,12 +49,12 @@ export function resolveDeclaredAcl(
   const { server, acl } = settings
   const found = reader.written(base)
   if (found === undefined) return nothing
-  const why = acl.enabled ? (server ? undefined : 'only servers store ACL objects') : 'ACLs are disabled'
-  if (why !== undefined && !reader.isPartial)
+  const reason = acl.enabled ? (server ? undefined : 'only servers store ACL objects') : 'ACLs are disabled'
+  if (reason !== undefined && !reader.isPartial)
     reader.report(base, {
       severity: 'warning',
       code: 'no-effect',
-      message: `${quote(base)} has no effect: ${why}`,
+      message: `${quote(base)} has no effect: ${reason}`,
       ...(!acl.enabled && { hint: 'write "acl": {"enabled": true}' }),
     })
   // Each file was validated against the schema, and invalid ones contribute no settings.

@@ -38,7 +38,7 @@ function checkKey(
     const problem = { code: 'bad-value', ...(hint !== undefined && { hint }) }
     // Consul's `validate` accepts a key of the wrong size.
     if (code === 'ENCRYPT_KEY_SIZE')
-      reader.refuseStart('encrypt', { ...problem, message: `Failed to configure keyring: Invalid key: ${message}` })
+      reader.rejectStart('encrypt', { ...problem, message: `Failed to configure keyring: Invalid key: ${message}` })
     else reader.report('encrypt', { ...problem, message: `encrypt has invalid key: ${message}` })
   }
 }

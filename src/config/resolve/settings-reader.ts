@@ -35,7 +35,7 @@ export class SettingsReader {
    * Reports a problem that prevents startup. It is only a warning during validation, because Consul's `validate`
    * accepts it.
    */
-  refuseStart(key: string, problem: SettingProblem): void {
+  rejectStart(key: string, problem: SettingProblem): void {
     this.report(key, this.#starts ? problem : { ...problem, severity: 'warning' })
   }
 

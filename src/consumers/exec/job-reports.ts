@@ -94,16 +94,16 @@ export class JobReports {
   async #withRetries(ask: () => Promise<InProcessResponse>): Promise<InProcessResponse> {
     const until = this.#clock.monotonic() + timingMs.away
     for (;;) {
-      let trouble: string
+      let problem: string
       try {
-        const answer = await ask()
-        if (!isRetryable(answer)) return answer
-        trouble = answer.body.trim()
+        const response = await ask()
+        if (!isRetryable(response)) return response
+        problem = response.body.trim()
       } catch (error) {
         this.#signal.throwIfAborted()
-        trouble = errorMessage(error)
+        problem = errorMessage(error)
       }
-      if (this.#clock.monotonic() >= until) throw jobOverError(`the servers are unavailable: ${trouble}`)
+      if (this.#clock.monotonic() >= until) throw jobOverError(`the servers are unavailable: ${problem}`)
       await new Promise<void>(resolve => {
         this.#clock.after(timingMs.retry, resolve)
       })
@@ -116,4 +116,4 @@ export class JobReports {
 const isRetryable = ({ status, body }: InProcessResponse): boolean =>
   (status >= 500 && !body.includes('invalid session')) || status === 429
 
-const jobOverError = (why: string): MusterError => new MusterError('EXEC_OVER', `the job is over: ${why}`)
+const jobOverError = (reason: string): MusterError => new MusterError('EXEC_OVER', `the job is over: ${reason}`)

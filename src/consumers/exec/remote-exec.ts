@@ -30,8 +30,8 @@ export class RemoteExec {
   readonly #running = new Map<string, Promise<void>>()
   readonly #known = new Set<string>()
 
-  constructor(parts: RemoteExecDeps) {
-    this.#deps = parts
+  constructor(deps: RemoteExecDeps) {
+    this.#deps = deps
   }
 
   /** Handles an event that this agent accepted. Events of other names are ignored. */
@@ -80,12 +80,12 @@ export class RemoteExec {
       }
       await reports.acknowledge()
       log.info('running remote exec job', { session: place.session, kind: job.work.type })
-      const begun = clock.monotonic()
+      const startedAt = clock.monotonic()
       const code = await this.#streamOutput(await startJob(job.work, clock), reports, job.wait)
       log.info('remote exec job finished', {
         session: place.session,
         code,
-        seconds: (clock.monotonic() - begun) / 1000,
+        seconds: (clock.monotonic() - startedAt) / 1000,
       })
     } catch (error) {
       if (signal.aborted) return

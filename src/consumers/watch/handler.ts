@@ -37,7 +37,7 @@ async function runScript(args: readonly string[], body: string, index: string, s
     env: { ...process.env, CONSUL_INDEX: index },
   })
   if (how.type === 'exit' && how.code === 0) return output.text()
-  const why =
+  const reason =
     how.type === 'exit'
       ? `exited with ${how.code}`
       : how.type === 'signal'
@@ -47,7 +47,7 @@ async function runScript(args: readonly string[], body: string, index: string, s
           : how.type === 'timeout'
             ? 'ran for an hour and was killed'
             : 'was stopped'
-  throw new MusterError('WATCH_HANDLER', `the handler ${args[0] ?? ''} ${why}`, { hint: output.text() })
+  throw new MusterError('WATCH_HANDLER', `the handler ${args[0] ?? ''} ${reason}`, { hint: output.text() })
 }
 
 async function callUrl(

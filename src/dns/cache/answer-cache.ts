@@ -33,8 +33,8 @@ export class AnswerCache {
   }
 
   get(key: string): CachedAnswer | undefined {
-    const kept = this.#young.get(key)
-    if (kept !== undefined) return kept
+    const cached = this.#young.get(key)
+    if (cached !== undefined) return cached
     const older = this.#old.get(key)
     if (older !== undefined) {
       this.#old.delete(key)

@@ -52,11 +52,11 @@ export class Callers {
    * token is not applied.
    * @throws MusterError ACL_NOT_FOUND (403) if the token does not exist
    */
-  of(secret: string, handedOn: boolean): Caller | Promise<Caller> {
+  of(secret: string, isForwarded: boolean): Caller | Promise<Caller> {
     if (this.#deps === undefined) return unrestrictedCaller
     const { tokens } = this.#deps
-    const used = secret === '' && !handedOn ? tokens.default : secret
-    if (tokens.agentRecovery !== '' && !handedOn && sameSecret(used, tokens.agentRecovery))
+    const used = secret === '' && !isForwarded ? tokens.default : secret
+    if (tokens.agentRecovery !== '' && !isForwarded && sameSecret(used, tokens.agentRecovery))
       return this.#recoveryCaller(used)
     return this.#deps.rights.of(used)
   }
@@ -86,12 +86,12 @@ export class Callers {
    * Like `readerOf`, but from request headers. Returns undefined if the slow path is needed: the token does not exist,
    * or another agent must resolve it.
    */
-  readerWith(headers: HeaderList, handedOn: boolean): string | undefined {
+  readerWith(headers: HeaderList, isForwarded: boolean): string | undefined {
     if (this.#deps === undefined) return ''
     const secret = secretIn(headers)
     if (secret === undefined) return undefined
     try {
-      const caller = this.of(secret, handedOn)
+      const caller = this.of(secret, isForwarded)
       if (!(caller instanceof Promise)) return this.readerOf(caller)
       // The slow path resolves the token again and reports any denial.
       caller.catch(() => undefined)

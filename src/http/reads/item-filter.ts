@@ -54,7 +54,7 @@ export class ItemFilter {
     view: (item: Item) => object,
     isWanted: () => boolean,
   ): Promise<readonly Item[]> {
-    const kept: Item[] = []
+    const cached: Item[] = []
     const meter = this.#meter
     const matches = this.#matches
     const { turns, now, processorTime } = this.#work
@@ -67,16 +67,16 @@ export class ItemFilter {
       advance: limit => {
         if (at > 0 && !isWanted()) throw aborted('no client is waiting for the response')
         let used = 0
-        let begun = now()
+        let startedAt = now()
         const before = processorTime()
         for (; at < items.length && used < limit; at++) {
           meter.nextItem()
           const item = items[at] as Item
-          if (matches(view(item))) kept.push(item)
+          if (matches(view(item))) cached.push(item)
           const ended = now()
           // Charge a minimum for each item, since a coarse clock may measure 0.
-          used += Math.max(1, (ended - begun) * 1000)
-          begun = ended
+          used += Math.max(1, (ended - startedAt) * 1000)
+          startedAt = ended
         }
         spent += processorTime() - before
         if (spent > maxCpuMicros) throw filterTooCostly()
@@ -84,7 +84,7 @@ export class ItemFilter {
       },
     }
     await turns.run(work)
-    return kept
+    return cached
   }
 }
 
@@ -103,7 +103,7 @@ export function buildFiltered<Item>(
   items: readonly Item[],
   view: (item: Item) => object,
   isWanted: () => boolean,
-  build: (kept: readonly Item[]) => Content,
+  build: (cached: readonly Item[]) => Content,
 ): Content | Promise<Content> {
   return filter === undefined ? build(items) : filter.keep(items, view, isWanted).then(build)
 }

@@ -73,7 +73,7 @@ export interface ReadsDeps {
   readonly knownLeader: () => boolean
   /** Milliseconds since the last leader contact; 0 while there is a leader. */
   readonly lastContact: () => number
-  readonly keepAnswer: CacheResponse
+  readonly cacheResponse: CacheResponse
   readonly revocations: Pick<Revocations, 'during'>
   /** Called with 1 when a query starts blocking and -1 when it stops. */
   readonly blocked: (more: 1 | -1) => void
@@ -94,8 +94,8 @@ export class Reads {
   readonly #deps: ReadsDeps
   readonly #pending = new Map<string, PendingBuild>()
 
-  constructor(parts: ReadsDeps) {
-    this.#deps = parts
+  constructor(deps: ReadsDeps) {
+    this.#deps = deps
   }
 
   /**
@@ -118,12 +118,12 @@ export class Reads {
     if (options.index > 0) read.authorize?.(caller)
     const sight = ResultFilter.of(caller, request.shows)
     const key = contentKey(request.path, request.query, request.pretty, read.shapedBy, sight)
-    const kept = this.#deps.cache.body(key)
-    const body = kept ?? (await this.#prepare(request, this.#source(read), read, key, sight))
+    const cached = this.#deps.cache.body(key)
+    const body = cached ?? (await this.#prepare(request, this.#source(read), read, key, sight))
     const headers = this.#headers(options, body, caller, request)
     const mayBeKept = (alwaysCurrent || options.consistency === 'stale') && this.#deps.knownLeader() && age === 0
     if (options.index === 0 && mayBeKept) {
-      this.#deps.keepAnswer(
+      this.#deps.cacheResponse(
         request,
         key,
         body,
@@ -131,7 +131,7 @@ export class Reads {
       )
     }
     if (!options.cached || read.cacheable !== true) return { kind: 'prepared', body, headers }
-    const isHit = view === undefined ? kept !== undefined : request.viewIsNew !== true && !blocks
+    const isHit = view === undefined ? cached !== undefined : request.viewIsNew !== true && !blocks
     return { kind: 'prepared', body, headers: [...headers, ...(isHit ? cacheHit(age) : ['X-Cache', 'MISS'])] }
   }
 
@@ -158,7 +158,7 @@ export class Reads {
     const sight = ResultFilter.of(request.caller, request.shows)
     const key = contentKey(request.path, request.query, request.pretty, shapedBy, sight)
     const body = this.#deps.cache.body(key) ?? (await this.#prepare(request, source, { build }, key, sight))
-    this.#deps.keepAnswer(request, key, body, [])
+    this.#deps.cacheResponse(request, key, body, [])
     return { kind: 'prepared', body, headers: aclFilterHeaders(outcome(body), request.caller, request.shows) }
   }
 

@@ -63,10 +63,10 @@ export class ResponseCache {
 
   /** Returns the cached response for a request line, if still valid. */
   answer(url: string): CachedResponse | undefined {
-    const kept = this.#responses.get(url)
-    if (kept?.answer.body.fresh !== true) return undefined
-    kept.slot.used = true
-    return kept.answer
+    const cached = this.#responses.get(url)
+    if (cached?.answer.body.fresh !== true) return undefined
+    cached.slot.used = true
+    return cached.answer
   }
 
   /** Returns the cached body for a content key, if still valid. */
@@ -94,7 +94,7 @@ export class ResponseCache {
   }
 
   /** Caches the response for a request line for as long as its body is cached under `key`. */
-  keepAnswer(url: string, key: string, answer: CachedResponse): void {
+  cacheResponse(url: string, key: string, answer: CachedResponse): void {
     const slot = this.#bodies.get(key)
     if (slot?.body !== answer.body || url.length > this.#limits.urlLength) return
     const known = this.#responses.get(url)

@@ -69,7 +69,7 @@ export const orderOf = (
  * Returns the rest of the path after the endpoint's prefix.
  * @throws MusterError 400 if it is empty
  */
-export function required(rest: string, refusal: string): string {
-  if (rest === '') throw new MusterError('HTTP_MISSING', refusal, { status: 400 })
+export function required(rest: string, rejection: string): string {
+  if (rest === '') throw new MusterError('HTTP_MISSING', rejection, { status: 400 })
   return rest
 }

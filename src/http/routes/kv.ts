@@ -184,11 +184,11 @@ function rejectConflictingFlags(query: Query, flags: readonly string[]): void {
  * @throws MusterError 500
  */
 function parseUint(written: string): bigint {
-  const refusal = (reason: string): MusterError =>
+  const rejection = (reason: string): MusterError =>
     new MusterError('HTTP_PARAMETER', `strconv.ParseUint: parsing ${JSON.stringify(written.slice(0, 64))}: ${reason}`)
-  if (!/^\d+$/.test(written)) throw refusal('invalid syntax')
+  if (!/^\d+$/.test(written)) throw rejection('invalid syntax')
   // More than 20 digits always exceed the maximum, so longer strings need no parsing.
   const value = /^0*\d{1,20}$/.test(written) ? BigInt(written.replace(/^0+(?=\d)/, '')) : maxUint64 + 1n
-  if (value > maxUint64) throw refusal('value out of range')
+  if (value > maxUint64) throw rejection('value out of range')
   return value
 }

@@ -51,14 +51,14 @@ class Saves {
 
   readonly save = (request: ApiRequest): Promise<ApiResponse> => {
     const gone = request.gone()
-    const answer = this.#last.then(async () => {
+    const response = this.#last.then(async () => {
       if (gone.aborted) throw aborted('the client disconnected while its request was queued')
       // The token may have lost its permission while the request was queued.
       await request.callerNow()
       return save(this.#deps, request)
     })
-    this.#last = answer.catch(() => undefined)
-    return answer
+    this.#last = response.catch(() => undefined)
+    return response
   }
 }
 

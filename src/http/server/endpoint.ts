@@ -17,7 +17,7 @@ import { isAborted } from '../request/aborted.js'
 import { type Callers, secretOf } from '../access/caller.js'
 import { empty, headerText, hintHeaders, text, type ApiResponse } from '../response/api-response.js'
 import { acceptsGzip } from '../response/prepared-body.js'
-import { headerValue, type HeaderList } from '../header-list.js'
+import { headerValue } from '../header-list.js'
 import { DisconnectSignals } from './disconnect-signals.js'
 import type { Deps } from '../deps.js'
 import {
@@ -99,14 +99,15 @@ export class Endpoints {
   /** Handles one request. `served` is the cluster port where it arrived, if another agent forwarded it. */
   async run(request: IncomingMessage, response: ServerResponse, served: RpcPort | undefined): Promise<void> {
     const began = this.#deps.clock.monotonic()
-    const asked = this.#parseTarget(request.url ?? '/', this.#disconnects.of(response))
-    if (this.#deps.log.takesDebug) logRequest(request, response, this.#deps, asked.route)
+    const requested = this.#parseTarget(request.url ?? '/', this.#disconnects.of(response))
+    if (this.#deps.log.takesDebug) logRequest(request, response, this.#deps, requested.route)
     let answer: ApiResponse | undefined
     try {
-      answer = asked.atOnce ?? (await this.#dispatch(exchangeOf(request, response, served, this.#deps), asked))
+      answer = requested.atOnce ?? (await this.#dispatch(exchangeOf(request, response, served, this.#deps), requested))
     } catch (error) {
       if (isAborted(error)) response.destroy()
-      else if (this.#deps.giveBack === undefined) answer = this.#errorResponse(request.method ?? 'GET', error, asked)
+      else if (this.#deps.giveBack === undefined)
+        answer = this.#errorResponse(request.method ?? 'GET', error, requested)
       else this.#deps.giveBack(request)
     }
     if (answer === undefined) return
@@ -115,11 +116,11 @@ export class Endpoints {
       return
     }
     try {
-      const packing = send(request, response, answer, this.#sendOptions(asked, served))
+      const packing = send(request, response, answer, this.#sendOptions(requested, served))
       if (packing !== undefined) await packing
-      if (answer.kind !== 'stream' && !asked.query.has('index')) this.#observeDuration(began)
+      if (answer.kind !== 'stream' && !requested.query.has('index')) this.#observeDuration(began)
     } catch (error) {
-      this.#deps.log.error('failed to send response', { path: asked.path, error: errorMessage(error) })
+      this.#deps.log.error('failed to send response', { path: requested.path, error: errorMessage(error) })
       response.destroy()
     }
   }
@@ -129,20 +130,20 @@ export class Endpoints {
     // Request logging needs the request's own connection.
     if (this.#deps.log.takesDebug) return undefined
     const began = this.#deps.clock.monotonic()
-    const asked = this.#parseTarget(read.target, this.#disconnects.of(from.response))
-    if (asked.atOnce !== undefined) return undefined
+    const requested = this.#parseTarget(read.target, this.#disconnects.of(from.response))
+    if (requested.atOnce !== undefined) return undefined
     const exchange = batchedExchange(read, from)
-    let answer: ApiResponse | undefined
+    let response: ApiResponse | undefined
     try {
-      answer = await this.#dispatch(exchange, asked)
+      response = await this.#dispatch(exchange, requested)
     } catch (error) {
       if (isAborted(error)) return undefined
-      answer = this.#errorResponse('GET', error, asked)
+      response = this.#errorResponse('GET', error, requested)
     }
-    if (answer === undefined || answer.kind === 'stream') return undefined
-    const flat = flatten(answer, asked.pretty)
+    if (response === undefined || response.kind === 'stream') return undefined
+    const flat = flatten(response, requested.pretty)
     if (flat.bytes.length > maxBatchedBytes) return undefined
-    const whole = finalizeResponse(answer, flat, [], acceptsGzip(exchange.header('accept-encoding')))
+    const whole = finalizeResponse(response, flat, [], acceptsGzip(exchange.header('accept-encoding')))
     this.#observeDuration(began)
     return whole
   }
@@ -156,8 +157,8 @@ export class Endpoints {
     const asked = { ...this.#parseTarget(own.target, () => gone), pretty: false }
     let flat: FlatResponse
     try {
-      const answer = asked.atOnce ?? (await this.#dispatch(inProcessExchange(own, gone), asked)) ?? empty()
-      flat = flatten(answer.kind === 'stream' ? streamNotAllowed : answer, false)
+      const response = asked.atOnce ?? (await this.#dispatch(inProcessExchange(own, gone), asked)) ?? empty()
+      flat = flatten(response.kind === 'stream' ? streamNotAllowed : response, false)
       own.reserve?.(flat.bytes.length)
     } catch (error) {
       flat = flatten(this.#errorResponse(own.method, error, asked), false)
@@ -220,27 +221,27 @@ export class Endpoints {
     const journey = { endpoint, query, served: served !== undefined, bodyDatacenter: '' }
     const elsewhere = destination(journey, this.#deps.forwarding, settings)
     const callerNow = (): Caller | Promise<Caller> => this.#authorize(exchange, query, rest, operation)
-    const asked = { exchange, parts, endpoint, operation, rest, callerNow }
-    if (elsewhere !== undefined) return this.#serveRemotely(asked, elsewhere)
+    const requested = { exchange, parts, endpoint, operation, rest, callerNow }
+    if (elsewhere !== undefined) return this.#serveRemotely(requested, elsewhere)
     const waiting = this.#readiness.check(endpoint, settings)
     return waiting === undefined
-      ? this.#serveLocally(asked, journey)
-      : waiting.then(() => this.#serveLocally(asked, journey))
+      ? this.#serveLocally(requested, journey)
+      : waiting.then(() => this.#serveLocally(requested, journey))
   }
 
   /** Forwards the request unless a local view can serve it. */
-  async #serveRemotely(asked: RequestContext, elsewhere: Destination): Promise<ApiResponse | undefined> {
-    const { exchange, parts } = asked
+  async #serveRemotely(requested: RequestContext, elsewhere: Destination): Promise<ApiResponse | undefined> {
+    const { exchange, parts } = requested
     const local =
       exchange.method === 'GET'
-        ? await this.#local?.answer(parts.route, requestOf(asked, unrestrictedCaller))
+        ? await this.#local?.answer(parts.route, requestOf(requested, unrestrictedCaller))
         : undefined
     return local ?? this.#forward(exchange, elsewhere, parts)
   }
 
   /** Serves the request unless it turns out to belong to another datacenter. */
-  async #serveLocally(asked: RequestContext, journey: ForwardingInput): Promise<ApiResponse | undefined> {
-    const { exchange, parts, endpoint, operation, rest, callerNow } = asked
+  async #serveLocally(requested: RequestContext, journey: ForwardingInput): Promise<ApiResponse | undefined> {
+    const { exchange, parts, endpoint, operation, rest, callerNow } = requested
     const { settings } = parts.prepared
     const bodyLimit = endpoint.bodyLimit?.(settings) ?? defaultBodyLimit
     const hasBody = exchange.method !== 'GET' && endpoint.uploads !== true
@@ -261,11 +262,11 @@ export class Endpoints {
     }
     // Resolve the token again: it may have been revoked while a slow client sent the body.
     const sender = exchange.method === 'GET' || caller.unrestricted ? caller : callerNow()
-    const answer = operation.answer(
-      requestOf(asked, sender instanceof Promise ? await sender : sender, body, bodyLimit),
+    const response = operation.answer(
+      requestOf(requested, sender instanceof Promise ? await sender : sender, body, bodyLimit),
     )
     // Awaiting the promise is faster than returning it.
-    return answer instanceof Promise ? await answer : answer
+    return response instanceof Promise ? await response : response
   }
 
   /**
@@ -303,18 +304,18 @@ export class Endpoints {
     const own = first ? this.#callers.defaultToken : ''
     const token = own !== '' && secretOf(query, exchange.header) === '' ? own : ''
     const quick = first && exchange.method === 'GET' && isBatchableRead(parts)
-    const answer = await exchange.handOn(upstreams, {
+    const response = await exchange.forward(upstreams, {
       target: forwardedTarget(url, settings, !first, home),
       isQuick: quick,
       requestHeaders: [
         ...(first ? [agentHeader, headerText(settings.nodeName)] : []),
         ...(token === '' ? [] : [tokenHeader, tokenForHeader(token)]),
       ],
-      answerHeaders: first ? common : [],
+      responseHeaders: first ? common : [],
       ...(body && { body }),
     })
-    if (answer === 'unreachable') throw unreachable()
-    return answer
+    if (response === 'unreachable') throw unreachable()
+    return response
   }
 
   /**

@@ -19,7 +19,7 @@ export interface Exchange {
   /** Streams the body in chunks. */
   readonly upload: (limit: number) => AsyncIterable<Buffer>
   /** Forwards the request. Resolves to undefined if the response has already been written. */
-  readonly handOn: (
+  readonly forward: (
     upstreams: RequestRoute,
     options: ResolvedProxyOptions,
   ) => Promise<ApiResponse | 'unreachable' | undefined>
@@ -43,7 +43,7 @@ export function exchangeOf(
     header: name => (name === agentHeader && served === undefined ? undefined : headerOf(request, name)),
     body: limit => readBody(request, limit),
     upload: limit => readBodyChunks(request, limit),
-    handOn: async (upstreams, options) => {
+    forward: async (upstreams, options) => {
       const end = (): void => {
         clock.after(shutdownGraceMs, () => {
           response.destroy()
@@ -74,7 +74,7 @@ export const batchedExchange = ({ headers }: BatchedRead, { port, address }: Bat
   header: name => headerValue(headers, name),
   body: () => Promise.resolve(noBody),
   upload: () => Readable.from([]),
-  handOn: () => Promise.resolve(undefined),
+  forward: () => Promise.resolve(undefined),
 })
 
 /** Wraps an in-process request, which `gone` cancels. */
@@ -88,17 +88,17 @@ export const inProcessExchange = (
   header: name => headerValue(own, name),
   body: () => Promise.resolve(body),
   upload: () => Readable.from([body]),
-  handOn: async (upstreams, { target, requestHeaders: headers }) => {
-    const answer = await upstreams.ask(
+  forward: async (upstreams, { target, requestHeaders: headers }) => {
+    const response = await upstreams.ask(
       { method, target, headers: [...own, ...headers], reserve, ...(method === 'PUT' && { body }) },
       gone,
     )
-    return answer === undefined
+    return response === undefined
       ? 'unreachable'
       : text(
-          answer.body,
-          answer.status,
-          [...(answer.index === '' ? [] : ['X-Consul-Index', answer.index]), ...hintHeaders(answer.hint)],
+          response.body,
+          response.status,
+          [...(response.index === '' ? [] : ['X-Consul-Index', response.index]), ...hintHeaders(response.hint)],
           'application/json',
         )
   },

@@ -14,7 +14,7 @@ import type { UnreadResponses } from '../response/unread-responses.js'
 interface FastPathDeps {
   readonly cache: ResponseCache
   /** Returns the caller-specific prefix of the cache key, or undefined if it cannot be determined cheaply. */
-  readonly reader: (headers: HeaderList, handedOn: boolean) => string | undefined
+  readonly reader: (headers: HeaderList, isForwarded: boolean) => string | undefined
   /** Whether cached responses may be used. False during shutdown and without a leader. */
   readonly fastPath: () => boolean
   /** `port` is the cluster port where a forwarded request arrived. */
@@ -36,8 +36,8 @@ export class FastPath {
   fast = 0
   all = 0
 
-  constructor(parts: FastPathDeps) {
-    this.#deps = parts
+  constructor(deps: FastPathDeps) {
+    this.#deps = deps
   }
 
   readonly handle = (request: IncomingMessage, response: ServerResponse): void => {
@@ -78,15 +78,15 @@ export class FastPath {
   #lookup(target: string, sent: HeaderList, port: RpcPort | undefined): CacheHit | undefined {
     const reader = this.#deps.reader(sent, port !== undefined)
     if (reader === undefined) return undefined
-    const kept = this.#deps.cache.answer(reader + target)
-    if (kept === undefined || !this.#deps.fastPath()) return undefined
-    if (port !== undefined && !isAcceptedOn(kept.reach, port)) return undefined
+    const cached = this.#deps.cache.answer(reader + target)
+    if (cached === undefined || !this.#deps.fastPath()) return undefined
+    if (port !== undefined && !isAcceptedOn(cached.reach, port)) return undefined
     const leftOut = port === undefined ? 0 : this.#deps.commonHeaders()
     const { gzip, special } = relevantHeaders(sent)
     if (special) return undefined
-    const { body } = kept
-    const small = !gzip || kept.gzip === 'small'
-    const headers = small ? kept.plain : kept.gzip
+    const { body } = cached
+    const small = !gzip || cached.gzip === 'small'
+    const headers = small ? cached.plain : cached.gzip
     const bytes = small ? body.built.bytes : body.gzipped
     if (headers === undefined || bytes === undefined) return undefined
     return { status: body.built.status, headers: without(headers, leftOut), bytes, body }

@@ -35,7 +35,7 @@ export interface Listener {
   readonly server: Server
   readonly address: BoundAddress
   /** The TLS acceptor in front of an HTTPS server. */
-  readonly door: TlsAcceptor | undefined
+  readonly acceptor: TlsAcceptor | undefined
 }
 
 /** Timeouts for the headers and the whole request, and how often they are checked, in milliseconds. */
@@ -60,9 +60,9 @@ export async function openListeners(
       if (ports[scheme] < 0) continue
       for (const address of addresses[scheme]) {
         const server = createApiServer(settings, handlers.request)
-        const door = scheme === 'http' ? undefined : attachTlsAcceptor(server, settings, handlers, certificates)
-        if (door === undefined) server.on('connection', admitPlaintext(handlers))
-        open.push({ server, door, address: await listen(server, scheme, address, settings) })
+        const acceptor = scheme === 'http' ? undefined : attachTlsAcceptor(server, settings, handlers, certificates)
+        if (acceptor === undefined) server.on('connection', admitPlaintext(handlers))
+        open.push({ server, acceptor, address: await listen(server, scheme, address, settings) })
       }
     }
     return open
@@ -73,7 +73,7 @@ export async function openListeners(
 }
 
 /** Creates an API server with the common limits. Does not start listening. */
-function createApiServer({ http: { maxHeaderBytes } }: Settings, answer: RequestListener): Server {
+function createApiServer({ http: { maxHeaderBytes } }: Settings, response: RequestListener): Server {
   const server = http.createServer(
     {
       headersTimeout: timingMs.headers,
@@ -83,7 +83,7 @@ function createApiServer({ http: { maxHeaderBytes } }: Settings, answer: Request
       maxHeaderSize: maxHeaderBytes,
       noDelay: true,
     },
-    answer,
+    response,
   )
   server.on('clientError', (error, socket) => {
     rejectMalformed(error, socket, maxHeaderBytes)
@@ -108,7 +108,7 @@ function attachTlsAcceptor(
   // Give the server's own listener, which parses requests, the TLS sockets instead of the raw ones.
   const serve = server.listeners('connection')
   server.removeAllListeners('connection')
-  const door = new TlsAcceptor({
+  const acceptor = new TlsAcceptor({
     certificates,
     handshakeMs: settings.limits.httpsHandshakeTimeout,
     enter: socket => {
@@ -118,10 +118,10 @@ function attachTlsAcceptor(
     failed: handshakeFailed,
   })
   server.on('connection', (socket: Socket) => {
-    if (admit(socket)) door.take(socket)
+    if (admit(socket)) acceptor.take(socket)
     else socket.destroy()
   })
-  return door
+  return acceptor
 }
 
 async function listen(server: Server, scheme: Scheme, address: string, settings: Settings): Promise<BoundAddress> {

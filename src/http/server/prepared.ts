@@ -37,7 +37,7 @@ export const responseCacher =
       return
     const all = [...common, ...(body.built.headers ?? []), ...headers]
     const worthwhile = body.built.bytes.length >= minGzipBytes && body.built.type !== ''
-    cache.keepAnswer(callers.readerOf(request.caller) + request.url, key, {
+    cache.cacheResponse(callers.readerOf(request.caller) + request.url, key, {
       body,
       reach: request.reach,
       plain: preparedHeaders(body, all),

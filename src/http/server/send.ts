@@ -59,18 +59,18 @@ function writeIfOpen(response: ServerResponse, { status, headers, bytes }: Compl
  * @param common headers that precede the response's own
  */
 export function finalizeResponse(
-  answer: ApiResponse,
+  response: ApiResponse,
   { status, bytes, type, headers }: FlatResponse,
   common: HeaderList,
   takesGzip: boolean,
 ): CompleteResponse | Promise<CompleteResponse> {
   const typed = [...common, ...headers]
   if (type !== '') typed.push('Content-Type', type)
-  if (answer.kind === 'bytes' || bytes.length < minGzipBytes || type === '' || !takesGzip) {
+  if (response.kind === 'bytes' || bytes.length < minGzipBytes || type === '' || !takesGzip) {
     typed.push('Content-Length', String(bytes.length))
     return { status, headers: typed, bytes }
   }
-  const packing = answer.kind === 'prepared' ? answer.body.compress() : gzipBuffer(bytes)
+  const packing = response.kind === 'prepared' ? response.body.compress() : gzipBuffer(bytes)
   return packing.then(packed => ({
     status,
     headers: withContentLength([...typed, 'Content-Encoding', 'gzip'], packed),
@@ -87,27 +87,37 @@ const bufferFullResponse = text('too many large responses are waiting for slow c
 ])
 
 /** Serializes a response, without the common headers. A stream yields an empty body. */
-export function flatten(answer: ApiResponse, pretty: boolean): FlatResponse {
-  switch (answer.kind) {
+export function flatten(response: ApiResponse, pretty: boolean): FlatResponse {
+  switch (response.kind) {
     case 'prepared': {
-      const { status, type, bytes, headers } = answer.body.built
-      return { status, type, bytes, headers: headers === undefined ? answer.headers : [...headers, ...answer.headers] }
+      const { status, type, bytes, headers } = response.body.built
+      return {
+        status,
+        type,
+        bytes,
+        headers: headers === undefined ? response.headers : [...headers, ...response.headers],
+      }
     }
     case 'text':
-      return { status: answer.status, type: answer.type, bytes: Buffer.from(answer.text), headers: answer.headers }
+      return {
+        status: response.status,
+        type: response.type,
+        bytes: Buffer.from(response.text),
+        headers: response.headers,
+      }
     case 'json':
       return {
-        status: answer.status,
+        status: response.status,
         type: 'application/json',
-        bytes: jsonBytes(answer.value, pretty),
-        headers: answer.headers,
+        bytes: jsonBytes(response.value, pretty),
+        headers: response.headers,
       }
     case 'bytes':
-      return answer
+      return response
     case 'empty':
-      return { status: answer.status, type: '', bytes: noBody, headers: answer.headers }
+      return { status: response.status, type: '', bytes: noBody, headers: response.headers }
     case 'stream':
-      return { status: 200, type: answer.type, bytes: noBody, headers: answer.headers }
+      return { status: 200, type: response.type, bytes: noBody, headers: response.headers }
   }
 }
 

@@ -192,7 +192,7 @@ class AgentHttpServer implements HttpServer {
     this.#endpoints = new Endpoints(timed, router, this.#callers, () => this.#prepared, local)
     this.#fastPath = new FastPath({
       cache: this.#cache,
-      reader: (headers, handedOn) => this.#callers.readerWith(headers, handedOn),
+      reader: (headers, isForwarded) => this.#callers.readerWith(headers, isForwarded),
       fastPath: this.#cacheCondition(knownLeader, local),
       slowPath: (request, response, port) => {
         void this.#endpoints.run(request, response, port)
@@ -264,7 +264,7 @@ class AgentHttpServer implements HttpServer {
     if (this.#closing.signal.aborted) return
     this.#closing.abort()
     this.#deps.events.close()
-    for (const { door } of this.#listeners) door?.close()
+    for (const { acceptor } of this.#listeners) acceptor?.close()
     const cut = this.#options.clock.after(drainTime, () => {
       for (const { server } of this.#listeners) server.closeAllConnections()
     })
@@ -299,7 +299,7 @@ class AgentHttpServer implements HttpServer {
       cache: this.#cache,
       serializer: new BodySerializer(),
       random,
-      keepAnswer: responseCacher(this.#cache, this.#callers, () => this.#prepared),
+      cacheResponse: responseCacher(this.#cache, this.#callers, () => this.#prepared),
       settings: () => this.#prepared.settings,
       knownLeader,
       blocked: more => {

@@ -53,5 +53,5 @@ async function accountId(file: string, nameOrId: string, fallback: number): Prom
   return Number(id)
 }
 
-const socketInUseError = (path: string, why: string, hint: string): MusterError =>
-  new MusterError('HTTP_SOCKET_TAKEN', `cannot listen on unix://${path}: ${why}`, { hint })
+const socketInUseError = (path: string, reason: string, hint: string): MusterError =>
+  new MusterError('HTTP_SOCKET_TAKEN', `cannot listen on unix://${path}: ${reason}`, { hint })

@@ -68,8 +68,8 @@ export class ViewReads {
     if (route === undefined || local === undefined) return undefined
     const found = request.callerNow()
     const caller = found instanceof Promise ? await found : found
-    const rights = caller.unrestricted ? noFingerprint : caller.authorizer.view('node', 'service')
-    const { catalog, ready } = this.#views.exact(local.kind, local.name, rights, caller.secret)
+    const permissions = caller.unrestricted ? noFingerprint : caller.authorizer.view('node', 'service')
+    const { catalog, ready } = this.#views.exact(local.kind, local.name, permissions, caller.secret)
     const isThere = ready === true
     if (!isThere && !(await ready)) return undefined
     const callerNow: ApiRequest['callerNow'] = () =>

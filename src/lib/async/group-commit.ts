@@ -85,22 +85,22 @@ export class GroupCommit<Request, Result> {
   }
 
   async #rounds(): Promise<void> {
-    let answer: (() => void) | undefined
+    let response: (() => void) | undefined
     for (let round = 1; ; round++) {
       // Yield to the event loop: batches that need no disk I/O would otherwise starve everything else.
       if (round % yieldEvery === 0) await nextTurn()
-      if (answer !== undefined && this.#scheduler.isSmall) {
-        answer()
-        answer = undefined
+      if (response !== undefined && this.#scheduler.isSmall) {
+        response()
+        response = undefined
         await this.#scheduler.dueAfterAnswers()
       }
       for (const read of this.#readers.splice(0)) read()
       const group = this.#take()
       this.#scheduler.taken(group.length)
       const running = group.length > 0 ? this.#runBatch(group) : undefined
-      answer?.()
-      answer = await running
-      if (answer !== undefined) continue
+      response?.()
+      response = await running
+      if (response !== undefined) continue
       // Callers whose requests just completed may commit again within this turn.
       await new Promise<void>(resolve => {
         process.nextTick(resolve)

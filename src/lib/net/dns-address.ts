@@ -17,8 +17,8 @@ const label = /^[a-z0-9_](?:[a-z0-9_-]{0,61}[a-z0-9_])?$/i
  */
 export function dnsAddressError(address: string): DnsAddressError | undefined {
   if (address === '' || isPlainIp(address)) return undefined
-  const fault = (why: string, hint: string): DnsAddressError => ({
-    text: `${shown(address)} cannot be served over DNS: ${why}`,
+  const fault = (reason: string, hint: string): DnsAddressError => ({
+    text: `${shown(address)} cannot be served over DNS: ${reason}`,
     hint,
   })
   if (/\s/.test(address)) return fault('it contains whitespace', 'write one IP address or one host name')
@@ -37,7 +37,7 @@ export function dnsAddressError(address: string): DnsAddressError | undefined {
 
 function hostNameError(
   address: string,
-  fault: (why: string, hint: string) => DnsAddressError,
+  fault: (reason: string, hint: string) => DnsAddressError,
 ): DnsAddressError | undefined {
   const name = address.replace(/\.$/, '')
   const hint = 'write an IP address or a host name'

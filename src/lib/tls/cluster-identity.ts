@@ -47,11 +47,11 @@ export class ClusterIdentity {
   readonly #contexts = new Map<Trusted, SecureContext>()
   #cas: readonly { readonly key: string; readonly kind: AgentKind; readonly publicKey: KeyObject }[]
 
-  constructor(parts: ClusterIdentityDeps) {
-    this.#deps = parts
-    this.#cas = casOf(parts.keyring.keys)
-    parts.keyring.onChange(() => {
-      this.#cas = casOf(parts.keyring.keys)
+  constructor(deps: ClusterIdentityDeps) {
+    this.#deps = deps
+    this.#cas = casOf(deps.keyring.keys)
+    deps.keyring.onChange(() => {
+      this.#cas = casOf(deps.keyring.keys)
       this.#renew()
     })
   }

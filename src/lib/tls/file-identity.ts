@@ -34,8 +34,8 @@ export class FileIdentity implements AgentIdentity {
   readonly #listening = new Map<Trusted, Cached<HandshakeOptions>>()
   readonly #calling = new Map<Trusted, Cached<SecureContext>>()
 
-  constructor(parts: FileIdentityDeps) {
-    this.#deps = parts
+  constructor(deps: FileIdentityDeps) {
+    this.#deps = deps
   }
 
   get keyring(): Keyring | undefined {
@@ -212,10 +212,10 @@ function untrusted(certificate: X509Certificate, fault: string): MusterError {
       `its certificate is not valid before ${validFrom}`,
       'check the clocks of both machines',
     )
-  const why = certificateError(fault) ?? fault
+  const reason = certificateError(fault) ?? fault
   return peerError(
     'STRANGER',
-    `its certificate, signed by ${printable(issuer.slice(0, 100))}, is not trusted: ${why}`,
+    `its certificate, signed by ${printable(issuer.slice(0, 100))}, is not trusted: ${reason}`,
     'add its CA to "ca_file"',
   )
 }

@@ -27,8 +27,8 @@ export class TlsAcceptor {
   readonly #silent = new Set<Socket>()
   #server: { readonly options: HandshakeOptions; readonly tls: Server } | undefined
 
-  constructor(parts: TlsAcceptorDeps) {
-    this.#deps = parts
+  constructor(deps: TlsAcceptorDeps) {
+    this.#deps = deps
   }
 
   /** Handles a newly accepted connection. */

@@ -40,7 +40,7 @@ export interface LmdbEngineDeps {
 }
 
 /** The LMDB storage backend of the durable store. */
-export const lmdbEngine = (parts: LmdbEngineDeps): Engine => new LmdbEngine(parts)
+export const lmdbEngine = (deps: LmdbEngineDeps): Engine => new LmdbEngine(deps)
 
 class LmdbEngine implements Engine {
   readonly name = 'lmdb'
@@ -54,9 +54,9 @@ class LmdbEngine implements Engine {
   #isFailing = false
   #timer: Timer | undefined
 
-  constructor(parts: LmdbEngineDeps) {
-    this.#deps = parts
-    this.#claim = claimKey(parts.owner.token)
+  constructor(deps: LmdbEngineDeps) {
+    this.#deps = deps
+    this.#claim = claimKey(deps.owner.token)
     this.#scheduleCheck()
   }
 

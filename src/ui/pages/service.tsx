@@ -109,22 +109,22 @@ interface DnsAnswer {
 const maxRecords = 5
 
 function Name({ name, type, version }: { readonly name: string; readonly type: string; readonly version: string }) {
-  const answer = useData<DnsAnswer>(withQuery('/v1/internal/ui/dns', { name, type }), version)
+  const response = useData<DnsAnswer>(withQuery('/v1/internal/ui/dns', { name, type }), version)
   return (
     <li class="name">
       <Copyable text={name} />
       <span class="faint">{type}</span>
-      {answer.state === 'ready' && (
+      {response.state === 'ready' && (
         <span class="answer">
-          {answer.data.Records.length === 0 ? (
+          {response.data.Records.length === 0 ? (
             <span class="faint">{words.answersNothing}</span>
           ) : (
-            answer.data.Records.slice(0, maxRecords).map(({ Data }) => <code key={Data}>{Data}</code>)
+            response.data.Records.slice(0, maxRecords).map(({ Data }) => <code key={Data}>{Data}</code>)
           )}
-          {answer.data.Records.length > maxRecords && `+${answer.data.Records.length - maxRecords}`}
+          {response.data.Records.length > maxRecords && `+${response.data.Records.length - maxRecords}`}
         </span>
       )}
-      {answer.state === 'refused' && <span class="answer faint">{answer.message}</span>}
+      {response.state === 'refused' && <span class="answer faint">{response.message}</span>}
     </li>
   )
 }

@@ -113,7 +113,7 @@ export class MemoryServer {
       configuration: memoryConfiguration(),
       holdTimeout: 3000,
       newToken: () => `${this.name}-${clock.monotonic()}-${++tokens}`,
-      etcdAnswers: address => Promise.resolve(this.world.etcdAnswers(address)),
+      etcdResponds: address => Promise.resolve(this.world.etcdResponds(address)),
       ...this.plan,
       ...plan,
     })
@@ -215,7 +215,7 @@ export class MemoryServers {
   }
 
   /** Whether the etcd at `ip:port` runs. */
-  etcdAnswers(address: string): boolean {
+  etcdResponds(address: string): boolean {
     return this.all.some(({ host, etcd }) => `${host}:8300` === address && etcd.state === 'running')
   }
 }

@@ -125,7 +125,7 @@ async function startClient(
     onServers: () => {
       contacts++
     },
-    onGivenUp: () => undefined,
+    onAbandoned: () => undefined,
     clock: systemClock,
     random: Math.random,
     log,
@@ -206,7 +206,7 @@ void t.test('retry_join that has been tried often enough ends the agent', async 
     retryJoin: ['127.0.0.1:1'],
     retryInterval: 5,
     retryMax: 3,
-    onGivenUp: error => {
+    onAbandoned: error => {
       ended = error
     },
   })

@@ -43,7 +43,7 @@ void t.test(
   'one of two servers looks after the cluster; when it goes the other one does, and finds it failed',
   async t => {
     const { s1, s2, fake } = await twoServers(t)
-    t.strictSame([s1.membership.isSteward, s2.membership.isSteward], [true, false])
+    t.strictSame([s1.membership.isTaskLeader, s2.membership.isTaskLeader], [true, false])
     for (const { membership } of [s1, s2]) {
       t.strictSame(standing(membership), ['s1 alive', 's2 alive'])
       t.equal(membership.leader(), '127.0.0.1:8300')
@@ -58,10 +58,10 @@ void t.test(
       t.match(membership.wanMembers(), [{ name: 's1.dc1' }, { name: 's2.dc1' }])
     }
     await pass(fake, 120_000)
-    t.strictSame([s1.membership.isSteward, s2.membership.isSteward], [true, false], 'and goes on')
+    t.strictSame([s1.membership.isTaskLeader, s2.membership.isTaskLeader], [true, false], 'and goes on')
     await s1.stop()
     await pass(fake, 1000)
-    t.equal(s2.membership.isSteward, true)
+    t.equal(s2.membership.isTaskLeader, true)
     await pass(fake, 30_000)
     t.strictSame(standing(s2.membership), ['s1 failed', 's2 alive'])
     t.equal(s2.catalog.checks.get('s1', 'serfHealth')?.status, 'critical')
@@ -139,7 +139,7 @@ void t.test('a server leaves', async t => {
     [...s2.catalog.nodes.all()].map(({ node }) => node),
     ['s2'],
   )
-  t.equal(s2.membership.isSteward, true)
+  t.equal(s2.membership.isTaskLeader, true)
 })
 
 void t.test('joining is contacting a member', async t => {
@@ -187,7 +187,7 @@ void t.test('before there is a catalog', async t => {
   await refused
   arrived.store?.(memory)
   await pass(fake, 3000)
-  t.equal(server.membership.isSteward, true)
+  t.equal(server.membership.isTaskLeader, true)
   t.equal(catalog.checks.get('s1', 'serfHealth')?.status, 'passing')
 })
 
@@ -218,7 +218,7 @@ void t.test(
       return server
     }
     const s1 = await start('s1', 'a', 1)
-    await until('the first server leads', () => s1.membership.isSteward)
+    await until('the first server leads', () => s1.membership.isTaskLeader)
     const s2 = await start('s2', 'b', 2)
     await s2.calls.call('member/heartbeat', heartbeatOf(agentInfo('c1', 'c')))
     await until('all are members everywhere', () =>
@@ -226,7 +226,7 @@ void t.test(
     )
     await s1.stop()
     await until('both are found failed', () => standing(s2.membership).join() === 'c1 failed,s1 failed,s2 alive')
-    t.equal(s2.membership.isSteward, true)
+    t.equal(s2.membership.isTaskLeader, true)
     t.equal(s2.catalog.checks.get('c1', 'serfHealth')?.status, 'critical')
     await s2.calls.call('member/heartbeat', heartbeatOf(agentInfo('c1', 'c')))
     t.strictSame(standing(s2.membership), ['c1 alive', 's1 failed', 's2 alive'])

@@ -42,17 +42,17 @@ type Get = (targets: readonly string[], options?: AskOptions) => readonly Promis
 async function openAgent(t: Test, address: string): Promise<Get> {
   const client = createRpcClient({ clock: systemClock })
   let awaited = 0
-  let arrived: { readonly target: string; readonly handOn: () => void }[] = []
+  let arrived: { readonly target: string; readonly forward: () => void }[] = []
   const agent = http.createServer((request, response) => {
-    const handOn = (): void => {
-      const options = { isQuick: true, requestHeaders: ['muster-agent', 'c1'], answerHeaders: ['X-Agent', 'c1'] }
+    const forward = (): void => {
+      const options = { isQuick: true, requestHeaders: ['muster-agent', 'c1'], responseHeaders: ['X-Agent', 'c1'] }
       void client.proxy(address, request, response, options).then(isDone => {
         if (!isDone) response.writeHead(502).end()
       })
     }
-    arrived.push({ target: request.url ?? '', handOn })
+    arrived.push({ target: request.url ?? '', forward })
     if (arrived.length < awaited) return
-    for (const one of arrived.sort((a, b) => Number(b.target === first) - Number(a.target === first))) one.handOn()
+    for (const one of arrived.sort((a, b) => Number(b.target === first) - Number(a.target === first))) one.forward()
     arrived = []
   })
   await new Promise<void>(resolve => agent.listen(0, '127.0.0.1', resolve))

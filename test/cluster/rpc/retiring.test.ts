@@ -46,11 +46,11 @@ async function open(t: Test, name: string): Promise<Server> {
 /** An agent that hands requests on to the first server that takes them. */
 async function openAgent(t: Test, client: RpcClient, servers: readonly Server[]): Promise<number> {
   const agent = http.createServer((request, response) => {
-    const handOn = async (): Promise<void> => {
+    const forward = async (): Promise<void> => {
       for (const { address } of servers) if (await client.proxy(address, request, response)) return
       response.writeHead(502).end()
     }
-    void handOn()
+    void forward()
   })
   await new Promise<void>(resolve => agent.listen(0, '127.0.0.1', resolve))
   t.teardown(

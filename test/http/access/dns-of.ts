@@ -15,7 +15,7 @@ export async function startDnsOf(
   t: Test,
   catalog: Catalog,
   token: () => string,
-  onRefused: DnsDenialListener = () => undefined,
+  onDenied: DnsDenialListener = () => undefined,
 ): Promise<number> {
   const rights = new TokenPermissions({
     state: catalog,
@@ -27,7 +27,7 @@ export async function startDnsOf(
   const server = createDnsServer({
     settings: dnsSettings(),
     catalog,
-    access: new DnsPermissions({ rights, token, onRefused }),
+    access: new DnsPermissions({ rights, token, onDenied }),
     queries: preparedQueries({
       catalog,
       datacenter: 'dc1',

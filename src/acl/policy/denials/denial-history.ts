@@ -32,12 +32,12 @@ export class DenialHistory {
   /** Records a denial, adding to the count for the same permission. */
   add(accessor: string, { lacked, count, last }: DenialRecord): void {
     if ((lacked.name ?? '').length > maxNameLength) return
-    const rights = this.#holders.get(accessor) ?? new Map<string, DenialRecord>()
+    const permissions = this.#holders.get(accessor) ?? new Map<string, DenialRecord>()
     const key = JSON.stringify([lacked.resource, lacked.access, lacked.isPrefix, lacked.name])
-    const known = rights.get(key)
+    const known = permissions.get(key)
     const sum = { lacked, count: count + (known?.count ?? 0), last: Math.max(last, known?.last ?? 0) }
-    renew(rights, key, sum, maxDenialsPerToken)
-    renew(this.#holders, accessor, rights, maxTokens)
+    renew(permissions, key, sum, maxDenialsPerToken)
+    renew(this.#holders, accessor, permissions, maxTokens)
   }
 
   /** Returns the denials of the last hour, least recently updated first. */

@@ -4,14 +4,14 @@ import { DenialHistory, type DenialRecord, type DenialsByAccessor } from './deni
 /** Log fields that describe the denied request. Must not contain secrets. */
 export type DenialContext = Readonly<Record<string, string>>
 
-export type DenialLogger = (accessor: string, lacked: MissingPermission, where: DenialContext) => void
+export type DenialLogger = (accessor: string, missing: MissingPermission, where: DenialContext) => void
 
 /** Logs this agent's ACL denials and retains them for an hour. Never stores secrets. */
 export class DenialTracker {
   readonly #history: DenialHistory
   readonly #now: () => number
   readonly #logDenial: DenialLogger
-  #listener: ((accessor: string, refusal: DenialRecord) => void) | undefined
+  #listener: ((accessor: string, denial: DenialRecord) => void) | undefined
 
   /**
    * @param now returns Unix milliseconds
@@ -29,25 +29,25 @@ export class DenialTracker {
   }
 
   /** @param accessor accessor ID of the denied token, or '' if there is none */
-  add(accessor: string, lacked: MissingPermission, where: DenialContext): void {
-    this.#logDenial(accessor, lacked, where)
-    this.remember(accessor, lacked)
+  add(accessor: string, missing: MissingPermission, where: DenialContext): void {
+    this.#logDenial(accessor, missing, where)
+    this.remember(accessor, missing)
   }
 
   /** Records a denial without logging it. */
   remember(accessor: string, lacked: MissingPermission): void {
-    const refusal = { lacked, count: 1, last: this.#now() }
-    this.#history.add(accessor, refusal)
-    this.#listener?.(accessor, refusal)
+    const denial = { lacked, count: 1, last: this.#now() }
+    this.#history.add(accessor, denial)
+    this.#listener?.(accessor, denial)
   }
 
   /** Records denials that another agent reported and has already logged. */
   learn(accessor: string, refused: readonly DenialRecord[]): void {
-    for (const refusal of refused) this.#history.add(accessor, refusal)
+    for (const denial of refused) this.#history.add(accessor, denial)
   }
 
   /** Sets the listener for this agent's denials. */
-  follow(on: (accessor: string, refusal: DenialRecord) => void): void {
+  follow(on: (accessor: string, denial: DenialRecord) => void): void {
     this.#listener = on
   }
 

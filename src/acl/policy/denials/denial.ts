@@ -28,10 +28,10 @@ export function checkPermission(
   resource: Resource,
   access: Access,
   about?: Subject,
-  refusal?: DenialOptions,
+  denial?: DenialOptions,
 ): void {
   if (!caller.unrestricted && !caller.authorizer.allows(resource, access, nameOf(about)))
-    throw denied(caller, resource, access, about, refusal)
+    throw denied(caller, resource, access, about, denial)
 }
 
 const nameOf = (about: Subject | undefined): string | undefined => (typeof about === 'object' ? about.found : about)
@@ -77,8 +77,8 @@ export const denied = (
       ? `${holder(caller)} lacks ${resource}:${access} on the requested object, whose name it may not see`
       : remedy(caller, { resource, access, name, isPrefix })
   // ACL administrators get the actual name.
-  const lacked: MissingPermission = { resource, access, name: nameOf(about), isPrefix }
-  return new AccessDenied(message, { status, hint }, caller, lacked)
+  const missing: MissingPermission = { resource, access, name: nameOf(about), isPrefix }
+  return new AccessDenied(message, { status, hint }, caller, missing)
 }
 
 type Requester = Pick<Caller, 'token' | 'authorizer' | 'secret' | 'unresolved'>
@@ -88,13 +88,13 @@ const holder = ({ secret, token }: Pick<Requester, 'token' | 'secret'>): string 
   secret === '' ? 'a request without a token' : token === undefined ? 'the recovery token' : `token ${token.accessor}`
 
 /** Describes the missing permission and a rule that would grant it. */
-function remedy(caller: Requester, right: MissingPermission): string {
+function remedy(caller: Requester, permission: MissingPermission): string {
   if (caller.unresolved === true)
     return 'no server could be reached to resolve the token, so acl.down_policy applies; "muster ready" shows the cause'
-  const { resource, access, name, isPrefix } = right
+  const { resource, access, name, isPrefix } = permission
   const what = name === undefined ? '' : ` on ${isPrefix ? 'all that begins with ' : ''}${JSON.stringify(name)}`
   const lacks = `${holder(caller)} lacks ${resource}:${access}${what}`
-  const rule = ruleFor(right)
+  const rule = ruleFor(permission)
   return caller.secret === ''
     ? `${lacks}; use a token that has ${rule} in a policy`
     : `${lacks}; add ${rule} to one of its policies`

@@ -20,10 +20,10 @@ export class AccessDenied extends MusterError {
     message: string,
     options: { readonly status: number; readonly hint: string },
     { token }: Pick<Caller, 'token'>,
-    lacked: MissingPermission,
+    missing: MissingPermission,
   ) {
     super('ACL_DENIED', message, options)
-    this.lacked = lacked
+    this.lacked = missing
     this.accessor = token?.accessor ?? ''
   }
 }

@@ -22,7 +22,7 @@ export interface MissingRules {
  * redundant ones, using an authorizer to verify that every permission is still granted.
  */
 export function missingRules(
-  lacked: readonly MissingPermission[],
+  missing: readonly MissingPermission[],
   own: readonly PolicyRules[],
   defaultPolicy: DefaultPolicy,
 ): MissingRules {
@@ -30,20 +30,20 @@ export function missingRules(
   const withRules = (rules: readonly Rule[]): Authorizer =>
     new Authorizer([...compiled, { policy: 'what is missing', rules }], defaultPolicy)
   const present = withRules([])
-  const needed = lacked.filter(right => !isGranted(present, right))
+  const needed = missing.filter(permission => !isGranted(present, permission))
   const held = own.flatMap(({ rules }) => rules)
-  const wanted = (rights: readonly MissingPermission[]): readonly Rule[] => {
-    const granting = rights.map(grantingRule)
-    return joined([...granting, ...rights.flatMap(right => lifted(right, [...held, ...granting]))])
+  const wanted = (permissions: readonly MissingPermission[]): readonly Rule[] => {
+    const granting = permissions.map(grantingRule)
+    return joined([...granting, ...permissions.flatMap(permission => lifted(permission, [...held, ...granting]))])
   }
   const full = withRules(wanted(needed))
-  const possible = needed.filter(right => isGranted(full, right))
+  const possible = needed.filter(permission => isGranted(full, permission))
   const mayAllBeLeftOut = defaultPolicy === 'allow' || possible.some(({ isPrefix }) => isPrefix)
   return {
     lacked: needed,
     rules: fewest(wanted(possible), mayAllBeLeftOut, rules => {
       const authorizer = withRules(rules)
-      return possible.every(right => isGranted(authorizer, right))
+      return possible.every(permission => isGranted(authorizer, permission))
     }).map(ruleText),
     denied: needed.flatMap(right => {
       const reason = isGranted(full, right) ? undefined : full.explain(right.resource, right.access, right.name)

@@ -24,4 +24,4 @@ export function grantingRule({ resource, access, name = '', isPrefix }: MissingP
   }
 }
 
-export const ruleFor = (lacked: MissingPermission): string => ruleText(grantingRule(lacked))
+export const ruleFor = (missing: MissingPermission): string => ruleText(grantingRule(missing))

@@ -33,9 +33,9 @@ export function readAuthMethod(
   request: AuthMethodRequest,
 ): Omit<AuthMethodData, 'instance'> {
   assertNamed('Auth Method', request.name, request.description)
-  const standing = state.authMethods.get(request.name)
-  const written = request.type === '' && standing !== undefined ? standing.type : request.type
-  if (standing !== undefined && written !== standing.type)
+  const existing = state.authMethods.get(request.name)
+  const written = request.type === '' && existing !== undefined ? existing.type : request.type
+  if (existing !== undefined && written !== existing.type)
     throw invalidAcl('the Type field of an Auth Method is immutable')
   const type = authMethodTypes.find(known => known === written)
   if (type === undefined) throw invalidAcl(`Invalid Auth Method: Type should be one of: [${authMethodTypes.join(' ')}]`)
@@ -60,14 +60,14 @@ export const putAuthMethod =
   (request: AuthMethodRequest, instance: string): Command<string> =>
   state =>
     drafted(draft => {
-      const standing = state.authMethods.get(request.name)
+      const existing = state.authMethods.get(request.name)
       const data: AuthMethodData = {
         ...readAuthMethod(state, request),
-        name: standing?.name ?? request.name,
-        instance: standing?.instance ?? instance,
+        name: existing?.name ?? request.name,
+        instance: existing?.instance ?? instance,
       }
-      if (standing !== undefined && sameData(withoutRevisions(standing), data)) return data.name
-      draft.relyOnKey(aclMethodKey(data.name), standing?.modified)
+      if (existing !== undefined && sameData(withoutRevisions(existing), data)) return data.name
+      draft.relyOnKey(aclMethodKey(data.name), existing?.modified)
       draft.put(aclMethodKey(data.name), encodeAuthMethod(data))
       return data.name
     })(state)
@@ -84,15 +84,15 @@ export const removeAuthMethod =
   (name: string): Command<true> =>
   state =>
     drafted(draft => {
-      const standing = state.authMethods.get(name)
-      if (standing === undefined) return true as const
-      draft.relyOnKey(aclMethodKey(standing.name), standing.modified)
-      draft.delete(aclMethodKey(standing.name))
+      const existing = state.authMethods.get(name)
+      if (existing === undefined) return true as const
+      draft.relyOnKey(aclMethodKey(existing.name), existing.modified)
+      draft.delete(aclMethodKey(existing.name))
       // Fail if another server adds a binding rule at the same time: it would refer to a deleted method.
       draft.relyOnQuiet(aclBindingRulesRange)
       for (const rule of state.bindingRules.all())
-        if (rule.authMethod === standing.name) draft.delete(aclBindingRuleKey(rule.id))
-      const tokens = state.tokens.all().filter(({ login }) => login?.instance === standing.instance)
+        if (rule.authMethod === existing.name) draft.delete(aclBindingRuleKey(rule.id))
+      const tokens = state.tokens.all().filter(({ login }) => login?.instance === existing.instance)
       for (const token of tokens.slice(0, maxTokens)) removeToken(draft, token)
       return true as const
     })(state)

@@ -55,12 +55,12 @@ const replaceBindingRule =
   state =>
     drafted(draft => {
       if (!isUuid(request.id)) throw invalidAcl('Binding Rule ID invalid UUID')
-      const standing = state.bindingRules.get(request.id)
-      if (standing === undefined) throw invalidAcl(`cannot find binding rule ${request.id}`)
-      const authMethod = request.authMethod === '' ? standing.authMethod : request.authMethod
-      if (authMethod !== standing.authMethod) throw invalidAcl('the AuthMethod field of an Binding Rule is immutable')
-      putRule(draft, state, { ...request, id: standing.id, authMethod }, standing, assertSelector)
-      return standing.id
+      const existing = state.bindingRules.get(request.id)
+      if (existing === undefined) throw invalidAcl(`cannot find binding rule ${request.id}`)
+      const authMethod = request.authMethod === '' ? existing.authMethod : request.authMethod
+      if (authMethod !== existing.authMethod) throw invalidAcl('the AuthMethod field of an Binding Rule is immutable')
+      putRule(draft, state, { ...request, id: existing.id, authMethod }, existing, assertSelector)
+      return existing.id
     })(state)
 
 /** {@link removeBindingRule} for the API. Also rejects a rule declared in a config file. */
@@ -71,10 +71,10 @@ export const removeBindingRule =
   (id: string): Command<true> =>
   state =>
     drafted(draft => {
-      const standing = state.bindingRules.get(id)
-      if (standing === undefined) return true as const
-      draft.relyOnKey(aclBindingRuleKey(standing.id), standing.modified)
-      draft.delete(aclBindingRuleKey(standing.id))
+      const existing = state.bindingRules.get(id)
+      if (existing === undefined) return true as const
+      draft.relyOnKey(aclBindingRuleKey(existing.id), existing.modified)
+      draft.delete(aclBindingRuleKey(existing.id))
       return true as const
     })(state)
 
@@ -82,7 +82,7 @@ function putRule(
   draft: KeyDraft,
   state: CatalogReads,
   request: BindingRuleRequest,
-  standing: BindingRule | undefined,
+  existing: BindingRule | undefined,
   assertSelector: AssertSelector,
 ): void {
   if (request.authMethod === '') throw invalidAcl('Invalid Binding Rule: no AuthMethod is set')
@@ -92,10 +92,10 @@ function putRule(
   const data = { ...request, authMethod: method.name, bindType: bindTypeOf(request) }
   assertBindName(data, method)
   assertDescription('Binding Rule', data.description)
-  if (standing !== undefined && sameData(withoutRevisions(standing), data)) return
+  if (existing !== undefined && sameData(withoutRevisions(existing), data)) return
   // The bind name was validated against this version of the method.
   draft.relyOnKey(aclMethodKey(method.name), method.modified)
-  draft.relyOnKey(aclBindingRuleKey(data.id), standing?.modified)
+  draft.relyOnKey(aclBindingRuleKey(data.id), existing?.modified)
   draft.put(aclBindingRuleKey(data.id), encodeBindingRule(data))
 }
 

@@ -51,11 +51,11 @@ export const initializeAcls =
   ({ now, initial }: AclInitOptions): Command<boolean> =>
   state =>
     drafted(draft => {
-      const standing = state.policies.get(managementPolicyId)
+      const existing = state.policies.get(managementPolicyId)
       const { rules, datacenters } = managementPolicy
-      if (standing === undefined) policyWrites.put(draft, managementPolicy, undefined)
-      else if (standing.rules !== rules || standing.datacenters.length > 0)
-        policyWrites.put(draft, { ...managementPolicy, ...standing, rules, datacenters }, standing)
+      if (existing === undefined) policyWrites.put(draft, managementPolicy, undefined)
+      else if (existing.rules !== rules || existing.datacenters.length > 0)
+        policyWrites.put(draft, { ...managementPolicy, ...existing, rules, datacenters }, existing)
       if (state.tokens.get(anonymousAccessor) === undefined) putToken(draft, anonymousToken(now))
       if (initial !== undefined && state.tokens.withSecret(initial.secret) === undefined) {
         putToken(draft, { ...managementToken(initial, 'Master Token', now), type: 'management' })

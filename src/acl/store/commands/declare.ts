@@ -46,17 +46,17 @@ export function declaredId(definition: DeclaredAccess): string {
  * ACL_NAME_TAKEN if an object with that name was created through the API, and otherwise validates as the API does.
  */
 export const declareAccess =
-  (definition: DeclaredAccess, parts: DeclareAclDeps): Command<boolean> =>
+  (definition: DeclaredAccess, deps: DeclareAclDeps): Command<boolean> =>
   state => {
     const { kind, name } = definition
     const id = declaredId(definition)
     const key = declaredKey({ kind, id })
     const noted = state.aclOrigins.get(key)
     if (noted === undefined && isTaken(state, definition, id)) return { refusal: nameTakenError(definition) }
-    const plan = writeCommand(state, definition, id, parts)(state)
+    const plan = writeCommand(state, definition, id, deps)(state)
     if ('refusal' in plan) return plan
     const result = plan.then.length > 0
-    const note: AclOriginData = { kind, id, name, place: parts.place, server: parts.server }
+    const note: AclOriginData = { kind, id, name, place: deps.place, server: deps.server }
     if (noted !== undefined && sameData(withoutRevisions(noted), note)) return { ...plan, result }
     const put: PlannedWrite = { kind: 'put', key: aclOriginKey(key), value: encodeAclOrigin(note) }
     return { when: [...plan.when, originUnchanged(key, noted)], then: [...plan.then, put], result }

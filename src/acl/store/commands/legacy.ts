@@ -33,12 +33,12 @@ export const putLegacyToken =
       if (isRootName(id)) throw permissionDenied('Cannot modify root ACL')
       const type = request.type === '' ? 'client' : request.type
       if (type !== 'client' && type !== 'management') throw invalidAcl('Invalid ACL Type')
-      const standing = state.tokens.withSecret(id)
-      if (standing !== undefined && !isLegacy(standing))
+      const existing = state.tokens.withSecret(id)
+      if (existing !== undefined && !isLegacy(existing))
         throw invalidAcl('Cannot use legacy endpoint to modify a non-legacy token')
       assertLegacyRules(rules, parse)
       const data: TokenData = {
-        accessor: standing?.accessor ?? accessor,
+        accessor: existing?.accessor ?? accessor,
         secret: id,
         description: name,
         policies: type === 'management' ? [managementPolicyId] : [],
@@ -47,11 +47,11 @@ export const putLegacyToken =
         templatedPolicies: [],
         roles: [],
         local: false,
-        createTime: standing?.createTime ?? now,
+        createTime: existing?.createTime ?? now,
         type,
         rules: type === 'management' ? '' : rules,
       }
-      if (standing === undefined || !sameData(withoutRevisions(standing), data)) putToken(draft, data, standing)
+      if (existing === undefined || !sameData(withoutRevisions(existing), data)) putToken(draft, data, existing)
       return id
     })(state)
 
@@ -69,8 +69,8 @@ const destroyToken =
   state =>
     drafted(draft => {
       if (id === anonymousSecret) throw permissionDenied('Cannot delete anonymous token')
-      const standing = state.tokens.withSecret(id)
-      if (standing !== undefined) removeToken(draft, standing)
+      const existing = state.tokens.withSecret(id)
+      if (existing !== undefined) removeToken(draft, existing)
       return true as const
     })(state)
 

@@ -10,8 +10,8 @@ type ExistingObject = Named & { readonly modified: Revision }
 
 /** Writes and removes objects that have unique names. A plan fails if its object was changed concurrently. */
 export interface NamedWrites<Data extends Named> {
-  put(draft: KeyDraft, data: Data, standing: ExistingObject | undefined): void
-  remove(draft: KeyDraft, standing: ExistingObject): void
+  put(draft: KeyDraft, data: Data, existing: ExistingObject | undefined): void
+  remove(draft: KeyDraft, existing: ExistingObject): void
   /**
    * Applies replicated objects and removes `surplus`. The primary datacenter decides who has a name: a local object
    * that still has it is deleted, and is recreated when it is replicated itself.
@@ -30,32 +30,32 @@ export const namedWrites = <Data extends Named>(
   nameKeyOf: (name: string) => string,
   encode: (data: Data) => Uint8Array,
 ): NamedWrites<Data> => ({
-  put(draft, data, standing) {
-    draft.relyOnKey(keyOf(data.id), standing?.modified)
+  put(draft, data, existing) {
+    draft.relyOnKey(keyOf(data.id), existing?.modified)
     draft.put(keyOf(data.id), encode(data))
     const wanted = nameKeyOf(data.name)
-    const held = standing === undefined ? undefined : nameKeyOf(standing.name)
+    const held = existing === undefined ? undefined : nameKeyOf(existing.name)
     if (wanted === held) return
     draft.relyOnKey(wanted, undefined)
     draft.put(wanted, Buffer.from(data.id))
     if (held !== undefined) draft.delete(held)
   },
-  remove(draft, standing) {
-    draft.relyOnKey(keyOf(standing.id), standing.modified)
-    draft.delete(keyOf(standing.id))
-    draft.delete(nameKeyOf(standing.name))
+  remove(draft, existing) {
+    draft.relyOnKey(keyOf(existing.id), existing.modified)
+    draft.delete(keyOf(existing.id))
+    draft.delete(nameKeyOf(existing.name))
   },
   copy(draft, there, wanted, surplus) {
     const copied = new Set(wanted.map(({ id }) => id))
     const holders = wanted.flatMap(({ name }) => there.named(name) ?? []).filter(({ id }) => !copied.has(id))
-    for (const standing of [...surplus.flatMap(id => there.get(id) ?? []), ...holders]) this.remove(draft, standing)
+    for (const existing of [...surplus.flatMap(id => there.get(id) ?? []), ...holders]) this.remove(draft, existing)
     const named: Data[] = []
     for (const data of wanted) {
-      const standing = there.get(data.id)
-      draft.relyOnKey(keyOf(data.id), standing?.modified)
+      const existing = there.get(data.id)
+      draft.relyOnKey(keyOf(data.id), existing?.modified)
       draft.put(keyOf(data.id), encode(data))
-      if (standing !== undefined && nameKeyOf(standing.name) === nameKeyOf(data.name)) continue
-      if (standing !== undefined) draft.delete(nameKeyOf(standing.name))
+      if (existing !== undefined && nameKeyOf(existing.name) === nameKeyOf(data.name)) continue
+      if (existing !== undefined) draft.delete(nameKeyOf(existing.name))
       named.push(data)
     }
     // Write names only after all old ones are released, since two objects may have swapped names.

@@ -38,17 +38,17 @@ export const replacePolicy =
     drafted(draft => {
       assertNamed('Policy', data.name, data.description)
       if (!isUuid(data.id)) throw invalidAcl('Policy ID invalid UUID')
-      const standing = state.policies.get(data.id)
-      if (standing === undefined) throw invalidAcl(`cannot find policy ${data.id}`)
+      const existing = state.policies.get(data.id)
+      if (existing === undefined) throw invalidAcl(`cannot find policy ${data.id}`)
       const holder = state.policies.named(data.name)
-      if (holder !== undefined && holder.id !== standing.id)
+      if (holder !== undefined && holder.id !== existing.id)
         throw invalidAcl(`Invalid Policy: A policy with name ${JSON.stringify(data.name)} already exists`)
-      if (standing.id === managementPolicyId) assertStillManages(standing, data)
+      if (existing.id === managementPolicyId) assertStillManages(existing, data)
       // Restored rules may be stored in a form that is rejected as new input.
-      if (data.rules !== standing.rules) readRules(data.rules)
-      const after = { ...data, id: standing.id }
-      if (!sameData(withoutRevisions(standing), after)) policyWrites.put(draft, after, standing)
-      return standing.id
+      if (data.rules !== existing.rules) readRules(data.rules)
+      const after = { ...data, id: existing.id }
+      if (!sameData(withoutRevisions(existing), after)) policyWrites.put(draft, after, existing)
+      return existing.id
     })(state)
 
 /** {@link removePolicy} for the API. Also rejects a policy declared in a config file. */
@@ -61,13 +61,13 @@ export const removePolicy =
     drafted(draft => {
       if (id.toLowerCase() === managementPolicyId)
         throw invalidAcl('Delete operation not permitted on the builtin global-management policy')
-      const standing = state.policies.get(id)
-      if (standing !== undefined) policyWrites.remove(draft, standing)
+      const existing = state.policies.get(id)
+      if (existing !== undefined) policyWrites.remove(draft, existing)
       return true as const
     })(state)
 
-function assertStillManages(standing: Policy, { datacenters, rules }: PolicyData): void {
-  const what = datacenters.length > 0 ? 'Datacenters' : rules === standing.rules ? undefined : 'Rules'
+function assertStillManages(existing: Policy, { datacenters, rules }: PolicyData): void {
+  const what = datacenters.length > 0 ? 'Datacenters' : rules === existing.rules ? undefined : 'Rules'
   if (what !== undefined)
     throw invalidAcl(`Changing the ${what} for the builtin global-management policy is not permitted`)
 }

@@ -40,14 +40,14 @@ export const replaceRole =
     drafted(draft => {
       assertNamed('Role', request.name, request.description)
       if (!isUuid(request.id)) throw invalidAcl('Role ID invalid UUID')
-      const standing = state.roles.get(request.id)
-      if (standing === undefined) throw invalidAcl(`cannot find role ${request.id}`)
+      const existing = state.roles.get(request.id)
+      if (existing === undefined) throw invalidAcl(`cannot find role ${request.id}`)
       const holder = state.roles.named(request.name)
-      if (holder !== undefined && holder.id !== standing.id)
+      if (holder !== undefined && holder.id !== existing.id)
         throw invalidAcl(`Invalid Role: A role with name ${JSON.stringify(request.name)} already exists`)
-      const after = { ...roleOf(state, request), id: standing.id }
-      if (!sameData(withoutRevisions(standing), after)) roleWrites.put(draft, after, standing)
-      return standing.id
+      const after = { ...roleOf(state, request), id: existing.id }
+      if (!sameData(withoutRevisions(existing), after)) roleWrites.put(draft, after, existing)
+      return existing.id
     })(state)
 
 /** {@link removeRole} for the API. Also rejects a role declared in a config file. */
@@ -58,8 +58,8 @@ export const removeRole =
   (id: string): Command<true> =>
   state =>
     drafted(draft => {
-      const standing = state.roles.get(id)
-      if (standing !== undefined) roleWrites.remove(draft, standing)
+      const existing = state.roles.get(id)
+      if (existing !== undefined) roleWrites.remove(draft, existing)
       return true as const
     })(state)
 

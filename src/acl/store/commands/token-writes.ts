@@ -14,11 +14,11 @@ export interface TokenIds {
 }
 
 /** Writes a token and claims its new IDs, which no other token may have. */
-export function putToken(draft: KeyDraft, data: TokenData, standing?: Token): void {
-  draft.relyOnKey(aclTokenKey(data.accessor), standing?.modified)
+export function putToken(draft: KeyDraft, data: TokenData, existing?: Token): void {
+  draft.relyOnKey(aclTokenKey(data.accessor), existing?.modified)
   draft.put(aclTokenKey(data.accessor), encodeToken(data))
-  if (standing?.secret === data.secret) return
-  const held = standing === undefined ? [] : claimsOf(standing)
+  if (existing?.secret === data.secret) return
+  const held = existing === undefined ? [] : claimsOf(existing)
   const wanted = claimsOf(data)
   for (const key of held) if (!wanted.includes(key)) draft.delete(key)
   for (const key of wanted) {

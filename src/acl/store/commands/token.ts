@@ -66,14 +66,14 @@ const replaceToken =
       const fault = uuidError(request.accessor)
       if (fault !== undefined)
         throw invalidAcl(`Failed acl token lookup by accessor: failed acl token lookup: ${fault}`)
-      const standing = state.tokens.get(request.accessor)
-      if (standing === undefined || !isLive(state, standing, now))
+      const existing = state.tokens.get(request.accessor)
+      if (existing === undefined || !isLive(state, existing, now))
         throw invalidAcl(`Cannot find token ${JSON.stringify(request.accessor)}`)
-      assertImmutableFields(standing, request)
-      const before = withoutRevisions(standing)
+      assertImmutableFields(existing, request)
+      const before = withoutRevisions(existing)
       const after: TokenData = { ...before, ...contentOf(state, request) }
-      if (!sameData(before, after)) putToken(draft, after, standing)
-      return standing.accessor
+      if (!sameData(before, after)) putToken(draft, after, existing)
+      return existing.accessor
     })(state)
 
 /**
@@ -113,11 +113,11 @@ export const deleteToken = (accessor: string, ownSecret: string): Command<true> 
       if (!isUuid(accessor)) throw invalidAcl('Accessor ID is missing or an invalid UUID')
       if (accessor.toLowerCase() === anonymousAccessor)
         throw invalidAcl('Delete operation not permitted on the anonymous token')
-      const standing = state.tokens.get(accessor)
-      if (standing === undefined) return true as const
-      if (standing.secret === ownSecret)
+      const existing = state.tokens.get(accessor)
+      if (existing === undefined) return true as const
+      if (existing.secret === ownSecret)
         throw invalidAcl("Deletion of the request's authorization token is not permitted")
-      removeToken(draft, standing)
+      removeToken(draft, existing)
       return true as const
     })(state),
   )
@@ -132,12 +132,12 @@ export const putDeclaredToken =
   state =>
     drafted(draft => {
       const { accessor, secret, local } = request
-      const standing = state.tokens.get(accessor)
-      if (standing === undefined) assertFreeId(state, 'AccessorID', accessor)
-      if (standing?.secret !== secret) assertFreeId(state, 'SecretID', secret)
-      const createTime = standing?.createTime ?? now
+      const existing = state.tokens.get(accessor)
+      if (existing === undefined) assertFreeId(state, 'AccessorID', accessor)
+      if (existing?.secret !== secret) assertFreeId(state, 'SecretID', secret)
+      const createTime = existing?.createTime ?? now
       const data: TokenData = { accessor, secret, ...contentOf(state, request), local, createTime }
-      if (standing === undefined || !sameData(withoutRevisions(standing), data)) putToken(draft, data, standing)
+      if (existing === undefined || !sameData(withoutRevisions(existing), data)) putToken(draft, data, existing)
       return accessor
     })(state)
 
@@ -145,8 +145,8 @@ export const removeDeclaredToken =
   (accessor: string): Command<true> =>
   state =>
     drafted(draft => {
-      const standing = state.tokens.get(accessor)
-      if (standing !== undefined) removeToken(draft, standing)
+      const existing = state.tokens.get(accessor)
+      if (existing !== undefined) removeToken(draft, existing)
       return true as const
     })(state)
 
@@ -198,12 +198,12 @@ function contentOf(
 }
 
 /** @throws MusterError ACL_INVALID with Consul's message if the request changes an immutable field */
-function assertImmutableFields(standing: Token, request: TokenRequest): void {
+function assertImmutableFields(existing: Token, request: TokenRequest): void {
   const { accessor, secret, local, authMethod, expirationTtl = 0, expirationTime } = request
-  if (secret !== '' && secret !== standing.secret) throw invalidAcl('Changing a tokens SecretID is not permitted')
-  if (local !== standing.local) throw invalidAcl(`cannot toggle local mode of ${accessor}`)
-  if (authMethod !== '' && authMethod !== standing.login?.method)
+  if (secret !== '' && secret !== existing.secret) throw invalidAcl('Changing a tokens SecretID is not permitted')
+  if (local !== existing.local) throw invalidAcl(`cannot toggle local mode of ${accessor}`)
+  if (authMethod !== '' && authMethod !== existing.login?.method)
     throw invalidAcl(`Cannot change AuthMethod of ${accessor}`)
-  if (expirationTtl !== 0 || (expirationTime !== undefined && expirationTime !== standing.expirationTime))
+  if (expirationTtl !== 0 || (expirationTime !== undefined && expirationTime !== existing.expirationTime))
     throw invalidAcl(`Cannot change expiration time of ${accessor}`)
 }

@@ -99,8 +99,8 @@ const retries = { min: 1000, max: 30_000 }
 const [maxKeys, enoughBytes] = [40, 512 * 1024]
 
 /** Maintains a read-only copy of a running Consul's catalog and keys until `closed` is aborted. */
-export async function mirrorConsul(parts: MirrorDeps, closed: AbortSignal): Promise<void> {
-  const { catalog, source, prefixes, onLocked } = parts
+export async function mirrorConsul(deps: MirrorDeps, closed: AbortSignal): Promise<void> {
+  const { catalog, source, prefixes, onLocked } = deps
   // Take ownership of keys left by a previous mirror, so they are not deleted just because this source lacks them.
   if (catalog.mirror.get() === undefined)
     for (const copies of inBatches(copiesBelow(catalog, '')))
@@ -111,13 +111,13 @@ export async function mirrorConsul(parts: MirrorDeps, closed: AbortSignal): Prom
   )
   if (locked.length > 0) onLocked(locked)
   await Promise.all([
-    replicate(parts, 'nodes', '/v1/internal/ui/nodes', body => copyNodes(parts, closed, body), closed),
+    replicate(deps, 'nodes', '/v1/internal/ui/nodes', body => copyNodes(deps, closed, body), closed),
     ...prefixes.map(prefix =>
       replicate(
-        parts,
+        deps,
         `keys below ${JSON.stringify(prefix)}`,
         `/v1/kv/${prefix.split('/').map(encodeURIComponent).join('/')}?recurse`,
-        body => copyKeys(parts, prefix, closed, body),
+        body => copyKeys(deps, prefix, closed, body),
         closed,
       ),
     ),
@@ -152,14 +152,14 @@ async function replicate(
   while (!closed.aborted) {
     let rest: number
     try {
-      const answer = await queryConsul(source, path, index, closed)
-      const begun = clock.monotonic()
-      const { counts, hidden } = await copy(answer.body)
-      rest = Math.max(minPause, pauseFactor * (clock.monotonic() - begun))
+      const response = await queryConsul(source, path, index, closed)
+      const startedAt = clock.monotonic()
+      const { counts, hidden } = await copy(response.body)
+      rest = Math.max(minPause, pauseFactor * (clock.monotonic() - startedAt))
       // A listing reflects the permissions at the time of the request, so confirm hidden objects with a second one.
       looksAgain = hidden.length > 0 && !looksAgain
       // An index that went backward means that Consul was reset; start over.
-      index = answer.index >= index && !looksAgain ? answer.index : 0
+      index = response.index >= index && !looksAgain ? response.index : 0
       failures = 0
       if (!isTold) onCopied(part, counts)
       isTold = true
@@ -224,8 +224,8 @@ async function copyKeys(
     value: Buffer.from(text(shown.Value), 'base64'),
   }))
   const differs = ({ key, flags, value }: KvData): boolean => {
-    const standing = catalog.kv.get(key)
-    return standing?.flags !== flags || !standing.value.equals(value) || !catalog.kv.isMirrored(key)
+    const existing = catalog.kv.get(key)
+    return existing?.flags !== flags || !existing.value.equals(value) || !catalog.kv.isMirrored(key)
   }
   for (const put of inBatches(pairs.filter(differs))) await catalog.execute(mirrorKeys({ put, remove: [] }))
   const there = new Set(pairs.map(({ key }) => key))

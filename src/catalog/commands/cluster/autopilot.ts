@@ -13,12 +13,12 @@ export const setAutopilot =
   (configuration: AutopilotConfiguration, cas?: number): Command<boolean> =>
   state =>
     drafted(draft => {
-      const standing = state.autopilot.get()
+      const existing = state.autopilot.get()
       if (cas !== undefined) {
-        if ((standing?.modified ?? 0) !== cas) return false
-        draft.relyOnKey(autopilotKey, standing?.modified)
+        if ((existing?.modified ?? 0) !== cas) return false
+        draft.relyOnKey(autopilotKey, existing?.modified)
       }
-      if (standing === undefined || !sameData(standing.configuration, configuration))
+      if (existing === undefined || !sameData(existing.configuration, configuration))
         draft.put(autopilotKey, encodeAutopilot(configuration))
       return true
     })(state)

@@ -53,8 +53,8 @@ export const memberAlive =
       const { info, tags, mark, service, now, countsAsAlive = () => false } = arrival
       const lives = (id: string): boolean => state.aliveMarks.get(id) !== undefined || countsAsAlive(id)
       assertId('node id', info.id)
-      const standing = state.members.get(info.id)
-      if (standing?.info.server === true && !info.server && lives(info.id)) throw idTaken(info, standing)
+      const existing = state.members.get(info.id)
+      if (existing?.info.server === true && !info.server && lives(info.id)) throw idTaken(info, existing)
       const superseded = state.members
         .named(info.name)
         .filter(other => other.info.id.toLowerCase() !== info.id.toLowerCase())
@@ -64,7 +64,7 @@ export const memberAlive =
         draft.relyOnKey(aliveKey(other.info.id), undefined)
         forget(draft, state, other)
       }
-      draft.relyOnKey(memberKey(info.id), standing?.modified)
+      draft.relyOnKey(memberKey(info.id), existing?.modified)
       const node = upsertMemberNode(
         draft,
         info,
@@ -73,7 +73,7 @@ export const memberAlive =
       if (service !== undefined && mayPlace(service, state.services.get(node, service.id)))
         draft.putService({ ...service, node })
       draft.putCheck({ ...liveness.passing, node, ...(now !== undefined && { since: now }) })
-      putMember(draft, standing, { info, tags, state: 'alive' })
+      putMember(draft, existing, { info, tags, state: 'alive' })
       if (mark !== undefined) draft.put(aliveKey(info.id), encodeLeaseMark(mark), { lease: mark.lease })
       if (state.reapMarks.get(info.id) !== undefined) draft.delete(reapKey(info.id))
       return draft.size > 0
@@ -190,9 +190,9 @@ export const becomeLeader =
       return true
     })(state)
 
-function putMember(draft: Draft, standing: MemberRecord | undefined, data: MemberData): void {
+function putMember(draft: Draft, existing: MemberRecord | undefined, data: MemberData): void {
   const { info, tags, state } = data
-  if (standing?.state === state && sameData(standing.info, info) && sameData(standing.tags, tags)) return
+  if (existing?.state === state && sameData(existing.info, info) && sameData(existing.tags, tags)) return
   draft.put(memberKey(info.id), encodeMember(data))
 }
 

@@ -18,8 +18,8 @@ export const putWanServer =
   state => {
     assertId('datacenter', info.datacenter)
     assertId('node id', info.id)
-    const standing = known(state, info.datacenter, info.id)
-    if (!renew && standing !== undefined && sameData(standing.info, info)) return { when: [], then: [], result: false }
+    const existing = known(state, info.datacenter, info.id)
+    if (!renew && existing !== undefined && sameData(existing.info, info)) return { when: [], then: [], result: false }
     const key = wanServerKey(info.datacenter, info.id)
     return {
       when: [],

@@ -30,8 +30,8 @@ export function acquireKv(draft: KeyDraft, data: KvData, sessionId: string): Loc
   if (lock !== undefined && lock.session !== '' && lock.session !== session.id) return 'held by another'
   draft.relyOnKey(lockKey(key), lock?.modified)
   if (lock?.session === session.id) {
-    const standing = draft.state.kv.get(key)
-    if (standing === undefined || !sameContent(standing, data)) draft.put(kvKey(key), encodeKv(data))
+    const existing = draft.state.kv.get(key)
+    if (existing === undefined || !sameContent(existing, data)) draft.put(kvKey(key), encodeKv(data))
     return 'taken'
   }
   draft.put(kvKey(key), encodeKv(data))
@@ -73,11 +73,11 @@ export function releaseLock(draft: KeyDraft, key: string, lockIndex: number): vo
 function livingSession(draft: KeyDraft, id: string): Session {
   if (id === '') throw missingSession()
   const fault = uuidError(id)
-  if (fault !== undefined) throw refusal(`failed session lookup: ${fault}`)
+  if (fault !== undefined) throw rejection(`failed session lookup: ${fault}`)
   const session = draft.state.sessions.get(id)
-  if (session === undefined) throw refusal(`invalid session ${JSON.stringify(id)}`)
+  if (session === undefined) throw rejection(`invalid session ${JSON.stringify(id)}`)
   return session
 }
 
-const refusal = (message: string): MusterError => new MusterError('KV_SESSION', message)
-const missingSession = (): MusterError => refusal('missing session')
+const rejection = (message: string): MusterError => new MusterError('KV_SESSION', message)
+const missingSession = (): MusterError => rejection('missing session')

@@ -71,13 +71,13 @@ export function deleteTreeKv(draft: KeyDraft, prefix: string): void {
 }
 
 function isUnchanged(state: DraftReads, data: KvData): boolean {
-  const standing = state.kv.get(data.key)
-  return standing !== undefined && sameContent(standing, data)
+  const existing = state.kv.get(data.key)
+  return existing !== undefined && sameContent(existing, data)
 }
 
 function matchesIndex(draft: KeyDraft, key: string, index: number): boolean {
-  const standing: Revision | undefined = draft.state.kv.get(key)?.modified
-  if ((standing ?? 0) !== index) return false
-  draft.relyOnKey(kvKey(key), standing)
+  const existing: Revision | undefined = draft.state.kv.get(key)?.modified
+  if ((existing ?? 0) !== index) return false
+  draft.relyOnKey(kvKey(key), existing)
   return true
 }

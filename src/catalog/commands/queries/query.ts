@@ -50,20 +50,20 @@ function existing(state: CatalogReads, id: string): PreparedQuery {
   return found
 }
 
-function putQuery(draft: Draft, state: CatalogReads, data: QueryData, standing: PreparedQuery | undefined): void {
-  if (standing !== undefined && sameQuery(standing, data)) return
-  claimName(draft, state, data, standing)
+function putQuery(draft: Draft, state: CatalogReads, data: QueryData, existing: PreparedQuery | undefined): void {
+  if (existing !== undefined && sameQuery(existing, data)) return
+  claimName(draft, state, data, existing)
   if (data.session !== '') bind(draft, data)
   draft.put(queryKey(data.id), encodeQuery(data))
 }
 
 /** Names must be unique and must not equal another query's ID, since lookups accept both. */
-function claimName(draft: Draft, state: CatalogReads, data: QueryData, standing: PreparedQuery | undefined): void {
+function claimName(draft: Draft, state: CatalogReads, data: QueryData, existing: PreparedQuery | undefined): void {
   const wanted = heldName(data)
-  const held = standing === undefined ? undefined : heldName(standing)
+  const held = existing === undefined ? undefined : heldName(existing)
   const holder =
     data.name !== '' ? state.queries.named(data.name) : isTemplate(data) ? state.queries.templateFor('') : undefined
-  if (holder !== undefined && holder.id !== standing?.id) {
+  if (holder !== undefined && holder.id !== existing?.id) {
     throw invalidQuery(
       data.name === ''
         ? 'raft apply failed: a query template with an empty name already exists'

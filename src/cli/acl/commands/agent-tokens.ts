@@ -13,7 +13,7 @@ export const command: Command = {
     ['muster acl agent-tokens -token-file root.token -http-addr=n2:8500', 'for a remote agent'],
   ],
   flags: agentFlags,
-  refusesArguments: true,
+  rejectsArguments: true,
   run: async (flags, io) =>
     runWithErrorPrefix(io, 'Failed to set the agent tokens', async () => {
       const { lines, isComplete } = await provisionAgentTokens(await Client.connect(flags, io))

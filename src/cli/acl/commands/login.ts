@@ -28,7 +28,7 @@ export const command: Command = {
     },
     ...agentFlags,
   ],
-  refusesArguments: true,
+  rejectsArguments: true,
   run: async (flags, io) =>
     runWithErrorPrefix(io, 'Error logging in', async () => {
       const [method = '', sink = ''] = [flagValue(flags, 'method'), flagValue(flags, 'token-sink-file')]
@@ -37,9 +37,9 @@ export const command: Command = {
       const bearer = await bearerOf(flagValue(flags, 'bearer-token-file') ?? '', io)
       const client = await Client.connect(flags, io)
       const body = JSON.stringify({ AuthMethod: method, BearerToken: bearer, Meta: pairs(flags, 'meta') })
-      const answer = await client.request('POST', '/v1/acl/login', {}, body)
-      if (answer.status !== 200) throw unexpected(answer)
-      await replaceFile(path.resolve(io.cwd, sink), (JSON.parse(answer.body) as Token).SecretID)
+      const response = await client.request('POST', '/v1/acl/login', {}, body)
+      if (response.status !== 200) throw unexpected(response)
+      await replaceFile(path.resolve(io.cwd, sink), (JSON.parse(response.body) as Token).SecretID)
     }),
 }
 

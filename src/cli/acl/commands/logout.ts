@@ -8,11 +8,11 @@ export const command: Command = {
   description: 'Deletes the current token, which must have been created by login.',
   examples: [['muster logout -token-file muster.token', 'at the end of a build']],
   flags: agentFlags,
-  refusesArguments: true,
+  rejectsArguments: true,
   run: async (flags, io) =>
     runWithErrorPrefix(io, 'Error destroying token', async () => {
       const client = await Client.connect(flags, io)
-      const answer = await client.request('POST', '/v1/acl/logout')
-      if (answer.status !== 200) throw unexpected(answer)
+      const response = await client.request('POST', '/v1/acl/logout')
+      if (response.status !== 200) throw unexpected(response)
     }),
 }

@@ -41,7 +41,7 @@ export const command: Command = {
     ],
   ],
   flags: [stringFlag('accessor', 'ID', 'only the token with this accessor ID or ID prefix'), formatFlag, ...agentFlags],
-  refusesArguments: true,
+  rejectsArguments: true,
   run: async (flags, io) =>
     runWithErrorPrefix(io, 'Error listing denials', async () => {
       const isJson = wantsJson(flags)

@@ -34,9 +34,9 @@ export const command: Command = {
       const client = await Client.connect(flags, io)
       const id =
         accessor === undefined ? await accessorOf(client, secret ?? '') : await fullId(client, 'token', accessor)
-      const answer = await client.request('GET', `/v1/acl/rules/translate/${id}`)
-      if (answer.status !== 200) throw unexpected(answer)
-      io.out(`${answer.body}\n`)
+      const response = await client.request('GET', `/v1/acl/rules/translate/${id}`)
+      if (response.status !== 200) throw unexpected(response)
+      io.out(`${response.body}\n`)
     })
   },
 }

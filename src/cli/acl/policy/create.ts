@@ -53,9 +53,9 @@ async function rulesOf(client: Client, flags: ParsedFlags, io: Io): Promise<stri
     const accessor = flagIsSet(flags, 'token-secret')
       ? await accessorOf(client, token)
       : await fullId(client, 'token', token)
-    const answer = await client.request('GET', `/v1/acl/rules/translate/${accessor}`)
-    if (answer.status === 200) return answer.body
-    throw aclCommandError(`Unexpected response code: ${answer.status} (${answer.body.trim()})`)
+    const response = await client.request('GET', `/v1/acl/rules/translate/${accessor}`)
+    if (response.status === 200) return response.body
+    throw aclCommandError(`Unexpected response code: ${response.status} (${response.body.trim()})`)
   } catch (error) {
     throw aclCommandError(`Error getting rules of the token: ${errorMessage(error)}`)
   }

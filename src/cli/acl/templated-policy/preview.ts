@@ -39,9 +39,9 @@ export const command: Command = {
       if (use === undefined) throw aclCommandError('Must specify the -name or -file parameter')
       if (another !== undefined) throw aclCommandError('Can only preview a single templated policy at a time.')
       const path = `/v1/acl/templated-policy/preview/${encodeURIComponent(use.TemplateName)}`
-      const answer = await client.request('POST', path, {}, JSON.stringify(use.TemplateVariables ?? {}))
-      if (answer.status !== 200) throw unexpected(answer)
-      printPolicy(io, flags, JSON.parse(answer.body) as Policy)
+      const response = await client.request('POST', path, {}, JSON.stringify(use.TemplateVariables ?? {}))
+      if (response.status !== 200) throw unexpected(response)
+      printPolicy(io, flags, JSON.parse(response.body) as Policy)
     })
   },
 }

@@ -32,9 +32,9 @@ export const command: Command = {
       return 1
     }
     const client = await Client.connect(flags, io)
-    const answer = await client.request('DELETE', '/v1/operator/raft/peer', id === '' ? { address } : { id })
-    if (answer.status !== 200) {
-      io.err(errorLines('Error removing peer', unexpected(answer)))
+    const response = await client.request('DELETE', '/v1/operator/raft/peer', id === '' ? { address } : { id })
+    if (response.status !== 200) {
+      io.err(errorLines('Error removing peer', unexpected(response)))
       return 1
     }
     io.out(`Removed peer with ${id === '' ? `address "${address}"` : `id "${id}"`}\n`)

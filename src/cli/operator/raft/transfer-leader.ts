@@ -18,9 +18,9 @@ export const command: Command = {
   ],
   async run(flags, io) {
     const client = await Client.connect(flags, io)
-    const answer = await client.request('POST', '/v1/operator/raft/transfer-leader', { id: flagValue(flags, 'id') })
-    if (answer.status !== 200) {
-      io.err(errorLines('Error transferring leadership', unexpected(answer)))
+    const response = await client.request('POST', '/v1/operator/raft/transfer-leader', { id: flagValue(flags, 'id') })
+    if (response.status !== 200) {
+      io.err(errorLines('Error transferring leadership', unexpected(response)))
       return 1
     }
     io.out('Success\n')

@@ -20,7 +20,7 @@ export interface AutopilotOptions {
   /** Returns the milliseconds since the last contact with a server, or undefined for an unknown server. */
   readonly silence: (id: string) => number | undefined
   /** Whether a server's etcd responds, even if its agent does not. Checked just before removal. */
-  readonly etcdAnswers: (server: { readonly id: string; readonly address: string }) => Promise<boolean>
+  readonly etcdResponds: (server: { readonly id: string; readonly address: string }) => Promise<boolean>
   readonly remove: (id: string) => Promise<boolean>
 }
 
@@ -188,7 +188,7 @@ export class Autopilot {
         // A restarted server is listed as failed until its next heartbeat.
         const seemsDead =
           health.status === 'left' || (health.status === 'failed' && !answered && silent > intervals.silent)
-        const dead = seemsDead && (health.status === 'left' || !(await this.#options.etcdAnswers(health)))
+        const dead = seemsDead && (health.status === 'left' || !(await this.#options.etcdResponds(health)))
         return {
           id: health.id,
           voter: health.voter,

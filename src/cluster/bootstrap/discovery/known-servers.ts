@@ -157,9 +157,10 @@ export class KnownLanServers {
   /** Handshakes with the server at an address. Rejects if the RPC fails or the two are incompatible. */
   async hello(address: string, signal?: AbortSignal): Promise<HelloResponse> {
     const { self, rpc } = this.#options
-    const answer = await this.#sendHello(rpc, address, signal)
-    if (answer.self.server && answer.self.id !== self.id) this.#recordResponse({ ...answer.self, server: true }, answer)
-    return answer
+    const response = await this.#sendHello(rpc, address, signal)
+    if (response.self.server && response.self.id !== self.id)
+      this.#recordResponse({ ...response.self, server: true }, response)
+    return response
   }
 
   /**
@@ -183,10 +184,10 @@ export class KnownLanServers {
       known: this.others().slice(0, maxServers),
     }
     const options: CallOptions = { timeout: timingMs.hello, ...(signal !== undefined && { signal }) }
-    const answer = readHelloResponse(await rpc.call(address, methods.hello, hello, options))
-    this.#assertCompatible(answer.self, answer.cluster)
-    for (const info of answer.servers) this.#learnFromOthers(info)
-    return answer
+    const response = readHelloResponse(await rpc.call(address, methods.hello, hello, options))
+    this.#assertCompatible(response.self, response.cluster)
+    for (const info of response.servers) this.#learnFromOthers(info)
+    return response
   }
 
   /** Handshakes with every known server once. */

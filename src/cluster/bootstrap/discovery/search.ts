@@ -97,11 +97,11 @@ export class Search {
     const { self, newToken, importFrom, process, log } = this.#context
     try {
       const etcd = await process.programVersion()
-      const answer = new MessageReader(
+      const response = new MessageReader(
         await this.#call(id, methods.promise, { from: self.id, carries: importFrom !== undefined, token, etcd }),
         'the response to a bootstrap vote request',
       )
-      if (!answer.has('cluster') && answer.flag('promised'))
+      if (!response.has('cluster') && response.flag('promised'))
         this.keep(recordVote(this.#bootstrap, id, token, { ...this.#peers(), token: newToken() }))
     } catch (error) {
       if (error instanceof MusterError && error.code === 'ETCD_VERSION') this.reportConflict(error)
@@ -111,11 +111,11 @@ export class Search {
 
   async #verify(id: string, token: string): Promise<void> {
     try {
-      const answer = new MessageReader(
+      const response = new MessageReader(
         await this.#call(id, methods.meant, { token }),
         'the response to a bootstrap vote query',
       )
-      if (!answer.flag('meant')) this.keep(withdrawVote(this.#bootstrap, id, token))
+      if (!response.flag('meant')) this.keep(withdrawVote(this.#bootstrap, id, token))
     } catch (error) {
       this.#context.log.debug('the bootstrap server does not respond', { id, reason: errorMessage(error) })
     }

@@ -58,11 +58,11 @@ export class ServerGroup {
   }
 
   /** Registers an RPC handler that rejects requests once the server is stopping. */
-  handle(method: string, terms: RpcRequirements, answer: RpcHandler): void {
-    this.#options.server.handle(method, terms, (body, caller) => {
+  handle(method: string, requirements: RpcRequirements, response: RpcHandler): void {
+    this.#options.server.handle(method, requirements, (body, caller) => {
       if (this.signal.aborted)
         throw new MusterError('CLUSTER_CLOSED', 'the server is stopping', { status: 503, hint: 'try another server' })
-      return answer(body, caller)
+      return response(body, caller)
     })
   }
 

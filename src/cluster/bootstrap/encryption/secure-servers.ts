@@ -24,8 +24,8 @@ export class SecureServers {
   readonly #deps: SecureServersDeps
   #polledAt = -Infinity
 
-  constructor(parts: SecureServersDeps) {
-    this.#deps = parts
+  constructor(deps: SecureServersDeps) {
+    this.#deps = deps
   }
 
   async tend(): Promise<void> {

@@ -64,8 +64,8 @@ export class Admission {
     const members = await admin.members(true)
     const place = members.find(({ name, learner, peerUrls }) => name === '' && learner && peerUrls.includes(peerUrl))
     if (place !== undefined) return { cluster, members: named(members, place, server.id) }
-    const former = members.find(({ name, peerUrls }) => name === server.id || peerUrls.includes(peerUrl))
-    if (former !== undefined) return { wait: await this.#removeStale(former, entrant) }
+    const previous = members.find(({ name, peerUrls }) => name === server.id || peerUrls.includes(peerUrl))
+    if (previous !== undefined) return { wait: await this.#removeStale(previous, entrant) }
     const other = members.find(({ learner }) => learner)
     if (other !== undefined)
       return { wait: `server ${this.#options.contacts.get(other.name)?.name ?? other.peerUrls.join(', ')} is entering` }
@@ -78,23 +78,23 @@ export class Admission {
    * Removes the stale member that this server, or another at its address, had before losing its data. Returns why the
    * joining server must retry.
    */
-  async #removeStale(former: EtcdMember, { server, token }: JoiningServer): Promise<string> {
+  async #removeStale(previous: EtcdMember, { server, token }: JoiningServer): Promise<string> {
     const { admin, contacts, log } = this.#options
-    if (former.name !== server.id && contacts.isReachable(former.name))
-      return `its Raft address is still in use by server ${former.name}`
+    if (previous.name !== server.id && contacts.isReachable(previous.name))
+      return `its Raft address is still in use by server ${previous.name}`
     // The request may be outdated because the server has since joined, so check its current state.
     if (!(await this.#isJoining(server, token))) return 'it is no longer trying to join'
-    await admin.remove(former.id)
+    await admin.remove(previous.id)
     log.warn('a server returned without its data; removed its previous Raft membership', {
       server: server.name,
-      member: former.id,
+      member: previous.id,
     })
     return 'its previous Raft membership is being removed first'
   }
 
   async #isJoining(server: ServerInfo, token: string): Promise<boolean> {
-    const answer = await this.#options.rpc.call(lanAddress(server), methods.entering, { token }, { timeout: 2000 })
-    return new MessageReader(answer, 'the response').flag('entering')
+    const response = await this.#options.rpc.call(lanAddress(server), methods.entering, { token }, { timeout: 2000 })
+    return new MessageReader(response, 'the response').flag('entering')
   }
 }
 

@@ -21,7 +21,7 @@ export async function joinRaft(life: MemberContext, through: ServerInfo, token: 
   if (process.hasData) await startOver(life)
   const end = clock.monotonic() + timingMs.place
   while (!signal.aborted && clock.monotonic() < end) {
-    const answer = readRaftJoinResponse(
+    const response = readRaftJoinResponse(
       await rpc.call(
         lanAddress(through),
         methods.enter,
@@ -29,15 +29,15 @@ export async function joinRaft(life: MemberContext, through: ServerInfo, token: 
         { timeout: 15_000, signal, token: credentials() },
       ),
     )
-    if ('wait' in answer) {
-      log.debug('waiting to be admitted to Raft', { reason: answer.wait })
+    if ('wait' in response) {
+      log.debug('waiting to be admitted to Raft', { reason: response.wait })
       await pause(clock, timingMs.retry, signal)
       continue
     }
-    log.info('joining Raft', { cluster: answer.cluster, through: through.name })
+    log.info('joining Raft', { cluster: response.cluster, through: through.name })
     record.set({ entering: true, peerUrl: process.peerUrl })
     try {
-      await process.start({ how: 'enter', members: answer.members })
+      await process.start({ how: 'enter', members: response.members })
     } catch (error) {
       await startOver(life)
       throw error
@@ -97,8 +97,8 @@ export async function wasRemoved(
   for (const { info, cluster } of contacts.answering()) {
     if (cluster !== own.cluster) continue
     try {
-      const answer = await rpc.call(lanAddress(info), methods.members, {}, { timeout: 2000, signal })
-      if (isListOfOthers(answer, own)) return true
+      const response = await rpc.call(lanAddress(info), methods.members, {}, { timeout: 2000, signal })
+      if (isListOfOthers(response, own)) return true
     } catch (error) {
       if (!(error instanceof MusterError)) throw error
       log.debug('failed to get the cluster members from a server', { server: info.name, reason: errorMessage(error) })
@@ -108,10 +108,10 @@ export async function wasRemoved(
 }
 
 function isListOfOthers(
-  answer: unknown,
+  response: unknown,
   { cluster, member }: { readonly cluster: string; readonly member: string },
 ): boolean {
-  const list = new MessageReader(answer, 'the list of members')
+  const list = new MessageReader(response, 'the list of members')
   const members = list.list('members', maxServers, String)
   if (!list.has('linearizable') || !list.flag('linearizable')) return false
   return list.text('cluster') === cluster && members.length > 0 && !members.includes(member)

@@ -122,11 +122,11 @@ async function fetchPosition(
   const address =
     known === undefined ? hostPort(parseHostPort(other.address, 0)?.host ?? '', self.ports.lan) : lanAddress(known)
   try {
-    const answer = new MessageReader(
+    const response = new MessageReader(
       await rpc.call(address, methods.recovery, {}, { timeout: 1000, signal }),
       'a position',
     )
-    return { id: answer.text('id'), term: answer.number('term'), index: answer.number('index') }
+    return { id: response.text('id'), term: response.number('term'), index: response.number('index') }
   } catch {
     // The server is not up yet, or not recovering. Retry later.
     return undefined

@@ -3,7 +3,7 @@ import { jobEffects } from './jobs.js'
 import type { Effects } from './runner.js'
 import { stepEffects } from './steps.js'
 
-export function formationEffects(parts: EffectDeps): Effects {
+export function formationEffects(deps: EffectDeps): Effects {
   const stop = { begun: Promise.resolve() }
-  return { steps: stepEffects(parts, stop), jobs: jobEffects(parts, stop) }
+  return { steps: stepEffects(deps, stop), jobs: jobEffects(deps, stop) }
 }

@@ -17,10 +17,10 @@ type MemberJobs = Pick<Jobs, 'search' | 'found' | 'enter' | 'await-vote' | 'tend
 type EndJobs = Pick<Jobs, 'depart' | 'give-back' | 'say-farewell' | 'stop-etcd'>
 
 /** Implements the jobs of the state machine. `stop.begun` is the pending stop of etcd. */
-export const jobEffects = (parts: EffectDeps, stop: { readonly begun: Promise<void> }): Jobs => ({
-  ...startJobs(parts),
-  ...memberJobs(parts),
-  ...endJobs(parts, stop),
+export const jobEffects = (deps: EffectDeps, stop: { readonly begun: Promise<void> }): Jobs => ({
+  ...startJobs(deps),
+  ...memberJobs(deps),
+  ...endJobs(deps, stop),
 })
 
 const startJobs = ({ life, tell }: EffectDeps): StartJobs => ({

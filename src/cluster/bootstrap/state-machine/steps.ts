@@ -14,10 +14,10 @@ type RecordSteps = Pick<
 type EndSteps = Pick<Steps, 'open-store' | 'refuse-store' | 'abort' | 'begin-stop' | 'answer'>
 
 /** Implements the steps of the state machine. Sets `stop.begun` when etcd starts stopping. */
-export const stepEffects = (parts: EffectDeps, stop: { begun: Promise<void> }): Steps => ({
-  ...logSteps(parts.life),
-  ...recordSteps(parts),
-  ...endSteps(parts, stop),
+export const stepEffects = (deps: EffectDeps, stop: { begun: Promise<void> }): Steps => ({
+  ...logSteps(deps.life),
+  ...recordSteps(deps),
+  ...endSteps(deps, stop),
 })
 
 function logSteps({ log, clock }: MemberContext): LogSteps {
@@ -39,7 +39,7 @@ function logSteps({ log, clock }: MemberContext): LogSteps {
   }
 }
 
-function recordSteps({ life, search, tellAddresses }: EffectDeps): RecordSteps {
+function recordSteps({ life, search, announceAddresses }: EffectDeps): RecordSteps {
   const { record, process, log, importDone } = life
   return {
     'record': ({ change }) => {
@@ -54,7 +54,7 @@ function recordSteps({ life, search, tellAddresses }: EffectDeps): RecordSteps {
     'delete-recovery-file': () => {
       deleteRecoveryFile(life)
     },
-    'tell-addresses': tellAddresses,
+    'tell-addresses': announceAddresses,
     'finish-import': () => {
       if (record.facts.founding.decided !== true) return
       void importDone?.().catch((error: unknown) => {

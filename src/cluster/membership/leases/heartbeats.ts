@@ -50,10 +50,10 @@ export class Heartbeats {
   readonly #groups: LeaseGroups
   readonly #lost: LostConnections
 
-  constructor(parts: HeartbeatDeps) {
-    this.#deps = parts
-    this.#groups = new LeaseGroups(parts)
-    this.#lost = new LostConnections({ ...parts, groups: this.#groups })
+  constructor(deps: HeartbeatDeps) {
+    this.#deps = deps
+    this.#groups = new LeaseGroups(deps)
+    this.#lost = new LostConnections({ ...deps, groups: this.#groups })
   }
 
   /**

@@ -22,8 +22,8 @@ export class LeaseGroups {
   readonly #open = new Map<LeaseId, LeaseGroup>()
   #closed = false
 
-  constructor(parts: LeaseGroupsDeps) {
-    this.#deps = parts
+  constructor(deps: LeaseGroupsDeps) {
+    this.#deps = deps
   }
 
   /**
@@ -123,12 +123,12 @@ class LeaseGroup {
   #isHurried = false
   #isOver = false
 
-  constructor(parts: LeaseGroupsDeps, lease: LeaseId, ttl: Duration, ended: () => void) {
-    this.#deps = parts
+  constructor(deps: LeaseGroupsDeps, lease: LeaseId, ttl: Duration, ended: () => void) {
+    this.#deps = deps
     this.lease = lease
     this.#ttl = ttl
     this.#ended = ended
-    this.#renewed = parts.clock.monotonic()
+    this.#renewed = deps.clock.monotonic()
     this.#scheduleCheck(ttl / renewals)
   }
 
@@ -206,13 +206,13 @@ class LeaseGroup {
 
   async #renewNow(): Promise<boolean> {
     const { catalog, clock } = this.#deps
-    const begun = clock.monotonic()
+    const startedAt = clock.monotonic()
     if (!(await catalog.keepAlive(this.lease, lifeOf(this.#ttl)))) {
       this.#over()
       return false
     }
-    this.#downtime += Math.max(0, begun - this.#renewed - this.#ttl * certainShare)
-    this.#renewed = begun
+    this.#downtime += Math.max(0, startedAt - this.#renewed - this.#ttl * certainShare)
+    this.#renewed = startedAt
     return true
   }
 

@@ -23,8 +23,8 @@ export class LostConnections {
   readonly #deps: LostConnectionsDeps
   readonly #suspected = new Map<string, Timer>()
 
-  constructor(parts: LostConnectionsDeps) {
-    this.#deps = parts
+  constructor(deps: LostConnectionsDeps) {
+    this.#deps = deps
   }
 
   /** Reports that the connection of a node's agent closed. */

@@ -23,8 +23,8 @@ export class OwnHeartbeat {
   #running: Promise<void> = Promise.resolve()
   #lastError = ''
 
-  constructor(parts: OwnHeartbeatDeps) {
-    this.#deps = parts
+  constructor(deps: OwnHeartbeatDeps) {
+    this.#deps = deps
   }
 
   start(): void {

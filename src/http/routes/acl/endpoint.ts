@@ -27,7 +27,7 @@ export type AclNeeds = 'acl:read' | 'acl:write' | 'token' | 'anybody' | 'nothing
 export const aclEndpoint = (
   deps: Deps,
   needs: AclNeeds,
-  answer: (call: AclCall) => ApiResponse | Promise<ApiResponse>,
+  response: (call: AclCall) => ApiResponse | Promise<ApiResponse>,
   home?: keyof AclHomes,
 ): Omit<Operation, keyof OperationDocs> => ({
   ...(home !== undefined && { home: aclHomes(deps)[home] }),
@@ -39,7 +39,7 @@ export const aclEndpoint = (
     const { caller } = request
     if (needs === 'token' && (caller.token === undefined || caller.token.accessor === anonymousAccessor))
       throw aclNotFound()
-    return answer({ ...acl, request, caller, secret: caller.secret })
+    return response({ ...acl, request, caller, secret: caller.secret })
   },
 })
 

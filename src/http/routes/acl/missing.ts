@@ -28,14 +28,14 @@ async function missing({ catalog }: Deps, { request, rights, refused: gather }: 
       if (token === undefined) return []
       const { lacked, rules, denied } = rights.missing(
         token,
-        refused.map(refusal => refusal.lacked),
+        refused.map(denial => denial.lacked),
       )
       if (lacked.length === 0) return []
       return [
         {
           AccessorID: accessor,
           Description: token.description,
-          Refused: refused.filter(refusal => lacked.includes(refusal.lacked)).map(denialJson),
+          Refused: refused.filter(denial => lacked.includes(denial.lacked)).map(denialJson),
           Rules: rules.join('\n'),
           Denied: denied.map(({ right, policy, rule }) => ({ ...permissionJson(right), Policy: policy, Rule: rule })),
         },

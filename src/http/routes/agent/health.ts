@@ -44,7 +44,7 @@ const statusOf = (checks: readonly LocalCheck[]): Aggregated =>
   worst(checks.map(({ type, status }) => (type === 'maintenance' ? 'maintenance' : status)))
 
 /** Returns the header that explains the response status. */
-const reason = (why: string): readonly string[] => ['X-Consul-Reason', headerText(why)]
+const reason = (reason: string): readonly string[] => ['X-Consul-Reason', headerText(reason)]
 
 function byId(deps: Deps, request: ApiRequest): ApiResponse {
   const id = request.rest

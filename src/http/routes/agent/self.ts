@@ -159,9 +159,11 @@ async function ready({ agent, catalog, settings, standing }: Deps, { query }: Ap
   }
   const facts = { agent: agent.readiness(), alone: isSingleServer(settings()), loaded: catalog.loaded }
   // Level "started" needs no leader, so skip the status check, which is an RPC on a client agent.
-  const answer = readyAt(level, {
+  const response = readyAt(level, {
     ...facts,
     standing: level === 'started' ? { writable: true } : await standing.standing(),
   })
-  return answer.ready ? json({ Ready: true }) : json({ Ready: false, Reason: `${answer.reason}; ${answer.hint}` }, 503)
+  return response.ready
+    ? json({ Ready: true })
+    : json({ Ready: false, Reason: `${response.reason}; ${response.hint}` }, 503)
 }

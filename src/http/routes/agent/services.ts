@@ -224,15 +224,15 @@ async function service({ agent, settings, callers, revocations }: Deps, request:
   const { rest: id, query } = request
   const hash = query.first('hash')
   const wait = readWait(query.first('wait'), settings())
-  const asked = agent.services().get(id)
-  if (asked !== undefined) requireServiceRead(request.caller, asked, id)
+  const requested = agent.services().get(id)
+  if (requested !== undefined) requireServiceRead(request.caller, requested, id)
   let { caller } = request
-  if (hash !== '' && asked?.contentHash === hash) {
+  if (hash !== '' && requested?.contentHash === hash) {
     await revocations.during(
       request,
       ended => agent.waitForService(id, hash, wait, ended),
       now => {
-        requireServiceRead(now, asked, id)
+        requireServiceRead(now, requested, id)
       },
     )
     caller = await request.callerNow()

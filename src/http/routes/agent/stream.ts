@@ -123,35 +123,35 @@ async function runWatch(deps: Deps, events: Events, { target, watch, secret, sha
     await pacer.next(index, gone)
     const seen = own.index
     const caller = await callerOf(deps, secret)
-    const answer = await events.ask(deps, {
+    const response = await events.ask(deps, {
       method: 'GET',
       target: sent === undefined ? target : withIndex(target, index),
       headers,
       reserve,
     })
-    if (answer === undefined) return
+    if (response === undefined) return
     // An error replaces the previous body, whose bytes are still reserved.
-    if (answer.status >= 400) reserve(0)
-    if (sent?.status !== answer.status || sent.body !== answer.body) {
-      const part = patches && sent !== undefined ? changedPart(sent.body, answer.body) : undefined
+    if (response.status >= 400) reserve(0)
+    if (sent?.status !== response.status || sent.body !== response.body) {
+      const part = patches && sent !== undefined ? changedPart(sent.body, response.body) : undefined
       await events.send(
         {
           watch,
-          status: answer.status,
-          ...(answer.index !== '' && { index: answer.index }),
-          ...(answer.hint !== undefined && { hint: answer.hint }),
+          status: response.status,
+          ...(response.index !== '' && { index: response.index }),
+          ...(response.hint !== undefined && { hint: response.hint }),
           ...(part && { keep: [part.start, part.end] }),
         },
-        part?.text ?? answer.body,
+        part?.text ?? response.body,
       )
       // A client that resumes with an index had the permission when it got that index.
       const wasPermitted = sent === undefined ? /[?&](?:index|hash)=/.test(target) : sent.status !== 403
-      if (answer.status === 403 && wasPermitted) return
-      sent = answer
-      await pause(clock, delayAfterEvent(part?.text.length ?? answer.body.length), gone)
+      if (response.status === 403 && wasPermitted) return
+      sent = response
+      await pause(clock, delayAfterEvent(part?.text.length ?? response.body.length), gone)
     }
     // A not-found response has an index too, so creation is reported immediately.
-    index = answer.index
+    index = response.index
     if (index === '') await untilStale(deps, () => own.index !== seen, caller, gone)
   }
 }

@@ -40,15 +40,15 @@ export class Barrier {
       await settle.until(newest)
       return feed.hub.revision
     }
-    const askMajority = async (): Promise<Revision> => {
+    const askQuorum = async (): Promise<Revision> => {
       const { header } = await caller.ask(methods.range, { key, countOnly: true })
       caller.sawTerm(header.raftTerm)
       return await passed(header.revision)
     }
-    this.#majority = new CoalescedRead(askMajority)
+    this.#majority = new CoalescedRead(askQuorum)
     this.#holder = new CoalescedRead(async () => {
       const newest = await lease?.ask()
-      return newest === undefined ? await askMajority() : await passed(newest)
+      return newest === undefined ? await askQuorum() : await passed(newest)
     })
   }
 

@@ -40,9 +40,9 @@ export class EtcdChildEffects implements ChildEffects {
   #version = ''
   #versionReadAt = -Infinity
 
-  constructor(parts: ChildEffectsDeps) {
-    const { log, clock, metrics } = parts.options
-    this.#deps = parts
+  constructor(deps: ChildEffectsDeps) {
+    const { log, clock, metrics } = deps.options
+    this.#deps = deps
     this.#reports = new ChildReports(log, clock)
     this.#restarts = metrics.counter('etcd.restarts', 'Restarts of the local etcd after it exited on its own.')
     this.#up = metrics.gauge('etcd.up', '1 while the local etcd serves clients.')

@@ -29,8 +29,8 @@ export interface EtcdProbesDeps {
 export class EtcdProbes {
   readonly #deps: EtcdProbesDeps
 
-  constructor(parts: EtcdProbesDeps) {
-    this.#deps = parts
+  constructor(deps: EtcdProbesDeps) {
+    this.#deps = deps
   }
 
   /**
@@ -75,12 +75,12 @@ export class EtcdProbes {
    */
   async readPeers(counts: () => boolean): Promise<boolean> {
     const { members, renumbering } = this.#deps
-    const answer = await this.askPeerPort()
-    if (answer === undefined || !counts()) return false
+    const response = await this.askPeerPort()
+    if (response === undefined || !counts()) return false
     // Until etcd has replayed its log, some members are missing or have no name.
-    const names = new Set(answer.members.map(({ name }) => name))
+    const names = new Set(response.members.map(({ name }) => name))
     if (names.has('') || names.size === 0 || !members.list.every(({ name }) => names.has(name))) return false
-    members.remember(answer.members)
+    members.remember(response.members)
     return renumbering.lacksBridge
   }
 

@@ -31,12 +31,12 @@ export async function queryPeerPort(
   timeout: number,
   tls?: PeerCallTls,
 ): Promise<PeerResponse | undefined> {
-  const answer = await get({ host, port, path: '/members', timeout }, tls)
-  if (answer === undefined) return undefined
-  const header = answer.headers['x-etcd-cluster-id']
+  const response = await get({ host, port, path: '/members', timeout }, tls)
+  if (response === undefined) return undefined
+  const header = response.headers['x-etcd-cluster-id']
   try {
     // IDs are 64-bit and do not fit in a number.
-    const read: unknown = JSON.parse(answer.body.replace(/"id":(\d+)/g, '"id":"$1"'))
+    const read: unknown = JSON.parse(response.body.replace(/"id":(\d+)/g, '"id":"$1"'))
     return {
       cluster: typeof header === 'string' ? header : '',
       members: Array.isArray(read) ? read.map(readMember) : [],

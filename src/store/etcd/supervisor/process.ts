@@ -175,7 +175,7 @@ class EtcdChild implements EtcdProcess {
       ...(mayBeClear ? [queryPeerPort(place, probeTimeoutMs)] : []),
       ...(forCalls === undefined ? [] : [queryPeerPort(place, probeTimeoutMs, forCalls)]),
     ])
-    return answers.some(answer => answer !== undefined)
+    return answers.some(response => response !== undefined)
   }
 
   async lastEntry(): Promise<EntryPosition | undefined> {

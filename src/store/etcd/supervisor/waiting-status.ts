@@ -61,14 +61,14 @@ export function withStartupFallback(admin: EtcdAdmin, waiting: WaitingEtcd): Etc
 
 async function statusOf(waiting: WaitingEtcd): Promise<EtcdStatus | undefined> {
   const restored = waiting.restored()
-  const answer = await waiting.peerAnswer()
-  if (restored === undefined || answer === undefined || !waiting.isWaiting()) return undefined
+  const response = await waiting.peerAnswer()
+  if (restored === undefined || response === undefined || !waiting.isWaiting()) return undefined
   const size = sizeOf(join(dataFolder(waiting.directory), 'member', 'snap', 'db'))
   return {
     member: restored.member,
-    cluster: answer.cluster,
+    cluster: response.cluster,
     leader: '',
-    learner: answer.members.find(({ id }) => id === restored.member)?.learner ?? false,
+    learner: response.members.find(({ id }) => id === restored.member)?.learner ?? false,
     term: restored.term,
     raftIndex: restored.index,
     appliedIndex: restored.applied,

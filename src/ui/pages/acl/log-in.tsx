@@ -60,8 +60,8 @@ function WithJwt() {
   const [method, setMethod] = useState('')
   const [jwt, setJwt] = useState('')
   const logIn = async (): Promise<void> => {
-    const answer = await request('POST', '/v1/acl/login', { AuthMethod: method.trim(), BearerToken: jwt.trim() })
-    logInWith(((await answer.json()) as { readonly SecretID: string }).SecretID)
+    const response = await request('POST', '/v1/acl/login', { AuthMethod: method.trim(), BearerToken: jwt.trim() })
+    logInWith(((await response.json()) as { readonly SecretID: string }).SecretID)
   }
   return (
     <form

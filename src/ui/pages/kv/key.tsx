@@ -93,8 +93,8 @@ function Facts({ entry: { ModifyIndex, Session } }: { readonly entry: Entry }) {
 function Remove({ name, index }: { readonly name: string; readonly index: number }) {
   const remove = async (): Promise<void> => {
     const path = withQuery(`/v1/kv/${pathOf(name)}`, { cas: String(index), dc: datacenter.value })
-    const answer = await (await request('DELETE', path)).text()
-    if (answer.trim() !== 'true') throw new ApiError(words.conflict, 0, words.lookAgain)
+    const response = await (await request('DELETE', path)).text()
+    if (response.trim() !== 'true') throw new ApiError(words.conflict, 0, words.lookAgain)
     goTo(['kv'], { at: name.slice(0, name.lastIndexOf('/') + 1) })
   }
   return <Action label={texts.remove} sure={{ title: words.removeSure(name), more: words.removeMore }} work={remove} />

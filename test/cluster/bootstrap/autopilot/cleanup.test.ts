@@ -54,7 +54,7 @@ async function minuteOf({
           }),
     memberStatus: id => (id === 'three' ? status : 'alive'),
     silence: () => 0,
-    etcdAnswers: ({ id }) => Promise.resolve(id !== 'three' || etcd),
+    etcdResponds: ({ id }) => Promise.resolve(id !== 'three' || etcd),
     remove: id => {
       removed.push(id)
       return Promise.resolve(true)

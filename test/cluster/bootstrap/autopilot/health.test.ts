@@ -44,7 +44,7 @@ t.test('a server that does not lead tells how all are, while the agent of the le
     },
     memberStatus: id => (dead.has(id) ? 'failed' : 'alive'),
     silence: () => 0,
-    etcdAnswers: () => Promise.resolve(true),
+    etcdResponds: () => Promise.resolve(true),
     remove: () => Promise.resolve(true),
   })
   const shown = async (): Promise<readonly string[]> =>

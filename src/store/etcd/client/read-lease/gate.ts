@@ -37,8 +37,8 @@ export class Gate {
   #timer: Timer | undefined
   #isBreaking = false
 
-  constructor(parts: GateDeps) {
-    this.#deps = parts
+  constructor(deps: GateDeps) {
+    this.#deps = deps
   }
 
   get standing(): ReadLeaseStatus {

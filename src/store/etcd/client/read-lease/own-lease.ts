@@ -42,8 +42,8 @@ export class OwnLease {
   #timer: Timer | undefined
   #writing: Promise<void> | undefined
 
-  constructor(parts: OwnLeaseDeps) {
-    this.#deps = parts
+  constructor(deps: OwnLeaseDeps) {
+    this.#deps = deps
   }
 
   /** Whether a read may be served from memory right now. */

@@ -46,9 +46,9 @@ export class ReadLease implements ReadSource {
   /** Resolvers of pending {@link admit} calls. */
   #admitting: (() => void)[] = []
 
-  constructor(parts: ReadLeaseDeps) {
-    const { caller, keys, self, peers } = parts
-    this.#deps = parts
+  constructor(deps: ReadLeaseDeps) {
+    const { caller, keys, self, peers } = deps
+    this.#deps = deps
     this.#key = keys.note('read-lease')
     this.#gate = new Gate({
       clock: caller.clock,

@@ -30,10 +30,10 @@ export class EtcdCompactor {
   #state: CompactionState
   #busy = false
 
-  constructor(parts: EtcdCompactorDeps) {
-    this.#deps = parts
-    this.#state = initialCompactionState(parts.quota)
-    this.#compactions = parts.metrics.counter('etcd.compactions', 'Size-triggered compactions of the local etcd.')
+  constructor(deps: EtcdCompactorDeps) {
+    this.#deps = deps
+    this.#state = initialCompactionState(deps.quota)
+    this.#compactions = deps.metrics.counter('etcd.compactions', 'Size-triggered compactions of the local etcd.')
   }
 
   /** Starts the maintenance step that a status sample calls for. Samples that arrive during a step are ignored. */

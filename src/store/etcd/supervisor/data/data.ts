@@ -15,14 +15,14 @@ export function hasEtcdData(directory: string): boolean {
 
 /** Moves the data to `former-<n>` and removes older such directories. */
 export function moveDataAside(directory: string): void {
-  const former = readdirSync(directory).flatMap(name => (/^former-\d+$/.test(name) ? [Number(name.slice(7))] : []))
-  const next = Math.max(0, ...former) + 1
+  const previous = readdirSync(directory).flatMap(name => (/^former-\d+$/.test(name) ? [Number(name.slice(7))] : []))
+  const next = Math.max(0, ...previous) + 1
   if (existsSync(dataFolder(directory))) {
     renameSync(dataFolder(directory), join(directory, `former-${next}`))
     flushFolderSync(directory)
   }
   forgetMembers(directory)
-  for (const one of former) rmSync(join(directory, `former-${one}`), { recursive: true, force: true })
+  for (const one of previous) rmSync(join(directory, `former-${one}`), { recursive: true, force: true })
 }
 
 /** Removes the socket left by a killed etcd, on which etcd 3.4 fails. Call only while no etcd runs. */

@@ -61,8 +61,8 @@ export class PeerCredentials {
   #own: OwnCertificate | undefined
   #failedAt = -Infinity
 
-  constructor(parts: PeerCredentialDeps) {
-    this.#deps = parts
+  constructor(deps: PeerCredentialDeps) {
+    this.#deps = deps
   }
 
   /** The settings that etcd runs with, or will start with. */
@@ -195,14 +195,14 @@ export class PeerCredentials {
 
   /** Returns the CA certificates for the key IDs, from the keyring or else from the last run's files. */
   #caCertificates(trusts: readonly string[]): string {
-    const former = list(this.#deps.options.directory)
+    const previous = list(this.#deps.options.directory)
       .filter(isTrustFile)
       .flatMap(name => this.#read(name)?.match(/-----BEGIN [^-]+-----[^-]+-----END [^-]+-----\n/g) ?? [])
     return trusts
       .map(
         id =>
           this.#keys.find(key => key.id === id)?.servers.certificate
-          ?? former.find(certificate => new X509Certificate(certificate).subject.endsWith(` ${id}`))
+          ?? previous.find(certificate => new X509Certificate(certificate).subject.endsWith(` ${id}`))
           ?? '',
       )
       .join('')
@@ -231,8 +231,8 @@ export class PeerCredentials {
    */
   #addresses(): readonly string[] {
     const { bindAddress, advertiseAddress } = this.#deps.options
-    const former = this.#deps.ownUrls().map(url => new URL(url).hostname.replace(/^\[|\]$/g, ''))
-    return [...new Set([advertiseAddress, bindAddress, ...former])].filter(one => one !== '0.0.0.0' && one !== '::')
+    const previous = this.#deps.ownUrls().map(url => new URL(url).hostname.replace(/^\[|\]$/g, ''))
+    return [...new Set([advertiseAddress, bindAddress, ...previous])].filter(one => one !== '0.0.0.0' && one !== '::')
   }
 
   #read(name: string): string | undefined {
