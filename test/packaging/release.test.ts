@@ -30,7 +30,7 @@ async function repository(t: Test): Promise<Repository> {
       '{"name":"sample-sd","version":"0.1.0","lockfileVersion":3,"packages":{"":{"name":"sample-sd","version":"0.1.0"}}}\n',
     'client/package.json': '{"name":"sample-client","version":"0.1.0"}\n',
     'CHANGELOG.md': changelog,
-    'src/common/version.ts': "export const version = '0.1.0'\n",
+    'src/version.ts': "export const version = '0.1.0'\n",
     '.gitignore': '/release/\n',
     'tools/release.mjs': fs.readFileSync('tools/release.mjs', 'utf8'),
   }
@@ -67,7 +67,7 @@ t.test('a release is a version, a changelog, a commit, a tag and packages', asyn
   for (const file of ['package.json', 'package-lock.json', 'client/package.json'])
     t.equal((JSON.parse(text(file)) as { version: string }).version, '0.2.0', file)
   t.match(text('package-lock.json'), /"": \{\s+"name": "sample-sd",\s+"version": "0\.2\.0"/)
-  t.equal(text('src/common/version.ts'), "export const version = '0.2.0'\n")
+  t.equal(text('src/version.ts'), "export const version = '0.2.0'\n")
   t.match(text('CHANGELOG.md'), /^## Unreleased\n\n## 0\.2\.0 \(\d{4}-\d\d-\d\d\)\n\n- dns: quicker\./m)
 
   t.equal(await git('log', '--format=%s'), 'release: 0.2.0\nall: begin')
@@ -130,8 +130,8 @@ t.test('what must not be released is refused, and nothing is changed', async t =
   await refused(/no entry under/, '0.2.0', '--tested')
 
   fs.writeFileSync(path.join(directory, 'CHANGELOG.md'), changelog)
-  fs.writeFileSync(path.join(directory, 'src/common/version.ts'), '')
-  await git('commit', '--quiet', '--all', '--message', 'common: no version')
+  fs.writeFileSync(path.join(directory, 'src/version.ts'), '')
+  await git('commit', '--quiet', '--all', '--message', 'Remove the version')
   await refused(/has no line/, '0.2.0', '--tested')
   t.equal(await git('status', '--porcelain'), '', 'files that were written already are as they were')
   t.equal(await git('tag', '--list'), '')

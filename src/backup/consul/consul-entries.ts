@@ -171,7 +171,7 @@ function rulesError(rules: string, language: 'current' | 'legacy'): string | und
 function tenancySkipReason({ Namespace, Partition, PeerName }: Fields): string | undefined {
   if (text(PeerName) !== '') return 'imported by cluster peering, which muster does not support'
   const isOther = [Namespace, Partition].some(name => !['', 'default'].includes(text(name)))
-  return isOther ? 'of a namespace or partition, which muster does not have' : undefined
+  return isOther ? 'in a namespace or partition, which muster does not have' : undefined
 }
 
 /** Executes a command. Returns the reason if it was skipped or rejected. */
