@@ -18,9 +18,9 @@ export function nodeContents(
   if (unrestricted || whole.node === undefined) return whole
   if (!authorizer.allows('node', 'read', whole.node.node))
     return { node: undefined, services: [], checks: [], leftOut: true }
-  const seesService = (service: string): boolean => service === '' || authorizer.allows('service', 'read', service)
-  const services = whole.services.filter(one => seesService(one.name))
-  const checks = whole.checks.filter(one => seesService(one.serviceName))
+  const canReadService = (service: string): boolean => service === '' || authorizer.allows('service', 'read', service)
+  const services = whole.services.filter(one => canReadService(one.name))
+  const checks = whole.checks.filter(one => canReadService(one.serviceName))
   const leftOut = services.length < whole.services.length || checks.length < whole.checks.length
   return { node: whole.node, services, checks, ...(leftOut && { leftOut }) }
 }

@@ -262,6 +262,6 @@ export class LookupContext {
  * reported at once.
  */
 function canReadInstance(access: DnsAccess, node: string, service: string): boolean {
-  const [seesService, seesNode] = [access.service(service), access.node(node)]
-  return seesService && seesNode
+  const [canReadService, canReadNode] = [access.service(service), access.node(node)]
+  return canReadService && canReadNode
 }

@@ -25,8 +25,8 @@ export interface ApiRequest {
   readonly body: Buffer
   /** Streams the body, for endpoints that accept uploads. */
   readonly upload: () => AsyncIterable<Buffer>
-  /** The reach of the matched endpoint. */
-  readonly reach: Reach
+  /** The `accepts` of the matched endpoint. */
+  readonly accepts: AcceptedRequests
   /** The resources by which the response is filtered. */
   readonly shows: Shows
   readonly caller: Caller
@@ -44,15 +44,15 @@ export interface ApiRequest {
 
 /**
  * Where an endpoint accepts requests from. `local`: only this agent's HTTP API, since the endpoint concerns this agent.
- * `by-owner`: also agents in this datacenter that forward a request about this agent's node (`?node=`). `handed-on`:
+ * `own-node`: also agents in this datacenter that forward a request about this agent's node (`?node=`). `forwarded`:
  * also requests forwarded by client agents or from other datacenters. Every endpoint must specify one, so that none is
  * exposed on the cluster ports by mistake.
  */
-export type Reach = 'local' | 'by-owner' | 'handed-on'
+export type AcceptedRequests = 'local' | 'own-node' | 'forwarded'
 
 /** Whether an endpoint accepts requests on the `lan` or `wan` cluster port. */
-export const isAcceptedOn = (reach: Reach, port: RpcPort): boolean =>
-  reach === 'handed-on' || (reach === 'by-owner' && port === 'lan')
+export const isAcceptedOn = (accepts: AcceptedRequests, port: RpcPort): boolean =>
+  accepts === 'forwarded' || (accepts === 'own-node' && port === 'lan')
 
 export type Handler = (request: ApiRequest) => ApiResponse | Promise<ApiResponse>
 
@@ -62,7 +62,7 @@ export interface OperationDocs {
   readonly summary: string
   /** Anything unexpected about the response. */
   readonly details?: string
-  /** Query parameters other than the `common` ones, and `dc` and `node`, which follow from {@link Reach}. */
+  /** Query parameters other than the `common` ones, and `dc` and `node`, which follow from {@link AcceptedRequests}. */
   readonly parameters?: Parameters
   /** Describes the request body; omitted if there is none. */
   readonly body?: string
@@ -104,8 +104,8 @@ export interface Endpoint {
   readonly DELETE?: Operation
   /** Responds even while the agent is not ready, because it needs no loaded state. */
   readonly whileNotReady?: true
-  /** Endpoints that are not `handed-on` concern this agent and ignore `?dc=`. */
-  readonly reach: Reach
+  /** Endpoints that are not `forwarded` concern this agent and ignore `?dc=`. */
+  readonly accepts: AcceptedRequests
   /** Returns the datacenter named in a body, if any. Never throws; the handler reports invalid bodies. */
   readonly datacenterOf?: (body: Buffer) => string
   /** The handler streams the body itself, because it may be too large for memory. */

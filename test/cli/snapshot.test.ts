@@ -19,7 +19,7 @@ t.test('wrong arguments and files end with what to do', async t => {
     [
       ['restore', file('junk.snap')],
       'Error reading snapshot: failed to decompress snapshot: ',
-      /take one that "muster snapshot save" or "consul/,
+      /use a file created by "muster snapshot save" or "consul/,
     ],
     [['inspect'], 'Missing FILE argument', /usage/],
     [

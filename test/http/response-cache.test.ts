@@ -28,7 +28,7 @@ void t.test('limits hold whatever is asked for, and what is used stays', t => {
       for (const [key, url, size] of steps) {
         const body = cache.body(`k${key}`) ?? bodyOf(topic, 'x'.repeat(size))
         if (cache.body(`k${key}`) === undefined) cache.keepBody(`k${key}`, body)
-        cache.cacheResponse(`/${key}/${url}`, `k${key}`, { body, reach: 'handed-on', plain: [], gzip: 'small' })
+        cache.cacheResponse(`/${key}/${url}`, `k${key}`, { body, accepts: 'forwarded', plain: [], gzip: 'small' })
         const { bodies, urls, bytes } = cache.held
         t.ok(
           bodies <= limits.bodies && bytes <= limits.bytes && urls <= bodies * limits.urlsPerBody && bytes >= 0,

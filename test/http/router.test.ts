@@ -11,7 +11,7 @@ const routes = [
   '/v1/agent/service/deregister/*',
   '/v1/query',
   '/v1/query/*',
-].map((path): Route => ({ path, reach: 'local' }))
+].map((path): Route => ({ path, accepts: 'local' }))
 
 const cases: readonly (readonly [path: string, endpoint: string | undefined])[] = [
   ['/', '/'],
@@ -62,5 +62,5 @@ for (const [target, to] of moves) {
 }
 
 t.test('two endpoints at one path are refused', async t => {
-  t.throws(() => new Router([...routes, { path: '/v1/kv/*', reach: 'local' }]), /two endpoints at \/v1\/kv\/\*/)
+  t.throws(() => new Router([...routes, { path: '/v1/kv/*', accepts: 'local' }]), /two endpoints at \/v1\/kv\/\*/)
 })

@@ -207,7 +207,7 @@ export class MemoryEtcd implements EtcdProcess {
     return Promise.resolve()
   }
 
-  takeBrake(): void {
+  setWritePauser(): void {
     // It never starts again on purpose.
   }
 

@@ -56,12 +56,12 @@ export class ResultFilter {
   }
 
   /** Whether the caller can read a service instance and its node. */
-  seesInstance(node: string, service: string): boolean {
+  canReadInstance(node: string, service: string): boolean {
     return this.sees('node', node) && this.sees('service', service)
   }
 
   /** Whether the caller can read a check's node and, for a service check, its service. */
-  seesCheck({ node, serviceName }: { readonly node: string; readonly serviceName: string }): boolean {
+  canReadCheck({ node, serviceName }: { readonly node: string; readonly serviceName: string }): boolean {
     return this.sees('node', node) && (serviceName === '' || this.sees('service', serviceName))
   }
 

@@ -45,17 +45,17 @@ export function permits({ authorizer, unrestricted }: Caller, op: TxnOp, state: 
 }
 
 /** Whether the caller may read an operation's result. */
-export function isResultVisible(result: TxnResult, sight: ResultFilter): boolean {
+export function isResultVisible(result: TxnResult, aclFilter: ResultFilter): boolean {
   switch (result.kind) {
     case 'kv':
-      return sight.sees('key', result.entry.key)
+      return aclFilter.sees('key', result.entry.key)
     case 'node':
-      return sight.sees('node', result.entry.node)
+      return aclFilter.sees('node', result.entry.node)
     case 'service':
-      return sight.sees('service', result.entry.name)
+      return aclFilter.sees('service', result.entry.name)
     case 'check':
       return result.entry.serviceName === ''
-        ? sight.sees('node', result.entry.node)
-        : sight.sees('service', result.entry.serviceName)
+        ? aclFilter.sees('node', result.entry.node)
+        : aclFilter.sees('service', result.entry.serviceName)
   }
 }

@@ -36,7 +36,7 @@ function parsed(parse: typeof readRules, rules: string): ReturnType<typeof readR
   }
 }
 
-/** Equivalent rules for stored ones that muster rejects as new input. Undefined if none are needed or possible. */
+/** Rewrites stored rules that muster would reject in a new policy. Undefined if they are valid or cannot be parsed. */
 const rewrittenRules = (rules: string): string | undefined =>
   parsed(readRules, rules) === undefined
     ? parsed(readStoredRules, rules)
@@ -48,20 +48,20 @@ const policies: ImportKind = {
   title: 'policies',
   read: async ({ client, leftOut }) => {
     const listed = (await rows(client, '/v1/acl/policies')).filter(policy => !isBuiltin(policy))
-    const held: ImportItem[] = []
+    const items: ImportItem[] = []
     for (const { ID } of listed) {
       const policy = await client.get<Fields>(`/v1/acl/policy/${text(ID)}`)
       const Rules = rewrittenRules(text(policy.Rules))
       if (Rules !== undefined)
         leftOut.add('policy text', 'its effective rules are copied, without repeats and comments', text(policy.Name))
       const content = contentOf({ ...without(policy, 'ID'), ...(Rules !== undefined && { Rules }) })
-      held.push({ name: text(policy.Name), id: text(ID), content })
+      items.push({ name: text(policy.Name), id: text(ID), content })
     }
-    return held
+    return items
   },
-  write: async (client, wanted, standing) => {
-    if (standing === undefined) await client.put('/v1/acl/policy', {}, wanted.content)
-    else await client.put(`/v1/acl/policy/${standing.id}`, {}, withId(standing.id, wanted))
+  write: async (client, wanted, existing) => {
+    if (existing === undefined) await client.put('/v1/acl/policy', {}, wanted.content)
+    else await client.put(`/v1/acl/policy/${existing.id}`, {}, withId(existing.id, wanted))
   },
 }
 
@@ -73,25 +73,25 @@ const roles: ImportKind = {
       id: text(role.ID),
       content: linked(without(role, 'ID')),
     })),
-  write: async (client, wanted, standing) => {
-    if (standing === undefined) await client.put('/v1/acl/role', {}, wanted.content)
-    else await client.put(`/v1/acl/role/${standing.id}`, {}, withId(standing.id, wanted))
+  write: async (client, wanted, existing) => {
+    if (existing === undefined) await client.put('/v1/acl/role', {}, wanted.content)
+    else await client.put(`/v1/acl/role/${existing.id}`, {}, withId(existing.id, wanted))
   },
 }
 
 const authMethods: ImportKind = {
   title: 'auth methods',
   read: async ({ client }) => {
-    const held: ImportItem[] = []
+    const items: ImportItem[] = []
     for (const { Name } of await rows(client, '/v1/acl/auth-methods')) {
       const name = text(Name)
       const method = await client.get<Fields>(`/v1/acl/auth-method/${encodeURIComponent(name)}`)
-      held.push({ name, id: name, content: contentOf(method) })
+      items.push({ name, id: name, content: contentOf(method) })
     }
-    return held
+    return items
   },
-  write: async (client, { name, content }, standing) => {
-    const path = standing === undefined ? '' : `/${encodeURIComponent(name)}`
+  write: async (client, { name, content }, existing) => {
+    const path = existing === undefined ? '' : `/${encodeURIComponent(name)}`
     await client.put(`/v1/acl/auth-method${path}`, {}, content)
   },
 }
@@ -105,9 +105,9 @@ const bindingRules: ImportKind = {
       id: text(rule.ID),
       content: contentOf(without(rule, 'ID')),
     })),
-  write: async (client, wanted, standing) => {
-    if (standing === undefined) await client.put('/v1/acl/binding-rule', {}, wanted.content)
-    else await client.put(`/v1/acl/binding-rule/${standing.id}`, {}, withId(standing.id, wanted))
+  write: async (client, wanted, existing) => {
+    if (existing === undefined) await client.put('/v1/acl/binding-rule', {}, wanted.content)
+    else await client.put(`/v1/acl/binding-rule/${existing.id}`, {}, withId(existing.id, wanted))
   },
 }
 
@@ -121,7 +121,7 @@ function skipReason({ AuthMethod, ExpirationTime, Rules, Legacy }: Fields, now: 
 }
 
 async function readTokens({ client, leftOut, now }: ImportReadContext): Promise<readonly ImportItem[]> {
-  const held: ImportItem[] = []
+  const items: ImportItem[] = []
   for (const { AccessorID } of await rows(client, '/v1/acl/tokens')) {
     const accessor = text(AccessorID)
     const token = await client.get<Fields>(`/v1/acl/token/${accessor}`)
@@ -135,13 +135,13 @@ async function readTokens({ client, leftOut, now }: ImportReadContext): Promise<
     // Normalize the time because clusters store it with different precision.
     const expires = text(token.ExpirationTime)
     const ExpirationTime = expires === '' ? undefined : new Date(expires).toISOString()
-    held.push({
+    items.push({
       name: accessor,
       id: accessor,
       content: linked({ ...without(token, 'CreateTime', 'ExpirationTTL', ...known), ExpirationTime }),
     })
   }
-  return held
+  return items
 }
 
 const hiddenSecrets = (): MusterError =>
@@ -161,11 +161,11 @@ const tokens: ImportKind = {
     && wanted.SecretID === present.SecretID
     && ((isManagement(wanted) && isManagement(present))
       || sameData(without(wanted, 'AccessorID', 'Description'), without(present, 'AccessorID', 'Description'))),
-  write: async (client, { name, content }, standing) => {
-    // The expiration time is immutable, even in digits that the other cluster drops. Omitting it leaves it unchanged.
-    const isKept = standing?.content.ExpirationTime === content.ExpirationTime
+  write: async (client, { name, content }, existing) => {
+    // The expiration time cannot be updated, and clusters store it with different precision, so omit it.
+    const isKept = existing?.content.ExpirationTime === content.ExpirationTime
     const wanted = isKept ? without(content, 'ExpirationTime') : content
-    await client.put(standing === undefined ? '/v1/acl/token' : `/v1/acl/token/${name}`, {}, wanted)
+    await client.put(existing === undefined ? '/v1/acl/token' : `/v1/acl/token/${name}`, {}, wanted)
   },
 }
 

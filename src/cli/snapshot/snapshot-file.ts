@@ -57,7 +57,7 @@ export async function readSnapshot(bytes: Buffer): Promise<SavedState> {
   } catch (cause) {
     throw new MusterError('CLI_FILE', `Error reading snapshot: ${errorMessage(cause)}`, {
       cause,
-      hint: 'the file is truncated, damaged or not a snapshot: take one that "muster snapshot save" or "consul snapshot save" has written',
+      hint: 'the file is truncated, damaged or not a snapshot: use a file created by "muster snapshot save" or "consul snapshot save"',
     })
   }
 }

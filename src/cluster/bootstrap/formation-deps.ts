@@ -75,8 +75,8 @@ const createMemberContext = (
   openStore: async () =>
     options.openStore({
       endpoints: [options.process.endpoint],
-      takeBrake: brake => {
-        options.process.takeBrake(brake)
+      setWritePauser: brake => {
+        options.process.setWritePauser(brake)
       },
     }),
   importFrom: options.importFrom,

@@ -86,8 +86,8 @@ export function serveEvents(
       const asking = typeof node === 'string' ? node : ''
       const isAgent = caller.authorizer.allows('node', 'write', asking)
       if (aborted.aborted && isAgent) lost(asking)
-      const sight = isAgent ? unfiltered : ResultFilter.of(caller, shownEvents)
-      const events = sight.of(catalog.events.since(from), ({ name }) => sight.sees('event', name))
+      const aclFilter = isAgent ? unfiltered : ResultFilter.of(caller, shownEvents)
+      const events = aclFilter.of(catalog.events.since(from), ({ name }) => aclFilter.sees('event', name))
       return { revision: catalog.revision, events }
     },
   )

@@ -52,9 +52,9 @@ export function remoteQueries({
       const { query, limit } = fieldsOf(body)
       const wanted = readServiceQuery(query)
       await catalog.barrier()
-      const sight = ResultFilter.of(await who(), queryResources)
-      const found = sight.of(selectForQuery(catalog, wanted, random), ({ node, service }) =>
-        sight.seesInstance(node.node, service.name),
+      const aclFilter = ResultFilter.of(await who(), queryResources)
+      const found = aclFilter.of(selectForQuery(catalog, wanted, random), ({ node, service }) =>
+        aclFilter.canReadInstance(node.node, service.name),
       )
       return typeof limit === 'number' && limit > 0 ? found.slice(0, limit) : found
     },

@@ -50,7 +50,7 @@ function resolveBind(reader: SettingsReader, alone: boolean, interfaces: Interfa
     reader.report('bind_addr', {
       code: 'bad-address',
       message: 'bind_addr cannot be empty',
-      hint: 'specify an IP address, or leave it out',
+      hint: 'specify an IP address, or omit it',
     })
   return (
     singleAddress(reader, 'bind_addr', interfaces)

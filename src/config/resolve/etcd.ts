@@ -30,7 +30,7 @@ export function resolveEtcd(reader: SettingsReader): Settings['etcd'] {
     reader.report(key('program'), {
       code: 'bad-value',
       message: '"store.etcd.program" cannot be empty',
-      hint: 'leave it out for "etcd"',
+      hint: 'omit it to use the default, "etcd"',
     })
   return {
     endpoints,

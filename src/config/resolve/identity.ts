@@ -28,7 +28,11 @@ export function resolveIdentity(reader: SettingsReader, hostname: string): Ident
 function datacenterName(reader: SettingsReader, key: string): string {
   const name = reader.text(key).toLowerCase()
   if (name === '' && key === 'datacenter')
-    reader.report(key, { code: 'bad-name', message: 'datacenter cannot be empty', hint: 'leave it out for "dc1"' })
+    reader.report(key, {
+      code: 'bad-name',
+      message: 'datacenter cannot be empty',
+      hint: 'omit it to use the default, "dc1"',
+    })
   if (!/^[a-z0-9_-]*$/.test(name)) {
     reader.report(key, {
       code: 'bad-name',
@@ -66,7 +70,7 @@ function nodeId(reader: SettingsReader): string {
     reader.report('node_id', {
       code: 'bad-value',
       message: `"node_id" must be a UUID, found ${quote(id)}`,
-      hint: 'leave it out to generate one and persist it in the data directory',
+      hint: 'omit it to generate one and persist it in the data directory',
     })
   }
   return id
@@ -104,7 +108,11 @@ function domain(reader: SettingsReader, key: string): string {
   const text = reader.text(key)
   const name = text.toLowerCase().replace(/\.$/, '')
   if (key === 'domain' && name === '')
-    reader.report(key, { code: 'bad-domain', message: 'domain cannot be empty', hint: 'leave it out for "consul."' })
+    reader.report(key, {
+      code: 'bad-domain',
+      message: 'domain cannot be empty',
+      hint: 'omit it to use the default, "consul."',
+    })
   if (
     name !== ''
     && (name.length > 253 || !name.split('.').every(label => /^[a-z0-9_]([a-z0-9_-]{0,61}[a-z0-9_])?$/.test(label)))

@@ -180,7 +180,7 @@ function resolveDataDir(reader: SettingsReader, { dev, kindOf }: Environment): s
     reader.report('data_dir', {
       code: 'bad-value',
       message: 'data_dir cannot be empty',
-      hint: 'leave it out for "muster-data" in the working directory',
+      hint: 'omit it to use the default, "muster-data" in the working directory',
     })
   else if (kindOf(folder) === 'file')
     reader.report('data_dir', {

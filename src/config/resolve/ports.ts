@@ -64,7 +64,7 @@ export function checkRequiredPorts(
     reader.report(key, {
       code: 'port-off',
       message: `"${key}" is disabled, so other agents cannot reach ${who}`,
-      hint: 'leave it out',
+      hint: 'omit it',
     })
   }
   if (engine !== 'memory' && engine !== 'lmdb' && ports.serfLan < 0) refuse('ports.serf_lan', 'this agent')

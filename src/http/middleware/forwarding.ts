@@ -79,8 +79,8 @@ export function destination(
   forwarding: Forwarding,
   settings: Settings,
 ): Destination | undefined {
-  if (endpoint.reach === 'by-owner') return served ? undefined : ownerOf(query.first('node'), forwarding, settings)
-  if (endpoint.reach === 'local') return undefined
+  if (endpoint.accepts === 'own-node') return served ? undefined : ownerOf(query.first('node'), forwarding, settings)
+  if (endpoint.accepts === 'local') return undefined
   if (forwarding.servers !== undefined) {
     // A client agent has no catalog. Reject an already forwarded request, since forwarding it again could loop.
     if (served) throw noServers()

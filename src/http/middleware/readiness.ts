@@ -48,7 +48,7 @@ export class Readiness {
     if (isSingleServer(settings)) {
       await this.#waitForAgent(({ ready }) => ready, rpcHoldTimeout)
       if (!catalog.loaded) throw new MusterError('NOT_READY', 'the catalog is being loaded', { status: 503 })
-    } else if (endpoint.reach !== 'handed-on') {
+    } else if (endpoint.accepts !== 'forwarded') {
       await this.#waitForAgent(readiness => readiness.ready || readiness.restored === true, rpcHoldTimeout)
     } else if (!catalog.loaded && !(await this.#pollUntil(rpcHoldTimeout, () => catalog.loaded))) {
       throw new MusterError('STORE_NO_LEADER', 'No cluster leader', { status: 500 })

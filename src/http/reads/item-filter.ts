@@ -46,13 +46,13 @@ export class ItemFilter {
   /**
    * Returns the matching items in order. Evaluation is time-sliced, so the list must not change meanwhile; the catalog
    * replaces its lists instead of mutating them.
-   * @param isWanted whether a client is still waiting; if not, rejects with HTTP_ABORTED
+   * @param isClientWaiting whether a client is still waiting; if not, rejects with HTTP_ABORTED
    * @throws MusterError FILTER_TOO_COSTLY
    */
   async keep<Item>(
     items: readonly Item[],
     view: (item: Item) => object,
-    isWanted: () => boolean,
+    isClientWaiting: () => boolean,
   ): Promise<readonly Item[]> {
     const cached: Item[] = []
     const meter = this.#meter
@@ -65,7 +65,7 @@ export class ItemFilter {
         return at >= items.length
       },
       advance: limit => {
-        if (at > 0 && !isWanted()) throw aborted('no client is waiting for the response')
+        if (at > 0 && !isClientWaiting()) throw aborted('no client is waiting for the response')
         let used = 0
         let startedAt = now()
         const before = processorTime()
@@ -102,8 +102,8 @@ export function buildFiltered<Item>(
   filter: ItemFilter | undefined,
   items: readonly Item[],
   view: (item: Item) => object,
-  isWanted: () => boolean,
+  isClientWaiting: () => boolean,
   build: (cached: readonly Item[]) => Content,
 ): Content | Promise<Content> {
-  return filter === undefined ? build(items) : filter.keep(items, view, isWanted).then(build)
+  return filter === undefined ? build(items) : filter.keep(items, view, isClientWaiting).then(build)
 }

@@ -41,13 +41,13 @@ export interface Read {
   readonly cacheable?: true
   /**
    * Must read everything from the catalog synchronously, so that the response is a consistent snapshot even if building
-   * continues later. `isWanted` returns whether a client is still waiting.
+   * continues later. `isClientWaiting` returns whether a client is still waiting.
    */
   readonly build: Build
 }
 
 /** Builds a response's content from the entries that the result filter allows. */
-export type Build = (isWanted: () => boolean, sight: ResultFilter) => Content | Promise<Content>
+export type Build = (isClientWaiting: () => boolean, aclFilter: ResultFilter) => Content | Promise<Content>
 
 /** A response being built, and the requests waiting for it. */
 interface PendingBuild {
@@ -116,10 +116,10 @@ export class Reads {
     if (blocks) await this.#block(request, read, options)
     const caller = options.index > 0 ? await resolveCallerAgain(request) : request.caller
     if (options.index > 0) read.authorize?.(caller)
-    const sight = ResultFilter.of(caller, request.shows)
-    const key = contentKey(request.path, request.query, request.pretty, read.shapedBy, sight)
+    const aclFilter = ResultFilter.of(caller, request.shows)
+    const key = contentKey(request.path, request.query, request.pretty, read.shapedBy, aclFilter)
     const cached = this.#deps.cache.body(key)
-    const body = cached ?? (await this.#prepare(request, this.#source(read), read, key, sight))
+    const body = cached ?? (await this.#prepare(request, this.#source(read), read, key, aclFilter))
     const headers = this.#headers(options, body, caller, request)
     const mayBeKept = (alwaysCurrent || options.consistency === 'stale') && this.#deps.knownLeader() && age === 0
     if (options.index === 0 && mayBeKept) {
@@ -155,9 +155,9 @@ export class Reads {
 
   /** Handles a read of this agent's local state, serialized once per change. */
   async own(request: ApiRequest, source: Source, shapedBy: Read['shapedBy'], build: Build): Promise<ApiResponse> {
-    const sight = ResultFilter.of(request.caller, request.shows)
-    const key = contentKey(request.path, request.query, request.pretty, shapedBy, sight)
-    const body = this.#deps.cache.body(key) ?? (await this.#prepare(request, source, { build }, key, sight))
+    const aclFilter = ResultFilter.of(request.caller, request.shows)
+    const key = contentKey(request.path, request.query, request.pretty, shapedBy, aclFilter)
+    const body = this.#deps.cache.body(key) ?? (await this.#prepare(request, source, { build }, key, aclFilter))
     this.#deps.cacheResponse(request, key, body, [])
     return { kind: 'prepared', body, headers: aclFilterHeaders(outcome(body), request.caller, request.shows) }
   }
@@ -197,9 +197,9 @@ export class Reads {
   }
 
   async #current(request: ApiRequest, read: Read): Promise<PreparedBody> {
-    const sight = ResultFilter.of(await request.callerNow(), request.shows)
-    const key = contentKey(request.path, request.query, request.pretty, read.shapedBy, sight)
-    return this.#deps.cache.body(key) ?? this.#prepare(request, this.#source(read), read, key, sight)
+    const aclFilter = ResultFilter.of(await request.callerNow(), request.shows)
+    const key = contentKey(request.path, request.query, request.pretty, read.shapedBy, aclFilter)
+    return this.#deps.cache.body(key) ?? this.#prepare(request, this.#source(read), read, key, aclFilter)
   }
 
   #source({ topic }: Pick<Read, 'topic'>): Source {
@@ -212,7 +212,7 @@ export class Reads {
     source: Source,
     read: Pick<Read, 'build' | 'order'>,
     key: string,
-    sight: ResultFilter,
+    aclFilter: ResultFilter,
   ): PreparedBody | Promise<PreparedBody> {
     const { build, order } = read
     const { index } = source
@@ -222,13 +222,13 @@ export class Reads {
       // The shared build may have been aborted because all its earlier clients disconnected; start a new one.
       return same.body.catch((error: unknown) => {
         if (!isAborted(error) || request.gone().aborted) throw error
-        return this.#prepare(request, source, read, key, sight)
+        return this.#prepare(request, source, read, key, aclFilter)
       })
     }
     const waiting = [request.gone]
     const prepared = (built: Built): PreparedBody => {
       const body = new PreparedBody(
-        { ...built, leftOut: sight.leftOut || this.#deps.view?.catalog.isFiltered === true },
+        { ...built, leftOut: aclFilter.leftOut || this.#deps.view?.catalog.isFiltered === true },
         source,
         index,
         order,
@@ -236,7 +236,7 @@ export class Reads {
       this.#deps.cache.keepBody(key, body)
       return body
     }
-    const content = build(() => waiting.some(gone => !gone().aborted), sight)
+    const content = build(() => waiting.some(gone => !gone().aborted), aclFilter)
     const built =
       content instanceof Promise
         ? content.then(later => this.serialize(request, later))
@@ -310,11 +310,11 @@ export function contentKey(
   query: Query,
   pretty: boolean,
   shapedBy: readonly ShapingParameter[],
-  sight: Pick<ResultFilter, 'key'>,
+  aclFilter: Pick<ResultFilter, 'key'>,
 ): string {
   const names: readonly ShapingParameter[] = [...shapedBy, fromParameter]
   const shape = names.filter(name => query.has(name)).map(name => [name, ...relevantValues(name, query)])
-  return `${sight.key}${pretty ? 'pretty' : 'plain'} ${path} ${shape.length === 0 ? '' : JSON.stringify(shape)}`
+  return `${aclFilter.key}${pretty ? 'pretty' : 'plain'} ${path} ${shape.length === 0 ? '' : JSON.stringify(shape)}`
 }
 
 function relevantValues(name: ShapingParameter, query: Query): readonly string[] {

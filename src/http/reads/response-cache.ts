@@ -1,13 +1,13 @@
 import { keepNewest } from '../../lib/data/keep-newest.js'
 import type { HeaderList } from '../header-list.js'
 import { minGzipBytes, type PreparedBody } from '../response/prepared-body.js'
-import type { Reach } from '../route.js'
+import type { AcceptedRequests } from '../route.js'
 
 /** A serialized response for an exact request line, sent without parsing, lookups or serialization. */
 export interface CachedResponse {
   readonly body: PreparedBody
-  /** The reach of the endpoint that produced it. */
-  readonly reach: Reach
+  /** The `accepts` of the endpoint that produced it. */
+  readonly accepts: AcceptedRequests
   readonly plain: HeaderList
   /** Headers for clients that accept gzip; `small` if compression is not worthwhile, undefined if not requested yet. */
   readonly gzip: HeaderList | 'small' | undefined

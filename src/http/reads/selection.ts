@@ -36,14 +36,14 @@ export function selectInstances(instances: readonly Instance[], query: Query): r
 export function sortNear<Item>(
   items: readonly Item[],
   query: Query,
-  { catalog, agentNode, sight }: NearContext,
+  { catalog, agentNode, aclFilter }: NearContext,
   nodeOf: (item: Item) => string,
 ): readonly Item[] {
   const near = query.first('near')
   if (near === '') return items
   // The order would reveal the position of a node that the caller cannot read. The agent's own node is exempt.
   const from = near === '_agent' ? undefined : catalog.coordinates.get(near)
-  if (from !== undefined && !sight.knowsNode(from.node)) return items
+  if (from !== undefined && !aclFilter.knowsNode(from.node)) return items
   return nearestFirst(
     items,
     (near === '_agent' ? agentNode : near).toLowerCase(),
@@ -56,7 +56,7 @@ export interface NearContext {
   readonly catalog: Pick<CatalogReads, 'coordinates'>
   /** The node that `_agent` stands for. */
   readonly agentNode: string
-  readonly sight: Pick<ResultFilter, 'knowsNode'>
+  readonly aclFilter: Pick<ResultFilter, 'knowsNode'>
 }
 
 /** Returns the coordinates topic as the order dependency if the query uses `?near=`. */

@@ -12,7 +12,7 @@ import type { ApiRequest, Route } from '../route.js'
 export const catalogWriteRoutes = (deps: Deps): readonly Route[] => [
   {
     path: '/v1/catalog/register',
-    reach: 'handed-on',
+    accepts: 'forwarded',
     PUT: {
       summary: 'Register a node with services and checks',
       body: '`Node` and `Address`, optionally with `Service`, `Check` or `Checks`.',
@@ -24,7 +24,7 @@ export const catalogWriteRoutes = (deps: Deps): readonly Route[] => [
   },
   {
     path: '/v1/catalog/deregister',
-    reach: 'handed-on',
+    accepts: 'forwarded',
     PUT: {
       summary: 'Deregister a node or an entry on it',
       body: '`Node`, with `ServiceID` or `CheckID` to remove only that entry.',

@@ -17,7 +17,7 @@ import { jsonList } from '../response/body-serializer.js'
 export const catalogRoutes = (deps: Deps): readonly Route[] => [
   {
     path: '/v1/catalog/datacenters',
-    reach: 'handed-on',
+    accepts: 'forwarded',
     whileNotReady: true,
     GET: {
       summary: 'List the datacenters',
@@ -34,7 +34,7 @@ export const catalogRoutes = (deps: Deps): readonly Route[] => [
 export const catalogReads = (deps: ReadDeps): readonly Route[] => [
   {
     path: '/v1/catalog/nodes',
-    reach: 'handed-on',
+    accepts: 'forwarded',
     GET: {
       summary: 'List the nodes',
       parameters: { ...filter, ...near, ...nodeMeta, ...waiting },
@@ -45,7 +45,7 @@ export const catalogReads = (deps: ReadDeps): readonly Route[] => [
   },
   {
     path: '/v1/catalog/services',
-    reach: 'handed-on',
+    accepts: 'forwarded',
     GET: {
       summary: 'List the names of services with their tags',
       parameters: { ...nodeMeta, ...waiting, ...cached },
@@ -56,7 +56,7 @@ export const catalogReads = (deps: ReadDeps): readonly Route[] => [
   },
   {
     path: '/v1/catalog/service/*',
-    reach: 'handed-on',
+    accepts: 'forwarded',
     GET: {
       summary: 'List the instances of a service',
       parameters: { ...filter, ...near, ...nodeMeta, ...tag, ...waiting, ...cached },
@@ -67,7 +67,7 @@ export const catalogReads = (deps: ReadDeps): readonly Route[] => [
   },
   {
     path: '/v1/catalog/node/*',
-    reach: 'handed-on',
+    accepts: 'forwarded',
     GET: {
       summary: 'Show a node with its services',
       parameters: { ...filter, ...waiting },
@@ -78,7 +78,7 @@ export const catalogReads = (deps: ReadDeps): readonly Route[] => [
   },
   {
     path: '/v1/catalog/node-services/*',
-    reach: 'handed-on',
+    accepts: 'forwarded',
     GET: {
       summary: 'List the services of a node',
       parameters: { ...filter, ...waiting },
@@ -104,15 +104,17 @@ function nodes(deps: ReadDeps, request: ApiRequest): Promise<ApiResponse> {
     topic: catalog.nodes.topics.all(),
     shapedBy: ['filter', 'near', 'node-meta'],
     ...orderOf(request.query, catalog),
-    build: (isWanted, sight) =>
+    build: (isClientWaiting, aclFilter) =>
       buildFiltered(
         filter,
-        sight.of([...catalog.nodes.all()], one => sight.sees('node', one.node)).filter(one => byMeta?.(one) ?? true),
+        aclFilter
+          .of([...catalog.nodes.all()], one => aclFilter.sees('node', one.node))
+          .filter(one => byMeta?.(one) ?? true),
         one => nodeJson(one, datacenter),
-        isWanted,
+        isClientWaiting,
         chosen =>
           jsonList(
-            sortNear(chosen, request.query, { catalog, agentNode: nodeName, sight }, one => one.node),
+            sortNear(chosen, request.query, { catalog, agentNode: nodeName, aclFilter }, one => one.node),
             one => fragments.node(one),
           ),
       ),
@@ -126,12 +128,12 @@ function services({ catalog, reads }: ReadDeps, request: ApiRequest): Promise<Ap
       topic: catalog.services.topics.names(),
       shapedBy: [],
       cacheable: true,
-      build: (_isWanted, sight) =>
+      build: (_isClientWaiting, aclFilter) =>
         builtJson(
           JSON.stringify(
             Object.fromEntries(
-              sight
-                .of([...catalog.services.names()], ({ name }) => sight.sees('service', name))
+              aclFilter
+                .of([...catalog.services.names()], ({ name }) => aclFilter.sees('service', name))
                 .map(({ name, tags }) => [name, [...tags]]),
             ),
           ),
@@ -142,8 +144,8 @@ function services({ catalog, reads }: ReadDeps, request: ApiRequest): Promise<Ap
     topic: catalog.services.topics.namesOnNodes(),
     shapedBy: ['node-meta'],
     cacheable: true,
-    build: (_isWanted, sight) =>
-      builtJson(JSON.stringify(servicesOnNodes(catalog, [...catalog.nodes.all()].filter(byMeta), sight))),
+    build: (_isClientWaiting, aclFilter) =>
+      builtJson(JSON.stringify(servicesOnNodes(catalog, [...catalog.nodes.all()].filter(byMeta), aclFilter))),
   })
 }
 
@@ -151,12 +153,12 @@ function services({ catalog, reads }: ReadDeps, request: ApiRequest): Promise<Ap
 function servicesOnNodes(
   catalog: ReadDeps['catalog'],
   chosen: readonly Node[],
-  sight: ResultFilter,
+  aclFilter: ResultFilter,
 ): Record<string, readonly string[]> {
   const tagsByName = new Map<string, Set<string>>()
-  const all = sight
-    .of(chosen, one => sight.sees('node', one.node))
-    .flatMap(one => visibleServices(catalog.services.ofNode(one.node), sight))
+  const all = aclFilter
+    .of(chosen, one => aclFilter.sees('node', one.node))
+    .flatMap(one => visibleServices(catalog.services.ofNode(one.node), aclFilter))
   for (const { name, tags } of all) {
     const union = tagsByName.get(name) ?? new Set<string>()
     for (const tag of tags) union.add(tag)
@@ -176,16 +178,21 @@ function service(deps: ReadDeps, request: ApiRequest): Promise<ApiResponse> {
     shapedBy: ['filter', 'near', 'node-meta', 'tag'],
     ...orderOf(request.query, catalog),
     cacheable: true,
-    build: (isWanted, sight) =>
+    build: (isClientWaiting, aclFilter) =>
       buildFiltered(
         filter,
-        sight.of(selectInstances(catalog.health.instances(name), request.query), one =>
-          sight.seesInstance(one.node.node, one.service.name),
+        aclFilter.of(selectInstances(catalog.health.instances(name), request.query), one =>
+          aclFilter.canReadInstance(one.node.node, one.service.name),
         ),
         one => catalogServiceJson(one, datacenter),
-        isWanted,
+        isClientWaiting,
         chosen => {
-          const sorted = sortNear(chosen, request.query, { catalog, agentNode: nodeName, sight }, one => one.node.node)
+          const sorted = sortNear(
+            chosen,
+            request.query,
+            { catalog, agentNode: nodeName, aclFilter },
+            one => one.node.node,
+          )
           return jsonList(sorted, one => fragments.catalogService(one))
         },
       ),
@@ -223,19 +230,19 @@ function readNode(
   return reads.answer(request, {
     topic: catalog.nodes.topics.one(name),
     shapedBy: ['filter'],
-    build: (isWanted, sight) => {
+    build: (isClientWaiting, aclFilter) => {
       const found = catalog.nodes.find(name)
-      if (found === undefined || !sight.sees('node', found.node)) return builtJson(absent)
+      if (found === undefined || !aclFilter.sees('node', found.node)) return builtJson(absent)
       return buildFiltered(
         filter,
-        visibleServices(catalog.services.ofNode(found.node), sight),
+        visibleServices(catalog.services.ofNode(found.node), aclFilter),
         nodeServiceJson,
-        isWanted,
+        isClientWaiting,
         services => builtJson(show(found, services, fragments)),
       )
     },
   })
 }
 
-const visibleServices = (services: readonly Service[], sight: ResultFilter): readonly Service[] =>
-  sight.of(services, one => sight.sees('service', one.name))
+const visibleServices = (services: readonly Service[], aclFilter: ResultFilter): readonly Service[] =>
+  aclFilter.of(services, one => aclFilter.sees('service', one.name))

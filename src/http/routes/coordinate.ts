@@ -17,7 +17,7 @@ const bodyLimit = (): number => 16 * 1024
 export const coordinateRoutes = (deps: Deps): readonly Route[] => [
   {
     path: '/v1/coordinate/datacenters',
-    reach: 'handed-on',
+    accepts: 'forwarded',
     GET: {
       summary: 'List the coordinates of servers by datacenter',
       needs: 'nothing',
@@ -27,7 +27,7 @@ export const coordinateRoutes = (deps: Deps): readonly Route[] => [
   },
   {
     path: '/v1/coordinate/nodes',
-    reach: 'handed-on',
+    accepts: 'forwarded',
     GET: {
       summary: 'List the coordinates of nodes',
       parameters: { ...waiting, segment: 'Consul Enterprise only: every named segment is empty.' },
@@ -38,7 +38,7 @@ export const coordinateRoutes = (deps: Deps): readonly Route[] => [
   },
   {
     path: '/v1/coordinate/node/*',
-    reach: 'handed-on',
+    accepts: 'forwarded',
     GET: {
       summary: 'Show the coordinate of a node',
       parameters: { ...waiting, segment: 'Consul Enterprise only: every named segment is empty.' },
@@ -49,7 +49,7 @@ export const coordinateRoutes = (deps: Deps): readonly Route[] => [
   },
   {
     path: '/v1/coordinate/update',
-    reach: 'handed-on',
+    accepts: 'forwarded',
     PUT: {
       summary: 'Set the coordinate of a node',
       body: '`Node` and `Coord`.',
@@ -65,11 +65,11 @@ function nodes({ catalog, reads }: Deps, request: ApiRequest): Promise<ApiRespon
   return reads.answer(request, {
     topic: catalog.coordinates.topics.all(),
     shapedBy: ['segment'],
-    build: (_isWanted, sight) =>
+    build: (_isClientWaiting, aclFilter) =>
       builtJson(
         JSON.stringify(
-          sight
-            .of(inSegment(catalog.coordinates.all(), request), one => sight.sees('node', one.node))
+          aclFilter
+            .of(inSegment(catalog.coordinates.all(), request), one => aclFilter.sees('node', one.node))
             .map(nodeCoordinateJson),
         ),
       ),
@@ -81,10 +81,10 @@ function node({ catalog, reads }: Deps, request: ApiRequest): Promise<ApiRespons
   return reads.answer(request, {
     topic: catalog.coordinates.topics.one(name),
     shapedBy: ['segment'],
-    build: (_isWanted, sight) => {
+    build: (_isClientWaiting, aclFilter) => {
       const found = catalog.coordinates.get(name)
       // The request's letter case may differ from the stored name, which the ACL rules apply to.
-      if (found !== undefined && !sight.sees('node', found.node)) throw denied(request.caller, 'node', 'read', name)
+      if (found !== undefined && !aclFilter.sees('node', found.node)) throw denied(request.caller, 'node', 'read', name)
       const shown = inSegment(found === undefined ? [] : [found], request)
       return shown.length === 0
         ? { status: 404, type: '', bytes: Buffer.alloc(0) }

@@ -14,7 +14,7 @@ const bodyLimit = (): number => 16 * 1024
 export const eventRoutes = (deps: Deps): readonly Route[] => [
   {
     path: '/v1/event/fire/*',
-    reach: 'handed-on',
+    accepts: 'forwarded',
     PUT: {
       summary: 'Fire an event',
       parameters: {
@@ -31,7 +31,7 @@ export const eventRoutes = (deps: Deps): readonly Route[] => [
   },
   {
     path: '/v1/event/list',
-    reach: 'local',
+    accepts: 'local',
     GET: {
       summary: 'List the latest events',
       parameters: {
@@ -68,15 +68,15 @@ async function list({ events, settings, revocations }: Deps, request: ApiRequest
   const found =
     index === 0n ? events.list(name) : await revocations.during(request, ended => events.wait(name, index, wait, ended))
   const caller = index === 0n ? request.caller : await request.callerNow()
-  const sight = ResultFilter.of(caller, request.shows)
-  const seen = sight.of(found, event => sight.sees('event', event.name))
+  const aclFilter = ResultFilter.of(caller, request.shows)
+  const seen = aclFilter.of(found, event => aclFilter.sees('event', event.name))
   return json(
     seen.map((event: UserEvent) => eventJson(event, event.created)),
     200,
     [
       'X-Consul-Index',
       String(EventLog.index(found)),
-      ...aclFilterHeaders({ leftOut: sight.leftOut, isEmpty: seen.length === 0 }, caller, request.shows),
+      ...aclFilterHeaders({ leftOut: aclFilter.leftOut, isEmpty: seen.length === 0 }, caller, request.shows),
     ],
   )
 }

@@ -13,7 +13,7 @@ import { jsonList } from '../response/body-serializer.js'
 export const healthRoutes = (deps: ReadDeps): readonly Route[] => [
   {
     path: '/v1/health/node/*',
-    reach: 'handed-on',
+    accepts: 'forwarded',
     GET: {
       summary: 'List the checks of a node',
       parameters: { ...filter, ...near, ...nodeMeta, ...waiting },
@@ -24,7 +24,7 @@ export const healthRoutes = (deps: ReadDeps): readonly Route[] => [
   },
   {
     path: '/v1/health/checks/*',
-    reach: 'handed-on',
+    accepts: 'forwarded',
     GET: {
       summary: 'List the checks of a service',
       parameters: { ...filter, ...near, ...nodeMeta, ...waiting },
@@ -35,7 +35,7 @@ export const healthRoutes = (deps: ReadDeps): readonly Route[] => [
   },
   {
     path: '/v1/health/state/*',
-    reach: 'handed-on',
+    accepts: 'forwarded',
     GET: {
       summary: 'List the checks in a state',
       parameters: { ...filter, ...near, ...nodeMeta, ...waiting },
@@ -46,7 +46,7 @@ export const healthRoutes = (deps: ReadDeps): readonly Route[] => [
   },
   {
     path: '/v1/health/service/*',
-    reach: 'handed-on',
+    accepts: 'forwarded',
     GET: {
       summary: 'List the instances of a service with their checks',
       parameters: {
@@ -77,19 +77,24 @@ function instances(deps: ReadDeps, request: ApiRequest): Promise<ApiResponse> {
     shapedBy: ['filter', 'near', 'node-meta', 'passing', 'tag'],
     ...orderOf(request.query, catalog),
     cacheable: true,
-    build: (isWanted, sight) => {
-      const selected = sight
+    build: (isClientWaiting, aclFilter) => {
+      const selected = aclFilter
         .of(selectInstances(catalog.health.instances(name), request.query), one =>
-          sight.seesInstance(one.node.node, one.service.name),
+          aclFilter.canReadInstance(one.node.node, one.service.name),
         )
         .filter(one => !passing || isPassing(one))
       return buildFiltered(
         filter,
         selected,
         one => healthEntryJson(one, datacenter),
-        isWanted,
+        isClientWaiting,
         chosen => {
-          const sorted = sortNear(chosen, request.query, { catalog, agentNode: nodeName, sight }, one => one.node.node)
+          const sorted = sortNear(
+            chosen,
+            request.query,
+            { catalog, agentNode: nodeName, aclFilter },
+            one => one.node.node,
+          )
           return jsonList(sorted, one => fragments.healthEntry(one))
         },
       )
@@ -119,35 +124,35 @@ function serviceChecks(deps: ReadDeps, request: ApiRequest): Promise<ApiResponse
 function inState(deps: ReadDeps, request: ApiRequest): Promise<ApiResponse> {
   const { catalog } = deps
   const state = required(request.rest, 'Missing check state')
-  const reach = request.query.has('node-meta')
+  const watched = request.query.has('node-meta')
     ? ({ topic: catalog.topics.all(), coarse: true } as const)
     : { topic: catalog.checks.topics.inState(state) }
-  return checks(deps, request, reach, () => catalog.checks.inState(state))
+  return checks(deps, request, watched, () => catalog.checks.inState(state))
 }
 
 function checks(
   { catalog, reads, fragments, settings, filterWork }: ReadDeps,
   request: ApiRequest,
-  reach: Pick<Read, 'topic' | 'coarse'>,
+  watched: Pick<Read, 'topic' | 'coarse'>,
   find: () => readonly Check[],
 ): Promise<ApiResponse> {
   const filter = itemFilter(request.query, 'check', filterWork)
-  const onNode = nodeOfCheck(catalog, request)
+  const onNode = nodeMetaPredicate(catalog, request)
   return reads.answer(request, {
-    ...reach,
+    ...watched,
     shapedBy: ['filter', 'near', 'node-meta'],
     ...orderOf(request.query, catalog),
-    build: (isWanted, sight) =>
+    build: (isClientWaiting, aclFilter) =>
       buildFiltered(
         filter,
-        sight.of(find(), check => sight.seesCheck(check)).filter(check => onNode?.(check) ?? true),
+        aclFilter.of(find(), check => aclFilter.canReadCheck(check)).filter(check => onNode?.(check) ?? true),
         checkJson,
-        isWanted,
+        isClientWaiting,
         chosen => {
           const sorted = sortNear(
             chosen,
             request.query,
-            { catalog, agentNode: settings().nodeName, sight },
+            { catalog, agentNode: settings().nodeName, aclFilter },
             check => check.node,
           )
           return jsonList(sorted, check => fragments.check(check))
@@ -156,7 +161,7 @@ function checks(
   })
 }
 
-function nodeOfCheck(catalog: CatalogReads, request: ApiRequest): ((check: Check) => boolean) | undefined {
+function nodeMetaPredicate(catalog: CatalogReads, request: ApiRequest): ((check: Check) => boolean) | undefined {
   const byMeta = nodeMetaFilter(request.query)
   if (byMeta === undefined) return undefined
   return check => {

@@ -18,7 +18,7 @@ import { jsonList } from '../response/body-serializer.js'
 export const internalUiRoutes = (deps: Deps): readonly Route[] => [
   {
     path: '/v1/internal/ui/nodes',
-    reach: 'handed-on',
+    accepts: 'forwarded',
     GET: {
       summary: 'List the nodes with services and checks',
       parameters: { ...filter, ...waiting },
@@ -29,7 +29,7 @@ export const internalUiRoutes = (deps: Deps): readonly Route[] => [
   },
   {
     path: '/v1/internal/ui/node/*',
-    reach: 'handed-on',
+    accepts: 'forwarded',
     GET: {
       summary: 'Show a node with services and checks',
       parameters: waiting,
@@ -40,7 +40,7 @@ export const internalUiRoutes = (deps: Deps): readonly Route[] => [
   },
   {
     path: '/v1/internal/ui/services',
-    reach: 'handed-on',
+    accepts: 'forwarded',
     GET: {
       summary: 'List service summaries',
       parameters: { ...filter, ...waiting },
@@ -52,7 +52,7 @@ export const internalUiRoutes = (deps: Deps): readonly Route[] => [
   countsRoute(deps),
   {
     path: '/v1/internal/ui/sessions',
-    reach: 'handed-on',
+    accepts: 'forwarded',
     GET: {
       summary: 'List sessions with the keys that they hold',
       parameters: waiting,
@@ -63,7 +63,7 @@ export const internalUiRoutes = (deps: Deps): readonly Route[] => [
   },
   {
     path: '/v1/internal/ui/dns',
-    reach: 'local',
+    accepts: 'local',
     // DNS shows what the DNS token can read to any client, but the HTTP port may be reachable by other clients.
     GET: {
       summary: 'Run a DNS lookup',
@@ -78,7 +78,7 @@ export const internalUiRoutes = (deps: Deps): readonly Route[] => [
 
 const countsRoute = (deps: Deps): Route => ({
   path: '/v1/internal/ui/counts',
-  reach: 'handed-on',
+  accepts: 'forwarded',
   GET: {
     summary: 'Count nodes and checks',
     parameters: waiting,
@@ -93,11 +93,11 @@ function counts({ catalog, reads }: Deps, request: ApiRequest): Promise<ApiRespo
     topic: catalog.topics.all(),
     coarse: true,
     shapedBy: [],
-    build: (_isWanted, sight) =>
+    build: (_isClientWaiting, aclFilter) =>
       builtJson(
         JSON.stringify({
-          Nodes: sight.of(catalog.nodes.all(), ({ node }) => sight.sees('node', node)).length,
-          Checks: sight.of(catalog.checks.all(), check => sight.seesCheck(check)).length,
+          Nodes: aclFilter.of(catalog.nodes.all(), ({ node }) => aclFilter.sees('node', node)).length,
+          Checks: aclFilter.of(catalog.checks.all(), check => aclFilter.canReadCheck(check)).length,
         }),
       ),
   })
@@ -109,14 +109,14 @@ function sessions({ catalog, reads }: Deps, request: ApiRequest): Promise<ApiRes
     topic: catalog.topics.all(),
     coarse: true,
     shapedBy: [],
-    build: (_isWanted, sight) =>
+    build: (_isClientWaiting, aclFilter) =>
       builtJson(
         JSON.stringify(
-          sight
-            .of(catalog.sessions.all(), ({ node }) => sight.sees('session', node))
+          aclFilter
+            .of(catalog.sessions.all(), ({ node }) => aclFilter.sees('session', node))
             .map(session => ({
               ...sessionJson(session),
-              Keys: sight.of(catalog.kv.heldBy(session.id), key => sight.sees('key', key)),
+              Keys: aclFilter.of(catalog.kv.heldBy(session.id), key => aclFilter.sees('key', key)),
             })),
         ),
       ),
@@ -151,14 +151,14 @@ function nodes(deps: Deps, request: ApiRequest): Promise<ApiResponse> {
     topic: catalog.topics.all(),
     coarse: true,
     shapedBy: ['filter'],
-    build: (isWanted, sight) =>
+    build: (isClientWaiting, aclFilter) =>
       buildFiltered(
         filter,
-        sight
-          .of([...catalog.nodes.all()], one => sight.sees('node', one.node))
-          .map(one => nodeDetails(deps, one, sight)),
+        aclFilter
+          .of([...catalog.nodes.all()], one => aclFilter.sees('node', one.node))
+          .map(one => nodeDetails(deps, one, aclFilter)),
         nodeInfoJson,
-        isWanted,
+        isClientWaiting,
         chosen => jsonList(chosen, one => nodeInfo(deps, one)),
       ),
   })
@@ -170,11 +170,11 @@ function node(deps: Deps, request: ApiRequest): Promise<ApiResponse> {
   return reads.answer(request, {
     topic: catalog.nodes.topics.one(name),
     shapedBy: [],
-    build: (_isWanted, sight) => {
+    build: (_isClientWaiting, aclFilter) => {
       const found = catalog.nodes.find(name)
-      return found === undefined || !sight.sees('node', found.node)
+      return found === undefined || !aclFilter.sees('node', found.node)
         ? { status: 404, type: '', bytes: Buffer.alloc(0) }
-        : builtJson(nodeInfo(deps, nodeDetails(deps, found, sight)))
+        : builtJson(nodeInfo(deps, nodeDetails(deps, found, aclFilter)))
     },
   })
 }
@@ -187,19 +187,19 @@ function services(deps: Deps, request: ApiRequest): Promise<ApiResponse> {
     topic: catalog.topics.all(),
     coarse: true,
     shapedBy: ['filter'],
-    build: (isWanted, sight) => {
-      const all = sight
-        .of([...catalog.services.names()], ({ name }) => sight.sees('service', name))
+    build: (isClientWaiting, aclFilter) => {
+      const all = aclFilter
+        .of([...catalog.services.names()], ({ name }) => aclFilter.sees('service', name))
         .flatMap(({ name }) =>
-          sight
-            .of(catalog.health.instances(name), one => sight.sees('node', one.node.node))
+          aclFilter
+            .of(catalog.health.instances(name), one => aclFilter.sees('node', one.node.node))
             .map(instance => ({ name, instance })),
         )
       return buildFiltered(
         filter,
         all,
         ({ instance }) => healthEntryJson(instance, datacenter),
-        isWanted,
+        isClientWaiting,
         chosen => {
           const byName = new Map<string, Instance[]>()
           for (const { name, instance } of chosen) {
@@ -248,10 +248,10 @@ interface NodeDetails {
   readonly checks: readonly Check[]
 }
 
-const nodeDetails = ({ catalog }: Deps, node: Node, sight: ResultFilter): NodeDetails => ({
+const nodeDetails = ({ catalog }: Deps, node: Node, aclFilter: ResultFilter): NodeDetails => ({
   node,
-  services: sight.of(catalog.services.ofNode(node.node), one => sight.sees('service', one.name)),
-  checks: sight.of(catalog.checks.ofNode(node.node), check => sight.seesCheck(check)),
+  services: aclFilter.of(catalog.services.ofNode(node.node), one => aclFilter.sees('service', one.name)),
+  checks: aclFilter.of(catalog.checks.ofNode(node.node), check => aclFilter.canReadCheck(check)),
 })
 
 const nodeInfoJson = ({ node, services, checks }: NodeDetails) => ({

@@ -27,7 +27,7 @@ import { jsonList, mappedJsonList } from '../response/body-serializer.js'
 export const kvRoutes = (deps: Deps): readonly Route[] => [
   {
     path: '/v1/kv/*',
-    reach: 'handed-on',
+    accepts: 'forwarded',
     GET: {
       summary: 'Read a key or all below a prefix',
       parameters: {
@@ -88,10 +88,10 @@ function get({ catalog, reads }: Deps, request: ApiRequest): Promise<ApiResponse
   return reads.answer(request, {
     topic: catalog.kv.topics.one(key),
     shapedBy: ['raw'],
-    build: (_isWanted, sight) => {
+    build: (_isClientWaiting, aclFilter) => {
       const entry = catalog.kv.get(key)
       // A blocking caller may have lost its permission while waiting.
-      if (!sight.sees('key', key)) throw denied(request.caller, 'key', 'read', key)
+      if (!aclFilter.sees('key', key)) throw denied(request.caller, 'key', 'read', key)
       if (entry === undefined) return absent
       return raw
         ? { status: 200, type: 'text/plain', bytes: entry.value, headers: rawHeaders }
@@ -110,8 +110,8 @@ function list(
     topic: catalog.kv.topics.below(prefix),
     shapedBy: ['recurse'],
     authorize,
-    build: (_isWanted, sight) => {
-      const entries = sight.of([...catalog.kv.below(prefix)], ({ key }) => sight.sees('key', key))
+    build: (_isClientWaiting, aclFilter) => {
+      const entries = aclFilter.of([...catalog.kv.below(prefix)], ({ key }) => aclFilter.sees('key', key))
       return entries.length === 0 ? absent : jsonList(entries, entry => kvJson(entry))
     },
   })
@@ -129,12 +129,12 @@ function keys(
     topic: catalog.kv.topics.below(prefix),
     shapedBy: ['keys', 'separator', 'seperator'],
     authorize,
-    build: (_isWanted, sight) => {
+    build: (_isClientWaiting, aclFilter) => {
       const all = catalog.kv.keysBelow(prefix)
-      const seen = sight.isWhole ? all : [...all].filter(key => sight.sees('key', key))
+      const seen = aclFilter.isWhole ? all : [...all].filter(key => aclFilter.sees('key', key))
       const found = foldKeys(seen, prefix, separator)
       // If keys were hidden by ACLs, respond with an empty list instead of 404.
-      return found.length === 0 && prefix !== '' && !sight.leftOut ? absent : mappedJsonList(found, key => key)
+      return found.length === 0 && prefix !== '' && !aclFilter.leftOut ? absent : mappedJsonList(found, key => key)
     },
   })
 }

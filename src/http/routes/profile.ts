@@ -49,7 +49,7 @@ function route(deps: Deps, name: string, parts: Pick<Operation, 'summary' | 'par
   }
   return {
     path: `/debug/pprof/${name}`,
-    reach: 'local',
+    accepts: 'local',
     whileNotReady: true,
     GET: operation,
     HEAD: { ...operation, answer },

@@ -36,7 +36,7 @@ const bodyLimit = (): number => 64 * 1024
 export const queryRoutes = (deps: Deps): readonly Route[] => [
   {
     path: '/v1/query',
-    reach: 'handed-on',
+    accepts: 'forwarded',
     GET: {
       summary: 'List prepared queries',
       parameters: waiting,
@@ -55,7 +55,7 @@ export const queryRoutes = (deps: Deps): readonly Route[] => [
   },
   {
     path: '/v1/query/*',
-    reach: 'handed-on',
+    accepts: 'forwarded',
     bodyLimit,
     GET: {
       summary: 'Show a prepared query',
@@ -86,7 +86,7 @@ function endingsOf(deps: Deps): NonNullable<Route['endings']> {
   const nodes = new QueryNodes()
   return {
     '/execute': {
-      reach: 'handed-on',
+      accepts: 'forwarded',
       GET: {
         summary: 'Run a prepared query',
         parameters: {
@@ -102,7 +102,7 @@ function endingsOf(deps: Deps): NonNullable<Route['endings']> {
       },
     },
     '/explain': {
-      reach: 'handed-on',
+      accepts: 'forwarded',
       GET: {
         summary: 'Explain a prepared query',
         parameters: freshness,
@@ -118,10 +118,13 @@ function list({ catalog, reads }: Deps, request: ApiRequest): Promise<ApiRespons
   return reads.answer(request, {
     topic: catalog.queries.topics.all(),
     shapedBy: [],
-    build: (_isWanted, sight) =>
+    build: (_isClientWaiting, aclFilter) =>
       mappedJsonList(
-        sight.of(catalog.queries.all(), one => sight.seesSecrets || (hasName(one) && sight.sees('query', one.name))),
-        one => preparedQueryJson(one, sight.seesSecrets),
+        aclFilter.of(
+          catalog.queries.all(),
+          one => aclFilter.seesSecrets || (hasName(one) && aclFilter.sees('query', one.name)),
+        ),
+        one => preparedQueryJson(one, aclFilter.seesSecrets),
       ),
   })
 }
@@ -132,12 +135,13 @@ function show({ catalog, reads }: Deps, request: ApiRequest): Promise<ApiRespons
   return reads.answer(request, {
     topic: catalog.queries.topics.one(id),
     shapedBy: [],
-    build: (_isWanted, sight) => {
+    build: (_isClientWaiting, aclFilter) => {
       const found = catalog.queries.get(id)
       if (found === undefined) throw notFound()
       // Anyone who knows the ID of an unnamed query may read it.
-      if (hasName(found) && !sight.seesSecrets && !sight.sees('query', found.name)) throw deniedQuery(request, found)
-      return builtJson(JSON.stringify([preparedQueryJson(found, sight.seesSecrets)]))
+      if (hasName(found) && !aclFilter.seesSecrets && !aclFilter.sees('query', found.name))
+        throw deniedQuery(request, found)
+      return builtJson(JSON.stringify([preparedQueryJson(found, aclFilter.seesSecrets)]))
     },
   })
 }
@@ -186,15 +190,15 @@ function execute(deps: Deps, nodes: QueryNodes, request: ApiRequest): Promise<Ap
   return freshRead(deps, request, async () => {
     const token = lookUp(catalog, request.rest)?.token ?? ''
     const caller = token === '' || request.caller.unrestricted ? request.caller : await deps.callers.holderOf(token)
-    const sight = ResultFilter.of(caller, request.shows)
+    const aclFilter = ResultFilter.of(caller, request.shows)
     const outcome = await runQuery(
       {
         catalog,
         datacenter,
         random,
         ...(others !== undefined && { others, token: () => caller.secret }),
-        ...(!sight.isWhole && {
-          sees: (_query: QueryData, { node, service }: Instance) => sight.seesInstance(node.node, service.name),
+        ...(!aclFilter.isWhole && {
+          sees: (_query: QueryData, { node, service }: Instance) => aclFilter.canReadInstance(node.node, service.name),
         }),
       },
       request.rest,
@@ -204,7 +208,7 @@ function execute(deps: Deps, nodes: QueryNodes, request: ApiRequest): Promise<Ap
     const { query, instances, failovers } = outcome
     const seen = addressTranslationFor(request, outcome.datacenter, settings)
     // Anyone may execute any query, but a caller that cannot read its service must not even learn the name.
-    const service = sight.sees('service', query.service.service) ? query.service.service : ''
+    const service = aclFilter.sees('service', query.service.service) ? query.service.service : ''
     const members = {
       before: `"Service":${JSON.stringify(service)},"Nodes":`,
       items: jsonList(instances, one => nodes.json(one, outcome.datacenter, seen)).items,
@@ -214,7 +218,7 @@ function execute(deps: Deps, nodes: QueryNodes, request: ApiRequest): Promise<Ap
     const shows = token === '' ? request.shows : 'nothing secret'
     return {
       members,
-      headers: aclFilterHeaders({ leftOut: sight.leftOut, isEmpty: instances.length === 0 }, request.caller, shows),
+      headers: aclFilterHeaders({ leftOut: aclFilter.leftOut, isEmpty: instances.length === 0 }, request.caller, shows),
     }
   })
 }
@@ -223,9 +227,10 @@ function explain(deps: Deps, request: ApiRequest): Promise<ApiResponse> {
   return freshRead(deps, request, () => {
     const found = lookUp(deps.catalog, request.rest)
     if (found === undefined) throw notFound()
-    const sight = ResultFilter.of(request.caller, request.shows)
-    if (!sight.seesSecrets && !(hasName(found) && sight.sees('query', found.name))) throw deniedQuery(request, found)
-    return { members: `"Query":${JSON.stringify(preparedQueryJson(found, sight.seesSecrets))}` }
+    const aclFilter = ResultFilter.of(request.caller, request.shows)
+    if (!aclFilter.seesSecrets && !(hasName(found) && aclFilter.sees('query', found.name)))
+      throw deniedQuery(request, found)
+    return { members: `"Query":${JSON.stringify(preparedQueryJson(found, aclFilter.seesSecrets))}` }
   })
 }
 

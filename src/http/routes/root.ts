@@ -13,5 +13,5 @@ export function rootRoutes({ page, settings }: Deps): readonly Route[] {
     shows: 'nothing secret',
     answer: () => (page === undefined ? text('Consul Agent') : empty(301, ['Location', settings().ui.contentPath])),
   }
-  return [{ path: '/', reach: 'local', whileNotReady: true, GET: operation, HEAD: operation }]
+  return [{ path: '/', accepts: 'local', whileNotReady: true, GET: operation, HEAD: operation }]
 }

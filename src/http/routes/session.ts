@@ -27,7 +27,7 @@ export const sessionRoutes = (deps: Deps): readonly Route[] => [...writeRoutes(d
 const writeRoutes = (deps: Deps): readonly Route[] => [
   {
     path: '/v1/session/create',
-    reach: 'handed-on',
+    accepts: 'forwarded',
     PUT: {
       summary: 'Create a session',
       body: '`Name`, `Node`, `TTL`, `Behavior` (`release` or `delete`), `LockDelay` and `NodeChecks`, all optional.',
@@ -39,7 +39,7 @@ const writeRoutes = (deps: Deps): readonly Route[] => [
   },
   {
     path: '/v1/session/destroy/*',
-    reach: 'handed-on',
+    accepts: 'forwarded',
     PUT: {
       summary: 'Destroy a session',
       needs: { decidedInside: '`session:write` on the node of the session' },
@@ -49,7 +49,7 @@ const writeRoutes = (deps: Deps): readonly Route[] => [
   },
   {
     path: '/v1/session/renew/*',
-    reach: 'handed-on',
+    accepts: 'forwarded',
     PUT: {
       summary: 'Renew a session',
       needs: { decidedInside: '`session:write` on the node of the session' },
@@ -62,7 +62,7 @@ const writeRoutes = (deps: Deps): readonly Route[] => [
 const readRoutes = (deps: Deps): readonly Route[] => [
   {
     path: '/v1/session/info/*',
-    reach: 'handed-on',
+    accepts: 'forwarded',
     GET: {
       summary: 'Show a session',
       parameters: waiting,
@@ -73,7 +73,7 @@ const readRoutes = (deps: Deps): readonly Route[] => [
   },
   {
     path: '/v1/session/node/*',
-    reach: 'handed-on',
+    accepts: 'forwarded',
     GET: {
       summary: 'List the sessions of a node',
       parameters: waiting,
@@ -84,7 +84,7 @@ const readRoutes = (deps: Deps): readonly Route[] => [
   },
   {
     path: '/v1/session/list',
-    reach: 'handed-on',
+    accepts: 'forwarded',
     GET: {
       summary: 'List all sessions',
       parameters: waiting,
@@ -128,9 +128,9 @@ function info({ catalog, reads }: Deps, request: ApiRequest): Promise<ApiRespons
   return reads.answer(request, {
     topic: catalog.sessions.topics.one(id),
     shapedBy: [],
-    build: (_isWanted, sight) => {
+    build: (_isClientWaiting, aclFilter) => {
       const session = catalog.sessions.get(id)
-      return builtSessions(session === undefined ? [] : [session], sight)
+      return builtSessions(session === undefined ? [] : [session], aclFilter)
     },
   })
 }
@@ -140,7 +140,7 @@ function listForNode({ catalog, reads }: Deps, request: ApiRequest): Promise<Api
   return reads.answer(request, {
     topic: catalog.sessions.topics.ofNode(node),
     shapedBy: [],
-    build: (_isWanted, sight) => builtSessions(catalog.sessions.ofNode(node), sight),
+    build: (_isClientWaiting, aclFilter) => builtSessions(catalog.sessions.ofNode(node), aclFilter),
   })
 }
 
@@ -148,12 +148,12 @@ const list = ({ catalog, reads }: Deps, request: ApiRequest): Promise<ApiRespons
   reads.answer(request, {
     topic: catalog.sessions.topics.all(),
     shapedBy: [],
-    build: (_isWanted, sight) => builtSessions(catalog.sessions.all(), sight),
+    build: (_isClientWaiting, aclFilter) => builtSessions(catalog.sessions.all(), aclFilter),
   })
 
-const builtSessions = (sessions: readonly Session[], sight: ResultFilter): Content =>
+const builtSessions = (sessions: readonly Session[], aclFilter: ResultFilter): Content =>
   mappedJsonList(
-    sight.of(sessions, ({ node }) => sight.sees('session', node)),
+    aclFilter.of(sessions, ({ node }) => aclFilter.sees('session', node)),
     sessionJson,
   )
 

@@ -20,7 +20,7 @@ const stateLimit = 2 * 1024 * 1024 * 1024 - 1
 export const snapshotRoutes = (deps: Deps): readonly Route[] => [
   {
     path: '/v1/snapshot',
-    reach: 'handed-on',
+    accepts: 'forwarded',
     GET: {
       summary: 'Save the state of the servers',
       parameters: freshness,

@@ -6,7 +6,7 @@ import type { Route } from '../route.js'
 export const statusRoutes = ({ membership }: Deps): readonly Route[] => [
   {
     path: '/v1/status/leader',
-    reach: 'handed-on',
+    accepts: 'forwarded',
     whileNotReady: true,
     GET: {
       summary: 'Show the leader',
@@ -17,7 +17,7 @@ export const statusRoutes = ({ membership }: Deps): readonly Route[] => [
   },
   {
     path: '/v1/status/peers',
-    reach: 'handed-on',
+    accepts: 'forwarded',
     whileNotReady: true,
     GET: {
       summary: 'List the addresses of the servers',

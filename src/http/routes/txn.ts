@@ -27,7 +27,7 @@ const hiddenResultSize = 100
 export const txnRoutes = (deps: Deps): readonly Route[] => [
   {
     path: '/v1/txn',
-    reach: 'handed-on',
+    accepts: 'forwarded',
     PUT: {
       summary: 'Run a transaction',
       parameters: freshness,
@@ -45,15 +45,15 @@ async function transact(deps: Deps, request: ApiRequest): Promise<ApiResponse> {
   const { limits, datacenter } = settings()
   const ops = readTransaction(request.body, limits.kvMaxValueSize)
   const permitted = (op: TxnOp, state: CatalogReads): boolean => permits(request.caller, op, state)
-  const sight = ResultFilter.of(request.caller, request.shows)
+  const aclFilter = ResultFilter.of(request.caller, request.shows)
   const limit = {
     maxBytes: limits.txnMaxResponseBytes,
     sizeOf: (result: TxnResult): number =>
-      isResultVisible(result, sight) ? resultSize(result, datacenter, request.pretty) : hiddenResultSize,
+      isResultVisible(result, aclFilter) ? resultSize(result, datacenter, request.pretty) : hiddenResultSize,
   }
   const respond = async (outcome: TxnOutcome, more?: object, headers?: HeaderList): Promise<ApiResponse> => {
     const shown =
-      'errors' in outcome ? outcome : { results: outcome.results.filter(one => isResultVisible(one, sight)) }
+      'errors' in outcome ? outcome : { results: outcome.results.filter(one => isResultVisible(one, aclFilter)) }
     // The size was checked before the commit; an applied transaction always gets its results.
     return builtResponse(await reads.serialize(request, txnContent(shown, datacenter, more), Infinity), headers)
   }

@@ -12,13 +12,13 @@ export function webUiRoutes(deps: Deps): readonly Route[] {
   return [
     {
       path: contentPath.slice(0, -1),
-      reach: 'local',
+      accepts: 'local',
       whileNotReady: true,
       ...readable(() => empty(301, ['Location', contentPath])),
     },
     {
       path: `${contentPath}*`,
-      reach: 'local',
+      accepts: 'local',
       whileNotReady: true,
       ...readable(request => file(page, contentPath, request)),
     },

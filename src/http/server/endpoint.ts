@@ -210,7 +210,7 @@ export class Endpoints {
     guards.checkPath(path)
     if (served === undefined) guards.browsers.check(method, exchange.header)
     const { endpoint, rest } = route === undefined ? noEndpoint : endpointAt(route, path)
-    if (served !== undefined && (endpoint === undefined || !isAcceptedOn(endpoint.reach, served)))
+    if (served !== undefined && (endpoint === undefined || !isAcceptedOn(endpoint.accepts, served)))
       throw notForwardableError(served)
     if (endpoint === undefined) return empty(404)
     if (method === 'OPTIONS') return empty(200, allowHeader(endpoint))
@@ -373,7 +373,7 @@ function requestOf(
     rest,
     body,
     upload: () => exchange.upload(bodyLimit),
-    reach: endpoint.reach,
+    accepts: endpoint.accepts,
     client: exchange.client,
     header: exchange.header,
     caller,

@@ -80,7 +80,7 @@ export class FastPath {
     if (reader === undefined) return undefined
     const cached = this.#deps.cache.answer(reader + target)
     if (cached === undefined || !this.#deps.fastPath()) return undefined
-    if (port !== undefined && !isAcceptedOn(cached.reach, port)) return undefined
+    if (port !== undefined && !isAcceptedOn(cached.accepts, port)) return undefined
     const leftOut = port === undefined ? 0 : this.#deps.commonHeaders()
     const { gzip, special } = relevantHeaders(sent)
     if (special) return undefined

@@ -39,7 +39,7 @@ export const responseCacher =
     const worthwhile = body.built.bytes.length >= minGzipBytes && body.built.type !== ''
     cache.cacheResponse(callers.readerOf(request.caller) + request.url, key, {
       body,
-      reach: request.reach,
+      accepts: request.accepts,
       plain: preparedHeaders(body, all),
       gzip: !worthwhile ? 'small' : body.gzipped === undefined ? undefined : preparedHeaders(body, all, body.gzipped),
     })

@@ -62,7 +62,7 @@ class HclParser {
     throw syntaxError(
       rest,
       'expected the end of the file',
-      is(rest, '}') ? 'there is a "}" too many' : 'remove what follows the closing "}"',
+      is(rest, '}') ? 'remove the extra "}"' : 'remove what follows the closing "}"',
     )
   }
 
@@ -157,7 +157,7 @@ class HclParser {
       if (is(token, ']')) break
       if (token.type === 'end') throw this.#unclosed(token, open, ']')
       if (token.type === 'punctuation' && token.text !== '{' && token.text !== '[') {
-        const hint = is(token, ',') ? 'there is a comma too many' : listHint(token, this.#lines.label(open.at))
+        const hint = is(token, ',') ? 'remove the extra comma' : listHint(token, this.#lines.label(open.at))
         throw syntaxError(token, 'expected a value or "]"', hint, open.at)
       }
       elements.push(this.#value(key))
@@ -224,9 +224,9 @@ function syntaxError(token: Token, expected: string, hint?: string, other?: numb
 }
 
 function keyHint(token: Token, open: Token | undefined): string | undefined {
-  if (is(token, ',')) return 'there is a comma too many'
-  if (is(token, '}')) return 'there is a "}" too many'
-  if (is(token, ']')) return open === undefined ? 'there is a "]" too many' : 'an object closes with "}"'
+  if (is(token, ',')) return 'remove the extra comma'
+  if (is(token, '}')) return 'remove the extra "}"'
+  if (is(token, ']')) return open === undefined ? 'remove the extra "]"' : 'an object closes with "}"'
   return is(token, '=') || is(token, ':') ? 'a key is missing before it' : undefined
 }
 

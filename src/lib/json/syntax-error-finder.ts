@@ -136,7 +136,7 @@ class SyntaxErrorFinder {
         return {
           at,
           other: start,
-          message: `the text that opens at ${this.#lines.label(start)} is not closed on its line`,
+          message: `the string that opens at ${this.#lines.label(start)} is not closed on its line`,
           hint: `a closing ${quote ?? ''} is missing`,
         }
       }
@@ -145,7 +145,7 @@ class SyntaxErrorFinder {
         if (escape === '' && at + 1 < this.#text.length) {
           return {
             at,
-            message: `${quoted(this.#text.slice(at, at + 2))} begins no escape that JSON knows`,
+            message: `${quoted(this.#text.slice(at, at + 2))} is not a valid JSON escape sequence`,
             hint: 'write \\\\ for a backslash',
           }
         }
@@ -241,7 +241,7 @@ class SyntaxErrorFinder {
         ...fault,
         hint:
           found === ','
-            ? 'there is a comma too many'
+            ? 'remove the extra comma'
             : found === '#'
               ? 'comments start with //'
               : `a value is missing after ${quoted(this.#last)}`,
@@ -249,14 +249,14 @@ class SyntaxErrorFinder {
     const simple = value.toLowerCase()
     if (simple === 'true' || simple === 'false' || simple === 'null')
       return { ...fault, hint: `write ${simple} in lowercase` }
-    if (/^0\d+$/.test(value)) return { ...fault, hint: 'a number does not begin with 0' }
+    if (/^0\d+$/.test(value)) return { ...fault, hint: 'numbers cannot have leading zeros' }
     return { ...fault, hint: `text needs quotes: "${value.replace(/[“”„]/g, '')}"` }
   }
 
   #trailing(found: string): SyntaxProblem {
     const hint =
       found === '}' || found === ']'
-        ? `there is a "${found}" too many`
+        ? `remove the extra "${found}"`
         : found === '{' || found === ','
           ? 'a file holds one object: put all members into it, or use a file for each'
           : 'remove what follows the closing "}"'
@@ -281,7 +281,7 @@ class SyntaxErrorFinder {
 }
 
 function keyHint(found: string): string | undefined {
-  if (found === ',') return 'there is a comma too many'
+  if (found === ',') return 'remove the extra comma'
   if (found === ']') return 'an object closes with "}"'
   if (found === '#') return 'comments start with //'
   return /\d/.test(found) ? 'put the key in quotes' : undefined
@@ -293,6 +293,6 @@ function rootHint(text: string): string {
   if (text.startsWith('#') && /^(?:[{/]|$)/.test(first)) return 'comments start with //'
   if (/^(?:---|- |[\w-]+:(?:\s|$))/.test(first)) return 'it looks like YAML, which is not supported: write JSON or HCL'
   return /^[a-z_]/i.test(first)
-    ? 'it looks like HCL: let the file name end in .hcl, or write JSON'
+    ? 'it looks like HCL: use the .hcl file extension, or write JSON'
     : 'a file holds one object: begin it with "{"'
 }

@@ -7,10 +7,13 @@ void t.test('to mirror what may come yet takes the right to read all', async t =
     const headers = { 'X-Consul-Token': await holder(`service "api" { policy = "write" } ${rules}`) }
     return (await put('/v1/agent/check/register', { Name: 'new', ServiceID: 'api-1', ...mirrored }, { headers })).status
   }
-  const [seesServices, seesNodes] = ['service_prefix "" { policy = "read" }', 'node_prefix "" { policy = "read" }']
+  const [canReadServices, canReadNodes] = [
+    'service_prefix "" { policy = "read" }',
+    'node_prefix "" { policy = "read" }',
+  ]
   t.equal(await register('', { AliasService: 'later' }), 403)
   t.equal(await register('service "later" { policy = "read" }', { AliasService: 'later' }), 403, 'an id is no name')
-  t.equal(await register(seesServices, { AliasService: 'later' }), 200)
-  t.equal(await register(seesServices, { AliasNode: 'later', AliasService: 'x' }), 403)
-  t.equal(await register(seesNodes, { AliasNode: 'later' }), 200)
+  t.equal(await register(canReadServices, { AliasService: 'later' }), 200)
+  t.equal(await register(canReadServices, { AliasNode: 'later', AliasService: 'x' }), 403)
+  t.equal(await register(canReadNodes, { AliasNode: 'later' }), 200)
 })

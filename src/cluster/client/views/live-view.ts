@@ -46,11 +46,11 @@ export class LiveView {
   /** Rebuilds the view from the catalog and returns the topic of the state it was built from. */
   build(catalog: CatalogReads): Topic {
     const topic = topicOf(catalog, this.id)
-    const sight = new ResultFilter(this.#authorizer, viewResources)
-    const rows = rowsOf(catalog, this.id, sight)
+    const aclFilter = new ResultFilter(this.#authorizer, viewResources)
+    const rows = rowsOf(catalog, this.id, aclFilter)
     const { put, remove } = difference(this.#rows, rows)
-    const moved = (isExact(this.id.kind) && topic.index !== this.#index) || sight.leftOut !== this.#isFiltered
-    this.#isFiltered = sight.leftOut
+    const moved = (isExact(this.id.kind) && topic.index !== this.#index) || aclFilter.leftOut !== this.#isFiltered
+    this.#isFiltered = aclFilter.leftOut
     if (this.#state > 0 && put.length + remove.length === 0 && !moved) return topic
     if (this.#state > 0) {
       const line = changeLine(

@@ -55,7 +55,7 @@ const viewAccess: RpcRequirements = {
 /** What a token may see in a view. */
 interface Visibility {
   /** ACL fingerprint, equal for tokens that get the same results; '' if ACLs are disabled. */
-  readonly sight: string
+  readonly aclFilter: string
   readonly caller: Caller | undefined
 }
 
@@ -208,9 +208,9 @@ export class ViewHub {
     const { callerOf } = this.#options
     if (callerOf === undefined) return want.rights === noFingerprint ? unfiltered : undefined
     const seenBy = (caller: Caller): Visibility | undefined => {
-      const sight = caller.authorizer.view(...viewResources)
-      return want.rights === sight || (want.rights === noFingerprint && !isExact(want.kind))
-        ? { sight, caller }
+      const aclFilter = caller.authorizer.view(...viewResources)
+      return want.rights === aclFilter || (want.rights === noFingerprint && !isExact(want.kind))
+        ? { aclFilter, caller }
         : undefined
     }
     try {
@@ -229,20 +229,20 @@ export class ViewHub {
     const seen = found instanceof Promise ? await found : found
     // The stream may have closed or dropped the view during the lookup.
     if (!stream.views.has(live)) return undefined
-    if (seen?.sight === live.sight) return seen
+    if (seen?.aclFilter === live.aclFilter) return seen
     this.#unsubscribe(live, stream)
     await this.#add(stream, [want])
     return undefined
   }
 
-  #view({ kind, name, rights }: ViewId, { sight, caller }: Visibility): SharedView {
+  #view({ kind, name, rights }: ViewId, { aclFilter, caller }: Visibility): SharedView {
     const { ready, catalog } = this.#options
-    const key = `${sight} ${viewKey({ kind, name, rights })}`
+    const key = `${aclFilter} ${viewKey({ kind, name, rights })}`
     const known = this.#live.get(key)
     if (known !== undefined) return known
     const live: SharedView = {
       key,
-      sight,
+      aclFilter,
       view: new LiveView({ kind, name, rights }, caller?.authorizer),
       streams: new Set(),
       gone: new AbortController(),
@@ -295,7 +295,7 @@ function requireReducedKind(kind: ViewId['kind']): ViewKind {
   throw new MusterError('CLUSTER_MESSAGE', `${kind} views are not available for other datacenters`, { status: 400 })
 }
 
-const unfiltered: Visibility = { sight: '', caller: undefined }
+const unfiltered: Visibility = { aclFilter: '', caller: undefined }
 
 /** Swallows ACL errors and rethrows all others. */
 function ignoreAclError(error: unknown): undefined {

@@ -31,14 +31,14 @@ interface Entries {
 export function rowsOf(
   catalog: CatalogReads,
   { kind, name }: Pick<ViewId, 'kind' | 'name'>,
-  sight: ResultFilter = unfiltered,
+  aclFilter: ResultFilter = unfiltered,
 ): EncodedRows {
   if (kind === 'names')
-    return new Map(sight.of(catalog.services.names(), one => sight.sees('service', one.name)).map(namesRow))
-  const all = entriesOf(catalog, kind, name, node => sight.sees('node', node.node))
-  const nodes = sight.of(all.nodes, one => sight.sees('node', one.node))
-  const services = sight.of(all.services, one => sight.seesInstance(one.node, one.name))
-  const checks = sight.of(all.checks, one => sight.seesCheck(one))
+    return new Map(aclFilter.of(catalog.services.names(), one => aclFilter.sees('service', one.name)).map(namesRow))
+  const all = entriesOf(catalog, kind, name, node => aclFilter.sees('node', node.node))
+  const nodes = aclFilter.of(all.nodes, one => aclFilter.sees('node', one.node))
+  const services = aclFilter.of(all.services, one => aclFilter.canReadInstance(one.node, one.name))
+  const checks = aclFilter.of(all.checks, one => aclFilter.canReadCheck(one))
   const as = isExact(kind) ? exact : reduced
   const rows = new Map<string, string>()
   for (const node of nodes) rows.set(...as.node(node))

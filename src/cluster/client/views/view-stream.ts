@@ -11,7 +11,7 @@ const retryMs = 1000
 export interface SharedView {
   readonly key: string
   /** ACL fingerprint, equal for tokens that get the same results; '' if ACLs are disabled. */
-  readonly sight: string
+  readonly aclFilter: string
   readonly view: LiveView
   readonly streams: Set<ViewStream>
   readonly gone: AbortController
@@ -126,7 +126,7 @@ export class ViewStream {
       this.#waiting.delete(live)
       const has = this.views.get(live)
       if (this.#closed || has === undefined) continue
-      if (live.sight !== '' && !(await this.#maySend(live, has))) continue
+      if (live.aclFilter !== '' && !(await this.#maySend(live, has))) continue
       const lines = this.#protocol.lines(live.view, has.state)
       has.state = live.view.state
       let isTaken = true

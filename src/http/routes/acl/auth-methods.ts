@@ -33,7 +33,7 @@ export const aclAuthMethodRoutes = (deps: Deps): readonly Route[] => [...methodR
 const methodRoutes = (deps: Deps): readonly Route[] => [
   {
     path: '/v1/acl/auth-methods',
-    reach: 'handed-on',
+    accepts: 'forwarded',
     GET: {
       summary: 'List auth methods',
       parameters: waiting,
@@ -42,7 +42,7 @@ const methodRoutes = (deps: Deps): readonly Route[] => [
   },
   {
     path: '/v1/acl/auth-method',
-    reach: 'handed-on',
+    accepts: 'forwarded',
     bodyLimit,
     PUT: {
       summary: 'Create an auth method',
@@ -52,7 +52,7 @@ const methodRoutes = (deps: Deps): readonly Route[] => [
   },
   {
     path: '/v1/acl/auth-method/*',
-    reach: 'handed-on',
+    accepts: 'forwarded',
     bodyLimit,
     GET: {
       summary: 'Show an auth method',
@@ -74,7 +74,7 @@ const methodRoutes = (deps: Deps): readonly Route[] => [
 const bindingRuleRoutes = (deps: Deps): readonly Route[] => [
   {
     path: '/v1/acl/binding-rules',
-    reach: 'handed-on',
+    accepts: 'forwarded',
     GET: {
       summary: 'List binding rules',
       parameters: { ...waiting, authmethod: 'Only the rules of this auth method.' },
@@ -83,7 +83,7 @@ const bindingRuleRoutes = (deps: Deps): readonly Route[] => [
   },
   {
     path: '/v1/acl/binding-rule',
-    reach: 'handed-on',
+    accepts: 'forwarded',
     PUT: {
       summary: 'Create a binding rule',
       body: '`AuthMethod`, `BindType` and `BindName`, with `Selector` and `Description`.',
@@ -92,7 +92,7 @@ const bindingRuleRoutes = (deps: Deps): readonly Route[] => [
   },
   {
     path: '/v1/acl/binding-rule/*',
-    reach: 'handed-on',
+    accepts: 'forwarded',
     GET: {
       summary: 'Show a binding rule',
       parameters: waiting,

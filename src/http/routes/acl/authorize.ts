@@ -15,7 +15,7 @@ const maxQuestions = 64
 export const aclAuthorizeRoutes = (deps: Deps): readonly Route[] => [
   {
     path: '/v1/internal/acl/authorize',
-    reach: 'handed-on',
+    accepts: 'forwarded',
     POST: {
       summary: 'Check several permissions at once',
       body: 'A list of `Resource`, `Segment` and `Access`.',

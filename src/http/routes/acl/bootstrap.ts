@@ -18,7 +18,7 @@ const resetFileName = 'acl-bootstrap-reset'
 export const aclBootstrapRoutes = (deps: Deps): readonly Route[] => [
   {
     path: '/v1/acl/bootstrap',
-    reach: 'handed-on',
+    accepts: 'forwarded',
     PUT: {
       summary: 'Create the bootstrap token',
       body: '`BootstrapSecret`, to choose the secret yourself.',

@@ -10,7 +10,7 @@ import { aclEndpoint, type AclCall } from './endpoint.js'
 export const aclExplainRoutes = (deps: Deps): readonly Route[] => [
   {
     path: '/v1/acl/explain',
-    reach: 'handed-on',
+    accepts: 'forwarded',
     GET: {
       summary: 'Check whether a token has a permission',
       parameters: {

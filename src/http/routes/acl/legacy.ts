@@ -23,7 +23,7 @@ export const aclLegacyRoutes = (deps: Deps): readonly Route[] => [...writeRoutes
 const writeRoutes = (deps: Deps): readonly Route[] => [
   {
     path: '/v1/acl/create',
-    reach: 'handed-on',
+    accepts: 'forwarded',
     PUT: {
       summary: 'Create a legacy token',
       body: '`Name`, `Type` (`client` or `management`) and `Rules`.',
@@ -32,7 +32,7 @@ const writeRoutes = (deps: Deps): readonly Route[] => [
   },
   {
     path: '/v1/acl/update',
-    reach: 'handed-on',
+    accepts: 'forwarded',
     PUT: {
       summary: 'Update a legacy token',
       body: 'The complete token, including its `ID`.',
@@ -41,7 +41,7 @@ const writeRoutes = (deps: Deps): readonly Route[] => [
   },
   {
     path: '/v1/acl/clone/*',
-    reach: 'handed-on',
+    accepts: 'forwarded',
     secretRest: true,
     PUT: {
       summary: 'Clone a legacy token',
@@ -50,7 +50,7 @@ const writeRoutes = (deps: Deps): readonly Route[] => [
   },
   {
     path: '/v1/acl/destroy/*',
-    reach: 'handed-on',
+    accepts: 'forwarded',
     secretRest: true,
     PUT: {
       summary: 'Delete a legacy token',
@@ -68,7 +68,7 @@ const writeRoutes = (deps: Deps): readonly Route[] => [
 const readRoutes = (deps: Deps): readonly Route[] => [
   {
     path: '/v1/acl/info/*',
-    reach: 'handed-on',
+    accepts: 'forwarded',
     secretRest: true,
     GET: {
       summary: 'Show a legacy token',
@@ -78,7 +78,7 @@ const readRoutes = (deps: Deps): readonly Route[] => [
   },
   {
     path: '/v1/acl/list',
-    reach: 'handed-on',
+    accepts: 'forwarded',
     GET: {
       summary: 'List legacy tokens',
       parameters: waiting,
@@ -87,7 +87,7 @@ const readRoutes = (deps: Deps): readonly Route[] => [
   },
   {
     path: '/v1/acl/rules/translate',
-    reach: 'handed-on',
+    accepts: 'forwarded',
     POST: {
       summary: 'Translate legacy rules',
       body: 'The rules.',
@@ -96,7 +96,7 @@ const readRoutes = (deps: Deps): readonly Route[] => [
   },
   {
     path: '/v1/acl/rules/translate/*',
-    reach: 'handed-on',
+    accepts: 'forwarded',
     secretRest: true,
     GET: {
       summary: 'Translate the rules of a legacy token',

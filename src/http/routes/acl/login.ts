@@ -15,7 +15,7 @@ const loginLimit = (): number => 128 * 1024
 export const aclLoginRoutes = (deps: Deps): readonly Route[] => [
   {
     path: '/v1/acl/login',
-    reach: 'handed-on',
+    accepts: 'forwarded',
     bodyLimit: loginLimit,
     POST: {
       summary: 'Exchange an identity for a token',
@@ -25,7 +25,7 @@ export const aclLoginRoutes = (deps: Deps): readonly Route[] => [
   },
   {
     path: '/v1/acl/logout',
-    reach: 'handed-on',
+    accepts: 'forwarded',
     POST: {
       summary: 'Delete the token of a login',
       ...aclEndpoint(

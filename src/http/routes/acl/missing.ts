@@ -8,7 +8,7 @@ import { aclEndpoint, type AclCall } from './endpoint.js'
 export const aclMissingRoutes = (deps: Deps): readonly Route[] => [
   {
     path: '/v1/acl/missing',
-    reach: 'handed-on',
+    accepts: 'forwarded',
     GET: {
       summary: 'List recent denials and the rules that would grant them',
       details: 'Covers the last hour.',

@@ -13,7 +13,7 @@ import { aclEndpoint, type AclCall } from './endpoint.js'
 export const aclPermissionsRoutes = (deps: Deps): readonly Route[] => [
   {
     path: '/v1/internal/acl/rights',
-    reach: 'handed-on',
+    accepts: 'forwarded',
     GET: {
       summary: 'Resolve a token for another datacenter',
       parameters: { for: 'The datacenter of the requesting server.' },

@@ -19,7 +19,7 @@ import { mappedJsonList } from '../../response/body-serializer.js'
 export const aclPolicyRoutes = (deps: Deps): readonly Route[] => [
   {
     path: '/v1/acl/policies',
-    reach: 'handed-on',
+    accepts: 'forwarded',
     GET: {
       summary: 'List policies',
       parameters: waiting,
@@ -28,7 +28,7 @@ export const aclPolicyRoutes = (deps: Deps): readonly Route[] => [
   },
   {
     path: '/v1/acl/policy',
-    reach: 'handed-on',
+    accepts: 'forwarded',
     PUT: {
       summary: 'Create a policy',
       body: '`Name` and `Rules`, with `Description` and `Datacenters`.',
@@ -37,7 +37,7 @@ export const aclPolicyRoutes = (deps: Deps): readonly Route[] => [
   },
   {
     path: '/v1/acl/policy/*',
-    reach: 'handed-on',
+    accepts: 'forwarded',
     GET: {
       summary: 'Show a policy',
       parameters: waiting,
@@ -55,7 +55,7 @@ export const aclPolicyRoutes = (deps: Deps): readonly Route[] => [
   },
   {
     path: '/v1/acl/policy/name/*',
-    reach: 'handed-on',
+    accepts: 'forwarded',
     GET: {
       summary: 'Show a policy by its name',
       parameters: waiting,

@@ -25,7 +25,7 @@ const maxAsked = 100
 export const aclReplicationRoutes = (deps: Deps): readonly Route[] => [
   {
     path: '/v1/acl/replication',
-    reach: 'handed-on',
+    accepts: 'forwarded',
     GET: {
       summary: 'Show the ACL replication status',
       ...aclEndpoint(deps, 'nothing', () => json(replicationJson(deps.settings(), deps.catalog.aclCopies))),
@@ -33,7 +33,7 @@ export const aclReplicationRoutes = (deps: Deps): readonly Route[] => [
   },
   ...replicatedKinds.map((kind): Route => ({
     path: `/v1/internal/acl/copies/${kind}`,
-    reach: 'handed-on',
+    accepts: 'forwarded',
     // Tokens are replicated with their secrets, which requires acl:write.
     GET: {
       summary: `Replicate ${kind} to another datacenter`,

@@ -17,7 +17,7 @@ import { mappedJsonList } from '../../response/body-serializer.js'
 export const aclRoleRoutes = (deps: Deps): readonly Route[] => [
   {
     path: '/v1/acl/roles',
-    reach: 'handed-on',
+    accepts: 'forwarded',
     GET: {
       summary: 'List roles',
       parameters: { ...waiting, policy: 'Only roles linked to the policy with this ID.' },
@@ -26,7 +26,7 @@ export const aclRoleRoutes = (deps: Deps): readonly Route[] => [
   },
   {
     path: '/v1/acl/role',
-    reach: 'handed-on',
+    accepts: 'forwarded',
     PUT: {
       summary: 'Create a role',
       body: '`Name`, with `Description`, `Policies`, `ServiceIdentities`, `NodeIdentities` and `TemplatedPolicies`.',
@@ -35,7 +35,7 @@ export const aclRoleRoutes = (deps: Deps): readonly Route[] => [
   },
   {
     path: '/v1/acl/role/*',
-    reach: 'handed-on',
+    accepts: 'forwarded',
     GET: {
       summary: 'Show a role',
       parameters: waiting,
@@ -53,7 +53,7 @@ export const aclRoleRoutes = (deps: Deps): readonly Route[] => [
   },
   {
     path: '/v1/acl/role/name/*',
-    reach: 'handed-on',
+    accepts: 'forwarded',
     GET: {
       summary: 'Show a role by its name',
       parameters: waiting,

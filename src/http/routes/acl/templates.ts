@@ -14,7 +14,7 @@ import { aclEndpoint } from './endpoint.js'
 export const aclTemplateRoutes = (deps: Deps): readonly Route[] => [
   {
     path: '/v1/acl/templated-policies',
-    reach: 'handed-on',
+    accepts: 'forwarded',
     GET: {
       summary: 'List policy templates',
       ...aclEndpoint(deps, 'acl:read', () =>
@@ -24,7 +24,7 @@ export const aclTemplateRoutes = (deps: Deps): readonly Route[] => [
   },
   {
     path: '/v1/acl/templated-policy/name/*',
-    reach: 'handed-on',
+    accepts: 'forwarded',
     GET: {
       summary: 'Show a policy template',
       ...aclEndpoint(deps, 'acl:read', ({ request }) => {
@@ -35,7 +35,7 @@ export const aclTemplateRoutes = (deps: Deps): readonly Route[] => [
   },
   {
     path: '/v1/acl/templated-policy/preview/*',
-    reach: 'handed-on',
+    accepts: 'forwarded',
     POST: {
       summary: 'Preview a policy template',
       body: '`Name`, for templates that require one.',

@@ -17,7 +17,7 @@ import { mappedJsonList } from '../../response/body-serializer.js'
 export const aclTokenRoutes = (deps: Deps): readonly Route[] => [
   {
     path: '/v1/acl/tokens',
-    reach: 'handed-on',
+    accepts: 'forwarded',
     GET: {
       summary: 'List tokens',
       parameters: {
@@ -31,7 +31,7 @@ export const aclTokenRoutes = (deps: Deps): readonly Route[] => [
   },
   {
     path: '/v1/acl/token',
-    reach: 'handed-on',
+    accepts: 'forwarded',
     PUT: {
       summary: 'Create a token',
       body: '`Description`, `Policies`, `Roles`, `ServiceIdentities`, `NodeIdentities`, `TemplatedPolicies`, `ExpirationTTL`, `Local`.',
@@ -40,7 +40,7 @@ export const aclTokenRoutes = (deps: Deps): readonly Route[] => [
   },
   {
     path: '/v1/acl/token/self',
-    reach: 'handed-on',
+    accepts: 'forwarded',
     GET: {
       summary: 'Show the token of the request',
       parameters: { ...waiting, expanded: 'Include the contents of its policies and roles.' },
@@ -49,7 +49,7 @@ export const aclTokenRoutes = (deps: Deps): readonly Route[] => [
   },
   {
     path: '/v1/acl/token/*',
-    reach: 'handed-on',
+    accepts: 'forwarded',
     secretRest: true,
     GET: {
       summary: 'Show a token',
@@ -64,7 +64,7 @@ export const aclTokenRoutes = (deps: Deps): readonly Route[] => [
     DELETE: { summary: 'Delete a token', ...aclEndpoint(deps, 'acl:write', call => remove(deps, call), 'token') },
     endings: {
       '/clone': {
-        reach: 'handed-on',
+        accepts: 'forwarded',
         PUT: {
           summary: 'Clone a token',
           body: '`Description`.',
@@ -79,10 +79,10 @@ const newTokenIds = () => ({ accessor: randomUUID(), secret: randomUUID() })
 
 function list({ catalog, clock, reads }: Deps, call: AclCall): Promise<ApiResponse> {
   const { request } = call
-  const isWanted = wantedTokens(request)
+  const isClientWaiting = wantedTokens(request)
   return reads.unshared(request, catalog.tokens.topics.all(), caller => {
     const showsSecrets = canReadSecrets({ caller })
-    const found = catalog.tokens.all().filter(token => isLive(catalog, token, clock.now()) && isWanted(token))
+    const found = catalog.tokens.all().filter(token => isLive(catalog, token, clock.now()) && isClientWaiting(token))
     return mappedJsonList(found, token => tokenStubJson(token, catalog, showsSecrets))
   })
 }

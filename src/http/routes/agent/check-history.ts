@@ -13,7 +13,7 @@ const checkReadRequirement: RequestNeeds = {
 export const agentCheckHistoryRoutes = (deps: Deps): readonly Route[] => [
   {
     path: '/v1/agent/check/history/*',
-    reach: 'by-owner',
+    accepts: 'own-node',
     GET: {
       summary: 'Show the status history of a check',
       details: 'The last 20 changes, newest first.',

@@ -23,7 +23,7 @@ const checkWriteRequirement: RequestNeeds = {
 export const agentCheckReportRoutes = (deps: Deps): readonly Route[] => [
   ...statusVerbs.map(([word, status]): Route => ({
     path: `/v1/agent/check/${word}/*`,
-    reach: 'local',
+    accepts: 'local',
     PUT: {
       summary: `Report that a check is ${status}`,
       parameters: { note: 'The output of the check.' },
@@ -34,7 +34,7 @@ export const agentCheckReportRoutes = (deps: Deps): readonly Route[] => [
   })),
   {
     path: '/v1/agent/check/update/*',
-    reach: 'local',
+    accepts: 'local',
     PUT: {
       summary: 'Report the status of a check',
       body: '`Status` (`passing`, `warning` or `critical`) and `Output`.',

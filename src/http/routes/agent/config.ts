@@ -13,7 +13,7 @@ import { configFileJson, formatOriginPosition, reloadSummaryJson, reloadJson } f
 export const agentConfigRoutes = (deps: Deps): readonly Route[] => [
   {
     path: '/v1/agent/config',
-    reach: 'local',
+    accepts: 'local',
     whileNotReady: true,
     GET: {
       summary: 'Show configuration files and reloads',
@@ -26,7 +26,7 @@ export const agentConfigRoutes = (deps: Deps): readonly Route[] => [
   },
   {
     path: '/v1/agent/config/file',
-    reach: 'local',
+    accepts: 'local',
     whileNotReady: true,
     GET: {
       summary: 'Show the text of a configuration file',
@@ -39,7 +39,7 @@ export const agentConfigRoutes = (deps: Deps): readonly Route[] => [
   },
   {
     path: '/v1/agent/config/settings',
-    reach: 'local',
+    accepts: 'local',
     whileNotReady: true,
     GET: {
       summary: 'List all settings and where they are set',

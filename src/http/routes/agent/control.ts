@@ -34,7 +34,7 @@ export const agentControlRoutes = (deps: Deps): readonly Route[] => [...membersh
 const membershipRoutes = (deps: Deps): readonly Route[] => [
   {
     path: '/v1/agent/join/*',
-    reach: 'local',
+    accepts: 'local',
     PUT: {
       summary: 'Join other agents',
       parameters: { wan: '`1` joins servers of another datacenter.' },
@@ -45,7 +45,7 @@ const membershipRoutes = (deps: Deps): readonly Route[] => [
   },
   {
     path: '/v1/agent/leave',
-    reach: 'local',
+    accepts: 'local',
     whileNotReady: true,
     PUT: {
       summary: 'Leave the cluster and stop',
@@ -59,7 +59,7 @@ const membershipRoutes = (deps: Deps): readonly Route[] => [
   },
   {
     path: '/v1/agent/force-leave/*',
-    reach: 'local',
+    accepts: 'local',
     PUT: {
       summary: 'Force a failed member to leave',
       parameters: { prune: 'Also remove the member from the list, instead of showing it as `left`.' },
@@ -73,7 +73,7 @@ const membershipRoutes = (deps: Deps): readonly Route[] => [
 const settingsRoutes = (deps: Deps): readonly Route[] => [
   {
     path: '/v1/agent/reload',
-    reach: 'local',
+    accepts: 'local',
     PUT: {
       summary: 'Reload the configuration',
       details:
@@ -88,7 +88,7 @@ const settingsRoutes = (deps: Deps): readonly Route[] => [
   },
   {
     path: '/v1/agent/plan',
-    reach: 'local',
+    accepts: 'local',
     GET: {
       summary: 'Show what a reload would change',
       details: 'The lower-case fields are deprecated duplicates of the capitalized ones.',
@@ -100,7 +100,7 @@ const settingsRoutes = (deps: Deps): readonly Route[] => [
   },
   {
     path: '/v1/agent/token/*',
-    reach: 'local',
+    accepts: 'local',
     whileNotReady: true,
     PUT: {
       summary: 'Set an agent token',

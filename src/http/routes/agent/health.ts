@@ -10,7 +10,7 @@ import { agentCheckJson, agentServiceJson } from '../../serializers/agent-json.j
 export const agentHealthRoutes = (deps: Deps): readonly Route[] => [
   {
     path: '/v1/agent/health/service/id/*',
-    reach: 'local',
+    accepts: 'local',
     GET: {
       summary: 'Show the health of an instance as a status code',
       parameters: { format: '`text` returns only the status.' },
@@ -21,7 +21,7 @@ export const agentHealthRoutes = (deps: Deps): readonly Route[] => [
   },
   {
     path: '/v1/agent/health/service/name/*',
-    reach: 'local',
+    accepts: 'local',
     GET: {
       summary: 'Show the health of a service as a status code',
       parameters: { format: '`text` returns only the status.' },

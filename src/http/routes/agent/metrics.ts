@@ -12,7 +12,7 @@ import type { ApiRequest, Route } from '../../route.js'
 export const agentMetricsRoutes = (deps: Deps): readonly Route[] => [
   {
     path: '/v1/agent/metrics',
-    reach: 'local',
+    accepts: 'local',
     whileNotReady: true,
     GET: {
       summary: 'Show metrics',
@@ -26,7 +26,7 @@ export const agentMetricsRoutes = (deps: Deps): readonly Route[] => [
   },
   {
     path: '/metrics',
-    reach: 'local',
+    accepts: 'local',
     whileNotReady: true,
     GET: {
       summary: 'Show metrics in Prometheus format',

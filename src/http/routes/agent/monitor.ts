@@ -27,7 +27,7 @@ const monitorBacklog = { lines: 512, characters: 256 * 1024 } as const
 export const agentMonitorRoutes = (deps: Deps): readonly Route[] => [
   {
     path: '/v1/agent/monitor',
-    reach: 'local',
+    accepts: 'local',
     whileNotReady: true,
     GET: {
       summary: 'Stream the log',

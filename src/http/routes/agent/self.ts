@@ -21,7 +21,7 @@ import { restartsJson } from '../../serializers/reload-json.js'
 export const agentSelfRoutes = (deps: Deps): readonly Route[] => [
   {
     path: '/v1/agent/self',
-    reach: 'local',
+    accepts: 'local',
     whileNotReady: true,
     GET: {
       summary: 'Show the agent and its settings',
@@ -32,7 +32,7 @@ export const agentSelfRoutes = (deps: Deps): readonly Route[] => [
   },
   {
     path: '/v1/agent/members',
-    reach: 'local',
+    accepts: 'local',
     whileNotReady: true,
     GET: {
       summary: 'List the members of the cluster',
@@ -47,7 +47,7 @@ export const agentSelfRoutes = (deps: Deps): readonly Route[] => [
   },
   {
     path: '/v1/agent/host',
-    reach: 'local',
+    accepts: 'local',
     whileNotReady: true,
     GET: {
       summary: 'Show host information',
@@ -58,7 +58,7 @@ export const agentSelfRoutes = (deps: Deps): readonly Route[] => [
   },
   {
     path: '/v1/agent/ready',
-    reach: 'local',
+    accepts: 'local',
     whileNotReady: true,
     GET: {
       summary: 'Check whether the agent is ready',
@@ -127,7 +127,7 @@ async function self({ settings, agent, membership, places, clock }: Deps) {
 }
 
 function members({ membership, standing }: Deps, { query, caller, shows }: ApiRequest): ApiResponse {
-  const sight = ResultFilter.of(caller, shows)
+  const aclFilter = ResultFilter.of(caller, shows)
   const wan = query.first('wan') !== ''
   const segment = query.first('segment')
   if (wan && segment !== '' && segment !== '_all')
@@ -138,11 +138,11 @@ function members({ membership, standing }: Deps, { query, caller, shows }: ApiRe
     })
   const unheard = standing.unheard()
   const shown = wan
-    ? sight.of(membership.wanMembers(), one => sight.sees('node', nodeOfWanMember(one.name))).map(memberJson)
-    : sight
-        .of(membership.members(), ({ name }) => sight.sees('node', name))
+    ? aclFilter.of(membership.wanMembers(), one => aclFilter.sees('node', nodeOfWanMember(one.name))).map(memberJson)
+    : aclFilter
+        .of(membership.members(), ({ name }) => aclFilter.sees('node', name))
         .map(member => ({ ...memberJson(member), ...(unheard !== undefined && unheardJson(member, unheard)) }))
-  return json(shown, 200, aclFilterHeaders({ leftOut: sight.leftOut, isEmpty: shown.length === 0 }, caller, shows))
+  return json(shown, 200, aclFilterHeaders({ leftOut: aclFilter.leftOut, isEmpty: shown.length === 0 }, caller, shows))
 }
 
 /** WAN members are named `node.datacenter`. */

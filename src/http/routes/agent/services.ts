@@ -49,7 +49,7 @@ export const agentServicesRoutes = (deps: Deps): readonly Route[] => [
 const serviceReadRoutes = (deps: Deps): readonly Route[] => [
   {
     path: '/v1/agent/services',
-    reach: 'local',
+    accepts: 'local',
     GET: {
       summary: 'List the services of this agent',
       parameters: filter,
@@ -60,7 +60,7 @@ const serviceReadRoutes = (deps: Deps): readonly Route[] => [
   },
   {
     path: '/v1/agent/service/*',
-    reach: 'by-owner',
+    accepts: 'own-node',
     GET: {
       summary: 'Show a service of this agent',
       parameters: {
@@ -77,7 +77,7 @@ const serviceReadRoutes = (deps: Deps): readonly Route[] => [
 const serviceWriteRoutes = (deps: Deps): readonly Route[] => [
   {
     path: '/v1/agent/service/register',
-    reach: 'local',
+    accepts: 'local',
     PUT: {
       summary: 'Register a service',
       parameters: { 'replace-existing-checks': 'Remove existing checks of the service that are not in the body.' },
@@ -89,7 +89,7 @@ const serviceWriteRoutes = (deps: Deps): readonly Route[] => [
   },
   {
     path: '/v1/agent/service/deregister/*',
-    reach: 'by-owner',
+    accepts: 'own-node',
     PUT: {
       summary: 'Deregister a service',
       needs: serviceWriteRequirement,
@@ -99,7 +99,7 @@ const serviceWriteRoutes = (deps: Deps): readonly Route[] => [
   },
   {
     path: '/v1/agent/service/maintenance/*',
-    reach: 'by-owner',
+    accepts: 'own-node',
     PUT: {
       summary: 'Set maintenance mode for a service',
       parameters: {
@@ -116,7 +116,7 @@ const serviceWriteRoutes = (deps: Deps): readonly Route[] => [
 const checkRoutes = (deps: Deps): readonly Route[] => [
   {
     path: '/v1/agent/checks',
-    reach: 'local',
+    accepts: 'local',
     GET: {
       summary: 'List the checks of this agent',
       parameters: filter,
@@ -127,7 +127,7 @@ const checkRoutes = (deps: Deps): readonly Route[] => [
   },
   {
     path: '/v1/agent/check/register',
-    reach: 'local',
+    accepts: 'local',
     PUT: {
       summary: 'Register a check',
       body: 'The check definition, with the same keys as in configuration files but in CamelCase.',
@@ -138,7 +138,7 @@ const checkRoutes = (deps: Deps): readonly Route[] => [
   },
   {
     path: '/v1/agent/check/deregister/*',
-    reach: 'by-owner',
+    accepts: 'own-node',
     PUT: {
       summary: 'Deregister a check',
       needs: checkWriteRequirement,
@@ -148,7 +148,7 @@ const checkRoutes = (deps: Deps): readonly Route[] => [
   },
   {
     path: '/v1/agent/maintenance',
-    reach: 'local',
+    accepts: 'local',
     PUT: {
       summary: 'Set maintenance mode for the node',
       parameters: {
@@ -168,7 +168,7 @@ function services({ agent, reads, settings, filterWork }: Deps, request: ApiRequ
     entries: agent.services(),
     filter: itemFilter(request.query, 'agentService', filterWork),
     view: one => agentServiceJson(one, datacenter),
-    isSeen: (one, sight) => sight.sees('service', one.definition.name),
+    isSeen: (one, aclFilter) => aclFilter.sees('service', one.definition.name),
   })
 }
 
@@ -179,8 +179,8 @@ function checks({ agent, reads, settings, filterWork }: Deps, request: ApiReques
     entries: agent.checks(),
     filter: itemFilter(request.query, 'check', filterWork),
     view: one => agentCheckJson(one, nodeName),
-    isSeen: ({ serviceId: id }, sight) =>
-      id === '' ? sight.sees('node', nodeName) : sight.sees('service', ofService(id)),
+    isSeen: ({ serviceId: id }, aclFilter) =>
+      id === '' ? aclFilter.sees('node', nodeName) : aclFilter.sees('service', ofService(id)),
   })
 }
 
@@ -197,7 +197,7 @@ function listEntries<Entry>(
     readonly entries: CountedReads<string, Entry>
     readonly filter: ItemFilter | undefined
     readonly view: (entry: Entry) => object
-    readonly isSeen: (entry: Entry, sight: ResultFilter) => boolean
+    readonly isSeen: (entry: Entry, aclFilter: ResultFilter) => boolean
   },
 ): Promise<ApiResponse> {
   const source: Source = {
@@ -205,12 +205,12 @@ function listEntries<Entry>(
       return entries.changes
     },
   }
-  return reads.own(request, source, ['filter'], (isWanted, sight) =>
+  return reads.own(request, source, ['filter'], (isClientWaiting, aclFilter) =>
     buildFiltered(
       filter,
-      sight.of([...entries], ([, one]) => isSeen(one, sight)).map(([id, one]) => ({ id, shown: view(one) })),
+      aclFilter.of([...entries], ([, one]) => isSeen(one, aclFilter)).map(([id, one]) => ({ id, shown: view(one) })),
       ({ shown }) => shown,
-      isWanted,
+      isClientWaiting,
       chosen => builtJson(JSON.stringify(Object.fromEntries(chosen.map(({ id, shown }) => [id, shown])))),
     ),
   )

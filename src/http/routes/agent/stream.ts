@@ -35,7 +35,7 @@ const delayAfterEvent = (characters: number): number => 50 + Math.min(characters
 export const agentStreamRoutes = (deps: Deps, memory = new StreamMemory()): readonly Route[] => [
   {
     path: '/v1/agent/stream',
-    reach: 'local',
+    accepts: 'local',
     whileNotReady: true,
     // Each watched request is authorized separately, with this request's token.
     GET: {

@@ -8,7 +8,7 @@ import type { Route } from '../../route.js'
 export const agentSyncRoutes = ({ agent }: Deps): readonly Route[] => [
   {
     path: '/v1/agent/sync',
-    reach: 'local',
+    accepts: 'local',
     whileNotReady: true,
     GET: {
       summary: 'List entries whose sync is denied',

@@ -26,7 +26,7 @@ const autopilotWrite: RequestNeed = {
 export const operatorAutopilotRoutes = (deps: Deps): readonly Route[] => [
   {
     path: '/v1/operator/autopilot/configuration',
-    reach: 'handed-on',
+    accepts: 'forwarded',
     GET: {
       summary: 'Show the autopilot configuration',
       needs: autopilotRead,
@@ -44,7 +44,7 @@ export const operatorAutopilotRoutes = (deps: Deps): readonly Route[] => [
   },
   {
     path: '/v1/operator/autopilot/health',
-    reach: 'handed-on',
+    accepts: 'forwarded',
     GET: {
       summary: 'Show the health of the servers',
       needs: autopilotRead,
@@ -54,7 +54,7 @@ export const operatorAutopilotRoutes = (deps: Deps): readonly Route[] => [
   },
   {
     path: '/v1/operator/autopilot/state',
-    reach: 'handed-on',
+    accepts: 'forwarded',
     GET: {
       summary: 'Show the autopilot state',
       needs: autopilotRead,

@@ -44,7 +44,7 @@ export const operatorKeyringRoutes = (deps: Deps): readonly Route[] => {
   return [
     {
       path: '/v1/operator/keyring',
-      reach: 'handed-on',
+      accepts: 'forwarded',
       GET: {
         summary: 'List encryption keys',
         parameters: { 'local-only': 'Query only the local datacenter.', ...relayFactor },

@@ -10,7 +10,7 @@ import type { ApiRequest, Route } from '../../route.js'
 export const operatorRaftRoutes = (deps: Deps): readonly Route[] => [
   {
     path: '/v1/operator/raft/configuration',
-    reach: 'handed-on',
+    accepts: 'forwarded',
     GET: {
       summary: 'Show the Raft configuration',
       parameters: freshness,
@@ -21,7 +21,7 @@ export const operatorRaftRoutes = (deps: Deps): readonly Route[] => [
   },
   {
     path: '/v1/operator/raft/peer',
-    reach: 'handed-on',
+    accepts: 'forwarded',
     DELETE: {
       summary: 'Remove a Raft peer',
       parameters: { id: 'The ID of the server.', address: 'The address of the server, instead of its ID.' },
@@ -32,7 +32,7 @@ export const operatorRaftRoutes = (deps: Deps): readonly Route[] => [
   },
   {
     path: '/v1/operator/raft/transfer-leader',
-    reach: 'handed-on',
+    accepts: 'forwarded',
     POST: {
       summary: 'Transfer Raft leadership',
       parameters: { id: 'The ID of the new leader; any server if omitted.' },

@@ -8,7 +8,7 @@ import type { Route } from '../../route.js'
 export const operatorUsageRoutes = (deps: Deps): readonly Route[] => [
   {
     path: '/v1/operator/usage',
-    reach: 'handed-on',
+    accepts: 'forwarded',
     GET: {
       summary: 'Count nodes and services and their instances',
       parameters: freshness,

@@ -99,7 +99,7 @@ class EtcdStore implements Store {
       report: options.report ?? (() => undefined),
     })
     this.#format = new FormatGuard(this.#caller, this.#keys, options.onIncompatible ?? (() => undefined))
-    options.connection.takeBrake?.(() => this.#components?.groups.holdBack() ?? Promise.resolve(() => undefined))
+    options.connection.setWritePauser?.(() => this.#components?.groups.holdBack() ?? Promise.resolve(() => undefined))
   }
 
   async load({ local = false }: { readonly local?: boolean } = {}): Promise<Snapshot> {

@@ -9,7 +9,7 @@ export interface EtcdConnection {
   readonly tls?: { readonly ca?: string; readonly cert?: string; readonly key?: string }
   readonly auth?: { readonly user: string; readonly password: string }
   /** Receives a function that pauses the store's writes, for use during a planned etcd restart. */
-  readonly takeBrake?: (brake: PauseWrites) => void
+  readonly setWritePauser?: (brake: PauseWrites) => void
 }
 
 /** Pauses writes and resolves once none are in flight. New writes wait until the returned function is called. */

@@ -23,7 +23,7 @@ const versionTtlMs = 5000
 
 export interface ChildEffectsDeps {
   readonly options: EtcdProcessOptions
-  readonly questions: EtcdProbes
+  readonly probes: EtcdProbes
   readonly held: LockedDirectory
   readonly renumbering: Renumbering
   readonly credentials: PeerCredentials
@@ -89,7 +89,7 @@ export class EtcdChildEffects implements ChildEffects {
   }
 
   announce(found: FoundEtcd): Promise<void> {
-    return this.#deps.questions.announce(found)
+    return this.#deps.probes.announce(found)
   }
 
   async launch(start: EtcdStart): Promise<LaunchedProcess> {
@@ -115,7 +115,7 @@ export class EtcdChildEffects implements ChildEffects {
   }
 
   isUp(child: ChildProcess): Promise<boolean> {
-    return this.#deps.questions.isUp(child)
+    return this.#deps.probes.isUp(child)
   }
 
   isInPlace(): boolean {
@@ -124,15 +124,15 @@ export class EtcdChildEffects implements ChildEffects {
 
   servesClients(): Promise<boolean> {
     this.#deps.credentials.renew()
-    return this.#deps.questions.servesClients()
+    return this.#deps.probes.servesClients()
   }
 
   readMembers(counts: () => boolean): Promise<boolean> {
-    return this.#deps.questions.readMembers(counts)
+    return this.#deps.probes.readMembers(counts)
   }
 
   readPeers(counts: () => boolean): Promise<boolean> {
-    return this.#deps.questions.readPeers(counts)
+    return this.#deps.probes.readPeers(counts)
   }
 
   release(): void {

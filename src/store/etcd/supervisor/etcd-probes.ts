@@ -22,7 +22,7 @@ export interface EtcdProbesDeps {
   readonly members: KnownMembers
   readonly renumbering: Renumbering
   readonly credentials: PeerCredentials
-  readonly history: EtcdCompactor
+  readonly compactor: EtcdCompactor
 }
 
 /** Probes the supervised etcd and keeps its peer URL up to date. */
@@ -51,12 +51,12 @@ export class EtcdProbes {
    * if nothing is left to do. Never rejects.
    */
   async readMembers(counts: () => boolean): Promise<boolean> {
-    const { admin, history, members, renumbering, options } = this.#deps
+    const { admin, compactor, members, renumbering, options } = this.#deps
     const peerUrl = this.#deps.peerUrl()
     try {
       const status = await admin.status()
       const { member, leader } = status
-      history.look(status)
+      compactor.look(status)
       const list = await admin.members(false)
       const own = list.find(({ id }) => id === member)
       if (counts()) members.remember(list)
@@ -81,7 +81,7 @@ export class EtcdProbes {
     const names = new Set(response.members.map(({ name }) => name))
     if (names.has('') || names.size === 0 || !members.list.every(({ name }) => names.has(name))) return false
     members.remember(response.members)
-    return renumbering.lacksBridge
+    return renumbering.needsProxy
   }
 
   /** Records this member's new address through the etcd that is about to be stopped, which may still have a quorum. */

@@ -28,7 +28,7 @@ import type { EntryPosition } from './data/wal-records.js'
 import { lastEntry } from './data/wal-recovery.js'
 
 /** Before a planned restart: how long to wait for in-flight writes, and the maximum time that new writes are paused. */
-const writePauseMs = { arriving: 1000, held: 4000 } as const
+const writePauseMs = { drain: 1000, max: 4000 } as const
 
 /**
  * Creates the etcd supervisor for a directory without starting etcd.
@@ -48,7 +48,7 @@ class EtcdChild implements EtcdProcess {
   readonly #renumbering: Renumbering
   readonly #runner: ChildRunner
   readonly #listeners: ((state: EtcdState) => void)[] = []
-  #brake: PauseWrites = () => Promise.resolve(() => undefined)
+  #writePauser: PauseWrites = () => Promise.resolve(() => undefined)
   #changing: Promise<void> | undefined
   /** Resumes the writes that were paused for a restart. */
   #restarted: (() => void) | undefined
@@ -77,12 +77,12 @@ class EtcdChild implements EtcdProcess {
     this.admin = withStartupFallback(openEtcdAdmin(connection), {
       isWaiting: () => this.state === 'starting',
       restored: () => held.heard?.restored,
-      peerAnswer: () => questions.askPeerPort(),
+      peerAnswer: () => probes.askPeerPort(),
       version: () => effects.version,
       directory,
     })
-    const history = new EtcdCompactor({ admin: this.admin, quota: options.quotaBytes, clock, log, metrics })
-    const questions = new EtcdProbes({
+    const compactor = new EtcdCompactor({ admin: this.admin, quota: options.quotaBytes, clock, log, metrics })
+    const probes = new EtcdProbes({
       options,
       peerUrl,
       socket: socket.path,
@@ -91,11 +91,11 @@ class EtcdChild implements EtcdProcess {
       members,
       renumbering,
       credentials,
-      history,
+      compactor,
     })
     const effects = new EtcdChildEffects({
       options,
-      questions,
+      probes,
       held,
       renumbering,
       credentials,
@@ -151,7 +151,7 @@ class EtcdChild implements EtcdProcess {
 
   relocate(name: string, address: string): void {
     this.#renumbering.move(name, address)
-    if (this.#renumbering.lacksBridge) this.#runner.give({ on: 'bridge-needed' })
+    if (this.#renumbering.needsProxy) this.#runner.dispatch({ on: 'bridge-needed' })
   }
 
   secure(next: PeerSecurity): Promise<void> {
@@ -160,8 +160,8 @@ class EtcdChild implements EtcdProcess {
     }))
   }
 
-  takeBrake(brake: PauseWrites): void {
-    this.#brake = brake
+  setWritePauser(pauser: PauseWrites): void {
+    this.#writePauser = pauser
   }
 
   async answersAt(address: string): Promise<boolean> {
@@ -194,7 +194,7 @@ class EtcdChild implements EtcdProcess {
 
   async #change(next: PeerSecurity): Promise<void> {
     const { now } = this.#credentials
-    if (next.proves !== now.proves) this.#credentials.proveBy(next.proves)
+    if (next.proves !== now.proves) this.#credentials.setIdentity(next.proves)
     if (next.encrypted === now.encrypted && sameKeys(next.trusts, now.trusts)) return
     this.#credentials.plan(next)
     try {
@@ -204,7 +204,7 @@ class EtcdChild implements EtcdProcess {
       throw error
     }
     await this.#pauseWrites()
-    this.#runner.give({ on: 'change-planned' })
+    this.#runner.dispatch({ on: 'change-planned' })
   }
 
   /**
@@ -212,17 +212,17 @@ class EtcdChild implements EtcdProcess {
    */
   async #pauseWrites(): Promise<void> {
     const { clock } = this.#options
-    const held = this.#brake()
+    const paused = this.#writePauser()
     const release = (): void => {
-      late.cancel()
+      timer.cancel()
       this.#restarted = undefined
-      void held.then(go => {
-        go()
+      void paused.then(resume => {
+        resume()
       })
     }
-    const late = clock.after(writePauseMs.held, release)
+    const timer = clock.after(writePauseMs.max, release)
     this.#restarted = release
-    await Promise.race([held, pause(clock, writePauseMs.arriving)])
+    await Promise.race([paused, pause(clock, writePauseMs.drain)])
   }
 }
 

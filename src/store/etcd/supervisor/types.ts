@@ -58,7 +58,7 @@ export interface EtcdProcess {
    */
   secure(next: PeerSecurity): Promise<void>
   /** Registers the function that pauses the store's writes during a restart. */
-  takeBrake(brake: PauseWrites): void
+  setWritePauser(brake: PauseWrites): void
   /** Whether the etcd at the Raft address `ip:port` responds to peers. */
   answersAt(address: string): Promise<boolean>
   /**

@@ -59,10 +59,10 @@ void t.test(
 void t.test('etcd is started again on purpose, with the brake on: no write fails and none is in doubt', async t => {
   const etcd = await startEtcd(t)
   let brake: PauseWrites | undefined
-  const takeBrake = (given: PauseWrites): void => {
+  const setWritePauser = (given: PauseWrites): void => {
     brake = given
   }
-  const { store } = opened(t, [], { connection: { endpoints: [etcd.socket], takeBrake } })
+  const { store } = opened(t, [], { connection: { endpoints: [etcd.socket], setWritePauser } })
   await following(store)
   let [stop, done] = [false, 0]
   const writers = Array.from({ length: 10 }, async (_, writer) => {

@@ -230,7 +230,7 @@ async function take(all: ReturnType<typeof opened>, calls: { value: unknown }[],
       calls.push(outcome(runner.stop()))
       break
     case 'moved':
-      runner.give({ on: 'bridge-needed' })
+      runner.dispatch({ on: 'bridge-needed' })
       break
     case 'displace':
       etcds.inPlace = !etcds.inPlace

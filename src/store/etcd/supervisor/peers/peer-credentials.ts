@@ -139,7 +139,7 @@ export class PeerCredentials {
   }
 
   /** Uses a certificate signed by the given key for new connections. Does nothing if the key is not in the keyring. */
-  proveBy(id: string): void {
+  setIdentity(id: string): void {
     const key = this.#keys.find(one => one.id === id)
     if (key !== undefined) this.#issueCertificate(key)
   }

@@ -45,7 +45,7 @@ export class Renumbering {
   }
 
   /** Whether the proxy is needed but etcd was started without it. */
-  get lacksBridge(): boolean {
+  get needsProxy(): boolean {
     return this.#proxy === undefined && this.isNeeded
   }
 

@@ -79,10 +79,10 @@ export class ChildRunner {
 
   /** Call only if `mayStart` holds for the phase. Rejects with the error from `ChildEffects.startError`. */
   start(start: EtcdStart): Promise<void> {
-    if (this.phase.kind === 'ended') this.give({ on: 'stop' })
+    if (this.phase.kind === 'ended') this.dispatch({ on: 'stop' })
     return new Promise((resolve, reject) => {
       this.#startCall = { resolve, reject }
-      this.give({ on: 'start', start })
+      this.dispatch({ on: 'start', start })
     })
   }
 
@@ -90,12 +90,12 @@ export class ChildRunner {
   stop(): Promise<void> {
     return new Promise(resolve => {
       this.#stopCalls.push(resolve)
-      this.give({ on: 'stop' })
+      this.dispatch({ on: 'stop' })
     })
   }
 
   /** Handles an event after any that are already queued. */
-  give(event: ChildEvent): void {
+  dispatch(event: ChildEvent): void {
     this.#events.push(event)
     if (this.#isBusy) return
     this.#isBusy = true
@@ -141,13 +141,13 @@ export class ChildRunner {
         return
       case 'ask':
         void this.#probe(action, action.question).then(event => {
-          this.give(event)
+          this.dispatch(event)
         })
         return
       case 'start-timer':
         this.#timer?.cancel()
         this.#timer = this.#clock.after(action.ms, () => {
-          this.give({ on: 'timer' })
+          this.dispatch({ on: 'timer' })
         })
         return
       case 'cancel-timer':
@@ -173,17 +173,17 @@ export class ChildRunner {
   #begin<Outcome>(work: Promise<Outcome>, event: (outcome: Outcome) => ChildEvent): void {
     void work.then(
       outcome => {
-        this.give(event(outcome))
+        this.dispatch(event(outcome))
       },
       (error: unknown) => {
-        this.give({ on: 'failed', error, hasData: this.#effects.hasData })
+        this.dispatch({ on: 'failed', error, hasData: this.#effects.hasData })
       },
     )
   }
 
   #awaitExit(ended: Promise<ProcessExit>): void {
     void ended.then(exit => {
-      this.give({ on: 'exited', at: this.#clock.monotonic(), ...this.#effects.exitFacts(exit) })
+      this.dispatch({ on: 'exited', at: this.#clock.monotonic(), ...this.#effects.exitFacts(exit) })
     })
   }
 
