@@ -36,7 +36,6 @@ export interface AgentDependencies {
   readonly catalog: CatalogReads
   /** Where the local state is synced to: `catalogTarget(catalog)` on a server. */
   readonly target: SyncTarget
-  /** The ACL tokens used for syncing. */
   readonly tokens: AgentEntryTokens
   readonly membership: Membership
   readonly createRunner: (deps: Omit<RunnerDependencies, 'tls'>) => CheckRunner

@@ -62,7 +62,6 @@ export interface LocalReads {
   waitForService(id: string, hash: string, ms: number, signal?: EndSignal): Promise<boolean>
 }
 
-/** The result of the initial load or a reload. */
 export interface ReloadReport {
   /** Sequence number. The initial load is 1. */
   readonly number: number

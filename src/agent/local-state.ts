@@ -293,7 +293,6 @@ export class LocalState implements LocalReads {
   }
 }
 
-/** Returns the first non-empty token. */
 function tokenOf(...registered: readonly ({ readonly token: string } | undefined)[]): Pick<LocalChange, 'token'> {
   const token = registered.find(one => one !== undefined && one.token !== '')?.token
   return token === undefined ? {} : { token }

@@ -19,7 +19,6 @@ export interface CatalogReads extends TableReads {
   /** Whether the state has been loaded. Nothing may be served from it before that. */
   readonly loaded: boolean
   readonly revision: Revision
-  /** Service instances with their health data. */
   readonly health: HealthReads
 
   readonly topics: {

@@ -2,7 +2,6 @@ import type { Tables } from './tables.js'
 import type { Topic, Topics, Touched } from './topics.js'
 import type { Instance, Service } from './types.js'
 
-/** Services joined with their nodes and checks. */
 export interface HealthReads {
   /** Returns all instances of a service, sorted by node name, then service ID (byte order). */
   instances(service: string): readonly Instance[]

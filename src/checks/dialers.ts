@@ -24,7 +24,6 @@ export class Dialers {
   }
 }
 
-/** One socket and the check run that is using it. */
 class Dialer {
   readonly #socket = new Socket()
   #done: ((error?: unknown) => void) | undefined

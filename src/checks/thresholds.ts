@@ -2,7 +2,6 @@ import type { CheckStatus } from '../catalog/model/health.js'
 import type { CheckDefinition } from '../config/index.js'
 import type { CheckResult } from './types.js'
 
-/** Consecutive successes and failures. */
 export interface Counts {
   readonly successes: number
   readonly failures: number

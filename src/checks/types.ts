@@ -97,6 +97,5 @@ export interface RunnerDependencies {
   readonly reports: CheckReports
   readonly aliases: AliasSource
   readonly tls: CheckTls
-  /** Maximum number of concurrent runs. */
   readonly concurrency: number
 }

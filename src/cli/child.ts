@@ -7,7 +7,6 @@ export type ChildExit =
   | { readonly type: 'signal'; readonly signal: string }
   | { readonly type: 'no-start'; readonly error: Error }
 
-/** A child process started by a command. */
 export interface Child {
   /** Resolves when the child exits. After a termination signal, also waits for the rest of its process group. */
   readonly ended: Promise<ChildExit>

@@ -19,7 +19,6 @@ import type { ConfigFormat } from './read/syntax/index.js'
 import { TrackedFile, type LoadTiming } from './fallback/tracked-file.js'
 import type { Declared, Diagnostic, Origin } from './types.js'
 
-/** A file's last applied content. */
 export interface LastGood {
   readonly path: string
   readonly text: string
@@ -37,7 +36,6 @@ export interface LastGoodStore {
 export interface SourceInput {
   /** Files and directories in order, from `configPaths(flags)`. */
   readonly paths: readonly string[]
-  /** Forces the format of every file. */
   readonly format?: ConfigFormat
   /** These are only some of the agent's files, so anything the others could supply is a warning instead of an error. */
   readonly partial?: boolean

@@ -76,7 +76,6 @@ export interface DeclaredService {
   readonly definition: ServiceDefinition
   readonly origin: Origin
 }
-/** A top-level check declared in a config file. */
 export interface DeclaredCheck {
   readonly definition: CheckDefinition
   readonly origin: Origin
@@ -87,7 +86,6 @@ export interface DeclaredWatch {
   readonly origin: Origin
 }
 
-/** An ACL object declared in a config file. */
 export interface DeclaredAccessEntry {
   readonly definition: DeclaredAccess
   readonly origin: Origin

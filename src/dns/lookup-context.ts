@@ -127,7 +127,6 @@ export class LookupContext {
     return datacenter === '' || datacenter === this.profile.datacenter.toLowerCase()
   }
 
-  /** Whether a datacenter other than the local one is known. */
   isKnown(datacenter: string): boolean {
     return this.#catalog(datacenter) !== undefined
   }

@@ -70,7 +70,6 @@ export interface Deps {
   readonly others: RemoteDatacenters | undefined
   /** Operates on the keyrings of all agents; undefined if RPCs are plaintext. */
   readonly keyrings: KeyringOperator | undefined
-  /** User events that this agent accepted. */
   readonly events: EventLog
   readonly logs: LogHub
   readonly log: Logger

@@ -1,7 +1,6 @@
 /** Descriptions of query parameters by name, for the API reference. */
 export type Parameters = Readonly<Record<string, string>>
 
-/** Parameters that every request accepts. */
 export const common: Parameters = {
   token: 'ACL token, for clients that cannot send headers. Prefer `X-Consul-Token` or `Authorization: Bearer`.',
   pretty: 'Pretty-print the JSON response.',

@@ -14,7 +14,6 @@ import {
 } from './store.js'
 import { transactionError } from './validate-transaction.js'
 
-/** The key metadata needed to evaluate a transaction. */
 export interface KeyState {
   readonly created: Revision
   readonly modified: Revision

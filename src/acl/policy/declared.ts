@@ -8,7 +8,6 @@ import type { TemplatedPolicy } from './identities/templated-policies.js'
  * ACL objects declared in files. They refer to each other by name; IDs are assigned when they are stored.
  */
 
-/** Permissions declared for a role or token. */
 interface DeclaredGrants {
   readonly policies: readonly string[]
   readonly serviceIdentities: readonly ServiceIdentity[]
@@ -58,7 +57,6 @@ export interface DeclaredToken extends Named, DeclaredGrants {
   readonly local: boolean
 }
 
-/** Any ACL object declared in a file. */
 export type DeclaredAccess = DeclaredPolicy | DeclaredRole | DeclaredAuthMethod | DeclaredBindingRule | DeclaredToken
 
 /** In dependency order: each kind comes after the kinds it refers to. */

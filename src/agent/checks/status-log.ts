@@ -3,7 +3,6 @@ import { printable } from '../../lib/text/printable.js'
 import type { Logger } from '../../lib/telemetry/index.js'
 import type { LocalState } from '../local-state.js'
 
-/** Maximum characters of check output in a log line. */
 const maxOutputLength = 200
 
 /** Returns the first line of a check's output for the log, truncated and with control characters escaped. */

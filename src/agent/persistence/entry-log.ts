@@ -70,7 +70,6 @@ export class EntryLog {
     return this.#file.entries()
   }
 
-  /** Number of entries whose write failed. */
   get unsaved(): number {
     return this.#unsaved.size
   }

@@ -16,7 +16,6 @@ export interface SourceKind {
   describe(at: Origin | undefined): string
 }
 
-/** Where an entry was registered. */
 export interface EntryOrigin {
   readonly source: SourceKind
   /** The position of its declaration, if it has one. */

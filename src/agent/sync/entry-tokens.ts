@@ -17,7 +17,6 @@ export interface TokenBatch {
   readonly changes: SyncRequest
 }
 
-/** Selects the ACL token for syncing each local entry. */
 export class EntryTokens {
   readonly #local: LocalReads
   readonly #tokens: AgentEntryTokens

@@ -59,7 +59,6 @@ const maxCachedTokens = 1000
  */
 export class ServerPermissions implements RpcTokenResolver {
   readonly #deps: ServerPermissionsDeps
-  /** Resolves tokens through the primary datacenter. */
   readonly #primary: RemoteTokenResolver
   readonly #last = new Map<string, Caller>()
 

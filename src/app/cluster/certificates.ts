@@ -18,7 +18,6 @@ const expiryWarningFraction = 0.1
 /** The `tls` sections whose certificates an agent presents. */
 type Listener = 'https' | 'internal_rpc'
 
-/** A certificate that expires soon or has expired. */
 interface Expiry {
   readonly listener: Listener
   readonly message: string

@@ -90,7 +90,6 @@ export function readStartConfig(flags: ParsedFlags, clock: Clock, log: Logger): 
   }
 }
 
-/** The configuration has errors that prevent startup. */
 export class ConfigRejectedError extends MusterError {
   constructor(readonly load: ConfigLoad) {
     super('CONFIG_REFUSED', 'the configuration has errors', {

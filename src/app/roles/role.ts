@@ -32,7 +32,6 @@ export interface RoleDeps {
   readonly random: () => number
   readonly tokens: AgentTokens
   readonly views: RateLimitedViews
-  /** The ACL objects declared in config files. */
   readonly declaredAccess: DeclaredAccessFiles
   /** ACL denials from all interfaces. */
   readonly refusals: DenialTracker

@@ -10,7 +10,6 @@ import { logUnreadableEntry } from './shared-catalog.js'
 import type { RoleDeps } from './role.js'
 import type { ServerKind } from './server-role.js'
 
-/** A single server on an already open store. */
 export async function singleServerKind(
   { settings, clock, log, opened }: Pick<RoleDeps, 'settings' | 'clock' | 'log' | 'opened'>,
   store: Store,

@@ -47,6 +47,5 @@ export function formatSkipped({ what, why, count, names, hasMore }: SkippedRecor
 
 const plural = (what: string): string => (/[^aeiou]y$/.test(what) ? `${what.slice(0, -1)}ies` : `${what}s`)
 
-/** Joins the first few names of a list. */
 export const shortList = (names: readonly string[]): string =>
   names.slice(0, maxNames).join(', ') + (names.length > maxNames ? ', ...' : '')

@@ -13,7 +13,6 @@ const compress = promisify(gzip)
 const names = { meta: 'meta.json', state: 'state.bin', sums: 'SHA256SUMS' } as const
 const formatVersion = 1
 
-/** A snapshot without the derived metadata. */
 export interface SnapshotContents {
   readonly records: readonly SnapshotRecord[]
   readonly meta: Omit<SnapshotMeta, 'Size' | 'Version'>

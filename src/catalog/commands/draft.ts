@@ -133,7 +133,6 @@ export class Draft extends KeyDraft {
       if (chosen(check)) this.deleteCheck(check)
   }
 
-  /** Deletes a check and invalidates the sessions that depend on it. */
   deleteCheck(check: Check): void {
     this.#endSessionsOf(check.node, check.id)
     this.delete(checkKey(check.node, check.id))

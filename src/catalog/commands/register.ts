@@ -110,7 +110,6 @@ function assertNode({ node, id = '', address = '', skipNodeUpdate }: RegisterReq
   if (fault !== undefined) throw invalid(`Bad node ID: ${fault}`)
 }
 
-/** The maximum weight of an SRV record. */
 const maxWeight = 65_535
 
 const anyAddress = new Set(['0.0.0.0', '::', '[::]'])

@@ -18,7 +18,6 @@ export const maxCoordinateError = 1.5
 /** Minimum height in seconds, so that no distance is zero. */
 export const minCoordinateHeight = 10e-6
 
-/** The initial coordinate of every node. */
 export const startCoordinate: Coordinate = {
   vec: Array.from({ length: dimensions }, () => 0),
   error: maxCoordinateError,

@@ -4,7 +4,6 @@ export interface MetaError {
   readonly text: string
 }
 
-/** Maximum number of metadata pairs. */
 const pairLimit = 64
 const keyLimit = 128
 /** Bytes. */

@@ -51,7 +51,6 @@ export interface QueryOutcome {
   readonly query: PreparedQuery
   readonly instances: readonly Instance[]
   readonly datacenter: string
-  /** Number of other datacenters queried. */
   readonly failovers: number
   readonly ordered: boolean
 }

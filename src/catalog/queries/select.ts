@@ -3,7 +3,6 @@ import type { ServiceQuery } from './types.js'
 
 type Texts = Readonly<Record<string, string>>
 
-/** The fields of a query that filter instances. */
 export type Selection = Pick<
   ServiceQuery,
   'onlyPassing' | 'ignoreCheckIds' | 'tags' | 'nodeMeta' | 'serviceMeta' | 'connect'

@@ -4,7 +4,6 @@ import type { Topic, Topics, TopicFamily, Touched } from '../topics.js'
 import { RowStore } from './row-store.js'
 import type { Table } from './table.js'
 
-/** Objects with an ID and a unique name. */
 export interface NamedReads<Value> {
   /** Sorted by ID. */
   all(): readonly Value[]

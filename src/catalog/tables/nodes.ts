@@ -11,7 +11,6 @@ import { RowStore } from './row-store.js'
 import type { ServiceTable } from './services.js'
 import type { Table } from './table.js'
 
-/** Minimum length of a node ID prefix in lookups. */
 const minIdPrefix = 2
 
 const idLength = 36

@@ -28,7 +28,6 @@ export type KindName = CheckKindOptions['type']
 
 export type PolledOptions = Extract<CheckKindOptions, Timed>
 
-/** The kinds that run at an interval. */
 export type PolledName = PolledOptions['type']
 
 const byName: ReadonlyMap<string, AnyKind> = new Map(checkKinds.map(kind => [kind.name, kind]))

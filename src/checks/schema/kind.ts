@@ -19,7 +19,6 @@ export interface Timed {
   readonly timeout: number
 }
 
-/** Certificate verification options of a TLS check. */
 export interface Tls {
   /** '' uses the host name from the address. */
   readonly tlsServerName: string

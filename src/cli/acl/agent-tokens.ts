@@ -15,7 +15,6 @@ const filesPolicy = {
   Rules: 'service_prefix "" { policy = "write" }\n',
 }
 
-/** A token that the agent needs for its own requests. */
 interface AgentTokenSpec {
   /** The token's name in the agent API. */
   readonly kind: 'agent' | 'config_file_service_registration' | 'dns'

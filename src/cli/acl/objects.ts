@@ -10,7 +10,6 @@ export interface Meta {
   readonly ModifyIndex: number
 }
 
-/** A reference to a policy or role. */
 export interface Link {
   readonly ID?: string
   readonly Name?: string

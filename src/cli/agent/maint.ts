@@ -63,7 +63,6 @@ export const command: Command = {
   },
 }
 
-/** A node or service in maintenance. */
 interface Maintained {
   readonly Node: string
   /** '' for node maintenance. */

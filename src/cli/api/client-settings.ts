@@ -53,7 +53,6 @@ export const clientFlags: readonly FlagSpec[] = [
   { name: 'tls-server-name', type: 'string', placeholder: 'NAME', help: "name to expect in the agent's certificate" },
 ]
 
-/** Flags for commands that read the catalog. */
 export const serverFlags: readonly FlagSpec[] = [
   { name: 'datacenter', type: 'string', placeholder: 'NAME', help: "datacenter to query (default: the agent's)" },
   { name: 'stale', type: 'bool', help: 'allow any server to respond, even without a leader' },

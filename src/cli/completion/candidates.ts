@@ -20,7 +20,6 @@ export interface CompletionPoint {
   readonly options: readonly CandidateOption[]
 }
 
-/** Returns every command-line position that has completion candidates. */
 export async function completionPoints(commands: readonly CommandEntry[]): Promise<readonly CompletionPoint[]> {
   const places = new Map<string, { words: Candidate[]; options: readonly CandidateOption[] }>()
   const at = (after: string): { words: Candidate[]; options: readonly CandidateOption[] } => {

@@ -15,7 +15,6 @@ export interface DoctorContext {
   /** The settings that an agent would load from the files. */
   readonly settings: Settings
   readonly client: Client
-  /** Whether an agent responds to the client. */
   readonly answers: boolean
 }
 

@@ -12,7 +12,6 @@ export interface ClusterPair {
   readonly to: Client
 }
 
-/** The pending writes for one kind. */
 interface Step {
   readonly kind: ImportKind
   readonly added: readonly ImportItem[]

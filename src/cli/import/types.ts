@@ -13,7 +13,6 @@ export interface ImportItem {
 
 export interface ImportReadContext {
   readonly client: Client
-  /** Collects the objects that cannot be imported. */
   readonly leftOut: SkippedRecordList
   /** Wall-clock milliseconds. */
   readonly now: number

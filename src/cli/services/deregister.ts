@@ -7,7 +7,6 @@ import type { Command } from '../command.js'
 import type { Io } from '../output/io.js'
 import { servicesInFiles } from './service-files.js'
 
-/** A node that has a service with a given ID in the catalog. */
 interface ServiceOwner {
   readonly node: string
   readonly service: string

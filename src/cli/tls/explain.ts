@@ -2,9 +2,7 @@ import { errorCode } from '../../lib/errors.js'
 import { certificateError } from '../../lib/net/certificates/certificate-errors.js'
 
 export interface ClientTlsSetup {
-  /** Whether a CA was configured. */
   readonly authority: boolean
-  /** Whether a client certificate was configured. */
   readonly certificate: boolean
 }
 

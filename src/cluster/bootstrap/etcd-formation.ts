@@ -19,7 +19,6 @@ const leavingPhases: ReadonlySet<string> = new Set(['departing', 'leaving', 'lef
 /** `started` resolves once etcd is running again (if this server was a member) and the initial joins are done. */
 export type OpenedFormation = Formation & { readonly started: Promise<void> }
 
-/** Cluster formation for servers that each run an etcd member. */
 export class EtcdFormation implements OpenedFormation {
   readonly store: Promise<Store>
   readonly started: Promise<void>

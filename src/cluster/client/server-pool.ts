@@ -63,7 +63,6 @@ export class ServerPool {
     if (servers.length > 0) this.#set(this.#rankAll(servers))
   }
 
-  /** Adds servers learned from another agent. */
   add(servers: readonly ServerInfo[]): void {
     if (servers.length > 0) this.#set(new Map([...this.#known, ...this.#rankAll(servers)].slice(-maxServers)))
   }

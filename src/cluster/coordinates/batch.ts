@@ -23,7 +23,6 @@ export interface CoordinateBatchOptions {
   readonly log: Logger
 }
 
-/** Coordinates waiting to be written to the catalog. */
 export interface CoordinateBatch {
   add(update: CoordinateUpdate): void
   close(): void

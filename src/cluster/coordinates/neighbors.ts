@@ -1,4 +1,3 @@
-/** A peer that can be measured. */
 interface Candidate {
   readonly id: string
 }

@@ -5,7 +5,6 @@ export interface DatacenterCoordinates {
   readonly servers: readonly { readonly node: string; readonly coordinate: Coordinate }[]
 }
 
-/** Provides network coordinates to the API. */
 export interface ServerCoordinates {
   /** This agent's LAN coordinate. Undefined if coordinates are disabled. */
   readonly own: Coordinate | undefined

@@ -12,7 +12,6 @@ export interface LanJoinDeps {
   readonly client: RpcClient | undefined
   /** Whether a server that has no cluster yet can join. */
   readonly acceptsServers?: boolean
-  /** The error for joining an agent that is not a member. */
   readonly refusal: MusterError
 }
 

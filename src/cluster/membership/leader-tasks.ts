@@ -31,7 +31,6 @@ export class LeaderTasks {
     this.#log = parts.log
   }
 
-  /** Whether this server is currently running the leader tasks. */
   get active(): boolean {
     return this.#active !== undefined && this.#election.self
   }

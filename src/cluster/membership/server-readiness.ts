@@ -8,7 +8,6 @@ import type { ClusterReadiness, LostContact } from '../types.js'
  */
 const maxSilenceMs = 4000
 
-/** A snapshot of a server's state in a multi-server cluster. */
 export interface ServerFacts {
   /** The formation state, or undefined with an external etcd. */
   readonly state: FormationState | undefined

@@ -12,7 +12,6 @@ import { secureConnector, type Secured } from './secure-connector.js'
  */
 export type Lane = 'short' | 'long' | 'waiting'
 
-/** Selects the lane for an API request. */
 export const laneOf = (target: string): Lane => (/[?&]index=/.test(target) ? 'waiting' : 'long')
 
 /**

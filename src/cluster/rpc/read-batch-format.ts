@@ -63,7 +63,6 @@ interface Head {
   readonly length: number
 }
 
-/** Parses response parts incrementally. */
 export class PartReader {
   readonly #onResponse: BatchResponseHandler
   #chunks: Buffer[] = []

@@ -2,7 +2,6 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Caller, Needs, Shows } from '../../acl/model/access.js'
 import type { EndSignal } from '../../lib/async/end-signal.js'
 
-/** The source address and identity of an RPC's caller. */
 export interface RpcCaller {
   readonly address: string
   readonly aborted: EndSignal
@@ -105,7 +104,6 @@ export type ApiReader = (
 /** Handles one method. A thrown MusterError reaches the caller with its code, status, message and hint. */
 export type RpcHandler = (body: unknown, caller: RpcCaller) => Promise<unknown>
 
-/** The destination of a streamed response. */
 export interface RpcSink {
   send(value: unknown): boolean
   /** Sends a pre-encoded line of JSON that ends with its only newline. The bytes are not copied. */

@@ -13,7 +13,6 @@ export interface WanDirectory {
   servers(): readonly ServerInfo[]
   /** Calls `on` after each change, until closed. */
   follow(on: () => void): { close(): void }
-  /** Creates or replaces a server's record. */
   put(server: ServerInfo): Promise<void>
   /** Renews an unchanged record: records that are not renewed expire. */
   renew(server: ServerInfo): Promise<void>

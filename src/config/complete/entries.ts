@@ -8,7 +8,6 @@ import { listedEntries } from '../read/listed-entries.js'
 import type { DeclaredCheck, DeclaredService, DeclaredWatch, Diagnostic } from '../types.js'
 import { validateWatch } from './validate-watch.js'
 
-/** Settings that definitions depend on. */
 export interface EntryLimits {
   readonly checkOutputMaxSize: number
 }

@@ -16,7 +16,6 @@ export interface Limits {
 /** Messages are truncated because they may quote a value of several megabytes. */
 const maxMessageLength = 500
 
-/** Collects the problems of a declaration or a part of it. */
 export class Problems {
   readonly list: Problem[]
   readonly #base: readonly (string | number)[]

@@ -4,7 +4,6 @@ import type { ConfigFormat } from '../read/syntax/index.js'
 import { TrackedFile, type LoadTiming } from './tracked-file.js'
 import type { Diagnostic } from '../types.js'
 
-/** The paths to watch for configuration changes. */
 export interface WatchTargets {
   /** Directories in which any file may be added, changed or removed, including those that symbolic links point into. */
   readonly folders: readonly string[]

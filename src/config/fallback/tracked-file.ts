@@ -153,7 +153,6 @@ export class TrackedFile {
     return this.#stored === text
   }
 
-  /** Records the file's persisted content. */
   remember(text: string): void {
     this.#stored = text
     this.#storedContent = undefined

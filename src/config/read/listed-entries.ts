@@ -1,7 +1,6 @@
 import type { WrittenConfig } from '../../generated/types.js'
 import type { Path } from './keys.js'
 
-/** A raw declaration and its path. */
 export interface ListedEntry {
   readonly kind: 'service' | 'check' | 'watch'
   readonly path: Path

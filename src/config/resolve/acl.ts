@@ -4,7 +4,6 @@ import type { SettingsReader } from './settings-reader.js'
 
 const downPolicies = ['allow', 'deny', 'extend-cache', 'async-cache'] as const
 
-/** Resolves the ACL settings and the agent's own tokens. */
 export function resolveAcl(reader: SettingsReader): Settings['acl'] {
   const written = reader.text('acl.down_policy')
   return {

@@ -10,7 +10,6 @@ const externalKeys = ['ca_file', 'cert_file', 'key_file', 'user', 'password']
 /** Keys that apply only to the etcd that the agent runs itself. */
 const managedKeys = ['program', 'quota']
 
-/** Resolves the settings for connecting to an external etcd or running one. */
 export function resolveEtcd(reader: SettingsReader): Settings['etcd'] {
   const endpoints = reader.list(key('endpoints'))
   const text = (name: string): string => reader.text(key(name))

@@ -26,7 +26,6 @@ export interface Environment {
   readonly dev: boolean
   /** Undefined if the network interfaces must not be queried. */
   readonly interfaces: (() => readonly InterfaceAddress[]) | undefined
-  /** Returns the type of the file system entry at a path. */
   readonly kindOf: (path: string) => 'file' | 'folder' | 'nothing'
   /** Only some of the files are given, so others may supply what is missing. */
   readonly partial?: boolean
@@ -39,7 +38,6 @@ const unknownHistory: AgentHistory = { etcd: false, role: undefined }
 /** `settings` is undefined if there is any error. */
 export interface Resolved {
   readonly settings: Settings | undefined
-  /** The ACL objects declared in the files. */
   readonly access: Declared['access']
   readonly diagnostics: readonly Diagnostic[]
 }

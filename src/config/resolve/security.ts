@@ -28,7 +28,6 @@ export function checkSecurity(reader: SettingsReader, facts: SecuritySettings): 
     })
 }
 
-/** Settings that request TLS between agents. */
 const agentTlsKeys = [
   ...['', 'tls.defaults.', 'tls.internal_rpc.'].flatMap(part =>
     ['verify_incoming', 'verify_outgoing', 'verify_server_hostname'].map(name => `${part}${name}`),

@@ -4,7 +4,6 @@ import { nodeAt } from '../read/keys.js'
 import type { Merged } from '../combine/merge.js'
 import type { Diagnostic, Origin } from '../types.js'
 
-/** An error or warning about a setting. */
 export interface SettingProblem {
   readonly severity?: 'error' | 'warning'
   readonly code: string

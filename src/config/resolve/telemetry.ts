@@ -6,7 +6,6 @@ import type { SettingsReader } from './settings-reader.js'
 /** Default port of StatsD and DogStatsD servers. */
 export const statsdPort = 8125
 
-/** Resolves metric naming and sinks. */
 export function resolveTelemetry(reader: SettingsReader): Settings['telemetry'] {
   const address = (key: string): string => {
     const written = reader.text(key)

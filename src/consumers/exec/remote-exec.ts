@@ -61,7 +61,6 @@ export class RemoteExec {
     )
   }
 
-  /** Kills all running jobs. */
   async close(): Promise<void> {
     this.#closed.abort()
     await Promise.all(this.#running.values())

@@ -79,7 +79,6 @@ async function callUrl(
   }
 }
 
-/** Sends the request and follows permitted redirects. */
 async function requestWithRedirects(
   first: Hop,
   tlsSkipVerify: boolean,

@@ -40,7 +40,6 @@ export interface Layout {
   usual: boolean
 }
 
-/** Returns an empty layout for {@link scanQuery}. */
 export const newLayout = (): Layout => ({
   questionEnd: 0,
   optEnd: 0,

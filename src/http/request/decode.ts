@@ -57,7 +57,6 @@ export const map =
     return Object.fromEntries(Object.entries(value).map(([key, one]) => [key, element(one, `${where}.${key}`)]))
   }
 
-/** Accepts any value unchanged. */
 export const anything: Reader<unknown> = value => value
 
 type Fields = Readonly<Record<string, Reader<unknown>>>

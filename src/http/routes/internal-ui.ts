@@ -241,7 +241,6 @@ function summary(name: string, instances: readonly Instance[], datacenter: strin
   }
 }
 
-/** A snapshot of a node with its services and checks. */
 interface NodeDetails {
   readonly node: Node
   readonly services: readonly Service[]

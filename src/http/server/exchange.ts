@@ -16,7 +16,6 @@ export interface Exchange {
   readonly client: string | undefined
   readonly header: (name: string) => string | undefined
   readonly body: (limit: number) => Promise<Buffer>
-  /** Streams the body in chunks. */
   readonly upload: (limit: number) => AsyncIterable<Buffer>
   /** Forwards the request. Resolves to undefined if the response has already been written. */
   readonly forward: (

@@ -195,7 +195,6 @@ export class Reader {
     return value
   }
 
-  /** Skips the value of an unknown field. */
   skip(tag: number): void {
     switch (tag & 7) {
       case wire.varint:

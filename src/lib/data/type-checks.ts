@@ -1,6 +1,5 @@
 import { isObject } from './plain-data.js'
 
-/** Validates the type of a value read from disk. */
 export type TypeCheck = (value: unknown) => boolean
 
 /** The validator for each key of an object. */

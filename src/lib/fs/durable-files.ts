@@ -26,7 +26,6 @@ import { MusterError, errorCode } from '../errors.js'
  * Removals also end with step 4. All files have mode 0600, because they may contain secrets.
  */
 
-/** Suffix of a file while it is being written. */
 const temporarySuffix = '.tmp'
 
 const privateMode = 0o600

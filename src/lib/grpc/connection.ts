@@ -87,7 +87,6 @@ export class GrpcConnection {
     })
   }
 
-  /** Whether it accepts new calls. */
   get isUsable(): boolean {
     return !this.#isDraining && !this.#session.closed && !this.#session.destroyed
   }

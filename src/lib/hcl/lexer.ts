@@ -42,7 +42,6 @@ export class HclLexer {
     return this.#taken
   }
 
-  /** Returns the next token without consuming it. */
   peek(): Token {
     return (this.#ahead ??= this.#read())
   }

@@ -70,7 +70,6 @@ export function target(text: string, base?: HttpUrl): HttpUrl {
   )
 }
 
-/** Masks the password in a URL for display. */
 export function redactUrl(text: string): string {
   return text.includes('@') ? text.replace(/^([a-z]+:\/\/[^/@:]*):[^/@]*@/i, '$1:xxxxx@') : text
 }

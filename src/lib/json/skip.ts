@@ -5,7 +5,6 @@ import { isSpace } from '../syntax/space.js'
 const slash = 47
 const star = 42
 
-/** Whether this character opens a string. */
 export const isQuote = (code: number): boolean => code === 34 || code === 39
 
 /** Skips the string at `at`. Returns the end of the input if it is unterminated. */

@@ -5,7 +5,6 @@ import { isIP, type LookupFunction } from 'node:net'
 import { errorCode } from '../errors.js'
 import { parseHosts, parseResolvConf, candidateNames, type Hosts, type NameServers } from './resolver-files.js'
 
-/** Paths of the hosts file and resolv.conf. */
 export interface ResolverFiles {
   readonly hosts: string
   readonly nameServers: string

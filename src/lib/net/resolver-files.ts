@@ -7,7 +7,6 @@ export type Hosts = ReadonlyMap<string, readonly LookupAddress[]>
 /** The settings in `resolv.conf`. */
 export interface NameServers {
   readonly addresses: readonly string[]
-  /** Search domains for short names. */
   readonly search: readonly string[]
   /** `ndots`: names with at least this many dots are first tried as absolute names. */
   readonly dots: number

@@ -55,7 +55,6 @@ export interface LogHubOptions {
   readonly json: boolean
   /** The output stream. An error, such as a closed pipe, silences only this stream. */
   readonly stream: NodeJS.WritableStream
-  /** Colorize levels on the stream. */
   readonly colors: boolean
   readonly file?: LogFileOptions
   readonly clock: Clock

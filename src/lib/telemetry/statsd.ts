@@ -106,7 +106,6 @@ export class StatsdSink {
   }
 }
 
-/** Packs as many lines as fit into each packet. */
 function packets(lines: readonly string[]): readonly string[] {
   const all: string[] = []
   let packet = ''

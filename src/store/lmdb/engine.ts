@@ -39,7 +39,6 @@ export interface LmdbEngineDeps {
   readonly clock: Clock
 }
 
-/** The LMDB storage backend of the durable store. */
 export const lmdbEngine = (deps: LmdbEngineDeps): Engine => new LmdbEngine(deps)
 
 class LmdbEngine implements Engine {

@@ -47,7 +47,6 @@ export function storeFilesError(directory: string): string | undefined {
 
 export const hasDataFile = (directory: string): boolean => existsSync(dataFile(directory))
 
-/** Suffix of the temporary directories in which a new store is created. */
 export const unfinishedSuffix = '.new.tmp'
 
 /** Removes the temporary files of a killed process from a store's directory. The caller must hold its lock. */

@@ -10,7 +10,6 @@ const { service: words } = texts
 
 const order = ['critical', 'warning', 'passing']
 
-/** The check that reports whether a node's agent is alive. */
 const agentCheck = 'serfHealth'
 
 /** Lists checks with their latest output, status age and history. `wanted` is the ID of the check to highlight. */

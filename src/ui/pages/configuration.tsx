@@ -106,7 +106,6 @@ interface Setting {
   readonly Origin: string
 }
 
-/** All effective settings and where each is set. */
 export function Settings({ config }: { readonly config: Configuration }) {
   const settings = useData<readonly Setting[]>('/v1/agent/config/settings', config.Reloads[0]?.Number)
   const search = queryParam('q')

@@ -7,7 +7,6 @@ import { nodeOf, type ServerHealth } from './members.js'
 
 const { overview } = texts
 
-/** Something that needs attention. */
 export interface Problem {
   readonly status: Status
   readonly title: string

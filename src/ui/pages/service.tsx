@@ -71,7 +71,6 @@ function agentOf({ Node }: Instance, members: Live<readonly Member[]>): 'answers
   return member === undefined ? 'none' : member.Status === 1 ? 'answers' : 'lost'
 }
 
-/** The service's DNS names and their current answers. */
 function Names({
   name,
   instances,

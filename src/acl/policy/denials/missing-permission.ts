@@ -1,7 +1,6 @@
 import type { Access, Caller, Resource } from '../../model/access.js'
 import { MusterError } from '../../../lib/errors.js'
 
-/** A permission that a caller was denied. */
 export interface MissingPermission {
   readonly resource: Resource
   readonly access: Access

@@ -12,7 +12,6 @@ export interface PolicyTemplate {
   readonly schema: string
 }
 
-/** A template reference in a token or role. */
 export interface TemplatedPolicy {
   readonly template: string
   /** '' if the template has no name variable. */

@@ -1,6 +1,5 @@
 import type { Rule } from './types.js'
 
-/** Formats a rule as one line of HCL. */
 export function ruleText(rule: Rule): string {
   if (rule.match === 'whole') return `${rule.resource} = "${rule.level}"`
   const word = rule.match === 'prefix' ? `${rule.resource}_prefix` : rule.resource

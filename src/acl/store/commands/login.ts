@@ -67,7 +67,6 @@ export const logout =
       return true as const
     })(state)
 
-/** Creates the error for a login with an unknown auth method. */
 export const methodNotFound = (name: string): MusterError =>
   new MusterError('ACL_NOT_FOUND', `ACL not found: auth method ${JSON.stringify(name)} not found`, {
     status: 403,

@@ -1,6 +1,5 @@
 import type { SourceKind } from '../source.js'
 
-/** Entries that configuration files declare. */
 export const fileKind: SourceKind = {
   name: 'file',
   isDeclarative: true,

@@ -245,7 +245,6 @@ async function copyKeys(
 const copiesBelow = ({ kv }: Catalog, prefix: string): readonly KvEntry[] =>
   [...kv.keysBelow(prefix)].filter(key => kv.isMirrored(key)).flatMap(key => kv.get(key) ?? [])
 
-/** Splits entries into write batches. */
 function* inBatches<Row extends KvData>(rows: readonly Row[]): Iterable<readonly Row[]> {
   let portion: Row[] = []
   let bytes = 0

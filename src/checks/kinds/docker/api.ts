@@ -4,7 +4,6 @@ import { fieldsOf } from '../../../lib/data/plain-data.js'
 import { networkReason } from '../../dial-error.js'
 import { DockerFrames } from './frames.js'
 
-/** Where the Docker engine listens. */
 export type DockerEndpoint = { readonly socketPath: string } | { readonly host: string; readonly port: number }
 
 /** The Docker API's JSON responses are small, so a larger one is not from Docker. */

@@ -7,7 +7,6 @@ export interface OsServiceOptions extends Timed {
   readonly service: string
 }
 
-/** Checks the state of an operating system service. */
 export const osService: KindOf<OsServiceOptions> = {
   name: 'os_service',
   targets: ['os_service'],

@@ -12,7 +12,6 @@ const scriptTimeout = 30_000
 
 const noArgs: readonly never[] = Object.freeze([])
 
-/** Runs a command on this machine. */
 export const script: KindOf<ScriptOptions> = {
   name: 'script',
   targets: ['args'],

@@ -15,7 +15,6 @@ export interface BootstrapRecord {
   readonly decided?: true
 }
 
-/** A server's in-memory election state. */
 export interface BootstrapState {
   readonly self: string
   /** It has a single-server catalog to import into the cluster. */

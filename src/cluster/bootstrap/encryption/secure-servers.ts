@@ -9,7 +9,6 @@ export interface SecureServersDeps {
   readonly life: Pick<MemberContext, 'self' | 'process' | 'member' | 'contacts' | 'rpc' | 'clock' | 'log' | 'signal'>
   /** Fetches a server's Raft status. Rejects if the server does not respond. */
   readonly standing: (id: string) => Promise<ServerRaftStatus>
-  /** Transfers leadership to another server. */
   readonly moveLeader: (to: string) => Promise<void>
 }
 

@@ -8,7 +8,6 @@ export interface ServerSecurity {
   readonly wanted: PeerSecurity
 }
 
-/** A Raft server and the security state of its connections. */
 export interface SecuredServer {
   readonly id: string
   readonly voter: boolean

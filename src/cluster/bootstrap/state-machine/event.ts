@@ -4,7 +4,6 @@ import type { SurvivingServer } from '../recovery/recovery-file.js'
 
 /** The persisted state that a server finds at startup. */
 export interface Disk {
-  /** Whether etcd member data exists. */
   readonly hasData: boolean
   /** The surviving servers listed in `raft/peers.json`, or undefined if the file does not exist. */
   readonly listed: readonly SurvivingServer[] | undefined

@@ -72,7 +72,6 @@ export interface ViewUpdate extends Omit<ViewRequest, 'token'> {
 
 export const viewKey = ({ kind, name, rights }: ViewId): string => `${kind} ${rights} ${name}`
 
-/** A request that opens a view stream or changes its subscriptions. */
 export interface ViewStreamRequest {
   readonly stream: string
   /** The datacenter of the views; '' for the server's own. */

@@ -26,7 +26,6 @@ export interface HeartbeatDeps {
   readonly countsAsAlive: (id: string) => boolean
   /** The ID of this server, recorded as the lease holder. */
   readonly holder: string
-  /** Whether a client agent responds on its cluster port. */
   readonly answers: (agent: AgentInfo) => Promise<boolean>
   readonly log: Logger
   readonly clock: Clock

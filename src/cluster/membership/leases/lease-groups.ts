@@ -88,7 +88,6 @@ export class LeaseGroups {
 
 /** The lease outlives its members' TTL so that they have time to find another server if this one stops. */
 const lifeOf = (ttl: Duration): Duration => milliseconds(ttl * 1.25)
-/** Number of lease renewals per TTL. */
 const renewals = 8
 /** Milliseconds to wait so that members that go silent together are handled in one batch. */
 const batchDelay = 100

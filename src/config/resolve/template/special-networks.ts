@@ -58,6 +58,5 @@ export const knownRfcs: readonly string[] = [...byRfc.keys()]
 export const isOfRfc = (rfc: string, address: IpAddress): boolean =>
   byRfc.get(rfc)?.some(network => contains(network, address)) === true
 
-/** Whether routers forward packets to an address. */
 export const isForwardable = (address: IpAddress): boolean =>
   !notForwardable.some(network => contains(network, address))

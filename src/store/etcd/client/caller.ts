@@ -38,7 +38,6 @@ export interface RetryOptions {
 
 /** State shared by the store's components: the etcd channel, timeouts and the closed flag. */
 export class Caller {
-  /** The newest Raft term seen. */
   term = 0
   closed = false
   readonly channel: EtcdChannel
@@ -89,7 +88,6 @@ export class Caller {
     })
   }
 
-  /** Records the Raft term of a response. */
   sawTerm(term: number): void {
     if (term > this.term) this.term = term
   }

@@ -85,7 +85,6 @@ class EtcdStore implements Store {
   #components: Components | undefined
   #starting: Promise<Snapshot> | undefined
   #closing: Promise<void> | undefined
-  /** Calls waiting for the first load. */
   readonly #waitingForStart = new Set<Promise<Components>>()
 
   constructor(options: EtcdStoreOptions) {

@@ -26,7 +26,6 @@ export interface EtcdProcess {
   /** Whether the data directory holds a member's data already. */
   readonly hasData: boolean
   readonly state: EtcdState
-  /** Whether it has failed because its data is damaged. */
   readonly isDamaged: boolean
   /** The `unix:///...` URL that clients connect to. */
   readonly endpoint: string

@@ -71,7 +71,6 @@ function CurrentToken() {
   )
 }
 
-/** Returns the service and node identities of a token and its roles. */
 function identitiesOf(token: OwnToken): readonly string[] {
   const all = [token, ...(token.ExpandedRoles ?? [])]
   const services = all.flatMap(one => one.ServiceIdentities ?? []).map(one => words.serviceIdentity(one.ServiceName))

@@ -9,7 +9,6 @@ const { kv: words } = texts
 
 interface ValueFormProps {
   readonly value: string
-  /** Whether there is anything to save. */
   readonly isChanged: boolean
   readonly isSaved?: boolean
   readonly onInput: (value: string) => void

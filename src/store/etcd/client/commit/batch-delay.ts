@@ -36,7 +36,6 @@ export class BatchDelay {
     this.#onReady = over
   }
 
-  /** Records a new transaction. */
   came(): void {
     this.#arrivedAt = this.#clock.monotonic()
   }

@@ -21,7 +21,6 @@ export class Fence {
     this.#key = keys.note(`fence/${instance}`)
   }
 
-  /** Returns the condition for a batch sent now. */
   condition(): Compare {
     return { result: compareResult.equal, target: compareTarget.version, key: this.#key, version: this.version }
   }

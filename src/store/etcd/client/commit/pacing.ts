@@ -30,7 +30,6 @@ export class Pacing {
   /** The batch size worth waiting for. */
   #expected = 0
 
-  /** Records a completed batch. */
   note(trip: RoundTrip): void {
     this.#recent = [...this.#recent, trip]
       .slice(-sampleWindow.groups)

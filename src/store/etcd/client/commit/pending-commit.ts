@@ -3,7 +3,6 @@ import type { Committed, LeaseId, Transaction } from '../../../store.js'
 import type { Claims, Footprint } from './claims.js'
 import type { Encoded } from './encode.js'
 
-/** A pending transaction and the callbacks for its outcome. */
 export interface PendingCommit {
   readonly transaction: Transaction
   readonly footprint: Footprint
@@ -14,7 +13,6 @@ export interface PendingCommit {
   readonly reject: (reason: MusterError | Error) => void
 }
 
-/** Transactions that are sent together. */
 export interface CommitBatch {
   readonly members: readonly PendingCommit[]
   readonly claims: Claims

@@ -51,7 +51,6 @@ export const isUncertain = (fault: unknown): boolean => {
   )
 }
 
-/** Whether the requested revision has been compacted. */
 export const isCompacted = (fault: unknown): boolean =>
   codeOf(fault) === grpcCode.outOfRange && detailsOf(fault).includes('compacted')
 

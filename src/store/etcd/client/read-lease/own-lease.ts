@@ -23,7 +23,6 @@ interface OwnLeaseDeps {
    * watchers reach it, or to undefined on a conflict or an unknown outcome.
    */
   readonly put: (state: 'held' | 'released') => Promise<number | undefined>
-  /** Called when the lease is acquired or released. */
   readonly onHeld: (isHeld: boolean) => void
 }
 

@@ -22,7 +22,6 @@ interface ReadLeaseDeps {
 interface GatedFeed {
   /** The revision that watchers have seen. */
   readonly reached: { readonly revision: number }
-  /** Resolves when watchers reach a revision. */
   until(revision: number): Promise<void>
   /** Publishes withheld changes that have become visible. */
   release(): void
@@ -40,7 +39,6 @@ export class ReadLease implements ReadSource {
   readonly #subscribers = new Set<(revision: number) => void>()
   #record: LeaseRecord | undefined
   #recordAt = 0
-  /** Whether the current lease record has been read. */
   #isKnown = false
   #feed: GatedFeed | undefined
   /** Resolvers of pending {@link admit} calls. */
@@ -149,7 +147,6 @@ export class ReadLease implements ReadSource {
     return address === undefined ? undefined : await this.#deps.peers.current(address).catch(() => undefined)
   }
 
-  /** Whether another server holds the lease. */
   get isElsewhere(): boolean {
     return this.#gate.holder !== undefined
   }

@@ -14,7 +14,6 @@ export interface ReadSource {
   follow(on: (revision: number) => void): Subscription
 }
 
-/** The transport between the servers of a store. */
 export interface ReadPeers {
   /** This server's advertised address; '' if it has none yet. */
   address(): string

@@ -17,7 +17,6 @@ interface GrowthSample {
   readonly grown: number
 }
 
-/** The state carried from sample to sample. */
 export interface CompactionState {
   readonly quota: number
   readonly inUse: number | undefined
@@ -43,7 +42,6 @@ const share = { worthDefragmenting: 2 / 3, safe: 3 / 4 }
 /** In milliseconds. A watch normally lags by seconds at most; one that lags further reloads. */
 const time = { margin: 10_000, urgentAgain: 10_000, defragmentAgain: 20_000 }
 
-/** Returns the state before the first sample. */
 export const initialCompactionState = (quota: number): CompactionState => ({
   quota,
   inUse: undefined,

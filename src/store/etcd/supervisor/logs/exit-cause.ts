@@ -101,7 +101,6 @@ const patterns: readonly Pattern[] = [
   },
 ]
 
-/** Number of trailing error lines to examine. */
 const maxErrorLines = 5
 
 /**

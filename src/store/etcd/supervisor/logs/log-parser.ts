@@ -5,7 +5,6 @@ import { parseLine, type EtcdLine } from './log-line.js'
 import { LogTail, readLog } from './log-tail.js'
 import { readRestored, type RestoredPosition } from '../waiting-status.js'
 
-/** Number of lines retained to explain an exit. */
 const maxRetainedLines = 200
 
 /** Tails etcd's log, copies it to the agent's log, and extracts facts that are available only there. */
@@ -30,7 +29,6 @@ export class EtcdLogParser {
     })
   }
 
-  /** The latest lines of the current run. */
   get lines(): readonly EtcdLine[] {
     this.#tail.drain()
     return this.#lines

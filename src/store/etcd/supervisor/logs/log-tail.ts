@@ -56,7 +56,6 @@ export class LogTail {
     this.#scheduleRead()
   }
 
-  /** Reads all available lines. */
   drain(): void {
     if (this.#closed) return
     const before = this.#position

@@ -41,7 +41,6 @@ export type Probe =
   /** Which members does its peer port list? Results in `peers-read`. */
   | { readonly about: 'peers' }
 
-/** An event for the agent's log. */
 export type Report =
   | { readonly what: 'replaced'; readonly pid: number }
   | { readonly what: 'removed' }
@@ -54,7 +53,6 @@ export type Report =
     }
   | { readonly what: 'not-launched'; readonly error: unknown }
 
-/** Why the first start failed. */
 export type StartFailure =
   | { readonly why: 'exited'; readonly cause: ExitCause }
   | { readonly why: 'error'; readonly error: unknown }
