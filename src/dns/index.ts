@@ -1,6 +1,4 @@
-export { createDnsServer } from './server.js'
-export type { DnsAddress, DnsServer, DnsServerDeps } from './server.js'
+export { createDnsServer, type DnsAddress, type DnsServer, type DnsServerDeps } from './server.js'
 export { lookUp } from './look-up.js'
 export type { DnsViews } from './lookup-context.js'
-export { DnsPermissions, queryResultFilter } from './permissions.js'
-export type { DnsDenialListener } from './permissions.js'
+export { DnsPermissions, queryResultFilter, type DnsDenialListener } from './permissions.js'
