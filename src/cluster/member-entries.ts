@@ -28,8 +28,8 @@ export const byName = (a: Member, b: Member): number => compareText(a.name, b.na
 export const preferredRecord = (records: readonly MemberRecord[]): MemberRecord | undefined =>
   [...records].sort((a, b) => Number(a.state === 'left') - Number(b.state === 'left') || b.modified - a.modified)[0]
 
-/** Member counts for the `serf_wan` section of `info`. */
-export function wanStats(members: readonly Member[]): Readonly<Record<string, string>> {
+/** Member counts for the `serf_lan` and `serf_wan` sections of `info`. */
+export function memberCounts(members: readonly Member[]): Readonly<Record<string, string>> {
   const count = (status: MemberStatus): string => String(members.filter(one => one.status === status).length)
   return { members: String(members.length), failed: count('failed'), left: count('left') }
 }

@@ -1,5 +1,6 @@
 import { fieldsOf } from '../lib/data/plain-data.js'
 import type { RpcRequirements } from './rpc/index.js'
+import { text } from '../lib/data/field-values.js'
 
 /** For RPCs open to anyone who can reach the port. They change nothing and reveal no more than `/v1/status`. */
 export const openRpc = { from: 'agents', needs: 'nothing', shows: 'nothing secret' } as const satisfies RpcRequirements
@@ -20,8 +21,6 @@ export const amongServers = {
  */
 export const asAgent = {
   from: 'agents',
-  needs: { resource: 'node', access: 'write', name: body => textOf(fieldsOf(body).node) },
+  needs: { resource: 'node', access: 'write', name: body => text(fieldsOf(body).node) },
   shows: 'nothing secret',
 } as const satisfies RpcRequirements
-
-const textOf = (value: unknown): string => (typeof value === 'string' ? value : '')

@@ -1,5 +1,5 @@
 import { MusterError } from '../lib/errors.js'
-import { fieldsOf } from '../lib/data/plain-data.js'
+import { tryParseJson, fieldsOf } from '../lib/data/plain-data.js'
 import { version } from '../version.js'
 
 /**
@@ -19,7 +19,7 @@ export const formatMarker = `${JSON.stringify({ format: dataFormat, muster: vers
  */
 export function checkFormat(marker: string | undefined, subject: string): boolean {
   if (marker === undefined) return true
-  const { format, muster } = fieldsOf(parsed(marker))
+  const { format, muster } = fieldsOf(tryParseJson(marker))
   if (typeof format !== 'number' || !Number.isInteger(format)) {
     throw new MusterError('DATA_FORMAT', `${subject} has a damaged format marker`, {
       hint: `if no newer version of muster has run on this data, set the marker to ${formatMarker.trim()}`,
@@ -32,12 +32,4 @@ export function checkFormat(marker: string | undefined, subject: string): boolea
     `${subject} has format ${format}, written by ${writer}; this version (${version}) reads formats up to ${dataFormat}`,
     { hint: `run ${writer} or later, or start on empty data and restore a snapshot from before the upgrade` },
   )
-}
-
-function parsed(marker: string): unknown {
-  try {
-    return JSON.parse(marker)
-  } catch {
-    return undefined
-  }
 }

@@ -1,4 +1,4 @@
-import { isObject } from '../../lib/data/plain-data.js'
+import { tryParseObject } from '../../lib/data/plain-data.js'
 import type { ProviderFetch } from './fetch.js'
 import type { KeySetLocation } from './key-sets.js'
 import { providerError } from './errors.js'
@@ -23,7 +23,7 @@ export async function discover(
   const reply = await ask({ url: `${url.replace(/\/$/, '')}/.well-known/openid-configuration`, caCert }, closing)
   const shown = reply.text.slice(0, maxShown)
   if (reply.status !== 200) throw providerError(`${reply.statusLine}: ${shown}`)
-  const { issuer, jwks_uri: keysUrl } = readObject(reply.text) ?? {}
+  const { issuer, jwks_uri: keysUrl } = tryParseObject(reply.text) ?? {}
   if (typeof issuer !== 'string' || typeof keysUrl !== 'string')
     throw providerError(`oidc: failed to decode provider discovery object: it has no issuer and jwks_uri: ${shown}`)
   if (issuer !== url)
@@ -31,13 +31,4 @@ export async function discover(
       `oidc: issuer did not match the issuer returned by provider, expected ${JSON.stringify(url)} got ${JSON.stringify(issuer)}`,
     )
   return { issuer, keys: { url: keysUrl, caCert } }
-}
-
-function readObject(text: string): Readonly<Record<string, unknown>> | undefined {
-  try {
-    const value: unknown = JSON.parse(text)
-    return isObject(value) ? value : undefined
-  } catch {
-    return undefined
-  }
 }

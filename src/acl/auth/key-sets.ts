@@ -2,7 +2,7 @@ import { createPublicKey, type JsonWebKey, type KeyObject } from 'node:crypto'
 import type { Clock } from '../../lib/async/clock.js'
 import { minutes, seconds } from '../../lib/time/duration.js'
 import { keepNewest } from '../../lib/data/keep-newest.js'
-import { isObject } from '../../lib/data/plain-data.js'
+import { tryParseJson, isObject } from '../../lib/data/plain-data.js'
 import type { ProviderFetch } from './fetch.js'
 import { providerError } from './errors.js'
 import { isSignedByOne, type SignedToken } from './signature.js'
@@ -105,12 +105,8 @@ function keysFor({ keyId }: SignedToken, { keys }: KeySet): readonly KeyObject[]
 
 /** Parses the signature verification keys of a JWKS, skipping unsupported key types. */
 function readKeySet(text: string): KeySet['keys'] {
-  let set: unknown
-  try {
-    set = JSON.parse(text)
-  } catch {
-    throw providerError(`failed to decode keys: it is not JSON: ${text.slice(0, maxShown)}`)
-  }
+  const set = tryParseJson(text)
+  if (set === undefined) throw providerError(`failed to decode keys: it is not JSON: ${text.slice(0, maxShown)}`)
   const written: readonly unknown[] = isObject(set) && Array.isArray(set.keys) ? set.keys : []
   return written.slice(0, maxKeys).flatMap(jwk => {
     if (!isObject(jwk) || jwk.use === 'enc' || jwk.kty === 'oct') return []

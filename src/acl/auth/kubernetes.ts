@@ -1,6 +1,6 @@
 import type { KubernetesConfig } from '../policy/index.js'
 import { errorMessage } from '../../lib/errors.js'
-import { fieldsOf, type Fields } from '../../lib/data/plain-data.js'
+import { tryParseObject, fieldsOf, type Fields } from '../../lib/data/plain-data.js'
 import type { ProviderFetch, ProviderRequest, ProviderResponse } from './fetch.js'
 import type { Identity } from './identity.js'
 import { loginFailed } from './errors.js'
@@ -75,7 +75,7 @@ async function callKubernetes(
   } catch (error) {
     throw loginFailed(`${what}: ${errorMessage(error)}`, { cause: error })
   }
-  const fields = readFields(reply.text)
+  const fields = tryParseObject(reply.text)
   if (reply.status >= 200 && reply.status < 300) {
     if (fields === undefined) throw loginFailed(`${what}: the response is not a JSON object`)
     return fields
@@ -91,12 +91,3 @@ async function callKubernetes(
 
 /** Maximum length of a Kubernetes error message quoted in an error. */
 const maxShown = 1024
-
-function readFields(text: string): Fields | undefined {
-  try {
-    const value: unknown = JSON.parse(text)
-    return typeof value === 'object' && value !== null && !Array.isArray(value) ? fieldsOf(value) : undefined
-  } catch {
-    return undefined
-  }
-}

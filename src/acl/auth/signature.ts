@@ -1,6 +1,6 @@
 import type { KeyObject } from 'node:crypto'
 import { compactVerify, errors } from 'jose'
-import { isObject, type Fields } from '../../lib/data/plain-data.js'
+import { tryParseObject, type Fields } from '../../lib/data/plain-data.js'
 
 /** A parsed bearer token whose signature is not verified yet. */
 export interface SignedToken {
@@ -27,14 +27,8 @@ export function readSignedToken(text: string): SignedToken | string {
   return { text: text.trim(), algorithm: header.alg, keyId, claims }
 }
 
-function readPart(part: string | undefined): Fields | undefined {
-  try {
-    const value: unknown = JSON.parse(Buffer.from(part ?? '', 'base64url').toString('utf8'))
-    return isObject(value) ? value : undefined
-  } catch {
-    return undefined
-  }
-}
+const readPart = (part: string | undefined): Fields | undefined =>
+  tryParseObject(Buffer.from(part ?? '', 'base64url').toString('utf8'))
 
 const rsa: readonly string[] = ['RS256', 'RS384', 'RS512', 'PS256', 'PS384', 'PS512']
 const byCurve: Readonly<Record<string, readonly string[]>> = {

@@ -13,6 +13,7 @@ import {
 import type { ReplicatedKind } from '../../catalog/acl/replication-state.js'
 import { isLive } from '../../catalog/acl/token-validity.js'
 import { managementPolicyId, type Policy, type Role, type Token, type TokenData } from '../../catalog/acl/types.js'
+import { tryParseJson } from '../../lib/data/plain-data.js'
 
 export interface ReplicatedObjects {
   readonly policies: Policy
@@ -132,13 +133,7 @@ export const readListed = (body: string): readonly ListedObject[] =>
   })
 
 function readList(body: string): readonly unknown[] {
-  let list: unknown
-  try {
-    list = JSON.parse(body)
-  } catch {
-    // The parser's message quotes the input, which contains secrets.
-    throw unreadable()
-  }
+  const list = tryParseJson(body)
   if (!Array.isArray(list)) throw unreadable()
   return list
 }

@@ -2,6 +2,7 @@ import { copyFile } from 'node:fs/promises'
 import { openToAppend, replaceFile, type AppendedFile } from '../../lib/fs/durable-files.js'
 import { errorCode } from '../../lib/errors.js'
 import { readSmallFile } from '../../lib/fs/small-files.js'
+import { tryParseJson } from '../../lib/data/plain-data.js'
 
 /** Lines that could not be parsed when the journal was opened. */
 export interface Unreadable {
@@ -150,11 +151,7 @@ async function copyIfThere(from: string, to: string): Promise<void> {
 }
 
 function parsedLine(line: string): readonly [string] | readonly [string, unknown] | undefined {
-  try {
-    const value: unknown = JSON.parse(line)
-    if (!Array.isArray(value) || typeof value[0] !== 'string') return undefined
-    return value.length === 1 ? [value[0]] : [value[0], value[1] as unknown]
-  } catch {
-    return undefined
-  }
+  const value = tryParseJson(line)
+  if (!Array.isArray(value) || typeof value[0] !== 'string') return undefined
+  return value.length === 1 ? [value[0]] : [value[0], value[1] as unknown]
 }

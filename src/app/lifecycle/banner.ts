@@ -2,6 +2,7 @@ import { bracketed } from '../../lib/net/host-port.js'
 import type { Declared, LoadedFile, Settings } from '../../config/index.js'
 import { version } from '../../version.js'
 import type { DnsAddress } from '../../dns/index.js'
+import { count } from '../../lib/text/count.js'
 
 /** An HTTP listener address. Port 0 means a Unix socket. */
 interface HttpAddress {
@@ -120,5 +121,3 @@ const port = (bound: readonly { readonly port: number }[]): number => bound[0]?.
 /** Maps a wildcard bind address to the loopback address, which a client can connect to. */
 const reachable = (address: string): string =>
   address === '0.0.0.0' ? '127.0.0.1' : address === '::' ? '::1' : address
-
-const count = (number: number, word: string): string => `${number} ${word}${number === 1 ? '' : 's'}`

@@ -16,7 +16,7 @@ import {
   registerTokenHandler,
   serveEvents,
   ViewHub,
-  wanStats,
+  memberCounts,
   Keyrings,
   memberMethods,
   openRpc,
@@ -379,7 +379,7 @@ function withWan(membership: ClusterMembership, wan: Wan): Membership {
   return decorated(membership, {
     stats: async () => {
       const stats = await membership.stats()
-      return { ...stats, serf_wan: { ...stats.serf_wan, ...wanStats(wan.members()) } }
+      return { ...stats, serf_wan: { ...stats.serf_wan, ...memberCounts(wan.members()) } }
     },
     forceLeave: async (name, prune) => {
       if (await wan.forceLeave(name, prune)) return

@@ -10,6 +10,7 @@ import type { Node } from '../types.js'
 import { RowStore } from './row-store.js'
 import type { ServiceTable } from './services.js'
 import type { Table } from './table.js'
+import { lowerBound } from '../../lib/data/sorted-keys.js'
 
 const minIdPrefix = 2
 
@@ -160,15 +161,3 @@ const addressesOf = (node: Node): ReadonlySet<string> =>
       .filter(address => address !== '')
       .map(canonicalAddress),
   )
-
-/** Returns the position of `text` in a sorted list, or its insertion point. */
-function lowerBound(ordered: readonly string[], text: string): number {
-  let low = 0
-  let high = ordered.length
-  while (low < high) {
-    const middle = (low + high) >>> 1
-    if (compareText(ordered[middle] ?? '', text) < 0) low = middle + 1
-    else high = middle
-  }
-  return low
-}

@@ -3,7 +3,7 @@ import { MusterError, errorMessage } from '../../lib/errors.js'
 import { flagValue } from '../../lib/process/flags.js'
 import { parseDuration } from '../../lib/time/duration.js'
 import { pause } from '../../lib/async/pause.js'
-import { fieldsOf } from '../../lib/data/plain-data.js'
+import { tryParseJson, fieldsOf } from '../../lib/data/plain-data.js'
 import { Client } from '../api/client.js'
 import { clientFlags } from '../api/client-settings.js'
 import type { Command } from '../command.js'
@@ -97,10 +97,6 @@ async function checkConsulReady(client: Client, level: string): Promise<string> 
 }
 
 function reasonIn(body: string): string | undefined {
-  try {
-    const { Reason } = fieldsOf(JSON.parse(body))
-    return typeof Reason === 'string' ? Reason : undefined
-  } catch {
-    return undefined
-  }
+  const { Reason } = fieldsOf(tryParseJson(body))
+  return typeof Reason === 'string' ? Reason : undefined
 }

@@ -11,6 +11,7 @@ import {
 import type { Command } from '../command.js'
 import { formatFlag, printJson, wantsJson } from '../output/format.js'
 import { table } from '../output/table.js'
+import { count } from '../../lib/text/count.js'
 
 export const command: Command = {
   usage: 'check-config [options] PATH...',
@@ -89,5 +90,3 @@ const noteOf = ({ key, notes }: ClassifiedKey): string =>
   [...notes.map(note => diagnosticText(note).replace(idle, '')), advice[key] ?? ''].filter(Boolean).join('. ')
 
 const idle = /^"[^"]*" has no effect in this version(: )?/
-
-const count = (number: number, noun: string): string => `${number} ${noun}${number === 1 ? '' : 's'}`

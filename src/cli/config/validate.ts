@@ -13,6 +13,7 @@ import {
 } from '../../config/index.js'
 import type { Command } from '../command.js'
 import type { Io } from '../output/io.js'
+import { count } from '../../lib/text/count.js'
 
 /** Maximum bytes read from stdin, the same as for a file. Guards against an endless stream. */
 const stdinLimit = 16 * 1024 * 1024
@@ -111,5 +112,3 @@ async function readAll(io: Io): Promise<string> {
   }
   return decodeText(Buffer.concat(chunks), 'standard input')
 }
-
-const count = (number: number, noun: string): string => `${number} ${noun}${number === 1 ? '' : 's'}`

@@ -1,5 +1,5 @@
 import { errorMessage } from '../../lib/errors.js'
-import { fieldsOf } from '../../lib/data/plain-data.js'
+import { tryParseJson, fieldsOf } from '../../lib/data/plain-data.js'
 import { version } from '../../version.js'
 import type { Client } from '../api/client.js'
 import type { DoctorResult, DoctorContext } from './types.js'
@@ -22,14 +22,14 @@ export async function probeAgent(
 export async function examineAgent({ client, answers }: DoctorContext): Promise<readonly DoctorResult[]> {
   if (!answers) return []
   const ready = await client.request('GET', '/v1/agent/ready')
-  const { Reason: reason } = parsed(ready.body)
+  const { Reason: reason } = fieldsOf(tryParseJson(ready.body))
   const findings: DoctorResult[] = [
     ready.status === 200
       ? { topic: 'agent', state: 'good', found: 'it is ready to accept registrations' }
       : { topic: 'agent', state: 'bad', found: typeof reason === 'string' ? reason : ready.body.trim() },
   ]
   const self = await client.request('GET', '/v1/agent/self')
-  const running = fieldsOf(parsed(self.body).Config).MusterVersion
+  const running = fieldsOf(fieldsOf(tryParseJson(self.body)).Config).MusterVersion
   if (typeof running === 'string' && running !== version)
     findings.push({
       topic: 'agent',
@@ -38,12 +38,4 @@ export async function examineAgent({ client, answers }: DoctorContext): Promise<
       remedy: '"systemctl restart muster" starts the installed version',
     })
   return findings
-}
-
-function parsed(body: string): Readonly<Record<string, unknown>> {
-  try {
-    return fieldsOf(JSON.parse(body))
-  } catch {
-    return {}
-  }
 }

@@ -2,16 +2,17 @@ import type { Store } from '../../store/index.js'
 import type { ClusterOperator, ServerInfo } from '../types.js'
 import { Admission } from './join/admission.js'
 import { deferred } from '../../lib/async/deferred.js'
-import type { PendingCalls } from './state-machine/effect-deps.js'
-import { formationEffects } from './state-machine/effects.js'
+import type { PendingCalls, EffectDeps } from './state-machine/effect-deps.js'
 import { createFormationDeps, type FormationDeps } from './formation-deps.js'
 import { registerServerHandlers } from './member-rpcs.js'
 import { MemberStore } from './raft/member-store.js'
 import type { FormationOptions } from './options.js'
 import { raftStats } from './raft/raft-stats.js'
-import { Runner } from './state-machine/runner.js'
+import { Runner, type Effects } from './state-machine/runner.js'
 import { clusterOf, reportedPhase } from './state-machine/state.js'
 import type { Formation, FormationState } from './types.js'
+import { jobEffects } from './state-machine/jobs.js'
+import { stepEffects } from './state-machine/steps.js'
 
 /** Phases in which a server is leaving or stopping. The loss of its store may be noticed some time later. */
 const leavingPhases: ReadonlySet<string> = new Set(['departing', 'leaving', 'left', 'closing', 'closed'])
@@ -148,4 +149,9 @@ export class EtcdFormation implements OpenedFormation {
       mayPromise: () => this.#runner.state.phase === 'searching' && life.record.facts.removed !== true,
     })
   }
+}
+
+function formationEffects(deps: EffectDeps): Effects {
+  const stop = { begun: Promise.resolve() }
+  return { steps: stepEffects(deps, stop), jobs: jobEffects(deps, stop) }
 }

@@ -4,7 +4,6 @@ import { Autopilot } from './autopilot/index.js'
 import { lanAddress, raftAddress } from '../addresses.js'
 import { votedIn } from './formation-record.js'
 import { ServerGroup } from './discovery/server-group.js'
-import { RaftLeaderTasks } from './raft/raft-leader-tasks.js'
 import { Learners } from './join/learners.js'
 import { localServerStatus } from './member-rpcs.js'
 import type { MemberContext } from './member-context.js'
@@ -14,6 +13,32 @@ import { LocalEtcdMember } from './raft/local-member.js'
 import { RaftOperator } from './raft/raft-operator.js'
 import { Search } from './discovery/search.js'
 import { SecureServers } from './encryption/secure-servers.js'
+
+/** Runs the leader tasks for Raft, one round at a time. */
+class RaftLeaderTasks {
+  readonly #autopilot: Autopilot
+  readonly #learners: Learners
+  readonly #secure: SecureServers
+  #running = false
+
+  constructor(autopilot: Autopilot, learners: Learners, secure: SecureServers) {
+    this.#autopilot = autopilot
+    this.#learners = learners
+    this.#secure = secure
+  }
+
+  async tend(member: LocalEtcdMember): Promise<void> {
+    if (this.#running) return
+    this.#running = true
+    try {
+      await this.#autopilot.tend(member.leadingSince)
+      if (member.leader.self) await this.#learners.tend(member.members)
+      if (member.leader.self) await this.#secure.tend()
+    } finally {
+      this.#running = false
+    }
+  }
+}
 
 /** The components of cluster formation, apart from its state. */
 export interface FormationDeps {

@@ -3,7 +3,6 @@ import type { Caller } from '../../acl/model/access.js'
 import { MusterError } from '../../lib/errors.js'
 import type { Admission } from './join/admission.js'
 import { handleVoteRequest, isVoteValid, type BootstrapState } from './discovery/bootstrap-votes.js'
-import { versionConflict } from './join/etcd-versions.js'
 import type { ServerGroup } from './discovery/server-group.js'
 import type { MemberContext } from './member-context.js'
 import { methods, readServer, type ServerRaftStatus } from '../server-messages.js'
@@ -14,6 +13,7 @@ import { MessageReader, type RpcRequirements } from '../rpc/index.js'
 import { amongServers, openToServers } from '../rpc-requirements.js'
 import type { ServerInfo } from '../types.js'
 import { unknownPeer } from './raft/unknown-peer.js'
+import { isOlderMinor } from '../../store/etcd/supervisor/index.js'
 
 /** Dependencies of the handlers for server-to-server RPCs. */
 export interface MemberRpcDeps {
@@ -190,4 +190,20 @@ export async function localServerStatus({
 
 function requireLeader({ member }: MemberContext): void {
   if (member.leader.address === '') throw new MusterError('STORE_NO_LEADER', 'No cluster leader')
+}
+
+/** The server or cluster that runs a version of etcd. Undefined: an earlier release of muster did not send it. */
+interface Runs {
+  readonly name: string
+  readonly version: string | undefined
+}
+
+/** etcd admits no member that is older than its cluster. Returns the ETCD_VERSION error for such a pair. */
+function versionConflict(joining: Runs, cluster: Runs): MusterError | undefined {
+  if (!isOlderMinor(joining.version ?? '', cluster.version ?? '')) return undefined
+  return new MusterError(
+    'ETCD_VERSION',
+    `${joining.name} has etcd ${joining.version} and cannot join ${cluster.name}, which has etcd ${cluster.version}`,
+    { status: 409, hint: 'install the same minor version of etcd on all servers' },
+  )
 }

@@ -2,7 +2,8 @@ import type { CatalogReads } from '../../catalog/index.js'
 import { raftAddress } from '../addresses.js'
 import { configurationText } from '../bootstrap/raft/raft-stats.js'
 import type { Formation } from '../bootstrap/types.js'
-import type { Member, Membership, ServerInfo } from '../types.js'
+import type { Membership, ServerInfo } from '../types.js'
+import { memberCounts } from '../member-entries.js'
 
 export interface MembershipStatsDeps {
   readonly membership: Pick<Membership, 'members' | 'wanMembers' | 'leader' | 'peers' | 'datacenters'>
@@ -70,16 +71,11 @@ export async function membershipStats({
     },
     raft: { ...raft, ...(await formation?.stats()) },
     serf_lan: {
-      ...count(membership.members()),
+      ...memberCounts(membership.members()),
       encrypted: String(encrypted),
       member_time: String(catalog.members.topics.all().index),
       event_time: String(catalog.events.topics.all().index),
     },
-    serf_wan: { ...count(membership.wanMembers()), encrypted: String(encrypted) },
+    serf_wan: { ...memberCounts(membership.wanMembers()), encrypted: String(encrypted) },
   }
-}
-
-function count(members: readonly Member[]): Readonly<Record<string, string>> {
-  const of = (status: Member['status']): string => String(members.filter(member => member.status === status).length)
-  return { members: String(members.length), failed: of('failed'), left: of('left') }
 }

@@ -1,5 +1,5 @@
 import { MusterError } from '../../lib/errors.js'
-import { fieldsOf } from '../../lib/data/plain-data.js'
+import { tryParseJson, fieldsOf } from '../../lib/data/plain-data.js'
 import { version } from '../../version.js'
 
 /**
@@ -83,13 +83,7 @@ export function encodeError(thrown: unknown): { readonly status: number; readonl
 
 /** Decodes an error thrown by the peer. Anything else becomes CLUSTER_INTERNAL with its text. */
 export function decodeError(status: number, text: string): MusterError {
-  let value: unknown
-  try {
-    value = JSON.parse(text)
-  } catch {
-    value = undefined
-  }
-  const { code, message, hint } = fieldsOf(value)
+  const { code, message, hint } = fieldsOf(tryParseJson(text))
   return new MusterError(
     typeof code === 'string' ? code : 'CLUSTER_INTERNAL',
     typeof message === 'string' ? message : text.slice(0, 500),

@@ -50,9 +50,4 @@ export const partOf = ([first, second]: Path): string =>
     ? `${first}/${second}`
     : String(first)
 
-/** Formats a path as `service.checks[0].interval`. */
-export function dotted(path: Path): string {
-  let text = ''
-  for (const step of path) text += typeof step === 'number' ? `[${step}]` : text === '' ? step : `.${step}`
-  return text
-}
+export { dotted } from './syntax/index.js'

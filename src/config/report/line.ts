@@ -1,5 +1,6 @@
 import { printable } from '../../lib/text/printable.js'
 import type { Diagnostic } from '../types.js'
+import { count } from '../../lib/text/count.js'
 
 /**
  * Formats a diagnostic as one line: `conf/web3.json:4:7 error unknown-key: "htpp" is not a key of a check. Did you mean
@@ -47,5 +48,3 @@ export function summary(diagnostics: readonly Diagnostic[], files: number): stri
   const { errors, warnings } = countDiagnostics(diagnostics)
   return `${count(errors, 'error')}, ${count(warnings, 'warning')} in ${count(files, 'file')}`
 }
-
-const count = (number: number, noun: string): string => `${number} ${noun}${number === 1 ? '' : 's'}`

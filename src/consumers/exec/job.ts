@@ -1,5 +1,5 @@
 import type { JobLocation } from '../model/exec-job.js'
-import { fieldsOf, type Fields } from '../../lib/data/plain-data.js'
+import { tryParseJson, fieldsOf } from '../../lib/data/plain-data.js'
 import { isUuid } from '../../lib/text/uuid.js'
 
 /** What to run: a shell command line, an executable with arguments, or a script. */
@@ -20,14 +20,14 @@ const waitLimitsMs = { min: 500, max: 120_000 }
 
 /** Parses a job's KV location from a base64 event payload; undefined if the payload is invalid. */
 export function readJobLocation(payload: string): JobLocation | undefined {
-  const { Prefix, Session } = parsedFields(Buffer.from(payload, 'base64').toString())
+  const { Prefix, Session } = fieldsOf(tryParseJson(Buffer.from(payload, 'base64').toString()))
   if (typeof Prefix !== 'string' || typeof Session !== 'string' || Prefix === '' || !isUuid(Session)) return undefined
   return { prefix: Prefix, session: Session }
 }
 
 /** Parses the value of a job key, which uses Consul's names and units; undefined if it specifies nothing to run. */
 export function readJob(value: Buffer): Job | undefined {
-  const { Command, Args, Script, Wait } = parsedFields(value.toString())
+  const { Command, Args, Script, Wait } = fieldsOf(tryParseJson(value.toString()))
   const wait =
     typeof Wait === 'number' && Wait > 0
       ? Math.min(Math.max(Wait / 1e6, waitLimitsMs.min), waitLimitsMs.max)
@@ -37,12 +37,4 @@ export function readJob(value: Buffer): Job | undefined {
   if (Array.isArray(Args) && Args.length > 0 && Args.every(arg => typeof arg === 'string'))
     return { work: { type: 'program', args: Args }, wait }
   return typeof Command === 'string' && Command !== '' ? { work: { type: 'command', line: Command }, wait } : undefined
-}
-
-function parsedFields(text: string): Fields {
-  try {
-    return fieldsOf(JSON.parse(text))
-  } catch {
-    return {}
-  }
 }

@@ -31,7 +31,7 @@ function originJson(state: Origins, kind: AccessKind, id: string) {
 const hidden = '<hidden>'
 
 /** Formats epoch milliseconds as Go does. Tokens that predate timestamps have 0, which becomes Go's zero time. */
-const time = (at: number): string => (at === 0 ? '0001-01-01T00:00:00Z' : new Date(at).toISOString())
+export const time = (at: number): string => (at === 0 ? '0001-01-01T00:00:00Z' : new Date(at).toISOString())
 
 const links = (ids: readonly string[], there: Parameters<typeof linksOf>[1]) =>
   linksOf(ids, there).map(({ id, name }) => ({ ID: id, Name: name }))

@@ -40,3 +40,18 @@ function sameFields(a: Fields, b: Fields): boolean {
   for (const key in b) if (b[key] !== undefined) surplus--
   return surplus === 0
 }
+
+/** Returns undefined for invalid JSON. The parser's error is dropped because it quotes the input. */
+export function tryParseJson(text: string): unknown {
+  try {
+    return JSON.parse(text)
+  } catch {
+    return undefined
+  }
+}
+
+/** Returns undefined unless the text is a JSON object. */
+export function tryParseObject(text: string): Fields | undefined {
+  const value = tryParseJson(text)
+  return isObject(value) ? value : undefined
+}

@@ -93,7 +93,7 @@ export class SortedKeys {
 }
 
 /** Returns the index of `key` in the run, or its insertion point. */
-function lowerBound(run: readonly string[], key: string): number {
+export function lowerBound(run: readonly string[], key: string): number {
   let low = 0
   let high = run.length
   while (low < high) {

@@ -1,4 +1,4 @@
-import { accessSync, constants, mkdirSync, statSync } from 'node:fs'
+import { accessSync, constants, mkdirSync, readdirSync, statSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { errorCode } from '../errors.js'
 
@@ -22,4 +22,13 @@ export function ensureFolder(folder: string, mode = 0o777): void {
 /** @throws the system error if this process cannot create files in the directory */
 export function assertWritable(folder: string): void {
   accessSync(folder, constants.R_OK | constants.W_OK | constants.X_OK)
+}
+
+/** Returns the names in a directory, or none if it cannot be read. */
+export function tryListFolder(folder: string): readonly string[] {
+  try {
+    return readdirSync(folder)
+  } catch {
+    return []
+  }
 }

@@ -1,5 +1,6 @@
 import { assertCertificates } from './certificates.js'
 import { ConfigReader, invalidConfig, type RawAuthConfig } from './config-reader.js'
+import { tryParseJson } from '../../../lib/data/plain-data.js'
 
 /** How to reach the Kubernetes API server that verifies bearer tokens. */
 export interface KubernetesConfig {
@@ -35,9 +36,6 @@ function assertJwt(token: string): void {
   const invalid = 'Config.ServiceAccountJWT is not a valid JWT'
   const parts = token.split('.')
   if (parts.length !== 3) throw invalidConfig(`${invalid}: square/go-jose: compact JWS format must have three parts`)
-  try {
-    JSON.parse(Buffer.from(parts[0] ?? '', 'base64url').toString())
-  } catch {
+  if (tryParseJson(Buffer.from(parts[0] ?? '', 'base64url').toString()) === undefined)
     throw invalidConfig(`${invalid}: its header is not JSON`)
-  }
 }

@@ -8,11 +8,32 @@ import type { PlanReport, ReloadReport, ReloadSummary } from '../../api.js'
 import { compareDeclared } from '../compare-declared.js'
 import { applyLiveSettings, type SettingsUpdate } from './live-settings.js'
 import type { LocalState } from '../../local-state.js'
-import { RecentReloads } from './recent-reloads.js'
 import { ReloadLog, type Loaded } from './reload-log.js'
 import { fileKind } from './kind.js'
 import type { UpdateSource } from '../source.js'
 import { diagnosticIdentity, FirstSeenTracker, pendingRestartIdentity } from './first-seen.js'
+
+const maxReloads = 20
+
+/** Recent reloads, newest first. Stores only summaries, since changes contain full definitions. */
+class RecentReloads {
+  #summaries: readonly ReloadSummary[] = []
+
+  get all(): readonly ReloadSummary[] {
+    return this.#summaries
+  }
+
+  add({ number, cause, at, took, outcome, settings, changes, diagnostics }: ReloadReport): void {
+    const count = (op: string): number => changes.filter(change => change.op === op).length
+    const found = (severity: string): number => diagnostics.filter(one => one.severity === severity).length
+    const summary: ReloadSummary = {
+      ...{ number, cause, at, took, outcome, settings },
+      ...{ added: count('add'), changed: count('change'), removed: count('remove') },
+      ...{ errors: found('error'), warnings: found('warning') },
+    }
+    this.#summaries = [summary, ...this.#summaries].slice(0, maxReloads)
+  }
+}
 
 /** The part of `ConfigSource` that reloads use. */
 export interface ConfigReader {

@@ -1,6 +1,6 @@
 import { request, type IncomingMessage, type RequestOptions } from 'node:http'
 import { MusterError } from '../../../lib/errors.js'
-import { fieldsOf } from '../../../lib/data/plain-data.js'
+import { tryParseJson, fieldsOf } from '../../../lib/data/plain-data.js'
 import { networkReason } from '../../dial-error.js'
 import { DockerFrames } from './frames.js'
 
@@ -94,11 +94,7 @@ async function text(response: IncomingMessage): Promise<string> {
 }
 
 function apiErrorMessage(status: number, body: string): string {
-  try {
-    const { message } = fieldsOf(JSON.parse(body) as unknown)
-    if (typeof message === 'string') return `${message} (status ${status})`
-  } catch {
-    // Not JSON: fall back to the raw body.
-  }
+  const { message } = fieldsOf(tryParseJson(body))
+  if (typeof message === 'string') return `${message} (status ${status})`
   return `status ${status}: ${body.slice(0, 200)}`
 }

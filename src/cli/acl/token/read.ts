@@ -1,13 +1,56 @@
 import { flagIsSet, flagValue } from '../../../lib/process/flags.js'
 import { fullId, readObject } from '../api.js'
-import { expandedLines, type ExpandedToken } from '../expanded.js'
 import { runWithErrorPrefix, aclCommandError } from '../command-errors.js'
 import { objectFlags, tokenIdFlag, boolFlag } from '../flags.js'
-import { printObjects } from '../format-fields.js'
+import { printObjects, indented, lines } from '../format-fields.js'
 import { tokenLines } from '../format-objects.js'
 import { Client } from '../../api/client.js'
 import type { Command } from '../../command.js'
 import { wantsJson } from '../../output/format.js'
+import type { Policy, Role, Token } from '../objects.js'
+
+/** A token with its resolved policies and roles, and the agent's ACL defaults. */
+interface ExpandedToken extends Token {
+  readonly ExpandedPolicies?: readonly Policy[]
+  readonly ExpandedRoles?: readonly Role[]
+  readonly AgentACLDefaultPolicy: string
+  readonly AgentACLDownPolicy: string
+  readonly ResolvedByAgent: string
+}
+
+/** Formats a token, its policies with their rules, its roles, and the agent's default and down policies. */
+function expandedLines(token: ExpandedToken, withMeta: boolean): readonly string[] {
+  const { Policies: _policies, Roles: _roles, ...bare } = token
+  return [
+    ...tokenLines(bare, withMeta),
+    ...(token.ExpandedPolicies ?? []).flatMap(policyLines),
+    ...(token.ExpandedRoles ?? []).flatMap(role => [
+      `Role Name: ${role.Name}`,
+      ...lines(14, [
+        ['ID', role.ID],
+        ['Description', role.Description],
+      ]).map(indented),
+    ]),
+    '',
+    ...lines(20, [
+      ['Default Policy', token.AgentACLDefaultPolicy],
+      ['Down Policy', token.AgentACLDownPolicy],
+      ['Resolved By Agent', token.ResolvedByAgent],
+    ]),
+  ]
+}
+
+const policyLines = (policy: Policy): readonly string[] => [
+  `Policy Name: ${policy.Name}`,
+  ...[
+    ...lines(14, [
+      ['ID', policy.ID],
+      ['Description', policy.Description],
+    ]),
+    'Rules:',
+    ...policy.Rules.split('\n').map(indented),
+  ].map(indented),
+]
 
 export const command: Command = {
   usage: 'acl token read [options]',

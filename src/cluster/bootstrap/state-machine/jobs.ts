@@ -1,15 +1,39 @@
-import { announceAddress } from '../join/announce-address.js'
+import { announceAddress, recordPeerUrl } from '../join/announce-address.js'
 import type { EffectDeps } from './effect-deps.js'
-import { joinRaft } from '../join/join-raft.js'
+import { joinRaft, wasRemoved } from '../join/join-raft.js'
 import { bootstrapCluster } from '../discovery/bootstrap-cluster.js'
 import { pause } from '../../../lib/async/pause.js'
 import { releaseMembership, leaveCluster } from '../join/leave-cluster.js'
 import { startOver, type MemberContext } from '../member-context.js'
 import { recover, survivors } from '../recovery/recover-cluster.js'
-import { awaitVote, resume } from '../join/resume.js'
+import { awaitVote, resume, isReplaceable } from '../join/resume.js'
 import type { Effects } from './runner.js'
-import { runUpkeep } from '../raft/member-upkeep.js'
-import type { Disk } from './event.js'
+import type { Disk, Outcome } from './event.js'
+
+/** How long a silent server that is not a member stays known. */
+const nonMemberTimeoutMs = 60_000
+
+/** Runs a member's periodic upkeep: handshakes with the other servers and checks that it is still a member. */
+async function runUpkeep(life: MemberContext, since: number): Promise<Outcome> {
+  const { contacts, member, clock, signal, process } = life
+  await contacts.round(signal)
+  recordPeerUrl(life)
+  const { status } = member
+  if (await isReplaceable(life)) return { type: 'unusable', reason: 'its data is damaged' }
+  if (process.state === 'removed') return { type: 'unusable', reason: 'the cluster has removed it' }
+  if (status !== undefined && member.leader.address === '' && (await wasRemoved(life, status)))
+    return { type: 'unusable', reason: 'it is no longer a member of the cluster' }
+  if (member.leader.address !== '' && clock.monotonic() - since >= nonMemberTimeoutMs) forgetNonMembers(life)
+  return { type: 'tended', at: clock.monotonic() }
+}
+
+/** Forgets servers that are not members and have been silent for too long. */
+function forgetNonMembers({ contacts, member }: Pick<MemberContext, 'contacts' | 'member'>): void {
+  for (const { id } of contacts.others()) {
+    const isMember = member.members.some(({ name }) => name === id)
+    if (!isMember && (contacts.silence(id) ?? 0) > nonMemberTimeoutMs) contacts.forget(id)
+  }
+}
 
 type Jobs = Effects['jobs']
 type StartJobs = Pick<Jobs, 'read-disk' | 'recover' | 'announce-address' | 'resume'>

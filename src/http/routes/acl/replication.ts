@@ -13,6 +13,7 @@ import { waiting } from '../../parameters.js'
 import { builtJson } from '../../reads/reads.js'
 import type { ApiRequest, Route } from '../../route.js'
 import { aclEndpoint } from './endpoint.js'
+import { time } from '../../serializers/acl-json.js'
 
 /** Maximum objects fetched in full per request. */
 const maxAsked = 100
@@ -71,9 +72,6 @@ function copies(
 }
 
 const unavailable = (message: string): MusterError => new MusterError('ACL_COPY', message, { status: 503 })
-
-/** Formats epoch milliseconds; 0 becomes Go's zero time. */
-const time = (at: number): string => (at === 0 ? '0001-01-01T00:00:00Z' : new Date(at).toISOString())
 
 function replicationJson(
   settings: Settings,

@@ -1,7 +1,8 @@
-import { readdirSync, readFileSync } from 'node:fs'
+import { readFileSync } from 'node:fs'
 import type { Clock } from '../../../lib/async/clock.js'
 import { systemProcesses } from '../../index.js'
 import { dataFolder } from './arguments.js'
+import { tryListFolder } from '../../../lib/fs/folder.js'
 
 /**
  * An etcd process that uses a directory, started by this agent or a previous one. `started` distinguishes it from a
@@ -28,7 +29,7 @@ const exitPollIntervalMs = 100
  */
 export function findEtcds(directory: string): readonly FoundEtcd[] {
   const flag = `--data-dir=${dataFolder(directory)}`
-  return list('/proc')
+  return tryListFolder('/proc')
     .filter(name => /^\d+$/.test(name))
     .map(Number)
     .flatMap(pid => {
@@ -66,14 +67,6 @@ export function signalEtcd(etcd: ProcessIdentity, signal: NodeJS.Signals): void 
 function isGroupLeader(pid: number): boolean {
   const stat = read(`/proc/${pid}/stat`)
   return stat.slice(stat.lastIndexOf(')') + 2).split(' ')[2] === String(pid)
-}
-
-function list(folder: string): readonly string[] {
-  try {
-    return readdirSync(folder)
-  } catch {
-    return []
-  }
 }
 
 function read(file: string): string {

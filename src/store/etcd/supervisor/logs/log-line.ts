@@ -1,4 +1,5 @@
 import type { LogLevel } from '../../../../lib/telemetry/index.js'
+import { tryParseObject } from '../../../../lib/data/plain-data.js'
 
 export interface EtcdLine {
   readonly level: LogLevel
@@ -33,7 +34,7 @@ const maxFieldLength = 1000
 
 /** Parses a line of zap JSON or plain Go runtime output. etcd's `info` level maps to `debug`. */
 export function parseLine(text: string): EtcdLine {
-  const record = readRecord(text)
+  const record = tryParseObject(text)
   if (record === undefined) {
     return {
       level: /^(panic|fatal error):/.test(text) ? 'error' : 'debug',
@@ -53,15 +54,6 @@ export const lineText = ({ message, fields }: EtcdLine): string =>
   typeof fields.error === 'string' ? `${message}: ${fields.error}` : message
 
 const levels: Readonly<Record<string, LogLevel>> = { debug: 'trace', info: 'debug', warn: 'warn' }
-
-function readRecord(text: string): Readonly<Record<string, unknown>> | undefined {
-  if (!text.startsWith('{')) return undefined
-  try {
-    return JSON.parse(text) as Readonly<Record<string, unknown>>
-  } catch {
-    return undefined
-  }
-}
 
 const shortened = (fields: Readonly<Record<string, unknown>>): Readonly<Record<string, unknown>> =>
   Object.fromEntries(

@@ -14,6 +14,7 @@ import {
   trustFileOf,
   type PeerSecurity,
 } from './peer-security.js'
+import { tryListFolder } from '../../../../lib/fs/folder.js'
 
 /** TLS options for requests to an encrypted peer port. */
 export interface PeerCallTls {
@@ -187,7 +188,7 @@ export class PeerCredentials {
 
   /** Returns the key IDs in the last run's trust file; empty if those files are unusable. */
   #lastTrusted(): readonly string[] {
-    const file = list(this.#deps.options.directory).find(isTrustFile)
+    const file = tryListFolder(this.#deps.options.directory).find(isTrustFile)
     const own = this.#readOwn()
     if (file === undefined || own === undefined || own.until < this.#deps.options.clock.now()) return []
     return securityOf([`--peer-trusted-ca-file=${file}`]).trusts
@@ -195,7 +196,7 @@ export class PeerCredentials {
 
   /** Returns the CA certificates for the key IDs, from the keyring or else from the last run's files. */
   #caCertificates(trusts: readonly string[]): string {
-    const previous = list(this.#deps.options.directory)
+    const previous = tryListFolder(this.#deps.options.directory)
       .filter(isTrustFile)
       .flatMap(name => this.#read(name)?.match(/-----BEGIN [^-]+-----[^-]+-----END [^-]+-----\n/g) ?? [])
     return trusts
@@ -237,13 +238,5 @@ export class PeerCredentials {
 
   #read(name: string): string | undefined {
     return readSmallFile(join(this.#deps.options.directory, name))
-  }
-}
-
-function list(directory: string): readonly string[] {
-  try {
-    return readdirSync(directory)
-  } catch {
-    return []
   }
 }
