@@ -6,9 +6,8 @@ import { readContent } from '../../src/config/read/content.js'
 import { contributionOf } from '../../src/config/combine/contribution.js'
 import type { Contribution } from '../../src/config/combine/contribution.js'
 import { entriesOf } from '../../src/config/complete/entries.js'
-import { recombine } from '../../src/config/combine/recombine.js'
+import { ReplacedMap, recombine } from '../../src/config/combine/recombine.js'
 import type { Combination } from '../../src/config/combine/recombine.js'
-import { ReplacedMap } from '../../src/config/combine/replaced-map.js'
 
 const rules: Rules = { scriptsAllowed: true, known: () => new Set(['elsewhere']), owner: () => undefined }
 

@@ -1,11 +1,32 @@
-import { randomUUID } from 'node:crypto'
+import { randomUUID, createHash } from 'node:crypto'
 import { join } from 'node:path'
 import { replaceFileSync } from '../../lib/fs/durable-files.js'
 import { MusterError } from '../../lib/errors.js'
 import { ensureFolder } from '../../lib/fs/folder.js'
 import { readSmallFile } from '../../lib/fs/small-files.js'
 import { isUuid } from '../../lib/text/uuid.js'
-import { hostNodeId } from './host-id.js'
+import { tryReadFile } from '../../lib/fs/try-read-file.js'
+
+/**
+ * Sources of the machine ID in order of preference: the hardware UUID (readable only by root), then the OS installation
+ * ID.
+ */
+const sources = ['/sys/class/dmi/id/product_uuid', '/etc/machine-id'] as const
+
+/** Derives a node ID from the machine ID as Consul does. Returns undefined if there is no machine ID. */
+export function hostNodeId(read: (path: string) => string | undefined = tryReadFile): string | undefined {
+  for (const path of sources) {
+    const said = (read(path) ?? '')
+      .trim()
+      .toLowerCase()
+      .replace(/^([0-9a-f]{8})([0-9a-f]{4})([0-9a-f]{4})([0-9a-f]{4})([0-9a-f]{12})$/, '$1-$2-$3-$4-$5')
+    if (!isUuid(said)) continue
+    // Hashed, since the machine ID should not be published.
+    const hash = createHash('sha512').update(said).digest('hex')
+    return hash.replace(/^(.{8})(.{4})(.{4})(.{4})(.{12}).*$/, '$1-$2-$3-$4-$5')
+  }
+  return undefined
+}
 
 /**
  * Returns the node ID from the settings, or else from the data directory, or else generates and persists one. Without a

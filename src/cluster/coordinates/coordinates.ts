@@ -1,7 +1,7 @@
 import type { CoordinateUpdate } from '../../catalog/index.js'
 import type { Clock, Timer } from '../../lib/async/clock.js'
 import { closingController } from '../../lib/async/closing-controller.js'
-import { readCoordinate, type Coordinate } from '../../catalog/model/coordinate.js'
+import { readCoordinate, rawRoundTrip, type Coordinate } from '../../catalog/model/coordinate.js'
 import { errorMessage } from '../../lib/errors.js'
 import { jittered } from '../../lib/async/jittered.js'
 import type { Logger } from '../../lib/telemetry/index.js'
@@ -11,7 +11,24 @@ import { openRpc } from '../rpc-requirements.js'
 import type { Member } from '../types.js'
 import { Neighbors } from './neighbors.js'
 import { CoordinateEstimator } from './estimator.js'
-import { movedEnough } from './moved-enough.js'
+
+/** A distance in seconds that is too small to affect sorting by proximity. */
+const noiseFloor = 50e-6
+
+/**
+ * Whether a coordinate differs from the last reported one by more than measurement noise: 2% of its magnitude, and at
+ * least 50 µs.
+ */
+export function movedEnough(told: Coordinate, now: Coordinate): boolean {
+  const way =
+    rawRoundTrip(told, now)
+    - told.height
+    - now.height
+    + Math.abs(told.height - now.height)
+    + Math.abs(told.adjustment - now.adjustment)
+  const size = Math.hypot(...told.vec) + told.height
+  return way > Math.max(noiseFloor, size / 50) || Math.abs(told.error - now.error) > 0.05
+}
 
 export interface CoordinatesOptions {
   /** False with `disable_coordinates`. The agent still responds to pings, but without a coordinate. */

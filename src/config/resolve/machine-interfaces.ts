@@ -1,7 +1,62 @@
 import os from 'node:os'
 import { tryReadFile } from '../../lib/fs/try-read-file.js'
-import { idleInterfaces } from './idle-interfaces.js'
 import type { InterfaceAddress } from './interface-address.js'
+import { networks } from '../../lib/net/networks.js'
+
+/**
+ * Addresses of Linux interfaces without carrier, such as docker0 while no container runs. `os.networkInterfaces` omits
+ * them. An IPv4 address is matched to its interface by the route to its subnet, so one without a subnet is not found.
+ * @param read returns the content of a file in /proc/net
+ */
+export function idleInterfaces(
+  running: readonly InterfaceAddress[],
+  read: (file: 'route' | 'fib_trie' | 'if_inet6') => string,
+): readonly InterfaceAddress[] {
+  const isIdle = ({ name }: { readonly name: string }): boolean => !running.some(one => one.name === name)
+  const subnets = directRoutes(read('route')).filter(isIdle)
+  const ipv4 = (subnets.length === 0 ? [] : localAddresses(read('fib_trie')))
+    .filter(address => !running.some(one => one.address === address))
+    .flatMap((address): readonly InterfaceAddress[] => {
+      const subnet = subnets.find(({ network, prefix }) => networks([`${network}/${prefix}`])?.has(address) === true)
+      return subnet === undefined ? [] : [{ name: subnet.name, address, family: 4, prefix: subnet.prefix }]
+    })
+  return [...ipv4, ...ipv6Addresses(read('if_inet6')).filter(isIdle)].map(one => ({ ...one, isIdle: true }))
+}
+
+interface Route {
+  readonly name: string
+  readonly network: string
+  readonly prefix: number
+}
+
+/** Routes without a gateway, the most specific first. The kernel prints addresses as little-endian numbers. */
+const directRoutes = (table: string): readonly Route[] =>
+  table
+    .split('\n')
+    .map(line => line.split('\t'))
+    .flatMap(([name = '', destination = '', gateway, , , , , mask = '']) => {
+      const prefix = Number.parseInt(mask, 16).toString(2).replaceAll('0', '').length
+      const network = Buffer.from(destination, 'hex').reverse().join('.')
+      return gateway === '00000000' && prefix > 0 ? [{ name, network, prefix }] : []
+    })
+    .sort((a, b) => b.prefix - a.prefix)
+
+const localAddresses = (trie: string): readonly string[] => [
+  ...new Set(
+    trie
+      .split('|-- ')
+      .filter(leaf => leaf.includes('/32 host LOCAL'))
+      .map(leaf => leaf.slice(0, leaf.indexOf('\n'))),
+  ),
+]
+
+const ipv6Addresses = (table: string): readonly InterfaceAddress[] =>
+  [...table.matchAll(/^([0-9a-f]{32}) \w+ (\w+) \w+ \w+ +(\S+)$/gm)].map(([, digits = '', prefix = '', name = '']) => ({
+    name,
+    address: new URL(`http://[${digits.replace(/.{4}(?=.)/g, '$&:')}]`).hostname.slice(1, -1),
+    family: 6,
+    prefix: Number.parseInt(prefix, 16),
+  }))
 
 /**
  * Returns the addresses of this machine's interfaces, including loopback. On Linux, adds the interface flags and the

@@ -15,7 +15,7 @@ import {
   type RpcServer,
 } from '../../../src/cluster/rpc/index.js'
 import { Neighbors } from '../../../src/cluster/coordinates/neighbors.js'
-import { movedEnough } from '../../../src/cluster/coordinates/moved-enough.js'
+import { movedEnough } from '../../../src/cluster/coordinates/coordinates.js'
 import type { Caller } from '../../../src/acl/model/access.js'
 import { systemClock } from '../../../src/lib/async/clock.js'
 import { End } from '../../../src/lib/async/end-signal.js'

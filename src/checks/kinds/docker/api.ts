@@ -2,7 +2,41 @@ import { request, type IncomingMessage, type RequestOptions } from 'node:http'
 import { MusterError } from '../../../lib/errors.js'
 import { tryParseJson, fieldsOf } from '../../../lib/data/plain-data.js'
 import { networkReason } from '../../dial-error.js'
-import { DockerFrames } from './frames.js'
+
+/**
+ * Demultiplexes Docker's attach stream without a TTY. Each frame has an 8-byte header (stream number, three zero bytes,
+ * 32-bit big-endian length) and a payload. Payloads are passed on without buffering.
+ */
+export class DockerFrames {
+  readonly #on: (chunk: Buffer) => void
+  readonly #header = Buffer.alloc(8)
+  #headerFilled = 0
+  #left = 0
+
+  constructor(on: (chunk: Buffer) => void) {
+    this.#on = on
+  }
+
+  push(chunk: Buffer): void {
+    let at = 0
+    while (at < chunk.length) {
+      if (this.#left > 0) {
+        const piece = chunk.subarray(at, at + this.#left)
+        this.#left -= piece.length
+        at += piece.length
+        this.#on(piece)
+        continue
+      }
+      const taken = chunk.copy(this.#header, this.#headerFilled, at, at + 8 - this.#headerFilled)
+      this.#headerFilled += taken
+      at += taken
+      if (this.#headerFilled === 8) {
+        this.#headerFilled = 0
+        this.#left = this.#header.readUInt32BE(4)
+      }
+    }
+  }
+}
 
 export type DockerEndpoint = { readonly socketPath: string } | { readonly host: string; readonly port: number }
 

@@ -5,11 +5,43 @@ import { GrpcConnection } from '../../../lib/grpc/connection.js'
 import { GrpcFault, grpcCode, grpcCodeName } from '../../../lib/grpc/fault.js'
 import { bracketed, type HostPort } from '../../../lib/net/host-port.js'
 import { lookUp } from '../../../lib/net/host-resolver.js'
-import { MalformedMessage } from '../../../lib/data/protobuf.js'
+import { MalformedMessage, Reader, Writer } from '../../../lib/data/protobuf.js'
 import { readAddress } from '../../../lib/net/service-ports.js'
 import { withDeadline } from '../../../lib/async/with-deadline.js'
-import { decodeServingStatus, encodeHealthRequest, servingStatusName } from './health-protocol.js'
 import type { CheckTls, PolledKind } from '../../types.js'
+
+/*
+ * The two messages of grpc.health.v1: `HealthCheckRequest { string service = 1 }` and
+ * `HealthCheckResponse { ServingStatus status = 1 }`.
+ */
+
+export function encodeHealthRequest(service: string): Buffer {
+  const writer = new Writer()
+  writer.text(1, service)
+  return writer.finish()
+}
+
+/** Protobuf tag of the response status: field 1, varint. */
+const statusTag = 0x08
+
+/**
+ * Decodes the status of a response. Absent means 0 (UNKNOWN), as in protobuf.
+ * @throws MalformedMessage
+ */
+export function decodeServingStatus(bytes: Buffer): number {
+  const reader = new Reader(bytes)
+  let status = 0
+  while (reader.more) {
+    const tag = reader.tag()
+    if (tag === statusTag) status = reader.integer()
+    else reader.skip(tag)
+  }
+  return status
+}
+
+/** Returns the enum name, such as `NOT_SERVING` for 2. */
+const servingStatusName = (status: number): string =>
+  ['UNKNOWN', 'SERVING', 'NOT_SERVING', 'SERVICE_UNKNOWN'][status] ?? `status ${status}`
 
 type Options = Parameters<PolledKind<'grpc'>['run']>[0]
 

@@ -1,7 +1,7 @@
 import * as grpc from '@grpc/grpc-js'
 import fc from 'fast-check'
 import t, { type Test } from 'tap'
-import { decodeServingStatus, encodeHealthRequest } from '../../../../src/checks/kinds/grpc/health-protocol.js'
+import { decodeServingStatus, encodeHealthRequest } from '../../../../src/checks/kinds/grpc/runner.js'
 import { kinds, type CheckResult } from '../../../../src/checks/index.js'
 import { testCertificate } from '../../../support/certificate.js'
 import { context } from '../../definition.js'

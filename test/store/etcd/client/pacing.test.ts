@@ -1,5 +1,5 @@
 import t from 'tap'
-import { Pacing } from '../../../../src/store/etcd/client/commit/pacing.js'
+import { Pacing } from '../../../../src/store/etcd/client/commit/batch-delay.js'
 
 /** Groups that follow each other after a `pause`: how many, how long each takes, how many transactions are pending. */
 interface Stretch {
