@@ -12,7 +12,7 @@ import type { AuthMethodRequest, BindingRuleRequest } from '../../acl/store/inde
 import type { AutopilotConfiguration } from '../../catalog/model/autopilot.js'
 import { milliseconds, type Duration } from '../../lib/time/duration.js'
 import { list, number, text, stringMap } from '../../lib/data/field-values.js'
-import { fieldsOf, isObject, type Fields } from '../../lib/data/plain-data.js'
+import { objectsOf, fieldsOf, isObject, type Fields } from '../../lib/data/plain-data.js'
 import { revision } from '../../store/index.js'
 
 /** Seconds from Go's zero time (year 1) to the Unix epoch. */
@@ -55,8 +55,7 @@ const inMilliseconds = (seconds: bigint, nanoseconds: number): number | undefine
  */
 
 const nanoseconds = (value: unknown): Duration => milliseconds(number(value, 0) / 1e6)
-const objects = (value: unknown): readonly Fields[] => (Array.isArray(value) ? value.filter(isObject) : [])
-const ids = (value: unknown): readonly string[] => objects(value).map(({ ID }) => text(ID))
+const ids = (value: unknown): readonly string[] => objectsOf(value).map(({ ID }) => text(ID))
 
 /** Converts a registration: a node with an optional service and check. */
 export function registrationOf(fields: Fields): RegisterRequest {
@@ -125,7 +124,7 @@ export const sessionOf = (fields: Fields): SessionRequest => ({
 export function queryOf(fields: Fields): QueryData {
   const [template, service] = [fieldsOf(fields.Template), fieldsOf(fields.Service)]
   const failover = fieldsOf(service.Failover)
-  const targets = objects(failover.Targets).map(({ Datacenter }) => text(Datacenter))
+  const targets = objectsOf(failover.Targets).map(({ Datacenter }) => text(Datacenter))
   return {
     id: text(fields.ID),
     name: text(fields.Name),
@@ -178,15 +177,15 @@ export const roleOf = (fields: Fields): Role => ({
 
 const grantsOf = (fields: Fields) => ({
   policies: ids(fields.Policies),
-  serviceIdentities: objects(fields.ServiceIdentities).map(one => ({
+  serviceIdentities: objectsOf(fields.ServiceIdentities).map(one => ({
     service: text(one.ServiceName),
     datacenters: list(one.Datacenters),
   })),
-  nodeIdentities: objects(fields.NodeIdentities).map(one => ({
+  nodeIdentities: objectsOf(fields.NodeIdentities).map(one => ({
     node: text(one.NodeName),
     datacenter: text(one.Datacenter),
   })),
-  templatedPolicies: objects(fields.TemplatedPolicies).map(one => ({
+  templatedPolicies: objectsOf(fields.TemplatedPolicies).map(one => ({
     template: text(one.TemplateName),
     name: text(fieldsOf(one.TemplateVariables).Name),
     datacenters: list(one.Datacenters),

@@ -1,6 +1,6 @@
 import { accessKinds, type NodeIdentity, type ServiceIdentity, type TemplatedPolicy } from '../../acl/policy/index.js'
 import { milliseconds } from '../../lib/time/duration.js'
-import { isObject, type Fields } from '../../lib/data/plain-data.js'
+import { objectsOf, isObject, type Fields } from '../../lib/data/plain-data.js'
 import type { Entry } from '../../store/index.js'
 import { bytes, list, number, parse, revisionsOf, text, unreadable } from '../fields.js'
 import type {
@@ -145,15 +145,15 @@ const grantsOf = ({ policies, serviceIdentities, nodeIdentities, templatedPolici
 
 const readGrants = (fields: Fields): Grants => ({
   policies: list(fields.policies),
-  serviceIdentities: objects(fields.serviceIdentities).map((one): ServiceIdentity => ({
+  serviceIdentities: objectsOf(fields.serviceIdentities).map((one): ServiceIdentity => ({
     service: text(one.service),
     datacenters: list(one.datacenters),
   })),
-  nodeIdentities: objects(fields.nodeIdentities).map((one): NodeIdentity => ({
+  nodeIdentities: objectsOf(fields.nodeIdentities).map((one): NodeIdentity => ({
     node: text(one.node),
     datacenter: text(one.datacenter),
   })),
-  templatedPolicies: objects(fields.templatedPolicies).map((one): TemplatedPolicy => ({
+  templatedPolicies: objectsOf(fields.templatedPolicies).map((one): TemplatedPolicy => ({
     template: text(one.template),
     name: text(one.name),
     datacenters: list(one.datacenters),
@@ -161,5 +161,3 @@ const readGrants = (fields: Fields): Grants => ({
 })
 
 const readLogin = (fields: Fields): LoginSource => ({ method: text(fields.method), instance: text(fields.instance) })
-
-const objects = (value: unknown): readonly Fields[] => (Array.isArray(value) ? value.filter(isObject) : [])

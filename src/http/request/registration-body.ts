@@ -16,6 +16,7 @@ import {
 } from './decode.js'
 import { decodeFailed, invalidDuration } from './json-body.js'
 import { jsonExcess } from './json-limits.js'
+import { tryParseObject } from '../../lib/data/plain-data.js'
 
 /** A duration as a string or in nanoseconds; Go clients send both. */
 const duration: Reader<string | number> = (value, where) => {
@@ -141,12 +142,8 @@ export function readRegistration(body: Buffer): RegisterRequest {
 export function namedDatacenter(body: Buffer): string {
   const source = body.toString()
   if (!/"datacenter"/i.test(source) || jsonExcess(body) !== undefined) return ''
-  try {
-    const fields = Object.entries(JSON.parse(source) as object).find(([name]) => name.toLowerCase() === 'datacenter')
-    return typeof fields?.[1] === 'string' ? fields[1] : ''
-  } catch {
-    return ''
-  }
+  const fields = Object.entries(tryParseObject(source) ?? {}).find(([name]) => name.toLowerCase() === 'datacenter')
+  return typeof fields?.[1] === 'string' ? fields[1] : ''
 }
 
 /**

@@ -55,3 +55,6 @@ export function tryParseObject(text: string): Fields | undefined {
   const value = tryParseJson(text)
   return isObject(value) ? value : undefined
 }
+
+/** The objects in an array; none for any other value. */
+export const objectsOf = (value: unknown): readonly Fields[] => (Array.isArray(value) ? value.filter(isObject) : [])

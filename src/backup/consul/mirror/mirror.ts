@@ -20,12 +20,10 @@ import { MusterError } from '../../../lib/errors.js'
 import { text, stringMap } from '../../../lib/data/field-values.js'
 import { nextTurn } from '../../../lib/async/next-turn.js'
 import { pause } from '../../../lib/async/pause.js'
-import { isObject, type Fields } from '../../../lib/data/plain-data.js'
+import { objectsOf, type Fields } from '../../../lib/data/plain-data.js'
 import { retryDelay } from '../../../lib/async/retry-delay.js'
 import { queryConsul, findMissingObjects, type ConsulApi } from './consul-client.js'
 import { checkOf, serviceOf } from '../consul-objects.js'
-
-const objects = (value: unknown): readonly Fields[] => (Array.isArray(value) ? value.filter(isObject) : [])
 
 /**
  * Builds the sync request that makes the local copy match a Consul node with its services and checks. The copy has no
@@ -34,11 +32,11 @@ const objects = (value: unknown): readonly Fields[] => (Array.isArray(value) ? v
 function mirrorRequest(shown: Fields, origin: string, state: CatalogReads): SyncRequest {
   const node = text(shown.Node)
   // Skip service mesh services, which have a kind.
-  const services = objects(shown.Services)
+  const services = objectsOf(shown.Services)
     .filter(({ Kind }) => ['', 'typical'].includes(text(Kind)))
     .map(service => ({ ...completeService(serviceOf(service)), node }))
   const ids = new Set(['', ...services.map(({ id }) => id)])
-  const checks = objects(shown.Checks)
+  const checks = objectsOf(shown.Checks)
     .filter(({ ServiceID }) => ids.has(text(ServiceID)))
     .map(check => completeCheck(checkOf(check), node))
   const present = new Set([...services.map(({ id }) => `service ${id}`), ...checks.map(({ id }) => `check ${id}`)])

@@ -1,15 +1,57 @@
+import { useState } from 'preact/hooks'
 import { withQuery } from '../../api.js'
-import { setQueryParam, queryParam, datacenter, linkTo } from '../../address.js'
+import { setQueryParam, queryParam, datacenter, linkTo, goTo } from '../../address.js'
 import { useLive } from '../../live/live.js'
 import { LoadedData, Empty } from '../../components/loaded-data.js'
 import { Rows } from '../../components/rows.js'
 import { texts } from '../../texts.js'
 import { pathOf } from './path.js'
 import { KeyPage } from './key.js'
-import { NewKey } from './new.js'
 import { RemoveBelow } from './remove.js'
+import { ValueForm } from './value.js'
+import { writeKey } from './write.js'
 
 const { kv: words } = texts
+
+function NewKey({ prefix }: { readonly prefix: string }) {
+  const [name, setName] = useState(prefix)
+  const [value, setValue] = useState('')
+  const [exists, setExists] = useState(false)
+  return (
+    <>
+      <label class="field">
+        {words.name}
+        <input
+          type="text"
+          spellcheck={false}
+          autocomplete="off"
+          value={name}
+          onInput={event => {
+            setExists(false)
+            setName(event.currentTarget.value)
+          }}
+        />
+      </label>
+      {exists && (
+        <div class="notice" role="alert">
+          <strong>{words.exists}</strong>
+          <p>
+            {words.existsMore} <a href={linkTo(['kv'], { key: name })}>{name}</a>
+          </p>
+        </div>
+      )}
+      <ValueForm
+        value={value}
+        isChanged={name !== '' && !name.endsWith('/')}
+        onInput={setValue}
+        onSave={async text => {
+          if (await writeKey(name, text, 0)) goTo(['kv'], { key: name })
+          else setExists(true)
+        }}
+      />
+    </>
+  )
+}
 
 /** Browses the KV store as folders separated by `/`. The `at` parameter holds the folder or key prefix. */
 export function KeyValue() {
