@@ -111,7 +111,7 @@ const hcl: readonly Case[] = [
   { text: 'a = "x\nb = 1', at: '1:7', message: /not closed on its line/, other: '1:5' },
   { text: 'a = "x', at: '1:7', message: /never closed/, other: '1:5' },
   { text: 'a = "${x"', at: '1:10', message: /never closed/, other: '1:6' },
-  { text: 'a = "\\q"', at: '1:6', message: /not a valid JSON escape/ },
+  { text: 'a = "\\q"', at: '1:6', message: /HCL has no escape/ },
   { text: 'a = <<EOF\nfoo\n', at: '2:4', message: /never closed/, hint: /EOF on a line of its own/, other: '1:5' },
   { text: 'a = <<EOF foo', at: '1:5', message: /expected <<EOF and a line break/ },
   { text: '/* note', at: '1:8', message: /never closed/ },
