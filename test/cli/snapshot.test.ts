@@ -25,7 +25,7 @@ t.test('wrong arguments and files end with what to do', async t => {
     [
       ['inspect', file('empty.snap')],
       'Error reading snapshot: failed to decompress snapshot: unexpected EOF',
-      /take one/,
+      /use a file created by/,
     ],
     [['inspect', '-format=yaml', file('junk.snap')], '"yaml" is not a valid format', /pretty and json are allowed/],
     [['inspect', '-kvdepth=0', file('junk.snap')], '-kvdepth: "0" is not a positive integer', /usage/],
